@@ -1,7 +1,7 @@
-use prometheus::{
-    Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
-    core::Collector,
-};
+use aesp_metrics::Register;
+use prometheus::{Histogram, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry};
+
+const SECONDS: [f64; 13] = [0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 30.0];
 
 /// What membership, leases, shards and barriers count. No label names a node: incarnations are unbounded.
 #[derive(Clone, Debug)]
@@ -38,88 +38,65 @@ impl Metrics {
     /// # Errors
     /// If the registry has some of these names already.
     pub fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let metrics = Self::new()?;
-        let all: [Box<dyn Collector>; 18] = [
-            Box::new(metrics.nodes.clone()),
-            Box::new(metrics.shards.clone()),
-            Box::new(metrics.renewals.clone()),
-            Box::new(metrics.renewal_seconds.clone()),
-            Box::new(metrics.lapses.clone()),
-            Box::new(metrics.deaths.clone()),
-            Box::new(metrics.taken.clone()),
-            Box::new(metrics.handed_over.clone()),
-            Box::new(metrics.arrived.clone()),
-            Box::new(metrics.handover_seconds.clone()),
-            Box::new(metrics.barriers.clone()),
-            Box::new(metrics.barrier_seconds.clone()),
-            Box::new(metrics.permissions_behind.clone()),
-            Box::new(metrics.apply_failures.clone()),
-            Box::new(metrics.skew_ms.clone()),
-            Box::new(metrics.damaged_rows.clone()),
-            Box::new(metrics.refused_joins.clone()),
-            Box::new(metrics.notices.clone()),
-        ];
-        for metric in all {
-            registry.register(metric)?;
-        }
-        Ok(metrics)
-    }
-
-    fn new() -> Result<Self, prometheus::Error> {
-        let by = |name: &str, help: &str, label: &str| IntCounterVec::new(Opts::new(name, help), &[label]);
-        let seconds = |name: &str, help: &str| {
-            let buckets = vec![0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 30.0];
-            Histogram::with_opts(HistogramOpts::new(name, help).buckets(buckets))
-        };
         Ok(Self {
-            nodes: IntGaugeVec::new(
-                Opts::new("aesp_cluster_nodes", "Live nodes according to the store."),
+            nodes: registry.gauge_vec(
+                "aesp_cluster_nodes",
+                "Live nodes according to the store.",
                 &["state"],
             )?,
-            shards: IntGauge::new("aesp_cluster_held_shards", "Shards that this node may act for.")?,
-            renewals: by("aesp_cluster_renewals_total", "Attempts to renew the lease.", "outcome")?,
-            renewal_seconds: seconds("aesp_cluster_renewal_seconds", "How long renewals took.")?,
-            lapses: IntCounter::new(
-                "aesp_cluster_lease_lapses_total",
-                "Leases that were not renewed in time.",
+            shards: registry.gauge("aesp_cluster_held_shards", "Shards that this node may act for.")?,
+            renewals: registry.counter_vec(
+                "aesp_cluster_renewals_total",
+                "Attempts to renew the lease.",
+                &["outcome"],
             )?,
-            deaths: IntCounter::new("aesp_cluster_deaths_total", "Nodes that this one declared dead.")?,
-            taken: IntCounter::new(
-                "aesp_cluster_shards_taken_total",
-                "Unowned or dead nodes' shards taken over.",
+            renewal_seconds: registry.histogram(
+                "aesp_cluster_renewal_seconds",
+                "How long renewals took.",
+                &SECONDS,
             )?,
-            handed_over: IntCounter::new("aesp_cluster_shards_handed_over_total", "Shards handed over.")?,
-            arrived: IntCounter::new("aesp_cluster_shards_arrived_total", "Shards taken up.")?,
-            handover_seconds: seconds("aesp_cluster_handover_seconds", "Duration of shard hand-overs.")?,
-            barriers: by("aesp_cluster_barriers_total", "Waits on the permission barrier.", "outcome")?,
-            barrier_seconds: seconds(
+            lapses: registry
+                .counter("aesp_cluster_lease_lapses_total", "Leases that were not renewed in time.")?,
+            deaths: registry.counter("aesp_cluster_deaths_total", "Nodes that this one declared dead.")?,
+            taken: registry
+                .counter("aesp_cluster_shards_taken_total", "Unowned or dead nodes' shards taken over.")?,
+            handed_over: registry.counter("aesp_cluster_shards_handed_over_total", "Shards handed over.")?,
+            arrived: registry.counter("aesp_cluster_shards_arrived_total", "Shards taken up.")?,
+            handover_seconds: registry.histogram(
+                "aesp_cluster_handover_seconds",
+                "Duration of shard hand-overs.",
+                &SECONDS,
+            )?,
+            barriers: registry.counter_vec(
+                "aesp_cluster_barriers_total",
+                "Waits on the permission barrier.",
+                &["outcome"],
+            )?,
+            barrier_seconds: registry.histogram(
                 "aesp_cluster_barrier_seconds",
                 "Time until all nodes applied a permission change.",
+                &SECONDS,
             )?,
-            permissions_behind: IntGauge::new(
-                "aesp_cluster_rights_behind",
-                "Permission changes not yet applied here.",
-            )?,
-            apply_failures: IntCounter::new(
+            permissions_behind: registry
+                .gauge("aesp_cluster_rights_behind", "Permission changes not yet applied here.")?,
+            apply_failures: registry.counter(
                 "aesp_cluster_apply_failures_total",
                 "Permission changes that could not be applied at once.",
             )?,
-            skew_ms: IntGauge::new(
-                "aesp_cluster_clock_skew_ms",
-                "How far this clock is ahead of the median.",
-            )?,
-            damaged_rows: IntGauge::new(
-                "aesp_cluster_damaged_rows",
-                "Rows of the cluster that can't be read.",
-            )?,
-            refused_joins: IntGaugeVec::new(
-                Opts::new(
-                    "aesp_cluster_refused_joins",
-                    "Nodes that could not join, as the store counts them.",
-                ),
+            skew_ms: registry
+                .gauge("aesp_cluster_clock_skew_ms", "How far this clock is ahead of the median.")?,
+            damaged_rows: registry
+                .gauge("aesp_cluster_damaged_rows", "Rows of the cluster that can't be read.")?,
+            refused_joins: registry.gauge_vec(
+                "aesp_cluster_refused_joins",
+                "Nodes that could not join, as the store counts them.",
                 &["reason"],
             )?,
-            notices: by("aesp_cluster_notices_total", "Conditions that need attention.", "notice")?,
+            notices: registry.counter_vec(
+                "aesp_cluster_notices_total",
+                "Conditions that need attention.",
+                &["notice"],
+            )?,
         })
     }
 }

@@ -5,13 +5,14 @@
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use aesp_keys::Secrets;
+use aesp_metrics::Register;
 use aesp_node_config::DecisionPoint;
 use aesp_outbound::{Cause, Endpoint, Failure, Http, LateSecret, credential};
 use aesp_policy::Inquiry;
 use aesp_proto::TenantId;
 use anyhow::anyhow;
 use http::{HeaderMap, HeaderValue, header};
-use prometheus::{HistogramOpts, HistogramVec, Registry};
+use prometheus::{DEFAULT_BUCKETS, HistogramVec, Registry};
 use serde::Deserialize;
 use tokio::time::{Instant, timeout};
 
@@ -36,10 +37,12 @@ pub(crate) fn prepare(
     secrets: &Secrets,
     registry: &Registry,
 ) -> anyhow::Result<aesp_call::Ask> {
-    let about =
-        HistogramOpts::new("aesp_decision_point_seconds", "Requests to remote policy decision points.");
-    let seconds = HistogramVec::new(about, &["point", "answer"])?;
-    registry.register(Box::new(seconds.clone()))?;
+    let seconds = registry.histogram_vec(
+        "aesp_decision_point_seconds",
+        "Requests to remote policy decision points.",
+        &["point", "answer"],
+        DEFAULT_BUCKETS,
+    )?;
     let mut points = HashMap::new();
     for point in configured {
         let DecisionPoint { name, target, tenants, secret, ca, certificate, certificate_key, timeout_ms } =

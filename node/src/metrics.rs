@@ -2,9 +2,10 @@
 
 use std::{fs, os::unix::fs::MetadataExt};
 
+use aesp_metrics::Register;
 use aesp_node_config::{Config, Engine};
 use prometheus::{
-    Counter, IntGaugeVec, Opts, PullingGauge, Registry,
+    Counter, Opts, PullingGauge, Registry,
     core::{Collector, Desc},
     process_collector::ProcessCollector,
     proto::MetricFamily,
@@ -12,9 +13,8 @@ use prometheus::{
 use tokio::runtime::{Handle, RuntimeMetrics};
 
 pub(crate) fn register(registry: &Registry, config: &Config) -> prometheus::Result<()> {
-    let build = IntGaugeVec::new(Opts::new("aesp_build_info", "The running build."), &["version"])?;
+    let build = registry.gauge_vec("aesp_build_info", "The running build.", &["version"])?;
     build.with_label_values(&[env!("CARGO_PKG_VERSION")]).set(1);
-    registry.register(Box::new(build))?;
     registry.register(Box::new(ProcessCollector::for_self()))?;
 
     let runtime = Handle::current().metrics();

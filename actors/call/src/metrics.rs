@@ -5,11 +5,9 @@ use std::{
     sync::{Arc, PoisonError, RwLock},
 };
 
+use aesp_metrics::Register;
 use aesp_proto::{ErrorCode, TenantId};
-use prometheus::{
-    Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, Opts, Registry,
-    core::Collector,
-};
+use prometheus::{Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, Registry};
 
 /// The label of tenants and tools beyond the bounds, and of those that are unknown.
 const OTHER: &str = "other";
@@ -88,27 +86,29 @@ impl Series {
     }
 }
 
-fn registered<C: Collector + Clone + 'static>(registry: &Registry, metric: C) -> prometheus::Result<C> {
-    registry.register(Box::new(metric.clone()))?;
-    Ok(metric)
-}
-
 impl Metrics {
     /// Creates the metrics and registers them.
     ///
     /// # Errors
     /// If they are registered already.
     pub fn new(registry: &Registry, bounds: LabelBounds) -> prometheus::Result<Self> {
-        let seconds = |name, help, buckets: &[f64]| HistogramOpts::new(name, help).buckets(buckets.to_vec());
-        let gauge = |name, help| registered(registry, IntGauge::new::<&str, &str>(name, help)?);
-        let about = Opts::new("aesp_calls_total", "Tool calls that have ended.");
-        let calls = registered(registry, IntCounterVec::new(about, &["tenant", "tool", "outcome", "code"])?)?;
-        let about = seconds("aesp_call_duration_seconds", "Duration of calls.", &CALL_SECONDS);
-        let durations = registered(registry, HistogramVec::new(about, &["tenant", "tool"])?)?;
-        let about = seconds("aesp_call_stage_seconds", "Duration of each stage of a call.", &HOST_SECONDS);
-        let stages = registered(registry, HistogramVec::new(about, &["stage"])?)?;
-        let about =
-            seconds("aesp_call_added_seconds", "Duration of calls without the tool's time.", &HOST_SECONDS);
+        let calls = registry.counter_vec(
+            "aesp_calls_total",
+            "Tool calls that have ended.",
+            &["tenant", "tool", "outcome", "code"],
+        )?;
+        let durations = registry.histogram_vec(
+            "aesp_call_duration_seconds",
+            "Duration of calls.",
+            &["tenant", "tool"],
+            &CALL_SECONDS,
+        )?;
+        let stages = registry.histogram_vec(
+            "aesp_call_stage_seconds",
+            "Duration of each stage of a call.",
+            &["stage"],
+            &HOST_SECONDS,
+        )?;
         // It is there before the first failure, so that `rate` sees that one.
         calls.with_label_values(&[OTHER, OTHER, "error", ErrorCode::ServiceUnavailable.as_str_name()]);
         Ok(Self {
@@ -116,9 +116,14 @@ impl Metrics {
             calls,
             durations,
             stages: STAGES.map(|stage| stages.with_label_values(&[stage])),
-            added: registered(registry, Histogram::with_opts(about)?)?,
-            in_flight: gauge("aesp_calls_in_flight", "Calls that this node is working on.")?,
-            limit: gauge("aesp_calls_in_flight_limit", "The most calls that this node takes at once.")?,
+            added: registry.histogram(
+                "aesp_call_added_seconds",
+                "Duration of calls without the tool's time.",
+                &HOST_SECONDS,
+            )?,
+            in_flight: registry.gauge("aesp_calls_in_flight", "Calls that this node is working on.")?,
+            limit: registry
+                .gauge("aesp_calls_in_flight_limit", "The most calls that this node takes at once.")?,
             bounds,
             labelled: RwLock::default(),
         })

@@ -10,6 +10,7 @@ use aesp_accounts::Accounts;
 use aesp_audit::{Event, Filter, Query, Recorder};
 use aesp_call::Views;
 use aesp_cluster::{Fence, Ownership};
+use aesp_metrics::Register;
 use aesp_proto::{
     Clock, Entropy, Error, Revision, TenantId, Timestamp, actions,
     v1::{self, EventType, Outcome},
@@ -18,7 +19,7 @@ use aesp_search::Index;
 use aesp_storage::{Kind, Row, Store, Transaction};
 use aesp_supervision::{JobError, Jobs, Schedule, TenantJob};
 use async_trait::async_trait;
-use prometheus::{IntCounterVec, Opts, Registry};
+use prometheus::{IntCounterVec, Registry};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -98,9 +99,11 @@ impl Compliance {
         jobs: &Jobs,
         ownership: &Ownership,
     ) -> Result<Self, prometheus::Error> {
-        let failures = Opts::new("aesp_compliance_failures_total", "Checks that began to fail.");
-        let failures = IntCounterVec::new(failures, &["check"])?;
-        registry.register(Box::new(failures.clone()))?;
+        let failures = registry.counter_vec(
+            "aesp_compliance_failures_total",
+            "Checks that began to fail.",
+            &["check"],
+        )?;
         let compliance = Self { wiring: Arc::new(wiring), failures };
         let own = compliance.clone();
         jobs.per_tenant(JOB, ownership, move || Job { compliance: own.clone(), evaluated: HashMap::new() });

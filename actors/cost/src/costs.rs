@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use aesp_audit::Recorder;
+use aesp_metrics::Register;
 use aesp_proto::{Clock, Entropy, Error, Incarnation, TenantId};
 use aesp_storage::Store;
 use bytes::Bytes;
 use dashmap::{DashMap, DashSet};
 use futures::future::BoxFuture;
-use prometheus::{IntCounter, IntCounterVec, Opts, Registry, core::Collector};
+use prometheus::{IntCounter, IntCounterVec, Registry};
 use tokio::time::Instant;
 
 use crate::{Charge, account::Account, lease::AccountKey, ledger};
@@ -60,31 +61,22 @@ pub(crate) struct Metrics {
 
 impl Metrics {
     fn register(registry: &Registry) -> prometheus::Result<Self> {
-        let by = |name: &str, help: &str, label| IntCounterVec::new(Opts::new(name, help), &[label]);
-        let metrics = Self {
-            charged: by(
+        Ok(Self {
+            charged: registry.counter_vec(
                 "aesp_cost_charged_micros_total",
                 "What this node has charged, in millionths.",
-                "currency",
+                &["currency"],
             )?,
-            refusals: by("aesp_budget_refusals_total", "Calls that a budget could not cover.", "reason")?,
-            leases: IntCounter::new(
-                "aesp_budget_lease_renewals_total",
-                "Changes of this node's leases on budgets.",
+            refusals: registry.counter_vec(
+                "aesp_budget_refusals_total",
+                "Calls that a budget could not cover.",
+                &["reason"],
             )?,
-            recalls: IntCounter::new(
-                "aesp_budget_recalls_total",
-                "Requests to other nodes to give back a lease.",
-            )?,
-        };
-        let all: [Box<dyn Collector>; 4] = [
-            Box::new(metrics.charged.clone()),
-            Box::new(metrics.refusals.clone()),
-            Box::new(metrics.leases.clone()),
-            Box::new(metrics.recalls.clone()),
-        ];
-        all.into_iter().try_for_each(|metric| registry.register(metric))?;
-        Ok(metrics)
+            leases: registry
+                .counter("aesp_budget_lease_renewals_total", "Changes of this node's leases on budgets.")?,
+            recalls: registry
+                .counter("aesp_budget_recalls_total", "Requests to other nodes to give back a lease.")?,
+        })
     }
 }
 

@@ -3,11 +3,12 @@
 use std::{collections::HashMap, sync::Arc};
 
 use aesp_detect::{DataType, Finding, Hints};
+use aesp_metrics::Register;
 use aesp_proto::{Clock, Error, ErrorCode};
 use aesp_storage::Store;
 use bytes::Bytes;
 use futures::future::try_join_all;
-use prometheus::{IntCounterVec, Opts, Registry};
+use prometheus::{IntCounterVec, Registry};
 use quick_cache::sync::Cache;
 use serde_json::Value;
 
@@ -48,9 +49,11 @@ impl Privacy {
     /// # Errors
     /// If that is registered already.
     pub fn new(Wiring { store, clock, names }: Wiring, registry: &Registry) -> prometheus::Result<Self> {
-        let about = Opts::new("aesp_privacy_findings_total", "Personal data and credentials found in calls.");
-        let findings = IntCounterVec::new(about, &["label", "direction", "action"])?;
-        registry.register(Box::new(findings.clone()))?;
+        let findings = registry.counter_vec(
+            "aesp_privacy_findings_total",
+            "Personal data and credentials found in calls.",
+            &["label", "direction", "action"],
+        )?;
         Ok(Self(Arc::new(Inner { store, clock, names, findings, written: Cache::new(WRITTEN_ROWS) })))
     }
 

@@ -1,4 +1,5 @@
-use prometheus::{Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, Opts, Registry};
+use aesp_metrics::Register;
+use prometheus::{Histogram, IntCounter, IntCounterVec, IntGauge, Registry, exponential_buckets};
 
 /// What Runtime connections count. No label names a tenant, session or Runtime.
 #[derive(Clone, Debug)]
@@ -22,54 +23,39 @@ impl Metrics {
     /// # Errors
     /// If they are registered already.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let gauge = |name: &str, help: &str| {
-            let gauge = IntGauge::new(name, help)?;
-            registry.register(Box::new(gauge.clone()))?;
-            Ok::<_, prometheus::Error>(gauge)
-        };
-        let counter = |name: &str, help: &str| {
-            let counter = IntCounter::new(name, help)?;
-            registry.register(Box::new(counter.clone()))?;
-            Ok::<_, prometheus::Error>(counter)
-        };
-        let labelled = |name: &str, help: &str, label: &str| {
-            let counter = IntCounterVec::new(Opts::new(name, help), &[label])?;
-            registry.register(Box::new(counter.clone()))?;
-            Ok::<_, prometheus::Error>(counter)
-        };
-        let help = "How long calls that had to queue waited for a Runtime's credits.";
-        let buckets = prometheus::exponential_buckets(0.001, 4.0, 9)?;
-        let queue_wait = Histogram::with_opts(
-            HistogramOpts::new("aesp_runtime_queue_wait_seconds", help).buckets(buckets),
-        )?;
-        registry.register(Box::new(queue_wait.clone()))?;
         Ok(Self {
-            queue_wait,
-            connections: gauge("aesp_runtime_connections", "Active Runtime connections.")?,
-            outstanding: gauge("aesp_runtime_outstanding_calls", "Calls running on Runtimes.")?,
-            queued: gauge("aesp_runtime_queued_calls", "Calls that wait for a Runtime's credits.")?,
-            dispatches: counter("aesp_runtime_dispatches_total", "Calls sent to Runtimes.")?,
-            refused: labelled(
+            queue_wait: registry.histogram(
+                "aesp_runtime_queue_wait_seconds",
+                "How long calls that had to queue waited for a Runtime's credits.",
+                &exponential_buckets(0.001, 4.0, 9)?,
+            )?,
+            connections: registry.gauge("aesp_runtime_connections", "Active Runtime connections.")?,
+            outstanding: registry.gauge("aesp_runtime_outstanding_calls", "Calls running on Runtimes.")?,
+            queued: registry
+                .gauge("aesp_runtime_queued_calls", "Calls that wait for a Runtime's credits.")?,
+            dispatches: registry.counter("aesp_runtime_dispatches_total", "Calls sent to Runtimes.")?,
+            refused: registry.counter_vec(
                 "aesp_runtime_refused_total",
                 "Connections, tools and calls that were refused.",
-                "what",
+                &["what"],
             )?,
-            results: labelled(
+            results: registry.counter_vec(
                 "aesp_runtime_unexpected_results_total",
                 "Results that were unexpected, duplicated or unusable.",
-                "kind",
+                &["kind"],
             )?,
-            violations: counter("aesp_runtime_violations_total", "Frames that violate the protocol.")?,
-            remote: labelled(
+            violations: registry
+                .counter("aesp_runtime_violations_total", "Frames that violate the protocol.")?,
+            remote: registry.counter_vec(
                 "aesp_runtime_remote_dispatches_total",
                 "Calls that were given to another node's Runtimes, or taken from another node.",
-                "how",
+                &["how"],
             )?,
-            resyncs: counter(
+            resyncs: registry.counter(
                 "aesp_runtime_resyncs_total",
                 "Full fulfilment tables requested from peers after a missed announcement.",
             )?,
-            peer_contracts: gauge(
+            peer_contracts: registry.gauge(
                 "aesp_runtime_peer_contracts",
                 "Contracts that Runtimes of other nodes fulfil, counted at each node.",
             )?,

@@ -1,4 +1,5 @@
-use prometheus::{IntCounter, IntCounterVec, IntGauge, Opts, Registry};
+use aesp_metrics::Register;
+use prometheus::{IntCounter, IntCounterVec, IntGauge, Registry};
 
 /// What sessions count. No label names a tenant or session.
 #[derive(Clone, Debug)]
@@ -16,19 +17,12 @@ impl Metrics {
     /// # Errors
     /// If they are registered already.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let metrics = Self {
-            live: IntGauge::new("aesp_session_actors", "Sessions in memory.")?,
-            created: IntCounter::new("aesp_session_created_total", "Sessions created.")?,
-            ended: IntCounterVec::new(Opts::new("aesp_session_ended_total", "Sessions ended."), &["reason"])?,
-            activations: IntCounter::new(
-                "aesp_session_activations_total",
-                "Sessions read back into memory.",
-            )?,
-        };
-        registry.register(Box::new(metrics.live.clone()))?;
-        registry.register(Box::new(metrics.created.clone()))?;
-        registry.register(Box::new(metrics.ended.clone()))?;
-        registry.register(Box::new(metrics.activations.clone()))?;
-        Ok(metrics)
+        Ok(Self {
+            live: registry.gauge("aesp_session_actors", "Sessions in memory.")?,
+            created: registry.counter("aesp_session_created_total", "Sessions created.")?,
+            ended: registry.counter_vec("aesp_session_ended_total", "Sessions ended.", &["reason"])?,
+            activations: registry
+                .counter("aesp_session_activations_total", "Sessions read back into memory.")?,
+        })
     }
 }

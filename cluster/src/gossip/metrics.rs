@@ -1,4 +1,5 @@
-use prometheus::{IntCounter, IntCounterVec, IntGauge, Opts, Registry, core::Collector};
+use aesp_metrics::Register;
+use prometheus::{IntCounter, IntCounterVec, IntGauge, Registry};
 
 /// What the gossip counts.
 #[derive(Clone, Debug)]
@@ -20,38 +21,25 @@ impl Metrics {
     /// # Errors
     /// If the registry has some of these names already.
     pub fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let metrics = Self::new()?;
-        let all: [Box<dyn Collector>; 7] = [
-            Box::new(metrics.alive.clone()),
-            Box::new(metrics.sent.clone()),
-            Box::new(metrics.sent_bytes.clone()),
-            Box::new(metrics.unsent.clone()),
-            Box::new(metrics.received.clone()),
-            Box::new(metrics.rejected.clone()),
-            Box::new(metrics.respawns.clone()),
-        ];
-        for metric in all {
-            registry.register(metric)?;
-        }
-        Ok(metrics)
-    }
-
-    fn new() -> Result<Self, prometheus::Error> {
-        let by_reason = |name: &str, help: &str| IntCounterVec::new(Opts::new(name, help), &["reason"]);
         Ok(Self {
-            alive: IntGauge::new("aesp_gossip_alive_nodes", "Other nodes that are probably alive.")?,
-            sent: IntCounter::new("aesp_gossip_sent_datagrams_total", "Gossip datagrams sent.")?,
-            sent_bytes: IntCounter::new("aesp_gossip_sent_bytes_total", "Bytes of gossip datagrams sent.")?,
-            unsent: by_reason(
+            alive: registry.gauge("aesp_gossip_alive_nodes", "Other nodes that are probably alive.")?,
+            sent: registry.counter("aesp_gossip_sent_datagrams_total", "Gossip datagrams sent.")?,
+            sent_bytes: registry
+                .counter("aesp_gossip_sent_bytes_total", "Bytes of gossip datagrams sent.")?,
+            unsent: registry.counter_vec(
                 "aesp_gossip_unsent_datagrams_total",
                 "Gossip datagrams that could not be sent.",
+                &["reason"],
             )?,
-            received: IntCounter::new("aesp_gossip_received_datagrams_total", "Gossip datagrams received.")?,
-            rejected: by_reason("aesp_gossip_rejected_datagrams_total", "Datagrams that were not used.")?,
-            respawns: IntCounter::new(
-                "aesp_gossip_respawns_total",
-                "Restarts of the gossip loop after it ended.",
+            received: registry
+                .counter("aesp_gossip_received_datagrams_total", "Gossip datagrams received.")?,
+            rejected: registry.counter_vec(
+                "aesp_gossip_rejected_datagrams_total",
+                "Datagrams that were not used.",
+                &["reason"],
             )?,
+            respawns: registry
+                .counter("aesp_gossip_respawns_total", "Restarts of the gossip loop after it ended.")?,
         })
     }
 }

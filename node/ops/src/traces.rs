@@ -4,12 +4,13 @@
 
 use std::{sync::Arc, time::Duration};
 
+use aesp_metrics::Register;
 use aesp_outbound::{Cause, Endpoint, Failure, Http, LateSecret, credential};
 use aesp_supervision::{Jobs, Schedule};
 use aesp_trace::Tracer;
 use anyhow::anyhow;
 use http::{HeaderMap, HeaderValue, header};
-use prometheus::{IntCounterVec, Opts, Registry};
+use prometheus::{IntCounterVec, Registry};
 
 const PERIOD: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -38,9 +39,7 @@ impl Exporter {
         let http = Http::new(&Endpoint { ca, ..Endpoint::new("otlp", base, TIMEOUT) });
         let http = http.and_then(|http| http.below(PATH).map(|_| http));
         let http = http.map_err(|why| anyhow!("the OTLP collector can't be used: {why}"))?;
-        let spans =
-            IntCounterVec::new(Opts::new("aesp_trace_spans_total", "Spans that have ended."), &["outcome"])?;
-        registry.register(Box::new(spans.clone()))?;
+        let spans = registry.counter_vec("aesp_trace_spans_total", "Spans that have ended.", &["outcome"])?;
         let exporter = Arc::new(Self { tracer, http, secret, spans });
         let schedule = Schedule::new("trace-export", PERIOD).optional();
         jobs.every(schedule, Arc::clone(&exporter), |exporter| async move { exporter.export().await });

@@ -1,7 +1,8 @@
 use std::{convert::Infallible, time::Duration};
 
+use aesp_metrics::Register;
 use aesp_supervision::{Jobs, Schedule};
-use prometheus::{IntGaugeVec, Opts, Registry};
+use prometheus::{IntGaugeVec, Registry};
 use tonic_health::{ServingStatus, server::HealthReporter};
 
 use super::Readiness;
@@ -34,11 +35,11 @@ impl Health {
         let here = operations.iter().filter(|(_, operation)| operation.access != aesp_proto::Access::Peer);
         services.extend(here.filter_map(|(path, _)| Some(path.split('/').nth(1)?.to_owned())));
         services.dedup();
-        let gauge = IntGaugeVec::new(
-            Opts::new("aesp_component_ready", "1 if the component is healthy, 0 otherwise."),
+        let gauge = registry.gauge_vec(
+            "aesp_component_ready",
+            "1 if the component is healthy, 0 otherwise.",
             &["component"],
         )?;
-        registry.register(Box::new(gauge.clone()))?;
         Ok(Self { reporter, readiness, services, gauge })
     }
 

@@ -1,4 +1,5 @@
-use prometheus::{IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry};
+use aesp_metrics::Register;
+use prometheus::{IntCounterVec, IntGauge, IntGaugeVec, Registry};
 
 /// What the TLS layer counts.
 #[derive(Clone)]
@@ -21,26 +22,31 @@ impl Metrics {
     /// # Errors
     /// When the registry has metrics of the same names.
     pub fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let handshakes = Opts::new("aesp_tls_handshakes_total", "TLS handshakes by listener and outcome.");
-        let connections = Opts::new("aesp_tls_connections", "Open TLS connections by listener.");
-        let closed =
-            Opts::new("aesp_tls_connections_closed_total", "Connections closed for their certificate.");
-        let reloads = Opts::new("aesp_tls_reloads_total", "Reloads of certificates and revocation lists.");
-        let metrics = Self {
-            handshakes: IntCounterVec::new(handshakes, &["listener", "outcome"])?,
-            connections: IntGaugeVec::new(connections, &["listener"])?,
-            closed: IntCounterVec::new(closed, &["reason"])?,
-            reloads: IntCounterVec::new(reloads, &["outcome"])?,
-            certificate_end: IntGauge::new(
+        Ok(Self {
+            handshakes: registry.counter_vec(
+                "aesp_tls_handshakes_total",
+                "TLS handshakes by listener and outcome.",
+                &["listener", "outcome"],
+            )?,
+            connections: registry.gauge_vec(
+                "aesp_tls_connections",
+                "Open TLS connections by listener.",
+                &["listener"],
+            )?,
+            closed: registry.counter_vec(
+                "aesp_tls_connections_closed_total",
+                "Connections closed for their certificate.",
+                &["reason"],
+            )?,
+            reloads: registry.counter_vec(
+                "aesp_tls_reloads_total",
+                "Reloads of certificates and revocation lists.",
+                &["outcome"],
+            )?,
+            certificate_end: registry.gauge(
                 "aesp_tls_certificate_not_after_seconds",
                 "Expiry of the node's certificate, Unix time.",
             )?,
-        };
-        registry.register(Box::new(metrics.handshakes.clone()))?;
-        registry.register(Box::new(metrics.connections.clone()))?;
-        registry.register(Box::new(metrics.closed.clone()))?;
-        registry.register(Box::new(metrics.reloads.clone()))?;
-        registry.register(Box::new(metrics.certificate_end.clone()))?;
-        Ok(metrics)
+        })
     }
 }

@@ -1,9 +1,12 @@
 use std::{future::Future, sync::Arc};
 
+use aesp_metrics::Register;
 use aesp_storage::{Error, KeyProvider, KeyVersion};
 use async_trait::async_trait;
-use prometheus::{HistogramOpts, HistogramVec, IntCounterVec, Opts, Registry};
+use prometheus::{HistogramVec, IntCounterVec, Registry};
 use tokio::time::Instant;
+
+const SECONDS: [f64; 8] = [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1.0, 3.0];
 
 /// What is counted of a key provider.
 #[derive(Clone)]
@@ -18,24 +21,19 @@ impl Metrics {
     /// # Errors
     /// When they are registered already.
     pub fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let seconds = HistogramOpts::new(
-            "aesp_keys_provider_seconds",
-            "How long the key provider took to answer, by operation.",
-        )
-        .buckets(vec![0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1.0, 3.0]);
-        let metrics = Self {
-            seconds: HistogramVec::new(seconds, &["operation"])?,
-            failures: IntCounterVec::new(
-                Opts::new(
-                    "aesp_keys_provider_failures_total",
-                    "Failed key provider requests, by operation and reason.",
-                ),
+        Ok(Self {
+            seconds: registry.histogram_vec(
+                "aesp_keys_provider_seconds",
+                "How long the key provider took to answer, by operation.",
+                &["operation"],
+                &SECONDS,
+            )?,
+            failures: registry.counter_vec(
+                "aesp_keys_provider_failures_total",
+                "Failed key provider requests, by operation and reason.",
                 &["operation", "reason"],
             )?,
-        };
-        registry.register(Box::new(metrics.seconds.clone()))?;
-        registry.register(Box::new(metrics.failures.clone()))?;
-        Ok(metrics)
+        })
     }
 
     async fn measure<T>(

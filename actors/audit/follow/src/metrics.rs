@@ -1,4 +1,5 @@
-use prometheus::{GaugeVec, IntCounterVec, IntGaugeVec, Opts, Registry};
+use aesp_metrics::Register;
+use prometheus::{GaugeVec, IntCounterVec, IntGaugeVec, Registry};
 
 /// What the followers of the audit logs count, by `follower`. No label names a tenant.
 #[derive(Clone, Debug)]
@@ -15,32 +16,27 @@ impl Metrics {
     /// # Errors
     /// If they are registered already.
     pub fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let labels = &["follower"];
-        let metrics = Self {
-            lag_seconds: GaugeVec::new(
-                Opts::new(
-                    "aesp_follow_lag_seconds",
-                    "Age of the oldest event of this node's tenants that the follower has not processed.",
-                ),
-                labels,
+        Ok(Self {
+            lag_seconds: registry.float_gauge_vec(
+                "aesp_follow_lag_seconds",
+                "Age of the oldest event of this node's tenants that the follower has not processed.",
+                &["follower"],
             )?,
-            waiting: IntGaugeVec::new(
-                Opts::new("aesp_follow_waiting_tenants", "Tenants with unprocessed events."),
-                labels,
+            waiting: registry.gauge_vec(
+                "aesp_follow_waiting_tenants",
+                "Tenants with unprocessed events.",
+                &["follower"],
             )?,
-            steps: IntCounterVec::new(
-                Opts::new("aesp_follow_steps_total", "Steps of the follower, over all tenants."),
-                labels,
+            steps: registry.counter_vec(
+                "aesp_follow_steps_total",
+                "Steps of the follower, over all tenants.",
+                &["follower"],
             )?,
-            failures: IntCounterVec::new(
-                Opts::new("aesp_follow_failures_total", "Failed steps; each is retried."),
-                labels,
+            failures: registry.counter_vec(
+                "aesp_follow_failures_total",
+                "Failed steps; each is retried.",
+                &["follower"],
             )?,
-        };
-        registry.register(Box::new(metrics.lag_seconds.clone()))?;
-        registry.register(Box::new(metrics.waiting.clone()))?;
-        registry.register(Box::new(metrics.steps.clone()))?;
-        registry.register(Box::new(metrics.failures.clone()))?;
-        Ok(metrics)
+        })
     }
 }

@@ -1,4 +1,5 @@
-use prometheus::{IntCounter, IntCounterVec, IntGauge, Opts, Registry};
+use aesp_metrics::Register;
+use prometheus::{IntCounter, IntCounterVec, IntGauge, Registry};
 
 /// What is counted of retention. No label names a tenant.
 #[derive(Clone, Debug)]
@@ -12,37 +13,12 @@ pub struct Metrics {
 }
 
 impl Metrics {
-    /// Creates the metrics, without a place where they are shown.
+    /// Creates metrics that nobody collects.
     ///
     /// # Errors
-    /// Never: their names are sound.
+    /// Never: their names are valid.
     pub fn unregistered() -> Result<Self, prometheus::Error> {
-        Ok(Self {
-            destroyed: IntCounterVec::new(
-                Opts::new("aesp_retention_destroyed_keys_total", "Audit keys that this node destroyed."),
-                &["of"],
-            )?,
-            swept: IntCounter::new(
-                "aesp_retention_erased_events_total",
-                "Audit events that were found unreadable after their keys were destroyed.",
-            )?,
-            waiting: IntGauge::new(
-                "aesp_retention_sweeping_tenants",
-                "Tenants of this node whose logs are being scanned for erased events.",
-            )?,
-            held: IntGauge::new(
-                "aesp_retention_holds_in_the_way",
-                "Legal holds of this node's tenants that keep expired partitions.",
-            )?,
-            archived: IntCounter::new(
-                "aesp_retention_archived_events_total",
-                "Audit events that this node moved to the object store.",
-            )?,
-            failures: IntCounter::new(
-                "aesp_retention_failures_total",
-                "Failed retention runs for a tenant; each is retried.",
-            )?,
-        })
+        Self::register(&Registry::new())
     }
 
     /// Creates the metrics and registers them.
@@ -50,14 +26,33 @@ impl Metrics {
     /// # Errors
     /// If they are registered already.
     pub fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let metrics = Self::unregistered()?;
-        registry.register(Box::new(metrics.destroyed.clone()))?;
-        registry.register(Box::new(metrics.swept.clone()))?;
-        registry.register(Box::new(metrics.waiting.clone()))?;
-        registry.register(Box::new(metrics.held.clone()))?;
-        registry.register(Box::new(metrics.failures.clone()))?;
-        registry.register(Box::new(metrics.archived.clone()))?;
-        Ok(metrics)
+        Ok(Self {
+            destroyed: registry.counter_vec(
+                "aesp_retention_destroyed_keys_total",
+                "Audit keys that this node destroyed.",
+                &["of"],
+            )?,
+            swept: registry.counter(
+                "aesp_retention_erased_events_total",
+                "Audit events that were found unreadable after their keys were destroyed.",
+            )?,
+            waiting: registry.gauge(
+                "aesp_retention_sweeping_tenants",
+                "Tenants of this node whose logs are being scanned for erased events.",
+            )?,
+            held: registry.gauge(
+                "aesp_retention_holds_in_the_way",
+                "Legal holds of this node's tenants that keep expired partitions.",
+            )?,
+            archived: registry.counter(
+                "aesp_retention_archived_events_total",
+                "Audit events that this node moved to the object store.",
+            )?,
+            failures: registry.counter(
+                "aesp_retention_failures_total",
+                "Failed retention runs for a tenant; each is retried.",
+            )?,
+        })
     }
 
     /// Counts keys of persons that were destroyed because somebody asked for it.

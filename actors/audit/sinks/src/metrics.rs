@@ -1,4 +1,5 @@
-use prometheus::{Error, GaugeVec, IntCounterVec, IntGaugeVec, Opts, Registry, core::Collector};
+use aesp_metrics::Register;
+use prometheus::{Error, GaugeVec, HistogramVec, IntCounterVec, IntGaugeVec, Registry, exponential_buckets};
 
 /// What sinks count, by `sink`: their names are the operator's and few. The gauges describe this node's part of a sink.
 #[derive(Clone, Debug)]
@@ -10,7 +11,7 @@ pub struct Metrics {
     pub(crate) dead_letters: IntCounterVec,
     /// By `sink` and `cause`.
     pub(crate) failures: IntCounterVec,
-    pub(crate) delivery_seconds: prometheus::HistogramVec,
+    pub(crate) delivery_seconds: HistogramVec,
 }
 
 impl Metrics {
@@ -19,65 +20,43 @@ impl Metrics {
     /// # Errors
     /// If the registry has some of these names already.
     pub fn register(registry: &Registry) -> Result<Self, Error> {
-        let metrics = Self::new()?;
-        let all: [Box<dyn Collector>; 7] = [
-            Box::new(metrics.lag_seconds.clone()),
-            Box::new(metrics.pending.clone()),
-            Box::new(metrics.blocked.clone()),
-            Box::new(metrics.delivered.clone()),
-            Box::new(metrics.dead_letters.clone()),
-            Box::new(metrics.failures.clone()),
-            Box::new(metrics.delivery_seconds.clone()),
-        ];
-        for metric in all {
-            registry.register(metric)?;
-        }
-        Ok(metrics)
-    }
-
-    fn new() -> Result<Self, Error> {
-        let counter =
-            |name: &str, help: &str, labels: &[&str]| IntCounterVec::new(Opts::new(name, help), labels);
-        let seconds = prometheus::HistogramOpts::new(
-            "aesp_audit_sink_delivery_seconds",
-            "Time from sending a batch to the sink's response.",
-        )
-        .buckets(prometheus::exponential_buckets(0.001, 4.0, 9)?);
         Ok(Self {
-            lag_seconds: GaugeVec::new(
-                Opts::new(
-                    "aesp_audit_sink_lag_seconds",
-                    "How long the oldest pending event has waited for the sink.",
-                ),
+            lag_seconds: registry.float_gauge_vec(
+                "aesp_audit_sink_lag_seconds",
+                "How long the oldest pending event has waited for the sink.",
                 &["sink"],
             )?,
-            pending: IntGaugeVec::new(
-                Opts::new(
-                    "aesp_audit_sink_pending_events",
-                    "Buffered events that the sink has not accepted, excluding those not yet read from the log.",
-                ),
+            pending: registry.gauge_vec(
+                "aesp_audit_sink_pending_events",
+                "Buffered events that the sink has not accepted, excluding those not yet read from the log.",
                 &["sink"],
             )?,
-            blocked: IntGaugeVec::new(
-                Opts::new("aesp_audit_sink_blocked", "1 while the sink accepts no events."),
+            blocked: registry.gauge_vec(
+                "aesp_audit_sink_blocked",
+                "1 while the sink accepts no events.",
                 &["sink"],
             )?,
-            delivered: counter(
+            delivered: registry.counter_vec(
                 "aesp_audit_sink_delivered_events_total",
                 "Events that the sink has confirmed.",
                 &["sink"],
             )?,
-            dead_letters: counter(
+            dead_letters: registry.counter_vec(
                 "aesp_audit_sink_dead_letters_total",
                 "Events that the sink rejected permanently.",
                 &["sink"],
             )?,
-            failures: counter(
+            failures: registry.counter_vec(
                 "aesp_audit_sink_failures_total",
                 "Failed batch deliveries, by cause.",
                 &["sink", "cause"],
             )?,
-            delivery_seconds: prometheus::HistogramVec::new(seconds, &["sink"])?,
+            delivery_seconds: registry.histogram_vec(
+                "aesp_audit_sink_delivery_seconds",
+                "Time from sending a batch to the sink's response.",
+                &["sink"],
+                &exponential_buckets(0.001, 4.0, 9)?,
+            )?,
         })
     }
 }
@@ -85,6 +64,6 @@ impl Metrics {
 impl Default for Metrics {
     /// Returns metrics that nobody collects.
     fn default() -> Self {
-        Self::new().expect("names and buckets are constants")
+        Self::register(&Registry::new()).expect("names and buckets are constants")
     }
 }

@@ -1,4 +1,5 @@
-use prometheus::{GaugeVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry};
+use aesp_metrics::Register;
+use prometheus::{GaugeVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry};
 
 /// What is counted about witnesses and anchors. A witness is named as in the configuration: there are few.
 #[derive(Clone, Debug)]
@@ -23,76 +24,54 @@ impl Metrics {
     /// # Errors
     /// If they are registered already.
     pub fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let named = ["witness"];
-        let metrics = Self {
-            leaves: IntCounter::new(
+        Ok(Self {
+            leaves: registry.counter(
                 "aesp_platform_log_leaves_total",
                 "Heads of logs that this node appended to the platform log.",
             )?,
-            size: IntGauge::new(
+            size: registry.gauge(
                 "aesp_platform_log_size",
                 "Leaves of the platform log, on its owner node; 0 elsewhere.",
             )?,
-            damaged: IntCounter::new(
+            damaged: registry.counter(
                 "aesp_platform_log_damaged_total",
                 "Steps that signed nothing because the stored platform log differed from what was signed.",
             )?,
-            cosigned: IntCounterVec::new(
-                Opts::new("aesp_witness_cosigned_total", "Checkpoints that the witness cosigned."),
-                &named,
+            cosigned: registry.counter_vec(
+                "aesp_witness_cosigned_total",
+                "Checkpoints that the witness cosigned.",
+                &["witness"],
             )?,
-            failures: IntCounterVec::new(
-                Opts::new(
-                    "aesp_witness_failures_total",
-                    "Requests to the witness that got no usable response.",
-                ),
+            failures: registry.counter_vec(
+                "aesp_witness_failures_total",
+                "Requests to the witness that got no usable response.",
                 &["witness", "cause"],
             )?,
-            refused: IntCounterVec::new(
-                Opts::new("aesp_witness_refused_total", "Responses of the witness that were not trusted."),
+            refused: registry.counter_vec(
+                "aesp_witness_refused_total",
+                "Responses of the witness that were not trusted.",
                 &["witness", "reason"],
             )?,
-            contradicts: IntGaugeVec::new(
-                Opts::new(
-                    "aesp_witness_contradicts",
-                    "1 while the witness is sent nothing because it reports a conflicting history.",
-                ),
-                &named,
+            contradicts: registry.gauge_vec(
+                "aesp_witness_contradicts",
+                "1 while the witness is sent nothing because it reports a conflicting history.",
+                &["witness"],
             )?,
-            lag: GaugeVec::new(
-                Opts::new(
-                    "aesp_witness_lag_seconds",
-                    "How long there has been a checkpoint that the witness has not cosigned, on the owner node.",
-                ),
-                &named,
+            lag: registry.float_gauge_vec(
+                "aesp_witness_lag_seconds",
+                "How long there has been a checkpoint that the witness has not cosigned, on the owner node.",
+                &["witness"],
             )?,
-            quorum: IntGauge::new(
+            quorum: registry.gauge(
                 "aesp_witness_quorum_missing",
                 "Witnesses that are missing from the quorum, on the owner node; 0 elsewhere.",
             )?,
-            anchored: IntCounter::new("aesp_anchors_total", "Checkpoints that this node anchored.")?,
-            anchor_failures: IntCounter::new(
-                "aesp_anchor_failures_total",
-                "Attempts to anchor that failed.",
-            )?,
-            anchored_size: IntGauge::new(
-                "aesp_anchored_size",
-                "Leaves of the last anchored checkpoint, on the owner node.",
-            )?,
-        };
-        registry.register(Box::new(metrics.leaves.clone()))?;
-        registry.register(Box::new(metrics.size.clone()))?;
-        registry.register(Box::new(metrics.damaged.clone()))?;
-        registry.register(Box::new(metrics.cosigned.clone()))?;
-        registry.register(Box::new(metrics.failures.clone()))?;
-        registry.register(Box::new(metrics.refused.clone()))?;
-        registry.register(Box::new(metrics.contradicts.clone()))?;
-        registry.register(Box::new(metrics.lag.clone()))?;
-        registry.register(Box::new(metrics.quorum.clone()))?;
-        registry.register(Box::new(metrics.anchored.clone()))?;
-        registry.register(Box::new(metrics.anchor_failures.clone()))?;
-        registry.register(Box::new(metrics.anchored_size.clone()))?;
-        Ok(metrics)
+            anchored: registry.counter("aesp_anchors_total", "Checkpoints that this node anchored.")?,
+            anchor_failures: registry
+                .counter("aesp_anchor_failures_total", "Attempts to anchor that failed.")?,
+            anchored_size: registry
+                .gauge("aesp_anchored_size", "Leaves of the last anchored checkpoint, on the owner node.")?,
+        })
     }
 
     /// Shows nothing of the log on a node that does not own it.

@@ -1,6 +1,7 @@
 use std::{fmt, sync::Arc};
 
-use prometheus::{IntCounterVec, Opts, Registry};
+use aesp_metrics::Register;
+use prometheus::{IntCounterVec, Registry};
 
 /// Hears which kind of actor is about to handle a message, in that actor's task.
 pub type BeforeMessage = Arc<dyn Fn(&'static str) + Send + Sync>;
@@ -21,18 +22,26 @@ impl Metrics {
     /// # Errors
     /// If they are registered already.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let counter = |name: &str, help: &str| {
-            let counter = IntCounterVec::new(Opts::new(name, help), &["actor"])?;
-            registry.register(Box::new(counter.clone()))?;
-            Ok::<_, prometheus::Error>(counter)
-        };
         Ok(Self {
-            restarts: counter("aesp_actor_restarts_total", "Actors restarted after a crash.")?,
-            panics: counter("aesp_actor_panics_total", "Panics caught in actors.")?,
-            parks: counter("aesp_actor_parks_total", "Actors parked because their store was unavailable.")?,
-            escalations: counter(
+            restarts: registry.counter_vec(
+                "aesp_actor_restarts_total",
+                "Actors restarted after a crash.",
+                &["actor"],
+            )?,
+            panics: registry.counter_vec(
+                "aesp_actor_panics_total",
+                "Panics caught in actors.",
+                &["actor"],
+            )?,
+            parks: registry.counter_vec(
+                "aesp_actor_parks_total",
+                "Actors parked because their store was unavailable.",
+                &["actor"],
+            )?,
+            escalations: registry.counter_vec(
                 "aesp_actor_escalations_total",
                 "Actors that crashed beyond their intensity.",
+                &["actor"],
             )?,
             before_message: None,
         })

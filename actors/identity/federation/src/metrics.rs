@@ -1,4 +1,5 @@
-use prometheus::{IntCounterVec, Opts, Registry};
+use aesp_metrics::Register;
+use prometheus::{IntCounterVec, Registry};
 
 use crate::Error;
 
@@ -14,13 +15,13 @@ impl Metrics {
     /// # Errors
     /// When they are registered already.
     pub fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let options = Opts::new(
-            "aesp_identity_provider_logins_total",
-            "Logins by identity providers: accepted, or why not.",
-        );
-        let logins = IntCounterVec::new(options, &["outcome"])?;
-        registry.register(Box::new(logins.clone()))?;
-        Ok(Self { logins })
+        Ok(Self {
+            logins: registry.counter_vec(
+                "aesp_identity_provider_logins_total",
+                "Logins by identity providers: accepted, or why not.",
+                &["outcome"],
+            )?,
+        })
     }
 
     pub(crate) fn login(&self, error: Option<&Error>) {

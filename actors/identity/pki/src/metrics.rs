@@ -1,5 +1,6 @@
+use aesp_metrics::Register;
 use aesp_proto::Timestamp;
-use prometheus::{IntCounterVec, IntGaugeVec, Opts, Registry};
+use prometheus::{IntCounterVec, IntGaugeVec, Registry};
 
 /// What is shown of certificates.
 #[derive(Clone)]
@@ -17,30 +18,33 @@ impl Metrics {
     /// # Errors
     /// When the registry has metrics of the same names.
     pub fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let gauge = |name: &str, help: &str, label: &str| IntGaugeVec::new(Opts::new(name, help), &[label]);
-        let counter = |name: &str, help: &str| IntCounterVec::new(Opts::new(name, help), &["outcome"]);
-        let metrics = Self {
-            ends: gauge(
+        Ok(Self {
+            ends: registry.gauge_vec(
                 "aesp_pki_certificate_not_after_seconds",
                 "Earliest certificate expiry, by purpose, Unix time.",
-                "purpose",
+                &["purpose"],
             )?,
-            lists_end: gauge(
+            lists_end: registry.gauge_vec(
                 "aesp_pki_crl_next_update_seconds",
                 "Earliest revocation list expiry, Unix time; after it, certificates of its issuer are refused.",
-                "kind",
+                &["kind"],
             )?,
-            renewals: counter("aesp_pki_renewals_total", "Attempts to renew the node's certificate.")?,
-            fetches: counter("aesp_pki_crl_fetches_total", "Attempts to fetch revocation lists.")?,
-            issued: counter("aesp_pki_runtime_certificates_total", "Runtimes that asked for a certificate.")?,
-        };
-        for gauge in [&metrics.ends, &metrics.lists_end] {
-            registry.register(Box::new(gauge.clone()))?;
-        }
-        for counter in [&metrics.renewals, &metrics.fetches, &metrics.issued] {
-            registry.register(Box::new(counter.clone()))?;
-        }
-        Ok(metrics)
+            renewals: registry.counter_vec(
+                "aesp_pki_renewals_total",
+                "Attempts to renew the node's certificate.",
+                &["outcome"],
+            )?,
+            fetches: registry.counter_vec(
+                "aesp_pki_crl_fetches_total",
+                "Attempts to fetch revocation lists.",
+                &["outcome"],
+            )?,
+            issued: registry.counter_vec(
+                "aesp_pki_runtime_certificates_total",
+                "Runtimes that asked for a certificate.",
+                &["outcome"],
+            )?,
+        })
     }
 
     /// Shows when the first certificate for a purpose ends.

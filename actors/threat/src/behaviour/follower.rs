@@ -9,6 +9,7 @@ use std::{
 use aesp_audit::{Error, Event, Position, Recorder, end_of_log};
 use aesp_cluster::Fence;
 use aesp_follow::{Advance, Follower};
+use aesp_metrics::Register;
 use aesp_proto::{
     Entropy, EventId, PrincipalId, SessionId, TenantId, actions,
     v1::{AuditEvent, AuditLeaf, EventType, Outcome},
@@ -17,7 +18,7 @@ use aesp_storage::{Error as StoreError, Store, Transaction};
 use aesp_supervision::{Jobs, Schedule};
 use async_trait::async_trait;
 use dashmap::DashMap;
-use prometheus::{IntCounterVec, Opts, Registry};
+use prometheus::{IntCounterVec, Registry};
 use tokio::time::Instant;
 
 use super::{
@@ -101,9 +102,11 @@ impl Behaviour {
     /// # Errors
     /// If the metric is registered already.
     pub fn new(wiring: Wiring, registry: &Registry) -> Result<Self, prometheus::Error> {
-        let help = "Findings of unusual behaviour that this node has recorded.";
-        let findings = IntCounterVec::new(Opts::new("aesp_behaviour_findings_total", help), &["finding"])?;
-        registry.register(Box::new(findings.clone()))?;
+        let findings = registry.counter_vec(
+            "aesp_behaviour_findings_total",
+            "Findings of unusual behaviour that this node has recorded.",
+            &["finding"],
+        )?;
         for (_, name, _) in FINDINGS {
             findings.with_label_values(&[name]);
         }

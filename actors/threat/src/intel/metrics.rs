@@ -1,6 +1,7 @@
 //! The metrics of feeds, by `feed`.
 
-use prometheus::{IntCounterVec, IntGaugeVec, Opts, Registry};
+use aesp_metrics::Register;
+use prometheus::{IntCounterVec, IntGaugeVec, Registry};
 
 use super::FeedStatus;
 
@@ -14,23 +15,27 @@ pub(super) struct Metrics {
 
 impl Metrics {
     pub(super) fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let gauge = |name: &str, help: &str| {
-            let gauge = IntGaugeVec::new(Opts::new(name, help), &["feed"])?;
-            registry.register(Box::new(gauge.clone())).map(|()| gauge)
-        };
-        let failures = IntCounterVec::new(
-            Opts::new("aesp_threat_feed_failures_total", "Failed refreshes of the feed."),
-            &["feed"],
-        )?;
-        registry.register(Box::new(failures.clone()))?;
         Ok(Self {
-            indicators: gauge("aesp_threat_feed_indicators", "Indicators in the feed's last good set.")?,
-            skipped: gauge("aesp_threat_feed_skipped", "Entries of that set that aren't used.")?,
-            last_success: gauge(
+            indicators: registry.gauge_vec(
+                "aesp_threat_feed_indicators",
+                "Indicators in the feed's last good set.",
+                &["feed"],
+            )?,
+            skipped: registry.gauge_vec(
+                "aesp_threat_feed_skipped",
+                "Entries of that set that aren't used.",
+                &["feed"],
+            )?,
+            last_success: registry.gauge_vec(
                 "aesp_threat_feed_last_success_timestamp_seconds",
                 "When the feed was last read successfully; 0 for never.",
+                &["feed"],
             )?,
-            failures,
+            failures: registry.counter_vec(
+                "aesp_threat_feed_failures_total",
+                "Failed refreshes of the feed.",
+                &["feed"],
+            )?,
         })
     }
 

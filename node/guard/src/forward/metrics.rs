@@ -1,4 +1,8 @@
-use prometheus::{Histogram, HistogramOpts, IntCounterVec, Opts, Registry};
+use aesp_metrics::Register;
+use prometheus::{Histogram, IntCounterVec, Registry};
+
+const ADDED_SECONDS: [f64; 11] =
+    [0.000_1, 0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.05, 0.25, 1.0, 6.0];
 
 /// What forwarding counts. No label names a node, a tenant or a session.
 #[derive(Clone, Debug)]
@@ -19,26 +23,27 @@ impl Metrics {
     /// # Errors
     /// When the registry has metrics of the same names.
     pub fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let by = |name: &str, help: &str, label: &str| IntCounterVec::new(Opts::new(name, help), &[label]);
-        let added = HistogramOpts::new(
-            "aesp_forward_added_seconds",
-            "Round-trip time added to a request by forwarding.",
-        );
-        let buckets = vec![0.000_1, 0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.05, 0.25, 1.0, 6.0];
-        let metrics = Self {
-            forwarded: by(
+        Ok(Self {
+            forwarded: registry.counter_vec(
                 "aesp_forwarded_requests_total",
                 "Client requests forwarded to another node.",
-                "outcome",
+                &["outcome"],
             )?,
-            again: by("aesp_forward_retries_total", "Forwarded requests that were tried again.", "reason")?,
-            added_seconds: Histogram::with_opts(added.buckets(buckets))?,
-            served: by("aesp_forward_served_total", "Requests served for other nodes.", "outcome")?,
-        };
-        registry.register(Box::new(metrics.forwarded.clone()))?;
-        registry.register(Box::new(metrics.again.clone()))?;
-        registry.register(Box::new(metrics.added_seconds.clone()))?;
-        registry.register(Box::new(metrics.served.clone()))?;
-        Ok(metrics)
+            again: registry.counter_vec(
+                "aesp_forward_retries_total",
+                "Forwarded requests that were tried again.",
+                &["reason"],
+            )?,
+            added_seconds: registry.histogram(
+                "aesp_forward_added_seconds",
+                "Round-trip time added to a request by forwarding.",
+                &ADDED_SECONDS,
+            )?,
+            served: registry.counter_vec(
+                "aesp_forward_served_total",
+                "Requests served for other nodes.",
+                &["outcome"],
+            )?,
+        })
     }
 }

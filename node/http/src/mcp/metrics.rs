@@ -1,4 +1,5 @@
-use prometheus::{IntCounterVec, IntGauge, Opts, Registry};
+use aesp_metrics::Register;
+use prometheus::{IntCounterVec, IntGauge, Registry};
 
 /// What the endpoint counts. No label names a tenant, a session or a tool.
 #[derive(Clone, Debug)]
@@ -13,19 +14,18 @@ pub(super) struct Metrics {
 
 impl Metrics {
     pub(super) fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let by = |name: &str, help: &str, labels: &[&str]| IntCounterVec::new(Opts::new(name, help), labels);
-        let metrics = Self {
-            messages: by(
+        Ok(Self {
+            messages: registry.counter_vec(
                 "aesp_mcp_requests_total",
                 "Requests of MCP clients, by method and revision.",
                 &["method", "revision"],
             )?,
-            refused: by("aesp_mcp_refused_total", "Requests rejected at the MCP endpoint.", &["reason"])?,
-            listening: IntGauge::new("aesp_mcp_listening", "MCP clients listening for changes.")?,
-        };
-        registry.register(Box::new(metrics.messages.clone()))?;
-        registry.register(Box::new(metrics.refused.clone()))?;
-        registry.register(Box::new(metrics.listening.clone()))?;
-        Ok(metrics)
+            refused: registry.counter_vec(
+                "aesp_mcp_refused_total",
+                "Requests rejected at the MCP endpoint.",
+                &["reason"],
+            )?,
+            listening: registry.gauge("aesp_mcp_listening", "MCP clients listening for changes.")?,
+        })
     }
 }

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use aesp_metrics::Register;
 use aesp_node_config::Mcp;
 use aesp_oauth::{Error as Refusal, ErrorKind, Registration, Url, document_address};
 use aesp_outbound::{Endpoint, Http};
 use axum::http::{HeaderMap, Request, StatusCode, header};
 use bytes::Bytes;
-use prometheus::{IntCounterVec, Opts, Registry};
+use prometheus::{IntCounterVec, Registry};
 use quick_cache::sync::Cache;
 use tokio::{sync::Semaphore, time::Instant};
 
@@ -43,10 +44,11 @@ impl Documents {
             http.map(|http| http.bounded(DOCUMENT_BYTES))
         };
         let http = origins.first().map(client).transpose()?;
-        let help = "Lookups of client ID metadata documents, by outcome.";
-        let outcomes =
-            IntCounterVec::new(Opts::new("aesp_oauth_client_documents_total", help), &["outcome"])?;
-        registry.register(Box::new(outcomes.clone()))?;
+        let outcomes = registry.counter_vec(
+            "aesp_oauth_client_documents_total",
+            "Lookups of client ID metadata documents, by outcome.",
+            &["outcome"],
+        )?;
         Ok(Self { origins, http, fetching: Semaphore::new(CONCURRENT), cache: Cache::new(CACHED), outcomes })
     }
 

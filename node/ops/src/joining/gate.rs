@@ -6,12 +6,13 @@ use std::{
     time::Duration,
 };
 
+use aesp_metrics::Register;
 use aesp_node_config::{self as config, Config};
 use aesp_proto::{
     Clock, Entropy, Error, ErrorCode, Timestamp,
     v1::{JoinClusterResponse, SharedFile, SharedSettings},
 };
-use prometheus::{IntCounterVec, Opts, Registry};
+use prometheus::{IntCounterVec, Registry};
 use tokio::time::Instant;
 
 use super::{Throttle, fingerprint};
@@ -53,11 +54,11 @@ impl JoinGate {
         clock: Arc<dyn Clock>,
         entropy: Entropy,
     ) -> anyhow::Result<Self> {
-        let attempts = IntCounterVec::new(
-            Opts::new("aesp_cluster_join_attempts_total", "Attempts to join the cluster with a token."),
+        let attempts = registry.counter_vec(
+            "aesp_cluster_join_attempts_total",
+            "Attempts to join the cluster with a token.",
             &["outcome"],
         )?;
-        registry.register(Box::new(attempts.clone()))?;
         let shares = config.cluster.as_ref().map(|section| Shares::of(config, section)).transpose()?;
         let development = Development::new(config, clock, entropy);
         let client_ca = config.tls.client_ca.clone();

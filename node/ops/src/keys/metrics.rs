@@ -1,5 +1,6 @@
+use aesp_metrics::Register;
 use aesp_storage::KeyHealth;
-use prometheus::{Gauge, IntCounter, IntGauge, Opts, Registry};
+use prometheus::{Gauge, IntCounter, IntGauge, Registry};
 
 /// What is shown of the keys of this node.
 #[derive(Clone)]
@@ -16,37 +17,28 @@ pub struct Metrics {
 impl Metrics {
     /// Creates the metrics and registers them.
     pub fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let gauge = |name: &str, help: &str| IntGauge::with_opts(Opts::new(name, help));
-        let counter = |name: &str, help: &str| IntCounter::with_opts(Opts::new(name, help));
-        let metrics = Self {
+        Ok(Self {
             provider: aesp_keys::Metrics::register(registry)?,
-            up: gauge("aesp_keys_provider_up", "Whether the key provider answered the last request.")?,
-            cached: gauge("aesp_keys_cached_tenants", "Tenants whose keys are in memory.")?,
-            oldest: Gauge::with_opts(Opts::new(
+            up: registry
+                .gauge("aesp_keys_provider_up", "Whether the key provider answered the last request.")?,
+            cached: registry.gauge("aesp_keys_cached_tenants", "Tenants whose keys are in memory.")?,
+            oldest: registry.float_gauge(
                 "aesp_keys_cache_oldest_seconds",
                 "The age of the oldest keys in memory; they are dropped at the configured lifetime.",
-            ))?,
-            rotating: gauge(
+            )?,
+            rotating: registry.gauge(
                 "aesp_keys_rotating_tenants",
                 "Tenants of this node whose old rows are being sealed under a new data key.",
             )?,
-            resealed: counter(
+            resealed: registry.counter(
                 "aesp_keys_resealed_rows_total",
                 "Rows that this node sealed under a new data key.",
             )?,
-            rewrapped: counter(
+            rewrapped: registry.counter(
                 "aesp_keys_rewrapped_tenants_total",
                 "Tenants whose keys this node wrapped under a new master key.",
             )?,
-        };
-        for one in [&metrics.up, &metrics.cached, &metrics.rotating] {
-            registry.register(Box::new(one.clone()))?;
-        }
-        for one in [&metrics.resealed, &metrics.rewrapped] {
-            registry.register(Box::new(one.clone()))?;
-        }
-        registry.register(Box::new(metrics.oldest.clone()))?;
-        Ok(metrics)
+        })
     }
 
     /// Returns the counters of the provider itself.
