@@ -7,7 +7,7 @@ mod made;
 use std::{collections::BTreeSet, error::Error, path::PathBuf, sync::Arc, time::Duration};
 
 use aesp_audit::{Filter, Options, Query, Recorder, words};
-use aesp_proto::{Clock, ManualClock, Timestamp, v1::Outcome};
+use aesp_proto::{Clock, ManualClock, TenantId, Timestamp, v1::Outcome};
 use aesp_search::{GroupBy, Index, Metrics, Question, Step};
 use futures::future::try_join_all;
 use tokio::time::Instant;
@@ -31,6 +31,17 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let folder = tempfile::tempdir_in(&base)?;
     let made = Made::new(folder.path()).await?;
 
+    write_events(&made, events).await?;
+    let index = Index::new(made.store.clone(), Metrics::unregistered()?);
+    build_index(&index, &made).await?;
+
+    println!("goals at 10 million: p95 of a page 50 ms, a count by hour and outcome 500 ms");
+    measure_searches(&index, made.tenant, events).await?;
+    measure_counts(&index, made.tenant).await
+}
+
+/// Appends `events` events, spread evenly over the days.
+async fn write_events(made: &Made, events: u64) -> Result<(), Box<dyn Error>> {
     let clock = Arc::new(ManualClock::new(Timestamp(START)));
     let at = Arc::clone(&clock) as Arc<dyn Clock>;
     let options = Options { batch_bytes: 3_000_000, ..Options::default() };
@@ -47,8 +58,10 @@ async fn main() -> Result<(), Box<dyn Error>> {
     }
     writers.stop().await;
     println!("{events} events written in {:.1} s", begun.elapsed().as_secs_f64());
+    Ok(())
+}
 
-    let index = Index::new(made.store.clone(), Metrics::unregistered()?);
+async fn build_index(index: &Index, made: &Made) -> Result<(), Box<dyn Error>> {
     let begun = Instant::now();
     let cpu = cpu_seconds()?;
     while index.advance(made.tenant, made.fence).await? == Step::More {}
@@ -59,11 +72,17 @@ async fn main() -> Result<(), Box<dyn Error>> {
         status.events as f64 / begun.elapsed().as_secs_f64(),
         (cpu_seconds()? - cpu) * 1e6 / status.events as f64
     );
+    Ok(())
+}
 
-    type Makes = Box<dyn Fn(u64) -> Filter>;
+/// Makes the filter of a round.
+type MakeFilter = Box<dyn Fn(u64) -> Filter>;
+
+/// Returns the searches to measure in a log of `events` events, each with its name.
+fn searches(events: u64) -> [(&'static str, MakeFilter); 6] {
     let number = move |round: u64| round.wrapping_mul(0x9e37_79b9_7f4a_7c15) % events;
     let none = Filter::default;
-    let searches: [(&str, Makes); 6] = [
+    [
         (
             "a correlation id",
             Box::new(move |round| Filter {
@@ -102,19 +121,25 @@ async fn main() -> Result<(), Box<dyn Error>> {
             "what is nowhere",
             Box::new(move |round| Filter { words: BTreeSet::from([format!("nowhere{round}")]), ..none() }),
         ),
-    ];
-    println!("goals at 10 million: p95 of a page 50 ms, a count by hour and outcome 500 ms");
-    for (what, filter) in &searches {
+    ]
+}
+
+async fn measure_searches(index: &Index, tenant: TenantId, events: u64) -> Result<(), Box<dyn Error>> {
+    for (what, filter) in searches(events) {
         let mut times = Vec::new();
         let mut found = 0;
         for round in 0..ROUNDS {
-            let query = Query { filter: filter(round), newest_first: true, ..Query::new(made.tenant) };
+            let query = Query { filter: filter(round), newest_first: true, ..Query::new(tenant) };
             let begun = Instant::now();
             found += index.search(&query).await?.page.events.len();
             times.push(begun.elapsed());
         }
         show(&format!("first page of {what} ({:.1} events)", found as f64 / ROUNDS as f64), times);
     }
+    Ok(())
+}
+
+async fn measure_counts(index: &Index, tenant: TenantId) -> Result<(), Box<dyn Error>> {
     let counts: [(&str, Vec<GroupBy>); 2] = [
         ("hour and outcome", vec![GroupBy::Hour, GroupBy::Outcome]),
         ("principal", vec![GroupBy::Principal]),
@@ -122,14 +147,14 @@ async fn main() -> Result<(), Box<dyn Error>> {
     for (what, by) in counts {
         let mut times = Vec::new();
         let mut lines = 0;
-        // That by principals takes seconds.
+        // A count by principal takes seconds, so it runs once.
         for _ in 0..if by == [GroupBy::Principal] { 1 } else { 10 } {
             let begun = Instant::now();
             let mut cursor = String::new();
             loop {
                 let by = by.clone();
                 let filter = Filter::default();
-                let question = Question { tenant: made.tenant, start: None, end: None, filter, by, cursor };
+                let question = Question { tenant, start: None, end: None, filter, by, cursor };
                 let answer = index.statistics(&question).await?;
                 lines = answer.groups.len();
                 cursor = answer.next_cursor;
