@@ -342,7 +342,7 @@ impl Reader<'_> {
 
         let incidents = pages(store, move |tx, cursor| {
             Box::pin(async move {
-                let found = aesp_threat::incidents(tx, tenant, false, (cursor.parse().ok(), PAGE)).await?;
+                let found = aesp_threat::incidents(tx, tenant, false, cursor.parse().ok(), PAGE).await?;
                 Ok((found.incidents, found.next_cursor))
             })
         });

@@ -292,7 +292,7 @@ impl Compliance {
             aesp_tenant::config_set(tx, tenant, key, value, *version, (by, now, &comment)).await?;
         }
         if let Some((version, policy)) = &plan.retention {
-            aesp_retention::set_policy(tx, tenant, policy, &wiring.retention, *version, (by, now)).await?;
+            aesp_retention::set_policy(tx, tenant, policy, &wiring.retention, *version, by, now).await?;
         }
         if let Some(repeat_days) = plan.review_every_days {
             let review = aesp_governance::Plan {

@@ -124,8 +124,10 @@ impl Compliance {
     /// `INVALID_REQUEST` for a period that is empty or has too many results; those of the store and the audit log.
     pub async fn report(
         &self,
-        (tenant, framework): (TenantId, &Framework),
-        (start_ms, end_ms): (i64, i64),
+        tenant: TenantId,
+        framework: &Framework,
+        start_ms: i64,
+        end_ms: i64,
         format: Option<Format>,
         keys: &v1::GetLogKeysResponse,
     ) -> Result<v1::ComplianceReport, Error> {

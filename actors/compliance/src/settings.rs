@@ -130,7 +130,8 @@ impl Settings {
     /// `NOT_FOUND`, `INVALID_REQUEST`.
     pub fn add_exception(
         &mut self,
-        (tenant, owner): (TenantId, PrincipalId),
+        tenant: TenantId,
+        owner: PrincipalId,
         asked: &v1::AddComplianceExceptionRequest,
         now: Timestamp,
     ) -> Result<(), Error> {

@@ -97,7 +97,8 @@ impl Budget {
         wire: &v1::BudgetDefinition,
         before: Option<&Self>,
         settings: &Settings,
-        (now, entropy): (Timestamp, &Entropy),
+        now: Timestamp,
+        entropy: &Entropy,
     ) -> Result<Self, Error> {
         let is_plain = wire.name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
         if !is_plain || !(1..=64).contains(&wire.name.len()) {
@@ -306,7 +307,8 @@ fn scope(wire: &v1::BudgetDefinition) -> Result<(Scope, String), Error> {
 pub async fn put_budget(
     tx: &Transaction,
     tenant: TenantId,
-    (before, budget): (Option<&Budget>, &Arc<Budget>),
+    before: Option<&Budget>,
+    budget: &Arc<Budget>,
     opening: &[(String, Micros)],
 ) -> Result<(), Error> {
     let key = tx.blind(tenant, Kind::BUDGET, &budget.name).await?;
@@ -365,7 +367,8 @@ pub async fn budgets(
     tx: &Transaction,
     costs: &Snapshot,
     asked: &v1::ListBudgetsRequest,
-    (cursor, limit): (&str, usize),
+    cursor: &str,
+    limit: usize,
     now: Timestamp,
 ) -> Result<v1::ListBudgetsResponse, Error> {
     let mut page = match asked.name.as_str() {

@@ -171,7 +171,8 @@ impl Costs {
     pub async fn chargeback(
         &self,
         costs: &Snapshot,
-        (start_ms, end_ms): (i64, i64),
+        start_ms: i64,
+        end_ms: i64,
     ) -> Result<v1::TenantCosts, Error> {
         let asked = v1::GetUsageReportRequest {
             start_ms,

@@ -119,12 +119,11 @@ impl Cluster {
         };
         let before = self.view.budget("all").ok().map(|budget| &**budget);
         let budget = &Arc::new(
-            Budget::from_wire(&wire, before, self.view.settings(), (self.clock.now(), &self.entropy))
-                .unwrap(),
+            Budget::from_wire(&wire, before, self.view.settings(), self.clock.now(), &self.entropy).unwrap(),
         );
         let update = self.store.run_borrowing(|tx| {
             Box::pin(async move {
-                put_budget(tx, TENANT, (before, budget), &[]).await?;
+                put_budget(tx, TENANT, before, budget, &[]).await?;
                 Ok::<_, Error>(Update::read(tx, &tx.changes_since(TENANT, None).await?).await?)
             })
         });
@@ -278,7 +277,7 @@ async fn play(steps: Vec<Step>) {
     let asked = &Default::default();
     let now = cluster.clock.now();
     let listed =
-        cluster.store.run_borrowing(|tx| Box::pin(budgets(tx, view, asked, ("", 1), now))).await.unwrap();
+        cluster.store.run_borrowing(|tx| Box::pin(budgets(tx, view, asked, "", 1, now))).await.unwrap();
     assert_eq!((report.total_micros, listed.budgets[0].spent_micros), (spent, spent));
 }
 

@@ -110,7 +110,8 @@ impl Costs {
     pub async fn record_usage(
         &self,
         costs: &Snapshot,
-        (usage, key): (&v1::AccountingEvent, &str),
+        usage: &v1::AccountingEvent,
+        key: &str,
         mut to: Attribution,
         mut events: Vec<Event>,
     ) -> Result<v1::RecordUsageResponse, Error> {

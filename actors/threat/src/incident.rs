@@ -136,7 +136,8 @@ pub async fn incidents(
     tx: &Transaction,
     tenant: TenantId,
     closed: bool,
-    (before, limit): (Option<IncidentId>, usize),
+    before: Option<IncidentId>,
+    limit: usize,
 ) -> Result<v1::ListIncidentsResponse, Error> {
     let scan = Scan { after: before.as_ref().map(encode), limit, reverse: true, ..Scan::default() };
     let rows = tx.scan::<Incident>(tenant, scan).await?;
@@ -151,15 +152,29 @@ pub async fn incidents(
     })
 }
 
+/// A change to an incident.
+#[derive(Clone, Copy, Debug)]
+pub struct IncidentUpdate<'a> {
+    /// The new owner, if it changes.
+    pub owner: Option<PrincipalId>,
+    /// The new state; empty if it stays.
+    pub state: &'a str,
+    /// A note for the timeline; may be empty.
+    pub note: &'a str,
+}
+
 /// Sets the owner and state of an incident and adds a note, as far as they are given. `event` is the record of that.
 ///
 /// # Errors
 /// `NOT_FOUND`, `INVALID_REQUEST`; the store's.
 pub async fn update_incident(
     tx: &Transaction,
-    (id, owner, state, note): (IncidentId, Option<PrincipalId>, &str, &str),
-    (event, at): (&aesp_audit::Event, Timestamp),
+    id: IncidentId,
+    update: IncidentUpdate<'_>,
+    event: &aesp_audit::Event,
+    at: Timestamp,
 ) -> Result<v1::Incident, Error> {
+    let IncidentUpdate { owner, state, note } = update;
     let mut incident = Incident::load(tx, event.tenant, id).await?;
     let changes = [
         ("owner", owner.map(|id| id.to_string()).unwrap_or_default()),

@@ -15,7 +15,7 @@ mod responder;
 mod settings;
 mod values;
 
-pub use incident::{incident, incidents, update_incident};
+pub use incident::{IncidentUpdate, incident, incidents, update_incident};
 pub use measure::{Action, Attempt, Measure, Snapshot};
 pub(crate) use playbook::Playbook;
 pub use playbook::PlaybookNames;

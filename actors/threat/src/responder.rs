@@ -92,7 +92,10 @@ fn conflict(message: impl Into<String>) -> Error {
 impl Responder {
     /// Creates it, and starts the job that ends expired actions and calls webhooks again.
     pub fn start(
-        (store, recorder, clock, entropy): (Store, Recorder, Arc<dyn Clock>, Entropy),
+        store: Store,
+        recorder: Recorder,
+        clock: Arc<dyn Clock>,
+        entropy: Entropy,
         host: Arc<dyn Host>,
         jobs: &Jobs,
         ownership: &Ownership,

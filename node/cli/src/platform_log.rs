@@ -259,7 +259,7 @@ impl VerifyAnchors {
             misfit(&anchor.name, &format!("the platform log gives no proof: {}", status.message()))
         })?;
         let proof: Vec<Hash> = hashes(&proof.get_ref().proof)?;
-        if is_consistent((from.size, &from.root), (to.size, &to.root), &proof) {
+        if is_consistent(from.size, &from.root, to.size, &to.root, &proof) {
             return Ok(());
         }
         Err(misfit(&anchor.name, &format!("its tree does not lead to the one of {} leaves", to.size)))

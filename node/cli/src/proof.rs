@@ -191,7 +191,7 @@ impl Consistency {
         let proof = answer.get_ref();
         let from = hash(&proof.from_root)?;
         let to = hash(&proof.to_root)?;
-        if !is_consistent((proof.from_size, &from), (proof.to_size, &to), &hashes(&proof.proof)?) {
+        if !is_consistent(proof.from_size, &from, proof.to_size, &to, &hashes(&proof.proof)?) {
             return Err(bad("the proof does not show that one tree is a prefix of the other"));
         }
         self.trusted

@@ -2,7 +2,7 @@ use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use aesp_backup::{
     Point, Scope, Version,
-    ops::{Destination, Location, Wanted, restore, restore_fdb},
+    ops::{Destination, FdbWanted, Location, Wanted, restore, restore_fdb},
 };
 use aesp_node_config::{Config, Engine};
 use aesp_proto::{Entropy, SystemClock, TenantId, Timestamp};
@@ -113,11 +113,9 @@ impl Restore {
         let mut bar = progress::Steps::default();
         let clock = Arc::new(SystemClock);
         let entropy = Entropy::from_system();
+        let wanted = FdbWanted { at: self.at, scope, to: &to };
         let restored =
-            restore_fdb(&settings, (self.at, scope), &to, provider, clock, &entropy, &mut |step| {
-                bar.show(step)
-            })
-            .await;
+            restore_fdb(&settings, wanted, provider, clock, &entropy, &mut |step| bar.show(step)).await;
         bar.finish();
         let outcome = restored?;
         let took = started.elapsed();

@@ -274,9 +274,8 @@ async fn import_tenant(
     };
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     let entropy = Entropy::from_system();
-    let at = (clock, &entropy);
-    let imported =
-        logical::import_tenant(&mut input, (&store, &*key), at, NODE_WATCH_TIME, adopt, on_progress).await;
+    let target = logical::TenantTarget { store: &store, provider: &*key, watch_for: NODE_WATCH_TIME, adopt };
+    let imported = logical::import_tenant(&mut input, target, clock, &entropy, on_progress).await;
     bar.finish_and_clear();
     let (exported, arrived) = imported?;
     record(&store, "store.import", &format!("tenant:{tenant}"), file).await?;

@@ -101,7 +101,7 @@ async fn connect(ctx: &Context, one: &Report, other: &Report) -> Result<(), Fail
     let request = v1::GetConsistencyProofRequest { tenant_id, from_size: from.size, to_size: to.size };
     let answer = ctx.client()?.audit().get_consistency_proof(request).await?.into_inner();
     let proof: Option<Vec<Hash>> = answer.proof.iter().map(|hash| hash.as_slice().try_into().ok()).collect();
-    if proof.is_some_and(|proof| is_consistent((from.size, &from.root), (to.size, &to.root), &proof)) {
+    if proof.is_some_and(|proof| is_consistent(from.size, &from.root, to.size, &to.root, &proof)) {
         return Ok(());
     }
     Err(apart("the Host's proof does not lead from the one root to the other"))

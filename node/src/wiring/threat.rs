@@ -47,8 +47,16 @@ pub(super) fn start(
     let recorder = node.recorder.clone();
     let entropy = node.entropy.clone();
     let ownership = node.cluster.ownership();
-    let handles = (store.clone(), recorder.clone(), Arc::clone(&node.clock), entropy.clone());
-    let responder = Responder::start(handles, host.clone(), &node.jobs, &ownership);
+    let clock = Arc::clone(&node.clock);
+    let responder = Responder::start(
+        store.clone(),
+        recorder.clone(),
+        clock,
+        entropy.clone(),
+        host.clone(),
+        &node.jobs,
+        &ownership,
+    );
     let places = config.threat.places.as_deref().map(Places::open).transpose().context("threat.places")?;
     let wiring = behaviour::Wiring { store, recorder, entropy, tenants: host, places: places.map(Arc::new) };
     feeds.start(&node.jobs, &ownership);

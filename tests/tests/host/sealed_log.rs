@@ -106,7 +106,7 @@ async fn a_killed_owner_node_is_followed_by_one_that_seals_on() {
         let proof = trio.administrator.audit().get_consistency_proof(request).await.unwrap().into_inner();
         assert_eq!(proof.from_root, root, "size {from}");
         assert_eq!(proof.to_root, newest.root);
-        assert!(is_consistent((from, &root), (newest.size, &newest.root), &hashes(&proof.proof)));
+        assert!(is_consistent(from, &root, newest.size, &newest.root, &hashes(&proof.proof)));
     }
 }
 

@@ -24,8 +24,10 @@ use tokio_util::sync::CancellationToken;
 struct Counts {
     store: Store,
     seen: Mutex<BTreeMap<TenantId, usize>>,
-    /// Steps of this tenant that fail before one succeeds.
-    fails: Mutex<(TenantId, u32)>,
+    /// The tenant whose steps fail.
+    failing: TenantId,
+    /// How many of its steps fail before one succeeds.
+    failures: Mutex<u32>,
 }
 
 #[async_trait]
@@ -37,9 +39,9 @@ impl Follower for Counts {
     async fn advance(&self, tenant: TenantId, fence: Fence) -> Result<Advance, Error> {
         self.store.run(move |tx| Box::pin(async move { fence.check(tx).await })).await?;
         let fails = {
-            let mut fails = self.fails.lock().unwrap();
-            let left = if fails.0 == tenant { fails.1 } else { 0 };
-            fails.1 -= left.min(1);
+            let mut failures = self.failures.lock().unwrap();
+            let left = if self.failing == tenant { *failures } else { 0 };
+            *failures -= left.min(1);
             left
         };
         // A panic is a failure like another.
@@ -96,9 +98,13 @@ impl World {
         recorder.append(vec![event]).await.unwrap();
     }
 
-    fn follow(&self, recorder: &Recorder, fails: (TenantId, u32)) -> Arc<Counts> {
-        let follower =
-            Arc::new(Counts { store: self.store.clone(), seen: Mutex::default(), fails: Mutex::new(fails) });
+    fn follow(&self, recorder: &Recorder, failing: TenantId, failures: u32) -> Arc<Counts> {
+        let follower = Arc::new(Counts {
+            store: self.store.clone(),
+            seen: Mutex::default(),
+            failing,
+            failures: Mutex::new(failures),
+        });
         Following::start(
             self.store.clone(),
             self.ownership.clone(),
@@ -138,7 +144,7 @@ async fn what_any_process_commits_is_followed() {
     let (own, _writers) = world.recorder().await;
     let (others, _writers) = world.recorder().await;
     world.record(&own, before).await;
-    let follower = world.follow(&own, (before, 0));
+    let follower = world.follow(&own, before, 0);
     sees(&follower, before, 1).await;
     world.record(&own, during).await;
     sees(&follower, during, 1).await;
@@ -152,7 +158,7 @@ async fn a_step_that_fails_or_panics_is_made_again() {
     let bad = world.tenant().await;
     let good = world.tenant().await;
     let (recorder, _writers) = world.recorder().await;
-    let follower = world.follow(&recorder, (bad, 3));
+    let follower = world.follow(&recorder, bad, 3);
     world.record(&recorder, bad).await;
     world.record(&recorder, good).await;
     sees(&follower, good, 1).await;
@@ -169,7 +175,7 @@ async fn a_shard_that_comes_later_is_looked_at_whole() {
     let mut others = world.ownership.shards().to_vec();
     others[shard] = Shard { held: Held::No, ..others[shard] };
     world.ownership.replace(others.into());
-    let follower = world.follow(&recorder, (tenant, 0));
+    let follower = world.follow(&recorder, tenant, 0);
     world.record(&recorder, tenant).await;
     // The feed was read past it.
     world.record(&recorder, TenantId::PLATFORM).await;
@@ -194,7 +200,7 @@ async fn old_news_are_cleared_and_followers_that_missed_them_are_notified() {
     };
     assert_eq!(news, [feed::News { tenant, at: Timestamp(1_000_000) }]);
     world.clock.advance(Duration::from_secs(3_600));
-    let follower = world.follow(&recorder, (tenant, 0));
+    let follower = world.follow(&recorder, tenant, 0);
     let cleared = async {
         while since(feed::Cursor::default()).await != feed::Since::Missed {
             sleep(Duration::from_millis(5)).await;

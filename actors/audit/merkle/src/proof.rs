@@ -117,7 +117,7 @@ fn root_of(range: &Range<u64>, tiles: &Tiles) -> Option<Hash> {
 ///
 /// Source: RFC 9162 §2.1.4.2.
 #[must_use]
-pub fn is_consistent((from, from_root): (u64, &Hash), (to, to_root): (u64, &Hash), proof: &[Hash]) -> bool {
+pub fn is_consistent(from: u64, from_root: &Hash, to: u64, to_root: &Hash, proof: &[Hash]) -> bool {
     if from == 0 || from >= to {
         return from > 0 && from == to && from_root == to_root && proof.is_empty();
     }
@@ -213,7 +213,7 @@ mod tests {
                 let proof = make(&Needs::consistency(from, size).unwrap(), &tiles).unwrap();
                 assert_eq!(proof, subproof(from as usize, leaves, true), "{from} to {size}");
                 let old = root(&all[..from as usize]);
-                assert!(is_consistent((from, &old), (size, &tree.root()), &proof), "{from} to {size}");
+                assert!(is_consistent(from, &old, size, &tree.root(), &proof), "{from} to {size}");
             }
         }
         assert_eq!(
@@ -240,17 +240,17 @@ mod tests {
             let from = from.index(size as usize - 1) as u64 + 1;
             let old = root(&all[..from as usize]);
             let proof = make(&Needs::consistency(from, size).unwrap(), &tiles).unwrap();
-            prop_assert!(is_consistent((from, &old), (size, &whole), &proof));
-            prop_assert!(!is_consistent((from, &whole), (size, &whole), &proof));
-            prop_assert!(!is_consistent((from, &old), (size, &old), &proof));
+            prop_assert!(is_consistent(from, &old, size, &whole, &proof));
+            prop_assert!(!is_consistent(from, &whole, size, &whole, &proof));
+            prop_assert!(!is_consistent(from, &old, size, &old, &proof));
             let at = flip.index(proof.len());
             let mut other = proof.clone();
             other[at][0] ^= 1;
-            prop_assert!(!is_consistent((from, &old), (size, &whole), &other));
+            prop_assert!(!is_consistent(from, &old, size, &whole, &other));
             other.remove(at);
-            prop_assert!(!is_consistent((from, &old), (size, &whole), &other));
+            prop_assert!(!is_consistent(from, &old, size, &whole, &other));
             let longer = [proof.as_slice(), &[whole]].concat();
-            prop_assert!(!is_consistent((from, &old), (size, &whole), &longer));
+            prop_assert!(!is_consistent(from, &old, size, &whole, &longer));
         }
     }
 }

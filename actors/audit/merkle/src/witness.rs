@@ -97,7 +97,7 @@ pub fn goes_on(seen: Option<Seen>, old: u64, head: &Checkpoint, proof: &[Hash]) 
         return Err(Refusal::Fork);
     }
     let follows = match seen.filter(|seen| seen.size > 0) {
-        Some(Seen { size, root }) => is_consistent((size, &root), (head.size, &head.root), proof),
+        Some(Seen { size, root }) => is_consistent(size, &root, head.size, &head.root, proof),
         // Every tree goes on from the empty one, without a proof.
         None => proof.is_empty() && (head.size > 0 || head.root == crate::empty_root()),
     };

@@ -104,7 +104,8 @@ pub async fn erase(
     tenant: TenantId,
     principal: PrincipalId,
     reason: &str,
-    (by, now): (PrincipalId, Timestamp),
+    by: PrincipalId,
+    now: Timestamp,
 ) -> Result<Erased, Error> {
     check_reason(reason)?;
     // An erasure must succeed on a full store, too.

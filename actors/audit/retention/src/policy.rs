@@ -88,7 +88,8 @@ pub async fn set_policy(
     new: &NewPolicy,
     limits: &Limits,
     expected: u64,
-    (by, now): (PrincipalId, Timestamp),
+    by: PrincipalId,
+    now: Timestamp,
 ) -> Result<RetentionPolicy, Error> {
     check(new, limits)?;
     let before = policy(tx, tenant).await?;

@@ -75,7 +75,7 @@ impl Sealed {
         let tiles = self.tiles(tx, &[&whole, &since]).await?;
         let root = whole.hashes(&tiles).and_then(|hashes| hashes.first().copied()).ok_or_else(damaged)?;
         let proof = since.hashes(&tiles).ok_or_else(damaged)?;
-        if is_consistent((size, &root), (self.head.size, &self.head.root), &proof) {
+        if is_consistent(size, &root, self.head.size, &self.head.root, &proof) {
             Ok(root)
         } else {
             Err(damaged())
@@ -116,7 +116,7 @@ impl Sealed {
         let tiles = self.tiles(tx, &[&needs]).await?;
         let proof =
             needs.hashes(&tiles).ok_or_else(|| Error::Damaged("a tile of the proof is cut".into()))?;
-        if !is_consistent((from, &from_root), (to, &to_root), &proof) {
+        if !is_consistent(from, &from_root, to, &to_root, &proof) {
             return Err(Error::Damaged(format!("the tiles give no proof from size {from} to size {to}")));
         }
         let origin = self.head.origin.clone();

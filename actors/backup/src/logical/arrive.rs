@@ -16,9 +16,22 @@ use super::{
 };
 use crate::restore_epoch::{self, Arrival, GAP, Stage};
 
-/// What takes a tenant in whose rows are there: makes it known to the platform. Runs in a transaction, so perhaps several times.
+/// Registers a tenant with the platform once its rows are written. Runs in a transaction, so perhaps several times.
 pub type Adopt<'a> =
     &'a (dyn for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<(), aesp_proto::Error>> + Sync);
+
+/// Where a tenant is imported to.
+#[derive(Clone, Copy)]
+pub struct TenantTarget<'a> {
+    /// The store, whose nodes are stopped.
+    pub store: &'a Store,
+    /// Unwraps the keys of the export.
+    pub provider: &'a dyn KeyProvider,
+    /// How long node rows are watched for a live node.
+    pub watch_for: Duration,
+    /// Registers the tenant with the platform.
+    pub adopt: Adopt<'a>,
+}
 
 /// A tenant that was imported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,22 +42,22 @@ pub struct Arrived {
     pub log_epoch: u32,
 }
 
-/// Writes the export of one tenant into a store that others live in, and whose nodes are stopped. Nothing is written of an export
+/// Writes the export of one tenant into a store that has other tenants, and whose nodes are stopped. Nothing is written of an export
 /// that [`check`] refuses. One that was cut off locks nodes out of the store; repeating it completes it.
 ///
 /// Its revision starts above all old ones, its audit log goes on with an event `store.restored` in a later log epoch, and the keys
-/// that signed it elsewhere are noted. `watch_for` is how long node rows are watched for a live node.
+/// that signed it elsewhere are noted.
 ///
 /// # Errors
-/// Those of [`check`]; [`Error::WholeStore`], [`Error::TenantExists`], what `adopt` says; the store's and the audit log's.
+/// Those of [`check`]; [`Error::WholeStore`], [`Error::TenantExists`], those of [`TenantTarget::adopt`]; the store's and the audit log's.
 pub async fn import_tenant(
     file: &mut (impl Read + Seek + Send),
-    (store, provider): (&Store, &dyn KeyProvider),
-    (clock, entropy): (Arc<dyn Clock>, &Entropy),
-    watch_for: Duration,
-    adopt: Adopt<'_>,
+    target: TenantTarget<'_>,
+    clock: Arc<dyn Clock>,
+    entropy: &Entropy,
     on_progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<(Exported, Arrived), Error> {
+    let TenantTarget { store, provider, watch_for, adopt } = target;
     let exported = check(file, provider).await?;
     let Some(header) = exported.header.tenant.clone() else { return Err(Error::WholeStore) };
     let keys = audit_keys(&header)?;

@@ -24,7 +24,7 @@ mod tests;
 #[cfg(any(test, fuzzing))]
 pub(crate) use self::import::read_unchecked;
 pub use self::{
-    arrive::{Adopt, Arrived, import_tenant},
+    arrive::{Adopt, Arrived, TenantTarget, import_tenant},
     error::Error,
     export::{Exported, Source, TenantSource, Wrapping, export},
     import::{check, import},

@@ -44,7 +44,7 @@ pub async fn drill(
     let started = Instant::now();
     let mut reached = Reached::default();
     let outcome = attempt(place, scratch, options, clock, entropy, at, &mut reached, on_progress).await;
-    Drilled::ended((at, started), reached, outcome)
+    Drilled::ended(at, started, reached, outcome)
 }
 
 async fn attempt(
@@ -83,7 +83,8 @@ pub(super) struct Reached {
 impl Drilled {
     /// Judges a drill that began at these times and ends now.
     pub(super) fn ended(
-        (at, started): (Timestamp, Instant),
+        at: Timestamp,
+        started: Instant,
         reached: Reached,
         outcome: Result<Found, Error>,
     ) -> Self {

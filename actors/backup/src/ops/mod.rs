@@ -20,7 +20,7 @@ pub use self::{
     archive::{Location, audit_archive},
     drill::{Drilled, drill},
     error::Error,
-    fdb::{Destination, FdbLive, drill as drill_fdb, restore as restore_fdb},
+    fdb::{Destination, FdbLive, FdbWanted, drill as drill_fdb, restore as restore_fdb},
     leader::Wiring,
     live::Backups,
     logs::attach_cold_archive,

@@ -23,12 +23,12 @@ async fn priced(rows: &str, amount: i64) -> Pipeline {
     let rates = sheet::rates(&format!("tool,unit,price,charge\n{rows}"), "USD").expect("is a card");
     let card = &RateCard { rates, ..Default::default() };
     let budget = BudgetDefinition { name: "all".into(), amount, auto_shutdown: true, ..Default::default() };
-    let budget = Budget::from_wire(&budget, None, &Settings::default(), (now, &Entropy::from_seed(1)));
+    let budget = Budget::from_wire(&budget, None, &Settings::default(), now, &Entropy::from_seed(1));
     let budget = &Arc::new(budget.expect("is a budget"));
     let stored = pipeline.store.run_borrowing(|tx| {
         Box::pin(async move {
             aesp_cost::add_card(tx, TENANT, card, now).await?;
-            aesp_cost::put_budget(tx, TENANT, (None, budget), &[]).await
+            aesp_cost::put_budget(tx, TENANT, None, budget, &[]).await
         })
     });
     stored.await.expect("is stored");
@@ -52,7 +52,7 @@ async fn budget(pipeline: &Pipeline) -> (i64, i64) {
     let asked = &ListBudgetsRequest::default();
     let listed = pipeline
         .store
-        .run_borrowing(|tx| Box::pin(aesp_cost::budgets(tx, &view.costs, asked, ("", 1), SystemClock.now())));
+        .run_borrowing(|tx| Box::pin(aesp_cost::budgets(tx, &view.costs, asked, "", 1, SystemClock.now())));
     let listed: Result<_, Error> = listed.await;
     let status = &listed.expect("is read").budgets[0];
     (status.spent_micros, status.held_micros)

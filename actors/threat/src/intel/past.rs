@@ -44,19 +44,20 @@ impl Past {
             let page =
                 self.wiring.store.run(move |tx| Box::pin(tx.scan::<Bucket>(tenant, scan.clone()))).await?;
             for (key, row) in &page {
+                let (table, bucket) = *key;
                 let is_due = |seen: &Sighting| {
-                    now.since(seen.at) > KEPT || unreported(&self.intel, key.0, seen, now).is_some()
+                    now.since(seen.at) > KEPT || unreported(&self.intel, table, seen, now).is_some()
                 };
                 if row.0.iter().any(is_due) {
                     let intel = self.intel.clone();
                     let entropy = self.wiring.entropy.clone();
-                    let key = *key;
                     let recorded = self.wiring.recorder.record_for(tenant, move |tx| {
                         let intel = intel.clone();
                         let entropy = entropy.clone();
                         Box::pin(async move {
                             fence.check(tx).await?;
-                            Ok::<_, Error>(((), settle(tx, tenant, key, &intel, &entropy, now).await?))
+                            let events = settle(tx, tenant, table, bucket, &intel, &entropy, now).await?;
+                            Ok::<_, Error>(((), events))
                         })
                     });
                     recorded.await?;
@@ -84,17 +85,19 @@ fn unreported(intel: &Intel, table: u8, seen: &Sighting, now: Timestamp) -> Opti
 async fn settle(
     tx: &Transaction,
     tenant: TenantId,
-    key: (u8, u16),
+    table: u8,
+    bucket: u16,
     intel: &Intel,
     entropy: &Entropy,
     now: Timestamp,
 ) -> Result<Vec<Event>, aesp_storage::Error> {
+    let key = (table, bucket);
     let mut row = tx.get::<Bucket>(tenant, &key).await?.unwrap_or_default();
     row.0.retain(|seen| now.since(seen.at) <= KEPT);
-    let side = if key.0 == SOURCE { "source" } else { "destination" };
+    let side = if table == SOURCE { "source" } else { "destination" };
     let mut events = Vec::new();
     for seen in &mut row.0 {
-        while let Some(hit) = unreported(intel, key.0, seen, now) {
+        while let Some(hit) = unreported(intel, table, seen, now) {
             seen.reported.push(hit.indicator.clone());
             let flag = flagged(side, &hit.indicator);
             let flags = tx.get::<Bucket>(tenant, &Bucket::key(tx, tenant, FLAGGED, &flag).await?).await?;

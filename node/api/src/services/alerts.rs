@@ -72,7 +72,7 @@ impl Alerts {
             if to.0 < asked.from_ms {
                 return Err(Error::invalid("to_ms is before from_ms"));
             }
-            let run = self.alerts.dry_run(tenant, &text, (Timestamp(asked.from_ms), to)).await?;
+            let run = self.alerts.dry_run(tenant, &text, Timestamp(asked.from_ms), to).await?;
             let happened = run.happened.into_iter().map(|one| AlertHappening {
                 rule: one.rule,
                 became: one.became.name().into(),
@@ -119,7 +119,8 @@ impl alert_service_server::AlertService for Alerts {
             let checked = checked.clone();
             let comment = comment.clone();
             Box::pin(async move {
-                Ok(aesp_alerts::apply(tx, tenant, &checked, expected, (by, now, &comment)).await?)
+                let authorship = aesp_alerts::Authorship { author: by, at: now, comment: &comment };
+                Ok(aesp_alerts::apply(tx, tenant, &checked, expected, authorship).await?)
             })
         });
         Ok(Response::new(version(applied.await?, true)))
@@ -155,8 +156,8 @@ impl alert_service_server::AlertService for Alerts {
             let checked = checked.clone();
             let comment = comment.clone();
             Box::pin(async move {
-                let said = (by, now, comment.as_str());
-                Ok(aesp_alerts::roll_back(tx, tenant, (to, &checked), expected, said).await?)
+                let authorship = aesp_alerts::Authorship { author: by, at: now, comment: &comment };
+                Ok(aesp_alerts::roll_back(tx, tenant, to, &checked, expected, authorship).await?)
             })
         });
         Ok(Response::new(version(applied.await?, true)))
@@ -334,7 +335,7 @@ impl alert_service_server::AlertService for Alerts {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let now = self.base.clock.now();
-        let author = (entry.caller.principal_id(), now);
+        let author = entry.caller.principal_id();
         let asked = entry.message;
         let matchers = asked.matchers.iter().map(|text| {
             text.parse::<LabelMatcher>().map_err(|error| Error::invalid(format!("`{text}`: {error}")))
@@ -349,7 +350,7 @@ impl alert_service_server::AlertService for Alerts {
         };
         let begun = self.base.commit(&granted, format!("alert-silence:{}", draft.id), move |tx| {
             let draft = draft.clone();
-            Box::pin(async move { Ok(aesp_alerts::silence(tx, tenant, &draft, author).await?) })
+            Box::pin(async move { Ok(aesp_alerts::silence(tx, tenant, &draft, author, now).await?) })
         });
         Ok(Response::new(silence(begun.await?)))
     }

@@ -65,7 +65,7 @@ impl Checks {
         let report = Box::pin(async {
             let framework = self.framework(&granted, &asked.framework).await?;
             let keys = proofs::keys(&self.base).await?;
-            self.compliance.report((tenant, &framework), (asked.start_ms, asked.end_ms), format?, &keys).await
+            self.compliance.report(tenant, &framework, asked.start_ms, asked.end_ms, format?, &keys).await
         });
         let report = report.await;
         self.base
@@ -149,7 +149,7 @@ impl ComplianceService for Checks {
                 Error::new(ErrorCode::NotFound, "the owner is no active principal of the tenant")
                     .remedy("list them: aesp account list")
             })?;
-            settings.add_exception((tenant, owner), &asked, now)?;
+            settings.add_exception(tenant, owner, &asked, now)?;
             Ok(settings.enforces(&asked.check))
         };
         self.edit(granted, "compliance:exceptions", content, edit).await

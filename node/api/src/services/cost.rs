@@ -107,7 +107,8 @@ impl Cost {
                 &wanted,
                 before.as_deref(),
                 view.costs.settings(),
-                (now, &self.base.entropy),
+                now,
+                &self.base.entropy,
             )?;
             let is_new = before.as_ref().is_none_or(|before| before.id != budget.id);
             let opening = if is_new { self.costs.opening(tenant, &budget, now).await? } else { Vec::new() };
@@ -128,7 +129,8 @@ impl Cost {
             move |tx| {
                 let change = Arc::clone(&change);
                 Box::pin(async move {
-                    aesp_cost::put_budget(tx, tenant, (change.0.as_deref(), &change.1), &change.2).await
+                    let (before, budget, opening) = &*change;
+                    aesp_cost::put_budget(tx, tenant, before.as_deref(), budget, opening).await
                 })
             },
         );
@@ -155,7 +157,7 @@ impl EnterpriseCostManagementService for Cost {
             let to =
                 Attribution { principal, user: None, session, tool: String::new(), cost_center, project };
             let events = vec![granted.event(EventType::DataAccess, Outcome::Success, &resource)];
-            Box::pin(self.costs.record_usage(&view.costs, (&usage, &asked.idempotency_key), to, events)).await
+            Box::pin(self.costs.record_usage(&view.costs, &usage, &asked.idempotency_key, to, events)).await
         };
         Ok(Response::new(
             self.base.settled(&granted, EventType::DataAccess, &resource, recorded.await).await?,
@@ -179,7 +181,7 @@ impl EnterpriseCostManagementService for Cost {
         self.answer(
             &granted,
             "chargeback",
-            self.costs.chargeback(&view.costs, (asked.start_ms, asked.end_ms)).await,
+            self.costs.chargeback(&view.costs, asked.start_ms, asked.end_ms).await,
         )
         .await
     }
@@ -253,7 +255,7 @@ impl EnterpriseCostManagementService for Cost {
             self.base
                 .store
                 .run_borrowing(|tx| {
-                    Box::pin(aesp_cost::budgets(tx, &view.costs, &asked, (&page.cursor, limit(&page)), now))
+                    Box::pin(aesp_cost::budgets(tx, &view.costs, &asked, &page.cursor, limit(&page), now))
                 })
                 .await
         };

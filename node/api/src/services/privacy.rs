@@ -268,7 +268,7 @@ impl PrivacyService for Privacy {
         let erased = self.base.commit_noting(&granted, &resource, move |tx| {
             let asked = Arc::clone(&asked);
             Box::pin(async move {
-                let keys = match aesp_retention::erase(tx, tenant, subject, &asked.reason, (by, now)).await {
+                let keys = match aesp_retention::erase(tx, tenant, subject, &asked.reason, by, now).await {
                     Err(aesp_retention::Error::NothingToErase) => 0,
                     erased => erased?.keys.len(),
                 };

@@ -63,7 +63,8 @@ impl retention_service_server::RetentionService for Retention {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let limits = self.limits();
-        let by = (granted.caller().principal_id(), self.base.clock.now());
+        let by = granted.caller().principal_id();
+        let now = self.base.clock.now();
         let expected = entry.message.expected_version;
         let new = NewPolicy {
             rules: entry.message.rules.into_iter().map(rule_asked_for).collect(),
@@ -87,7 +88,7 @@ impl retention_service_server::RetentionService for Retention {
             },
             move |tx| {
                 let new = new.clone();
-                Box::pin(async move { Ok(set_policy(tx, tenant, &new, &limits, expected, by).await?) })
+                Box::pin(async move { Ok(set_policy(tx, tenant, &new, &limits, expected, by, now).await?) })
             },
         );
         let rules = set.await?;
@@ -178,7 +179,8 @@ impl retention_service_server::RetentionService for Retention {
         let tenant = granted.tenant();
         let subject = self.subject(tenant, &entry.message.principal_id).await;
         let subject = self.base.checked(&granted, "subject:unknown", subject).await?;
-        let by = (granted.caller().principal_id(), self.base.clock.now());
+        let by = granted.caller().principal_id();
+        let now = self.base.clock.now();
         // An erased event's charge can't be rolled up any more.
         self.base
             .checked(&granted, "subject:unknown", aesp_cost::caught_up(&self.base.store, tenant).await)
@@ -189,7 +191,7 @@ impl retention_service_server::RetentionService for Retention {
             let reason = reason.clone();
             Box::pin(async move {
                 aesp_threat::behaviour::forget(tx, tenant, subject).await?;
-                Ok(erase(tx, tenant, subject, &reason, by).await?)
+                Ok(erase(tx, tenant, subject, &reason, by, now).await?)
             })
         });
         let erased = erased.await?;

@@ -105,9 +105,10 @@ impl ThreatService for Threats {
         let tenant = granted.tenant();
         let page = asked.page.unwrap_or_default();
         let closed = asked.include_closed;
-        let page = (self.base.checked(&granted, "incidents", cursor(&page)).await?, limit(&page));
+        let before = self.base.checked(&granted, "incidents", cursor(&page)).await?;
+        let page_size = limit(&page);
         let read = self.base.read(&granted, "incidents".into(), move |tx| {
-            Box::pin(aesp_threat::incidents(tx, tenant, closed, page))
+            Box::pin(aesp_threat::incidents(tx, tenant, closed, before, page_size))
         });
         Ok(Response::new(read.await?))
     }
@@ -142,7 +143,8 @@ impl ThreatService for Threats {
                 let state = asked.state.clone();
                 let note = asked.note.clone();
                 Box::pin(async move {
-                    aesp_threat::update_incident(tx, (id, owner, &state, &note), (event, now)).await
+                    let update = aesp_threat::IncidentUpdate { owner, state: &state, note: &note };
+                    aesp_threat::update_incident(tx, id, update, event, now).await
                 })
             })
             .await;

@@ -74,7 +74,8 @@ pub async fn silence(
     tx: &Transaction,
     tenant: TenantId,
     draft: &SilenceDraft,
-    (author, now): (PrincipalId, Timestamp),
+    author: PrincipalId,
+    now: Timestamp,
 ) -> Result<Silence, Error> {
     if draft.matchers.is_empty() || draft.matchers.len() > MATCHERS {
         return Err(Error::Invalid(format!(

@@ -79,7 +79,7 @@ impl Alerts {
         Ok((count, tests(tenant, rules, document).await?))
     }
 
-    /// Says what the rules of a document would have said of what is in the log from one time to another.
+    /// Replays the log between two times against a document's rules, and returns the alerts that they would have raised.
     ///
     /// # Errors
     /// [`Error::Rules`], or those of reading.
@@ -87,7 +87,8 @@ impl Alerts {
         &self,
         tenant: TenantId,
         text: &str,
-        (from, to): (Timestamp, Timestamp),
+        from: Timestamp,
+        to: Timestamp,
     ) -> Result<DryRun, Error> {
         let (rules, _) = compile(tenant, text)?;
         let mut play = Play::new(tenant, rules, from);

@@ -20,6 +20,17 @@ pub struct Ruling {
     pub built_in: bool,
 }
 
+/// Who makes a version of the rules, when, and why.
+#[derive(Clone, Copy, Debug)]
+pub struct Authorship<'a> {
+    /// Who makes it.
+    pub author: PrincipalId,
+    /// When it is made.
+    pub at: Timestamp,
+    /// The author's comment.
+    pub comment: &'a str,
+}
+
 /// Makes a checked document the tenant's rules, if they are at the version that is expected.
 ///
 /// # Errors
@@ -29,8 +40,9 @@ pub async fn apply(
     tenant: TenantId,
     checked: &Applied,
     expected: Option<u32>,
-    (author, at, comment): (PrincipalId, Timestamp, &str),
+    authorship: Authorship<'_>,
 ) -> Result<RulesRow, Error> {
+    let Authorship { author, at, comment } = authorship;
     let row = |version| RulesRow {
         version,
         text: checked.text.clone(),
@@ -42,17 +54,19 @@ pub async fn apply(
     put(tx, tenant, expected, comment, row).await
 }
 
-/// Makes what an earlier version said hold again, as a new version. `checked` is that version's document.
+/// Applies the rules of the earlier version `to` again, as a new version. `checked` is that version's document.
 ///
 /// # Errors
 /// [`Error::Unknown`], [`Error::OtherVersion`] if it is not that version's, or the store's.
 pub async fn roll_back(
     tx: &Transaction,
     tenant: TenantId,
-    (to, checked): (u32, &Applied),
+    to: u32,
+    checked: &Applied,
     expected: Option<u32>,
-    (author, at, comment): (PrincipalId, Timestamp, &str),
+    authorship: Authorship<'_>,
 ) -> Result<RulesRow, Error> {
+    let Authorship { author, at, comment } = authorship;
     let row = |version| RulesRow {
         version,
         text: checked.text.clone(),

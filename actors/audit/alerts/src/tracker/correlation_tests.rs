@@ -107,7 +107,7 @@ fn model(moves: &[Move], holds: impl Fn(&[&Move]) -> bool) -> Transitions {
 }
 
 /// Takes events until the step has its count.
-fn completes(events: &mut std::slice::Iter<'_, &Move>, (letter, count): (char, u64)) -> bool {
+fn completes(events: &mut std::slice::Iter<'_, &Move>, letter: char, count: u64) -> bool {
     let mut sum = 0;
     events.filter(|one| one.letters.contains(letter)).any(|one| {
         sum += one.count.max(1);
@@ -143,7 +143,9 @@ proptest! {
         ));
         let holds = |events: &[&Move]| {
             let mut rest = events.iter();
-            steps.iter().all(|step| if any_order { completes(&mut events.iter(), *step) } else { completes(&mut rest, *step) })
+            steps.iter().all(|&(letter, count)| {
+                if any_order { completes(&mut events.iter(), letter, count) } else { completes(&mut rest, letter, count) }
+            })
         };
         prop_assert_eq!(play(&rule, &moves), model(&moves, holds));
     }

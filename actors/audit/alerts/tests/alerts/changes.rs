@@ -32,7 +32,7 @@ async fn a_silenced_alert_is_not_sent_until_the_silence_ends() {
     };
     let begun = world.store.run(move |tx| {
         let draft = draft.clone();
-        Box::pin(async move { silence(tx, TENANT, &draft, (BY, SystemClock.now())).await })
+        Box::pin(async move { silence(tx, TENANT, &draft, BY, SystemClock.now()).await })
     });
     begun.await.unwrap();
     world.log("door.knock", "192.0.2.1", 1).await;

@@ -16,15 +16,29 @@ use tokio::{net::TcpListener, time::Instant};
 use crate::fixture::{Running, World, config, until};
 
 const PATH: &str = "/services/canary";
+
+/// A response of the stub.
+#[derive(Clone, Copy, Debug, Default)]
+struct Answer {
+    status: u16,
+    text: &'static str,
+}
+
+impl Answer {
+    const fn new(status: u16, text: &'static str) -> Self {
+        Self { status, text }
+    }
+}
+
 /// Each kind with its answer to a good message.
-const KINDS: [(ReceiverKind, (u16, &str)); 2] =
-    [(ReceiverKind::Slack, (200, "ok")), (ReceiverKind::Teams, (202, ""))];
+const KINDS: [(ReceiverKind, Answer); 2] =
+    [(ReceiverKind::Slack, Answer::new(200, "ok")), (ReceiverKind::Teams, Answer::new(202, ""))];
 const RULE: &str = "[[rules]]\nname = \"tries\"\nseverity = \"high\"\ncount = 1\nwindow = \"1h\"\n\
     group_by = [\"source_ip\"]\nevents = { actions = [\"door.knock\"] }\n";
 
 #[derive(Default)]
 struct Stub {
-    answer: Mutex<(u16, &'static str)>,
+    answer: Mutex<Answer>,
     requests: Mutex<Vec<(Instant, Value)>>,
 }
 
@@ -35,10 +49,10 @@ impl Stub {
     }
 }
 
-async fn start(kind: ReceiverKind, answer: (u16, &'static str)) -> (World, Running, Arc<Stub>) {
+async fn start(kind: ReceiverKind, answer: Answer) -> (World, Running, Arc<Stub>) {
     let stub = Arc::new(Stub { answer: answer.into(), ..Stub::default() });
     let take = async |State(stub): State<Arc<Stub>>, Json(body): Json<Value>| {
-        let (status, text) = *stub.answer.lock().unwrap();
+        let Answer { status, text } = *stub.answer.lock().unwrap();
         stub.requests.lock().unwrap().push((Instant::now(), body));
         (StatusCode::from_u16(status).unwrap(), [("retry-after", "3")], text)
     };
@@ -112,7 +126,7 @@ async fn an_alert_is_posted_with_others_text_as_text() {
 async fn a_large_group_fits_the_limits_and_is_resent_when_the_rate_limit_allows() {
     // The character that grows most when it is escaped.
     for ((kind, good), worst) in KINDS.into_iter().zip(["&", "\""]) {
-        let (world, running, stub) = start(kind, (429, "")).await;
+        let (world, running, stub) = start(kind, Answer::new(429, "")).await;
         let long = worst.repeat(1_000);
         world
             .apply(&running, &format!("{RULE}annotations = {{ summary = '{long}', more = '{long}' }}\n"))
@@ -144,15 +158,15 @@ async fn a_large_group_fits_the_limits_and_is_resent_when_the_rate_limit_allows(
 async fn failures_have_their_cause_and_never_the_url() {
     let off = r#"{"error":{"code":"WorkflowTriggerIsNotEnabled","message":"workflow 'canary' is disabled"}}"#;
     let slack = [
-        ((400, "invalid_payload"), Cause::Content, "HTTP status 400: invalid_payload"),
-        ((410, "channel_is_archived"), Cause::Refused, "HTTP status 410: channel_is_archived"),
-        ((404, "Cannot POST /services/canary"), Cause::Refused, "HTTP status 404"),
-        ((404, "canary"), Cause::Refused, "HTTP status 404"),
-        ((200, "<html>"), Cause::Garbled, "its answer is not Slack's `ok`; check the URL"),
+        (Answer::new(400, "invalid_payload"), Cause::Content, "HTTP status 400: invalid_payload"),
+        (Answer::new(410, "channel_is_archived"), Cause::Refused, "HTTP status 410: channel_is_archived"),
+        (Answer::new(404, "Cannot POST /services/canary"), Cause::Refused, "HTTP status 404"),
+        (Answer::new(404, "canary"), Cause::Refused, "HTTP status 404"),
+        (Answer::new(200, "<html>"), Cause::Garbled, "its answer is not Slack's `ok`; check the URL"),
     ];
     let teams = [
-        ((400, off), Cause::Refused, "HTTP status 400: WorkflowTriggerIsNotEnabled"),
-        ((502, "no way to /services/canary"), Cause::Busy, "HTTP status 502"),
+        (Answer::new(400, off), Cause::Refused, "HTTP status 400: WorkflowTriggerIsNotEnabled"),
+        (Answer::new(502, "no way to /services/canary"), Cause::Busy, "HTTP status 502"),
     ];
     for ((kind, good), cases) in KINDS.into_iter().zip([&slack[..], &teams[..]]) {
         let (_world, running, stub) = start(kind, good).await;

@@ -104,10 +104,11 @@ impl World {
     /// Makes rules the tenant's, as their service does.
     pub(crate) async fn apply(&self, running: &Running, text: &str) {
         let checked = running.alerts.check(TENANT, text.to_owned()).await.unwrap();
-        let by = (PrincipalId::from_bytes([7; 16]), SystemClock.now(), "a test");
+        let author = PrincipalId::from_bytes([7; 16]);
+        let authorship = aesp_alerts::Authorship { author, at: SystemClock.now(), comment: "a test" };
         let applied = self.store.run(move |tx| {
             let checked = checked.clone();
-            Box::pin(async move { aesp_alerts::apply(tx, TENANT, &checked, None, by).await })
+            Box::pin(async move { aesp_alerts::apply(tx, TENANT, &checked, None, authorship).await })
         });
         applied.await.unwrap();
     }

@@ -103,7 +103,7 @@ async fn what_was_moved_is_read_proven_searched_and_erased_as_before() {
     let who = world.people[0];
     let now = world.clock.now();
     let erased =
-        world.run(move |tx| Box::pin(async move { erase(tx, tenant, who, "asked", (BOSS, now)).await }));
+        world.run(move |tx| Box::pin(async move { erase(tx, tenant, who, "asked", BOSS, now).await }));
     erased.await.unwrap();
     let gone = world.events(Filter { principals: vec![who], ..Filter::default() }).await;
     assert!(gone.len() == 33 && gone.iter().all(is_erased));

@@ -19,7 +19,7 @@ async fn erased(world: &World, who: usize) -> Result<usize, Error> {
     let now = world.clock.now();
     world
         .run(move |tx| {
-            Box::pin(async move { Ok(erase(tx, tenant, who, "asked for it", (BOSS, now)).await?.keys.len()) })
+            Box::pin(async move { Ok(erase(tx, tenant, who, "asked for it", BOSS, now).await?.keys.len()) })
         })
         .await
 }

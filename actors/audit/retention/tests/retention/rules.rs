@@ -78,7 +78,7 @@ async fn rules_that_can_not_be_are_refused() {
     let set = |days: u32, expected: u64| {
         world.run(move |tx| {
             let new = NewPolicy { rules: vec![rule("calls", days)], standard_days: None };
-            Box::pin(async move { set_policy(tx, tenant, &new, &limits, expected, (BOSS, now)).await })
+            Box::pin(async move { set_policy(tx, tenant, &new, &limits, expected, BOSS, now).await })
         })
     };
     for days in [0, 29, 3_651] {

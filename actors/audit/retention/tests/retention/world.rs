@@ -93,7 +93,7 @@ impl World {
         self.run(move |tx| {
             let new = new.clone();
             Box::pin(async move {
-                Ok(set_policy(tx, tenant, &new, &Limits::default(), 0, (BOSS, now)).await?.version)
+                Ok(set_policy(tx, tenant, &new, &Limits::default(), 0, BOSS, now).await?.version)
             })
         })
         .await

@@ -307,7 +307,7 @@ async fn run(seed: u64, steps: Vec<Step>) {
     for (size, root) in seen {
         let proof = log(&world).consistency(size, 0).await.unwrap();
         assert_eq!(proof.from, (size, root));
-        assert!(is_consistent((size, &root), (head.size, &head.root), &proof.proof));
+        assert!(is_consistent(size, &root, head.size, &head.root, &proof.proof));
     }
 }
 

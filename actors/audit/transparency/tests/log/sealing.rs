@@ -50,7 +50,7 @@ async fn every_event_is_proven(world: &World) {
         let proof = log.consistency(from, 0).await.unwrap();
         let old = Tree::new(leaves[..from as usize].to_vec()).root();
         assert_eq!((proof.from, proof.to), ((from, old), (size, head.root)));
-        assert!(is_consistent((from, &old), (size, &head.root), &proof.proof));
+        assert!(is_consistent(from, &old, size, &head.root, &proof.proof));
     }
     // The tiles and the bundles of entries hold the same, whole and partial.
     let mut read = Vec::new();

@@ -57,7 +57,7 @@ impl FdbLocation {
     /// Returns the argument that names all keys of the store.
     pub(super) fn keys(&self) -> String {
         let (from, to) = space(&self.prefix);
-        range((&from, &to))
+        range(&from, &to)
     }
 
     /// Returns where this store's backups lie, and the options of the URL. Each prefix has a folder of its own: two stores of one
@@ -160,7 +160,7 @@ pub(super) fn space(prefix: &str) -> (Vec<u8>, Vec<u8>) {
 }
 
 /// Returns the argument that names the keys between two.
-pub(super) fn range((from, to): (&[u8], &[u8])) -> String {
+pub(super) fn range(from: &[u8], to: &[u8]) -> String {
     format!("{} {}", argument(from), argument(to))
 }
 
@@ -196,6 +196,6 @@ mod tests {
     fn keys_are_written_as_the_programs_read_them() {
         assert_eq!(argument(b"a\x00\"; \xff"), "a\\x00\\x22\\x3b\\x20\\xff");
         let (from, to) = space("aesp");
-        assert_eq!(range((&from, &to)), "aesp\\x00 aesp\\x01");
+        assert_eq!(range(&from, &to), "aesp\\x00 aesp\\x01");
     }
 }

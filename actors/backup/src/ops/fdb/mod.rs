@@ -16,5 +16,5 @@ mod tools;
 pub(super) use self::job::start;
 pub use self::{
     live::FdbLive,
-    restore::{Destination, drill, restore},
+    restore::{Destination, FdbWanted, drill, restore},
 };

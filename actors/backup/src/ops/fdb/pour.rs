@@ -46,7 +46,7 @@ pub(super) async fn pour(
         let from = [first.as_slice(), &keys.start].concat();
         let endless = keys.end.len() > MAX_KEY_BYTES;
         let end = if endless { behind.clone() } else { [first.as_slice(), &keys.end].concat() };
-        start.extend(["-k".into(), OsString::from(range((&from, &end)))]);
+        start.extend(["-k".into(), OsString::from(range(&from, &end))]);
     }
     if to.prefix != place.prefix {
         // Without the zero behind them: so both ends of a range begin with it.

@@ -39,6 +39,17 @@ pub struct Destination {
     pub prefix: String,
 }
 
+/// What is restored, and where to.
+#[derive(Clone, Copy, Debug)]
+pub struct FdbWanted<'a> {
+    /// The point in time.
+    pub at: Point,
+    /// The whole store, or one tenant.
+    pub scope: Scope,
+    /// The cluster and prefix that receive the rows.
+    pub to: &'a Destination,
+}
+
 /// A store that a node may start on.
 pub struct FdbOutcome {
     pub cluster: String,
@@ -59,6 +70,23 @@ pub struct FdbOutcome {
 /// A backup, and a version that it holds.
 type Moment = (Container, u64);
 
+/// Opens stores on FoundationDB.
+struct Opener<'a> {
+    fdb: &'a FdbOptions,
+    provider: Arc<dyn KeyProvider>,
+    clock: Arc<dyn Clock>,
+    entropy: &'a Entropy,
+}
+
+impl Opener<'_> {
+    async fn open(&self, to: &Destination) -> Result<Opened, Error> {
+        let engine: Arc<dyn Engine> = Arc::new(engine(self.fdb, to).await?);
+        let provider = Arc::clone(&self.provider);
+        let store = Store::new(Arc::clone(&engine), provider, Arc::clone(&self.clock), self.entropy.clone());
+        Ok(Opened { engine, store })
+    }
+}
+
 /// A store at its destination.
 struct Opened {
     engine: Arc<dyn Engine>,
@@ -73,23 +101,21 @@ struct Opened {
 /// may have been so in every backup. Of all other failures nothing is left.
 pub async fn restore(
     settings: &Settings,
-    wanted: (Point, Scope),
-    to: &Destination,
+    wanted: FdbWanted<'_>,
     provider: Arc<dyn KeyProvider>,
     clock: Arc<dyn Clock>,
     entropy: &Entropy,
     told: &mut (dyn FnMut(Step) + Send),
 ) -> Result<FdbOutcome, Error> {
     let place = FdbLocation::of(settings)?;
-    let opened =
-        open(settings.fdb.as_ref().ok_or(Error::Unconfigured)?, to, Arc::clone(&provider), &clock, entropy)
-            .await?;
+    let fdb = settings.fdb.as_ref().ok_or(Error::Unconfigured)?;
+    let opener = Opener { fdb, provider, clock, entropy };
+    let opened = opener.open(wanted.to).await?;
     logs::attach_cold_archive(&opened.store, super::super::audit_archive(settings)?.as_ref());
     if !opened.store.run(|tx| Box::pin(claim(tx))).await? {
-        return Err(in_use(to));
+        return Err(in_use(wanted.to));
     }
-    let made =
-        Box::pin(make(settings, &place, wanted, to, &opened, (&provider, &clock, entropy), told)).await;
+    let made = Box::pin(make(settings, &place, wanted, &opened, &opener, told)).await;
     let stays = matches!(made, Ok(_) | Err(Error::Log { .. } | Error::Altered { .. }));
     if !stays && let Err(error) = clear_all(&*opened.engine).await {
         tracing::warn!(error = %chain(&error), "failed to remove the data of a failed restore");
@@ -100,21 +126,20 @@ pub async fn restore(
 async fn make(
     settings: &Settings,
     place: &FdbLocation,
-    (at, scope): (Point, Scope),
-    to: &Destination,
+    wanted: FdbWanted<'_>,
     opened: &Opened,
-    (provider, clock, entropy): (&Arc<dyn KeyProvider>, &Arc<dyn Clock>, &Entropy),
+    opener: &Opener<'_>,
     told: &mut (dyn FnMut(Step) + Send),
 ) -> Result<FdbOutcome, Error> {
-    let fdb = settings.fdb.as_ref().ok_or(Error::Unconfigured)?;
+    let FdbWanted { at, scope, to } = wanted;
     let count = settings.backup.as_ref().map_or(0, |section| section.fdb.agents).max(LEAST_AGENTS);
     let _agents = Agents::start(&place.tools, &to.cluster_file, count)?;
-    let (point, ends) = find(place, fdb, at, to, (provider, clock, entropy)).await?;
+    let (point, ends) = find(place, at, to, opener).await?;
     let mut shredded = Shredded::default();
     let mut unread_after = None;
     for end in ends {
         // A store of its own, so that none of its keys is remembered.
-        let later = open(fdb, to, Arc::clone(provider), clock, entropy).await?;
+        let later = opener.open(to).await?;
         let learnt = async {
             load(place, &end, scope, to, &later).await?;
             Ok::<_, Error>(shredded.learn(&later.store).await?)
@@ -143,10 +168,11 @@ async fn make(
         version,
         time,
     };
-    let logs = logs::check(store, &**clock, &mut |logs| told(Step::Verifying(logs))).await?;
+    let logs = logs::check(store, &*opener.clock, &mut |logs| told(Step::Verifying(logs))).await?;
     let Census { rows, bytes, altered } = Census::of(store).await?;
     // Last: it lets nodes start, and a failure after it would remove a store that serves.
-    let reborn = begin_epoch(store, Arc::clone(clock), entropy, &descent, Duration::ZERO).await?;
+    let reborn =
+        begin_epoch(store, Arc::clone(&opener.clock), opener.entropy, &descent, Duration::ZERO).await?;
     if altered > 0 {
         return Err(Error::Altered { backup: container.name, rows: altered });
     }
@@ -179,7 +205,7 @@ pub async fn drill(
         reached = Reached { end: Some(at.since(outcome.time)), version: outcome.version };
         Found { rows: outcome.rows, bytes: outcome.bytes, logs: outcome.logs }
     });
-    Drilled::ended((at, started), reached, outcome)
+    Drilled::ended(at, started, reached, outcome)
 }
 
 async fn attempt(
@@ -196,8 +222,8 @@ async fn attempt(
     abort(&FdbLocation::of(settings)?, &to).await;
     let engine = engine(settings.fdb.as_ref().ok_or(Error::Unconfigured)?, &to).await?;
     clear_all(&engine).await?;
-    let restored =
-        restore(settings, (Point::Latest, Scope::Everything), &to, provider, clock, entropy, told).await;
+    let wanted = FdbWanted { at: Point::Latest, scope: Scope::Everything, to: &to };
+    let restored = restore(settings, wanted, provider, clock, entropy, told).await;
     let cleared = clear_all(&engine).await;
     let restored = restored?;
     cleared.map(|()| restored)
@@ -210,18 +236,6 @@ async fn engine(fdb: &FdbOptions, to: &Destination) -> Result<FdbEngine, Error> 
     let options =
         FdbOptions { prefix: to.prefix.clone(), cluster_file: to.cluster_file.clone(), ..fdb.clone() };
     Ok(FdbEngine::open(options).await?)
-}
-
-async fn open(
-    fdb: &FdbOptions,
-    to: &Destination,
-    provider: Arc<dyn KeyProvider>,
-    clock: &Arc<dyn Clock>,
-    entropy: &Entropy,
-) -> Result<Opened, Error> {
-    let engine: Arc<dyn Engine> = Arc::new(engine(fdb, to).await?);
-    let store = Store::new(Arc::clone(&engine), provider, Arc::clone(clock), entropy.clone());
-    Ok(Opened { engine, store })
 }
 
 fn in_use(to: &Destination) -> Error {
@@ -293,10 +307,9 @@ async fn clear_all(engine: &dyn Engine) -> Result<(), Error> {
 /// Finds the backup and the version that a point means, and the ends of backups that come after it.
 async fn find(
     place: &FdbLocation,
-    fdb: &FdbOptions,
     at: Point,
     to: &Destination,
-    opens: (&Arc<dyn KeyProvider>, &Arc<dyn Clock>, &Entropy),
+    opener: &Opener<'_>,
 ) -> Result<(Moment, Vec<Moment>), Error> {
     let mut held = Vec::new();
     for container in place.containers().await?.into_iter().rev() {
@@ -311,9 +324,9 @@ async fn find(
         Point::Latest => return Ok(((newest, last), Vec::new())),
         Point::Version(version) => version.0,
         Point::Time(time) => {
-            let times = match times_of_source(place, fdb, opens).await {
+            let times = match times_of_source(place, opener).await {
                 Some(times) => times,
-                None => times_of_backup(place, &newest, last, fdb, to).await?,
+                None => times_of_backup(place, &newest, last, opener.fdb, to).await?,
             };
             times.version_at(time).ok_or(Error::BeforeMarks(time))?
         }
@@ -329,13 +342,9 @@ async fn find(
 }
 
 /// Asks the store that the backup is of when its versions were, if it is still there.
-async fn times_of_source(
-    place: &FdbLocation,
-    fdb: &FdbOptions,
-    (provider, clock, entropy): (&Arc<dyn KeyProvider>, &Arc<dyn Clock>, &Entropy),
-) -> Option<Times> {
+async fn times_of_source(place: &FdbLocation, opener: &Opener<'_>) -> Option<Times> {
     let source = Destination { cluster_file: place.cluster_file.clone(), prefix: place.prefix.clone() };
-    let opened = open(fdb, &source, Arc::clone(provider), clock, entropy).await;
+    let opened = opener.open(&source).await;
     let times = match opened {
         Ok(opened) => times::load(&opened.store).await.ok()?,
         Err(error) => {

@@ -15,12 +15,35 @@ pub(super) const DAYS: i64 = 45;
 pub(super) const STAFF: Range<u32> = 0..64;
 pub(super) const JOBS: Range<u32> = 64..80;
 pub(super) const AGENTS: Range<u32> = 80..100;
-/// Latitude, longitude and hours ahead of UTC. The first three have offices; the fourth has the data centre and the VPN.
-pub(super) const CITIES: [(i16, i16, i64); 7] =
-    [(53, 13, 1), (41, -74, -5), (1, 104, 8), (53, -6, 0), (40, -4, 1), (38, -122, -8), (-24, -47, -3)];
+/// The first three have offices; the fourth has the data centre and the VPN.
+pub(super) const CITIES: [City; 7] = [
+    City { latitude: 53, longitude: 13, utc_offset_hours: 1 },
+    City { latitude: 41, longitude: -74, utc_offset_hours: -5 },
+    City { latitude: 1, longitude: 104, utc_offset_hours: 8 },
+    City { latitude: 53, longitude: -6, utc_offset_hours: 0 },
+    City { latitude: 40, longitude: -4, utc_offset_hours: 1 },
+    City { latitude: 38, longitude: -122, utc_offset_hours: -8 },
+    City { latitude: -24, longitude: -47, utc_offset_hours: -3 },
+];
 const HOLIDAYS: [i64; 2] = [24, 25];
 const MONTH_ENDS: [i64; 4] = [10, 11, 38, 39];
 const START_MS: i64 = 20_003 * DAY_MS;
+
+#[derive(Clone, Copy)]
+pub(super) struct City {
+    latitude: i16,
+    longitude: i16,
+    utc_offset_hours: i64,
+}
+
+/// A stay in another city.
+#[derive(Default)]
+struct Trip {
+    end_day: i64,
+    /// An index into [`CITIES`].
+    city: usize,
+    network: u32,
+}
 
 pub(super) fn principal(who: u32) -> PrincipalId {
     PrincipalId::from_bytes(u128::from(who).to_be_bytes())
@@ -35,7 +58,8 @@ pub(super) fn role(who: u32) -> u32 {
     }
 }
 
-pub(super) fn source(network: u32, (latitude, longitude, _): (i16, i16, i64)) -> Source {
+pub(super) fn source(network: u32, city: City) -> Source {
+    let City { latitude, longitude, .. } = city;
     Source { network, is_ipv6: false, location: Some(Location { latitude, longitude, accuracy_km: 50 }) }
 }
 
@@ -158,18 +182,18 @@ impl Traffic {
         let leave = leave..leave + 5 + i64::from(self.below(16));
         let home = 1_000 + office * 100 + self.below(40);
         let tasks = self.around(6.0, 0.7);
-        let mut trip = (0, 0, 0);
+        let mut trip = Trip::default();
         for day in (joins..DAYS).filter(|day| !leave.contains(day) || who < 8) {
             if (day % 7 >= 5 || HOLIDAYS.contains(&day)) && !self.chance(0.05) {
                 continue;
             }
-            if habit > 0 && day >= trip.0 && self.chance(if habit > 4 { 0.03 } else { 0.005 }) {
-                trip = (day + 4, self.below(6) as usize, self.below(u32::MAX));
+            if habit > 0 && day >= trip.end_day && self.chance(if habit > 4 { 0.03 } else { 0.005 }) {
+                trip = Trip { end_day: day + 4, city: self.below(6) as usize, network: self.below(u32::MAX) };
                 continue;
             }
-            let city = CITIES[if day < trip.0 { trip.1 } else { office as usize }];
+            let city = CITIES[if day < trip.end_day { trip.city } else { office as usize }];
             let network = match () {
-                () if day < trip.0 => trip.2,
+                () if day < trip.end_day => trip.network,
                 () if habit > 4 && self.chance(0.25) => self.below(u32::MAX),
                 () if habit > 0 && self.chance(0.4) => home,
                 () => office,
@@ -182,7 +206,7 @@ impl Traffic {
                     () if habit > 4 && self.chance(0.05) => source(2_000 + self.below(6), city),
                     () => source(network, city),
                 };
-                let session = self.session(who, from, at(day, i64::from(hour) - city.2));
+                let session = self.session(who, from, at(day, i64::from(hour) - city.utc_offset_hours));
                 if self.chance(0.03) { self.oddity(session) } else { self.task(session, day, 0.15) }
             }
         }

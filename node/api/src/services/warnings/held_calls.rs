@@ -38,9 +38,7 @@ impl Base {
         let now = self.clock.now();
         let listed = self
             .store
-            .run_borrowing(|tx| {
-                Box::pin(aesp_cost::budgets(tx, &view.costs, &request, ("", MAX_BUDGETS), now))
-            })
+            .run_borrowing(|tx| Box::pin(aesp_cost::budgets(tx, &view.costs, &request, "", MAX_BUDGETS, now)))
             .await?;
         let mut budgets = listed.budgets.iter().filter_map(|status| status.budget.as_ref());
         Ok(!listed.next_cursor.is_empty() || budgets.any(|budget| budget.approval_workflow == workflow))
