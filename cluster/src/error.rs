@@ -70,16 +70,6 @@ impl JoinError {
             Self::Store(error) => error.code(),
         }
     }
-
-    /// Returns whether the same node may join later.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        match self {
-            Self::NotAlone { .. } | Self::OtherCluster { .. } => false,
-            Self::NameTaken { .. } | Self::LoneNodeLives { .. } | Self::ClockSkewed { .. } => true,
-            Self::Store(error) => error.is_retryable(),
-        }
-    }
 }
 
 /// Why it can't be said that a change holds everywhere. The change is committed all the same.
@@ -93,25 +83,14 @@ pub enum BarrierError {
     Left,
 }
 
-impl BarrierError {
-    /// Returns the code that a client hears.
-    #[must_use]
-    pub fn code(&self) -> ErrorCode {
-        ErrorCode::ServiceUnavailable
-    }
-
-    /// Returns whether the barrier may be called again.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        matches!(self, Self::Store(_))
-    }
-}
-
 impl From<BarrierError> for aesp_proto::Error {
     fn from(error: BarrierError) -> Self {
-        Self::new(error.code(), "the change is committed, but not yet confirmed on every node")
-            .remedy("repeat the request")
-            .because(error)
+        Self::new(
+            ErrorCode::ServiceUnavailable,
+            "the change is committed, but not yet confirmed on every node",
+        )
+        .remedy("repeat the request")
+        .because(error)
     }
 }
 
@@ -126,33 +105,11 @@ pub enum RemoveError {
     Store(#[from] aesp_storage::Error),
 }
 
-impl RemoveError {
-    /// Returns the code that a client hears.
-    #[must_use]
-    pub fn code(&self) -> ErrorCode {
-        match self {
-            Self::Unknown(_) => ErrorCode::NotFound,
-            Self::Store(error) => error.code(),
-        }
-    }
-
-    /// Returns whether the same request may succeed later.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        match self {
-            Self::Unknown(_) => false,
-            Self::Store(error) => error.is_retryable(),
-        }
-    }
-}
-
 impl From<RemoveError> for aesp_proto::Error {
     fn from(error: RemoveError) -> Self {
         match error {
-            RemoveError::Unknown(node) => {
-                Self::new(ErrorCode::NotFound, format!("no node has incarnation {node} now"))
-                    .remedy("list the nodes with `aesp cluster status`")
-            }
+            RemoveError::Unknown(_) => Self::new(ErrorCode::NotFound, error.to_string())
+                .remedy("list the nodes with `aesp cluster status`"),
             RemoveError::Store(error) => error.into(),
         }
     }

@@ -49,36 +49,6 @@ pub enum Error {
     Audit(#[from] aesp_audit::Error),
 }
 
-impl Error {
-    /// Returns the stable code that a client sees.
-    #[must_use]
-    pub fn code(&self) -> ErrorCode {
-        match self {
-            Self::NoRuntime { .. } | Self::Overloaded { .. } => ErrorCode::ResourceUnavailable,
-            Self::NotServing => ErrorCode::ServiceUnavailable,
-            Self::Invalid(_) => ErrorCode::InvalidRequest,
-            Self::Taken(_) => ErrorCode::StateConflict,
-            Self::NotRegistered(_) => ErrorCode::NotFound,
-            Self::NotAdmitted(error) => error.code(),
-            Self::Actor(_) => ErrorCode::InternalError,
-            Self::Storage(error) => error.code(),
-            Self::Audit(error) => error.code(),
-        }
-    }
-
-    /// Returns whether the same request may succeed later, unchanged.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        match self {
-            Self::NoRuntime { .. } | Self::Overloaded { .. } | Self::NotServing => true,
-            Self::NotAdmitted(error) => error.is_retryable(),
-            Self::Storage(error) => error.is_retryable(),
-            Self::Audit(error) => error.is_retryable(),
-            Self::Invalid(_) | Self::Taken(_) | Self::NotRegistered(_) | Self::Actor(_) => false,
-        }
-    }
-}
-
 impl From<Error> for aesp_proto::Error {
     fn from(error: Error) -> Self {
         let text = error.to_string();
@@ -88,18 +58,21 @@ impl From<Error> for aesp_proto::Error {
             Error::Audit(inner) => inner.into(),
             Error::Actor(_) => Self::internal(error),
             Error::NoRuntime { retry_after, .. } => {
-                Self::new(error.code(), text).retry_after(retry_after).remedy(
+                Self::new(ErrorCode::ResourceUnavailable, text).retry_after(retry_after).remedy(
                     "start a Runtime that fulfils the contract; `aesp runtime list` shows who is connected",
                 )
             }
-            Error::Overloaded { retry_after, .. } => Self::new(error.code(), text).retry_after(retry_after),
-            Error::NotServing => Self::new(error.code(), text)
+            Error::Overloaded { retry_after, .. } => {
+                Self::new(ErrorCode::ResourceUnavailable, text).retry_after(retry_after)
+            }
+            Error::NotServing => Self::new(ErrorCode::ServiceUnavailable, text)
                 .retry_after(Duration::from_secs(1))
                 .remedy("connect to another node"),
             Error::NotRegistered(_) => {
-                Self::new(error.code(), text).remedy("`aesp runtime registrations` lists them")
+                Self::new(ErrorCode::NotFound, text).remedy("`aesp runtime registrations` lists them")
             }
-            Error::Invalid(_) | Error::Taken(_) => Self::new(error.code(), text),
+            Error::Invalid(_) => Self::invalid(text),
+            Error::Taken(_) => Self::new(ErrorCode::StateConflict, text),
         }
     }
 }

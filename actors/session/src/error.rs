@@ -71,18 +71,6 @@ impl Error {
         }
     }
 
-    /// Returns whether the same request may succeed later, unchanged.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        match self {
-            Self::RightsChanged | Self::PastChanged | Self::Elsewhere(_) | Self::Actor(_) => true,
-            Self::Tenant(error) => error.is_retryable(),
-            Self::Audit(error) => error.is_retryable(),
-            Self::Store(error) => error.code() == ErrorCode::ServiceUnavailable,
-            _ => false,
-        }
-    }
-
     /// Returns whether the tenant's keys are destroyed: whatever there was, is gone.
     pub(crate) fn is_key_destroyed(&self) -> bool {
         use aesp_storage::Error::KeyDestroyed;

@@ -544,7 +544,7 @@ async fn a_lost_shard_cancels_its_calls_and_begins_nothing() {
     tokio::time::timeout(Duration::from_secs(5), cancelled.cancelled()).await.expect("is cancelled");
     let refused = node.begin(session, "b", 1).await.unwrap_err();
     assert!(matches!(refused, Error::Elsewhere(_)), "{refused:?}");
-    assert!(refused.is_retryable());
+    assert!(aesp_proto::Error::from(refused).is_retryable());
 
     // Back again, the session is activated from its row.
     node.hold(session, Held::Yes);

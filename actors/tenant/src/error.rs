@@ -112,19 +112,6 @@ impl Error {
         }
     }
 
-    /// Returns whether the same request may succeed later, unchanged.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        match self {
-            Self::QuotaExceeded { .. }
-            | Self::RateLimited { .. }
-            | Self::LimitUnknown { .. }
-            | Self::Actor(_) => true,
-            Self::Store(error) => error.code() == ErrorCode::ServiceUnavailable,
-            _ => false,
-        }
-    }
-
     fn remedy(&self) -> Option<&'static str> {
         Some(match self {
             Self::NameTaken => "choose another name; names of deleted tenants stay taken",

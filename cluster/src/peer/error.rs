@@ -1,5 +1,3 @@
-use aesp_proto::ErrorCode;
-
 /// Why a request to a peer has no answer, or no complete one. Says whether the other side may have acted on it.
 #[derive(Debug, thiserror::Error)]
 pub enum PeerError {
@@ -29,28 +27,6 @@ pub enum NotSent {
     /// The payload is above the limit of one message.
     #[error("the message is too large")]
     TooLarge,
-}
-
-impl PeerError {
-    /// Returns the code that a client would hear.
-    #[must_use]
-    pub fn code(&self) -> ErrorCode {
-        match self {
-            Self::NotSent(NotSent::TooLarge) => ErrorCode::InvalidRequest,
-            Self::NotSent(_) | Self::Lost => ErrorCode::ServiceUnavailable,
-            Self::Refused(error) => error.code(),
-        }
-    }
-
-    /// Returns whether the same request may be sent again without running twice.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        match self {
-            Self::NotSent(reason) => *reason != NotSent::TooLarge,
-            Self::Lost => false,
-            Self::Refused(error) => error.is_retryable(),
-        }
-    }
 }
 
 impl From<NotSent> for PeerError {

@@ -39,31 +39,6 @@ pub enum Error {
     Store(#[from] aesp_storage::Error),
 }
 
-impl Error {
-    /// Returns the stable code that a client sees.
-    #[must_use]
-    pub fn code(&self) -> ErrorCode {
-        match self {
-            Self::Rules(_) | Self::Tests { .. } | Self::Invalid(_) => ErrorCode::InvalidRequest,
-            Self::OtherVersion(_) => ErrorCode::StateConflict,
-            Self::Unknown(_) => ErrorCode::NotFound,
-            Self::Log(error) => error.code(),
-            Self::Store(error) => error.code(),
-            Self::Setup { .. } => ErrorCode::InternalError,
-        }
-    }
-
-    /// Returns whether the same request may succeed later, unchanged.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        match self {
-            Self::Log(error) => error.is_retryable(),
-            Self::Store(error) => error.is_retryable(),
-            _ => false,
-        }
-    }
-}
-
 impl From<aesp_audit::Error> for Error {
     fn from(error: aesp_audit::Error) -> Self {
         match error {
@@ -75,16 +50,16 @@ impl From<aesp_audit::Error> for Error {
 
 impl From<Error> for aesp_proto::Error {
     fn from(error: Error) -> Self {
-        let code = error.code();
         match error {
-            Error::Rules(_) | Error::Tests { .. } => Self::new(code, error.to_string())
+            Error::Rules(_) | Error::Tests { .. } => Self::invalid(error.to_string())
                 .remedy("docs/guides/alerts.md describes rules and their tests"),
-            Error::OtherVersion(_) => Self::new(code, error.to_string())
+            Error::OtherVersion(_) => Self::new(ErrorCode::StateConflict, error.to_string())
                 .remedy("read them with aesp alert rules show, and give the version that you changed"),
-            Error::Unknown(_) | Error::Invalid(_) => Self::new(code, error.to_string()),
+            Error::Unknown(_) => Self::new(ErrorCode::NotFound, error.to_string()),
+            Error::Invalid(text) => Self::invalid(text),
             Error::Log(error) => error.into(),
             Error::Store(error) => error.into(),
-            error @ Error::Setup { .. } => Self::internal(error),
+            Error::Setup { .. } => Self::internal(error),
         }
     }
 }

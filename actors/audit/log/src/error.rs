@@ -114,11 +114,8 @@ impl From<Error> for aesp_proto::Error {
     fn from(error: Error) -> Self {
         let code = error.code();
         let soon = Duration::from_millis(500);
-        let (text, retry_after) = match &error {
-            Error::Store(_) => {
-                let Error::Store(cause) = error else { unreachable!("matched above") };
-                return cause.into();
-            }
+        let (text, retry_after) = match error {
+            Error::Store(cause) => return cause.into(),
             Error::ColdArchive { .. } | Error::ColdArchiveDamaged { .. } => {
                 let answer = Self::new(code, error.to_string())
                     .remedy("docs/operations/audit-retention.md says what to do about the archive");
@@ -127,10 +124,10 @@ impl From<Error> for aesp_proto::Error {
                 return if retryable { answer.retry_after(soon) } else { answer };
             }
             Error::Overloaded { retry_after } => {
-                ("the Host has too many requests in progress", Some(*retry_after))
+                ("the Host has too many requests in progress", Some(retry_after))
             }
             Error::Parked { retry_after } => {
-                ("the audit log cannot be written at present", Some(*retry_after))
+                ("the audit log cannot be written at present", Some(retry_after))
             }
             _ if error.is_retryable() => ("the audit log cannot be written at present", Some(soon)),
             Error::InvalidCursor => ("the cursor does not belong to this query", None),

@@ -44,35 +44,6 @@ pub enum Error {
 }
 
 impl Error {
-    /// Returns the stable code that a client sees.
-    #[must_use]
-    pub fn code(&self) -> ErrorCode {
-        match self {
-            Self::Invalid(_) => ErrorCode::InvalidRequest,
-            Self::Changed(_) => ErrorCode::StateConflict,
-            Self::Held(_) | Self::Platform(_) => ErrorCode::RetentionPolicyViolation,
-            Self::NoArchive => ErrorCode::StateConflict,
-            Self::Objects(_) => ErrorCode::ServiceUnavailable,
-            Self::Taken(_) => ErrorCode::InternalError,
-            Self::NoHold | Self::NothingToErase => ErrorCode::NotFound,
-            Self::Audit(error) => error.code(),
-            Self::Search(error) => error.code(),
-            Self::Store(error) => error.code(),
-        }
-    }
-
-    /// Returns whether the same request may succeed later, unchanged.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        match self {
-            Self::Audit(error) => error.is_retryable(),
-            Self::Search(error) => error.is_retryable(),
-            Self::Store(error) => error.is_retryable(),
-            Self::Objects(_) => true,
-            _ => false,
-        }
-    }
-
     /// Returns whether the tenant has another owner node by now.
     pub(crate) fn is_fenced(&self) -> bool {
         matches!(self, Self::Store(aesp_storage::Error::Fenced { .. }))
@@ -81,28 +52,29 @@ impl Error {
 
 impl From<Error> for aesp_proto::Error {
     fn from(error: Error) -> Self {
-        let code = error.code();
         let text = error.to_string();
         match error {
             Error::Audit(error) => error.into(),
             Error::Search(error) => error.into(),
             Error::Store(error) => error.into(),
-            Error::Invalid(_) => Self::new(code, text),
-            Error::NoArchive => {
-                Self::new(code, text).remedy("docs/operations/audit-retention.md says how to configure one")
-            }
-            Error::Objects(_) => Self::new(code, text).retry_after(Duration::from_secs(5)).because(error),
-            Error::Taken(_) => {
-                Self::new(code, text).remedy("check what else writes there, and move the object elsewhere")
-            }
-            Error::Changed(_) => {
-                Self::new(code, text).remedy("read them with aesp audit retention show, then set them again")
-            }
-            Error::Held(_) => Self::new(code, text)
+            Error::Invalid(_) => Self::invalid(text),
+            Error::NoArchive => Self::new(ErrorCode::StateConflict, text)
+                .remedy("docs/operations/audit-retention.md says how to configure one"),
+            Error::Objects(_) => Self::new(ErrorCode::ServiceUnavailable, text)
+                .retry_after(Duration::from_secs(5))
+                .because(error),
+            Error::Taken(_) => Self::new(ErrorCode::InternalError, text)
+                .remedy("check what else writes there, and move the object elsewhere"),
+            Error::Changed(_) => Self::new(ErrorCode::StateConflict, text)
+                .remedy("read them with aesp audit retention show, then set them again"),
+            Error::Held(_) => Self::new(ErrorCode::RetentionPolicyViolation, text)
                 .remedy("aesp audit hold list shows it; release it if the person who placed it agrees"),
-            Error::Platform(_) => Self::new(code, text).remedy("an operator of the platform releases it"),
-            Error::NoHold => Self::new(code, text).remedy("aesp audit hold list shows the existing holds"),
-            Error::NothingToErase => Self::new(code, text)
+            Error::Platform(_) => Self::new(ErrorCode::RetentionPolicyViolation, text)
+                .remedy("an operator of the platform releases it"),
+            Error::NoHold => {
+                Self::new(ErrorCode::NotFound, text).remedy("aesp audit hold list shows the existing holds")
+            }
+            Error::NothingToErase => Self::new(ErrorCode::NotFound, text)
                 .remedy("aesp audit destructions shows what was erased; the id is that of aesp account list"),
         }
     }

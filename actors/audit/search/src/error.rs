@@ -17,25 +17,6 @@ pub enum Error {
     Store(#[from] aesp_storage::Error),
 }
 
-impl Error {
-    /// Returns the stable code that a client sees.
-    #[must_use]
-    pub fn code(&self) -> ErrorCode {
-        match self {
-            Self::Segment(_) => ErrorCode::ServiceUnavailable,
-            Self::TooManyGroups(_) => ErrorCode::InvalidRequest,
-            Self::Audit(error) => error.code(),
-            Self::Store(_) => ErrorCode::ServiceUnavailable,
-        }
-    }
-
-    /// Returns whether the same request may succeed later, unchanged.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        self.code() == ErrorCode::ServiceUnavailable
-    }
-}
-
 impl From<Error> for aesp_proto::Error {
     fn from(error: Error) -> Self {
         match error {
@@ -43,13 +24,12 @@ impl From<Error> for aesp_proto::Error {
             Error::Store(error) => error.into(),
             Error::Segment(_) => {
                 let text = "the index of the audit log is being rebuilt";
-                Self::new(error.code(), text)
+                Self::new(ErrorCode::ServiceUnavailable, text)
                     .retry_after(std::time::Duration::from_millis(500))
                     .because(error)
             }
-            Error::TooManyGroups(most) => {
-                let text = format!("the statistics would have more than {most} lines");
-                Self::new(error.code(), text).remedy("group by fewer fields, or choose a shorter period")
+            Error::TooManyGroups(_) => {
+                Self::invalid(error.to_string()).remedy("group by fewer fields, or choose a shorter period")
             }
         }
     }

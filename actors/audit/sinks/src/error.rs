@@ -25,37 +25,14 @@ pub enum Error {
     Metrics(#[from] prometheus::Error),
 }
 
-impl Error {
-    /// Returns the stable code that a client sees.
-    #[must_use]
-    pub fn code(&self) -> ErrorCode {
-        match self {
-            Self::Unknown(_) => ErrorCode::NotFound,
-            Self::Log(error) => error.code(),
-            Self::Store(error) => error.code(),
-            Self::Setup { .. } | Self::Metrics(_) => ErrorCode::InternalError,
-        }
-    }
-
-    /// Returns whether the same request may succeed later, unchanged.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        match self {
-            Self::Log(error) => error.is_retryable(),
-            Self::Store(error) => error.is_retryable(),
-            Self::Setup { .. } | Self::Unknown(_) | Self::Metrics(_) => false,
-        }
-    }
-}
-
 impl From<Error> for aesp_proto::Error {
     fn from(error: Error) -> Self {
         match error {
-            Error::Unknown(name) => Self::new(ErrorCode::NotFound, format!("no audit sink is called {name}"))
+            Error::Unknown(_) => Self::new(ErrorCode::NotFound, error.to_string())
                 .remedy("aesp audit sink list shows those of the node that answers"),
             Error::Log(error) => error.into(),
             Error::Store(error) => error.into(),
-            error => Self::internal(error),
+            Error::Setup { .. } | Error::Metrics(_) => Self::internal(error),
         }
     }
 }

@@ -75,16 +75,6 @@ impl Error {
             Self::Damaged(_) | Self::Key(_) => ErrorCode::InternalError,
         }
     }
-
-    /// Returns whether the same request may succeed later, unchanged.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        match self {
-            Self::Store(error) => error.is_retryable(),
-            Self::Audit(error) => error.is_retryable(),
-            error => matches!(error, Self::Empty),
-        }
-    }
 }
 
 impl From<Error> for aesp_proto::Error {

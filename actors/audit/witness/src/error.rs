@@ -25,35 +25,12 @@ impl From<LogError> for Error {
     }
 }
 
-impl Error {
-    /// Returns the code that a client hears.
-    #[must_use]
-    pub fn code(&self) -> ErrorCode {
-        match self {
-            Self::Store(error) => error.code(),
-            Self::Log(error) => error.code(),
-            Self::Unknown(_) => ErrorCode::NotFound,
-        }
-    }
-
-    /// Returns whether the same request may succeed later, unchanged.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        match self {
-            Self::Store(error) => error.is_retryable(),
-            Self::Log(error) => error.is_retryable(),
-            Self::Unknown(_) => false,
-        }
-    }
-}
-
 impl From<Error> for aesp_proto::Error {
     fn from(error: Error) -> Self {
-        let code = error.code();
         match error {
             Error::Store(error) => error.into(),
             Error::Log(error) => error.into(),
-            error @ Error::Unknown(_) => Self::new(code, error.to_string())
+            Error::Unknown(_) => Self::new(ErrorCode::NotFound, error.to_string())
                 .remedy("aesp audit witnesses lists them as the answering node's configuration has them"),
         }
     }

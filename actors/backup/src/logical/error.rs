@@ -88,16 +88,4 @@ impl Error {
             Self::Audit(error) => error.code(),
         }
     }
-
-    /// Returns whether the same may succeed later.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        match self {
-            Self::Store(error) | Self::OtherKey { source: error, .. } => error.is_retryable(),
-            Self::Rebirth(error) => error.is_retryable(),
-            Self::Audit(error) => error.is_retryable(),
-            Self::Changed => true,
-            _ => false,
-        }
-    }
 }

@@ -34,14 +34,4 @@ impl Error {
             Self::Audit(error) => error.code(),
         }
     }
-
-    /// Returns whether the same may succeed later.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        match self {
-            Self::Serving | Self::Unfinished | Self::Arriving { .. } => false,
-            Self::Store(error) => error.is_retryable(),
-            Self::Audit(error) => error.is_retryable(),
-        }
-    }
 }

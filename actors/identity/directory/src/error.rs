@@ -81,40 +81,6 @@ pub enum Error {
 }
 
 impl Error {
-    /// Returns the stable code that a client sees.
-    #[must_use]
-    pub fn code(&self) -> ErrorCode {
-        match self {
-            Self::Invalid(_) => ErrorCode::InvalidRequest,
-            Self::NotFound => ErrorCode::NotFound,
-            Self::TooMany(_) => ErrorCode::QuotaExceeded,
-            Self::Refused(Refusal::Disabled) => ErrorCode::AccountLocked,
-            Self::Refused(Refusal::PasswordExpired) => ErrorCode::PasswordExpired,
-            Self::Refused(_) => ErrorCode::InvalidCredentials,
-            Self::Busy | Self::Unavailable(_) => ErrorCode::ResourceUnavailable,
-            Self::Scim(error) => match error.status() {
-                404 => ErrorCode::NotFound,
-                409 | 412 => ErrorCode::StateConflict,
-                _ => ErrorCode::InvalidRequest,
-            },
-            Self::Identity(error) => error.code(),
-            Self::Audit(error) => error.code(),
-            Self::Store(error) => error.code(),
-        }
-    }
-
-    /// Returns whether the same request may succeed later, unchanged.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        match self {
-            Self::Busy | Self::Unavailable(_) => true,
-            Self::Identity(error) => error.is_retryable(),
-            Self::Audit(error) => error.is_retryable(),
-            Self::Store(error) => error.is_retryable(),
-            _ => false,
-        }
-    }
-
     /// Returns whether the tenant has another owner node by now, or is gone.
     pub(crate) fn is_over(&self) -> bool {
         use aesp_storage::Error::{Fenced, KeyDestroyed};
@@ -137,30 +103,46 @@ const AGAIN: Duration = Duration::from_secs(2);
 
 impl From<Error> for aesp_proto::Error {
     fn from(error: Error) -> Self {
-        let code = error.code();
         match error {
             Error::Identity(error) => error.into(),
             Error::Audit(error) => error.into(),
             Error::Store(error) => error.into(),
-            Error::Invalid(text) => Self::new(code, text).remedy("docs/guides/directory.md says what a directory needs"),
-            Error::Scim(error) => Self::new(code, error.to_string()).remedy("docs/guides/scim.md says what the Host takes"),
-            Error::NotFound => Self::new(code, error.to_string()).remedy("aesp directory list shows those that there are"),
-            Error::TooMany(_) => Self::new(code, error.to_string()).remedy("remove one that is not needed: aesp directory remove"),
+            Error::Invalid(text) => {
+                Self::invalid(text).remedy("docs/guides/directory.md says what a directory needs")
+            }
+            Error::Scim(error) => {
+                let code = match error.status() {
+                    404 => ErrorCode::NotFound,
+                    409 | 412 => ErrorCode::StateConflict,
+                    _ => ErrorCode::InvalidRequest,
+                };
+                Self::new(code, error.to_string()).remedy("docs/guides/scim.md says what the Host takes")
+            }
+            Error::NotFound => Self::new(ErrorCode::NotFound, error.to_string())
+                .remedy("aesp directory list shows those that there are"),
+            Error::TooMany(_) => Self::new(ErrorCode::QuotaExceeded, error.to_string())
+                .remedy("remove one that is not needed: aesp directory remove"),
             Error::Refused(Refusal::Disabled) => {
-                Self::new(code, "the account is disabled in its directory").remedy("ask a directory admin to enable it").because(error)
+                Self::new(ErrorCode::AccountLocked, "the account is disabled in its directory")
+                    .remedy("ask a directory admin to enable it")
+                    .because(error)
             }
             Error::Refused(Refusal::PasswordExpired) => {
-                Self::new(code, "the password must be changed first").remedy("change it where the directory has you change it, then log in again").because(error)
+                Self::new(ErrorCode::PasswordExpired, "the password must be changed first")
+                    .remedy("change it where the directory has you change it, then log in again")
+                    .because(error)
             }
             // One text for all others, so that nobody learns which accounts there are.
-            Error::Refused(_) => Self::new(code, "the credentials are not valid")
+            Error::Refused(_) => Self::new(ErrorCode::InvalidCredentials, "the credentials are not valid")
                 .remedy("write name, name@domain or DOMAIN\\name as at other systems; after several failures a directory may lock an account for some time")
                 .because(error),
             // Server addresses are not disclosed to unauthenticated clients.
-            Error::Busy | Error::Unavailable(_) => Self::new(code, "the directory can't be asked at the moment")
-                .retry_after(AGAIN)
-                .remedy("try again soon; aesp directory test shows an administrator what is wrong")
-                .because(error),
+            Error::Busy | Error::Unavailable(_) => {
+                Self::new(ErrorCode::ResourceUnavailable, "the directory can't be asked at the moment")
+                    .retry_after(AGAIN)
+                    .remedy("try again soon; aesp directory test shows an administrator what is wrong")
+                    .because(error)
+            }
         }
     }
 }

@@ -66,32 +66,13 @@ impl Error {
             Self::Storage(error) => error.code(),
         }
     }
-
-    /// Returns whether the same request may succeed later, unchanged.
-    #[must_use]
-    pub fn is_retryable(&self) -> bool {
-        match self {
-            Self::Unavailable { failure, .. } => {
-                matches!(failure.cause, Cause::Unreachable | Cause::Slow | Cause::Busy)
-            }
-            Self::Identity(error) => error.is_retryable(),
-            Self::Storage(error) => error.is_retryable(),
-            _ => false,
-        }
-    }
 }
 
 impl From<Error> for aesp_proto::Error {
     fn from(error: Error) -> Self {
-        let step = match &error {
-            Error::Identity(_) => {
-                let Error::Identity(identity) = error else { unreachable!("matched above") };
-                return identity.into();
-            }
-            Error::Storage(_) => {
-                let Error::Storage(store) = error else { unreachable!("matched above") };
-                return store.into();
-            }
+        let step = match error {
+            Error::Identity(error) => return error.into(),
+            Error::Storage(error) => return error.into(),
             Error::Invalid(_) => "correct the provider's settings: docs/guides/identity.md",
             Error::Unknown => {
                 "check the name of the tenant; its administrator lists providers: aesp identity provider list"
@@ -119,13 +100,15 @@ impl From<Error> for aesp_proto::Error {
             Error::Refused(_) => "the credentials are not valid".to_owned(),
             other => other.to_string(),
         };
-        let mut out = Self::new(error.code(), text).remedy(step);
-        if error.is_retryable() {
-            out = out.retry_after(Duration::from_secs(2));
-        }
+        let refusal = Self::new(error.code(), text).remedy(step);
         match error {
-            Error::Unavailable { failure, .. } => out.because(failure),
-            error => out.because(error),
+            Error::Unavailable { failure, .. } => match failure.cause {
+                Cause::Unreachable | Cause::Slow | Cause::Busy => {
+                    refusal.retry_after(Duration::from_secs(2)).because(failure)
+                }
+                _ => refusal.because(failure),
+            },
+            error => refusal.because(error),
         }
     }
 }

@@ -182,11 +182,8 @@ impl Error {
 
 impl From<Error> for aesp_proto::Error {
     fn from(error: Error) -> Self {
-        let step = match &error {
-            Error::Store(_) => {
-                let Error::Store(store) = error else { unreachable!("matched above") };
-                return store.into();
-            }
+        let step = match error {
+            Error::Store(error) => return error.into(),
             Error::InvalidContract(_) | Error::InvalidSchema { .. } => "correct the draft",
             Error::InvalidImport(_) => "correct the document that is imported",
             Error::Malformed { .. } | Error::Violations { .. } | Error::NotVisible(_) => {

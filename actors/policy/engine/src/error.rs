@@ -120,11 +120,8 @@ impl Error {
 
 impl From<Error> for aesp_proto::Error {
     fn from(error: Error) -> Self {
-        let step = match &error {
-            Error::Store(_) => {
-                let Error::Store(store) = error else { unreachable!("matched above") };
-                return store.into();
-            }
+        let step = match error {
+            Error::Store(error) => return error.into(),
             Error::Invalid(_) => "correct the request",
             Error::InvalidPolicy(_) => "correct the policy; the published schema is aesp.cedarschema",
             Error::NoSuchRole(_) => "list the roles of the tenant",
