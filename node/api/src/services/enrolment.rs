@@ -1,9 +1,9 @@
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
-use aesp_audit::{Event, Refused};
+use aesp_audit::Event;
 use aesp_call::Source;
 use aesp_identity::{Invitation, JoinState, RuntimeToken, Wanted, kind};
-use aesp_node_ops::joining::fingerprint;
+use aesp_node_ops::joining::{JoinGate, fingerprint};
 use aesp_node_tls as tls;
 use aesp_outbound::Cause;
 use aesp_pki::{Issued, Renewal, chain, jitter, key_pin};
@@ -11,30 +11,21 @@ use aesp_proto::{
     Action, Error, ErrorCode, TenantId, TokenId, actions,
     v1::{
         self, CreateRuntimeTokenRequest, CreateRuntimeTokenResponse, EnrolRuntimeRequest, EnrolledRuntime,
-        EventType, ListRuntimeTokensRequest, ListRuntimeTokensResponse, Outcome,
-        RenewRuntimeCertificateRequest, RevokeRuntimeTokenRequest, RevokeRuntimeTokenResponse,
-        RuntimeCertificate,
+        ListRuntimeTokensRequest, ListRuntimeTokensResponse, RenewRuntimeCertificateRequest,
+        RevokeRuntimeTokenRequest, RevokeRuntimeTokenResponse, RuntimeCertificate,
     },
 };
 use aesp_runtime::Registration;
 use aesp_storage::Transaction;
 
-use super::{Entry, pki::Certificates};
+use super::{
+    Entry,
+    join_tokens::{self, Refusal, with_gate},
+    pki::Certificates,
+};
 
 const ENROL: Action = actions::RUNTIME_ENROL;
 const RENEW: Action = actions::RUNTIME_RENEW;
-const USUAL_LIFE: Duration = Duration::from_secs(15 * 60);
-const LONGEST_LIFE: Duration = Duration::from_secs(24 * 3_600);
-
-/// An attempt that came to nothing: a constant for records and labels, and what the machine hears.
-struct Refusal {
-    reason: &'static str,
-    error: Error,
-}
-
-fn because<E: Into<Error>>(reason: &'static str) -> impl Fn(E) -> Refusal {
-    move |error| Refusal { reason, error: error.into() }
-}
 
 /// Refuses an identity that an account has: whoever had a certificate of it would be taken for that account.
 async fn check_is_no_accounts(tx: &Transaction, identity: &str) -> Result<(), Error> {
@@ -55,16 +46,7 @@ impl Certificates {
         let granted = context.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
         let CreateRuntimeTokenRequest { runtime_id, ttl_seconds } = entry.message;
         let resource = format!("runtime:{runtime_id}");
-        let life = match ttl_seconds {
-            0 => USUAL_LIFE,
-            seconds => Duration::from_secs(seconds.into()),
-        };
-        let life = if life > LONGEST_LIFE {
-            Err(Error::invalid("ttl_seconds is above 86400").remedy("a join token lives for a day at most"))
-        } else {
-            Ok(life)
-        };
-        let life = context.checked(&granted, &resource, life).await?;
+        let life = context.checked(&granted, &resource, join_tokens::lifetime(ttl_seconds)).await?;
         let registration = context.checked(&granted, &resource, self.registered(&runtime_id)).await?;
         let authority = context.checked(&granted, &resource, self.authority().await).await?;
 
@@ -97,12 +79,9 @@ impl Certificates {
     ) -> Result<ListRuntimeTokensResponse, Error> {
         let context = &self.base;
         let granted = context.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
-        let found = context.read(&granted, "join-tokens of Runtimes".into(), |tx| {
-            Box::pin(async move { Ok(aesp_identity::list_join_tokens::<kind::RuntimeToken>(tx).await?) })
-        });
-        let mut tokens: Vec<_> =
-            found.await?.into_iter().map(|(id, invitation)| self.wire(id, invitation)).collect();
-        tokens.sort_by_key(|token| std::cmp::Reverse(token.created_at_ms));
+        let resource = "join-tokens of Runtimes";
+        let found = join_tokens::list::<kind::RuntimeToken>(context, &granted, resource).await?;
+        let tokens = found.into_iter().map(|(id, invitation)| self.wire(id, invitation)).collect();
         Ok(ListRuntimeTokensResponse { tokens })
     }
 
@@ -112,13 +91,7 @@ impl Certificates {
     ) -> Result<RevokeRuntimeTokenResponse, Error> {
         let context = &self.base;
         let granted = context.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
-        let named = entry.message.token_id.parse::<TokenId>();
-        let named = named.map_err(|_| Error::invalid("token_id is not the id of a token"));
-        let id = context.checked(&granted, "join-token", named).await?;
-        let revoked = context.commit(&granted, format!("join-token:{id}"), move |tx| {
-            Box::pin(async move { Ok(aesp_identity::revoke_join_token::<kind::RuntimeToken>(tx, id).await?) })
-        });
-        revoked.await?;
+        join_tokens::revoke::<kind::RuntimeToken>(context, &granted, &entry.message.token_id).await?;
         Ok(RevokeRuntimeTokenResponse {})
     }
 
@@ -155,15 +128,9 @@ impl Certificates {
                 metrics.issued("issued");
                 Ok(given)
             }
-            Err(Refusal { reason, error }) => {
-                metrics.issued(reason);
-                self.base.recorder.observe_refused(Refused {
-                    source_ip: source.ip,
-                    action: action.into(),
-                    reason: reason.into(),
-                    tenant: None,
-                });
-                Err(error.correlated(&source.correlation_id))
+            Err(refusal) => {
+                metrics.issued(refusal.reason);
+                Err(refusal.report(&self.base, source, action))
             }
         }
     }
@@ -175,25 +142,13 @@ impl Certificates {
     ) -> Result<RuntimeCertificate, Refusal> {
         let context = &self.base;
         let now = self.base.clock.now();
-        self.admit(source)?;
+        join_tokens::admit(&self.joins, &self.cluster, source)?;
         let EnrolRuntimeRequest { join_token, certificate_request } = request;
-        let token: RuntimeToken =
-            join_token.parse().map_err(aesp_identity::Error::from).map_err(because("malformed_token"))?;
+        let token: RuntimeToken = join_tokens::parse(&join_token)?;
         // A client without a valid token learns only that its token is invalid.
-        let looked = token.clone();
-        let found = context.store.run(move |tx| {
-            let token = looked.clone();
-            Box::pin(async move { aesp_identity::find_join_token(tx, &token, None, now).await })
-        });
-        let invitation = found.await.map_err(|error| {
-            let reason = match &error {
-                aesp_identity::Error::Join(refusal) => refusal.name(),
-                _ => "store",
-            };
-            because(reason)(error)
-        })?;
+        let invitation = join_tokens::find(context, &token, None, now).await?;
         let runtime_id = invitation.node.unwrap_or_default();
-        let registration = self.registered(&runtime_id).map_err(because("not_registered"))?;
+        let registration = self.registered(&runtime_id).map_err(Refusal::because("not_registered"))?;
         let issued = self.issue(&registration, &certificate_request).await?;
         // Nothing that can fail comes after the commit: the token would be used up for nothing.
         let authorities = self.authorities().await?;
@@ -219,12 +174,12 @@ impl Certificates {
         });
         used.await.map_err(|error: Error| {
             let reason = match error.code() {
-                // Of two that come with one token at once, one is late.
+                // A concurrent request has used the token first.
                 ErrorCode::StateConflict => "used_token",
                 ErrorCode::AuthorizationDenied => "of_an_account",
                 _ => "store",
             };
-            because(reason)(error)
+            Refusal::new(reason, error)
         })?;
         Ok(self.answer(&registration, issued, authorities))
     }
@@ -235,11 +190,12 @@ impl Certificates {
         identity: &str,
         request: RenewRuntimeCertificateRequest,
     ) -> Result<RuntimeCertificate, Refusal> {
-        self.admit(source)?;
+        join_tokens::admit(&self.joins, &self.cluster, source)?;
         let registration = self.base.views.registrations().of_identity(identity).ok_or_else(|| {
             let error =
                 Error::new(ErrorCode::CertificateInvalid, "the certificate is registered for no Runtime");
-            because("not_registered")(
+            Refusal::new(
+                "not_registered",
                 error.remedy("have an administrator register it: aesp runtime register"),
             )
         })?;
@@ -255,17 +211,8 @@ impl Certificates {
                 Ok::<_, Error>(((), vec![event]))
             })
         });
-        noted.await.map_err(because::<Error>("store"))?;
+        noted.await.map_err(Refusal::because("store"))?;
         Ok(self.answer(&registration, issued, authorities))
-    }
-
-    fn admit(&self, source: &Source) -> Result<(), Refusal> {
-        self.joins.admit(source.ip).map_err(because("rate_limited"))?;
-        if self.cluster.lease().is_held() {
-            return Ok(());
-        }
-        let error = Error::new(ErrorCode::ServiceUnavailable, "this node does not hold a cluster lease");
-        Err(because("no_lease")(error.remedy("ask another node")))
     }
 
     /// Finds a Runtime that a certificate may be made for.
@@ -286,7 +233,8 @@ impl Certificates {
 
     async fn issue(&self, registration: &Registration, request: &[u8]) -> Result<Issued, Refusal> {
         let unfit = |error: aesp_pki::BadRequest| {
-            because("bad_request")(
+            Refusal::new(
+                "bad_request",
                 Error::invalid(error.to_string())
                     .remedy("send PKCS#10 in DER, signed with the Runtime's own key, without names"),
             )
@@ -298,7 +246,7 @@ impl Certificates {
             let error = Error::new(ErrorCode::CertificateInvalid, text).remedy(
                 "ask for a certificate of a pinned key, or register the Runtime with others: aesp runtime register --key-pin",
             );
-            return Err(because("not_pinned")(error));
+            return Err(Refusal::new("not_pinned", error));
         }
         let now = self.base.clock.now();
         let issued = self.pki.issue_for_runtime(request, &registration.certificate_identity, now).await;
@@ -314,7 +262,7 @@ impl Certificates {
             let error = Error::new(code, "the issuer did not issue a certificate")
                 .remedy("try again in a moment; if that does not help, the node's log says why")
                 .because(anyhow::anyhow!("{failure}"));
-            because(reason)(error)
+            Refusal::new(reason, error)
         })?;
         // One that the nodes would refuse helps nobody.
         let files = self.pki.tls().clone();
@@ -327,9 +275,9 @@ impl Certificates {
                 let error = Error::new(ErrorCode::ConfigurationError, error).remedy(
                     "have an operator add its authority to tls.client_ca, and its revocation list to pki.crls: docs/operations/pki.md",
                 );
-                Err(because("not_believed")(error))
+                Err(Refusal::new("not_believed", error))
             }
-            Err(error) => Err(because("not_believed")(error)),
+            Err(error) => Err(Refusal::new("not_believed", error)),
         }
     }
 
@@ -346,19 +294,15 @@ impl Certificates {
     }
 
     fn event(&self, source: &Source, action: Action, runtime_id: &str, issued: &Issued) -> Event {
-        let kind = EventType::Authentication;
-        let mut event = Event::new(&self.base.entropy, TenantId::PLATFORM, kind, action, Outcome::Success);
-        event.details.resource = format!("runtime:{runtime_id}");
-        source.fill_details(&mut event.details);
+        let mut event =
+            join_tokens::issued_event(&self.base, source, action, format!("runtime:{runtime_id}"));
         event.details.fields = vec![("serial".into(), issued.certificate.serial.clone())];
         event
     }
 
     /// Reads the certificate authorities that the nodes trust.
     async fn authorities(&self) -> Result<Vec<u8>, Refusal> {
-        let gate = Arc::clone(&self.joins);
-        let authorities = tokio::task::spawn_blocking(move || gate.authorities()).await;
-        authorities.map_err(Error::internal).flatten().map_err(because("store"))
+        with_gate(&self.joins, JoinGate::authorities).await.map_err(Refusal::because("store"))
     }
 
     fn answer(
@@ -400,12 +344,10 @@ impl Certificates {
     }
 
     fn wire(&self, id: TokenId, invitation: Invitation) -> v1::RuntimeToken {
-        let open = invitation.is_open(self.base.clock.now());
-        let (state, serial) = match invitation.state {
-            JoinState::Open if open => ("open", String::new()),
-            JoinState::Open => ("expired", String::new()),
-            JoinState::Revoked => ("revoked", String::new()),
-            JoinState::Used { serial, .. } => ("used", serial),
+        let state = join_tokens::state_name(&invitation, self.base.clock.now());
+        let serial = match invitation.state {
+            JoinState::Used { serial, .. } => serial,
+            JoinState::Open | JoinState::Revoked => String::new(),
         };
         v1::RuntimeToken {
             token_id: id.to_string(),

@@ -1,6 +1,3 @@
-use std::{sync::Arc, time::Duration};
-
-use aesp_audit::{Event, Refused};
 use aesp_call::Source;
 use aesp_identity::{Invitation, JoinState, JoinToken, Wanted, kind};
 use aesp_node_ops::{
@@ -10,30 +7,20 @@ use aesp_node_ops::{
 use aesp_proto::{
     Action, Error, ErrorCode, TenantId, TokenId, actions,
     v1::{
-        self, CreateJoinTokenRequest, CreateJoinTokenResponse, EventType, GetClusterAuthoritiesResponse,
-        JoinClusterRequest, JoinClusterResponse, ListJoinTokensRequest, ListJoinTokensResponse, Outcome,
+        self, CreateJoinTokenRequest, CreateJoinTokenResponse, GetClusterAuthoritiesResponse,
+        JoinClusterRequest, JoinClusterResponse, ListJoinTokensRequest, ListJoinTokensResponse,
         RevokeJoinTokenRequest, RevokeJoinTokenResponse,
     },
 };
 
-use super::{Entry, cluster::Nodes};
+use super::{
+    Entry,
+    cluster::Nodes,
+    join_tokens::{self, Refusal, with_gate},
+};
 
 const ACTION: Action = actions::CLUSTER_JOIN;
-const USUAL_LIFE: Duration = Duration::from_secs(15 * 60);
-const LONGEST_LIFE: Duration = Duration::from_secs(24 * 3_600);
 const MOST_HOSTS: usize = 16;
-
-/// An attempt to join that came to nothing: a constant for records and labels, and what the machine hears.
-struct Refusal {
-    reason: &'static str,
-    error: Error,
-}
-
-impl Refusal {
-    fn because(reason: &'static str) -> impl Fn(Error) -> Self {
-        move |error| Self { reason, error }
-    }
-}
 
 impl Nodes {
     pub(super) async fn create_token(
@@ -46,7 +33,7 @@ impl Nodes {
         let wanted = wanted(entry.message, granted.caller().principal_id());
         let wanted = context.checked(&granted, RESOURCE, wanted).await?;
         // A token that can't be used here is of no use.
-        let signer = with(&self.joins, JoinGate::signer).await;
+        let signer = with_gate(&self.joins, JoinGate::signer).await;
         let ca_fingerprint = context.checked(&granted, RESOURCE, signer).await?;
         let entropy = context.entropy.clone();
         let now = context.clock.now();
@@ -80,12 +67,8 @@ impl Nodes {
     ) -> Result<ListJoinTokensResponse, Error> {
         let context = &self.base;
         let granted = context.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
-        let found = context.read(&granted, "join-tokens".into(), |tx| {
-            Box::pin(async move { Ok(aesp_identity::list_join_tokens::<kind::JoinToken>(tx).await?) })
-        });
-        let mut tokens: Vec<_> =
-            found.await?.into_iter().map(|(id, invitation)| self.wire_token(id, invitation)).collect();
-        tokens.sort_by_key(|token| std::cmp::Reverse(token.created_at_ms));
+        let found = join_tokens::list::<kind::JoinToken>(context, &granted, "join-tokens").await?;
+        let tokens = found.into_iter().map(|(id, invitation)| self.wire_token(id, invitation)).collect();
         Ok(ListJoinTokensResponse { tokens })
     }
 
@@ -95,18 +78,14 @@ impl Nodes {
     ) -> Result<RevokeJoinTokenResponse, Error> {
         let context = &self.base;
         let granted = context.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
-        let named = entry.message.token_id.parse::<TokenId>();
-        let named = named.map_err(|_| Error::invalid("token_id is not the id of a token"));
-        let id = context.checked(&granted, "join-token", named).await?;
-        let revoked = context.commit(&granted, format!("join-token:{id}"), move |tx| {
-            Box::pin(async move { Ok(aesp_identity::revoke_join_token::<kind::JoinToken>(tx, id).await?) })
-        });
-        revoked.await?;
+        join_tokens::revoke::<kind::JoinToken>(context, &granted, &entry.message.token_id).await?;
         Ok(RevokeJoinTokenResponse {})
     }
 
     pub(super) async fn authorities(&self) -> Result<GetClusterAuthoritiesResponse, Error> {
-        Ok(GetClusterAuthoritiesResponse { authorities: with(&self.joins, JoinGate::authorities).await? })
+        Ok(GetClusterAuthoritiesResponse {
+            authorities: with_gate(&self.joins, JoinGate::authorities).await?,
+        })
     }
 
     /// Admits a machine. Refusals are counted, so that unauthenticated clients can't fill the log.
@@ -120,15 +99,9 @@ impl Nodes {
                 self.joins.count("joined");
                 Ok(answer)
             }
-            Err(Refusal { reason, error }) => {
-                self.joins.count(reason);
-                self.base.recorder.observe_refused(Refused {
-                    source_ip: source.ip,
-                    action: ACTION.into(),
-                    reason: reason.into(),
-                    tenant: None,
-                });
-                Err(error.correlated(&source.correlation_id))
+            Err(refusal) => {
+                self.joins.count(refusal.reason);
+                Err(refusal.report(&self.base, source, ACTION))
             }
         }
     }
@@ -139,35 +112,29 @@ impl Nodes {
         request: JoinClusterRequest,
     ) -> Result<JoinClusterResponse, Refusal> {
         let now = self.base.clock.now();
-        self.joins.admit(source.ip).map_err(Refusal::because("rate_limited"))?;
-        if !self.cluster.lease().is_held() {
-            let error = Error::new(ErrorCode::ServiceUnavailable, "this node does not hold a cluster lease");
-            return Err(Refusal { reason: "no_lease", error: error.remedy("ask another node") });
-        }
+        join_tokens::admit(&self.joins, &self.cluster, source)?;
         let JoinClusterRequest { join_token, node, certificate_request } = request;
-        let token: JoinToken = join_token
-            .parse()
-            .map_err(|error| Refusal::because("malformed_token")(aesp_identity::Error::from(error).into()))?;
+        let token: JoinToken = join_tokens::parse(&join_token)?;
         // A client without a valid token learns only that its token is invalid.
-        let invitation = self.invitation(&token, &node).await?;
+        let invitation = join_tokens::find(&self.base, &token, Some(node.clone()), now).await?;
         node_name(&node).map_err(Refusal::because("bad_name"))?;
         let request = SigningRequest::read(&certificate_request).map_err(|error| {
             let error = Error::invalid(error.to_string())
                 .remedy("send PKCS#10 in DER, signed with the node's own key");
-            Refusal { reason: "bad_request", error }
+            Refusal::new("bad_request", error)
         })?;
-        let nodes = self.cluster.status().await.map_err(|error| Refusal::because("store")(error.into()))?;
+        let nodes = self.cluster.status().await.map_err(|error| Refusal::new("store", error.into()))?;
         if nodes.iter().any(|living| living.name == node) {
             let error = Error::new(ErrorCode::StateConflict, "a node of this name is live")
                 .remedy("choose another name, or stop that node first: aesp cluster status");
-            return Err(Refusal { reason: "name_taken", error });
+            return Err(Refusal::new("name_taken", error));
         }
         let seeds = nodes.into_iter().map(|node| node.endpoint).filter(|seed| !seed.is_empty()).collect();
 
         let name = node.clone();
         let hosts = invitation.hosts.clone();
         let id = self.cluster.id().to_owned();
-        let given = with(&self.joins, move |gate| {
+        let given = with_gate(&self.joins, move |gate| {
             Ok((gate.sign(request, &name, &hosts, now)?, gate.gives(&id, seeds)?))
         });
         let (signed, answer) = given.await.map_err(Refusal::because("no_authority"))?;
@@ -177,25 +144,6 @@ impl Nodes {
             serial: signed.serial,
             identity: signed.identity,
             ..answer
-        })
-    }
-
-    /// Returns what the token is valid for, without using it.
-    async fn invitation(&self, token: &JoinToken, node: &str) -> Result<Invitation, Refusal> {
-        let token = token.clone();
-        let node = node.to_owned();
-        let now = self.base.clock.now();
-        let found = self.base.store.run(move |tx| {
-            let token = token.clone();
-            let node = node.clone();
-            Box::pin(async move { aesp_identity::find_join_token(tx, &token, Some(&node), now).await })
-        });
-        found.await.map_err(|error| {
-            let reason = match &error {
-                aesp_identity::Error::Join(refusal) => refusal.name(),
-                _ => "store",
-            };
-            Refusal { reason, error: error.into() }
         })
     }
 
@@ -209,10 +157,7 @@ impl Nodes {
     ) -> Result<(), Refusal> {
         let now = self.base.clock.now();
         let serial = signed.serial.clone();
-        let kind = EventType::Authentication;
-        let mut event = Event::new(&self.base.entropy, TenantId::PLATFORM, kind, ACTION, Outcome::Success);
-        event.details.resource = format!("node:{node}");
-        source.fill_details(&mut event.details);
+        let mut event = join_tokens::issued_event(&self.base, source, ACTION, format!("node:{node}"));
         event.details.fields =
             vec![("token".into(), token.id().to_string()), ("serial".into(), serial.clone())];
         let used = self.base.recorder.record(move |tx| {
@@ -227,23 +172,21 @@ impl Nodes {
             })
         });
         used.await.map_err(|error| {
-            // Of two that come with one token at once, one is late.
+            // A concurrent request has used the token first.
             let reason = if error.code() == ErrorCode::StateConflict {
                 "used_token"
             } else {
                 error.code().as_str_name()
             };
-            Refusal { reason, error }
+            Refusal::new(reason, error)
         })
     }
 
     fn wire_token(&self, id: TokenId, invitation: Invitation) -> v1::JoinToken {
-        let open = invitation.is_open(self.base.clock.now());
-        let (state, used_by, serial) = match invitation.state {
-            JoinState::Open if open => ("open", String::new(), String::new()),
-            JoinState::Open => ("expired", String::new(), String::new()),
-            JoinState::Revoked => ("revoked", String::new(), String::new()),
-            JoinState::Used { node, serial } => ("used", node, serial),
+        let state = join_tokens::state_name(&invitation, self.base.clock.now());
+        let (used_by, serial) = match invitation.state {
+            JoinState::Used { node, serial } => (node, serial),
+            JoinState::Open | JoinState::Revoked => (String::new(), String::new()),
         };
         v1::JoinToken {
             token_id: id.to_string(),
@@ -259,26 +202,9 @@ impl Nodes {
     }
 }
 
-/// Runs an operation of the join gate on a blocking thread, because it reads files.
-async fn with<T: Send + 'static>(
-    gate: &Arc<JoinGate>,
-    what: impl FnOnce(&JoinGate) -> Result<T, Error> + Send + 'static,
-) -> Result<T, Error> {
-    let gate = Arc::clone(gate);
-    tokio::task::spawn_blocking(move || what(&gate)).await.map_err(Error::internal)?
-}
-
 fn wanted(request: CreateJoinTokenRequest, created_by: aesp_proto::PrincipalId) -> Result<Wanted, Error> {
     let CreateJoinTokenRequest { node, hosts, ttl_seconds } = request;
-    let life = match ttl_seconds {
-        0 => USUAL_LIFE,
-        seconds => Duration::from_secs(seconds.into()),
-    };
-    if life > LONGEST_LIFE {
-        return Err(
-            Error::invalid("ttl_seconds is above 86400").remedy("a join token lives for a day at most")
-        );
-    }
+    let life = join_tokens::lifetime(ttl_seconds)?;
     if !node.is_empty() {
         node_name(&node)?;
     }

@@ -30,6 +30,7 @@ mod governance;
 mod governed;
 mod identity;
 mod join;
+mod join_tokens;
 mod keys;
 mod lifecycle;
 mod lint;
