@@ -91,7 +91,7 @@ pub(crate) struct Traces {
 impl Traces {
     /// Returns where everything is below the folder of a run.
     pub(crate) fn in_folder(folder: &Path, seed: u64) -> Self {
-        let [effects, held_calls] = ["effects", "visits"].map(|name| folder.join(name));
+        let [effects, held_calls] = ["effects", "held-calls"].map(|name| folder.join(name));
         Self { effects, held_calls, folder: folder.to_owned(), seed }
     }
 
@@ -265,8 +265,8 @@ async fn verify(access: &Access, export: &Path) -> anyhow::Result<Verified> {
     }
     let report: Value =
         serde_json::from_slice(&output.stdout).context("aesp audit verify printed no JSON")?;
-    let events = report["events"].as_u64().context("aesp audit verify told no number of events")?;
-    let logs = report["logs"].as_array().context("aesp audit verify told of no sealed logs")?;
+    let events = report["events"].as_u64().context("aesp audit verify reported no number of events")?;
+    let logs = report["logs"].as_array().context("aesp audit verify reported no sealed logs")?;
     if events > 0 && logs.is_empty() {
         return Ok(Verified::Broken("no checkpoint seals any of the events".to_owned()));
     }

@@ -51,9 +51,9 @@ pub struct Arguments {
     /// Where effects are counted.
     #[arg(long)]
     effects: PathBuf,
-    /// Where it is written down when calls were held.
+    /// The file that records when calls were held.
     #[arg(long)]
-    visits: PathBuf,
+    held_calls: PathBuf,
     /// How many Runtimes this process is.
     #[arg(long, default_value_t = 1)]
     count: usize,
@@ -76,7 +76,7 @@ pub(crate) struct Serving {
 pub async fn run(arguments: Arguments) -> anyhow::Result<()> {
     let files = Files {
         counter: Arc::new(Counter::open(&arguments.effects)?),
-        register: Arc::new(Register::open(&arguments.visits)?),
+        register: Arc::new(Register::open(&arguments.held_calls)?),
     };
     let entropy = Entropy::from_system();
     let mut handles = Vec::new();

@@ -93,7 +93,7 @@ async fn main() -> Result<(), Error> {
 /// Measures the rows that nodes share. Changes of permissions are ordered by one row, so their writers conflict; renewals of leases, which
 /// look at that row and write one of their own, must not feel it.
 async fn shared_rows(store: &Store, writers: u64) -> Result<serde_json::Value, Error> {
-    println!("{writers} that change rights without a pause, beside 3 that renew leases");
+    println!("{writers} that change permissions without a pause, beside 3 that renew leases");
     let counted = async |who: &str, tasks: u64, body: Body| {
         let store = store.clone();
         let attempts = Arc::new(AtomicUsize::new(0));

@@ -9,8 +9,8 @@ use crate::{
 };
 
 impl Transaction {
-    /// Returns whether a raw row of the store has the form of a sealed one and does not open. Nothing can be told of rows in the
-    /// clear, nor of those whose keys were destroyed.
+    /// Returns whether a raw row of the store has the form of a sealed one and does not open. It can't judge rows in the
+    /// clear, nor those whose keys were destroyed.
     ///
     /// # Errors
     /// That of the store or of the key provider.

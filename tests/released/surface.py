@@ -46,7 +46,7 @@ def command_line(binary: str, path: tuple[str, ...] = (), inherited: frozenset[s
 
 
 def is_alias(binary: str, entry: str) -> bool:
-    """Tells whether a command or flag that the help does not show is accepted all the same."""
+    """Returns whether a command or flag that the help does not show is accepted all the same."""
     kind, *words = entry.split()
     if kind not in {"command", "flag"}:
         return False

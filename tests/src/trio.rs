@@ -95,7 +95,7 @@ impl Trio {
     /// # Errors
     /// When it has none within the deadline.
     pub async fn owner_node(&self) -> anyhow::Result<usize> {
-        until("the tenant has a home", async || {
+        until("the tenant has an owner node", async || {
             // Whoever is asked for a session asks the owner node.
             self.session(0).await?;
             let request = GetTenantUsageRequest { tenant_id: self.acme.id().to_owned() };

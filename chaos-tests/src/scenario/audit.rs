@@ -22,7 +22,7 @@ pub(super) async fn kill_sealer(field: &mut Field<'_>) -> anyhow::Result<()> {
     // Anywhere between two checkpoints.
     field.pause(0, 1_000).await;
     let administrator = field.topology.access().administrator()?;
-    let owner = until("the tenant has a home", async || {
+    let owner = until("the tenant has an owner node", async || {
         let request = GetTenantUsageRequest { tenant_id: field.ground.tenant.id().to_owned() };
         let usage = administrator.tenants().get_tenant_usage(request).await?.into_inner();
         let owner = usage.nodes.iter().find(|node| node.home).context("no node says so")?;

@@ -33,7 +33,7 @@ const GIVES_UP: Duration = Duration::from_secs(25);
 /// Lets the store of one node, or of all, be unavailable or answer nothing, for less or more than a lease.
 pub(super) async fn store_unavailable(field: &mut Field<'_>) -> anyhow::Result<()> {
     let fault = field.one_of(&[StoreFault::Unavailable, StoreFault::Stalled]);
-    let how = if fault == StoreFault::Stalled { "answers nothing" } else { "is away" };
+    let how = if fault == StoreFault::Stalled { "answers nothing" } else { "is unavailable" };
     break_store(field, fault, how, 800, 4_500).await
 }
 

@@ -40,7 +40,7 @@ impl Worker {
         command.arg("--ca").arg(&self.ca);
         command.arg("--certificate").arg(&self.certificate.certificate);
         command.arg("--key").arg(&self.certificate.key);
-        command.arg("--effects").arg(&self.effects).arg("--visits").arg(&self.held_calls);
+        command.arg("--effects").arg(&self.effects).arg("--held-calls").arg(&self.held_calls);
         self.process = Some(Process::start(command, &self.log)?);
         Ok(())
     }

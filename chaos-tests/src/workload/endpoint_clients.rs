@@ -33,7 +33,7 @@ impl EndpointClients {
         while !self.stop.is_cancelled() {
             number += 1;
             // One that can't be made at the moment is skipped.
-            self.call_and_revoke(&format!("visitor-{number}")).await;
+            self.call_and_revoke(&format!("outsider-{number}")).await;
             tokio::select! {
                 () = sleep(BETWEEN) => {}
                 () = self.stop.cancelled() => {}

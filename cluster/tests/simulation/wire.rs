@@ -36,7 +36,7 @@ struct Datagram {
 
 #[derive(Serialize, Deserialize)]
 enum Body {
-    Tell { topic: usize, payload: Vec<u8> },
+    OneWay { topic: usize, payload: Vec<u8> },
     Ask { id: u64, topic: usize, payload: Vec<u8> },
     Answer { id: u64, answer: Answer },
 }
@@ -93,7 +93,7 @@ impl SimWire {
             return;
         }
         match body {
-            Body::Tell { topic, payload } => match TOPICS[topic] {
+            Body::OneWay { topic, payload } => match TOPICS[topic] {
                 Topic::Quotas => tenants.receive(from, payload.into()),
                 topic => cluster.receive(from, topic, payload.into()),
             },
@@ -160,7 +160,7 @@ impl Wire for SimWire {
 
     fn notify_all(&self, topic: Topic, payload: Bytes) {
         for to in self.common.net.listening().into_keys().filter(|node| *node != self.own) {
-            self.send(to, Body::Tell { topic: index(topic), payload: payload.to_vec() });
+            self.send(to, Body::OneWay { topic: index(topic), payload: payload.to_vec() });
         }
     }
 
@@ -184,7 +184,7 @@ impl Wire for SimWire {
 
 impl aesp_tenant::Peers for SimWire {
     fn notify(&self, to: Incarnation, payload: Bytes) {
-        self.send(to, Body::Tell { topic: index(Topic::Quotas), payload: payload.into() });
+        self.send(to, Body::OneWay { topic: index(Topic::Quotas), payload: payload.into() });
     }
 
     fn ask(&self, _: Incarnation, _: Bytes) -> BoxFuture<'static, Option<Bytes>> {

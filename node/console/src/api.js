@@ -26,7 +26,7 @@ async function ask(route, request, signal) {
   const once = () =>
     hasBody ? send(method, path, Object.fromEntries(fields), signal) : send(method, `${path}?${query}`, undefined, signal);
   const unknown = (/** @type {unknown} */ error) =>
-    error instanceof Problem && error.told.status === 401 && error.told.code !== "MFA_REQUIRED";
+    error instanceof Problem && error.body.status === 401 && error.body.code !== "MFA_REQUIRED";
   try {
     return await once();
   } catch (error) {

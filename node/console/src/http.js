@@ -4,17 +4,17 @@ import { parse } from "./json.js";
 
 export const connected = new Store(true);
 
-/** A refusal, as the Host tells it. */
+/** A refusal, with the Host's problem document. */
 export class Problem extends Error {
-  /** @param {Partial<Api.Problem>} told */
-  constructor(told) {
-    super(told.detail);
-    this.told = told;
+  /** @param {Partial<Api.Problem>} body */
+  constructor(body) {
+    super(body.detail);
+    this.body = body;
   }
 
   /** Whether the same request may succeed later by itself. */
   get passes() {
-    return [0, 502, 503, 504].includes(this.told.status ?? 0);
+    return [0, 502, 503, 504].includes(this.body.status ?? 0);
   }
 }
 

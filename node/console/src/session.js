@@ -33,7 +33,7 @@ export async function renew() {
     renewIn((await ask("PUT", { idle_ms })).renew_in_ms);
     if (login.value.state !== "in") login.set({ state: "in" });
   } catch (error) {
-    if (error instanceof Problem && !error.passes && error.told.status !== 429) ended(error);
+    if (error instanceof Problem && !error.passes && error.body.status !== 429) ended(error);
     else renewIn(RETRY_MS);
   }
 }

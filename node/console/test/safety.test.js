@@ -1,4 +1,4 @@
-// Logins, rights, forged requests and faults.
+// Logins, permissions, forged requests and faults.
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";

@@ -355,7 +355,7 @@ async def test_a_busy_host_is_tried_again_and_a_refusal_ends_it(pki, nodes):
             await soon(run)
 
 
-async def test_refused_tools_are_told_and_offered_again(pki, nodes, monkeypatch):
+async def test_refused_tools_are_reported_and_offered_again(pki, nodes, monkeypatch):
     monkeypatch.setattr("aesp._link.REOFFER_BASE", 0.01)
 
     @tool(name="more", version="2.0.0")
@@ -422,7 +422,7 @@ def test_certificates_come_from_files(tmp_path):
         Runtime("worker", endpoints=["localhost"], **{**Pki(tmp_path).identity, "key": tmp_path / "none"})
 
 
-async def test_with_a_renewed_certificate_it_connects_anew_before_it_leaves(pki, nodes):
+async def test_with_a_renewed_certificate_it_reconnects_before_it_leaves(pki, nodes):
     (stub,) = await nodes(certificates=True)
     async with running(pki, (stub,)):
         old = await stub.runtime()

@@ -24,8 +24,8 @@ export interface CallContext {
   /** Sends one chunk of a streaming tool; waits while the connection is busy. Does nothing when the caller reads no chunks. */
   send(chunk: unknown): Promise<void>;
   /**
-   * Calls another tool: as this Runtime, on behalf of the caller, in the same session. The Host checks the rights of both. The call can't
-   * outlast this one.
+   * Calls another tool: as this Runtime, on behalf of the caller, in the same session. The Host checks the permissions of both. The call
+   * can't outlast this one.
    */
   call(name: string, args?: JsonObject): Promise<CallResult>;
 }

@@ -13,7 +13,7 @@ const PAUSE_AFTER_FAILED_RENEWAL_MS = 1_000;
 export interface Authenticator {
   /** Returns the access token to send, if any. */
   token(pool: Pool): Promise<string | undefined>;
-  /** Hears that the Host refused a token; tells whether another one can be had. */
+  /** Notes that the Host refused a token; returns whether another one is available. */
   rejected(token: string): boolean;
 }
 

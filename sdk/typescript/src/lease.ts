@@ -1,4 +1,4 @@
-/** Whether the Host at the other end can be believed to be itself still. No I/O, no clock. */
+/** Tracks whether the node at the other end still holds its lease. No I/O, no clock. */
 
 const ECHO_MS = 1_000;
 /** So many unanswered heartbeats are remembered. */
@@ -54,7 +54,7 @@ export class Lease {
     return this.length ? Math.min(left, this.length) : left;
   }
 
-  /** Tells whether a heartbeat with this sequence is an answer to one of ours. */
+  /** Returns whether a heartbeat with this sequence is an answer to one of ours. */
   isOwn(sequence: bigint): boolean {
     return this.#first <= sequence && sequence < this.#next;
   }

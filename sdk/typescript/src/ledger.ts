@@ -122,7 +122,7 @@ export class Ledger {
     return [...this.#seen];
   }
 
-  /** Tells whether no call of a connection, or of any, runs or waits for its acknowledgement. */
+  /** Returns whether no call of a connection, or of any, runs or waits for its acknowledgement. */
   isIdle(generation?: number): boolean {
     if (generation === undefined) return this.running.size + this.#held.size === 0;
     return [...this.running.values(), ...this.#held.values()].every((open) => open.generation !== generation);

@@ -58,7 +58,7 @@ export class Link {
   readonly #timers = new Set<NodeJS.Timeout>();
   /** Calls that came while the node was in doubt, and when. Until they begin they count as not received. */
   #held: { readonly since: number; readonly call: ToolCall }[] = [];
-  #patience: NodeJS.Timeout | undefined;
+  #holdTimer: NodeJS.Timeout | undefined;
   #rejections = 0;
   readonly #develops: boolean;
   /** The heartbeat that was sent after the word that it leaves; once answered, no call is on its way any more. */
@@ -235,16 +235,16 @@ export class Link {
       // One that says itself that its lease is over needs no question.
       this.shared.accept(this.generation, call, doubted());
     } else {
-      const patience = Math.min(Math.max(this.#lease.length, HOLD_MS), HOLD_LONGEST_MS);
-      this.#patience ??= this.#later(patience, () => this.#release(doubted()));
+      const timeoutMs = Math.min(Math.max(this.#lease.length, HOLD_MS), HOLD_LONGEST_MS);
+      this.#holdTimer ??= this.#later(timeoutMs, () => this.#release(doubted()));
       this.#held.push({ since: performance.now(), call });
     }
   }
 
   /** Begins what was held, or refuses it. The time that a call was held is its own. */
   #release(refusal?: ToolFailure): void {
-    clearTimeout(this.#patience);
-    this.#patience = undefined;
+    clearTimeout(this.#holdTimer);
+    this.#holdTimer = undefined;
     const held = this.#held;
     this.#held = [];
     for (const { since, call } of held) {

@@ -1,6 +1,6 @@
 import type { AespError } from "./error.js";
 
-/** How often, and how patiently, a request that may be repeated is repeated. */
+/** How often, and with what backoff, a retryable request is retried. */
 export interface Retry {
   /** How often it is sent at most, the first time included. 1 never repeats. */
   readonly attempts: number;

@@ -119,7 +119,7 @@ export class Runtime {
     this.#shared.withdraw(names, reason);
   }
 
-  /** Registers tools with their own contracts for one session, or with "" for all. Only DEVELOPMENT mode allows that; the status tells. */
+  /** Registers tools with their own contracts for one session, or with "" for all. Only DEVELOPMENT mode allows that; see the status. */
   register(sessionId: string, ...tools: readonly Tool[]): void {
     this.#shared.register(sessionId, tools);
   }

@@ -53,7 +53,7 @@ export class Board {
   }
 }
 
-/** Tells whether `offered`, `name` or `name@version`, is what the Host calls `fulfilled`. */
+/** Returns whether `offered`, `name` or `name@version`, is what the Host calls `fulfilled`. */
 export function sameTool(offered: string, fulfilled: string): boolean {
   return offered === fulfilled || offered === fulfilled.split("@")[0];
 }

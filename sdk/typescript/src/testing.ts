@@ -111,10 +111,10 @@ export class Host {
     this.#node = node;
     const ready = await createInterface({ input: node.stdout })[Symbol.asyncIterator]().next();
     if (ready.done) throw new Error("aesp dev ended: see its standard error");
-    const told = JSON.parse(ready.value).environment;
-    [this.url, this.apiKey, this.#ca] = [told.AESP_ENDPOINT, told.AESP_API_KEY, told.AESP_CA];
-    this.#worker = { id: told.AESP_RUNTIME_ID, certificate: told.AESP_CLIENT_CERT, key: told.AESP_CLIENT_KEY };
-    Object.assign(this.#environment, { AESP_ENDPOINT: this.url, AESP_CA: this.#ca, AESP_API_KEY: told.AESP_ADMINISTRATOR_API_KEY });
+    const vars = JSON.parse(ready.value).environment;
+    [this.url, this.apiKey, this.#ca] = [vars.AESP_ENDPOINT, vars.AESP_API_KEY, vars.AESP_CA];
+    this.#worker = { id: vars.AESP_RUNTIME_ID, certificate: vars.AESP_CLIENT_CERT, key: vars.AESP_CLIENT_KEY };
+    Object.assign(this.#environment, { AESP_ENDPOINT: this.url, AESP_CA: this.#ca, AESP_API_KEY: vars.AESP_ADMINISTRATOR_API_KEY });
   }
 
   #account(name: string): string {

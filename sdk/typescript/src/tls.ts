@@ -52,7 +52,7 @@ export class Tls {
     }
   }
 
-  /** Tells whether there is another certificate, and its key too. The Host closes a connection at the end of the one that it shows. */
+  /** Returns whether there is another certificate, and its key too. The Host closes a connection at the end of the one that it shows. */
   isReplaced(shown: string | undefined): boolean {
     const now = this.shown();
     if (!now || now === shown) return false;

@@ -211,7 +211,7 @@ test("chunks come in order, then the result", async () => {
   assert.deepEqual(await host.result(), [1, '"done"']);
 });
 
-test("with a renewed certificate it connects anew before it leaves", { timeout: 60_000 }, async () => {
+test("with a renewed certificate it reconnects before it leaves", { timeout: 60_000 }, async () => {
   const own = new Pki();
   const stub = await Stub.start(own);
   stubs.push(stub);

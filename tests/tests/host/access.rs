@@ -98,7 +98,7 @@ async fn what_nobody_confirmed_is_taken_back_once_though_the_owner_node_dies() {
     assert_eq!(review.open, 2, "the asker, and who may call everything: {review:?}");
     trio.nodes[owner_node].process().kill().await.unwrap();
     let request = v1::GetReviewRequest { review_id: review.review_id.clone(), ..Default::default() };
-    let ended = until("another home ends the review", async || {
+    let ended = until("another owner node ends the review", async || {
         let found = deciding.access_reviews().get_review(request.clone()).await?.into_inner();
         ensure!(found.review.as_ref().is_some_and(|review| review.status == "ENDED"), "{found:?}");
         Ok(found)
@@ -182,8 +182,8 @@ async fn an_owner_decides_by_a_link_that_asks_once_more_and_is_good_once() {
     let asker = world.acme.account("asker", &["agent"]).await.unwrap().client(&world.host).unwrap();
     let asked = ok(asker.access().request_access(wanted("pay")).await);
 
-    let notification = until("the owner is told", async || {
-        notifications.lock().await.first().cloned().context("nobody was told")
+    let notification = until("the owner is notified", async || {
+        notifications.lock().await.first().cloned().context("nobody was notified")
     });
     let notification = notification.await.unwrap()["letter"].clone();
     assert_eq!(notification["to"], "finance@example.com");
@@ -224,7 +224,7 @@ async fn an_owner_decides_by_a_link_that_asks_once_more_and_is_good_once() {
     assert!(
         decided.iter().any(|event| event.principal_id == finance && event.outcome() == v1::Outcome::Success)
     );
-    assert_eq!(notifications.lock().await.len(), 1, "nobody else is told");
+    assert_eq!(notifications.lock().await.len(), 1, "nobody else is notified");
     let log = fs::read_to_string(world.host.folder().join("node.log")).unwrap();
     for path in [&approve, &reject, &forged] {
         assert!(!log.contains(path.rsplit('/').next().unwrap()), "who reads the log could have decided");
@@ -241,7 +241,7 @@ async fn an_owner_decides_by_a_link_that_asks_once_more_and_is_good_once() {
     };
     let review = ok(world.administrator.access_reviews().begin_review(begin).await);
     let notification =
-        until("the reviewer is told", async || notifications.lock().await.get(1).cloned().context("not yet"));
+        until("the reviewer is notified", async || notifications.lock().await.get(1).cloned().context("not yet"));
     let notification = notification.await.unwrap()["letter"].clone();
     assert_eq!(
         (&notification["to"], &notification["about"]["review_id"]),

@@ -39,7 +39,7 @@ impl Inside {
     }
 
     async fn has(&self, path: &str, rule: &str) -> Value {
-        let what = format!("{path} is told of {rule}");
+        let what = format!("{path} is notified of {rule}");
         let found = until(&what, async || self.of(path, rule).first().cloned().context("nothing came"));
         found.await.unwrap()
     }
@@ -190,7 +190,7 @@ async fn failed_logins_and_events_are_notified_once_though_owner_nodes_are_kille
     let second = trio.owner_node().await.unwrap();
     trio.nodes[second].process().kill().await.unwrap();
     knock(&trio, "back", 6).await;
-    until("the other is told, too", async || {
+    until("the other is notified, too", async || {
         let resources: BTreeSet<String> =
             inside.of("/soc", "knocks").iter().map(|alert| alert["labels"]["resource"].to_string()).collect();
         ensure!(resources.len() == 2, "{resources:?}");
@@ -268,7 +268,7 @@ async fn what_is_silenced_is_not_sent_and_what_nobody_acknowledges_is_sent_to_ot
     };
     assert!(!resources("/soc").contains("door:quiet") && !resources("/duty").contains("door:cared"));
     run(&["unsilence", silence["silence_id"].as_str().unwrap()]).await;
-    until("what was silenced is told", async || {
+    until("what was silenced is delivered", async || {
         ensure!(resources("/soc").contains("door:quiet"));
         Ok(())
     })

@@ -210,7 +210,7 @@ async fn events_are_followed_and_found_at_any_node_also_when_their_owner_node_wa
     .await
     .unwrap();
     report(&clients[2..], &trio.acme, MANY, "roof").await;
-    until("the new home builds on", async || segments(&clients[2], 2).await).await.unwrap();
+    until("the new owner node builds on", async || segments(&clients[2], 2).await).await.unwrap();
 
     trio.nodes[0].restart().await.unwrap();
     let back = reporter.client(&trio.nodes[0]).unwrap();

@@ -314,7 +314,7 @@ async fn a_drill_passes_and_one_on_a_damaged_archive_fails_and_is_reported() {
     assert!(!output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
     let said: Value = serde_json::from_slice(&output.stderr).unwrap();
     assert!(said["error"]["message"].as_str().unwrap().contains("damaged"), "{said}");
-    until("the node tells of it", async || {
+    until("the node reports it", async || {
         let status = status(host).await?;
         ensure!(status.drill_due && status.last_drill.is_some_and(|drill| !drill.passed));
         ensure!(scrape(host, "aesp_backup_drill_overdue").await? == 1.0);

@@ -73,7 +73,7 @@ async fn what_is_refused_after_the_grant_is_on_record() {
         assert_eq!(events(&world, "contract.create", Outcome::Denied).await, before + 1, "{named}");
     }
 
-    let theirs = globex.account("visitor", &["agent"]).await.unwrap();
+    let theirs = globex.account("outsider", &["agent"]).await.unwrap();
     let login = v1::AuthenticateServiceAccountRequest { api_key: theirs.api_key };
     let tokens = owner.authentication().authenticate_service_account(login).await.unwrap().into_inner();
     for token in [&tokens.access_token, &tokens.refresh_token] {

@@ -336,7 +336,7 @@ async fn of_two_processes_under_one_name_the_newer_stays_and_the_older_is_notifi
     let reported = |status: &RuntimeStatus| {
         status.last_error.as_ref().is_some_and(|why| why.contains("newer connection"))
     };
-    older.status("the older one is told", reported).await.unwrap();
+    older.status("the older one is notified", reported).await.unwrap();
     // It comes back, and is the newer one then.
     let reason = newer.hear(|frame| match frame {
         v1::host_frame::Frame::GoAway(go) => Some(go.reason),
@@ -356,7 +356,7 @@ async fn operators_see_the_nodes_and_drain_them() {
         let said = String::from_utf8_lossy(&output.stderr).into_owned();
         (output.status.code(), serde_json::from_slice::<Value>(&output.stdout).unwrap_or_default(), said)
     };
-    until("every node has applied every right and told of its Runtime", async || {
+    until("every node has applied every permission change and reported its Runtime", async || {
         let seen = nodes(&trio.administrator).await?;
         ensure!(seen.iter().all(|node| node.behind == 0 && node.runtimes == Some(1)), "{seen:?}");
         Ok(())

@@ -43,7 +43,7 @@ async fn a_certificate_of_another_kind_is_refused_where_peers_listen() {
             let mut heard = Vec::new();
             let ended = aesp_tests::soon("the connection ends", stream.read_to_end(&mut heard)).await;
             drop(ended.unwrap());
-            assert!(heard.is_empty(), "a stranger was told {heard:?}");
+            assert!(heard.is_empty(), "an unauthenticated client received {heard:?}");
         }
     }
     counted(&node, "aesp_peer_refused_total{reason=\"wrong_kind\"}").await;

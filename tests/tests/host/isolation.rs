@@ -165,7 +165,7 @@ impl Shared {
 
     /// Opens a session of the other tenant.
     async fn theirs(&self) -> Session {
-        let other_caller = self.globex.account("visitor", &["caller"]).await.unwrap();
+        let other_caller = self.globex.account("outsider", &["caller"]).await.unwrap();
         other_caller.client(&self.world.host).unwrap().session(HOUR).await.unwrap()
     }
 }
@@ -174,7 +174,7 @@ impl Shared {
 async fn two_tenants_share_a_runtime_and_an_invocation_id_and_never_meet() {
     let shared = Shared::new().await;
     let _worker = shared.runtime().await;
-    let other_caller = shared.globex.account("visitor", &["caller"]).await.unwrap();
+    let other_caller = shared.globex.account("outsider", &["caller"]).await.unwrap();
     for endpoint in HttpsClient::ALL {
         let ours = endpoint.enter(&shared.world.host, &shared.world.agent).await.unwrap();
         let theirs = endpoint.enter(&shared.world.host, &other_caller).await.unwrap();

@@ -143,7 +143,7 @@ async fn a_listener_hears_of_an_activation_without_listing_again() {
     assert_eq!(listings().await, 1);
     while let Some(one) = wanted.pop() {
         assert_eq!(activate(&world.administrator, &world.acme, vec![one]).await, []);
-        let notification = soon("the change is told", events.next()).await.unwrap().unwrap().unwrap();
+        let notification = soon("the change is announced", events.next()).await.unwrap().unwrap().unwrap();
         assert_eq!(notification["method"], "notifications/tools/list_changed");
     }
     assert_eq!(listings().await, 1);

@@ -297,7 +297,7 @@ async fn a_killed_owner_node_lets_nobody_exceed_a_limit_and_is_replaced_within_s
     limits.room.open.add_permits(1_000);
     soon("every call is answered in its turn", callers.join_all()).await.unwrap();
     assert!(limits.room.most() <= 4, "{} ran at once", limits.room.most());
-    until("the new home is known", async || {
+    until("the new owner node is known", async || {
         let usage = limits.usage(alive).await;
         ensure!(usage.nodes.len() == 2 && usage.nodes.iter().any(|node| node.home), "{usage:?}");
         Ok(())

@@ -397,7 +397,7 @@ async fn clients_of_both_revisions_hear_that_their_tools_changed() {
 
     world.acme.offer(Contract::new("more").takes(&object(&json!({})))).await.unwrap();
     for events in [&mut subscribed, &mut opened] {
-        let notification = soon("the change is told", events.next()).await.unwrap().unwrap().unwrap();
+        let notification = soon("the change is announced", events.next()).await.unwrap().unwrap().unwrap();
         assert_eq!(notification["method"], "notifications/tools/list_changed");
     }
     // Whoever loses the right to ask gets no more notifications.

@@ -97,6 +97,6 @@ async fn a_server_of_the_newest_revision_asks_notifies_and_knows_who_calls() {
     let mut subscribed = Events::of(client.send(9, "subscriptions/listen", wanted.clone()).await.unwrap());
     let first = subscribed.next().await.unwrap().unwrap();
     assert_eq!(first["params"]["notifications"], wanted["notifications"], "{first}");
-    let notification = soon("the change is told", subscribed.next()).await.unwrap().unwrap().unwrap();
+    let notification = soon("the change is announced", subscribed.next()).await.unwrap().unwrap().unwrap();
     assert_eq!(notification["params"]["uri"], "docs://manual", "{notification}");
 }

@@ -159,7 +159,7 @@ async fn clients_of_both_revisions_hear_that_a_resource_changed_while_they_may_r
                 }
             }
         };
-        let notification = soon("the change is told", notification).await.unwrap();
+        let notification = soon("the change is announced", notification).await.unwrap();
         assert_eq!(
             (&notification["method"], &notification["params"]["uri"]),
             (&json!("notifications/resources/updated"), &json!("docs://manual"))
@@ -191,7 +191,7 @@ async fn nobody_else_takes_the_subscriptions_of_a_session_away() {
     let mut opened =
         Events::of(opened.header("mcp-session-id", own.session().unwrap()).send().await.unwrap());
     changed.notify_one();
-    let notification = soon("the change is told", opened.next()).await.unwrap().unwrap().unwrap();
+    let notification = soon("the change is announced", opened.next()).await.unwrap().unwrap().unwrap();
     assert_eq!(notification["params"]["uri"], "docs://manual");
 }
 

@@ -78,8 +78,8 @@ async fn a_server_over_http_and_one_over_stdio_serve_side_by_side() {
     first.selection = Selection { prefix: "all_".into(), include: Vec::new() };
     let _bridge = bridge(&world, vec![first, BridgeOptions::new(local)]).await;
     let client = McpClient::new(&world.host, Some(&world.agent.api_key), None).unwrap();
-    let echoed = calls(&client, "all_echo", json!({ "message": "over two doors" })).await;
-    assert!(echoed["content"][0]["text"].as_str().unwrap().contains("over two doors"), "{echoed}");
+    let echoed = calls(&client, "all_echo", json!({ "message": "over two endpoints" })).await;
+    assert!(echoed["content"][0]["text"].as_str().unwrap().contains("over two endpoints"), "{echoed}");
     calls(&client, "get_current_time", json!({ "timezone": "UTC" })).await;
 
     let ask = async |method: &str, params: serde_json::Value| {
@@ -108,7 +108,7 @@ async fn a_server_over_http_and_one_over_stdio_serve_side_by_side() {
     let first = subscribed.next().await.unwrap().unwrap();
     assert_eq!(first["params"]["notifications"]["resourceSubscriptions"], json!([uri]), "{first}");
     calls(&client, "all_toggle-subscriber-updates", json!({})).await;
-    let notification = soon("the change is told", subscribed.next()).await.unwrap().unwrap().unwrap();
+    let notification = soon("the change is announced", subscribed.next()).await.unwrap().unwrap().unwrap();
     assert_eq!(
         (&notification["method"], &notification["params"]["uri"]),
         (&json!("notifications/resources/updated"), &json!(uri))

@@ -160,7 +160,7 @@ async fn an_identity_provider_reports_who_is_there_and_who_may_not_any_more() {
 }
 
 #[tokio::test]
-async fn whoever_is_nobody_or_another_tells_the_host_nothing() {
+async fn scim_refuses_bad_keys_missing_roles_and_other_tenants() {
     let world = World::new().await.unwrap();
     for (key, expected) in [("", 401), ("aesp_wrong", 401), (world.agent.api_key.as_str(), 403)] {
         let scim = HttpsClient::new(&world, key);

@@ -79,7 +79,7 @@ async fn a_killed_owner_node_is_followed_by_one_that_seals_on() {
             break;
         }
         // The owner node of the tenant, which is where it is sealed, dies.
-        let owner = until("the tenant has a home", async || {
+        let owner = until("the tenant has an owner node", async || {
             let request = v1::GetTenantUsageRequest { tenant_id: trio.acme.id().to_owned() };
             let usage = trio.administrator.tenants().get_tenant_usage(request).await?.into_inner();
             usage.nodes.into_iter().find(|node| node.home).map(|node| node.name).context("nobody is it")

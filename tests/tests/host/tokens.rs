@@ -106,9 +106,9 @@ async fn a_token_of_one_tenant_does_nothing_in_a_session_of_another() {
     let theirs = world.session().await.unwrap();
     let globex = platform::create_tenant(&world.administrator, "globex").await.unwrap();
     globex.role("caller", &["*"]).await.unwrap();
-    globex.account("visitor", &["caller"]).await.unwrap();
+    globex.account("outsider", &["caller"]).await.unwrap();
     let store = store_of(&world).await;
-    let other_caller = principal_of(&store, globex.id(), "visitor").await;
+    let other_caller = principal_of(&store, globex.id(), "outsider").await;
     let token = sign(&signer(&store, options()).await, &other_caller, SystemClock.now());
     let client = world.host.client(Credentials::Token(token.as_str().into())).unwrap();
     let call = v1::FunctionCall {

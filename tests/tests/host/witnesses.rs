@@ -168,7 +168,7 @@ async fn two_witnesses_see_one_history_though_the_owner_node_is_killed_and_one_o
 
     // The owner node dies; the next one goes on in the same log, and the witnesses cosign on.
     // A node that has just become the owner node shows the size with its first step.
-    let owner = until("a node is the home", async || {
+    let owner = until("a node is the owner", async || {
         report(&trio.administrator).await;
         for node in &trio.nodes {
             if scrape(node, "aesp_platform_log_size").await? > 0.0 {
@@ -179,7 +179,7 @@ async fn two_witnesses_see_one_history_though_the_owner_node_is_killed_and_one_o
     });
     let owner = owner.await.unwrap();
     let node =
-        trio.nodes.iter_mut().find(|node| node.name() == owner.as_deref()).expect("somebody is the home");
+        trio.nodes.iter_mut().find(|node| node.name() == owner.as_deref()).expect("a node is the owner");
     node.process().kill().await.unwrap();
     until("two are left", async || {
         ensure!(nodes(&trio.administrator).await?.len() == 2);

@@ -1,6 +1,6 @@
 {{/*
 A Secret is generated only if it doesn't exist, and as a hook, so that no upgrade, rollback or uninstall changes it. Keys and the
-authority are generated on install only. Argo CD can't look up what exists, so it is told to skip them all.
+authority are generated on install only. Argo CD can't look up what exists, so it must skip them all.
 */}}
 {{- define "aesp.secret" }}
 ---

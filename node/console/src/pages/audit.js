@@ -132,7 +132,7 @@ function Tail() {
       } catch (error) {
         if (stop.signal.aborted) return;
         // A stream ends with its access token, and the next request has a new one.
-        const expired = error instanceof Problem && error.told.status === 401;
+        const expired = error instanceof Problem && error.body.status === 401;
         if (!expired) setError(error);
         if (!expired && !(error instanceof Problem && error.passes)) return;
       }

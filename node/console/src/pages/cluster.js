@@ -53,7 +53,7 @@ const jobs = ({ nodes }) =>
       ["Failures", (job) => job.failures, "number"],
       ["Last success", (job) => time(job.last_success_at_ms, "not yet")],
     ],
-    "No node has told of its jobs.",
+    "No node has reported its jobs.",
   );
 
 /** @param {Api.ConnectedRuntime} runtime */

@@ -50,7 +50,7 @@ function decision({ outcome, reason, metadata, policy_violations, decision_id, r
       ["Obligations", metadata.obligations],
       ["Policies saw", code(metadata.policy_arguments ?? "")],
       ["Decision", code(decision_id)],
-      ["Revision of rights", revision > 0 && number(revision)],
+      ["Revision of permissions", revision > 0 && number(revision)],
     ])}`;
 }
 

@@ -42,7 +42,7 @@ const changes = (draft) =>
   load(
     () =>
       api("GET /v1/contracts/{name}", { name: draft.name }).catch((error) => {
-        if (!(error instanceof Problem && error.told.status === 404)) throw error;
+        if (!(error instanceof Problem && error.body.status === 404)) throw error;
       }),
     (active) =>
       card(active ? `Changes from ${active.contract_version}` : "A new tool", diff(active ? written(active) : "", written(draft))),

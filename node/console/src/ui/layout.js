@@ -94,13 +94,13 @@ export function badge(state) {
  * @param {unknown} error
  */
 export function problem(error) {
-  const told = error instanceof Problem ? error.told : {};
-  const approval = told.details?.approval_id;
+  const refusal = error instanceof Problem ? error.body : {};
+  const approval = refusal.details?.approval_id;
   return html`
     <div class="problem" role="alert">
       <strong>${visible(sentence(error instanceof Error ? error.message : String(error)))}</strong>
-      ${approval ? html`<div>Repeat this once ${link(to(["approvals", "approval", approval]), "the request")} is approved.</div>` : told.next && html`<div>${visible(sentence(told.next))}</div>`}
-      ${note([told.code, told.correlation_id].filter(Boolean).join(" · "))}
+      ${approval ? html`<div>Repeat this once ${link(to(["approvals", "approval", approval]), "the request")} is approved.</div>` : refusal.next && html`<div>${visible(sentence(refusal.next))}</div>`}
+      ${note([refusal.code, refusal.correlation_id].filter(Boolean).join(" · "))}
     </div>`;
 }
 

@@ -48,7 +48,7 @@ function Load({ get, show, every, address }) {
   }, [address, version]);
   if (state.address !== address) return html`<div class="loading" role="status" aria-label="Loading"></div>`;
   // A lost connection has its banner.
-  const isLost = state.got && state.error instanceof Problem && !state.error.told.status;
+  const isLost = state.got && state.error instanceof Problem && !state.error.body.status;
   return html`${state.error && !isLost && problem(state.error)}${state.got && show(state.got[0])}`;
 }
 

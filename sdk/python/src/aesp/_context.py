@@ -140,7 +140,7 @@ class CallContext:
     async def call(self, name: str, args: Mapping[str, Any] | None = None) -> CallResult:
         """Calls another tool: as this Runtime, on behalf of the caller, in the same session.
 
-        The Host checks the rights of both. The call can't outlast this one.
+        The Host checks the permissions of both. The call can't outlast this one.
         """
         session = Session(self._client, WireSession(session_id=self.session_id, tenant_id=self.tenant_id))
         left = None if self.deadline is None else max(self.deadline - monotonic(), 0.001)

@@ -28,7 +28,7 @@ class Authenticator(Protocol):
         """Returns the access token to send, if any."""
 
     def rejected(self, token: str) -> bool:
-        """Hears that the Host refused a token; tells whether another one can be had."""
+        """Notes that the Host refused a token; returns whether another one is available."""
 
 
 class Fixed:

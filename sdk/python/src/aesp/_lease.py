@@ -1,4 +1,4 @@
-"""Whether the Host at the other end can be believed to be itself still. No I/O, no clock."""
+"""Tracks whether the node at the other end still holds its lease. No I/O, no clock."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ class Lease:
         return min(left, self.length)
 
     def is_own(self, sequence: int) -> bool:
-        """Tells whether a heartbeat with this sequence is an answer to one of ours."""
+        """Returns whether a heartbeat with this sequence is an answer to one of ours."""
         return self._first <= sequence < self._next
 
     def silence(self, now: float) -> float:

@@ -138,7 +138,7 @@ class Ledger:
         return list(self._seen)
 
     def is_idle(self, generation: int | None = None) -> bool:
-        """Tells whether no call of a connection, or of any, runs or waits for its acknowledgement."""
+        """Returns whether no call of a connection, or of any, runs or waits for its acknowledgement."""
         if generation is None:
             return not (self.running or self._held)
         owners: Iterable[Running | Held] = (*self.running.values(), *self._held.values())

@@ -59,7 +59,7 @@ class Link:
         self._timers: set[asyncio.TimerHandle] = set()
         # Calls that came while the node was in doubt, and when. Until they begin they count as not received.
         self._held: list[tuple[float, wire.ToolCall]] = []
-        self._patience: asyncio.TimerHandle | None = None
+        self._hold_timer: asyncio.TimerHandle | None = None
         self._rejections = 0
         self._develops = announced.feature_config.get("runtime.mode") == "DEVELOPMENT"
         # The heartbeat that was sent after the word that it leaves; once answered, no call is on its way any more.
@@ -213,16 +213,16 @@ class Link:
             # One that says itself that its lease is over needs no question.
             self._shared.accept(self.generation, call, _doubted())
         else:
-            if self._patience is None:
-                patience = min(max(self._lease.length, HOLD), HOLD_LONGEST)
-                self._patience = self._later(patience, self._release, _doubted())
+            if self._hold_timer is None:
+                timeout = min(max(self._lease.length, HOLD), HOLD_LONGEST)
+                self._hold_timer = self._later(timeout, self._release, _doubted())
             self._held.append((monotonic(), call))
 
     def _release(self, refusal: ToolFailure | None = None) -> None:
         """Begins what was held, or refuses it. The time that a call was held is its own."""
-        if self._patience:
-            self._patience.cancel()
-            self._patience = None
+        if self._hold_timer:
+            self._hold_timer.cancel()
+            self._hold_timer = None
         held, self._held = self._held, []
         for since, call in held:
             if call.deadline_ms:

@@ -10,7 +10,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Retry:
-    """How often, and how patiently, a request that may be repeated is repeated."""
+    """How often, and with what backoff, a retryable request is retried."""
 
     attempts: int = 5
     """How often it is sent at most, the first time included. 1 never repeats."""

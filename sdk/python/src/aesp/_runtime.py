@@ -119,7 +119,7 @@ class Runtime:
     def register(self, session_id: str, *tools: Tool[..., Any]) -> None:
         """Registers tools with their own contracts for one session, or with "" for all. Only a tenant in DEVELOPMENT mode allows that.
 
-        `RuntimeStatus.registered` and `not_registered` tell what the Host says.
+        `RuntimeStatus.registered` and `not_registered` hold the Host's answer.
         """
         self._shared.register(session_id, tools)
 

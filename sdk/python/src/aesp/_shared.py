@@ -174,10 +174,10 @@ class Shared:
         self.tools.update(offered)
         for name in offered:
             self.board.status.rejected.pop(name, None)
-        self._tell_all(self.fulfill(offered))
+        self._send_to_all(self.fulfill(offered))
 
     def withdraw(self, names: Iterable[str], reason: str) -> None:
-        """Removes tools and tells every node that is connected."""
+        """Removes tools and notifies every connected node."""
         names = set(names)
         for name in names:
             self.tools.pop(name, None)
@@ -191,12 +191,12 @@ class Shared:
             effective_timestamp=int(time.time() * 1000),
             withdrawn_tools=names,
         )
-        self._tell_all(RuntimeFrame(capability_update=update))
+        self._send_to_all(RuntimeFrame(capability_update=update))
 
     def register(self, session_id: str, tools: Iterable[Tool[..., Any]]) -> None:
         """Adds tools with their own contracts for one session, in DEVELOPMENT mode."""
         self.registered.setdefault(session_id, {}).update({tool.contract.name: tool for tool in tools})
-        self._tell_all(self.registration(session_id, self.registered[session_id].values()))
+        self._send_to_all(self.registration(session_id, self.registered[session_id].values()))
 
     def registration(self, session_id: str, tools: Iterable[Tool[..., Any]]) -> RuntimeFrame:
         """Returns what registers a session's tools."""
@@ -208,7 +208,7 @@ class Shared:
         """Returns what offers tools."""
         return RuntimeFrame(fulfill=FulfillTools(tool_names=names, runtime_id=self.announcement.runtime_id))
 
-    def _tell_all(self, frame: RuntimeFrame) -> None:
+    def _send_to_all(self, frame: RuntimeFrame) -> None:
         for link in self.links.values():
             link.send(frame)
 
@@ -240,5 +240,5 @@ class _Stream:
 
 
 def same_tool(offered: str, fulfilled: str) -> bool:
-    """Tells whether `offered`, `name` or `name@version`, is what the Host calls `fulfilled`."""
+    """Returns whether `offered`, `name` or `name@version`, is what the Host calls `fulfilled`."""
     return offered in (fulfilled, fulfilled.partition("@")[0])

@@ -81,7 +81,7 @@ class Shown:
             return None
 
     def is_replaced(self) -> bool:
-        """Tells whether there is another one, and its key too. Between two looks it says no."""
+        """Returns whether there is another one, and its key too. Between two polls it returns false."""
         if not self._tls.identity or monotonic() - self._looked < LOOK:
             return False
         self._looked = monotonic()

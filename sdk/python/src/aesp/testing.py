@@ -146,10 +146,10 @@ class DevelopmentHost(Host):
         ready = self._node.stdout and self._node.stdout.readline()
         if not ready:
             raise RuntimeError("aesp dev ended: see its standard error")
-        told = json.loads(ready)["environment"]
-        self.url, self.api_key, self.ca = told["AESP_ENDPOINT"], told["AESP_API_KEY"], Path(told["AESP_CA"])
-        self._worker = (told["AESP_RUNTIME_ID"], Path(told["AESP_CLIENT_CERT"]), Path(told["AESP_CLIENT_KEY"]))
-        self._environment |= {"AESP_ENDPOINT": self.url, "AESP_CA": str(self.ca), "AESP_API_KEY": told["AESP_ADMINISTRATOR_API_KEY"]}
+        env = json.loads(ready)["environment"]
+        self.url, self.api_key, self.ca = env["AESP_ENDPOINT"], env["AESP_API_KEY"], Path(env["AESP_CA"])
+        self._worker = (env["AESP_RUNTIME_ID"], Path(env["AESP_CLIENT_CERT"]), Path(env["AESP_CLIENT_KEY"]))
+        self._environment |= {"AESP_ENDPOINT": self.url, "AESP_CA": str(self.ca), "AESP_API_KEY": env["AESP_ADMINISTRATOR_API_KEY"]}
 
 
 def _binary() -> str:

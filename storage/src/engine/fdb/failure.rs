@@ -127,7 +127,7 @@ mod tests {
         for code in (1000..1300).chain(2000..2300) {
             assert!(!matches!(read(code), Error::CommitUnknown), "{code}");
         }
-        assert!(matches!(read(1007), Error::Conflict), "an old read version is read anew");
+        assert!(matches!(read(1007), Error::Conflict), "an old read version is retried");
         assert!(read(1031).to_string().contains("fdbcli --exec status"));
         assert!(read(1038).to_string().contains("unlock"));
         assert!(read(1500).to_string().contains("as the library puts it (error 1500)"));

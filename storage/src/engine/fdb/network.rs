@@ -96,7 +96,7 @@ fn boot(tls: Option<&FdbTls>) -> Result<NetworkAutoStop, FdbError> {
 
 /// Has the event loop ended when the process exits, before anything is cleaned up that the library has made until now: what was
 /// registered last runs first. So it is called again whenever the library may have made more. Returns whether that worked.
-#[expect(unsafe_code, reason = "the end of a process is told in C")]
+#[expect(unsafe_code, reason = "the process exit hook is a C function")]
 pub(super) fn stop_at_exit() -> bool {
     unsafe extern "C" {
         fn atexit(function: extern "C" fn()) -> c_int;

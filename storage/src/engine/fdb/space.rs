@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn the_place_of_a_stamp_is_told() {
+    fn the_offset_of_a_versionstamp_is_encoded() {
         let space = Space::new("s").unwrap();
         assert_eq!(space.stamped_key(b"ab", b"z"), b"s\0ab\0\0\0\0\0\0\0\0\0\0z\x04\0\0\0");
         assert_eq!(with_stamp(b"", b""), [0; 14]);

@@ -95,13 +95,13 @@ impl Stage {
         let key = Credentials::ApiKey(agent.api_key.as_str().into());
         let session = site.client(&[&owner, &host, &third], key)?.session(HOUR).await?;
         globex.role("caller", &["*"]).await?;
-        let outsider = globex.account("visitor", &["caller"]).await?.client(&host)?.session(HOUR).await?;
+        let outsider = globex.account("outsider", &["caller"]).await?.client(&host)?.session(HOUR).await?;
         let shown = vec![
             format!(
                 "tenants acme and globex; {} drafts imported from four servers and activated",
                 drafts.len()
             ),
-            "account assistant of acme may read; account visitor of globex may call all that globex has"
+            "account assistant of acme may read; account outsider of globex may call all that globex has"
                 .into(),
         ];
         report.step("three nodes, tenants, contracts, Runtimes", begun, Ok(shown));

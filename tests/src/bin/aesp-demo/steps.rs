@@ -109,8 +109,8 @@ async fn other_tenant(stage: &Stage) -> Shown {
     let session =
         refused(taken, &[ErrorCode::SessionInvalid, ErrorCode::NotFound, ErrorCode::TenantAccessDenied])?;
     Ok(vec![
-        format!("globex's visitor calls acme's db_read_query; {tool}"),
-        format!("globex's visitor takes acme's session; {session}"),
+        format!("globex's outsider calls acme's db_read_query; {tool}"),
+        format!("globex's outsider takes acme's session; {session}"),
     ])
 }
 

@@ -70,7 +70,7 @@ async fn a_link_that_is_sent_many_times_at_once_counts_in_one_stage() {
     ok(asker.access().request_access(wanted("pay")).await);
     for stage in 0..2 {
         let notification =
-            until("a letter", async || notifications.lock().await.get(stage).cloned().context("none"));
+            until("a notification", async || notifications.lock().await.get(stage).cloned().context("none"));
         let notification = notification.await.unwrap();
         let token = notification["letter"]["about"]["approve"].as_str().unwrap().rsplit('/').next().unwrap();
         let send = async |_| {
@@ -134,7 +134,7 @@ async fn access_is_taken_back_while_a_notification_hangs() {
         ..Default::default()
     };
     ok(world.administrator.access_reviews().begin_review(begin).await);
-    let _hanging = aesp_tests::soon("a letter", listener.accept()).await.unwrap().unwrap();
+    let _hanging = aesp_tests::soon("a notification", listener.accept()).await.unwrap().unwrap();
     let refusal = until("the role is taken", async || echo().await.err().context("it still calls"));
     refused(Err::<(), _>(refusal.await.unwrap()), &DENIALS);
 }

@@ -30,7 +30,7 @@ async fn a_node_gets_its_certificate_from_an_acme_server_and_the_next_one_while_
         command.env("AESP_API_KEY", world.host.administrator_key()).args(arguments);
         json_of(command).await.unwrap()
     };
-    let first = until("the node tells of its certificate", async || {
+    let first = until("the node reports its certificate", async || {
         let first = own(&administer(&["pki", "status"]).await, 0);
         ensure!(first["renewed_by"] == "acme" && first["state"] == "good", "{first}");
         Ok(first)

@@ -34,7 +34,7 @@ async fn nodes_serve_on_while_the_issuer_is_unavailable_say_so_and_renew_when_it
         .await
         .unwrap()
     };
-    let before = certificates("each node tells of its certificate, at any", &|_, one| {
+    let before = certificates("each node reports its certificate, at any", &|_, one| {
         one["state"] == "good" && one["renewed_by"] == "vault"
     })
     .await;

@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 type Parts = mpsc::UnboundedSender<Result<Bytes, LinkError>>;
 
 enum Item {
-    Tell(Bytes),
+    OneWay(Bytes),
     Request(Bytes, Parts),
 }
 
@@ -110,7 +110,7 @@ impl Mesh {
         let mut late = Vec::new();
         while let Some(Some(item)) = cut.run_until_cancelled(items.recv()).await {
             match item {
-                Item::Tell(payload) => {
+                Item::OneWay(payload) => {
                     let foul = *self.weather.lock().unwrap() == Weather::Foul;
                     match self.entropy.below(9) {
                         0 if foul => {}
@@ -180,7 +180,7 @@ impl Peers for MeshPeers {
     fn notify(&self, to: Incarnation, payload: Bytes) {
         let way = self.mesh.ways.lock().unwrap().get(&(self.own, to)).cloned();
         if let Some(way) = way {
-            drop(way.queue.send(Item::Tell(payload)));
+            drop(way.queue.send(Item::OneWay(payload)));
         }
     }
 
@@ -191,7 +191,7 @@ impl Peers for MeshPeers {
     fn notify_all(&self, payload: Bytes) {
         for ((from, _), way) in self.mesh.ways.lock().unwrap().iter() {
             if *from == self.own {
-                drop(way.queue.send(Item::Tell(payload.clone())));
+                drop(way.queue.send(Item::OneWay(payload.clone())));
             }
         }
     }

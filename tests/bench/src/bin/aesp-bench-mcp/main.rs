@@ -56,8 +56,8 @@ async fn main() -> anyhow::Result<()> {
     }
     let ratio = |[mcp, grpc]: [&str; 2]| best[mcp] / best[grpc];
     let goals = [
-        ("MCP door / gRPC door, server-everything", ratio(BEFORE_THE_SERVER), ENDPOINT_GOAL),
-        ("MCP door / gRPC door, Rust tool", ratio(BEFORE_RUST), ENDPOINT_GOAL),
+        ("MCP endpoint / gRPC endpoint, server-everything", ratio(BEFORE_THE_SERVER), ENDPOINT_GOAL),
+        ("MCP endpoint / gRPC endpoint, Rust tool", ratio(BEFORE_RUST), ENDPOINT_GOAL),
         ("Python Runtime on one core, calls/s", best[PYTHON], PYTHON_GOAL),
     ];
     say("\nof each side's highest rate:");
