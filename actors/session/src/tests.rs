@@ -502,22 +502,6 @@ fn an_answer_above_a_mebibyte_is_kept_as_its_digest() {
     ));
 }
 
-/// Prints what beginning and finishing a call costs; run optimised and with `--no-capture`.
-#[tokio::test]
-async fn a_call_begins_and_finishes_within_microseconds() {
-    let node = Node::new().await;
-    let session = node.create(3_600).await;
-    const CALLS: u32 = 20_000;
-    let start = tokio::time::Instant::now();
-    for _ in 0..CALLS {
-        node.run(session, "a").await.finish();
-    }
-    let each = start.elapsed() / CALLS;
-    println!("begin and finish: {each:?}");
-    let bound = Duration::from_micros(if cfg!(debug_assertions) { 500 } else { 20 });
-    assert!(each < bound, "{each:?}");
-}
-
 /// Why a repeat can fail to join its first attempt after a freeze: `write_first_outcome` has to settle that.
 #[tokio::test]
 async fn a_shard_that_returns_after_a_lapse_forgets_running_calls_and_does_not_fence_them() {

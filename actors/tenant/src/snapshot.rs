@@ -63,19 +63,4 @@ impl Snapshot {
     pub fn refuses_calls(&self) -> Option<Error> {
         self.row.status.refusal()
     }
-
-    #[cfg(test)]
-    pub(crate) fn for_tests(tenant: TenantId, quotas: Quotas, revision: Revision) -> Self {
-        let row = TenantRow {
-            id: tenant,
-            name: "acme".into(),
-            display_name: String::new(),
-            status: Status::Active,
-            reason: String::new(),
-            quotas,
-            created_at: aesp_proto::Timestamp(0),
-            metadata: std::collections::BTreeMap::new(),
-        };
-        Self { row, config: Arc::default(), revision }
-    }
 }

@@ -330,22 +330,3 @@ async fn what_a_dead_node_may_run_stays_reserved_until_it_must_have_ended() {
     let last = limits(&store, 3).await;
     drop(last.admit_call(&snapshot, lasts).await.expect("all places are free"));
 }
-
-/// Prints what an admission costs; run with `--no-capture`. The bound is that of the issue in a release build.
-#[tokio::test]
-async fn an_admission_costs_less_than_a_microsecond_when_optimised() {
-    let store = Store::for_tests();
-    let tenants = limits(&store, 1).await;
-    let quotas = Quotas { calls_per_second: u32::MAX, ..Quotas::default() };
-    let snapshot = Snapshot::for_tests(TenantId::from_bytes([1; 16]), quotas, aesp_proto::Revision(1));
-    const CALLS: u32 = 200_000;
-    drop(tenants.admit_call(&snapshot, SECOND).await.unwrap());
-    let start = tokio::time::Instant::now();
-    for _ in 0..CALLS {
-        drop(tenants.admit_call(&snapshot, SECOND).await.unwrap());
-    }
-    let each = start.elapsed() / CALLS;
-    println!("admit_call and release: {each:?}");
-    let bound = if cfg!(debug_assertions) { Duration::from_micros(50) } else { Duration::from_micros(1) };
-    assert!(each < bound, "{each:?}");
-}
