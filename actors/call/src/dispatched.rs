@@ -1,19 +1,18 @@
+//! Gives a permitted call to Runtimes, and waits on each attempt.
+
 mod asked;
+mod checked;
+mod lost;
 mod masked;
 mod output;
 
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
-use aesp_catalog::Effects;
 use aesp_cluster::Fence;
-use aesp_proto::{
-    DispatchId, Error, ErrorCode,
-    v1::{FunctionResult, ResultStatus, StreamChunk},
-};
+use aesp_proto::{DispatchId, Error, ErrorCode, v1::StreamChunk};
 use aesp_runtime::{Attempt, Dispatch, Enclosed, Holder, Lost, LostReason, Priority, Revisions, Update};
 use aesp_session::Memory;
 use aesp_trace::TraceContext;
-use bytes::Bytes;
 use tokio::{
     sync::{mpsc::OwnedPermit, watch::error::RecvError},
     time::Instant,
@@ -23,21 +22,17 @@ use tokio_util::sync::CancellationToken;
 use self::masked::Held;
 use crate::{
     Calls, View,
-    ending::{Ending, outcome_unknown},
+    ending::Ending,
     permitted::Permitted,
     screened::ToolOutput,
     streamed::{Part, Parts, Streamed},
 };
 
-/// How often a call is given to another Runtime.
-const MAX_ATTEMPTS: u32 = 3;
 /// How often a call is permitted again because permissions changed before its turn came.
 const MAX_RENEWALS: u32 = 32;
 /// How long a call that lost its Runtime waits for one that connects again, within its deadline.
 const RECONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 const LOOK_AGAIN: Duration = Duration::from_millis(25);
-/// When a call that no Runtime got may be made again.
-const RETRY: Duration = Duration::from_millis(200);
 
 /// A call being run by a Runtime, over all its attempts.
 pub(crate) struct Running<'a> {
@@ -67,7 +62,7 @@ pub(crate) struct Running<'a> {
 }
 
 impl Running<'_> {
-    /// Gives the call to Runtimes until one answers, the deadline passes, the caller cancels, or the right is gone.
+    /// Gives the call to Runtimes until one answers, the deadline passes, the caller cancels, or the permission is revoked.
     /// Returns the attempt too, to be acknowledged when the record is durable.
     pub(crate) async fn run(&mut self) -> (Ending, Option<Attempt>) {
         let mut renewals = 0;
@@ -284,208 +279,10 @@ impl Running<'_> {
         }
     }
 
-    /// Decides what follows when a Runtime refused the call without running it.
-    fn refused(&mut self) -> Attended {
-        match self.lost(Lost { sent: false, reason: LostReason::Unreachable, retry_after: None }) {
-            Attended::Again => Attended::AgainWithNewId,
-            other => other,
-        }
-    }
-
-    /// Ends the stream, if there is one, and then the call with the Runtime's result or question.
-    async fn end_with_result(&mut self, held: Option<&mut Held>, result: FunctionResult) -> Ending {
-        self.sent = true;
-        if let Some(held) = held
-            && let Err(ending) = Box::pin(self.end_stream(held, None)).await
-        {
-            return ending;
-        }
-        match result.status() {
-            ResultStatus::InputRequired => Box::pin(self.ask(result)).await,
-            _ => self.check(result),
-        }
-    }
-
-    /// Checks a part of a stream and queues what the reader may see. Returns the call's ending if the part ends it.
-    async fn queue_part(
-        &mut self,
-        held: &mut Option<Box<Held>>,
-        waiting: &mut VecDeque<(StreamChunk, Arc<View>)>,
-        chunk: StreamChunk,
-    ) -> Option<Ending> {
-        self.sent = true;
-        match Box::pin(self.check_part(held.get_or_insert_with(Box::<Held>::default), chunk)).await {
-            Next::Ended(ending) => Some(ending),
-            Next::PassOn(chunks) => {
-                let view = &self.permitted.validated.admitted.view;
-                waiting.extend(chunks.into_iter().map(|chunk| (chunk, Arc::clone(view))));
-                None
-            }
-        }
-    }
-
-    /// Checks a result against the contract. A Runtime that answers off schema has failed the call.
-    fn check(&self, result: FunctionResult) -> Ending {
-        let contract = &self.permitted.validated.contract;
-        if result.status() == ResultStatus::Error || result.error.is_some() {
-            let whole = result.error.is_some() && contract.is_error_result(&result.content_json);
-            let content_json = if whole { result.content_json } else { Bytes::new() };
-            return Ending::Answered(FunctionResult { content_json, ..result });
-        }
-        let checked = contract.check_result(&result.content_json);
-        self.conforms(checked.is_ok());
-        match checked {
-            Ok(_) => Ending::Answered(result),
-            Err(error) => {
-                let error =
-                    Error::new(ErrorCode::SchemaViolation, "the tool's result does not satisfy its contract")
-                        .remedy("report it to the owner of the tool")
-                        .because(error);
-                self.ended(error)
-            }
-        }
-    }
-
-    /// Checks a part of a stream. The last one ends the call, and waits for the record with it.
-    async fn check_part(&mut self, held: &mut Held, chunk: StreamChunk) -> Next {
-        let contract = &self.permitted.validated.contract;
-        let name = contract.contract().name().to_owned();
-        if let Some(error) = chunk.error {
-            if let Err(ending) = self.end_stream(held, None).await {
-                return Next::Ended(ending);
-            }
-            return Next::Ended(Ending::Answered(FunctionResult {
-                name,
-                status: ResultStatus::Error.into(),
-                error: Some(error),
-                ..FunctionResult::default()
-            }));
-        }
-        // The last one may be no more than the end.
-        let empty_end = chunk.is_final && chunk.payload.is_empty();
-        if !empty_end && let Err(error) = contract.check_chunk(&chunk.payload) {
-            self.conforms(false);
-            let error =
-                Error::new(ErrorCode::SchemaViolation, "a part of the stream does not satisfy the contract")
-                    .remedy("report it to the owner of the tool")
-                    .because(error);
-            return Next::Ended(self.ended(error));
-        }
-        if let Some(inspection) = &self.permitted.validated.admitted.inspection {
-            inspection.learn_all(&[&chunk.payload], None);
-        }
-        if chunk.is_final {
-            self.conforms(true);
-            let last = if empty_end { None } else { Some(chunk) };
-            if let Err(ending) = self.end_stream(held, last).await {
-                return Next::Ended(ending);
-            }
-            return Next::Ended(Ending::Answered(FunctionResult {
-                name,
-                status: ResultStatus::Success.into(),
-                content_json: Bytes::from(format!("{{\"chunks\":{}}}", self.streamed.count())),
-                ..FunctionResult::default()
-            }));
-        }
-        // INVARIANT: the opening record is durable before the caller sees anything.
-        if let Err(error) = self.open().await {
-            return Next::Ended(self.ended(error));
-        }
-        if let Err(error) = self.permitted.recheck(self.calls).await {
-            return Next::Ended(self.ended(error));
-        }
-        self.mask_chunks(held, Some(chunk), false).await.map_or_else(Next::Ended, Next::PassOn)
-    }
-
-    /// Has the parts that are still held, and the last one, wait for the record.
-    async fn end_stream(&mut self, held: &mut Held, last: Option<StreamChunk>) -> Result<(), Ending> {
-        if last.is_some() || !held.is_empty() {
-            self.mask_chunks(held, last, true).await?.into_iter().for_each(|chunk| self.streamed.end(chunk));
-        }
-        Ok(())
-    }
-
     fn hand_over(&mut self, room: OwnedPermit<Part>, chunk: StreamChunk, view: Arc<View>) {
         self.streamed.add(&chunk);
         room.send(Part { chunk, view, standing: Arc::clone(&self.permitted.standing) });
     }
-
-    /// Decides what a lost Runtime means: another attempt where that can't do harm, or an end.
-    fn lost(&mut self, lost: Lost) -> Attended {
-        self.sent |= lost.sent;
-        let effects = self.permitted.validated.contract.contract().effects();
-        let harmless = !lost.sent || (effects != Effects::NonIdempotent && self.streamed.count() == 0);
-        let time_left = Instant::now() < self.permitted.validated.deadline;
-        let elsewhere = match lost.reason {
-            LostReason::Disconnected
-            | LostReason::Draining
-            | LostReason::NoLease
-            | LostReason::Unreachable => true,
-            // The right may have been the Runtime's alone; the caller's is checked before every attempt. But a Runtime that has the
-            // attempt which an intent names could settle the call while another runs it.
-            LostReason::Revoked => !lost.sent || self.intended.is_none(),
-            LostReason::Overloaded | LostReason::DeadlineExceeded | LostReason::Stale => false,
-        };
-        if harmless && elsewhere && time_left && self.attempts < MAX_ATTEMPTS {
-            return Attended::Again;
-        }
-        let mut error = match lost.reason {
-            LostReason::DeadlineExceeded => deadline_exceeded(),
-            LostReason::Revoked if !harmless => {
-                Error::new(ErrorCode::AuthorizationDenied, "the call's permission was revoked")
-            }
-            LostReason::Overloaded => {
-                Error::new(ErrorCode::ResourceUnavailable, "the tool's Runtimes are at their limit")
-            }
-            LostReason::Disconnected | LostReason::Draining => {
-                Error::new(ErrorCode::TransportError, "the Runtime was lost during the call")
-            }
-            LostReason::Unreachable | LostReason::Revoked => Error::new(
-                ErrorCode::ResourceUnavailable,
-                "no Runtime that fulfils the tool could be reached",
-            )
-            .retry_after(RETRY),
-            LostReason::Stale => {
-                Error::new(ErrorCode::ServiceUnavailable, "permissions change too fast to authorise the call")
-                    .retry_after(RETRY)
-            }
-            LostReason::NoLease => {
-                Error::new(ErrorCode::ServiceUnavailable, "the node holds no cluster lease")
-                    .retry_after(RETRY)
-            }
-        };
-        if let Some(after) = lost.retry_after {
-            error = error.retry_after(after);
-        }
-        if lost.reason == LostReason::Stale && time_left {
-            return Attended::Renew(error);
-        }
-        Attended::Ended(self.ended(error))
-    }
-
-    /// Decides what an error means for a repeat.
-    ///
-    /// INVARIANT I1: what may have run and is not idempotent is never run again.
-    pub(crate) fn ended(&self, error: Error) -> Ending {
-        let effects = self.permitted.validated.contract.contract().effects();
-        if !self.sent || effects != Effects::NonIdempotent {
-            return Ending::Refused(error);
-        }
-        match error.code() {
-            // It answered, so it ran; what it answered can't be used.
-            ErrorCode::SchemaViolation => Ending::Failed(error),
-            ErrorCode::Cancelled | ErrorCode::AuthorizationDenied | ErrorCode::SessionInvalid => {
-                Ending::Unknown(error)
-            }
-            _ => Ending::Unknown(outcome_unknown(error.message())),
-        }
-    }
-}
-
-/// What a part of a stream leads to.
-enum Next {
-    PassOn(Vec<StreamChunk>),
-    Ended(Ending),
 }
 
 /// Waits until the reader takes another part; nothing if it has gone.
