@@ -240,8 +240,9 @@ async fn an_owner_decides_by_a_link_that_asks_once_more_and_is_good_once() {
         ..Default::default()
     };
     let review = ok(world.administrator.access_reviews().begin_review(begin).await);
-    let notification =
-        until("the reviewer is notified", async || notifications.lock().await.get(1).cloned().context("not yet"));
+    let notification = until("the reviewer is notified", async || {
+        notifications.lock().await.get(1).cloned().context("not yet")
+    });
     let notification = notification.await.unwrap()["letter"].clone();
     assert_eq!(
         (&notification["to"], &notification["about"]["review_id"]),

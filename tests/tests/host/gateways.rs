@@ -93,7 +93,10 @@ async fn a_gateway_asks_again_under_new_permissions_cancels_and_admits_what_it_d
     gate.open();
     let answer = soon("the call ends", running).await.unwrap().unwrap().unwrap();
     assert_eq!(answer.into_content().unwrap(), json!({ "text": "overtaken" }));
-    assert!(scrape(&trio.nodes[1], ASKED_AGAIN).await.unwrap() > before, "it went out by the old permissions");
+    assert!(
+        scrape(&trio.nodes[1], ASKED_AGAIN).await.unwrap() > before,
+        "it went out by the old permissions"
+    );
 
     let running = begin("cancelled");
     gate.arrival().await;

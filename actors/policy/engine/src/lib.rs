@@ -36,11 +36,13 @@ mod history;
 mod index;
 mod lifecycle;
 mod lint;
+mod lookup;
 mod managed;
 mod mentions;
 mod needs;
 mod obstacles;
 mod pattern;
+mod proposal;
 mod question;
 mod reference;
 mod request;
@@ -74,14 +76,15 @@ pub use error::Error;
 pub use groups::{GroupAssignment, Subject, assign_group_role, list_group_assignments, revoke_group_role};
 pub use history::{Act, CallName, Full, History, Window};
 pub use lifecycle::{
-    Proposal, activate_policy, create_policy, delete_policy, find_policy, get_version, list_policies,
-    list_versions, note_simulation, propose_policy, roll_back_policy, withdraw_policy,
+    activate_policy, create_policy, delete_policy, note_simulation, roll_back_policy, withdraw_policy,
 };
 pub use lint::{Finding, Flaw, Known};
+pub use lookup::{find_policy, get_version, list_policies, list_versions};
 pub use managed::{Change, Policy, PolicyVersion, Stage, Step};
 pub use mentions::Mentions;
 pub use obstacles::obstacles;
 pub use pattern::is_tool_name;
+pub use proposal::{Proposal, propose_policy};
 pub use question::{OwnedAuthentication, OwnedResource, Question, Tool};
 pub use reference::{NameKind, Reference};
 pub use request::{

@@ -1,166 +1,21 @@
-//! Changes policies, in the caller's transaction: new versions, activation and rollback. Only changes that affect decisions bump the
-//! revision.
-
-use std::collections::BTreeMap;
+//! Changes which policies are in force, in the caller's transaction: activation, canaries, rollback and deletion. Only changes that
+//! affect decisions bump the revision.
 
 use aesp_proto::{PrincipalId, TenantId, Timestamp, TokenId};
-use aesp_storage::{Kind, Scan, Transaction, encode};
-use cedar_policy::Effect;
+use aesp_storage::{Kind, Transaction};
 use semver::Version;
 
 use crate::{
     Canary, Change, Error, Policy, PolicyVersion, Stage, Tested,
+    lookup::{find_policy, get_version, list_versions},
     managed::{MAX_BEFORE, PolicyName},
-    rows::{GuardRail, StoredCanary, StoredPolicy, first_version, schema_fingerprint},
-    tally, text,
+    proposal::{Proposal, propose_policy},
+    rows::{GuardRail, StoredCanary, StoredPolicy, schema_fingerprint},
+    tally,
 };
 
 /// How many policies are tried at once: every decision looks at each.
 const MAX_CANARIES: usize = 100;
-/// How many versions of a policy are kept.
-const MAX_VERSIONS: usize = 100;
-
-/// A version of a policy as its author writes it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Proposal {
-    /// Which policy; a new one if there is none of the name.
-    pub name: String,
-    /// For people.
-    pub description: String,
-    /// Cedar source, one or more policies.
-    pub text: String,
-    /// Its unit tests; see [`run_tests`](crate::run_tests).
-    pub tests: String,
-    /// Above the latest one; the next minor one if nothing is said.
-    pub version: Option<Version>,
-    /// Why.
-    pub comment: String,
-    /// Of the platform, for every tenant. It may only forbid.
-    pub guard_rail: bool,
-}
-
-impl Proposal {
-    fn check(&self, tenant: TenantId) -> Result<(), Error> {
-        let named = (1..=200).contains(&self.name.len())
-            && !self.name.starts_with('.')
-            && !self.name.contains(|c: char| c.is_control() || "/\\".contains(c));
-        if !named || self.description.len() > 2000 || self.comment.len() > 2000 {
-            let what = "a policy has a name of 1 to 200 bytes without slashes, and a description and comment of at most 2000";
-            return Err(Error::Invalid(what.into()));
-        }
-        if self.version.as_ref().is_some_and(|version| !version.pre.is_empty() || !version.build.is_empty()) {
-            return Err(Error::Invalid("a policy's version is MAJOR.MINOR.PATCH".into()));
-        }
-        if !self.guard_rail {
-            return Ok(());
-        }
-        if tenant != TenantId::PLATFORM {
-            return Err(Error::Invalid("guard-rails are the platform's: apply it there".into()));
-        }
-        let entries = text::compile(&"guard-rail".into(), &self.text).map_err(Error::InvalidPolicy)?;
-        if entries.iter().any(|entry| entry.policy.effect() == Effect::Permit) {
-            return Err(Error::Invalid(
-                "a guard-rail only forbids: what tenants permit is theirs to say".into(),
-            ));
-        }
-        Ok(())
-    }
-
-    /// Returns the number of the version that comes after the latest.
-    fn version_after(&self, latest: Option<&PolicyVersion>) -> Result<Version, Error> {
-        match (&self.version, latest.map(|latest| &latest.version)) {
-            (Some(asked), Some(latest)) if asked <= latest => {
-                Err(Error::VersionTaken { asked: asked.clone(), latest: latest.clone() })
-            }
-            (Some(asked), _) => Ok(asked.clone()),
-            (None, Some(latest)) => Ok(Version::new(latest.major, latest.minor + 1, 0)),
-            (None, None) => Ok(first_version()),
-        }
-    }
-}
-
-/// Stores another version of a policy, or the first of a new one, which has the id that is given. Nothing is decided by it yet. A
-/// version that says what the latest says is that one.
-///
-/// # Errors
-/// [`Error::Invalid`], [`Error::Changed`], [`Error::VersionTaken`], [`Error::TooMany`].
-pub async fn propose_policy(
-    tx: &Transaction,
-    tenant: TenantId,
-    id: TokenId,
-    proposal: &Proposal,
-    tested: &Tested,
-    change: Change,
-) -> Result<(Policy, PolicyVersion), Error> {
-    proposal.check(tenant)?;
-    let known = by_name(tx, tenant, &proposal.name).await?;
-    let mut policy = known.unwrap_or_else(|| Policy {
-        id,
-        name: proposal.name.clone(),
-        description: String::new(),
-        guard_rail: proposal.guard_rail,
-        changes: 0,
-        active: None,
-        text: String::new(),
-        before: Vec::new(),
-        canary: None,
-        created_at: change.at,
-        created_by: change.by,
-        changed_at: change.at,
-    });
-    let versions = list_versions(tx, tenant, &policy).await?;
-    let latest = versions.last();
-    if let Some(latest) = latest
-        && latest.text == proposal.text
-        && latest.tests == proposal.tests
-        && proposal.version.as_ref().is_none_or(|asked| *asked == latest.version)
-    {
-        return Ok((policy, latest.clone()));
-    }
-    if policy.guard_rail != proposal.guard_rail {
-        let what = "a policy stays a guard-rail, or none, for life: choose another name";
-        return Err(Error::Invalid(what.into()));
-    }
-    if policy.changes == 0 {
-        // One from before there were versions gets its first one now.
-        for version in &versions {
-            tx.put(tenant, &PolicyVersion::key(policy.id, &version.version), version).await?;
-        }
-        let key = tx.blind(tenant, Kind::POLICY_NAME, &policy.name).await?;
-        tx.put(tenant, &key, &PolicyName { id: policy.id }).await?;
-    }
-    policy.begin(change)?;
-    if !proposal.description.is_empty() {
-        policy.description.clone_from(&proposal.description);
-    }
-    let number = proposal.version_after(latest)?;
-    let version =
-        PolicyVersion::new(number, &proposal.text, &proposal.tests, &proposal.comment, tested, change)?;
-    tx.put(tenant, &PolicyVersion::key(policy.id, &version.version), &version).await?;
-    if versions.len() >= MAX_VERSIONS {
-        forget_oldest(tx, tenant, &policy, &versions).await?;
-    }
-    tx.put(tenant, &policy.id, &policy).await?;
-    Ok((policy, version))
-}
-
-/// Makes room for another version.
-async fn forget_oldest(
-    tx: &Transaction,
-    tenant: TenantId,
-    policy: &Policy,
-    versions: &[PolicyVersion],
-) -> Result<(), Error> {
-    let trying = policy.canary.as_ref().map(|canary| &canary.version);
-    let needed = |version: &Version| {
-        policy.active.as_ref() == Some(version) || trying == Some(version) || policy.before.contains(version)
-    };
-    let oldest = versions.iter().find(|version| !needed(&version.version));
-    let Some(oldest) = oldest else {
-        return Err(Error::TooMany { what: "versions of the policy", limit: MAX_VERSIONS });
-    };
-    Ok(tx.delete::<PolicyVersion>(tenant, &PolicyVersion::key(policy.id, &oldest.version)).await?)
-}
 
 /// Puts a version of a policy in force, or tries it with some; the latest if none is named. Its tests must hold.
 ///
@@ -439,79 +294,4 @@ pub async fn delete_policy(tx: &Transaction, tenant: TenantId, named: &str) -> R
     tx.delete::<StoredPolicy>(tenant, &policy.id).await?;
     tx.bump_revision(tenant).await?;
     Ok(())
-}
-
-/// Finds a policy by its id or name.
-///
-/// # Errors
-/// [`Error::NoSuchPolicy`].
-pub async fn find_policy(tx: &Transaction, tenant: TenantId, named: &str) -> Result<Policy, Error> {
-    let found = match named.parse::<TokenId>() {
-        Ok(id) => by_id(tx, tenant, id).await?,
-        Err(_) => by_name(tx, tenant, named).await?,
-    };
-    found.ok_or(Error::NoSuchPolicy)
-}
-
-async fn by_id(tx: &Transaction, tenant: TenantId, id: TokenId) -> Result<Option<Policy>, Error> {
-    if let Some(policy) = tx.get::<Policy>(tenant, &id).await? {
-        return Ok(Some(policy));
-    }
-    Ok(tx.get::<StoredPolicy>(tenant, &id).await?.map(Policy::from))
-}
-
-async fn by_name(tx: &Transaction, tenant: TenantId, name: &str) -> Result<Option<Policy>, Error> {
-    let key = tx.blind(tenant, Kind::POLICY_NAME, name).await?;
-    match tx.get::<PolicyName>(tenant, &key).await? {
-        Some(PolicyName { id }) => by_id(tx, tenant, id).await,
-        None => Ok(None),
-    }
-}
-
-/// Returns a version of a policy.
-///
-/// # Errors
-/// [`Error::NoSuchVersion`].
-pub async fn get_version(
-    tx: &Transaction,
-    tenant: TenantId,
-    policy: &Policy,
-    version: &Version,
-) -> Result<PolicyVersion, Error> {
-    let versions = list_versions(tx, tenant, policy).await?;
-    versions.into_iter().find(|known| known.version == *version).ok_or(Error::NoSuchVersion)
-}
-
-/// Returns the versions of a policy, the latest last.
-///
-/// # Errors
-/// The store's.
-pub async fn list_versions(
-    tx: &Transaction,
-    tenant: TenantId,
-    policy: &Policy,
-) -> Result<Vec<PolicyVersion>, Error> {
-    let versions = tx.scan_all::<PolicyVersion>(tenant, encode(&policy.id)).await?;
-    if versions.is_empty() { Ok(PolicyVersion::of_old(policy).into_iter().collect()) } else { Ok(versions) }
-}
-
-/// Returns at most `limit` policies in the order of their ids, after the one given.
-///
-/// # Errors
-/// The store's.
-pub async fn list_policies(
-    tx: &Transaction,
-    tenant: TenantId,
-    after: Option<TokenId>,
-    limit: usize,
-) -> Result<Vec<Policy>, Error> {
-    let scan = || Scan { after: after.map(|id| encode(&id)), limit, ..Scan::default() };
-    let managed = tx.scan::<Policy>(tenant, scan()).await?;
-    let mut all: BTreeMap<TokenId, Policy> = managed.into_iter().collect();
-    for (id, old) in tx.scan::<StoredPolicy>(tenant, scan()).await? {
-        if !all.contains_key(&id) && tx.get::<Policy>(tenant, &id).await?.is_none() {
-            all.insert(id, old.into());
-        }
-    }
-    Ok(all.into_values().take(limit).collect())
 }
