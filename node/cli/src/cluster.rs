@@ -99,7 +99,7 @@ impl Cluster {
                     "\nThe token is not shown again, and is valid for one node.\n\
                      Next, on the new machine:  aesp node join --name {name} --endpoint {endpoint} \\\n  \
                      --ca-fingerprint {fingerprint} --token-file FILE",
-                    endpoint = ctx.profile.endpoint.as_deref().unwrap_or("https://HOST:9443"),
+                    endpoint = ctx.endpoint_or("HOST"),
                 ))
             }
             Self::JoinTokens => {

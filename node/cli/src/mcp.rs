@@ -23,7 +23,7 @@ pub(crate) enum Mcp {
 
 #[derive(Args, Debug)]
 pub(crate) struct Stdio {
-    /// The Host's MCP endpoint [default: /mcp at AESP_REST, or at https://localhost:8443].
+    /// The Host's MCP endpoint [default: /mcp at AESP_REST, or at localhost and the port that aesp init configured, or 8443].
     #[arg(long, value_name = "URL")]
     url: Option<String>,
 }
@@ -31,7 +31,9 @@ pub(crate) struct Stdio {
 impl Mcp {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let Self::Stdio(Stdio { url }) = self;
-        let url = aesp_node_stdio::address(url, std::env::var("AESP_REST").ok()).ok_or_else(|| {
+        let rest = std::env::var("AESP_REST").ok().filter(|rest| !rest.is_empty());
+        let rest = rest.unwrap_or_else(|| format!("https://localhost:{}", ctx.https_port()));
+        let url = aesp_node_stdio::address(url, &rest).ok_or_else(|| {
             Failure::usage(
                 "--url or AESP_REST is not an https address without user and password",
                 "give the Host's MCP endpoint, for example --url https://localhost:8443/mcp",

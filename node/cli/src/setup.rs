@@ -39,7 +39,7 @@ pub(crate) struct Setup {
     /// The directory for the bridge's certificate and key.
     #[arg(long, default_value = "aesp-bridge", value_name = "DIR")]
     dir: PathBuf,
-    /// The Host's HTTPS address, for the client's configuration [default: port 8443 of --endpoint].
+    /// The Host's HTTPS address, for the client's configuration [default: the host of --endpoint, at the port that aesp init configured, or 8443].
     #[arg(long, env = "AESP_REST", value_name = "URL")]
     rest: Option<String>,
 }
@@ -75,7 +75,8 @@ impl Setup {
         let rest = self.rest.clone().unwrap_or_else(|| {
             let endpoint =
                 ctx.endpoints().ok().and_then(|all| all.first().map(ToString::to_string)).unwrap_or_default();
-            format!("{}:8443", endpoint.rsplit_once(':').map_or("https://localhost", |(host, _)| host))
+            let host = endpoint.rsplit_once(':').map_or("https://localhost", |(host, _)| host);
+            format!("{host}:{}", ctx.https_port())
         });
         let snippet = snippet(&rest, &ctx.ca(), api_key.as_deref().unwrap_or("THE AGENT'S API KEY"))?;
         if ctx.console.format == Format::Json {

@@ -15,6 +15,7 @@ use super::{
     console::{Console, Format},
     failure::Failure,
     names,
+    ports::Ports,
     profile::Profile,
     remembered::Remembered,
     render::to_json,
@@ -22,7 +23,6 @@ use super::{
     warnings::Warnings,
 };
 
-const USUAL_ENDPOINT: &str = "https://localhost:9443";
 /// Where `aesp init` writes the nodes' CA certificate.
 pub const USUAL_CA: &str = "aesp-data/pki/ca.pem";
 
@@ -43,7 +43,7 @@ pub struct Global {
     /// The node's configuration file [default: aesp.toml or aesp-data/aesp.toml, if one exists].
     #[arg(long, global = true, env = "AESP_CONFIG", value_name = "FILE", help_heading = "Global options")]
     pub config: Option<PathBuf>,
-    /// The nodes to connect to, separated by commas [default: https://localhost:9443].
+    /// The nodes to connect to, separated by commas [default: localhost, at the port that aesp init configured, or 9443].
     #[arg(long, global = true, env = "AESP_ENDPOINT", value_name = "URL", help_heading = "Connection")]
     endpoint: Option<String>,
     /// The CA certificate for verifying the nodes, PEM [default: aesp-data/pki/ca.pem].
@@ -143,8 +143,27 @@ impl Context {
 
     /// Returns the nodes to connect to.
     pub fn endpoints(&self) -> Result<Vec<Endpoint>, Failure> {
-        let text = self.profile.endpoint.as_deref().unwrap_or(USUAL_ENDPOINT);
+        let text = self.endpoint_or("localhost");
         Ok(text.split(',').map(|one| one.trim().parse()).collect::<Result<_, _>>()?)
+    }
+
+    /// Returns the nodes that were named, or else `host` with the gRPC port of the node on this machine.
+    pub fn endpoint_or(&self, host: &str) -> String {
+        self.profile.endpoint.clone().unwrap_or_else(|| format!("https://{host}:{}", self.local_ports().grpc))
+    }
+
+    /// Returns the HTTPS port of the first node: the configured one if it is the node on this machine, or else the default.
+    pub fn https_port(&self) -> u16 {
+        let local = self.local_ports();
+        let first = self.endpoints().ok().and_then(|all| all.first().map(ToString::to_string));
+        let is_local = ["localhost", "127.0.0.1", "[::1]"]
+            .iter()
+            .any(|host| first == Some(format!("https://{host}:{}", local.grpc)));
+        if is_local { local.https } else { Ports::default().https }
+    }
+
+    fn local_ports(&self) -> Ports {
+        Ports::find(self.config.as_deref(), &self.ca())
     }
 
     /// Returns the file of the nodes' authority.

@@ -10,6 +10,7 @@ pub mod file;
 pub mod named;
 pub mod names;
 pub mod page;
+mod ports;
 pub mod profile;
 pub mod progress;
 pub mod remembered;

@@ -15,7 +15,6 @@ use tokio::{
 
 use crate::{Endpoint, relay::Relay};
 
-const USUAL_ADDRESS: &str = "https://localhost:8443";
 /// Lines that may wait in each direction.
 const QUEUE: usize = 64;
 /// How long the last answers may take to be written.
@@ -49,10 +48,8 @@ pub async fn serve(endpoint: Endpoint) -> io::Result<()> {
 
 /// Returns the endpoint's address. One without a path is the Host's. Returns nothing if it may not be used.
 #[must_use]
-pub fn address(url: Option<String>, rest: Option<String>) -> Option<Url> {
-    let rest = rest.filter(|rest| !rest.is_empty());
-    let text = url
-        .unwrap_or_else(|| format!("{}/mcp", rest.as_deref().unwrap_or(USUAL_ADDRESS).trim_end_matches('/')));
+pub fn address(url: Option<String>, rest: &str) -> Option<Url> {
+    let text = url.unwrap_or_else(|| format!("{}/mcp", rest.trim_end_matches('/')));
     let mut url = aesp_outbound::url(&text)?;
     if url.path() == "/" {
         url.set_path("/mcp");
@@ -93,15 +90,15 @@ mod tests {
     #[test]
     fn the_address_comes_from_the_flag_or_the_rest_address() {
         for (url, rest, expected) in [
-            (None, None, "https://localhost:8443/mcp"),
-            (None, Some("https://a.example:1/"), "https://a.example:1/mcp"),
-            (Some("HTTPS://b.example"), Some("https://a.example"), "https://b.example/mcp"),
-            (Some("https://b.example/gateway"), None, "https://b.example/gateway"),
+            (None, "https://localhost:8443", "https://localhost:8443/mcp"),
+            (None, "https://a.example:1/", "https://a.example:1/mcp"),
+            (Some("HTTPS://b.example"), "https://a.example", "https://b.example/mcp"),
+            (Some("https://b.example/gateway"), "https://a.example", "https://b.example/gateway"),
         ] {
-            assert_eq!(address(url.map(str::to_owned), rest.map(str::to_owned)).unwrap().as_str(), expected);
+            assert_eq!(address(url.map(str::to_owned), rest).unwrap().as_str(), expected);
         }
         assert!(
-            address(Some("http://a.example/mcp".into()), None).is_none(),
+            address(Some("http://a.example/mcp".into()), "https://a.example").is_none(),
             "the key would travel in the clear"
         );
     }

@@ -35,6 +35,7 @@ mod frames;
 mod full_disk;
 mod gateways;
 mod history;
+mod init_ports;
 mod intruders;
 mod isolation;
 mod jobs;
