@@ -77,7 +77,7 @@ impl Transaction {
         self.count_up(&revision_key(tenant)).await.map(Revision)
     }
 
-    /// Returns a number for a node's new life that no other has had.
+    /// Returns a new incarnation number, which no node has had.
     ///
     /// # Errors
     /// That of [`get_raw`](Self::get_raw).

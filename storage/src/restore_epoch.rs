@@ -19,7 +19,7 @@ fn log_epoch_key() -> Vec<u8> {
 }
 
 impl Transaction {
-    /// Returns what comes before the versionstamp in the keys of the audit log. It is raised with each life of the store,
+    /// Returns what comes before the versionstamp in the keys of the audit log. It is raised with each restore or import of the store,
     /// because its versionstamps may start again lower.
     ///
     /// # Errors

@@ -53,7 +53,7 @@ const BATCH_BYTES: usize = 16 << 20;
 
 impl Archive {
     /// Restores into an empty store. One that fails leaves a store that can't be opened: remove it. Whoever opens the restored
-    /// one must give it a new life before it serves.
+    /// one must begin a restore epoch in it before it serves.
     ///
     /// Keys that were destroyed after the point are not brought back.
     ///

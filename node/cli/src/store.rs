@@ -236,8 +236,8 @@ async fn import(ctx: &Context, config: &Config, file: &Path) -> Result<(), Failu
     let imported =
         logical::import(&mut input, &store, &*key, clock, &Entropy::from_system(), on_progress).await;
     bar.finish_and_clear();
-    let (exported, reborn) = imported?;
-    let more = json!({ "imported_into": config.store.path, "log_epoch": reborn.log_epoch });
+    let (exported, new_epoch) = imported?;
+    let more = json!({ "imported_into": config.store.path, "log_epoch": new_epoch.log_epoch });
     show(ctx, file, &exported, &more)?;
     ctx.console.note("\nAll users must log in again. Next:  start the nodes on the imported store")
 }

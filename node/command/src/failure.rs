@@ -229,14 +229,14 @@ impl From<aesp_backup::logical::Error> for Failure {
             Export::Adopt(error) if error.code() == aesp_proto::ErrorCode::StateConflict => {
                 "give it another name: --rename".into()
             }
-            Export::Rebirth(aesp_backup::restore_epoch::Error::Serving) => {
+            Export::RestoreEpoch(aesp_backup::restore_epoch::Error::Serving) => {
                 "stop all nodes of this store first".into()
             }
-            Export::Rebirth(aesp_backup::restore_epoch::Error::Arriving { tenant }) => {
+            Export::RestoreEpoch(aesp_backup::restore_epoch::Error::Arriving { tenant }) => {
                 format!("aesp store import --tenant {tenant} -f the same file")
             }
             Export::Changed => "stop the nodes, or export a store that aesp restore made".into(),
-            Export::Rebirth(_) => "remove the store and import again".into(),
+            Export::RestoreEpoch(_) => "remove the store and import again".into(),
             _ => "copy the file again, or export again".into(),
         };
         let exit =

@@ -48,7 +48,7 @@ pub(crate) struct Batch {
     pub(crate) units: Vec<Arc<dyn Unit>>,
     pub(crate) chains: Arc<Chains>,
     pub(crate) key: Arc<NodeKey>,
-    /// Comes before the versionstamps of this life of the store.
+    /// Comes before the versionstamps of the store's current restore epoch.
     pub(crate) log_epoch: u32,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) limit_bytes: usize,

@@ -116,7 +116,7 @@ async fn claim(tx: &Transaction, tenant: TenantId, mac: &str) -> Result<Arrival,
     Ok(arrival)
 }
 
-/// Makes the tenant known, with everything that its former life gave out behind it.
+/// Registers the tenant, with a revision and a log epoch above all that it had before the export.
 async fn settle(
     tx: &Transaction,
     arrival: &Arrival,

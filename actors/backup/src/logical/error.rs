@@ -59,9 +59,9 @@ pub enum Error {
     /// The store failed.
     #[error("store")]
     Store(#[from] aesp_storage::Error),
-    /// The imported store can't begin its life.
+    /// The imported store can't begin its restore epoch.
     #[error(transparent)]
-    Rebirth(#[from] restore_epoch::Error),
+    RestoreEpoch(#[from] restore_epoch::Error),
     /// The tenant's audit log can't go on.
     #[error("audit log")]
     Audit(#[from] aesp_audit::Error),
@@ -84,7 +84,7 @@ impl Error {
             Self::Adopt(error) => error.code(),
             Self::File(_) => ErrorCode::ResourceUnavailable,
             Self::Store(error) => error.code(),
-            Self::Rebirth(error) => error.code(),
+            Self::RestoreEpoch(error) => error.code(),
             Self::Audit(error) => error.code(),
         }
     }

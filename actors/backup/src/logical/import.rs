@@ -66,11 +66,11 @@ pub async fn check(
     Ok(Exported { header, manifest })
 }
 
-/// Writes an export into an empty store and gives it its life. Nothing is written of an export that [`check`] refuses. One that
+/// Writes an export into an empty store and begins its restore epoch. Nothing is written of an export that [`check`] refuses. One that
 /// was cut off locks nodes out of the store; it is removed and imported again.
 ///
 /// # Errors
-/// Those of [`check`]; [`Error::NotEmpty`]; the store's and those of its new life.
+/// Those of [`check`]; [`Error::NotEmpty`]; the store's and those of beginning the restore epoch.
 pub async fn import(
     file: &mut (impl Read + Seek + Send),
     store: &Store,
@@ -89,7 +89,7 @@ pub async fn import(
     store.initialise().await?;
     let descent = Descent {
         cause: "import",
-        life: format!("import/{}", exported.manifest.mac),
+        id: format!("import/{}", exported.manifest.mac),
         cluster: exported.header.cluster.clone(),
         version: exported.header.version,
         time: exported.header.exported_at,

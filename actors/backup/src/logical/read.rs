@@ -97,7 +97,7 @@ impl Pass {
     fn wants(&self, key: &[u8]) -> bool {
         let is = |left: &Kind| key.get(16..18) == Some(&left.to_bytes()[..]);
         let left_behind = self.tenant.is_some() && LEFT_BEHIND.iter().any(is);
-        !left_behind && !LEFT_OUT.iter().any(is) && key != restore_epoch::life_key()
+        !left_behind && !LEFT_OUT.iter().any(is) && key != restore_epoch::key()
     }
 
     /// Makes sure that what was read stood in the store at one moment.

@@ -41,9 +41,9 @@ pub enum Error {
     /// See the archive's own text.
     #[error(transparent)]
     Archive(#[from] crate::Error),
-    /// See the text.
+    /// The restored store can't begin its restore epoch.
     #[error(transparent)]
-    Rebirth(#[from] crate::restore_epoch::Error),
+    RestoreEpoch(#[from] crate::restore_epoch::Error),
     /// Install FoundationDB's programs, or correct the section.
     #[error("can't run {}", program.display())]
     Program {
@@ -189,7 +189,7 @@ impl Error {
             | Self::Altered { .. }
             | Self::Crashed(_) => ErrorCode::InternalError,
             Self::Archive(error) => error.code(),
-            Self::Rebirth(error) => error.code(),
+            Self::RestoreEpoch(error) => error.code(),
             Self::Store(error) => error.code(),
             Self::Audit(error) => error.code(),
             Self::Transparency(error) => error.code(),
@@ -236,8 +236,8 @@ impl Error {
                 "name another with --prefix, or remove what is there: docs/operations/foundationdb.md"
             }
             Self::NoDrillCluster => "set backup.fdb.drill_cluster: docs/operations/backup.md",
-            Self::Rebirth(crate::restore_epoch::Error::Serving) => "stop every node that uses the store",
-            Self::Rebirth(_) => "restore again, into an empty folder",
+            Self::RestoreEpoch(crate::restore_epoch::Error::Serving) => "stop every node that uses the store",
+            Self::RestoreEpoch(_) => "restore again, into an empty folder",
             Self::Archive(error) => match error {
                 Archive::Target(_) => "correct backup.target or the credentials: docs/operations/backup.md",
                 Archive::NoArchive(_) => {

@@ -175,7 +175,7 @@ impl BackupJob {
             ("bytes", complete.bytes.to_string()),
             ("chunks", complete.chunks.to_string()),
         ];
-        self.leader.tell(actions::BACKUP_SNAPSHOT, Outcome::Success, "", &fields).await;
+        self.leader.record_event(actions::BACKUP_SNAPSHOT, Outcome::Success, "", &fields).await;
         Ok(complete)
     }
 
@@ -191,7 +191,7 @@ impl BackupJob {
             ("objects", removed.objects.to_string()),
             ("locked", removed.locked.to_string()),
         ];
-        self.leader.tell(actions::BACKUP_RETAIN, Outcome::Success, "", &fields).await;
+        self.leader.record_event(actions::BACKUP_RETAIN, Outcome::Success, "", &fields).await;
         Ok(())
     }
 

@@ -194,7 +194,8 @@ impl Leader {
         self.watched.note(|seen| new = seen.trouble.insert(what, text.clone()).is_none());
         if new {
             warn!(what, error = %text, "backup failed; will retry");
-            self.tell(actions::BACKUP_FAILED, Outcome::Failure, &text, &[("what", what.to_owned())]).await;
+            self.record_event(actions::BACKUP_FAILED, Outcome::Failure, &text, &[("what", what.to_owned())])
+                .await;
         }
     }
 
@@ -204,11 +205,12 @@ impl Leader {
         self.watched.note(|seen| failed = seen.trouble.remove(what).is_some());
         if failed {
             info!(what, "backups work again");
-            self.tell(actions::BACKUP_RECOVERED, Outcome::Success, "", &[("what", what.to_owned())]).await;
+            self.record_event(actions::BACKUP_RECOVERED, Outcome::Success, "", &[("what", what.to_owned())])
+                .await;
         }
     }
 
-    pub(super) async fn tell(
+    pub(super) async fn record_event(
         &self,
         action: Action,
         outcome: Outcome,

@@ -80,7 +80,7 @@ impl Backups {
         match self {
             Self::Unconfigured => String::new(),
             Self::Live(live) => live.place.target.to_string(),
-            Self::Fdb(live) => live.place.target.clone(),
+            Self::Fdb(live) => live.location.target.clone(),
         }
     }
 

@@ -43,11 +43,11 @@ pub enum Step {
 pub struct Outcome {
     pub cluster: String,
     pub restored: Restored,
-    pub reborn: NewEpoch,
+    pub new_epoch: NewEpoch,
     pub logs: Logs,
 }
 
-/// Restores a store, gives it its new life and verifies its audit logs; only then it appears in its folder.
+/// Restores a store, begins its restore epoch and verifies its audit logs; only then it appears in its folder.
 ///
 /// # Errors
 /// [`Error::Occupied`] and [`Error::Folder`] about the folder, or what is wrong with the archive. A store whose audit log does not
@@ -90,16 +90,16 @@ async fn make(
     let cluster = archive.cluster().to_string();
     let descent = Descent {
         cause: "restore",
-        life: format!("{cluster}/{}", restored.version_base),
+        id: format!("{cluster}/{}", restored.version_base),
         cluster: cluster.clone(),
         version: restored.version.0,
         time: restored.time,
     };
     // The folder has a name that no node knows yet.
-    let reborn = begin_epoch(&store, Arc::clone(&clock), entropy, &descent, Duration::ZERO).await?;
+    let new_epoch = begin_epoch(&store, Arc::clone(&clock), entropy, &descent, Duration::ZERO).await?;
     let logs = logs::check(&store, &*clock, &mut |logs| on_progress(Step::Verifying(logs))).await?;
     // The environment closes with the store, before its folder gets another name.
-    Ok(Outcome { cluster, restored, reborn, logs })
+    Ok(Outcome { cluster, restored, new_epoch, logs })
 }
 
 /// Makes the folder that is restored into, beside the one that was asked for.

@@ -2,13 +2,13 @@ use aesp_proto::TenantId;
 use aesp_storage::{Error, Kind, Row, Transaction, encode, row_key};
 use serde::{Deserialize, Serialize};
 
-/// The last new life that the store was given.
+/// The store's latest restore epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct RestoreEpoch {
     pub(super) descent: String,
     pub(super) stage: Stage,
     pub(super) log_epoch: u32,
-    /// Nodes of the former life.
+    /// Nodes from before the restore.
     pub(super) nodes: u64,
 }
 
@@ -25,9 +25,10 @@ impl Row for RestoreEpoch {
     type Key = String;
 }
 
+/// The stored name of the row.
 const NAME: &str = "life";
 
-/// A tenant that is being imported into a store that others live in.
+/// A tenant that is being imported into a store that has other tenants.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Arrival {
     pub(crate) tenant: TenantId,
@@ -61,7 +62,7 @@ impl Arrival {
     }
 }
 
-/// Returns the key of the row that says which life of the store this is: what is restored or imported gets its own.
+/// Returns the key of the row that holds the restore epoch. A restored or imported store writes its own.
 #[must_use]
 pub fn key() -> Vec<u8> {
     row_key(TenantId::PLATFORM, Kind::CLUSTER, &encode(&NAME.to_owned()))

@@ -1,10 +1,10 @@
 use aesp_proto::{ErrorCode, TenantId};
 
-/// Why a store did not get its new life.
+/// Why a store could not begin its restore epoch.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// Stop the nodes: one lives on this store.
+    /// Stop the nodes: one is running on this store.
     #[error("a node serves on this store; stop all its nodes first")]
     Serving,
     /// Restore again, into another folder: this store is a half.

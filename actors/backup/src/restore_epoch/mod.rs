@@ -15,7 +15,7 @@ use tokio::time::sleep;
 
 use self::epoch::RestoreEpoch;
 pub(crate) use self::epoch::{Arrival, Stage};
-pub use self::{epoch::key as life_key, error::Error};
+pub use self::{epoch::key, error::Error};
 
 /// More than anybody can have counted in what is lost after the restored point: revisions, permission changes, epochs of shards,
 /// nodes. So nobody has to know what was.
@@ -29,7 +29,7 @@ pub struct Descent {
     /// What was done: `restore` or `import`.
     pub cause: &'static str,
     /// Identifies this restore epoch among those of the cluster: beginning it a second time changes nothing.
-    pub life: String,
+    pub id: String,
     /// The cluster that it was.
     pub cluster: String,
     /// The version of the last commit that was restored.
@@ -47,11 +47,11 @@ pub struct NewEpoch {
     pub tenants: u64,
     /// Logs that were opened by this run; the others had been before a crash.
     pub origins: u64,
-    /// Nodes of the former life that are gone.
+    /// Nodes from before the restore whose rows were removed.
     pub nodes: u64,
 }
 
-/// Gives a store its new life, in several transactions: run it again if it was cut off.
+/// Begins a restore epoch, in several transactions: run it again if it was cut off.
 ///
 /// The log epoch, revisions, incarnations, permission changes and shards' epochs start above all old ones. Rows of nodes, open join
 /// tokens, refresh tokens and the keys that signed access tokens are gone: a token that was revoked after the restored point,
@@ -61,7 +61,7 @@ pub struct NewEpoch {
 /// `watch_for` is how long node rows are watched for a live node; zero if no other process can have the store open.
 ///
 /// # Errors
-/// [`Error::Serving`] if a node lives on the store; the store's and the audit log's.
+/// [`Error::Serving`] if a node is running on the store; the store's and the audit log's.
 pub async fn begin_epoch(
     store: &Store,
     clock: Arc<dyn Clock>,
@@ -72,9 +72,10 @@ pub async fn begin_epoch(
     let nodes = watch(store, watch_for).await?;
     let now = clock.now();
     let begun = store.run_borrowing(|tx| Box::pin(begin(tx, descent, nodes.clone(), now)));
-    let life = begun.await?;
-    let mut new_epoch = NewEpoch { log_epoch: life.log_epoch, tenants: 0, origins: 0, nodes: life.nodes };
-    if life.stage == Stage::Done {
+    let restore_epoch = begun.await?;
+    let mut new_epoch =
+        NewEpoch { log_epoch: restore_epoch.log_epoch, tenants: 0, origins: 0, nodes: restore_epoch.nodes };
+    if restore_epoch.stage == Stage::Done {
         return Ok(new_epoch);
     }
     let mut last = None;
@@ -90,9 +91,9 @@ pub async fn begin_epoch(
         ("restored_version".to_owned(), descent.version.to_string()),
         ("restored_to_ms".to_owned(), descent.time.0.to_string()),
     ];
-    let origin = Origin { log_epoch: life.log_epoch, details };
+    let origin = Origin { log_epoch: restore_epoch.log_epoch, details };
     new_epoch.origins = open_origins(store, clock, entropy, &origin).await?;
-    let done = RestoreEpoch { stage: Stage::Done, ..life };
+    let done = RestoreEpoch { stage: Stage::Done, ..restore_epoch };
     store.run_borrowing(|tx| Box::pin(done.keep(tx))).await?;
     Ok(new_epoch)
 }
@@ -115,7 +116,7 @@ pub(crate) async fn check_in(tx: &Transaction) -> Result<(), Error> {
     }
 }
 
-/// Makes sure that no node lives on the store: none of their rows changes for so long.
+/// Makes sure that no node is running on the store: none of their rows changes for so long.
 pub(crate) async fn quiet(store: &Store, watch_for: Duration) -> Result<(), Error> {
     watch(store, watch_for).await.map(|_| ())
 }
@@ -155,14 +156,14 @@ async fn begin(
     seen: Rows,
     now: Timestamp,
 ) -> Result<RestoreEpoch, Error> {
-    let known = RestoreEpoch::load(tx).await?.filter(|life| life.descent == descent.life);
-    if let Some(life) = known {
-        return Ok(life);
+    let known = RestoreEpoch::load(tx).await?.filter(|restore_epoch| restore_epoch.descent == descent.id);
+    if let Some(restore_epoch) = known {
+        return Ok(restore_epoch);
     }
     if nodes(tx).await? != seen {
         return Err(Error::Serving);
     }
-    // By the clock, because the lost part may have held lives that nobody here knows of.
+    // By the clock, because the lost part may have held restore epochs that are unknown here.
     let least = u32::try_from(now.0 / 1_000).unwrap_or_default();
     let log_epoch = tx.raise_log_epoch(least).await?;
     tx.raise_incarnation(GAP).await?;
@@ -171,14 +172,14 @@ async fn begin(
     for kind in [Kind::NODE, Kind::JOIN_TOKEN, Kind::SIGNING_KEY] {
         clear(tx, TenantId::PLATFORM, kind)?;
     }
-    let life = RestoreEpoch {
-        descent: descent.life.clone(),
+    let restore_epoch = RestoreEpoch {
+        descent: descent.id.clone(),
         stage: Stage::Begun,
         log_epoch,
         nodes: seen.len() as u64,
     };
-    life.keep(tx).await?;
-    Ok(life)
+    restore_epoch.keep(tx).await?;
+    Ok(restore_epoch)
 }
 
 /// Changes the tenants after `last`, and returns them.

@@ -50,10 +50,10 @@ impl World {
         world
     }
 
-    async fn begin_epoch(&self, life: &str, watch_for: Duration) -> Result<NewEpoch, Error> {
+    async fn begin_epoch(&self, id: &str, watch_for: Duration) -> Result<NewEpoch, Error> {
         let descent = Descent {
             cause: "restore",
-            life: life.into(),
+            id: id.into(),
             cluster: "one".into(),
             version: 41,
             time: Timestamp(NOW.0 - 5_000),
@@ -123,7 +123,7 @@ async fn an_interrupted_epoch_locks_nodes_out_and_is_completed() {
     let world = World::new().await;
     let descent = Descent {
         cause: "restore",
-        life: "a".into(),
+        id: "a".into(),
         cluster: "one".into(),
         version: 41,
         time: Timestamp(NOW.0 - 5_000),

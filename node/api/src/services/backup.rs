@@ -41,7 +41,7 @@ impl Backup {
     async fn look(&self) -> Result<(Option<(Timestamp, u64)>, Option<Taken>), Error> {
         match &self.backups {
             Backups::Unconfigured => Err(backup::Error::Unconfigured.into()),
-            Backups::Fdb(live) => Ok(live.look(self.base.clock.now()).await?),
+            Backups::Fdb(live) => Ok(live.restorable(self.base.clock.now()).await?),
             Backups::Live(live) => {
                 let archive = live.archive(self.cluster.id()).await?;
                 let info = archive.info().await.map_err(backup::Error::from)?;

@@ -7,7 +7,7 @@ use tracing::{info, warn};
 use super::{super::Error, tools::Tools};
 
 /// After how long an agent that ended is started again.
-const PAUSE: Duration = Duration::from_secs(2);
+const BACKOFF: Duration = Duration::from_secs(2);
 
 /// Settings passed to the backup agents. None of it changes the form of keys or files, as `LOG_RANGE_BLOCK_SIZE` would.
 ///
@@ -61,7 +61,7 @@ fn spawn(tools: &Tools, cluster_file: &std::path::Path) -> Result<tokio::process
 }
 
 /// An agent that outlives a killed node would be one too many at its next start.
-#[expect(unsafe_code, reason = "what runs between fork and exec is told in C's terms")]
+#[expect(unsafe_code, reason = "what runs between fork and exec can only be set through the C interface")]
 fn end_with_this_process(command: &mut tokio::process::Command) {
     // SAFETY: prctl is async-signal-safe, and nothing is allocated.
     unsafe {
@@ -80,7 +80,7 @@ async fn keep(tools: Tools, cluster_file: PathBuf, number: u32, first: tokio::pr
                 Err(error) => warn!(number, %error, "failed to wait for a backup agent; starting another"),
             }
         }
-        sleep(PAUSE).await;
+        sleep(BACKOFF).await;
         match spawn(&tools, &cluster_file) {
             Ok(child) => running = Some(child),
             Err(error) => warn!(number, %error, "a backup agent can't be started"),

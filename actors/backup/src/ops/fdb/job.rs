@@ -20,7 +20,7 @@ use super::{
 use crate::ops::{Wiring, leader};
 
 /// How often the cluster is asked how its backup does. Each time a program connects to it.
-const ASKED: Duration = Duration::from_secs(3);
+const POLL_INTERVAL: Duration = Duration::from_secs(3);
 /// How often it is written down which version the cluster is at.
 const MARKED: Duration = Duration::from_secs(10);
 /// How often what is older than it must be is removed.
@@ -29,7 +29,7 @@ const EXPIRED: Duration = Duration::from_secs(3_600);
 const LATE: Duration = Duration::from_secs(20);
 
 /// Looks after FoundationDB's backup of this store whenever this node owns the platform's shard. The backup is
-/// the cluster's: it goes on while nobody looks after it, as long as some agent runs.
+/// the cluster's: it goes on while no node monitors it, as long as some agent runs.
 pub(in crate::ops) fn start(jobs: &Jobs, live: &Arc<FdbLive>, wiring: Wiring) {
     let leader = Leader { watched: Arc::clone(&live.watched), wiring, late: LATE };
     jobs.worker(leader::SCHEDULE, BackupJob { live: Arc::clone(live), leader }, |job| async move {
@@ -50,7 +50,7 @@ struct BackupJob {
 /// What was done and seen before.
 #[derive(Default)]
 struct Known {
-    /// The orders of snapshots that were passed on; nothing before the first look.
+    /// The orders of snapshots that were passed on; nothing before the first poll.
     orders: Option<u64>,
     /// The end of the last snapshot.
     snapshot: Option<u64>,
@@ -61,11 +61,11 @@ struct Known {
 impl BackupJob {
     async fn work(&self) -> Error {
         let count = self.live.watched.section.fdb.agents;
-        let _agents = match Agents::start_prompt(&self.live.place.tools, &self.live.place.cluster_file, count)
-        {
-            Ok(agents) => agents,
-            Err(error) => return error,
-        };
+        let _agents =
+            match Agents::start_prompt(&self.live.location.tools, &self.live.location.cluster_file, count) {
+                Ok(agents) => agents,
+                Err(error) => return error,
+            };
         self.leader.well("archive").await;
         let mut working = JoinSet::new();
         working.spawn(self.clone().watch());
@@ -84,7 +84,7 @@ impl BackupJob {
                 Ok(()) => self.leader.well("ship").await,
                 Err(error) => self.leader.failed("ship", &error).await,
             }
-            sleep(ASKED).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -114,16 +114,16 @@ impl BackupJob {
 
     /// Begins a backup, and returns how it does.
     async fn begin(&self) -> Result<Status, Error> {
-        let place = &self.live.place;
+        let location = &self.live.location;
         let section = &self.live.watched.section;
-        let url = place.begin_at(self.leader.wiring.clock.now());
-        let tag = place.tag();
+        let url = location.begin_at(self.leader.wiring.clock.now());
+        let tag = location.tag();
         let every = section.snapshot().as_secs().to_string();
-        let keys = place.keys();
-        let begun = place.tools.backup([
+        let keys = location.keys();
+        let begun = location.tools.backup([
             OsStr::new("start"),
             OsStr::new("-C"),
-            place.cluster_file.as_os_str(),
+            location.cluster_file.as_os_str(),
             OsStr::new("-t"),
             tag.as_ref(),
             OsStr::new("-d"),
@@ -142,7 +142,7 @@ impl BackupJob {
             _ => {}
         }
         let fields = [("url", url), ("snapshot_seconds", every)];
-        self.leader.tell(actions::BACKUP_BEGIN, Outcome::Success, "", &fields).await;
+        self.leader.record_event(actions::BACKUP_BEGIN, Outcome::Success, "", &fields).await;
         Ok(status)
     }
 
@@ -164,11 +164,11 @@ impl BackupJob {
         if completed.is_none() || completed == known.snapshot {
             return Ok(());
         }
-        let described = self.live.place.describe(container).await?;
+        let described = self.live.location.describe(container).await?;
         let Some(snapshot) = taken(container, &described, end, now) else { return Ok(()) };
         if known.snapshot.is_some() {
             let fields = [("snapshot", snapshot.id.clone()), ("bytes", snapshot.bytes.to_string())];
-            self.leader.tell(actions::BACKUP_SNAPSHOT, Outcome::Success, "", &fields).await;
+            self.leader.record_event(actions::BACKUP_SNAPSHOT, Outcome::Success, "", &fields).await;
         }
         self.live.watched.saw(Some(snapshot));
         known.snapshot = completed;
@@ -197,34 +197,34 @@ impl BackupJob {
     }
 
     async fn modify(&self, what: &str, value: &str) -> Result<(), Error> {
-        let place = &self.live.place;
-        let tag = self.live.place.tag();
+        let location = &self.live.location;
+        let tag = self.live.location.tag();
         let arguments: [&OsStr; 7] = [
             "modify".as_ref(),
             "-C".as_ref(),
-            place.cluster_file.as_ref(),
+            location.cluster_file.as_ref(),
             "-t".as_ref(),
             tag.as_ref(),
             what.as_ref(),
             value.as_ref(),
         ];
-        place.tools.backup(arguments).await.map(drop)
+        location.tools.backup(arguments).await.map(drop)
     }
 
     /// Removes what is not needed to go back for as long as is wanted.
     async fn expire(&self, container: &Container) -> Result<(), Error> {
-        let place = &self.live.place;
+        let location = &self.live.location;
         let days = self.live.watched.section.keep_days.to_string();
         let arguments: [&OsStr; 7] = [
             "expire".as_ref(),
             "-C".as_ref(),
-            place.cluster_file.as_ref(),
+            location.cluster_file.as_ref(),
             "-d".as_ref(),
             container.url.as_ref(),
             "--delete-before-days".as_ref(),
             days.as_ref(),
         ];
-        match place.tools.backup(arguments).await {
+        match location.tools.backup(arguments).await {
             Ok(_) => Ok(()),
             // The backup is younger than that, or its last snapshot before then is still needed.
             Err(Error::Tool { said, .. }) if said.contains("would be unsafe") => Ok(()),

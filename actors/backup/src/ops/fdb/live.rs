@@ -16,7 +16,7 @@ use crate::{
 
 /// The backups that FoundationDB takes of this store.
 pub struct FdbLive {
-    pub(crate) place: FdbLocation,
+    pub(crate) location: FdbLocation,
     pub(crate) provider: Arc<dyn KeyProvider>,
     pub(crate) settings: Settings,
     /// Reads the cluster's versions.
@@ -41,7 +41,7 @@ impl FdbLive {
         metrics: Metrics,
     ) -> Result<Self, Error> {
         Ok(Self {
-            place: FdbLocation::of(settings)?,
+            location: FdbLocation::of(settings)?,
             provider,
             settings: settings.clone(),
             engine: OnceCell::new(),
@@ -58,32 +58,35 @@ impl FdbLive {
 
     /// Asks the cluster how its backup does.
     pub(super) async fn status(&self) -> Result<Status, Error> {
-        let cluster = self.place.cluster_file.as_os_str();
-        let tag = self.place.tag();
+        let cluster = self.location.cluster_file.as_os_str();
+        let tag = self.location.tag();
         let arguments =
             ["status".as_ref(), "-C".as_ref(), cluster, "-t".as_ref(), tag.as_ref(), "--json".as_ref()];
-        report::read("fdbbackup", &self.place.tools.backup::<&std::ffi::OsStr>(arguments).await?)
+        report::read("fdbbackup", &self.location.tools.backup::<&std::ffi::OsStr>(arguments).await?)
     }
 
     /// Returns the running backup.
     pub(super) fn running(&self, status: &Status) -> Result<Container, Error> {
         let url =
             status.destination_url.as_deref().filter(|_| status.status.running).ok_or(Error::NotRunning)?;
-        self.place.container(url).ok_or_else(|| Error::Elsewhere {
+        self.location.container(url).ok_or_else(|| Error::Elsewhere {
             found: url.to_owned(),
-            wanted: self.place.target.clone(),
-            tag: self.place.tag(),
+            wanted: self.location.target.clone(),
+            tag: self.location.tag(),
         })
     }
 
-    /// Returns until when the store can be restored, for a node that does not look after the backups.
+    /// Returns until when the store can be restored, for a node that does not run the backup job.
     ///
     /// # Errors
     /// Those of `fdbbackup`; [`Error::NotRunning`] and [`Error::Elsewhere`].
-    pub async fn look(&self, now: Timestamp) -> Result<(Option<(Timestamp, u64)>, Option<Taken>), Error> {
+    pub async fn restorable(
+        &self,
+        now: Timestamp,
+    ) -> Result<(Option<(Timestamp, u64)>, Option<Taken>), Error> {
         let status = self.status().await?;
         let container = self.running(&status)?;
-        let described = self.place.describe(&container).await?;
+        let described = self.location.describe(&container).await?;
         let end = status.latest_restorable_point;
         Ok((end.map(|end| (moment(end, now), end.version)), taken(&container, &described, end, now)))
     }
@@ -95,8 +98,8 @@ impl FdbLive {
     pub async fn list(&self, now: Timestamp) -> Result<Vec<Taken>, Error> {
         let end = self.status().await?.latest_restorable_point;
         let mut out = Vec::new();
-        for container in self.place.containers().await? {
-            let described = self.place.describe(&container).await?;
+        for container in self.location.containers().await? {
+            let described = self.location.describe(&container).await?;
             let restorable = described.snapshots.iter().filter(|snapshot| snapshot.restorable);
             out.extend(restorable.map(|snapshot| listed(&container, snapshot, end, now)));
         }
@@ -109,17 +112,17 @@ impl FdbLive {
     /// # Errors
     /// [`Error::NoBackup`], or those of FoundationDB's programs.
     pub async fn verify(&self, named: &str, now: Timestamp) -> Result<Verified, Error> {
-        let place = &self.place;
-        let none = || Error::NoBackup(self.place.target.clone());
+        let location = &self.location;
+        let none = || Error::NoBackup(self.location.target.clone());
         let name = named.split('/').next().unwrap_or_default();
-        let mut found = place.containers().await?.into_iter();
+        let mut found = location.containers().await?.into_iter();
         let container =
             found.rfind(|container| name.is_empty() || container.name == name).ok_or_else(none)?;
-        let described = place.describe(&container).await?;
+        let described = location.describe(&container).await?;
         let (_, to) = described.range().ok_or_else(none)?;
         let version = to.to_string();
-        let cluster = place.cluster_file.as_os_str();
-        let keys = self.place.keys();
+        let cluster = location.cluster_file.as_os_str();
+        let keys = self.location.keys();
         let check: [&std::ffi::OsStr; 10] = [
             "start".as_ref(),
             "-n".as_ref(),
@@ -132,7 +135,7 @@ impl FdbLive {
             "-k".as_ref(),
             keys.as_ref(),
         ];
-        place.tools.restore(check, super::tools::LOOKED_WITHIN).await?;
+        location.tools.restore(check, super::tools::QUERY_TIMEOUT).await?;
         let end = self.status().await?.latest_restorable_point;
         let bytes = described.snapshots.iter().map(|snapshot| snapshot.total_bytes).sum();
         let to_time = when(Version(to), end, now);

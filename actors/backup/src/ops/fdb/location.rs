@@ -62,7 +62,7 @@ impl FdbLocation {
 
     /// Returns where this store's backups lie, and the options of the URL. Each prefix has a folder of its own: two stores of one
     /// cluster may have the same target.
-    fn home(&self) -> (String, Option<&str>) {
+    fn base_url(&self) -> (String, Option<&str>) {
         let (head, options) = match self.target.split_once('?') {
             Some((head, options)) => (head, Some(options)),
             None => (self.target.as_str(), None),
@@ -72,19 +72,19 @@ impl FdbLocation {
 
     /// Returns the URL to begin a backup at.
     pub(super) fn begin_at(&self, now: Timestamp) -> String {
-        match self.home() {
+        match self.base_url() {
             // FoundationDB itself begins a folder in it.
-            (home, None) => home,
-            (home, Some(options)) => format!("{home}/backup-{}?{options}", stamp(now)),
+            (base_url, None) => base_url,
+            (base_url, Some(options)) => format!("{base_url}/backup-{}?{options}", stamp(now)),
         }
     }
 
     /// Returns a backup by its URL, if it lies where this store's backups do.
     pub(super) fn container(&self, url: &str) -> Option<Container> {
-        let (whole, told) = url.split_once('?').unwrap_or((url, ""));
-        let (home, options) = self.home();
-        let name = whole.trim_end_matches('/').strip_prefix(&home)?.strip_prefix('/')?;
-        let ours = name.starts_with("backup-") && bucket(told) == options.and_then(bucket);
+        let (whole, query) = url.split_once('?').unwrap_or((url, ""));
+        let (base_url, options) = self.base_url();
+        let name = whole.trim_end_matches('/').strip_prefix(&base_url)?.strip_prefix('/')?;
+        let ours = name.starts_with("backup-") && bucket(query) == options.and_then(bucket);
         // With the target's options: `fdbbackup list` leaves out the region, without which no request can be signed.
         let url = options.map_or_else(|| url.to_owned(), |options| format!("{whole}?{options}"));
         ours.then(|| Container { name: name.to_owned(), url })
@@ -95,11 +95,11 @@ impl FdbLocation {
     /// # Errors
     /// Those of `fdbbackup`.
     pub(super) async fn containers(&self) -> Result<Vec<Container>, Error> {
-        let base = match self.home() {
-            (home, None) => home,
+        let base = match self.base_url() {
+            (base_url, None) => base_url,
             // What lies in the bucket is listed from its root.
-            (home, Some(options)) => {
-                let host = home.strip_prefix(BLOBSTORE).unwrap_or(&home);
+            (base_url, Some(options)) => {
+                let host = base_url.strip_prefix(BLOBSTORE).unwrap_or(&base_url);
                 format!("{BLOBSTORE}{}/?{options}", host.split('/').next().unwrap_or_default())
             }
         };
@@ -114,8 +114,8 @@ impl FdbLocation {
     /// # Errors
     /// Those of `fdbbackup`.
     pub(super) async fn describe(&self, container: &Container) -> Result<Described, Error> {
-        let told = self.tools.backup(["describe", "-d", &container.url, "--json"]).await?;
-        report::read("fdbbackup", &told)
+        let output = self.tools.backup(["describe", "-d", &container.url, "--json"]).await?;
+        report::read("fdbbackup", &output)
     }
 }
 
@@ -168,7 +168,7 @@ pub(super) fn range(from: &[u8], to: &[u8]) -> String {
 mod tests {
     use super::*;
 
-    fn place(target: &str) -> FdbLocation {
+    fn location(target: &str) -> FdbLocation {
         let section = crate::ops::BackupFdb { agents: 0, programs: "/".into(), ..Default::default() };
         let tools = Tools::unchecked(&section);
         FdbLocation { tools, target: target.into(), cluster_file: "c".into(), prefix: "aesp".into() }
@@ -176,12 +176,12 @@ mod tests {
 
     #[test]
     fn backups_lie_beside_each_other() {
-        let folder = place("file:///b/x");
+        let folder = location("file:///b/x");
         assert_eq!(folder.begin_at(Timestamp(0)), "file:///b/x/aesp");
         assert_eq!(folder.container("file:///b/x/aesp/backup-2/").unwrap().name, "backup-2");
         assert_eq!(folder.container("file:///b/x/aesp2/backup-2"), None, "that of another store");
         assert_eq!(folder.container("file:///b/x/backup-2"), None);
-        let bucket = place("blobstore://k@h:80/n?bucket=b&region=r&sc=0");
+        let bucket = location("blobstore://k@h:80/n?bucket=b&region=r&sc=0");
         let url = bucket.begin_at(Timestamp(1_764_220_000_000));
         assert_eq!(url, "blobstore://k@h:80/n/aesp/backup-2025-11-27-05-06-40?bucket=b&region=r&sc=0");
         assert_eq!(bucket.container(&url.replace("&region=r", "")).unwrap().url, url, "as it is listed");

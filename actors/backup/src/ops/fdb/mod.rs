@@ -3,10 +3,10 @@
 mod agents;
 mod census;
 mod credentials;
+mod fdbrestore;
 mod job;
 mod live;
 mod location;
-mod pour;
 mod report;
 mod restore;
 mod shredded;

@@ -16,8 +16,8 @@ use super::{
     },
     agents::Agents,
     census::Census,
+    fdbrestore::{abort, restore_ranges},
     location::{Container, FdbLocation},
-    pour::{abort, pour},
     shredded::Shredded,
     times::{self, Times},
 };
@@ -63,7 +63,7 @@ pub struct FdbOutcome {
     pub destroyed: Vec<TenantId>,
     /// What after the point could not be read, so that keys destroyed there could not be found.
     pub unread_after: Option<String>,
-    pub reborn: NewEpoch,
+    pub new_epoch: NewEpoch,
     pub logs: Logs,
 }
 
@@ -105,9 +105,9 @@ pub async fn restore(
     provider: Arc<dyn KeyProvider>,
     clock: Arc<dyn Clock>,
     entropy: &Entropy,
-    told: &mut (dyn FnMut(Step) + Send),
+    on_progress: &mut (dyn FnMut(Step) + Send),
 ) -> Result<FdbOutcome, Error> {
-    let place = FdbLocation::of(settings)?;
+    let location = FdbLocation::of(settings)?;
     let fdb = settings.fdb.as_ref().ok_or(Error::Unconfigured)?;
     let opener = Opener { fdb, provider, clock, entropy };
     let opened = opener.open(wanted.to).await?;
@@ -115,33 +115,34 @@ pub async fn restore(
     if !opened.store.run(|tx| Box::pin(claim(tx))).await? {
         return Err(in_use(wanted.to));
     }
-    let made = Box::pin(make(settings, &place, wanted, &opened, &opener, told)).await;
-    let stays = matches!(made, Ok(_) | Err(Error::Log { .. } | Error::Altered { .. }));
+    let restored =
+        Box::pin(restore_claimed(settings, &location, wanted, &opened, &opener, on_progress)).await;
+    let stays = matches!(restored, Ok(_) | Err(Error::Log { .. } | Error::Altered { .. }));
     if !stays && let Err(error) = clear_all(&*opened.engine).await {
         tracing::warn!(error = %chain(&error), "failed to remove the data of a failed restore");
     }
-    made
+    restored
 }
 
-async fn make(
+async fn restore_claimed(
     settings: &Settings,
-    place: &FdbLocation,
+    location: &FdbLocation,
     wanted: FdbWanted<'_>,
     opened: &Opened,
     opener: &Opener<'_>,
-    told: &mut (dyn FnMut(Step) + Send),
+    on_progress: &mut (dyn FnMut(Step) + Send),
 ) -> Result<FdbOutcome, Error> {
     let FdbWanted { at, scope, to } = wanted;
     let count = settings.backup.as_ref().map_or(0, |section| section.fdb.agents).max(LEAST_AGENTS);
-    let _agents = Agents::start(&place.tools, &to.cluster_file, count)?;
-    let (point, ends) = find(place, at, to, opener).await?;
+    let _agents = Agents::start(&location.tools, &to.cluster_file, count)?;
+    let (point, ends) = find(location, at, to, opener).await?;
     let mut shredded = Shredded::default();
     let mut unread_after = None;
     for end in ends {
         // A store of its own, so that none of its keys is remembered.
         let later = opener.open(to).await?;
         let learnt = async {
-            load(place, &end, scope, to, &later).await?;
+            load(location, &end, scope, to, &later).await?;
             Ok::<_, Error>(shredded.learn(&later.store).await?)
         };
         match learnt.await {
@@ -151,7 +152,7 @@ async fn make(
             Err(error) => unread_after = Some(chain(&error)),
         }
     }
-    load(place, &point, scope, to, opened).await?;
+    load(location, &point, scope, to, opened).await?;
 
     let (container, version) = point;
     let Opened { engine, store } = opened;
@@ -163,15 +164,15 @@ async fn make(
     clear(&**engine, first, last).await?;
     let descent = Descent {
         cause: "restore",
-        life: format!("{cluster}/{}/{version}", container.name),
+        id: format!("{cluster}/{}/{version}", container.name),
         cluster: cluster.clone(),
         version,
         time,
     };
-    let logs = logs::check(store, &*opener.clock, &mut |logs| told(Step::Verifying(logs))).await?;
+    let logs = logs::check(store, &*opener.clock, &mut |logs| on_progress(Step::Verifying(logs))).await?;
     let Census { rows, bytes, altered } = Census::of(store).await?;
     // Last: it lets nodes start, and a failure after it would remove a store that serves.
-    let reborn =
+    let new_epoch =
         begin_epoch(store, Arc::clone(&opener.clock), opener.entropy, &descent, Duration::ZERO).await?;
     if altered > 0 {
         return Err(Error::Altered { backup: container.name, rows: altered });
@@ -185,7 +186,7 @@ async fn make(
         bytes,
         destroyed,
         unread_after,
-        reborn,
+        new_epoch,
         logs,
     })
 }
@@ -196,12 +197,12 @@ pub async fn drill(
     provider: Arc<dyn KeyProvider>,
     clock: Arc<dyn Clock>,
     entropy: &Entropy,
-    told: &mut (dyn FnMut(Step) + Send),
+    on_progress: &mut (dyn FnMut(Step) + Send),
 ) -> Drilled {
     let at = clock.now();
     let started = Instant::now();
     let mut reached = Reached::default();
-    let outcome = attempt(settings, provider, clock, entropy, told).await.map(|outcome| {
+    let outcome = attempt(settings, provider, clock, entropy, on_progress).await.map(|outcome| {
         reached = Reached { end: Some(at.since(outcome.time)), version: outcome.version };
         Found { rows: outcome.rows, bytes: outcome.bytes, logs: outcome.logs }
     });
@@ -213,7 +214,7 @@ async fn attempt(
     provider: Arc<dyn KeyProvider>,
     clock: Arc<dyn Clock>,
     entropy: &Entropy,
-    told: &mut (dyn FnMut(Step) + Send),
+    on_progress: &mut (dyn FnMut(Step) + Send),
 ) -> Result<FdbOutcome, Error> {
     let section = settings.backup.as_ref().ok_or(Error::Unconfigured)?;
     let cluster_file = section.fdb.drill_cluster.clone().ok_or(Error::NoDrillCluster)?;
@@ -223,7 +224,7 @@ async fn attempt(
     let engine = engine(settings.fdb.as_ref().ok_or(Error::Unconfigured)?, &to).await?;
     clear_all(&engine).await?;
     let wanted = FdbWanted { at: Point::Latest, scope: Scope::Everything, to: &to };
-    let restored = restore(settings, wanted, provider, clock, entropy, told).await;
+    let restored = restore(settings, wanted, provider, clock, entropy, on_progress).await;
     let cleared = clear_all(&engine).await;
     let restored = restored?;
     cleared.map(|()| restored)
@@ -264,13 +265,13 @@ async fn claim(tx: &Transaction) -> Result<bool, aesp_storage::Error> {
 
 /// Returns the keys that are restored. The row that locks nodes out is not the backup's but the one that stands there now.
 fn ranges(scope: Scope) -> Vec<Range> {
-    let around_life = |keys: Range| {
-        let life = restore_epoch::life_key();
-        let behind = [life.as_slice(), &[0]].concat();
-        vec![Range::new(keys.start, life), Range::new(behind, keys.end)]
+    let around_epoch_row = |keys: Range| {
+        let epoch_row = restore_epoch::key();
+        let behind = [epoch_row.as_slice(), &[0]].concat();
+        vec![Range::new(keys.start, epoch_row), Range::new(behind, keys.end)]
     };
-    let Scope::Tenant(tenant) = scope else { return around_life(everything()) };
-    let mut ranges = around_life(Range::prefix(TenantId::PLATFORM.as_bytes()));
+    let Scope::Tenant(tenant) = scope else { return around_epoch_row(everything()) };
+    let mut ranges = around_epoch_row(Range::prefix(TenantId::PLATFORM.as_bytes()));
     if tenant != TenantId::PLATFORM {
         ranges.push(Range::prefix(tenant.as_bytes()));
     }
@@ -279,7 +280,7 @@ fn ranges(scope: Scope) -> Vec<Range> {
 
 /// Puts the store of a version in the place of what the claimed destination holds.
 async fn load(
-    place: &FdbLocation,
+    location: &FdbLocation,
     (container, version): &Moment,
     scope: Scope,
     to: &Destination,
@@ -289,7 +290,7 @@ async fn load(
     for keys in ranges(Scope::Everything) {
         clear(&*opened.engine, keys.start, keys.end).await?;
     }
-    pour(place, container, *version, &ranges(scope), to).await?;
+    restore_ranges(location, container, *version, &ranges(scope), to).await?;
     // An emptied file is none of FoundationDB's errors, and what is empty would be initialised as a new store.
     let keys = row_key(TenantId::PLATFORM, Kind::TENANT_KEYS, &[]);
     if opened.engine.snapshot().await?.get(&keys).await?.is_none() {
@@ -306,27 +307,27 @@ async fn clear_all(engine: &dyn Engine) -> Result<(), Error> {
 
 /// Finds the backup and the version that a point means, and the ends of backups that come after it.
 async fn find(
-    place: &FdbLocation,
+    location: &FdbLocation,
     at: Point,
     to: &Destination,
     opener: &Opener<'_>,
 ) -> Result<(Moment, Vec<Moment>), Error> {
     let mut held = Vec::new();
-    for container in place.containers().await?.into_iter().rev() {
-        if let Some(range) = place.describe(&container).await?.range() {
+    for container in location.containers().await?.into_iter().rev() {
+        if let Some(range) = location.describe(&container).await?.range() {
             held.push((container, range));
         }
     }
     let Some((newest, (_, last))) = held.first().cloned() else {
-        return Err(Error::NoBackup(place.target.clone()));
+        return Err(Error::NoBackup(location.target.clone()));
     };
     let version = match at {
         Point::Latest => return Ok(((newest, last), Vec::new())),
         Point::Version(version) => version.0,
         Point::Time(time) => {
-            let times = match times_of_source(place, opener).await {
+            let times = match times_of_source(location, opener).await {
                 Some(times) => times,
-                None => times_of_backup(place, &newest, last, opener.fdb, to).await?,
+                None => times_of_backup(location, &newest, last, opener.fdb, to).await?,
             };
             times.version_at(time).ok_or(Error::BeforeMarks(time))?
         }
@@ -342,8 +343,8 @@ async fn find(
 }
 
 /// Asks the store that the backup is of when its versions were, if it is still there.
-async fn times_of_source(place: &FdbLocation, opener: &Opener<'_>) -> Option<Times> {
-    let source = Destination { cluster_file: place.cluster_file.clone(), prefix: place.prefix.clone() };
+async fn times_of_source(location: &FdbLocation, opener: &Opener<'_>) -> Option<Times> {
+    let source = Destination { cluster_file: location.cluster_file.clone(), prefix: location.prefix.clone() };
     let opened = opener.open(&source).await;
     let times = match opened {
         Ok(opened) => times::load(&opened.store).await.ok()?,
@@ -357,14 +358,14 @@ async fn times_of_source(place: &FdbLocation, opener: &Opener<'_>) -> Option<Tim
 
 /// Restores the part of a backup that says when its versions were, and reads it.
 async fn times_of_backup(
-    place: &FdbLocation,
+    location: &FdbLocation,
     container: &Container,
     version: u64,
     fdb: &FdbOptions,
     to: &Destination,
 ) -> Result<Times, Error> {
     let (first, last) = times::keys();
-    pour(place, container, version, &[Range::new(first, last)], to).await?;
+    restore_ranges(location, container, version, &[Range::new(first, last)], to).await?;
     let engine = engine(fdb, to).await?;
     Ok(times::load_raw(&engine).await?)
 }

@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_went_back_is_not_believed() {
+    fn a_clock_that_went_back_is_not_trusted() {
         let times = times(&[(10_000, 100), (9_000, 200), (11_000, 300), (12_000, 250)]);
         assert_eq!(times, self::times(&[(10_000, 100), (11_000, 300)]));
     }

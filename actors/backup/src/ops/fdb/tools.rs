@@ -22,8 +22,8 @@ pub(crate) struct Tools {
     credentials: Option<Arc<Credentials>>,
 }
 
-/// For how long a program that only looks may take.
-pub(super) const LOOKED_WITHIN: Duration = Duration::from_secs(60);
+/// The timeout of a command that only reads.
+pub(super) const QUERY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The end of what a program said that is repeated.
 const REPEATED_BYTES: usize = 600;
@@ -115,7 +115,7 @@ impl Tools {
         &self,
         arguments: impl IntoIterator<Item = A>,
     ) -> Result<String, Error> {
-        self.ask("fdbbackup", arguments, LOOKED_WITHIN).await
+        self.run_program("fdbbackup", arguments, QUERY_TIMEOUT).await
     }
 
     /// Runs `fdbrestore` and returns what it prints.
@@ -125,16 +125,16 @@ impl Tools {
     pub(super) async fn restore<A: AsRef<OsStr>>(
         &self,
         arguments: impl IntoIterator<Item = A>,
-        patience: Duration,
+        time_limit: Duration,
     ) -> Result<String, Error> {
-        self.ask("fdbrestore", arguments, patience).await
+        self.run_program("fdbrestore", arguments, time_limit).await
     }
 
-    async fn ask<A: AsRef<OsStr>>(
+    async fn run_program<A: AsRef<OsStr>>(
         &self,
         name: &'static str,
         arguments: impl IntoIterator<Item = A>,
-        patience: Duration,
+        time_limit: Duration,
     ) -> Result<String, Error> {
         // For the agents as well: whoever runs some asks every few seconds how far they are.
         if let Some(credentials) = &self.credentials {
@@ -143,17 +143,17 @@ impl Tools {
         let program = self.path(name);
         let mut command = self.command(&program);
         command.args(arguments);
-        let run = timeout(patience, command.output()).await;
-        let output = run.map_err(|_| Error::Silent { program: name, seconds: patience.as_secs() })?;
+        let run = timeout(time_limit, command.output()).await;
+        let output = run.map_err(|_| Error::Silent { program: name, seconds: time_limit.as_secs() })?;
         let output = output.map_err(|source| Error::program(&program, source))?;
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        let told = text(&output.stdout);
+        let stdout = text(&output.stdout);
         if output.status.success() {
-            return Ok(told);
+            return Ok(stdout);
         }
-        // Some of its errors stand where its answers do.
+        // Some errors are printed to standard output.
         let errors = text(&output.stderr);
-        let said = end(if errors.trim().is_empty() { &told } else { &errors }).to_owned();
+        let said = end(if errors.trim().is_empty() { &stdout } else { &errors }).to_owned();
         Err(Error::Tool { program: name, said, status: output.status.to_string() })
     }
 }

@@ -11,13 +11,13 @@ use super::{
     super::Error,
     Destination,
     location::{Container, FdbLocation, argument, range, space},
-    tools::LOOKED_WITHIN,
+    tools::QUERY_TIMEOUT,
 };
 
-/// As long as nobody waits for a restore.
-const RESTORED_WITHIN: Duration = Duration::from_secs(7 * 86_400);
-/// How often the cluster is asked how far it is.
-const ASKED: Duration = Duration::from_secs(2);
+/// The timeout of a restore: longer than anybody would wait.
+const RESTORE_TIMEOUT: Duration = Duration::from_secs(7 * 86_400);
+/// How often the restore's progress is polled.
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// For how long nothing may move. Agents take up a failed task after a minute, and a large backup is listed first.
 const STALLED_AFTER: Duration = Duration::from_secs(1_800);
 /// What agents say of files that no other attempt will read.
@@ -32,8 +32,8 @@ const DAMAGE: [&str; 5] = [
 ];
 
 /// Has FoundationDB restore some ranges of the store's keys to a version.
-pub(super) async fn pour(
-    place: &FdbLocation,
+pub(super) async fn restore_ranges(
+    location: &FdbLocation,
     container: &Container,
     version: u64,
     ranges: &[Range],
@@ -41,32 +41,32 @@ pub(super) async fn pour(
 ) -> Result<(), Error> {
     let mut start = arguments("start", to);
     start.extend(["-w", "-r", &container.url, "-v", &version.to_string()].map(OsString::from));
-    let (first, behind) = space(&place.prefix);
+    let (first, behind) = space(&location.prefix);
     for keys in ranges {
         let from = [first.as_slice(), &keys.start].concat();
         let endless = keys.end.len() > MAX_KEY_BYTES;
         let end = if endless { behind.clone() } else { [first.as_slice(), &keys.end].concat() };
         start.extend(["-k".into(), OsString::from(range(&from, &end))]);
     }
-    if to.prefix != place.prefix {
+    if to.prefix != location.prefix {
         // Without the zero behind them: so both ends of a range begin with it.
-        let old = argument(place.prefix.as_bytes());
+        let old = argument(location.prefix.as_bytes());
         let new = argument(to.prefix.as_bytes());
         start.extend(["--remove-prefix", &old, "--add-prefix", &new].map(OsString::from));
     }
-    let poured = tokio::select! {
-        poured = Box::pin(place.tools.restore(start, RESTORED_WITHIN)) => poured.map(drop),
-        error = Box::pin(watch(place, container, to)) => Err(error),
+    let restored = tokio::select! {
+        restored = Box::pin(location.tools.restore(start, RESTORE_TIMEOUT)) => restored.map(drop),
+        error = Box::pin(watch(location, container, to)) => Err(error),
     };
-    if poured.is_err() {
-        abort(place, to).await;
+    if restored.is_err() {
+        abort(location, to).await;
     }
-    poured
+    restored
 }
 
 /// Ends the restore to this destination, if one runs, which unlocks the cluster.
-pub(super) async fn abort(place: &FdbLocation, to: &Destination) {
-    if let Err(error) = place.tools.restore(arguments("abort", to), LOOKED_WITHIN).await {
+pub(super) async fn abort(location: &FdbLocation, to: &Destination) {
+    if let Err(error) = location.tools.restore(arguments("abort", to), QUERY_TIMEOUT).await {
         warn!(error = %chain(&error), "a restore can't be aborted; its cluster may be locked");
     }
 }
@@ -78,12 +78,12 @@ fn arguments(verb: &str, to: &Destination) -> Vec<OsString> {
 }
 
 /// Returns when the restore will not end by itself.
-async fn watch(place: &FdbLocation, container: &Container, to: &Destination) -> Error {
+async fn watch(location: &FdbLocation, container: &Container, to: &Destination) -> Error {
     let mut seen = Seen::new(Instant::now());
     loop {
-        sleep(ASKED).await;
+        sleep(POLL_INTERVAL).await;
         // No answer is no progress.
-        let status = place.tools.restore(arguments("status", to), LOOKED_WITHIN).await.unwrap_or_default();
+        let status = location.tools.restore(arguments("status", to), QUERY_TIMEOUT).await.unwrap_or_default();
         if let Some(error) = seen.judge(&container.name, &status, Instant::now()) {
             return error;
         }
@@ -137,13 +137,13 @@ mod tests {
     fn a_restore_is_given_up_when_a_file_is_damaged_or_nothing_moves() {
         let began = Instant::now();
         let mut seen = Seen::new(began);
-        let mut judge = |told: String, turns: u32| seen.judge("b", &told, began + STALLED_AFTER * turns);
+        let mut judge = |output: String, turns: u32| seen.judge("b", &output, began + STALLED_AFTER * turns);
         assert!(judge(status("aborted", 1, DAMAGE[0]), 0).is_none(), "that of the restore before");
         assert!(judge(status("running", 1, "Timed out"), 1).is_none());
         assert!(judge(status("running", 2, "Timed out"), 2).is_none(), "it moves");
-        for told in [status("running", 2, "Refused"), String::new()] {
+        for output in [status("running", 2, "Refused"), String::new()] {
             assert!(
-                matches!(judge(told, 3), Some(Error::Stalled { last, .. }) if last == "'Refused' 1s ago.")
+                matches!(judge(output, 3), Some(Error::Stalled { last, .. }) if last == "'Refused' 1s ago.")
             );
         }
         assert!(matches!(judge(status("running", 3, DAMAGE[0]), 3), Some(Error::Damaged { .. })));
