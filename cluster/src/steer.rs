@@ -40,12 +40,17 @@ const UNREACHABLE: Duration = Duration::from_secs(10);
 /// While barriers wait, the store is looked at so often in the length of a lease.
 const BARRIER_LOOKS: u32 = 8;
 
+/// A live node that this one has no link to.
+struct Unlinked {
+    since: Duration,
+    reported: bool,
+}
+
 /// What steering remembers.
 struct Steering {
     /// How often this node's own renewal had been late.
     late: u64,
-    /// The nodes without a link, since when, and whether that was reported.
-    unlinked: BTreeMap<Incarnation, (Duration, bool)>,
+    unlinked: BTreeMap<Incarnation, Unlinked>,
     /// How many rows made no sense.
     damaged: usize,
     swept: Duration,
@@ -197,7 +202,8 @@ impl Inner {
         let unlinked = |node: Incarnation| node != self.own && !connected.contains(&node);
         steering.unlinked.retain(|node, _| view.nodes.contains_key(node) && unlinked(*node));
         for (node, row) in view.rows().filter(|(node, _)| unlinked(*node)) {
-            let (since, reported) = steering.unlinked.entry(node).or_insert((now, false));
+            let Unlinked { since, reported } =
+                steering.unlinked.entry(node).or_insert(Unlinked { since: now, reported: false });
             if !*reported && now.saturating_sub(*since) > UNREACHABLE {
                 *reported = true;
                 self.notice(Notice::NodeUnreachable { node, name: row.name.clone() });

@@ -86,7 +86,8 @@ impl Archive {
             done(size);
         }
         drop(loaded);
-        let mut end = (manifest.from, manifest.from_time);
+        let mut end_version = manifest.from;
+        let mut end_time = manifest.from_time;
         let mut commits = 0;
         let mut replayed = self.0.follow(line, &segments);
         'segments: while let Some((head, records, size)) = replayed.try_next().await? {
@@ -103,7 +104,8 @@ impl Archive {
                 batch.push(record.encoded_changes()?).await?;
                 commits += 1;
                 // What was committed before the last chunk was read is in it, as of then.
-                end = (version.max(manifest.from), time.max(manifest.from_time));
+                end_version = version.max(manifest.from);
+                end_time = time.max(manifest.from_time);
             }
             done(size);
             if let Point::Version(version) = at
@@ -115,7 +117,7 @@ impl Archive {
         drop(replayed);
         let (destroyed, unread_after) = match at {
             Point::Latest => (Destroyed::default(), None),
-            _ => self.0.destroyed_after(&overview, line, end.0).await,
+            _ => self.0.destroyed_after(&overview, line, end_version).await,
         };
         batch.push(destroyed.removal()).await?;
         batch.write().await?;
@@ -123,8 +125,8 @@ impl Archive {
         batch.restoring.finish(version_base.0).await?;
         let inventory = into.inventory().await?;
         Ok(Restored {
-            version: end.0,
-            time: end.1,
+            version: end_version,
+            time: end_time,
             archive_version,
             version_base,
             snapshot: id,

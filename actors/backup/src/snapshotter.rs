@@ -167,11 +167,11 @@ impl Snapshotter {
         let archive = &self.writer.0.archive.0;
         let id = begun.id;
         // The chunks were read in this order.
-        let last = begun.chunks.last().map_or((id.version, begun.began), |chunk| (chunk.version, chunk.time));
+        let last = begun.chunks.last();
         let manifest = Manifest {
             snapshot: id,
-            from: last.0,
-            from_time: last.1,
+            from: last.map_or(id.version, |chunk| chunk.version),
+            from_time: last.map_or(begun.began, |chunk| chunk.time),
             began: begun.began,
             chunks: begun.chunks.len() as u64,
             rows: begun.rows(),

@@ -65,14 +65,19 @@ pub(crate) fn unit(text: &str) -> Result<String, Error> {
 }
 
 impl Rate {
-    /// Returns the unit that charges count in, and how many of those one priced unit has.
-    pub(crate) fn measured(&self) -> (&str, i64) {
-        if self.unit == SECOND { (MILLISECOND, 1_000) } else { (&self.unit, 1) }
+    /// Returns the unit that charges count in.
+    pub(crate) fn measured_unit(&self) -> &str {
+        if self.unit == SECOND { MILLISECOND } else { &self.unit }
+    }
+
+    /// Returns how many measured units one priced unit has.
+    pub(crate) fn scale(&self) -> i64 {
+        if self.unit == SECOND { 1_000 } else { 1 }
     }
 
     /// Prices a measured quantity by graduated tiers, to the nearest micro-unit.
     pub(crate) fn cost(&self, tiers: &[(i64, i64)], quantity: i128) -> Micros {
-        let scale = i128::from(self.measured().1);
+        let scale = i128::from(self.scale());
         let mut sum = 0;
         let mut left = quantity;
         for (above, price) in tiers.iter().rev().chain([&(0, self.price)]) {

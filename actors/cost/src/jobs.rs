@@ -86,10 +86,11 @@ impl Costs {
             (local.spent(), Vec::from_iter(due.filter(|due| !local.announced.contains(due))))
         };
         let event = |due: &(i64, u32)| {
-            let action = if due.1 == 0 { actions::BUDGET_EXHAUSTED } else { actions::BUDGET_THRESHOLD };
+            let (_, percent) = *due;
+            let action = if percent == 0 { actions::BUDGET_EXHAUSTED } else { actions::BUDGET_THRESHOLD };
             let mut fields =
                 vec![("amount_micros", budget.amount.to_string()), ("spent_micros", spent.to_string())];
-            fields.extend((due.1 > 0).then(|| ("percent", due.1.to_string())));
+            fields.extend((percent > 0).then(|| ("percent", percent.to_string())));
             fields.extend((!applied.target.is_empty()).then(|| ("target", applied.target.clone())));
             (*due, self.event(tenant, action, format!("budget:{}", budget.name), fields))
         };
@@ -98,11 +99,11 @@ impl Costs {
             let recorded = self.0.recorder.record_for(tenant, move |tx| {
                 let change = Arc::clone(&change);
                 Box::pin(async move {
+                    let (new_row, alerts) = &*change;
                     let mut row =
-                        tx.get::<AccountRow>(tenant, &key).await?.unwrap_or_else(|| change.0.clone());
+                        tx.get::<AccountRow>(tenant, &key).await?.unwrap_or_else(|| new_row.clone());
                     let events = Vec::from_iter(
-                        change
-                            .1
+                        alerts
                             .iter()
                             .filter(|(due, _)| row.alerted.insert(*due))
                             .map(|(_, event)| event.clone()),

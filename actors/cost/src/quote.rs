@@ -140,7 +140,7 @@ impl Quote {
             };
             let quantity = all.min(*cap);
             Item {
-                unit: rate.measured().0.to_owned(),
+                unit: rate.measured_unit().to_owned(),
                 quantity: i64::try_from(quantity).unwrap_or(MAX),
                 // At most the greatest cost, which was checked.
                 cost_micros: i64::try_from(rate.cost(&rate.tiers, quantity.into())).unwrap_or(MAX),

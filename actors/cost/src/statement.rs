@@ -85,7 +85,7 @@ impl Lines {
         for (tool, rate) in
             terms.monthly_rates.iter().flat_map(|(tool, rates)| rates.iter().map(move |rate| (tool, rate)))
         {
-            let first = [tool.clone(), rate.measured().0.to_owned(), String::new(), String::new()];
+            let first = [tool.clone(), rate.measured_unit().to_owned(), String::new(), String::new()];
             let lines =
                 Vec::from_iter(self.0.range(first.clone()..).take_while(|(key, _)| key[..3] == first[..3]));
             let quantity = lines.iter().map(|(_, sum)| sum.quantity).sum();

@@ -65,7 +65,7 @@ fn priced(
                 Error::invalid(format!("no rate card of that time prices {tool:?} by {unit:?}"))
                     .remedy("give the usage its cost, or add a rate: aesp cost card add --help")
             })?;
-            (rate.cost(&rate.tiers, quantity * i128::from(rate.measured().1)), card.map(|card| card.version))
+            (rate.cost(&rate.tiers, quantity * i128::from(rate.scale())), card.map(|card| card.version))
         }
     };
     if unit == card::SECOND {

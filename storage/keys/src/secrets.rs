@@ -63,7 +63,7 @@ impl Secrets {
     /// # Errors
     /// As [`read`](Self::read).
     pub async fn follow(&self, reference: &SecretRef) -> Result<Secret, Unresolved> {
-        let value = Mutex::new((self.read(reference).await?, Instant::now()));
+        let value = Mutex::new(LastRead { text: self.read(reference).await?, attempted: Instant::now() });
         Ok(Secret { secrets: self.clone(), reference: reference.clone(), value })
     }
 }
@@ -72,8 +72,14 @@ impl Secrets {
 pub struct Secret {
     secrets: Secrets,
     reference: SecretRef,
-    /// The last value, and when the last read began.
-    value: Mutex<(SecretText, Instant)>,
+    value: Mutex<LastRead>,
+}
+
+struct LastRead {
+    /// The last value that was read.
+    text: SecretText,
+    /// When the last read began, whether or not it succeeded.
+    attempted: Instant,
 }
 
 impl Secret {
@@ -82,12 +88,12 @@ impl Secret {
         let held = || self.value.lock().unwrap_or_else(PoisonError::into_inner);
         let previous = {
             let mut held = held();
-            if held.1.elapsed() < self.secrets.refresh {
-                return held.0.clone();
+            if held.attempted.elapsed() < self.secrets.refresh {
+                return held.text.clone();
             }
             // Only this caller waits for the key manager.
-            held.1 = Instant::now();
-            held.0.clone()
+            held.attempted = Instant::now();
+            held.text.clone()
         };
         let reference = &self.reference;
         match timeout(REFRESH_TIMEOUT, self.secrets.read(reference)).await {
@@ -95,7 +101,7 @@ impl Secret {
                 if read != previous {
                     tracing::info!(%reference, "a secret was replaced");
                 }
-                held().0 = read.clone();
+                held().text = read.clone();
                 return read;
             }
             Ok(Err(error)) => {

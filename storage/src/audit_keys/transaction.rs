@@ -162,9 +162,10 @@ impl Transaction {
         let scan = Scan { prefix: AuditPartition::prefix(period), limit: 1, ..Scan::default() };
         let found = self.scan::<AuditPartitionKey>(tenant, scan).await?;
         if let Some((partition, row)) = found.first() {
-            let named = (AuditKeyName::Partition(*partition), Arc::new(row.secret()?));
-            ring.learn_current(which, named.0, &named.1);
-            return Ok(named);
+            let name = AuditKeyName::Partition(*partition);
+            let secret = Arc::new(row.secret()?);
+            ring.learn_current(which, name, &secret);
+            return Ok((name, secret));
         }
         let partition = AuditPartition::new(period)?;
         let (row, secret) = AuditPartitionKey::draw()?;
@@ -185,9 +186,10 @@ impl Transaction {
         let scan = Scan { prefix: principal.as_bytes().to_vec(), limit: 1, ..Scan::default() };
         let found = self.scan::<AuditSubjectKey>(tenant, scan).await?;
         if let Some((subject, row)) = found.first() {
-            let named = (AuditKeyName::Subject(*subject), Arc::new(row.secret()?));
-            ring.learn_current(which, named.0, &named.1);
-            return Ok(named);
+            let name = AuditKeyName::Subject(*subject);
+            let secret = Arc::new(row.secret()?);
+            ring.learn_current(which, name, &secret);
+            return Ok((name, secret));
         }
         let subject = AuditSubject::new(principal)?;
         let (row, secret) = AuditSubjectKey::draw()?;

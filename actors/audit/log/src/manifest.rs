@@ -237,6 +237,14 @@ struct Checked {
     keys: Vec<PublicKey>,
 }
 
+/// Where a part of an export begins.
+#[derive(Default, PartialEq, Eq)]
+struct PartStart {
+    after: String,
+    offset: u64,
+    events_before: u64,
+}
+
 fn check(
     before: Option<Checked>,
     line: &str,
@@ -255,7 +263,7 @@ fn check(
         return Err("its signature is not of these bytes".into());
     }
     let (mut checked, expected) = match before {
-        None => (Checked { last: part.clone(), parts: 0, keys: Vec::new() }, (String::new(), 0, 0)),
+        None => (Checked { last: part.clone(), parts: 0, keys: Vec::new() }, PartStart::default()),
         Some(before) => {
             let last = &before.last;
             if last.asked() != part.asked() {
@@ -264,12 +272,17 @@ fn check(
             if last.upto.is_empty() {
                 return Err("it comes after the last part".into());
             }
-            let expected = (last.upto.clone(), last.offset + last.bytes, last.events_before + last.events);
+            let expected = PartStart {
+                after: last.upto.clone(),
+                offset: last.offset + last.bytes,
+                events_before: last.events_before + last.events,
+            };
             (before, expected)
         }
     };
-    if (part.after.as_str(), part.offset, part.events_before) != (expected.0.as_str(), expected.1, expected.2)
-    {
+    let start =
+        PartStart { after: part.after.clone(), offset: part.offset, events_before: part.events_before };
+    if start != expected {
         return Err("it does not begin where the part before ended".into());
     }
     if digest(file, part.bytes)?.as_slice() != part.digest.0 {

@@ -60,8 +60,9 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let mut behind = Vec::new();
     while !writer.is_finished() {
         while index.advance(made.tenant, made.fence).await? == Step::More {}
-        behind
-            .push(written.load(Ordering::Relaxed).saturating_sub(index.status(made.tenant).await?.0.events));
+        behind.push(
+            written.load(Ordering::Relaxed).saturating_sub(index.status(made.tenant).await?.status.events),
+        );
         sleep(PAUSE).await;
     }
     writer.await??;

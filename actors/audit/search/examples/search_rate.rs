@@ -65,7 +65,7 @@ async fn build_index(index: &Index, made: &Made) -> Result<(), Box<dyn Error>> {
     let begun = Instant::now();
     let cpu = cpu_seconds()?;
     while index.advance(made.tenant, made.fence).await? == Step::More {}
-    let status = index.status(made.tenant).await?.0;
+    let status = index.status(made.tenant).await?.status;
     println!(
         "index: {} segments, {:.0} events/s, {:.1} µs CPU an event",
         status.segments,

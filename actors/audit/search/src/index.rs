@@ -64,6 +64,15 @@ pub struct Status {
     pub usable: bool,
 }
 
+/// How much of a tenant's log its index covers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Coverage {
+    /// How far the index is.
+    pub status: Status,
+    /// Whether the log ends there.
+    pub at_end: bool,
+}
+
 impl Index {
     /// Opens the index.
     #[must_use]
@@ -163,13 +172,13 @@ impl Index {
     ///
     /// # Errors
     /// The store's.
-    pub async fn status(&self, tenant: TenantId) -> Result<(Status, bool), Error> {
+    pub async fn status(&self, tenant: TenantId) -> Result<Coverage, Error> {
         self.store
             .run(move |tx| {
                 Box::pin(async move {
                     let status = Status::from(rows::state(tx, tenant).await?);
                     let at_end = end_of_log(tx, tenant).await? == status.last;
-                    Ok((status, at_end))
+                    Ok(Coverage { status, at_end })
                 })
             })
             .await

@@ -31,7 +31,7 @@ mod varint;
 pub use cells::Tally;
 pub use error::Error;
 pub use follow::{Begin, Follow, News};
-pub use index::{Index, Status, Step};
+pub use index::{Coverage, Index, Status, Step};
 pub use metrics::Metrics;
 pub use search::Found;
 pub use statistics::{Group, GroupBy, Question, Statistics};

@@ -300,13 +300,15 @@ impl Config {
             batch_events: or(self.batch_events, events) as usize,
             batch_bytes: (or(self.batch_kib, kib) as usize) << 10,
             batch_age: Duration::from_millis(or(self.batch_ms, age_ms).into()),
-            pauses: PAUSES,
+            min_backoff: MIN_BACKOFF,
+            max_backoff: MAX_BACKOFF,
         }
     }
 }
 
-/// The pause after a sink's first failure, and the longest.
-const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
+/// The backoff after a sink's first failure.
+const MIN_BACKOFF: Duration = Duration::from_secs(1);
+const MAX_BACKOFF: Duration = Duration::from_secs(60);
 
 #[cfg(test)]
 mod tests {

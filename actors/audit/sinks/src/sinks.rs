@@ -74,8 +74,14 @@ pub(crate) struct Sink {
     pub(crate) id: Blind,
     /// For what an operator orders; workers have their own.
     pub(crate) transport: Arc<dyn Transport>,
-    workers: Vec<(Arc<Inbox>, watch::Receiver<Progress>)>,
+    workers: Vec<WorkerHandle>,
     totals: Arc<Totals>,
+}
+
+/// The sink's end of a worker.
+struct WorkerHandle {
+    inbox: Arc<Inbox>,
+    progress: watch::Receiver<Progress>,
 }
 
 /// How often sink status is reported: to metrics, and to the store.
@@ -214,7 +220,7 @@ async fn prepare(config: &Config, wiring: &Wiring) -> Result<(Sink, Vec<Worker>)
         };
         let (seen, receiver) = watch::channel(Progress::default());
         let inbox = Arc::<Inbox>::default();
-        ends.push((Arc::clone(&inbox), receiver));
+        ends.push(WorkerHandle { inbox: Arc::clone(&inbox), progress: receiver });
         workers.push(Worker {
             sink: config.name.clone(),
             id,
@@ -266,11 +272,12 @@ impl Sink {
     }
 
     fn inbox_of(&self, tenant: TenantId) -> &Inbox {
-        &self.workers[self.place_of(tenant)].0
+        &self.workers[self.place_of(tenant)].inbox
     }
 
     fn report(&self, clock: &dyn Clock) -> Report {
-        let seen: Vec<Progress> = self.workers.iter().map(|(_, seen)| seen.borrow().clone()).collect();
+        let seen: Vec<Progress> =
+            self.workers.iter().map(|worker| worker.progress.borrow().clone()).collect();
         let lag = seen.iter().map(|seen| seen.lag).max().unwrap_or_default();
         let trouble = seen.iter().find_map(|seen| seen.trouble.clone());
         Report {

@@ -24,8 +24,10 @@ pub(crate) struct Limits {
     pub(crate) batch_bytes: usize,
     /// How long an event waits for others.
     pub(crate) batch_age: Duration,
-    /// The pause after a first failure, and the longest.
-    pub(crate) pauses: (Duration, Duration),
+    /// The backoff after a first failure.
+    pub(crate) min_backoff: Duration,
+    /// The longest backoff.
+    pub(crate) max_backoff: Duration,
 }
 
 /// One worker of a sink: the tenants whose logs have grown, what was read of them, the batch on its way, and how the sink fares. At most
@@ -122,7 +124,7 @@ pub(crate) enum Effect {
 
 impl State {
     pub(crate) fn new(limits: Limits) -> Self {
-        let backoff = || Backoff::new(limits.pauses.0, limits.pauses.1);
+        let backoff = || Backoff::new(limits.min_backoff, limits.max_backoff);
         Self {
             tenants: HashMap::new(),
             turn: VecDeque::new(),

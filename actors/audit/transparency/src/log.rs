@@ -54,10 +54,14 @@ pub struct Inclusion {
 pub struct Consistency {
     /// The origin of the log.
     pub origin: String,
-    /// Leaves and root of the smaller tree.
-    pub from: (u64, Hash),
-    /// Leaves and root of the larger tree.
-    pub to: (u64, Hash),
+    /// Leaves of the smaller tree.
+    pub from_size: u64,
+    /// The root of the smaller tree.
+    pub from_root: Hash,
+    /// Leaves of the larger tree.
+    pub to_size: u64,
+    /// The root of the larger tree.
+    pub to_root: Hash,
     /// RFC 6962 §2.1.2.
     pub proof: Vec<Hash>,
     /// The signed checkpoint, if it is of the larger size.

@@ -122,8 +122,10 @@ impl Sealed {
         let origin = self.head.origin.clone();
         Ok(Consistency {
             origin,
-            from: (from, from_root),
-            to: (to, to_root),
+            from_size: from,
+            from_root,
+            to_size: to,
+            to_root,
             proof,
             checkpoint: self.note_of(to),
         })

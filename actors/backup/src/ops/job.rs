@@ -9,7 +9,7 @@ use tokio::{
 };
 
 use super::{
-    Error,
+    Error, RestorableEnd,
     drill::drill,
     due::Snapshots,
     leader::{LOOK, Leader, PAUSE},
@@ -100,7 +100,8 @@ impl BackupJob {
         metrics.shipped_bytes.inc_by(shipped.bytes);
         metrics.journal_bytes.set(i64::try_from(shipped.journal_bytes).unwrap_or(i64::MAX));
         self.live.watched.note(|seen| {
-            seen.restorable_to = Some((shipped.restorable_to, shipped.up_to.0));
+            seen.restorable_to =
+                Some(RestorableEnd { time: shipped.restorable_to, version: shipped.up_to.0 });
             seen.journal_bytes = shipped.journal_bytes;
         });
     }
@@ -199,7 +200,7 @@ impl BackupJob {
         // Before there is a snapshot whose journal is shipped there is nothing to restore.
         let ready = || {
             let seen = self.live.watched.seen.borrow();
-            let to = seen.restorable_to.map(|(_, version)| version);
+            let to = seen.restorable_to.map(|end| end.version);
             seen.snapshot.as_ref().is_some_and(|snapshot| to.is_some_and(|to| snapshot.from <= to))
         };
         let make = || {

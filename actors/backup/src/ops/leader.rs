@@ -94,7 +94,7 @@ impl Leader {
             let mut age = None;
             self.watched.note(|seen| {
                 seen.drill_trouble = drill_trouble(seen.drill.as_ref(), every, now);
-                age = seen.restorable_to.map(|(to, _)| now.since(to));
+                age = seen.restorable_to.map(|end| now.since(end.time));
                 let metrics = &self.watched.metrics;
                 metrics.age_seconds.set(age.unwrap_or_default().as_secs_f64());
                 metrics.drill_overdue.set(seen.drill_trouble.is_some().into());

@@ -27,5 +27,5 @@ pub use self::{
     restore::{Step, Wanted, restore},
     rows::{DrillRow, last_drill, order_snapshot},
     settings::{AuditArchive, Backup, BackupFdb, Settings},
-    watched::{Seen, Taken, Watched},
+    watched::{RestorableEnd, Seen, Taken, Watched},
 };

@@ -13,13 +13,22 @@ pub struct Watched {
     pub(crate) metrics: Metrics,
 }
 
+/// The latest point that a backup can be restored to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RestorableEnd {
+    /// Its time.
+    pub time: Timestamp,
+    /// Its version of the store.
+    pub version: u64,
+}
+
 /// What this node knows of the backups that it takes.
 #[derive(Clone, Debug, Default)]
 pub struct Seen {
     /// Whether it takes them.
     pub leads: bool,
     /// Until when and up to which version everything is in the archive.
-    pub restorable_to: Option<(Timestamp, u64)>,
+    pub restorable_to: Option<RestorableEnd>,
     /// The size of the store's journal.
     pub journal_bytes: u64,
     /// The last complete snapshot.

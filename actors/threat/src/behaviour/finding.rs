@@ -37,7 +37,8 @@ pub(super) const FINDINGS: [(Finding, &str, u8); 12] = [
 
 impl Finding {
     pub(super) fn name(self) -> &'static str {
-        FINDINGS[self as usize].1
+        let (_, name, _) = FINDINGS[self as usize];
+        name
     }
 }
 

@@ -28,8 +28,16 @@ const SAME_CALL_MS: u64 = 60_000;
 pub(super) struct Past {
     intel: Intel,
     wiring: Wiring,
-    /// The generation of indicators, count of sightings and hour at which each tenant was last matched.
-    matched: HashMap<TenantId, (u64, u64, i64)>,
+    /// What each tenant was last matched with.
+    matched: HashMap<TenantId, MatchInputs>,
+}
+
+/// A tenant is matched again when any of these changes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct MatchInputs {
+    indicator_generation: u64,
+    sightings: u64,
+    hour: i64,
 }
 
 impl Past {
@@ -153,7 +161,11 @@ impl TenantJob for Past {
             Err(error) => return Err(error.into()),
         };
         let now = self.wiring.clock.now();
-        let state = (self.intel.generation(), cursor.added, now.0 / HOUR_MS);
+        let state = MatchInputs {
+            indicator_generation: self.intel.generation(),
+            sightings: cursor.added,
+            hour: now.0 / HOUR_MS,
+        };
         if self.matched.get(&tenant) != Some(&state) {
             self.scan(tenant, fence, now).await?;
             self.matched.insert(tenant, state);

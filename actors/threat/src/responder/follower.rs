@@ -146,7 +146,8 @@ impl Follower for Responder {
                 let shared = Arc::clone(&shared);
                 Box::pin(async move {
                     fence.check(tx).await?;
-                    responder.answer(tx, tenant, &shared.0, &shared.1).await
+                    let (batch, settings) = &*shared;
+                    responder.answer(tx, tenant, batch, settings).await
                 })
             });
             if answered.await? {

@@ -21,7 +21,7 @@ use aesp_proto::{
         enterprise_audit_service_server,
     },
 };
-use aesp_search::Index;
+use aesp_search::{Coverage, Index};
 use aesp_transparency::{Log, LogKeys};
 use futures::{Stream, StreamExt};
 use tonic::{Request, Response, Status};
@@ -147,7 +147,7 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
     ) -> Result<Response<AuditIndex>, Status> {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
-        let (status, at_end) = self.index.status(granted.tenant()).await.map_err(Error::from)?;
+        let Coverage { status, at_end } = self.index.status(granted.tenant()).await.map_err(Error::from)?;
         self.reads(&granted, "audit log index").await?;
         self.base.access.still(&granted).await?;
         Ok(Response::new(statistics::index(&status, at_end)))

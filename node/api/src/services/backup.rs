@@ -1,6 +1,6 @@
 use aesp_backup::{
     SnapshotId, SnapshotInfo,
-    ops::{self as backup, Backups, DrillRow, Seen, Taken, Watched},
+    ops::{self as backup, Backups, DrillRow, RestorableEnd, Seen, Taken, Watched},
 };
 use aesp_call::Granted;
 use aesp_cluster::Cluster;
@@ -38,7 +38,7 @@ impl Backup {
 
     /// Returns what the archive shows to a node that does not take the backups: until when the store can be restored, and the last
     /// snapshot.
-    async fn look(&self) -> Result<(Option<(Timestamp, u64)>, Option<Taken>), Error> {
+    async fn look(&self) -> Result<(Option<RestorableEnd>, Option<Taken>), Error> {
         match &self.backups {
             Backups::Unconfigured => Err(backup::Error::Unconfigured.into()),
             Backups::Fdb(live) => Ok(live.restorable(self.base.clock.now()).await?),
@@ -46,7 +46,8 @@ impl Backup {
                 let archive = live.archive(self.cluster.id()).await?;
                 let info = archive.info().await.map_err(backup::Error::from)?;
                 let snapshot = info.snapshots.into_iter().rfind(|snapshot| snapshot.restorable);
-                let end = info.lines.last().map(|line| (line.to_time, line.to.0));
+                let end =
+                    info.lines.last().map(|line| RestorableEnd { time: line.to_time, version: line.to.0 });
                 let end = if snapshot.is_some() { end } else { None };
                 Ok((end, snapshot.map(Taken::from)))
             }
@@ -147,13 +148,13 @@ fn wire(seen: &Seen, drill: Option<DrillRow>, watched: &Watched, now: Timestamp)
     let drill_due = drill.as_ref().map_or(watched.section.drill().is_some(), late);
     let snapshot = seen.snapshot.as_ref();
     // Nothing can be restored before a snapshot is complete and the journal reaches its end.
-    let end = seen.restorable_to.filter(|(_, to)| snapshot.is_some_and(|snapshot| snapshot.from <= *to));
+    let end = seen.restorable_to.filter(|end| snapshot.is_some_and(|snapshot| snapshot.from <= end.version));
     BackupStatus {
         target: String::new(),
         taken_by: 0,
         answered_by: 0,
-        restorable_to_ms: end.map_or(0, |(to, _)| to.0),
-        restorable_version: end.map_or(0, |(_, version)| version),
+        restorable_to_ms: end.map_or(0, |end| end.time.0),
+        restorable_version: end.map_or(0, |end| end.version),
         last_snapshot: snapshot.map(|snapshot| snapshot.id.clone()).unwrap_or_default(),
         last_snapshot_ms: snapshot.map_or(0, |snapshot| snapshot.began.0),
         snapshot_running: seen.snapshot_running,

@@ -70,10 +70,10 @@ impl PlatformLogs {
         let proof = log.consistency_of(&asked.origin, asked.from_size, asked.to_size).await?;
         Ok(PlatformConsistencyProof {
             origin: proof.origin,
-            from_size: proof.from.0,
-            from_root: proof.from.1.to_vec(),
-            to_size: proof.to.0,
-            to_root: proof.to.1.to_vec(),
+            from_size: proof.from_size,
+            from_root: proof.from_root.to_vec(),
+            to_size: proof.to_size,
+            to_root: proof.to_root.to_vec(),
             proof: proof.proof.iter().map(|hash| hash.to_vec()).collect(),
         })
     }

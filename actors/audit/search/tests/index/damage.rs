@@ -182,7 +182,7 @@ async fn a_rebuild_makes_the_same_index() {
     let tenant: TenantId = world.tenant;
     let rebuilt = world.store.run(move |tx| Box::pin(async move { Index::rebuild(tx, tenant).await }));
     rebuilt.await.unwrap();
-    assert_eq!(world.index.status(tenant).await.unwrap().0.segments, 0);
+    assert_eq!(world.index.status(tenant).await.unwrap().status.segments, 0);
     all_is_well(&world, "an empty index").await;
     world.build().await;
     assert_eq!(world.index.status(tenant).await.unwrap(), before);

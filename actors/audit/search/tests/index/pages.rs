@@ -1,6 +1,6 @@
 use aesp_audit::{Error as AuditError, Query, Span, read_span, timeline};
 use aesp_proto::Timestamp;
-use aesp_search::{Error, Step};
+use aesp_search::{Coverage, Error, Step};
 use aesp_storage::Error as StoreError;
 
 use crate::world::{SEGMENT, START, World, opened};
@@ -33,7 +33,7 @@ async fn every_search_finds_what_the_log_has_with_any_index() {
                 }
             }
         }
-        assert_eq!(world.index.status(world.tenant).await.unwrap().0.segments, segments);
+        assert_eq!(world.index.status(world.tenant).await.unwrap().status.segments, segments);
     }
 }
 
@@ -42,7 +42,7 @@ async fn the_index_says_how_far_it_is_and_grows_only_under_the_fence() {
     let world = World::new().await;
     world.record(SEGMENT as u32 + 3).await;
     assert_eq!(world.build().await, 1);
-    let (status, at_end) = world.index.status(world.tenant).await.unwrap();
+    let Coverage { status, at_end } = world.index.status(world.tenant).await.unwrap();
     assert_eq!((status.events, at_end, status.usable), (SEGMENT as u64, false, true));
     let first = world.in_log(&world.query()).await;
     assert_eq!(status.newest.0, first[..SEGMENT].iter().map(|event| event.timestamp_ms).max().unwrap());
@@ -55,7 +55,7 @@ async fn the_index_says_how_far_it_is_and_grows_only_under_the_fence() {
     assert_eq!(world.build().await, 1);
     world.record(1).await;
     assert_eq!(world.index.advance(world.tenant, world.fence).await.unwrap(), Step::More);
-    assert!(world.index.status(world.tenant).await.unwrap().1, "all of the log is in two segments");
+    assert!(world.index.status(world.tenant).await.unwrap().at_end, "all of the log is in two segments");
 
     world.store.run(|tx| Box::pin(async move { tx.claim_shards(2).await })).await.unwrap();
     world.record(SEGMENT as u32).await;
@@ -90,7 +90,7 @@ async fn without_its_keys_a_tenants_log_is_read_as_far_as_it_can_be() {
     assert!(!world.found(&query).await.is_empty());
     let sealed = Query { filter: world.filters()[9].clone(), ..world.query() };
     assert!(world.found(&sealed).await.is_empty());
-    assert!(!world.index.status(tenant).await.unwrap().0.usable);
+    assert!(!world.index.status(tenant).await.unwrap().status.usable);
     assert_eq!(world.index.advance(tenant, world.fence).await.unwrap(), Step::AtEnd);
 }
 

@@ -93,7 +93,7 @@ impl World {
     /// Builds the index as far as it goes; returns its segments.
     pub(crate) async fn build(&self) -> u64 {
         while self.index.advance(self.tenant, self.fence).await.unwrap() == Step::More {}
-        self.index.status(self.tenant).await.unwrap().0.segments
+        self.index.status(self.tenant).await.unwrap().status.segments
     }
 
     pub(crate) fn query(&self) -> Query {

@@ -12,7 +12,13 @@ use crate::Cause;
 const SECOND: Duration = Duration::from_secs(1);
 
 fn limits() -> Limits {
-    Limits { batch_events: 8, batch_bytes: 500, batch_age: SECOND, pauses: (SECOND, 60 * SECOND) }
+    Limits {
+        batch_events: 8,
+        batch_bytes: 500,
+        batch_age: SECOND,
+        min_backoff: SECOND,
+        max_backoff: 60 * SECOND,
+    }
 }
 
 fn tenant(n: u8) -> TenantId {

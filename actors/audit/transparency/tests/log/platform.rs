@@ -306,7 +306,7 @@ async fn run(seed: u64, steps: Vec<Step>) {
     let seen = seen.lock().unwrap().clone();
     for (size, root) in seen {
         let proof = log(&world).consistency(size, 0).await.unwrap();
-        assert_eq!(proof.from, (size, root));
+        assert_eq!((proof.from_size, proof.from_root), (size, root));
         assert!(is_consistent(size, &root, head.size, &head.root, &proof.proof));
     }
 }

@@ -49,7 +49,8 @@ async fn every_event_is_proven(world: &World) {
     for from in [1, 2, 44, 255, 256, 257, 511, size] {
         let proof = log.consistency(from, 0).await.unwrap();
         let old = Tree::new(leaves[..from as usize].to_vec()).root();
-        assert_eq!((proof.from, proof.to), ((from, old), (size, head.root)));
+        assert_eq!((proof.from_size, proof.from_root), (from, old));
+        assert_eq!((proof.to_size, proof.to_root), (size, head.root));
         assert!(is_consistent(from, &old, size, &head.root, &proof.proof));
     }
     // The tiles and the bundles of entries hold the same, whole and partial.

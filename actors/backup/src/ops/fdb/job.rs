@@ -9,7 +9,7 @@ use tokio::{
 };
 
 use super::{
-    super::{Error, leader::Leader, rows},
+    super::{Error, RestorableEnd, leader::Leader, rows},
     agents::Agents,
     drill,
     live::{FdbLive, moment, taken},
@@ -156,7 +156,8 @@ impl BackupJob {
     ) -> Result<(), Error> {
         let end = status.latest_restorable_point;
         self.live.watched.note(|seen| {
-            seen.restorable_to = end.map(|end| (moment(end, now), end.version));
+            seen.restorable_to =
+                end.map(|end| RestorableEnd { time: moment(end, now), version: end.version });
             seen.snapshot_running =
                 status.current_snapshot.as_ref().is_some_and(|running| running.begin.is_some());
         });
@@ -241,7 +242,7 @@ impl BackupJob {
         let now = clock.now();
         let kept = section.keep() + 2 * section.snapshot();
         let oldest = Timestamp(now.0.saturating_sub(i64::try_from(kept.as_millis()).unwrap_or(i64::MAX)));
-        let mark = Mark(now, version);
+        let mark = Mark { at: now, version };
         let written = self.leader.wiring.store.run(move |tx| Box::pin(times::mark(tx, mark, oldest)));
         Ok(written.await?)
     }

@@ -5,7 +5,7 @@ use aesp_storage::{Engine, FdbEngine, KeyProvider};
 use tokio::sync::OnceCell;
 
 use super::{
-    super::{Error, Metrics, Taken, Watched},
+    super::{Error, Metrics, RestorableEnd, Taken, Watched},
     location::{Container, FdbLocation},
     report::{self, At, Described, Snapshot, Status},
 };
@@ -80,15 +80,13 @@ impl FdbLive {
     ///
     /// # Errors
     /// Those of `fdbbackup`; [`Error::NotRunning`] and [`Error::Elsewhere`].
-    pub async fn restorable(
-        &self,
-        now: Timestamp,
-    ) -> Result<(Option<(Timestamp, u64)>, Option<Taken>), Error> {
+    pub async fn restorable(&self, now: Timestamp) -> Result<(Option<RestorableEnd>, Option<Taken>), Error> {
         let status = self.status().await?;
         let container = self.running(&status)?;
         let described = self.location.describe(&container).await?;
         let end = status.latest_restorable_point;
-        Ok((end.map(|end| (moment(end, now), end.version)), taken(&container, &described, end, now)))
+        let restorable_to = end.map(|end| RestorableEnd { time: moment(end, now), version: end.version });
+        Ok((restorable_to, taken(&container, &described, end, now)))
     }
 
     /// Returns every snapshot that can be restored, the oldest first.

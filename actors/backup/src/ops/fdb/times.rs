@@ -15,7 +15,28 @@ const NAME: &str = "backup-times-";
 
 /// At this time everything up to this version, and nothing after it, was committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Mark(pub(super) Timestamp, pub(super) u64);
+#[serde(from = "StoredMark", into = "StoredMark")]
+pub(super) struct Mark {
+    pub(super) at: Timestamp,
+    pub(super) version: u64,
+}
+
+/// Rows hold a mark as the array `[at, version]`.
+#[derive(Serialize, Deserialize)]
+struct StoredMark(Timestamp, u64);
+
+impl From<StoredMark> for Mark {
+    fn from(stored: StoredMark) -> Self {
+        let StoredMark(at, version) = stored;
+        Self { at, version }
+    }
+}
+
+impl From<Mark> for StoredMark {
+    fn from(mark: Mark) -> Self {
+        Self(mark.at, mark.version)
+    }
+}
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct Slot {
@@ -37,7 +58,7 @@ impl Times {
     fn of(marks: impl IntoIterator<Item = Mark>) -> Self {
         let mut times = Vec::<Mark>::new();
         for mark in marks {
-            if times.last().is_none_or(|last| last.0 <= mark.0 && last.1 <= mark.1) {
+            if times.last().is_none_or(|last| last.at <= mark.at && last.version <= mark.version) {
                 times.push(mark);
             }
         }
@@ -47,20 +68,20 @@ impl Times {
     /// Returns the last version that was committed by `time`; nothing before the first mark. Between two marks it counts with
     /// the clock, up to the next mark.
     pub(super) fn version_at(&self, time: Timestamp) -> Option<u64> {
-        let next = self.0.partition_point(|mark| mark.0 <= time);
-        let Mark(at, version) = *self.0.get(next.checked_sub(1)?)?;
+        let next = self.0.partition_point(|mark| mark.at <= time);
+        let Mark { at, version } = *self.0.get(next.checked_sub(1)?)?;
         let since = u64::try_from(time.since(at).as_millis()).unwrap_or(u64::MAX);
         let counted = version.saturating_add(since.saturating_mul(VERSIONS_PER_MS));
-        Some(self.0.get(next).map_or(counted, |next| counted.min(next.1)))
+        Some(self.0.get(next).map_or(counted, |next| counted.min(next.version)))
     }
 
     /// Returns when a version was; nothing before the first mark.
     pub(super) fn time_of(&self, version: u64) -> Option<Timestamp> {
-        let next = self.0.partition_point(|mark| mark.1 <= version);
-        let Mark(at, marked) = *self.0.get(next.checked_sub(1)?)?;
+        let next = self.0.partition_point(|mark| mark.version <= version);
+        let Mark { at, version: marked } = *self.0.get(next.checked_sub(1)?)?;
         let since = i64::try_from((version - marked) / VERSIONS_PER_MS).unwrap_or(i64::MAX);
         let counted = Timestamp(at.0.saturating_add(since));
-        Some(self.0.get(next).map_or(counted, |next| counted.min(next.0)))
+        Some(self.0.get(next).map_or(counted, |next| counted.min(next.at)))
     }
 }
 
@@ -70,7 +91,7 @@ fn name(at: Timestamp) -> String {
 
 /// Adds a mark, and forgets those from before `oldest`.
 pub(super) async fn mark(tx: &Transaction, mark: Mark, oldest: Timestamp) -> Result<(), Error> {
-    let name = name(mark.0);
+    let name = name(mark.at);
     let mut slot: Slot = tx.get(TenantId::PLATFORM, &name).await?.unwrap_or_default();
     slot.marks.push(mark);
     tx.put(TenantId::PLATFORM, &name, &slot).await?;
@@ -132,7 +153,7 @@ mod tests {
     use super::*;
 
     fn times(marks: &[(i64, u64)]) -> Times {
-        Times::of(marks.iter().map(|(at, version)| Mark(Timestamp(*at), *version)))
+        Times::of(marks.iter().map(|(at, version)| Mark { at: Timestamp(*at), version: *version }))
     }
 
     #[test]
@@ -153,6 +174,13 @@ mod tests {
     }
 
     #[test]
+    fn a_mark_is_stored_as_an_array() {
+        let mark = Mark { at: Timestamp(5), version: 7 };
+        assert_eq!(serde_json::to_string(&mark).unwrap(), "[5,7]");
+        assert_eq!(serde_json::from_str::<Mark>("[5,7]").unwrap(), mark);
+    }
+
+    #[test]
     fn a_clock_that_went_back_is_not_trusted() {
         let times = times(&[(10_000, 100), (9_000, 200), (11_000, 300), (12_000, 250)]);
         assert_eq!(times, self::times(&[(10_000, 100), (11_000, 300)]));
@@ -162,7 +190,7 @@ mod tests {
     async fn marks_are_kept_for_as_long_as_they_are_wanted() {
         let store = Store::for_tests();
         let add = async |at: i64, version: u64, oldest: i64| {
-            let mark = Mark(Timestamp(at), version);
+            let mark = Mark { at: Timestamp(at), version };
             store.run(move |tx| Box::pin(self::mark(tx, mark, Timestamp(oldest)))).await.unwrap();
         };
         for step in 0..100_i64 {
@@ -171,7 +199,7 @@ mod tests {
         assert_eq!(load(&store).await.unwrap().0.len(), 100);
         add(6_000_000, 200_000, 3_000_000).await;
         let left = load(&store).await.unwrap();
-        assert_eq!((left.0.len(), left.0[0].0), (51, Timestamp(3_000_000)));
+        assert_eq!((left.0.len(), left.0[0].at), (51, Timestamp(3_000_000)));
     }
 
     proptest! {
