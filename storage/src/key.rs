@@ -45,6 +45,7 @@
 // | OWN_CREDENTIAL       | 0130 | principal (16) · name (16)              |
 // | DATA_TOKEN …         | 0140 | tokens, consent, data subjects          |
 // | COST_SETTINGS …      | 0150 | prices, budgets, roll-ups, statements   |
+// | SERVER …             | 0180 | MCP servers, and what their calls leave |
 
 use aesp_proto::TenantId;
 
@@ -394,6 +395,17 @@ kinds! {
     COMPLIANCE_RESULTS = 0x0171;
     /// A framework that it has added.
     COMPLIANCE_FRAMEWORK = 0x0172;
+
+    /// An MCP server's definition.
+    SERVER = 0x0180;
+    /// Its secrets.
+    SERVER_SECRETS = 0x0181;
+    /// What a bridge reported last of its tools.
+    SERVER_TOOLS = 0x0182;
+    /// A resource that a tool's result has linked to.
+    RESOURCE_LINK = 0x0183;
+    /// A call that runs as an MCP task.
+    MCP_TASK = 0x0184;
 }
 
 impl Kind {
