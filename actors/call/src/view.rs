@@ -36,8 +36,10 @@ pub struct View {
     pub costs: aesp_cost::Snapshot,
     /// Its risk scores, and the actions against threats.
     pub threats: aesp_threat::Snapshot,
+    /// Its MCP servers, without their secrets.
+    pub servers: aesp_servers::Servers,
     has_untrusted_tool: OnceLock<bool>,
-    /// How far `costs`, `identity` and `policy` have followed their rows.
+    /// How far `costs`, `identity`, `policy` and `servers` have followed their rows.
     mark: Mark,
 }
 
@@ -54,6 +56,7 @@ pub(crate) struct Read {
     rejections: aesp_governance::Rejections,
     costs: aesp_cost::Update,
     threats: aesp_threat::Snapshot,
+    servers: aesp_servers::Update,
 }
 
 /// Returns what other systems say of a principal, as policies may ask for it. Where two say different things, the first counts.
@@ -100,6 +103,7 @@ impl Read {
             rejections: Box::pin(aesp_governance::Rejections::load(tx, tenant)).await?,
             costs: Box::pin(aesp_cost::Update::read(tx, &changes)).await?,
             threats: Box::pin(aesp_threat::Snapshot::load(tx, tenant)).await?,
+            servers: Box::pin(aesp_servers::Update::read(tx, &changes)).await?,
             changes,
         }))
     }
@@ -137,6 +141,7 @@ impl Read {
                 .map_or_else(|| aesp_cost::Snapshot::empty(tenant), |last| last.costs.clone())
                 .updated(self.costs),
             threats: self.threats,
+            servers: last.map(|last| last.servers.clone()).unwrap_or_default().updated(self.servers),
             has_untrusted_tool: OnceLock::new(),
             mark: self.changes.mark(),
         })

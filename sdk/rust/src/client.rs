@@ -29,6 +29,7 @@ use aesp_proto::{
         runtime_registry_service_client::RuntimeRegistryServiceClient,
         saml_service_client::SamlServiceClient, scim_service_client::ScimServiceClient,
         separation_of_duty_service_client::SeparationOfDutyServiceClient,
+        server_service_client::ServerServiceClient,
         session_history_service_client::SessionHistoryServiceClient,
         tenant_service_client::TenantServiceClient, threat_service_client::ThreatServiceClient,
     },
@@ -200,6 +201,8 @@ services! {
     alerts: AlertServiceClient;
     /// Returns the generated client of `AuditSinkService`: where audit events are sent.
     audit_sinks: AuditSinkServiceClient;
+    /// Returns the generated client of `ServerService`: the tenant's MCP servers.
+    servers: ServerServiceClient;
     /// Returns the generated client of `PlatformLogService`: the log of all logs' heads, and its witnesses.
     platform_log: PlatformLogServiceClient;
     /// Returns the generated client of `RetentionService`: how long audit events are kept, and what was erased.

@@ -94,6 +94,7 @@ mod saved_files;
 mod scim;
 mod sealed_log;
 mod separation;
+mod servers;
 mod sessions;
 mod setup;
 mod shared_credential;

@@ -1,0 +1,156 @@
+use std::collections::BTreeSet;
+
+use aesp_proto::{TenantId, Timestamp, v1};
+use aesp_storage::{Blind, Kind, Row, Transaction};
+use serde::{Deserialize, Serialize};
+
+/// Begins the tag of a server's contracts.
+pub const TAG_PREFIX: &str = "server:";
+
+/// Returns the tag of the server's contracts.
+#[must_use]
+pub fn tag(name: &str) -> String {
+    format!("{TAG_PREFIX}{name}")
+}
+
+/// Returns the names of the servers among a contract's tags.
+pub fn names_in(tags: &[String]) -> impl Iterator<Item = &str> {
+    tags.iter().filter_map(|tag| tag.strip_prefix(TAG_PREFIX))
+}
+
+/// Which callers share an instance of a server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Isolation {
+    /// Each caller has one, for all of its sessions.
+    User,
+    /// Each session has one.
+    Session,
+    /// All callers use the same.
+    Shared,
+}
+
+impl From<v1::ServerIsolation> for Isolation {
+    fn from(isolation: v1::ServerIsolation) -> Self {
+        match isolation {
+            v1::ServerIsolation::Unspecified | v1::ServerIsolation::User => Self::User,
+            v1::ServerIsolation::Session => Self::Session,
+            v1::ServerIsolation::Shared => Self::Shared,
+        }
+    }
+}
+
+/// An MCP server of a tenant, without its secrets.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Server {
+    /// Unique in its tenant.
+    pub name: String,
+    /// Grows with each change and restart. A server that is deleted and created again doesn't repeat one.
+    pub revision: u64,
+    /// As in the definition.
+    pub isolation: Isolation,
+    /// The names of its stored secrets.
+    pub secret_names: BTreeSet<String>,
+    /// When it was created.
+    pub created_at: Timestamp,
+    /// When its definition or secrets last changed.
+    pub updated_at: Timestamp,
+    #[serde(with = "encoded")]
+    pub(crate) definition: v1::ServerDefinition,
+}
+
+impl Row for Server {
+    const KIND: Kind = Kind::SERVER;
+    const TRACKED: bool = true;
+    type Key = Blind;
+}
+
+impl Server {
+    /// Returns the definition. Its isolation is never unspecified.
+    #[must_use]
+    pub fn definition(&self) -> v1::ServerDefinition {
+        self.definition.clone()
+    }
+
+    /// Returns what is put before the names of its tools.
+    #[must_use]
+    pub fn prefix(&self) -> String {
+        prefix(&self.name, &self.definition)
+    }
+
+    /// Returns whether the Host knows its URL.
+    #[must_use]
+    pub fn is_remote(&self) -> bool {
+        self.definition.remote.is_some()
+    }
+
+    /// Returns whether the Host knows its command.
+    #[must_use]
+    pub fn is_program(&self) -> bool {
+        self.definition.program.is_some()
+    }
+
+    /// Returns whether only a bridge's own file says how it is reached.
+    #[must_use]
+    pub fn is_in_file(&self) -> bool {
+        !self.is_remote() && !self.is_program()
+    }
+
+    /// Returns the labels that a bridge must have to run it.
+    pub fn labels(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.definition.labels.iter().map(|(name, value)| (name.as_str(), value.as_str()))
+    }
+
+    /// Returns what is stored of it, as clients see it.
+    #[must_use]
+    pub fn to_wire(&self, tenant: TenantId) -> v1::Server {
+        v1::Server {
+            name: self.name.clone(),
+            tenant_id: tenant.to_string(),
+            definition: Some(self.definition()),
+            secret_names: self.secret_names.iter().cloned().collect(),
+            revision: self.revision,
+            created_at_ms: self.created_at.0,
+            updated_at_ms: self.updated_at.0,
+            ..v1::Server::default()
+        }
+    }
+}
+
+/// Returns the definition's prefix, or else the one that a client's file gives a server of this name.
+pub(crate) fn prefix(name: &str, definition: &v1::ServerDefinition) -> String {
+    if let Some(prefix) = &definition.prefix {
+        return prefix.clone();
+    }
+    let name = name.replace(|c: char| !c.is_ascii_alphanumeric() && c != '-', "_");
+    // No tool's name begins with a digit or a hyphen.
+    let lead = if name.starts_with(|first: char| first.is_ascii_digit() || first == '-') { "_" } else { "" };
+    format!("{lead}{name}_")
+}
+
+/// Returns the key of a server's row and of its secrets.
+pub(crate) async fn key(
+    tx: &Transaction,
+    tenant: TenantId,
+    name: &str,
+) -> Result<Blind, aesp_storage::Error> {
+    tx.blind(tenant, Kind::SERVER, name).await
+}
+
+/// Stores a definition as its protobuf encoding in base64, so that the wire's rules of compatibility hold for the row too.
+mod encoded {
+    use aesp_proto::v1::ServerDefinition;
+    use data_encoding::BASE64;
+    use prost::Message;
+    use serde::{Deserialize, Deserializer, Serializer, de::Error};
+
+    pub(super) fn serialize<S: Serializer>(definition: &ServerDefinition, out: S) -> Result<S::Ok, S::Error> {
+        out.serialize_str(&BASE64.encode(&definition.encode_to_vec()))
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(input: D) -> Result<ServerDefinition, D::Error> {
+        let text = String::deserialize(input)?;
+        let bytes = BASE64.decode(text.as_bytes()).map_err(D::Error::custom)?;
+        ServerDefinition::decode(bytes.as_slice()).map_err(D::Error::custom)
+    }
+}

@@ -1,0 +1,1 @@
+//! MCP servers as objects of a tenant.
