@@ -136,6 +136,7 @@ impl Actor for ConnectionActor {
             serving: false.into(),
             offered: false.into(),
             identity: OnceLock::new(),
+            process: OnceLock::new(),
             terms: ArcSwap::from_pointee(None),
             offers: ArcSwap::default(),
         });
@@ -322,6 +323,9 @@ impl Connection {
         if let Some(terms) = self.state.terms() {
             // An announcement is accepted once.
             let _ = self.link.identity.set(terms.registration.certificate_identity.as_str().into());
+            if let Some(process) = terms.process() {
+                let _ = self.link.process.set(process);
+            }
         }
         let admission = Arc::clone(&self.shared.wiring.admission);
         let myself = myself.clone();

@@ -28,7 +28,7 @@ pub(crate) use self::{
     fulfilment::{Figures, MAX_ROWS, Rows},
     late::ask as ask_late,
     newest::newest,
-    remote::{RemoteCall, dispatch},
+    remote::{RemoteCall, dispatch, dispatch_to},
     serve::asked,
 };
 use self::{fulfilment::Announced, passed::Passed};
@@ -62,7 +62,13 @@ impl Cluster {
         self.joined.get().map(|joined| &joined.peers)
     }
 
-    fn send(&self, to: Incarnation, message: Tell) {
+    pub(crate) fn send_all(&self, message: Tell) {
+        if let Some(peers) = self.peers() {
+            peers.notify_all(encode(message));
+        }
+    }
+
+    pub(crate) fn send(&self, to: Incarnation, message: Tell) {
         if let Some(peers) = self.peers() {
             peers.notify(to, encode(message));
         }

@@ -53,6 +53,17 @@ pub struct Enclosed {
     pub credential: Option<Arc<str>>,
     /// The parent of the Runtime's spans (W3C Trace Context), or nothing.
     pub traceparent: String,
+    /// The instance that must serve it, if the tool's server is isolated.
+    pub instance: Option<Instance>,
+}
+
+/// Names a caller's own instance of a server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Instance {
+    /// Calls with the same key share the instance, and no others.
+    pub key: Arc<str>,
+    /// The same for all of one user's instances of the server.
+    pub user: Arc<str>,
 }
 
 impl fmt::Debug for Enclosed {
@@ -64,19 +75,26 @@ impl fmt::Debug for Enclosed {
 impl Enclosed {
     pub(crate) fn to_wire(&self) -> Option<v1::Enclosed> {
         let credential = self.credential.as_deref().unwrap_or_default().to_owned();
+        let instance = self.instance.as_ref();
         (*self != Self::default()).then(|| v1::Enclosed {
             inputs_json: self.inputs.to_vec(),
             credential,
             traceparent: self.traceparent.clone(),
+            instance_key: instance.map(|instance| instance.key.to_string()).unwrap_or_default(),
+            instance_user: instance.map(|instance| instance.user.to_string()).unwrap_or_default(),
         })
     }
 
     pub(crate) fn from_wire(wire: Option<v1::Enclosed>) -> Self {
-        let v1::Enclosed { inputs_json, credential, traceparent } = wire.unwrap_or_default();
+        let v1::Enclosed { inputs_json, credential, traceparent, instance_key, instance_user } =
+            wire.unwrap_or_default();
+        let instance = (!instance_key.is_empty())
+            .then(|| Instance { key: instance_key.into(), user: instance_user.into() });
         Self {
             inputs: inputs_json.into(),
             credential: (!credential.is_empty()).then(|| credential.into()),
             traceparent,
+            instance,
         }
     }
 }

@@ -23,6 +23,17 @@ pub enum Error {
         /// When to try again.
         retry_after: Duration,
     },
+    /// The tool's server is isolated, and no Runtime that fulfils it can keep instances.
+    #[error(
+        "the server of {name} keeps its callers apart, but no connected Runtime that fulfils it can do that"
+    )]
+    NoInstances {
+        /// The contract's name.
+        name: String,
+    },
+    /// The Runtime that holds the call's instance is probably reconnecting; dispatch again in a moment.
+    #[error("the Runtime that holds your instance of the server can't be reached")]
+    Reconnecting,
     /// The Host shuts down or has too many connections; connect to another node.
     #[error("this node takes no Runtime connections at the moment")]
     NotServing,
@@ -64,6 +75,13 @@ impl From<Error> for aesp_proto::Error {
             }
             Error::Overloaded { retry_after, .. } => {
                 Self::new(ErrorCode::ResourceUnavailable, text).retry_after(retry_after)
+            }
+            Error::NoInstances { .. } => Self::new(ErrorCode::ConfigurationError, text).remedy(
+                "upgrade the bridge and the node that it is connected to, or let all callers share the server: \
+                 aesp server set NAME --isolation shared",
+            ),
+            Error::Reconnecting => {
+                Self::new(ErrorCode::ResourceUnavailable, text).retry_after(Duration::from_secs(1))
             }
             Error::NotServing => Self::new(ErrorCode::ServiceUnavailable, text)
                 .retry_after(Duration::from_secs(1))

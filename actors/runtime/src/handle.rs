@@ -19,6 +19,7 @@ use crate::{
     PeerIdentity, Peers, RemainingLease, RunningDispatch,
     actor::{Arguments, ConnectionActor},
     cluster::{self, Wanted, Whither},
+    instances,
     link::{Backlog, Link},
     offers::Offer,
     shared::{Found, Shared},
@@ -28,7 +29,7 @@ use crate::{
 /// Connections are temporary: only the supervisor itself is ever restarted.
 const RESTART: Restart = Restart { intensity: 10, within: Duration::from_secs(60) };
 /// When a call that nobody fulfils may be tried again: Runtimes reconnect within a second or so.
-const RECONNECT: Duration = Duration::from_secs(1);
+pub(crate) const RECONNECT: Duration = Duration::from_secs(1);
 /// Between two looks whether calls are still at Runtimes.
 const STILL_HELD: Duration = Duration::from_millis(20);
 /// How long the word may take which Runtime of another node works on a call.
@@ -136,9 +137,14 @@ impl Runtimes {
     /// one of another node that would begin at once than to one here that lets it wait. Returns at once.
     ///
     /// # Errors
-    /// [`Error::NoRuntime`] and [`Error::Overloaded`].
+    /// [`Error::NoRuntime`] and [`Error::Overloaded`]. A call with an instance goes only to the Runtime that holds it, and can also fail with
+    /// [`Error::NoInstances`] and [`Error::Reconnecting`].
     pub fn dispatch(&self, dispatch: Dispatch) -> Result<Attempt, Error> {
         let shared = &self.shared;
+        if let Some(instance) = &dispatch.enclosed.instance {
+            let key = Arc::clone(&instance.key);
+            return instances::dispatch(shared, dispatch, &key);
+        }
         let options = &shared.wiring.options;
         let here = shared.table.route(&dispatch, &shared.wiring.entropy, options.queue_calls);
         if let Route::To(link) = &here
@@ -165,6 +171,11 @@ impl Runtimes {
                 Err(Error::NoRuntime { name, version, retry_after: RECONNECT })
             }
         }
+    }
+
+    /// Tells the Runtime that holds an instance, if one does, that no further call will have its key.
+    pub fn end_instance(&self, key: &str) {
+        instances::end(&self.shared, key);
     }
 
     /// Returns the dispatch if a Runtime works on it, here or at another node.

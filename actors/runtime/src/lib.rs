@@ -14,6 +14,8 @@
 //! Runtime. If the link breaks, the Runtime may have run the call; the contract's effects determine whether it is retried elsewhere or its
 //! outcome is unknown.
 //!
+//! A call with an [`Instance`] goes to one Runtime process, wherever that is connected and however busy it is (`instances`, `placements`).
+//!
 //! A late result, at any node, is forwarded once to the owner of the session's shard (`late`), and the acknowledgement is relayed back. The
 //! same applies to a result that the last hop forwarded and that was never acknowledged (`cluster::passed`).
 //!
@@ -30,6 +32,7 @@ mod frames;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod handle;
+mod instances;
 mod late;
 mod lease;
 mod link;
@@ -41,6 +44,7 @@ mod options;
 mod peer;
 mod peers;
 mod penalty;
+mod placements;
 mod presence;
 mod queue;
 mod read;
@@ -59,7 +63,7 @@ mod testing;
 pub use attempt::Attempt;
 pub use directory::{Admission, ContractChanges, Directory, RuntimeSlot};
 pub use dispatch::{
-    Dispatch, Enclosed, Failure, Holder, Lost, LostReason, Priority, RunningDispatch, Update,
+    Dispatch, Enclosed, Failure, Holder, Instance, Lost, LostReason, Priority, RunningDispatch, Update,
 };
 pub use error::Error;
 pub use frames::HostFrames;

@@ -19,7 +19,7 @@ use tokio::{
 };
 use tonic::Status;
 
-use crate::{PeerIdentity, actor::Message, offers::Granted, state::Phase, terms::Terms};
+use crate::{PeerIdentity, actor::Message, offers::Granted, placements::Process, state::Phase, terms::Terms};
 
 /// With so many bytes unsent a connection takes no further call.
 pub(crate) const HIGH_WATER_BYTES: usize = 8 << 20;
@@ -67,6 +67,8 @@ pub(crate) struct Link {
     pub(crate) offered: AtomicBool,
     /// Empty until the announcement was borne out.
     pub(crate) identity: OnceLock<Arc<str>>,
+    /// Set with the identity, if the Runtime keeps instances.
+    pub(crate) process: OnceLock<Process>,
     pub(crate) terms: ArcSwap<Option<Terms>>,
     pub(crate) offers: ArcSwap<Granted>,
 }

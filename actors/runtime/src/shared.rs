@@ -1,5 +1,5 @@
 use std::sync::{
-    Arc,
+    Arc, Mutex, MutexGuard, PoisonError,
     atomic::{AtomicBool, Ordering},
 };
 
@@ -10,7 +10,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::{
     Dispatch, Holder, RunningDispatch, Wiring, cluster::Cluster, dispatch::HeldBy, link::Link,
-    lost::LostDispatches, table::Table,
+    lost::LostDispatches, placements::Placements, table::Table,
 };
 
 /// How many results that nobody waits for are settled at once.
@@ -30,6 +30,7 @@ pub(crate) struct Shared {
     pub(crate) leaving: AtomicBool,
     /// Every dispatch whose attempt is held.
     held: DashMap<DispatchId, Held>,
+    placements: Mutex<Placements>,
 }
 
 struct Held {
@@ -75,7 +76,12 @@ impl Shared {
             departed: Notify::new(),
             leaving: AtomicBool::new(false),
             held: DashMap::new(),
+            placements: Mutex::default(),
         }
+    }
+
+    pub(crate) fn placements(&self) -> MutexGuard<'_, Placements> {
+        self.placements.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn is_leaving(&self) -> bool {

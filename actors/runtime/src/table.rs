@@ -11,6 +11,7 @@ use crate::{
     cluster::{Figures, MAX_ROWS, Rows},
     link::Link,
     offers::{Change, DevelopmentTool, Offer},
+    placements::Process,
 };
 
 /// Who fulfils what, by tenant, name and version.
@@ -36,6 +37,14 @@ struct Seat {
     link: Arc<Link>,
     session: Option<SessionId>,
     development: bool,
+}
+
+impl Seat {
+    fn fits(&self, dispatch: &Dispatch) -> bool {
+        self.development == dispatch.development
+            && self.session.is_none_or(|session| session == dispatch.session)
+            && (!dispatch.streaming || self.link.streaming.load(Ordering::Relaxed))
+    }
 }
 
 /// Where a call can go.
@@ -201,11 +210,7 @@ impl Table {
         let Some(contracts) = self.tenants.get(&dispatch.tenant) else { return Route::Nowhere };
         let seats = contracts.get(&dispatch.name).and_then(|versions| versions.get(&dispatch.version));
         let Some(seats) = seats else { return Route::Nowhere };
-        let fits = |seat: &Seat| {
-            seat.development == dispatch.development
-                && seat.session.is_none_or(|session| session == dispatch.session)
-                && (!dispatch.streaming || seat.link.streaming.load(Ordering::Relaxed))
-        };
+        let fits = |seat: &Seat| seat.fits(dispatch);
         match seats.as_slice() {
             [] => return Route::Nowhere,
             [seat] => return if fits(seat) { choose(&seat.link, None, queue) } else { Route::Nowhere },
@@ -228,6 +233,20 @@ impl Table {
         let best = fitting.min_by_key(|seat| weight(&seat.link));
         best.map_or(Route::Nowhere, |seat| choose(&seat.link, None, queue))
     }
+
+    /// Returns every connection that could take the call.
+    pub(crate) fn fitting(&self, dispatch: &Dispatch) -> Vec<Arc<Link>> {
+        let Some(contracts) = self.tenants.get(&dispatch.tenant) else { return Vec::new() };
+        let seats = contracts.get(&dispatch.name).and_then(|versions| versions.get(&dispatch.version));
+        let fitting = seats.into_iter().flatten().filter(|seat| seat.fits(dispatch));
+        fitting.map(|seat| Arc::clone(&seat.link)).collect()
+    }
+
+    /// Chooses a connection of one process, which has two while it reconnects.
+    pub(crate) fn route_to(&self, process: Process, dispatch: &Dispatch, queue: u32) -> Route {
+        let own = self.fitting(dispatch).into_iter().filter(|link| link.process.get() == Some(&process));
+        own.min_by_key(|link| weight(link)).map_or(Route::Nowhere, |link| choose(&link, None, queue))
+    }
 }
 
 /// Returns what a connection adds to the rows of its offers now.
@@ -239,6 +258,7 @@ pub(crate) fn load_of(link: &Link) -> Figures {
         credits: link.credits.load(Ordering::Relaxed),
         load: link.load.load(Ordering::Relaxed),
         draft: None,
+        processes: link.process.get().copied().into_iter().collect(),
     }
 }
 
@@ -249,6 +269,7 @@ fn add(figures: &mut Figures, link: &Link, loads: &Loads) {
     figures.leaving += one.leaving;
     figures.credits = figures.credits.saturating_add(one.credits);
     figures.load = figures.load.saturating_add(one.load);
+    figures.processes.extend(one.processes);
 }
 
 fn index(n: u64) -> usize {

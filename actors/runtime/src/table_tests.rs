@@ -43,6 +43,7 @@ async fn link(n: u8, credits: u32) -> Arc<Link> {
         serving: true.into(),
         offered: false.into(),
         identity: std::sync::OnceLock::new(),
+        process: std::sync::OnceLock::new(),
         terms: ArcSwap::from_pointee(None),
         offers: ArcSwap::default(),
     })

@@ -5,12 +5,14 @@ use aesp_proto::{
     v1::{AnnounceRuntime, ComplianceLevel},
 };
 
-use crate::{Directory, PeerIdentity, Registration};
+use crate::{Directory, PeerIdentity, Registration, placements::Process};
 
 /// The version of the protocol that the Host speaks.
 pub(crate) const VERSION: &str = "1.0";
 /// What both sides may agree on beyond the protocol's core.
-pub(crate) const FEATURES: [&str; 3] = ["streaming", "redelivery", "drain"];
+pub(crate) const FEATURES: [&str; 4] = ["streaming", "redelivery", "drain", INSTANCES];
+/// The feature of a Runtime that keeps an instance for each key.
+const INSTANCES: &str = "instances";
 /// The most calls that one connection may have outstanding.
 pub(crate) const MAX_CREDITS: u32 = 4096;
 /// Where a Runtime says which process it is, among the metadata of its announcement.
@@ -100,6 +102,13 @@ impl Terms {
         let same = registration == self.registration;
         let contracts = if same { Arc::clone(&self.contracts) } else { contracts(&registration) };
         Ok(Self { registration, contracts, tenants, ..self.clone() })
+    }
+
+    /// Returns the Runtime's process, if it keeps instances.
+    pub(crate) fn process(&self) -> Option<Process> {
+        let keeps_instances = self.features.iter().any(|feature| feature == INSTANCES);
+        let instance = self.instance.as_deref().unwrap_or_default();
+        keeps_instances.then(|| Process::new(&self.registration.runtime_id, instance))
     }
 
     /// As [`Registration::allows_contract`], in constant time.

@@ -5,6 +5,7 @@ mod chunks;
 mod context;
 mod handle;
 mod in_process;
+mod instances;
 mod lease;
 mod ledger;
 mod link;

@@ -112,6 +112,13 @@ impl Snapshot {
         self.names.get(name)?.versions().find(version)
     }
 
+    /// Returns the owner of the contracts of this name: the tenant, or the platform that offers them.
+    #[must_use]
+    pub fn owner(&self, name: &str) -> TenantId {
+        let is_offered = self.names.get(name).is_some_and(|name| name.own.active.is_empty());
+        if is_offered { TenantId::PLATFORM } else { self.tenant }
+    }
+
     /// Returns the contract that a session gets: as [`find`](Self::find), but without a version perhaps one that is introduced. A resource is
     /// also found by its URI.
     #[must_use]

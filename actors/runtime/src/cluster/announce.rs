@@ -21,7 +21,7 @@ use tracing::{debug, warn};
 
 use super::{Cluster, Joined, encode, fulfilment::Announced, newest, passed};
 use crate::{
-    Peers,
+    Peers, instances,
     shared::Shared,
     table::{Loads, load_of},
 };
@@ -76,6 +76,7 @@ impl Job for Announcer {
 pub(crate) fn peer_up(shared: &Arc<Shared>, peer: Incarnation) {
     let cluster = &shared.cluster;
     cluster.elsewhere.up(peer);
+    instances::send_placements(shared, peer);
     // Whatever has changed goes to everybody else first, so that all know the same version.
     cluster.flush(shared);
     cluster.send_table(peer);
@@ -94,6 +95,8 @@ pub(crate) fn receive(shared: &Arc<Shared>, from: Incarnation, payload: Bytes) {
         Tell::Resync(_) => cluster.send_table(from),
         Tell::Connected(connected) => newest::elsewhere(shared, from, &connected),
         Tell::Ack(ack) => acknowledged(shared, &ack),
+        Tell::Placements(placements) => instances::placed(shared, from, placements),
+        Tell::InstanceEnded(placement) => instances::ended(shared, placement),
         table => {
             if cluster.elsewhere.receive(from, table, Instant::now()) {
                 shared.wiring.metrics.resyncs.inc();

@@ -14,7 +14,7 @@ use aesp_proto::{
 use tokio::time::Instant;
 
 use super::followed::{Followed, Heard, Seat};
-use crate::{Dispatch, offers::Offer};
+use crate::{Dispatch, offers::Offer, placements::Process};
 
 /// How long a node that has refused a call is spared others for the same contract.
 const AVOID: Duration = Duration::from_millis(500);
@@ -107,7 +107,11 @@ impl Elsewhere {
             Tell::Table(table) => node.followed.table(table, own),
             Tell::Change(change) => node.followed.change(change, own),
             Tell::Version(current) => node.followed.current(current.version),
-            Tell::Resync(_) | Tell::Connected(_) | Tell::Ack(_) => Heard::InOrder,
+            Tell::Resync(_)
+            | Tell::Connected(_)
+            | Tell::Ack(_)
+            | Tell::Placements(_)
+            | Tell::InstanceEnded(_) => Heard::InOrder,
         };
         let due = node.asked.is_none_or(|asked| now.saturating_duration_since(asked) >= ASK_AGAIN);
         let ask = heard == Heard::Missed && due;
@@ -166,6 +170,34 @@ impl Elsewhere {
             None if full => Whither::Full,
             None => Whither::Nowhere,
         }
+    }
+
+    /// Returns the processes at peers that fulfil the contract and keep instances; none if no Runtime at all fulfils it there.
+    pub(crate) fn processes(&self, dispatch: &Dispatch) -> Option<Vec<Process>> {
+        let nodes = self.read();
+        let offers = keys(dispatch);
+        let mut processes: Option<Vec<Process>> = None;
+        for node in nodes.values() {
+            for seat in offers.iter().filter_map(|offer| node.followed.rows().get(offer)) {
+                processes.get_or_insert_default().extend(&seat.figures.processes);
+            }
+        }
+        processes
+    }
+
+    /// Returns a peer that a process is connected to, however busy it is.
+    pub(crate) fn route_to(&self, process: Process, dispatch: &Dispatch, now: Instant) -> Option<Slot> {
+        let nodes = self.read();
+        let offers = keys(dispatch);
+        for (incarnation, node) in nodes.iter() {
+            for offer in &offers {
+                let Some(seat) = node.followed.rows().get(offer) else { continue };
+                if seat.figures.processes.contains(&process) && fits(seat, dispatch, now) {
+                    return Some(Slot::take(*incarnation, offer.clone(), &node.own));
+                }
+            }
+        }
+        None
     }
 
     /// Gives the calls for a contract to others for a while.

@@ -22,7 +22,7 @@ fn offer(n: u8) -> Offer {
 }
 
 fn figures(runtimes: u32) -> Figures {
-    Figures { runtimes, streaming: runtimes, leaving: 0, credits: runtimes * 4, load: 0, draft: None }
+    Figures { runtimes, streaming: runtimes, credits: runtimes * 4, ..Figures::default() }
 }
 
 fn known(followed: &Followed) -> BTreeMap<String, u32> {

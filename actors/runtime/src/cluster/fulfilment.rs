@@ -8,7 +8,7 @@ use aesp_proto::{
 };
 use prost::Message as _;
 
-use crate::{offers::Offer, table::Loads};
+use crate::{offers::Offer, placements::Process, table::Loads};
 
 /// The most rows that a node announces, and that it accepts from another.
 pub(crate) const MAX_ROWS: usize = 65_536;
@@ -25,6 +25,8 @@ pub(crate) struct Figures {
     pub(crate) load: u32,
     /// The contract, if the Runtimes registered it themselves.
     pub(crate) draft: Option<Arc<ContractDraft>>,
+    /// Those of the Runtimes that keep instances.
+    pub(crate) processes: Vec<Process>,
 }
 
 /// Everything that a node's Runtimes fulfil.
@@ -39,6 +41,7 @@ impl Figures {
             || free(self) != free(announced)
             || self.load.abs_diff(announced.load) > (announced.load / 4).max(2)
             || self.draft != announced.draft
+            || self.processes != announced.processes
     }
 }
 
@@ -136,6 +139,7 @@ fn to_wire(offer: &Offer, figures: &Figures) -> Fulfilment {
         credits: figures.credits,
         load: figures.load,
         draft: figures.draft.as_ref().map(|draft| draft.as_ref().clone()),
+        processes: figures.processes.iter().map(|process| process.0).collect(),
     }
 }
 
@@ -162,6 +166,7 @@ pub(crate) fn from_wire(row: Fulfilment) -> Result<(Offer, Figures), InvalidId> 
         credits: row.credits,
         load: row.load,
         draft: row.draft.map(Arc::new),
+        processes: row.processes.into_iter().map(Process).collect(),
     };
     Ok((offer, figures))
 }

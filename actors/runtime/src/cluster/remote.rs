@@ -5,7 +5,7 @@ use std::sync::Arc;
 use aesp_proto::{
     ConnectionId, DispatchId,
     v1::{
-        DispatchAck, RemoteDispatchPart, RuntimesRequest, remote_dispatch_part::Part,
+        DispatchAck, RemoteDispatch, RemoteDispatchPart, RuntimesRequest, remote_dispatch_part::Part,
         runtimes_request::Request, runtimes_tell::Tell,
     },
 };
@@ -15,7 +15,9 @@ use tokio::{sync::watch, time::Instant};
 use tracing::debug;
 
 use super::{Slot, Wanted, Whither, wire};
-use crate::{Attempt, Dispatch, LinkError, Lost, LostReason, PeerAnswer, Update, shared::Shared};
+use crate::{
+    Attempt, Dispatch, LinkError, Lost, LostReason, PeerAnswer, Update, placements::Process, shared::Shared,
+};
 
 /// A call that another node was asked to have run. Dropping it cancels.
 pub(crate) struct RemoteCall {
@@ -45,21 +47,43 @@ pub(crate) fn dispatch(
             Whither::To(place) => place,
             none => return Err(none),
         };
-        let request = Request::Dispatch(wire::to_wire(dispatch, now));
-        let payload = RuntimesRequest { request: Some(request) }.encode_to_vec();
-        match peers.request(place.node, payload.into()) {
-            Ok(answer) => {
-                shared.wiring.metrics.remote.with_label_values(&["sent"]).inc();
-                let (identity, known) = watch::channel(None);
-                shared.hold_elsewhere(dispatch, known);
-                let call = RemoteCall { place, answer, identity, connection: None };
-                return Ok(Attempt::elsewhere(dispatch.id, Arc::clone(shared), call));
-            }
-            Err(error) => {
-                debug!(peer = %place.node, %error, dispatch = %dispatch.id, "dispatch not sent to a peer");
-                shared.wiring.metrics.remote.with_label_values(&["not_sent"]).inc();
-                tried.push(place.node);
-            }
+        match send(shared, dispatch, wire::to_wire(dispatch, now), place) {
+            Ok(attempt) => return Ok(attempt),
+            Err(place) => tried.push(place.node),
+        }
+    }
+}
+
+/// Gives a call to one Runtime process at another node; nothing if that can't be reached at the moment.
+pub(crate) fn dispatch_to(shared: &Arc<Shared>, dispatch: &Dispatch, process: Process) -> Option<Attempt> {
+    let now = Instant::now();
+    let elsewhere = &shared.cluster.elsewhere;
+    let place = elsewhere.route_to(process, dispatch, now)?;
+    let message = RemoteDispatch { process: process.0, ..wire::to_wire(dispatch, now) };
+    send(shared, dispatch, message, place).inspect_err(|place| elsewhere.avoid(place, now)).ok()
+}
+
+/// Sends a call to a peer. Returns the slot if nothing was sent.
+fn send(
+    shared: &Arc<Shared>,
+    dispatch: &Dispatch,
+    message: RemoteDispatch,
+    place: Slot,
+) -> Result<Attempt, Slot> {
+    let Some(peers) = shared.cluster.peers() else { return Err(place) };
+    let payload = RuntimesRequest { request: Some(Request::Dispatch(message)) }.encode_to_vec();
+    match peers.request(place.node, payload.into()) {
+        Ok(answer) => {
+            shared.wiring.metrics.remote.with_label_values(&["sent"]).inc();
+            let (identity, known) = watch::channel(None);
+            shared.hold_elsewhere(dispatch, known);
+            let call = RemoteCall { place, answer, identity, connection: None };
+            Ok(Attempt::elsewhere(dispatch.id, Arc::clone(shared), call))
+        }
+        Err(error) => {
+            debug!(peer = %place.node, %error, dispatch = %dispatch.id, "dispatch not sent to a peer");
+            shared.wiring.metrics.remote.with_label_values(&["not_sent"]).inc();
+            Err(place)
         }
     }
 }

@@ -19,7 +19,7 @@ use tokio::time::Instant;
 use tracing::warn;
 
 use super::{late, order, wire};
-use crate::{Attempt, Lost, LostReason, Update, shared::Shared, table::Route};
+use crate::{Attempt, Lost, LostReason, Update, placements::Process, shared::Shared, table::Route};
 
 /// The answer to a peer, in parts.
 type Answer = BoxStream<'static, Result<Bytes, Error>>;
@@ -110,14 +110,24 @@ fn accept(
     if (shared.wiring.lease)().is_zero() {
         return Err(LostReason::NoLease);
     }
+    let process = Process(message.process);
     let dispatch = wire::from_wire(message, Instant::now()).map_err(|error| {
         warn!(peer = %from, %error, "a peer's dispatch can't be read");
         LostReason::Unreachable
     })?;
     let queue = shared.wiring.options.queue_calls;
-    let Route::To(link) = shared.table.route(&dispatch, &shared.wiring.entropy, queue) else {
+    let has_instance = dispatch.enclosed.instance.is_some();
+    let route = if has_instance {
+        shared.table.route_to(process, &dispatch, queue)
+    } else {
+        shared.table.route(&dispatch, &shared.wiring.entropy, queue)
+    };
+    let link = match route {
+        Route::To(link) => link,
+        // No other Runtime may have it.
+        Route::Full if has_instance => return Err(LostReason::Overloaded),
         // The asker's view of this node was old; it looks elsewhere.
-        return Err(LostReason::Unreachable);
+        Route::Full | Route::Nowhere => return Err(LostReason::Unreachable),
     };
     let identity = link.identity.get().map(ToString::to_string).unwrap_or_default();
     let accepted = DispatchAccepted { identity, connection_id: link.id.as_bytes().to_vec() };

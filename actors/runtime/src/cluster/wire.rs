@@ -39,6 +39,7 @@ pub(super) fn to_wire(dispatch: &Dispatch, now: Instant) -> RemoteDispatch {
         tenant_revision: dispatch.revisions.tenant.0,
         platform_revision: dispatch.revisions.platform.0,
         enclosed: dispatch.enclosed.to_wire(),
+        process: 0,
     }
 }
 

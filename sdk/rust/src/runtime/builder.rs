@@ -138,6 +138,14 @@ impl RuntimeBuilder {
         self
     }
 
+    /// Promises to keep the state of each [`CallContext::instance_key`] apart. The Host sends calls of isolated servers to no other
+    /// Runtime, and those with the same key to the same process.
+    #[must_use]
+    pub fn instances(mut self) -> Self {
+        self.announcement.optional_features.push("instances".to_owned());
+        self
+    }
+
     /// Claims a security zone that the registration allows.
     #[must_use]
     pub fn security_zone(mut self, zone: impl Into<String>) -> Self {

@@ -9,7 +9,12 @@ use serde_json::Value;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use crate::{call::CallBuilder, client::Client, runtime::question::Answers, session::Session};
+use crate::{
+    call::CallBuilder,
+    client::Client,
+    runtime::{instances::InstanceEnds, question::Answers},
+    session::Session,
+};
 
 /// What a handler knows of the call it serves.
 #[derive(Clone, Debug)]
@@ -40,6 +45,12 @@ pub struct CallContext {
     pub credential: Option<SecretString>,
     /// The parent for the spans of this call (W3C Trace Context); empty if it is in no trace.
     pub traceparent: String,
+    /// For a tool of an isolated server: calls with the same key must share an instance, and no others. Opaque. Only a Runtime with
+    /// [`instances`](crate::RuntimeBuilder::instances) gets such calls.
+    pub instance_key: Option<String>,
+    /// With a key: the same for all keys of one user at that server, so that each user's instances can be limited. Opaque.
+    pub instance_user: String,
+    pub(crate) instance_ends: InstanceEnds,
     pub(crate) cancellation: CancellationToken,
     pub(crate) client: Client,
     pub(crate) usage: Usage,
@@ -55,7 +66,9 @@ impl CallContext {
         deadline: Option<Instant>,
         client: Client,
         usage: Usage,
+        instance_ends: InstanceEnds,
     ) -> Self {
+        let instance = call.enclosed.as_ref().filter(|enclosed| !enclosed.instance_key.is_empty());
         let function = call.call.clone().unwrap_or_default();
         Self {
             invocation_id: call.invocation_id.clone(),
@@ -79,6 +92,9 @@ impl CallContext {
                 .as_ref()
                 .map(|enclosed| enclosed.traceparent.clone())
                 .unwrap_or_default(),
+            instance_key: instance.map(|enclosed| enclosed.instance_key.clone()),
+            instance_user: instance.map(|enclosed| enclosed.instance_user.clone()).unwrap_or_default(),
+            instance_ends,
             cancellation: CancellationToken::new(),
             client,
             usage,
@@ -90,6 +106,18 @@ impl CallContext {
     #[must_use]
     pub fn cancellation(&self) -> &CancellationToken {
         &self.cancellation
+    }
+
+    /// Returns a future that completes when the Host ends this call's instance, because its session was ended. It may outlive the call.
+    /// The notice is not repeated after a reconnect, so end idle instances as well.
+    pub fn instance_ended(&self) -> impl Future<Output = ()> + Send + use<> {
+        let watched = self.instance_key.as_deref().map(|key| self.instance_ends.watch(key));
+        async move {
+            match watched {
+                Some(mut watched) => while watched.changed().await.is_ok() {},
+                None => std::future::pending().await,
+            }
+        }
     }
 
     /// Adds to what this call has used of a unit, such as `token`. The Host charges it by the rate card, up to the contract's cap.

@@ -219,6 +219,7 @@ impl Link {
                 drop(events.send(AskedToLeave { generation, reason: go.reason, leave }));
             }
             host_frame::Frame::Fulfilled(answer) => self.fulfilled(answer),
+            host_frame::Frame::EndInstance(end) => self.shared.instance_ends.end(&end.instance_key),
             host_frame::Frame::Error(refusal) => return Some(End::Lost(Error::from_details(refusal))),
             host_frame::Frame::Registered(answer) => self.registered(answer),
             host_frame::Frame::Announced(_) | host_frame::Frame::Credits(_) => {

@@ -83,7 +83,14 @@ async fn run(
         (call.deadline_ms > 0).then(|| Instant::now() + Duration::from_millis(call.deadline_ms.into()));
     let context = CallContext {
         cancellation: token.clone(),
-        ..CallContext::new(call, id, deadline, shared.client.clone(), Arc::clone(&usage))
+        ..CallContext::new(
+            call,
+            id,
+            deadline,
+            shared.client.clone(),
+            Arc::clone(&usage),
+            shared.instance_ends.clone(),
+        )
     };
     let chunks = Chunks::new(
         Arc::clone(shared),

@@ -23,7 +23,7 @@ use tracing::warn;
 use crate::{
     client::Client,
     failure::ToolFailure,
-    runtime::{ledger::Ledger, status::RuntimeStatus, tool::Tool},
+    runtime::{instances::InstanceEnds, ledger::Ledger, status::RuntimeStatus, tool::Tool},
 };
 
 /// What a node that does not state its message limit takes as a result.
@@ -54,6 +54,7 @@ pub(crate) struct Shared {
     pub(crate) drain: CancellationToken,
     pub(crate) drain_reason: Mutex<String>,
     pub(crate) calls: TaskTracker,
+    pub(crate) instance_ends: InstanceEnds,
     /// The largest result that the node of the newest connection takes.
     node_result_bytes: AtomicUsize,
     tools: Mutex<BTreeMap<String, Arc<Tool>>>,
@@ -99,6 +100,7 @@ impl Shared {
             drain: CancellationToken::new(),
             drain_reason: Mutex::default(),
             calls: TaskTracker::new(),
+            instance_ends: InstanceEnds::default(),
             node_result_bytes: AtomicUsize::new(UNSTATED_RESULT_BYTES),
             tools: Mutex::new(tools),
             registered: Mutex::default(),
