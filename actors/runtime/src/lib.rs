@@ -74,6 +74,6 @@ pub use metrics::Metrics;
 pub use options::Options;
 pub use peer::PeerIdentity;
 pub use peers::{LinkError, PeerAnswer, Peers};
-pub use registration::{Registration, Registrations};
+pub use registration::{BridgeRegistration, Registration, Registrations};
 pub use revisions::Revisions;
 pub use rows::{list, quarantine, register, revoke, withhold};

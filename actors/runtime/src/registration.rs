@@ -1,6 +1,32 @@
-use std::{collections::HashMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+};
 
 use aesp_proto::{TenantId, Timestamp, v1};
+use serde::{Deserialize, Serialize};
+
+/// Begins the ids and identities of the bridges that nodes run. No certificate has such an identity.
+const BUILT_IN: &str = "node:";
+
+/// Makes a Runtime a bridge that gets its tenant's servers, with their secrets, from the Host.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BridgeRegistration {
+    /// It gets the servers whose labels are all among these.
+    pub labels: BTreeMap<String, String>,
+}
+
+impl From<v1::BridgeRegistration> for BridgeRegistration {
+    fn from(bridge: v1::BridgeRegistration) -> Self {
+        Self { labels: bridge.labels.into_iter().collect() }
+    }
+}
+
+impl From<BridgeRegistration> for v1::BridgeRegistration {
+    fn from(bridge: BridgeRegistration) -> Self {
+        Self { labels: bridge.labels.into_iter().collect() }
+    }
+}
 
 /// What an administrator registered about a Runtime: which certificate may be it, and what it may serve.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,9 +49,40 @@ pub struct Registration {
     pub quarantined: Vec<String>,
     /// SHA-256 over the public keys that its certificates may have, base64; empty for any key.
     pub key_pins: Vec<String>,
+    /// Present for a bridge that gets servers from the Host. It has one tenant.
+    pub bridge: Option<BridgeRegistration>,
 }
 
 impl Registration {
+    /// Returns the registration of the bridge that the node `node` runs for a tenant. It is never stored.
+    #[must_use]
+    pub fn built_in(node: &str, tenant: TenantId) -> Self {
+        Self {
+            runtime_id: format!("{BUILT_IN}{node}/{tenant}"),
+            certificate_identity: built_in_identity(tenant),
+            tenants: vec![tenant],
+            contracts: vec!["*".to_owned()],
+            zones: Vec::new(),
+            created_at: Timestamp(0),
+            revoked: false,
+            quarantined: Vec::new(),
+            key_pins: Vec::new(),
+            bridge: Some(BridgeRegistration::default()),
+        }
+    }
+
+    /// Returns [`Registration::built_in`] for an id of that form.
+    #[must_use]
+    pub fn of_built_in_id(runtime_id: &str) -> Option<Self> {
+        let (node, tenant) = runtime_id.strip_prefix(BUILT_IN)?.rsplit_once('/')?;
+        Some(Self::built_in(node, tenant.parse().ok()?))
+    }
+
+    /// Returns whether this is a node's own bridge.
+    pub(crate) fn is_built_in(&self) -> bool {
+        self.bridge.is_some() && Self::of_built_in_id(&self.runtime_id).is_some()
+    }
+
     /// Returns whether contracts of this name may be fulfilled.
     #[must_use]
     pub fn allows_contract(&self, name: &str) -> bool {
@@ -50,6 +107,10 @@ impl Registration {
     }
 }
 
+fn built_in_identity(tenant: TenantId) -> String {
+    format!("{BUILT_IN}{tenant}")
+}
+
 impl From<&Registration> for v1::RuntimeRegistration {
     fn from(registration: &Registration) -> Self {
         Self {
@@ -62,6 +123,7 @@ impl From<&Registration> for v1::RuntimeRegistration {
             revoked: registration.revoked,
             quarantined: registration.quarantined.clone(),
             key_pins: registration.key_pins.clone(),
+            bridge: registration.bridge.clone().map(Into::into),
         }
     }
 }
@@ -98,6 +160,9 @@ impl Registrations {
     /// Returns whether a Runtime with this certificate identity may fulfil contracts of this name for `tenant`.
     #[must_use]
     pub fn may_fulfil(&self, identity: &str, tenant: TenantId, contract: &str) -> bool {
+        if identity == built_in_identity(tenant) {
+            return true;
+        }
         self.by_runtime.values().any(|found| {
             !found.revoked
                 && found.certificate_identity == identity
@@ -144,6 +209,7 @@ mod tests {
                 Vec::new()
             },
             key_pins: Vec::new(),
+            bridge: None,
         }
     }
 

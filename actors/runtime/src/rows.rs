@@ -3,13 +3,14 @@ use aesp_storage::{Blind, Kind, Row, Scan, Transaction};
 use data_encoding::{BASE64, HEXLOWER};
 use serde::{Deserialize, Serialize};
 
-use crate::{Error, Registration, Registrations};
+use crate::{BridgeRegistration, Error, Registration, Registrations};
 
 const MAX_ID_BYTES: usize = 128;
 const MAX_IDENTITY_BYTES: usize = 512;
 const MAX_LIST: usize = 10_000;
 /// Enough for the keys in use and those kept for an emergency.
 const MAX_PINS: usize = 16;
+const MAX_LABELS: usize = 64;
 
 /// A registration as it is stored, under the platform, by the blind index of its `runtime_id`.
 #[derive(Serialize, Deserialize)]
@@ -25,6 +26,8 @@ struct RegistrationRow {
     quarantined: Vec<String>,
     #[serde(default)]
     key_pins: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    bridge: Option<BridgeRegistration>,
 }
 
 impl Row for RegistrationRow {
@@ -44,6 +47,7 @@ impl From<RegistrationRow> for Registration {
             revoked: row.revoked,
             quarantined: row.quarantined,
             key_pins: row.key_pins,
+            bridge: row.bridge,
         }
     }
 }
@@ -60,6 +64,7 @@ impl From<Registration> for RegistrationRow {
             revoked: registration.revoked,
             quarantined: registration.quarantined,
             key_pins: registration.key_pins,
+            bridge: registration.bridge,
         }
     }
 }
@@ -222,6 +227,23 @@ fn check(registration: &Registration) -> Result<(), Error> {
     if registration.key_pins.len() > MAX_PINS || !registration.key_pins.iter().all(digest) {
         return invalid("key_pins must be SHA-256 digests in base64 (44 characters), 16 at most");
     }
+    if Registration::of_built_in_id(&registration.runtime_id).is_some() {
+        return invalid("runtime_id has the form node:NODE/TENANT_ID, which the nodes' own bridges use");
+    }
+    let Some(bridge) = &registration.bridge else { return Ok(()) };
+    if registration.tenants.len() > 1 {
+        return invalid(
+            "a bridge gets the secrets of its tenant's servers, so it has one tenant: register a bridge for each",
+        );
+    }
+    let is_label = |(key, value): (&String, &String)| {
+        printable(key, MAX_ID_BYTES) && (value.is_empty() || printable(value, MAX_ID_BYTES))
+    };
+    if bridge.labels.len() > MAX_LABELS || !bridge.labels.iter().all(is_label) {
+        return invalid(
+            "a bridge has at most 64 labels, with names and values of at most 128 visible ASCII characters",
+        );
+    }
     Ok(())
 }
 
@@ -242,6 +264,7 @@ mod tests {
             revoked: false,
             quarantined: Vec::new(),
             key_pins: Vec::new(),
+            bridge: None,
         }
     }
 
@@ -309,7 +332,12 @@ mod tests {
     #[tokio::test]
     async fn what_is_malformed_is_refused() {
         let store = Store::for_tests();
+        let tenants = vec![TenantId::from_bytes([1; 16]), TenantId::from_bytes([2; 16])];
+        let spaced = BridgeRegistration { labels: [("a b".to_owned(), "c".to_owned())].into() };
         for wrong in [
+            Registration::built_in("node-1", tenants[0]),
+            Registration { tenants, bridge: Some(BridgeRegistration::default()), ..git("spiffe://acme/git") },
+            Registration { bridge: Some(spaced), ..git("spiffe://acme/git") },
             Registration { runtime_id: String::new(), ..git("spiffe://acme/git") },
             Registration { certificate_identity: "a b".to_owned(), ..git("") },
             Registration { tenants: Vec::new(), ..git("spiffe://acme/git") },

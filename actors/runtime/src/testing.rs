@@ -50,6 +50,7 @@ impl FakeDirectory {
             revoked: false,
             quarantined: Vec::new(),
             key_pins: Vec::new(),
+            bridge: None,
         };
         Arc::new(Self(Mutex::new(Inner {
             registration: Some(registration),

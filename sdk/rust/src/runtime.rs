@@ -11,6 +11,7 @@ mod ledger;
 mod link;
 mod question;
 mod serve;
+mod servers;
 mod shared;
 mod status;
 mod tool;
@@ -253,6 +254,7 @@ impl Runtime {
     fn failed(&self, endpoint: &Endpoint, reason: &Error) {
         let code = reason.code().as_str_name();
         warn!(%endpoint, %reason, code, remedy = reason.remediation(), "not connected to the host");
+        self.shared.servers.refused(reason);
         self.shared.status.send_modify(|status| {
             status.last_error = Some(reason.to_string());
         });

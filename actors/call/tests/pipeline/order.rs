@@ -100,6 +100,7 @@ async fn register(tx: &Transaction) -> Result<(), aesp_runtime::Error> {
         revoked: false,
         quarantined: Vec::new(),
         key_pins: Vec::new(),
+        bridge: None,
     };
     aesp_runtime::register(tx, registration).await.map(|_| ())
 }

@@ -38,7 +38,9 @@ impl runtime_registry_service_server::RuntimeRegistryService for Registry {
             // The right is asked for each tenant that the Runtime would serve.
             self.base.access.permit_tenant(&entry.caller, &entry.action, tenant).await?;
             self.base.checked(&granted, "runtime:tenants", self.base.views.get(tenant).await).await?;
-            tenants.push(tenant);
+            if !tenants.contains(&tenant) {
+                tenants.push(tenant);
+            }
         }
         let registration = Registration {
             runtime_id: asked.runtime_id,
@@ -50,6 +52,7 @@ impl runtime_registry_service_server::RuntimeRegistryService for Registry {
             revoked: false,
             quarantined: Vec::new(),
             key_pins: asked.key_pins,
+            bridge: asked.bridge.map(Into::into),
         };
         let stored = self.base.change(&granted, format!("runtime:{}", registration.runtime_id), move |tx| {
             let registration = registration.clone();

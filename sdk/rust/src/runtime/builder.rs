@@ -2,9 +2,10 @@ use std::{fmt, sync::Arc, time::Duration};
 
 use aesp_proto::{
     Clock, Entropy, Error, ErrorCode, RequestId, SystemClock,
-    v1::{AnnounceRuntime, ComplianceLevel, DeploymentEnvironment},
+    v1::{AnnounceRuntime, ComplianceLevel, DeploymentEnvironment, ServerAssignments},
 };
 use serde_json::Value;
+use tokio::sync::mpsc;
 
 use crate::{
     client::Client,
@@ -17,6 +18,7 @@ use crate::{
         context::CallContext,
         in_process::InProcess,
         ledger::{Bounds, Ledger},
+        servers::{self, Servers},
         shared::{Limits, Parts, Shared},
         tool::{Outcome, Tool},
     },
@@ -42,6 +44,7 @@ pub struct RuntimeBuilder {
     client: Option<Client>,
     enrolment: Option<Enrolment>,
     in_process: Option<InProcess>,
+    assignments: Option<mpsc::UnboundedSender<ServerAssignments>>,
 }
 
 impl fmt::Debug for RuntimeBuilder {
@@ -79,6 +82,7 @@ impl RuntimeBuilder {
             client: None,
             enrolment: None,
             in_process: None,
+            assignments: None,
         }
     }
 
@@ -128,6 +132,17 @@ impl RuntimeBuilder {
     #[must_use]
     pub fn tools(mut self, tools: impl IntoIterator<Item = Tool>) -> Self {
         self.tools.extend(tools);
+        self
+    }
+
+    /// Makes the Runtime a bridge of MCP servers: the Host hears of them ([`crate::RuntimeHandle::report_server`]), and `assignments`
+    /// gets the servers that the Host wants it to run. Each connection begins with the names of all of them. When the Host refuses the
+    /// Runtime, for example after a revocation, `assignments` gets an empty list of names.
+    #[must_use]
+    pub fn servers(mut self, assignments: mpsc::UnboundedSender<ServerAssignments>) -> Self {
+        if self.assignments.replace(assignments).is_none() {
+            self.announcement.optional_features.push(servers::FEATURE.to_owned());
+        }
         self
     }
 
@@ -282,6 +297,7 @@ impl RuntimeBuilder {
             client,
             tools: self.tools,
             ledger,
+            servers: Servers::new(self.assignments),
         });
         Ok(Runtime {
             shared: Arc::new(shared),

@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use aesp_proto::v1::ContractDraft;
+use aesp_proto::v1::{ContractDraft, ServerStatus};
 use tokio::sync::watch;
 
 use crate::runtime::{
@@ -60,6 +60,22 @@ impl RuntimeHandle {
     /// Forgets what was registered for a session that is over.
     pub fn unregister(&self, session_id: &str) {
         self.0.unregister(session_id);
+    }
+
+    /// Reports the state of one of the bridge's MCP servers; see [`crate::RuntimeBuilder::servers`]. The latest state is sent if it
+    /// differs from the one before, and again after a reconnect. Of the log lines the last 16 KiB are kept.
+    pub fn report_server(&self, status: ServerStatus) {
+        self.0.servers.set_status(status);
+    }
+
+    /// Reports what a server lists, in the form of `ImportMcpRequest.tools_json`. It is sent like the server's state, once there is one.
+    pub fn report_server_tools(&self, name: &str, tools_json: Vec<u8>) {
+        self.0.servers.set_tools(name, tools_json);
+    }
+
+    /// Reports that the bridge no longer has a server.
+    pub fn remove_server(&self, name: &str) {
+        self.0.servers.remove(name);
     }
 
     /// Returns the names of the tools that are offered.

@@ -87,6 +87,8 @@ pub(crate) struct Link {
     held: HeldCalls,
     rejected: u32,
     reoffer_at: Option<Instant>,
+    /// The most bytes of a tool list in one frame, if the node takes reports about servers.
+    report_part_bytes: Option<usize>,
 }
 
 /// A connection that takes no new calls.
@@ -105,7 +107,12 @@ impl Link {
 
     /// Serves the connection until it ends.
     pub(crate) async fn serve(mut self, events: mpsc::UnboundedSender<AskedToLeave>) -> End {
-        let end = self.run(&events).await;
+        let shared = Arc::clone(&self.shared);
+        let reports = shared.servers.report(self.outgoing.clone(), self.report_part_bytes);
+        let end = tokio::select! {
+            end = self.run(&events) => end,
+            never = reports => match never {},
+        };
         self.shared.leave(self.generation);
         let gone = ToolFailure::of_type(ToolFailure::TRANSPORT_ERROR, "the connection to the Host ended");
         self.shared.ledger().stop_streams(self.generation, &gone);
@@ -222,6 +229,12 @@ impl Link {
             host_frame::Frame::EndInstance(end) => self.shared.instance_ends.end(&end.instance_key),
             host_frame::Frame::Error(refusal) => return Some(End::Lost(Error::from_details(refusal))),
             host_frame::Frame::Registered(answer) => self.registered(answer),
+            host_frame::Frame::ServerAssignments(assignments) => {
+                // What an older connection says may be out of date.
+                if self.shared.live().last() == Some(&self.generation) {
+                    self.shared.servers.assign(assignments);
+                }
+            }
             host_frame::Frame::Announced(_) | host_frame::Frame::Credits(_) => {
                 debug!("frame of the host needs no answer")
             }

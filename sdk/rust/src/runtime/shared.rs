@@ -23,7 +23,7 @@ use tracing::warn;
 use crate::{
     client::Client,
     failure::ToolFailure,
-    runtime::{instances::InstanceEnds, ledger::Ledger, status::RuntimeStatus, tool::Tool},
+    runtime::{instances::InstanceEnds, ledger::Ledger, servers::Servers, status::RuntimeStatus, tool::Tool},
 };
 
 /// What a node that does not state its message limit takes as a result.
@@ -55,6 +55,7 @@ pub(crate) struct Shared {
     pub(crate) drain_reason: Mutex<String>,
     pub(crate) calls: TaskTracker,
     pub(crate) instance_ends: InstanceEnds,
+    pub(crate) servers: Servers,
     /// The largest result that the node of the newest connection takes.
     node_result_bytes: AtomicUsize,
     tools: Mutex<BTreeMap<String, Arc<Tool>>>,
@@ -84,6 +85,7 @@ pub(crate) struct Parts {
     pub(crate) client: Client,
     pub(crate) tools: Vec<Tool>,
     pub(crate) ledger: Ledger,
+    pub(crate) servers: Servers,
 }
 
 impl Shared {
@@ -101,6 +103,7 @@ impl Shared {
             drain_reason: Mutex::default(),
             calls: TaskTracker::new(),
             instance_ends: InstanceEnds::default(),
+            servers: parts.servers,
             node_result_bytes: AtomicUsize::new(UNSTATED_RESULT_BYTES),
             tools: Mutex::new(tools),
             registered: Mutex::default(),

@@ -611,5 +611,6 @@ fn registration(runtime_id: &str) -> Registration {
         revoked: false,
         quarantined: Vec::new(),
         key_pins: Vec::new(),
+        bridge: None,
     }
 }

@@ -60,6 +60,7 @@ impl Directory for Snapshots {
             revoked: false,
             quarantined: Vec::new(),
             key_pins: Vec::new(),
+            bridge: None,
         };
         (!self.revoked.load(Ordering::SeqCst)).then(|| Arc::new(registration))
     }

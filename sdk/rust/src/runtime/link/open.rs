@@ -23,6 +23,7 @@ use crate::{
     runtime::{
         in_process::{HostFrames, InProcess},
         lease::Lease,
+        servers,
         shared::Shared,
         status::RuntimeState,
     },
@@ -110,6 +111,7 @@ impl Link {
             held: HeldCalls::new(shared.limits.concurrency as usize),
             rejected: 0,
             reoffer_at: None,
+            report_part_bytes: servers::part_bytes(&announced),
         };
         link.introduce(&announced);
         Ok(link)
