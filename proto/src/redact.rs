@@ -77,10 +77,12 @@ impl Redactor {
         }
     }
 
-    /// Adds the value of a header or variable. Of `Bearer TOKEN` the token is also removed alone, and of a URL its parts.
+    /// Adds the value of a header or variable. Of `Bearer TOKEN` the token is also removed alone, and of a URL its parts. Of a
+    /// key in several lines each is removed alone, because logs are redacted line by line.
     pub fn add(&mut self, secret: &str) {
         let secret = secret.trim();
         self.insert(secret);
+        secret.lines().for_each(|line| self.insert(line.trim()));
         if secret.contains("://") {
             self.add_url(secret);
         } else if let Some((_, token)) = secret.split_once(' ') {
@@ -155,6 +157,13 @@ mod tests {
         ] {
             assert_eq!(redact_url(url), shown);
         }
+    }
+
+    #[test]
+    fn each_line_of_a_key_is_a_secret() {
+        let mut redactor = Redactor::default();
+        redactor.add("first-line\r\n  second-line\n");
+        assert_eq!(redactor.redact("got second-line"), "got [redacted]");
     }
 
     #[test]

@@ -160,6 +160,7 @@ impl Running<'_> {
         let validated = &self.permitted.validated;
         let admitted = &validated.admitted;
         let contract = validated.contract.contract();
+        let server = admitted.view.servers.of_tags(contract.tags());
         Dispatch {
             id: self.dispatch,
             tenant: admitted.caller.tenant(),
@@ -177,6 +178,7 @@ impl Running<'_> {
             revisions: admitted.view.revisions(),
             enclosed: Enclosed {
                 traceparent: self.trace.map(|trace| trace.traceparent()).unwrap_or_default(),
+                server: server.map(|server| server.name.clone()).unwrap_or_default(),
                 ..enclosed
             },
         }

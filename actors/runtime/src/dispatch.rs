@@ -55,6 +55,8 @@ pub struct Enclosed {
     pub traceparent: String,
     /// The instance that must serve it, if the tool's server is isolated.
     pub instance: Option<Instance>,
+    /// The name of the server that the contract belongs to, or nothing.
+    pub server: String,
 }
 
 /// Names a caller's own instance of a server.
@@ -82,11 +84,12 @@ impl Enclosed {
             traceparent: self.traceparent.clone(),
             instance_key: instance.map(|instance| instance.key.to_string()).unwrap_or_default(),
             instance_user: instance.map(|instance| instance.user.to_string()).unwrap_or_default(),
+            server: self.server.clone(),
         })
     }
 
     pub(crate) fn from_wire(wire: Option<v1::Enclosed>) -> Self {
-        let v1::Enclosed { inputs_json, credential, traceparent, instance_key, instance_user } =
+        let v1::Enclosed { inputs_json, credential, traceparent, instance_key, instance_user, server } =
             wire.unwrap_or_default();
         let instance = (!instance_key.is_empty())
             .then(|| Instance { key: instance_key.into(), user: instance_user.into() });
@@ -95,6 +98,7 @@ impl Enclosed {
             credential: (!credential.is_empty()).then(|| credential.into()),
             traceparent,
             instance,
+            server,
         }
     }
 }

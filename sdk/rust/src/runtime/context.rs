@@ -50,6 +50,8 @@ pub struct CallContext {
     pub instance_key: Option<String>,
     /// With a key: the same for all keys of one user at that server, so that each user's instances can be limited. Opaque.
     pub instance_user: String,
+    /// The MCP server that the contract belongs to; empty unless the Host has its definition.
+    pub server: String,
     pub(crate) instance_ends: InstanceEnds,
     pub(crate) cancellation: CancellationToken,
     pub(crate) client: Client,
@@ -94,6 +96,7 @@ impl CallContext {
                 .unwrap_or_default(),
             instance_key: instance.map(|enclosed| enclosed.instance_key.clone()),
             instance_user: instance.map(|enclosed| enclosed.instance_user.clone()).unwrap_or_default(),
+            server: call.enclosed.as_ref().map(|enclosed| enclosed.server.clone()).unwrap_or_default(),
             instance_ends,
             cancellation: CancellationToken::new(),
             client,
