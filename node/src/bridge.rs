@@ -22,7 +22,7 @@ const CONCURRENCY: u32 = 4_096;
 
 /// Starts the job that keeps the bridge running.
 pub(crate) fn start(
-    config: &aesp_node_config::Bridge,
+    config: &aesp_node_config::FileBridge,
     components: &Components,
     lease: Lease,
     jobs: &Jobs,
@@ -41,7 +41,7 @@ pub(crate) fn start(
 
 #[derive(Clone)]
 struct Node {
-    config: aesp_node_config::Bridge,
+    config: aesp_node_config::FileBridge,
     views: Views,
     runtimes: Runtimes,
     tracer: Tracer,

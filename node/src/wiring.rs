@@ -100,7 +100,7 @@ async fn start(
     jobs::start(&node.jobs, &components.base);
     let endpoints = endpoints::build(&node, config, &components)?;
     let membership = membership::serve(&node, config, &components, prepared.member, endpoints.owner).await?;
-    if let Some(bridge) = &config.bridge {
+    if let Some(bridge) = &config.file_bridge() {
         crate::bridge::start(bridge, &components, node.cluster.lease(), &node.jobs)?;
     }
 

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use aesp_bridge::Bridge;
+use aesp_bridge::{Bridge, Network};
 use aesp_node_config as config;
 use aesp_node_ops::{init, logs};
 use aesp_proto::{Entropy, Error, SystemClock};
@@ -143,6 +143,8 @@ impl Dev {
         };
         let made = Box::pin(init::make(&wanted, &SystemClock, &Entropy::from_system())).await?;
         let mut config = config::load(&config::Sources { file: Some(made.config), ..Default::default() })?;
+        config.bridge.get_or_insert_default().private_networks =
+            Network::LOOPBACK.map(|network| network.to_string()).to_vec();
         logs::start(&config.log);
         let listen = &mut config.listen;
         for (asked, address) in [

@@ -31,7 +31,7 @@ mod validate_keys;
 pub use aesp_backup::ops::{AuditArchive, Backup, BackupFdb};
 pub use approvals::Approvals;
 pub use audit::Audit;
-pub use bridge::Bridge;
+pub use bridge::{Bridge, FileBridge};
 pub use cluster::Cluster;
 pub use decision_points::DecisionPoint;
 pub use default::DEFAULT_FILE;

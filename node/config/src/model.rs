@@ -51,7 +51,7 @@ pub struct Config {
     pub security_tests: aesp_screening::Settings,
     /// The endpoint for MCP clients.
     pub mcp: Mcp,
-    /// The MCP servers that it bridges itself, if any.
+    /// The settings of its own MCP bridge.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bridge: Option<Bridge>,
     /// The access tokens that it issues.

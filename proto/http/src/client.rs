@@ -26,13 +26,18 @@ pub fn client(endpoint: &Endpoint, material: &Material) -> Result<ClientBuilder,
 #[must_use]
 pub fn describe(error: reqwest::Error) -> String {
     let text = chain(&error.without_url());
-    // Servers without TLS 1.3 end the handshake in any of these ways.
-    let signs =
-        ["alert: ProtocolVersion", "alert: HandshakeFailure", "ServerTlsVersionIsDisabledByOurConfig"];
-    if signs.iter().any(|sign| text.contains(sign)) {
+    if lacks_tls13(&text) {
         return format!(
             "{text}; if the server speaks only TLS 1.2, allow that with tls12 (docs/operations/outbound.md)"
         );
     }
     text
+}
+
+/// Returns whether the text of a failed request suggests a server without TLS 1.3, which ends the handshake in one of three ways.
+#[must_use]
+pub fn lacks_tls13(failure: &str) -> bool {
+    let signs =
+        ["alert: ProtocolVersion", "alert: HandshakeFailure", "ServerTlsVersionIsDisabledByOurConfig"];
+    signs.iter().any(|sign| failure.contains(sign))
 }

@@ -8,6 +8,7 @@ mod endpoint;
 mod proxy;
 mod tls;
 
-pub use client::{client, describe};
+pub use client::{client, describe, lacks_tls13};
 pub use endpoint::{Endpoint, is_link_local, is_loopback, url};
+pub use proxy::proxy_for;
 pub use tls::Material;

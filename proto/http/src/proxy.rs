@@ -1,5 +1,6 @@
 //! Reads proxy settings from the standard environment variables.
 
+use hyper_util::client::proxy::matcher::Matcher;
 use reqwest::{NoProxy, Proxy, Url};
 
 /// Never reached through a proxy: this machine, and the clouds' services that give it credentials.
@@ -9,21 +10,46 @@ const DIRECT: &str = "localhost,127.0.0.0/8,::1,169.254.0.0/16,fd00:ec2::/64,met
 ///
 /// The Host uses plain HTTP beyond this machine only for signed answers: revocation lists and OCSP.
 pub(crate) fn proxies(variable: impl Fn(&str) -> Option<String>) -> Result<Vec<Proxy>, String> {
-    let read = |name: &str| {
-        let values = [variable(name), variable(&name.to_lowercase())].into_iter().flatten();
-        values.map(|value| value.trim().to_owned()).find(|value| !value.is_empty())
-    };
+    let read = |name: &str| setting(&variable, name);
     let Some(direct) = direct_hosts(&read("NO_PROXY").unwrap_or_default()) else { return Ok(Vec::new()) };
     let mut proxies = Vec::new();
     for (name, encrypted) in [("HTTPS_PROXY", true), ("HTTP_PROXY", false)] {
         let Some(text) = read(name) else { continue };
-        // The value is not repeated: it may hold a password.
-        let invalid = || format!("{name} must be an address such as http://proxy.example:3128");
-        let address = address(&text).ok_or_else(invalid)?;
+        let address = address(&text).ok_or_else(|| invalid(name))?;
         let proxy = if encrypted { Proxy::https(address) } else { Proxy::http(address) };
-        proxies.push(proxy.map_err(|_| invalid())?.no_proxy(NoProxy::from_string(&direct)));
+        proxies.push(proxy.map_err(|_| invalid(name))?.no_proxy(NoProxy::from_string(&direct)));
     }
     Ok(proxies)
+}
+
+/// Returns the proxy that the environment names for a URL, with its user and password.
+///
+/// # Errors
+/// Which variable can't be used.
+pub fn proxy_for(url: &Url) -> Result<Option<Url>, String> {
+    choose(url, &|name: &str| std::env::var(name).ok())
+}
+
+fn choose(url: &Url, variable: &impl Fn(&str) -> Option<String>) -> Result<Option<Url>, String> {
+    let name = if url.scheme() == "https" { "HTTPS_PROXY" } else { "HTTP_PROXY" };
+    let Some(text) = setting(variable, name) else { return Ok(None) };
+    let Some(direct) = direct_hosts(&setting(variable, "NO_PROXY").unwrap_or_default()) else {
+        return Ok(None);
+    };
+    let proxy = address(&text).ok_or_else(|| invalid(name))?;
+    let matcher = Matcher::builder().all(proxy.origin().ascii_serialization()).no(direct).build();
+    let origin = url.origin().ascii_serialization().parse().map_err(|_| "the URL's host is not valid")?;
+    Ok(matcher.intercept(&origin).is_some().then_some(proxy))
+}
+
+fn setting(variable: &impl Fn(&str) -> Option<String>, name: &str) -> Option<String> {
+    let values = [variable(name), variable(&name.to_lowercase())].into_iter().flatten();
+    values.map(|value| value.trim().to_owned()).find(|value| !value.is_empty())
+}
+
+/// The value is not repeated: it may hold a password.
+fn invalid(name: &str) -> String {
+    format!("{name} must be an address such as http://proxy.example:3128")
 }
 
 fn address(text: &str) -> Option<Url> {
@@ -69,6 +95,22 @@ mod tests {
         assert_eq!(count(&[("HTTPS_PROXY", "proxy.example"), ("no_proxy", "a.example, *")]), Ok(0));
         let refused = count(&[("HTTPS_PROXY", "socks5://ann:canary@proxy.example")]).unwrap_err();
         assert!(refused.starts_with("HTTPS_PROXY must be") && !refused.contains("canary"), "{refused}");
+    }
+
+    #[test]
+    fn a_url_has_a_proxy_unless_it_is_excepted() {
+        let variable = |name: &str| match name {
+            "https_proxy" => Some("proxy.example:3128".to_owned()),
+            "NO_PROXY" => Some("*.corp.example".to_owned()),
+            _ => None,
+        };
+        let is_proxied = |url: &str| choose(&Url::parse(url).unwrap(), &variable).unwrap().is_some();
+        assert!(is_proxied("https://tools.example/mcp"));
+        for direct in
+            ["http://tools.example", "https://wiki.corp.example", "https://localhost", "https://[::1]"]
+        {
+            assert!(!is_proxied(direct), "{direct}");
+        }
     }
 
     #[test]

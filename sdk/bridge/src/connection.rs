@@ -73,7 +73,9 @@ impl Connection {
 
     #[expect(clippy::disallowed_methods, reason = "the task ends with the connection")]
     async fn dial(endpoint: &McpEndpoint) -> Result<Self, Error> {
-        let failed = |fault: Fault| Error::handshake(endpoint.name().to_owned(), fault.to_string());
+        let failed = |fault: Fault| {
+            Error::handshake(endpoint.name().to_owned(), endpoint.with_remedy(fault.to_string()))
+        };
         let http = Http::new(endpoint).await?;
         let fault = match Self::streamable(&http, endpoint.may_ask).await {
             Err(fault @ Fault::Status { status, .. })

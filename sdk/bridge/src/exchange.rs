@@ -40,7 +40,7 @@ impl Exchange {
     /// Returns the token, and from when on no call should begin with it: after three quarters of its life.
     pub(crate) async fn token_for(&self, subject: &SecretString) -> Result<(SecretString, Instant), Error> {
         let failed = |reason: String| Error::Exchange { url: self.endpoint.name().to_owned(), reason };
-        let broken = |error: reqwest::Error| failed(chain(&error.without_url()));
+        let broken = |error: reqwest::Error| failed(self.endpoint.with_remedy(chain(&error.without_url())));
         let secrets = self.secrets.read().await?;
         let mut form = BTreeMap::from([("subject_token_type", JWT)]);
         form.extend(self.parameters.iter().map(|(name, value)| (name.as_str(), value.as_str())));

@@ -26,6 +26,7 @@ mod transport;
 mod upstream;
 mod workload;
 
+pub use aesp_egress::{AllowedHosts, Destinations, HostPattern, Network};
 pub use aesp_mcp::Abilities;
 pub use bridge::{Bridge, BridgeOptions};
 pub use command::{Limits, McpCommand};

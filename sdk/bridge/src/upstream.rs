@@ -1,9 +1,17 @@
-use std::{fmt, path::PathBuf, time::Duration};
+use std::{
+    fmt,
+    path::PathBuf,
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
 
+use aesp_egress::Destinations;
+use aesp_http::{Endpoint, Material, is_loopback};
 use aesp_mcp::Abilities;
 use aesp_proto::{Redactor, redact_url};
 use http::header::AUTHORIZATION;
-use reqwest::{Client, Url, redirect::Policy, tls};
+use reqwest::{Client, Url, redirect::Policy};
+use rustls::ClientConfig;
 use secrecy::{ExposeSecret, SecretString};
 
 use crate::{Error, Late, command::McpCommand};
@@ -31,6 +39,18 @@ pub struct McpEndpoint {
     pub headers: Late,
     /// What it may ask of its callers, as far as the contracts let it, too.
     pub may_ask: Abilities,
+    ca_pem: Option<Arc<str>>,
+    tls12: bool,
+    /// Absent for a server that the bridge's operator names.
+    destinations: Option<Arc<Destinations>>,
+    /// Shared by all instances of the server, because the system's authorities are slow to load and large.
+    tls: Arc<Mutex<Option<LoadedTls>>>,
+}
+
+struct LoadedTls {
+    fingerprint: [u8; 32],
+    tls12: bool,
+    config: ClientConfig,
 }
 
 impl fmt::Debug for McpEndpoint {
@@ -45,15 +65,82 @@ impl McpEndpoint {
     /// # Errors
     /// [`Error::Address`].
     pub fn new(url: &str) -> Result<Self, Error> {
+        let endpoint = Self::with_plain_http(url)?;
+        if endpoint.url.scheme() == "http" && !is_loopback(&endpoint.url) {
+            let reason =
+                "it must begin with https://, unless its entry in the bridge's file sets plain_http to true";
+            return Err(endpoint.refused(reason.to_owned()));
+        }
+        Ok(endpoint)
+    }
+
+    /// Takes an address that may be `http://…` of any machine.
+    ///
+    /// # Errors
+    /// [`Error::Address`].
+    pub fn with_plain_http(url: &str) -> Result<Self, Error> {
         let refused = |reason: &str| Error::Address { url: redact_url(url), reason: reason.to_owned() };
         let parsed = Url::parse(url).map_err(|error| refused(&error.to_string()))?;
-        match parsed.scheme() {
-            "https" => {}
-            "http" if is_local(&parsed) => {}
-            _ => return Err(refused("it must begin with https://")),
+        if !matches!(parsed.scheme(), "https" | "http") {
+            return Err(refused("it must begin with https://"));
         }
-        let name = redact_url(parsed.as_str());
-        Ok(Self { url: parsed, name, ca: None, headers: Late::default(), may_ask: Abilities::default() })
+        Ok(Self {
+            name: redact_url(parsed.as_str()),
+            url: parsed,
+            ca: None,
+            headers: Late::default(),
+            may_ask: Abilities::default(),
+            ca_pem: None,
+            tls12: false,
+            destinations: None,
+            tls: Arc::default(),
+        })
+    }
+
+    /// Takes an address that a tenant chose. Each connection goes only where `destinations` allows.
+    ///
+    /// # Errors
+    /// [`Error::Address`], whose reason names the setting that would allow it.
+    pub fn within(url: &str, destinations: &Destinations) -> Result<Self, Error> {
+        let mut endpoint = Self::with_plain_http(url)?;
+        destinations.check(&endpoint.url).map_err(|reason| endpoint.refused(reason))?;
+        endpoint.tls12 = destinations.allows_tls12(&endpoint.url);
+        endpoint.destinations = Some(Arc::new(destinations.clone()));
+        Ok(endpoint)
+    }
+
+    /// Trusts only these authorities, PEM, instead of `ca`. An empty text changes nothing.
+    #[must_use]
+    pub fn with_ca_pem(self, pem: &str) -> Self {
+        if pem.is_empty() { self } else { Self { ca_pem: Some(pem.into()), ..self } }
+    }
+
+    /// Accepts TLS 1.2 as well as 1.3.
+    #[must_use]
+    pub fn with_tls12(self) -> Self {
+        Self { tls12: true, ..self }
+    }
+
+    /// Returns the whole URL, which may hold secrets.
+    #[must_use]
+    pub fn expose_url(&self) -> &str {
+        self.url.as_str()
+    }
+
+    fn refused(&self, reason: String) -> Error {
+        Error::Address { url: self.name.clone(), reason }
+    }
+
+    /// Adds the setting that allows TLS 1.2 to the cause of a failed request, if that may help.
+    pub(crate) fn with_remedy(&self, cause: String) -> String {
+        if self.tls12 || !aesp_http::lacks_tls13(&cause) {
+            return cause;
+        }
+        let remedy = match &self.destinations {
+            Some(destinations) => destinations.tls12_remedy(&self.url),
+            None => "set tls12 to true in its entry in the bridge's file".to_owned(),
+        };
+        format!("{cause}; if the server speaks only TLS 1.2, {remedy}")
     }
 
     /// Returns what logs and errors call it.
@@ -77,9 +164,8 @@ impl McpEndpoint {
         redactor
     }
 
-    /// Makes the client: TLS 1.3, and no other origin than the one that it was given.
+    /// Makes the client, which reaches no other origin than the one that it was given.
     pub(crate) fn client(&self) -> Result<Client, Error> {
-        let refused = |reason: String| Error::Address { url: self.name.clone(), reason };
         let origin = self.url.origin();
         // Servers on Starlette redirect between `/mcp` and `/mcp/`.
         let redirects = Policy::custom(move |attempt| {
@@ -87,24 +173,40 @@ impl McpEndpoint {
             let follows = keeps_method && attempt.url().origin() == origin && attempt.previous().len() < 4;
             if follows { attempt.follow() } else { attempt.stop() }
         });
-        let mut builder = Client::builder()
+        let tls = self.tls().map_err(|reason| self.refused(reason))?;
+        let builder = Client::builder()
             .connect_timeout(CONNECT_LIMIT)
             .redirect(redirects)
-            .tls_version_min(tls::Version::TLS_1_3);
-        if is_local(&self.url) {
-            builder = builder.no_proxy();
-        }
-        if let Some(ca) = &self.ca {
-            let pem = std::fs::read(ca).map_err(|error| refused(format!("{}: {error}", ca.display())))?;
-            let authorities = reqwest::Certificate::from_pem_bundle(&aesp_proto::without_bom(&pem));
-            builder = builder.tls_certs_only(authorities.map_err(|error| refused(error.to_string()))?);
-        }
-        builder.build().map_err(|error| refused(error.to_string()))
+            .tls_backend_preconfigured(tls);
+        let builder = match &self.destinations {
+            Some(destinations) => {
+                destinations.guard(builder, &self.url).map_err(|reason| self.refused(reason))?
+            }
+            None if is_loopback(&self.url) => builder.no_proxy(),
+            None => builder,
+        };
+        builder.build().map_err(|error| self.refused(error.to_string()))
     }
-}
 
-fn is_local(url: &Url) -> bool {
-    matches!(url.host_str(), Some("localhost" | "127.0.0.1" | "[::1]"))
+    /// Reads `ca` again, and returns the TLS configuration for it.
+    fn tls(&self) -> Result<ClientConfig, String> {
+        let endpoint = Endpoint::new(&self.name, self.url.as_str(), CONNECT_LIMIT);
+        let endpoint = Endpoint { ca: self.ca.clone(), tls12: self.tls12, ..endpoint };
+        let material =
+            Material::read(&endpoint)?.trusting(self.ca_pem.as_ref().map(|pem| pem.as_bytes().to_vec()));
+        let fingerprint = material.fingerprint();
+        let mut loaded = self.tls.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(loaded) = &*loaded
+            && loaded.fingerprint == fingerprint
+            && loaded.tls12 == self.tls12
+        {
+            return Ok(loaded.config.clone());
+        }
+        let mut config = material.client()?;
+        config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
+        *loaded = Some(LoadedTls { fingerprint, tls12: self.tls12, config: config.clone() });
+        Ok(config)
+    }
 }
 
 impl Upstream {
