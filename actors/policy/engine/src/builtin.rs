@@ -76,10 +76,14 @@ fn of_every_tenant() -> Vec<Role> {
         ),
         role(
             "operator",
-            "Looks after Runtimes, sessions and alerts, and settles calls with an unknown outcome.",
+            "Looks after Runtimes, servers, sessions and alerts, and settles calls with an unknown outcome.",
             vec![grant(
                 [
                     "runtime.*",
+                    "server.list",
+                    "server.read",
+                    "server.logs",
+                    "server.restart",
                     "session.list",
                     "session.destroy",
                     "session.history",

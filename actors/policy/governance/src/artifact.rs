@@ -30,11 +30,13 @@ pub enum Sort {
     Override,
     /// That somebody gets a tool or role that it asked for.
     Access,
+    /// That an MCP server is added, changed or removed.
+    Server,
 }
 
 impl Sort {
     /// Every sort.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::Contract,
         Self::Role,
         Self::Policy,
@@ -44,6 +46,7 @@ impl Sort {
         Self::Call,
         Self::Override,
         Self::Access,
+        Self::Server,
     ];
 
     /// Returns what it is to change this setting of a tenant.
@@ -65,6 +68,7 @@ impl Sort {
             Self::Call => "call",
             Self::Override => "override",
             Self::Access => "access",
+            Self::Server => "server",
         }
     }
 }
@@ -91,7 +95,7 @@ impl FromStr for Sort {
 pub struct Artifact {
     /// What it is.
     pub sort: Sort,
-    /// What conditions of workflows name: the tool, the role, the setting, the policy or the workflow.
+    /// What conditions of workflows name: the tool, the role, the setting, the policy, the workflow or the server.
     pub name: String,
     /// Distinguishes it from all others of its sort, for people too.
     pub id: String,

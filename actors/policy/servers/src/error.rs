@@ -36,6 +36,11 @@ pub enum Error {
     Store(#[from] aesp_storage::Error),
 }
 
+/// Returns the refusal of a request, with what to do about it.
+pub(crate) fn invalid<T>(problem: impl Into<String>, remedy: impl Into<String>) -> Result<T, Error> {
+    Err(Error::Invalid { problem: problem.into(), remedy: remedy.into() })
+}
+
 impl Error {
     /// Returns the stable code.
     #[must_use]

@@ -4,13 +4,24 @@
 //! which no view holds. Its contracts are in the catalogue, with the tag `server:NAME`.
 
 mod changes;
+mod definition;
 mod error;
+mod plan;
+mod program;
+mod remote;
+mod secret_text;
 mod secrets;
 mod server;
 mod servers;
+mod state;
+#[cfg(test)]
+mod tests;
 
-pub use changes::{delete, get};
+pub use changes::{Change, delete, get, restart};
+pub use definition::check_name;
 pub use error::Error;
+pub use plan::Plan;
 pub use secrets::assignment;
 pub use server::{Isolation, Server, TAG_PREFIX, names_in, tag};
 pub use servers::{Servers, Update};
+pub use state::{Condition, condition};

@@ -15,6 +15,12 @@ pub(crate) struct Secrets {
     pub(crate) values: BTreeMap<String, String>,
 }
 
+impl Secrets {
+    pub(crate) fn has(&self, name: &str) -> bool {
+        self.values.contains_key(name)
+    }
+}
+
 impl Row for Secrets {
     const KIND: Kind = Kind::SERVER_SECRETS;
     type Key = Blind;

@@ -1,5 +1,6 @@
 use std::{collections::BTreeSet, sync::Arc};
 
+use aesp_proto::TenantId;
 use aesp_storage::{Blind, Changes, Mark, Transaction};
 use rpds::{HashTrieMapSync, RedBlackTreeMapSync};
 
@@ -13,7 +14,7 @@ pub struct Servers {
     by_key: HashTrieMapSync<Blind, Arc<Server>>,
     /// The names of the servers that have each prefix.
     by_prefix: HashTrieMapSync<String, BTreeSet<String>>,
-    pub(crate) mark: Option<Mark>,
+    mark: Option<Mark>,
 }
 
 /// The rows that lead from one snapshot of [`Servers`] to the next.
@@ -82,6 +83,16 @@ impl Servers {
         }
         next.mark = Some(update.mark);
         next
+    }
+
+    /// Returns the servers as a transaction sees them. It reads only what has changed since this snapshot.
+    pub(crate) async fn current(
+        &self,
+        tx: &Transaction,
+        tenant: TenantId,
+    ) -> Result<Self, aesp_storage::Error> {
+        let changes = tx.changes_since(tenant, self.mark).await?;
+        Ok(self.updated(Update::read(tx, &changes).await?))
     }
 
     fn insert(&mut self, key: Blind, server: Arc<Server>) {

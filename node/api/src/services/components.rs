@@ -8,8 +8,8 @@ use super::{
     Base, access, access_evaluation::AccessEvaluation, access_report, agent, alerts, approval_links, audit,
     audit_sinks, authentication, authorization, backup, catalog, cluster, compliance, configuration, cost,
     credentials, directory, governance, identity, keys, lifecycle, lint, pki, platform_log, policy, privacy,
-    providers, registry, retention, reviews, runtime, saml::Saml, scim, separation, session_history, tenant,
-    threat,
+    providers, registry, retention, reviews, runtime, saml::Saml, scim, separation, servers, session_history,
+    tenant, threat,
 };
 
 /// The call path.
@@ -307,6 +307,10 @@ impl Components {
 
     pub fn separation_service(&self) -> separation::Separations {
         separation::Separations { base: self.base.clone() }
+    }
+
+    pub fn servers_service(&self) -> servers::Servers {
+        servers::Servers { base: self.base.clone(), runtimes: self.calls.runtimes.clone() }
     }
 
     pub fn session_history_service(&self) -> session_history::SessionHistories {

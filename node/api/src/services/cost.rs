@@ -14,10 +14,14 @@ use aesp_proto::{
     warning,
 };
 use aesp_runtime::Runtimes;
-use serde_json::{Value, json};
+use serde_json::json;
 use tonic::{Request, Response, Status};
 
-use super::{Base, enter, governed::known, limit, parse};
+use super::{
+    Base, enter,
+    governed::{content, known},
+    limit, parse,
+};
 
 /// What calls cost, and what they may.
 pub struct Cost {
@@ -50,19 +54,6 @@ fn assignments(
         next_cursor.clone_from(&assignments[limit - 1].principal_id);
     }
     Ok(v1::ListCostAssignmentsResponse { assignments, next_cursor })
-}
-
-/// Returns what approvers see of a change, and what its approval is for.
-fn content(name: &str, message: &impl prost::Message) -> Result<Value, Error> {
-    let descriptor = aesp_proto::descriptors().get_message_by_name(&format!("aesp.v1.{name}"));
-    let descriptor = descriptor.ok_or_else(|| Error::internal("the message is unknown"))?;
-    let dynamic = prost_reflect::DynamicMessage::decode(descriptor, &*message.encode_to_vec())
-        .map_err(Error::internal)?;
-    let options = prost_reflect::SerializeOptions::new().use_proto_field_name(true);
-    let mut value =
-        dynamic.serialize_with_options(serde_json::value::Serializer, &options).map_err(Error::internal)?;
-    value.sort_all_objects();
-    Ok(value)
 }
 
 impl Cost {

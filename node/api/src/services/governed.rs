@@ -10,7 +10,10 @@ use aesp_storage::Transaction;
 use futures::{FutureExt as _, future::BoxFuture};
 use serde_json::{Value, json};
 
-use super::{Base, base::Body};
+use super::{
+    Base,
+    base::{Body, Fields},
+};
 
 /// What may need an approval, each with its content for those who decide.
 pub(crate) type Wanted = Vec<(Artifact, Value)>;
@@ -48,6 +51,26 @@ impl Base {
         W: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<Wanted, Error>> + Send + Sync + 'static,
         F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync + 'static,
     {
+        let committed = self.commit_governed_noting(granted, resource, wanted, move |tx| {
+            let done = body(tx);
+            Box::pin(async move { Ok((Fields::new(), done.await?)) })
+        });
+        committed.await
+    }
+
+    /// As [`Base::commit_governed`], with fields in the record that only the transaction knows.
+    pub(super) async fn commit_governed_noting<T, W, F>(
+        &self,
+        granted: &Granted,
+        resource: String,
+        wanted: W,
+        body: F,
+    ) -> Result<T, Error>
+    where
+        T: Send + 'static,
+        W: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<Wanted, Error>> + Send + Sync + 'static,
+        F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<(Fields, T), Error>> + Send + Sync + 'static,
+    {
         let tenant = granted.tenant();
         let now = self.clock.now();
         let wanted = Arc::new(wanted);
@@ -63,11 +86,11 @@ impl Base {
                         taken.push(id.to_string());
                     }
                 }
-                let mut fields = Vec::new();
+                let (mut fields, value) = body(tx).await?;
                 if !taken.is_empty() {
                     fields.push(("approval_id".to_owned(), taken.join("; ")));
                 }
-                Ok((fields, body(tx).await?))
+                Ok((fields, value))
             })
         });
         match changed.boxed().await {
@@ -170,6 +193,19 @@ pub(crate) fn known(
 /// Returns a change whose content may be shown to those who decide.
 pub(crate) fn change(sort: Sort, name: &str, id: String, content: Value) -> (Artifact, Value) {
     (Artifact::change(sort, name, id, content.to_string().as_bytes()), content)
+}
+
+/// Returns what approvers see of the message `aesp.v1.NAME`, and what its approval is for.
+pub(crate) fn content(name: &str, message: &impl prost::Message) -> Result<Value, Error> {
+    let descriptor = aesp_proto::descriptors().get_message_by_name(&format!("aesp.v1.{name}"));
+    let descriptor = descriptor.ok_or_else(|| Error::internal("the message is unknown"))?;
+    let dynamic = prost_reflect::DynamicMessage::decode(descriptor, &*message.encode_to_vec())
+        .map_err(Error::internal)?;
+    let options = prost_reflect::SerializeOptions::new().use_proto_field_name(true);
+    let mut value =
+        dynamic.serialize_with_options(serde_json::value::Serializer, &options).map_err(Error::internal)?;
+    value.sort_all_objects();
+    Ok(value)
 }
 
 /// Makes a change that weakens a compliance profile need an approval even without a workflow, and shows its approvers why.

@@ -57,6 +57,7 @@ mod runtime;
 mod saml;
 mod scim;
 mod separation;
+mod servers;
 mod session_history;
 mod tenant;
 mod threat;
@@ -90,8 +91,8 @@ use aesp_proto::v1::{
     runtime_registry_service_server::RuntimeRegistryServiceServer,
     runtime_service_server::RuntimeServiceServer, saml_service_server::SamlServiceServer,
     scim_service_server::ScimServiceServer, separation_of_duty_service_server::SeparationOfDutyServiceServer,
-    session_history_service_server::SessionHistoryServiceServer, tenant_service_server::TenantServiceServer,
-    threat_service_server::ThreatServiceServer,
+    server_service_server::ServerServiceServer, session_history_service_server::SessionHistoryServiceServer,
+    tenant_service_server::TenantServiceServer, threat_service_server::ThreatServiceServer,
 };
 use tonic::{codec::CompressionEncoding, service::Routes};
 
@@ -122,6 +123,7 @@ pub fn routes(components: &Components, message_bytes: usize) -> Routes {
         .add_service(limited!(AgentServiceServer::new(components.agent_service())))
         .add_service(limited!(RuntimeServiceServer::new(components.runtime_service())))
         .add_service(limited!(CatalogServiceServer::new(components.catalog_service())))
+        .add_service(limited!(ServerServiceServer::new(components.servers_service())))
         .add_service(limited!(EnterpriseAuthorizationServiceServer::new(components.authorization_service())))
         .add_service(limited!(EnterpriseConfigurationServiceServer::new(components.configuration_service())))
         .add_service(limited!(EnterpriseIdentityServiceServer::new(components.identity_service())))

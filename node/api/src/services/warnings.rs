@@ -273,7 +273,14 @@ fn is_missing(reference: &Reference, known: &[&str]) -> bool {
 /// Returns the names in a workflow's conditions, if they can only be those of tools or roles.
 fn condition_references(view: &View, workflow: &Workflow) -> BTreeSet<Reference> {
     let is_for = |sorts: &[Sort]| sorts.iter().any(|sort| workflow.sorts.contains(sort));
-    if is_for(&[Sort::Policy, Sort::Configuration, Sort::Budget, Sort::Workflow, Sort::Override]) {
+    if is_for(&[
+        Sort::Policy,
+        Sort::Configuration,
+        Sort::Budget,
+        Sort::Workflow,
+        Sort::Override,
+        Sort::Server,
+    ]) {
         return BTreeSet::new();
     }
     let of_tools = is_for(&[Sort::Contract, Sort::Call, Sort::Access]);

@@ -1,0 +1,139 @@
+//! Works out what a change makes of a server, and which of its secrets it keeps. No I/O.
+
+use std::collections::BTreeSet;
+
+use aesp_proto::{TenantId, v1};
+use aesp_storage::{Blind, Kind, Transaction};
+use zeroize::Zeroizing;
+
+use crate::{
+    Change, Error, Server, definition,
+    error::invalid,
+    program,
+    secret_text::{is_secret_name, placeholders},
+    secrets::Secrets,
+};
+
+/// A checked change of one server.
+#[derive(Debug)]
+pub struct Plan {
+    pub(crate) name: String,
+    /// The server as it is stored; absent for a new one.
+    pub before: Option<Server>,
+    pub(crate) definition: v1::ServerDefinition,
+    pub(crate) secrets: Secrets,
+    /// The names of the secrets that are new or get another value.
+    pub secrets_set: Vec<String>,
+    /// The names of those that are removed, on request or because the server moves.
+    pub secrets_removed: Vec<String>,
+}
+
+impl Plan {
+    pub(crate) fn new(change: &Change, before: Option<Server>, stored: &Secrets) -> Result<Self, Error> {
+        let old = before.as_ref().map(|server| &server.definition);
+        let asked = change.definition.as_ref().or(old).cloned().unwrap_or_default();
+        let definition = definition::normalised(asked);
+        let given = given_secrets(change, &definition, stored);
+        let mut secrets = without_removed(change, &definition, stored, &given)?;
+        if old.is_some_and(|old| moves(old, &definition) || steers(&given, stored, &definition)) {
+            secrets = Secrets::default();
+        }
+        secrets.values.extend(given.values.clone());
+        definition::check(&change.name, &definition, &secrets)?;
+        if let Some(program) = &definition.program {
+            program::check_placeholders(program, &definition, &secrets, stored)?;
+        }
+        let set = secrets.values.iter().filter(|(name, value)| stored.values.get(*name) != Some(*value));
+        let secrets_set = set.map(|(name, _)| name.clone()).collect();
+        let secrets_removed = stored.values.keys().filter(|name| !secrets.has(name)).cloned().collect();
+        Ok(Self { name: change.name.clone(), before, definition, secrets, secrets_set, secrets_removed })
+    }
+
+    /// Returns the definition that the server gets.
+    #[must_use]
+    pub fn definition(&self) -> &v1::ServerDefinition {
+        &self.definition
+    }
+
+    /// Returns the stored server if the change leaves it as it is.
+    #[must_use]
+    pub fn unchanged(&self) -> Option<&Server> {
+        let same_secrets = self.secrets_set.is_empty() && self.secrets_removed.is_empty();
+        self.before.as_ref().filter(|before| same_secrets && before.definition == self.definition)
+    }
+
+    /// Returns a keyed digest of the secrets that the server gets. An approval is bound to it, and it is of no use for guessing them.
+    ///
+    /// # Errors
+    /// [`Error::Store`].
+    pub async fn secrets_digest(&self, tx: &Transaction, tenant: TenantId) -> Result<Blind, Error> {
+        let json = Zeroizing::new(serde_json::to_string(&self.secrets).expect("a map of strings is JSON"));
+        Ok(tx.blind(tenant, Kind::SERVER_SECRETS, &json).await?)
+    }
+}
+
+/// Returns the name under which a secret is stored: the letter case of a header doesn't count.
+fn stored_name<'a>(name: &'a str, definition: &v1::ServerDefinition, stored: &'a Secrets) -> &'a str {
+    let Some(remote) = &definition.remote else { return name };
+    if stored.has(name) || placeholders(&remote.url).any(|used| used == name) {
+        return name;
+    }
+    stored.values.keys().map(String::as_str).find(|known| known.eq_ignore_ascii_case(name)).unwrap_or(name)
+}
+
+fn given_secrets(change: &Change, definition: &v1::ServerDefinition, stored: &Secrets) -> Secrets {
+    let mut given = Secrets::default();
+    for (name, value) in &change.secrets.values {
+        // A value that was read from a file ends with a line break, which no header can have.
+        let value = if definition.remote.is_some() { value.trim() } else { value.as_str() };
+        given.values.insert(stored_name(name, definition, stored).to_owned(), value.to_owned());
+    }
+    given
+}
+
+fn without_removed(
+    change: &Change,
+    definition: &v1::ServerDefinition,
+    stored: &Secrets,
+    given: &Secrets,
+) -> Result<Secrets, Error> {
+    let mut kept = stored.clone();
+    for name in &change.remove_secrets {
+        let name = stored_name(name, definition, stored);
+        if !stored.has(name) {
+            let remedy = format!("aesp server show {} lists its secrets", change.name);
+            return invalid("remove_secrets names a secret that the server doesn't have", remedy);
+        }
+        if given.has(name) {
+            return invalid(format!("the secret {name} is both set and removed"), "do one of the two");
+        }
+        kept.values.remove(name);
+    }
+    Ok(kept)
+}
+
+/// Returns whether the new definition could send the secrets somewhere that the old one could not.
+///
+/// INVARIANT: whoever may update a server can't read its stored secrets by pointing it at something of their own.
+fn moves(old: &v1::ServerDefinition, new: &v1::ServerDefinition) -> bool {
+    let reaches_more_bridges = old.labels.iter().any(|(name, value)| new.labels.get(name) != Some(value));
+    if reaches_more_bridges {
+        return true;
+    }
+    if let (Some(old), Some(new)) = (&old.remote, &new.remote) {
+        return old.url != new.url || old.ca_pem != new.ca_pem;
+    }
+    let (Some(was), Some(is)) = (&old.program, &new.program) else { return true };
+    let caller_sets_variable = new.credential_in != old.credential_in
+        && !new.credential_in.is_empty()
+        && !is_secret_name(&new.credential_in);
+    was.command != is.command || was.env != is.env || was.folder != is.folder || caller_sets_variable
+}
+
+/// Returns whether a new secret could make a program do something else, as one named `NODE_OPTIONS` or `HTTPS_PROXY` would.
+fn steers(given: &Secrets, stored: &Secrets, definition: &v1::ServerDefinition) -> bool {
+    let Some(program) = &definition.program else { return false };
+    let in_arguments: BTreeSet<&str> = program.command.iter().flat_map(|word| placeholders(word)).collect();
+    let mut added = given.values.keys().filter(|name| !stored.has(name));
+    added.any(|name| !is_secret_name(name) || in_arguments.contains(name.as_str()))
+}

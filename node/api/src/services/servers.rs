@@ -1,0 +1,119 @@
+//! A tenant's MCP servers.
+
+mod change;
+mod show;
+
+use aesp_proto::{
+    Error,
+    v1::{self, server_service_server::ServerService},
+};
+use aesp_runtime::Runtimes;
+use futures::FutureExt as _;
+use tonic::{Request, Response, Status};
+
+use super::{Base, enter};
+
+/// The servers' definitions, and what their bridges report of them.
+pub struct Servers {
+    pub(super) base: Base,
+    pub(super) runtimes: Runtimes,
+}
+
+/// Returns a server's name for the audit log. What can't be a name may be a URL with a secret.
+fn resource(name: &str) -> String {
+    if aesp_servers::check_name(name).is_ok() { aesp_servers::tag(name) } else { "server".to_owned() }
+}
+
+impl ServerService for Servers {
+    async fn create_server(
+        &self,
+        request: Request<v1::CreateServerRequest>,
+    ) -> Result<Response<v1::Server>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let server = self.store(&granted, entry.message.into()).boxed().await?;
+        Ok(Response::new(self.describe_changed(granted.tenant(), &server).boxed().await?))
+    }
+
+    async fn get_server(
+        &self,
+        request: Request<v1::GetServerRequest>,
+    ) -> Result<Response<v1::Server>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let name = entry.message.name;
+        let found = self.show(granted.tenant(), &name).boxed().await;
+        self.base.was_read(&granted, resource(&name), found.as_ref().err().map(Error::code)).await?;
+        Ok(Response::new(found?))
+    }
+
+    async fn list_servers(
+        &self,
+        request: Request<v1::ListServersRequest>,
+    ) -> Result<Response<v1::ListServersResponse>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let page = entry.message.page.unwrap_or_default();
+        let listed = self.list(granted.tenant(), &page).boxed().await;
+        self.base.was_read(&granted, "servers".to_owned(), listed.as_ref().err().map(Error::code)).await?;
+        Ok(Response::new(listed?))
+    }
+
+    async fn update_server(
+        &self,
+        request: Request<v1::UpdateServerRequest>,
+    ) -> Result<Response<v1::Server>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        self.check_defined(&granted, &entry.message.name).boxed().await?;
+        let server = self.store(&granted, entry.message.into()).boxed().await?;
+        Ok(Response::new(self.describe_changed(granted.tenant(), &server).boxed().await?))
+    }
+
+    async fn upgrade_server(
+        &self,
+        request: Request<v1::UpgradeServerRequest>,
+    ) -> Result<Response<v1::UpgradeServerResponse>, Status> {
+        let entry = enter(request)?;
+        self.base.grant(&entry, &entry.message.tenant_id).await?;
+        Err(Status::unimplemented("UpgradeServer"))
+    }
+
+    async fn restart_server(
+        &self,
+        request: Request<v1::RestartServerRequest>,
+    ) -> Result<Response<v1::Server>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let tenant = granted.tenant();
+        let name = entry.message.name;
+        self.check_defined(&granted, &name).boxed().await?;
+        let restarted = self.base.change(&granted, resource(&name), move |tx| {
+            let name = name.clone();
+            Box::pin(async move { Ok(aesp_servers::restart(tx, tenant, &name).await?) })
+        });
+        let server = restarted.await?;
+        Ok(Response::new(self.describe_changed(tenant, &server).boxed().await?))
+    }
+
+    async fn get_server_logs(
+        &self,
+        request: Request<v1::GetServerLogsRequest>,
+    ) -> Result<Response<v1::GetServerLogsResponse>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let name = entry.message.name;
+        let found = self.logs(granted.tenant(), &name).boxed().await;
+        self.base.was_read(&granted, resource(&name), found.as_ref().err().map(Error::code)).await?;
+        Ok(Response::new(v1::GetServerLogsResponse { statuses: found? }))
+    }
+
+    async fn delete_server(
+        &self,
+        request: Request<v1::DeleteServerRequest>,
+    ) -> Result<Response<v1::DeleteServerResponse>, Status> {
+        let entry = enter(request)?;
+        self.base.grant(&entry, &entry.message.tenant_id).await?;
+        Err(Status::unimplemented("DeleteServer"))
+    }
+}

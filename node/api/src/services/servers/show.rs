@@ -1,0 +1,135 @@
+//! Describes servers: their rows, joined with what the bridges of all nodes report and with their contracts.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use aesp_catalog::{MAX_PAGE_BYTES, Status};
+use aesp_proto::{
+    Error, TenantId,
+    v1::{self, ServerState, ServerStatus},
+};
+use aesp_servers::Server;
+use prost::Message as _;
+
+use super::Servers;
+use crate::services::limit;
+
+impl Servers {
+    pub(super) async fn show(&self, tenant: TenantId, name: &str) -> Result<v1::Server, Error> {
+        let statuses = self.logs(tenant, name).await?;
+        let view = self.base.views.get(tenant).await?;
+        let server = view.servers.get(name).map(|server| &**server);
+        let mut described = [self.describe(tenant, name, server, statuses).await?];
+        self.find_silent_bridges(tenant, &mut described).await?;
+        let [described] = described;
+        Ok(described)
+    }
+
+    /// Describes a server as a change has left it.
+    pub(super) async fn describe_changed(
+        &self,
+        tenant: TenantId,
+        server: &Server,
+    ) -> Result<v1::Server, Error> {
+        let statuses = self.statuses(tenant, &server.name).await;
+        self.describe(tenant, &server.name, Some(server), statuses).await
+    }
+
+    /// Returns a page of the servers that have a row, a contract or a bridge, by name.
+    pub(super) async fn list(
+        &self,
+        tenant: TenantId,
+        page: &v1::Page,
+    ) -> Result<v1::ListServersResponse, Error> {
+        let mut reported = BTreeMap::<String, Vec<ServerStatus>>::new();
+        for status in self.runtimes.server_statuses(tenant).await {
+            reported.entry(status.name.clone()).or_default().push(status);
+        }
+        let view = self.base.views.get(tenant).await?;
+        let mut names = self.base.listings.servers(&self.base.store, tenant).await?;
+        names.extend(view.servers.iter().map(|server| server.name.clone()));
+        names.extend(reported.keys().cloned());
+        let mut listed = v1::ListServersResponse::default();
+        let mut bytes = 0;
+        for name in names.iter().filter(|name| **name > page.cursor) {
+            if listed.servers.len() >= limit(page) || bytes > MAX_PAGE_BYTES {
+                listed.next_cursor = listed.servers.last().map(|last| last.name.clone()).unwrap_or_default();
+                break;
+            }
+            let server = view.servers.get(name).map(|server| &**server);
+            let described =
+                self.describe(tenant, name, server, reported.remove(name).unwrap_or_default()).await?;
+            bytes += described.encoded_len();
+            listed.servers.push(described);
+        }
+        self.find_silent_bridges(tenant, &mut listed.servers).await?;
+        Ok(listed)
+    }
+
+    /// Returns a server's state at each bridge, with the lines of its standard error.
+    pub(super) async fn logs(&self, tenant: TenantId, name: &str) -> Result<Vec<ServerStatus>, Error> {
+        aesp_servers::check_name(name)?;
+        let statuses = self.statuses(tenant, name).await;
+        let is_defined = self.base.views.get(tenant).await?.servers.get(name).is_some();
+        if statuses.is_empty() && !is_defined && !self.is_tagged(tenant, name).await? {
+            return Err(aesp_servers::Error::NotFound(name.to_owned()).into());
+        }
+        Ok(statuses)
+    }
+
+    /// Returns whether a draft or a contract in service has the server's tag.
+    pub(super) async fn is_tagged(&self, tenant: TenantId, name: &str) -> Result<bool, Error> {
+        let versions = self.base.listings.of_server(&self.base.store, tenant, name).await?;
+        Ok(versions.iter().any(|version| version.status != Status::Retired))
+    }
+
+    async fn statuses(&self, tenant: TenantId, name: &str) -> Vec<ServerStatus> {
+        let mut statuses = self.runtimes.server_statuses(tenant).await;
+        statuses.retain(|status| status.name == name);
+        statuses
+    }
+
+    async fn describe(
+        &self,
+        tenant: TenantId,
+        name: &str,
+        server: Option<&Server>,
+        mut statuses: Vec<ServerStatus>,
+    ) -> Result<v1::Server, Error> {
+        // They take the permission `server.logs`.
+        statuses.iter_mut().for_each(|status| status.log_lines.clear());
+        let mut described = match server {
+            Some(server) => server.to_wire(tenant),
+            None => {
+                v1::Server { name: name.to_owned(), tenant_id: tenant.to_string(), ..v1::Server::default() }
+            }
+        };
+        let condition = aesp_servers::condition(name, server, &statuses);
+        described.set_state(condition.state);
+        described.cause = condition.cause;
+        described.statuses = statuses;
+        Ok(described)
+    }
+
+    /// Marks a file's server as serving if a Runtime offers its tools without reporting on it: one of an earlier release, or of
+    /// several tenants.
+    async fn find_silent_bridges(&self, tenant: TenantId, servers: &mut [v1::Server]) -> Result<(), Error> {
+        let is_in_file = |server: &v1::Server| {
+            server.definition.as_ref().is_none_or(|known| known.remote.is_none() && known.program.is_none())
+        };
+        let unreported = servers.iter_mut().filter(|server| server.statuses.is_empty() && is_in_file(server));
+        let unreported: Vec<&mut v1::Server> = unreported.collect();
+        if unreported.is_empty() {
+            return Ok(());
+        }
+        let connected = self.runtimes.list_everywhere(Some(tenant)).await;
+        let offered: BTreeSet<String> = connected.into_iter().flat_map(|runtime| runtime.tools).collect();
+        for server in unreported {
+            let versions = self.base.listings.of_server(&self.base.store, tenant, &server.name).await?;
+            if versions.iter().any(|one| offered.contains(&format!("{}@{}", one.name, one.version))) {
+                server.set_state(ServerState::Serving);
+                server.cause.clear();
+            }
+        }
+        Ok(())
+    }
+}
