@@ -11,6 +11,7 @@ use std::{collections::VecDeque, sync::Arc, time::Duration};
 use aesp_cluster::Fence;
 use aesp_proto::{DispatchId, Error, ErrorCode, v1::StreamChunk};
 use aesp_runtime::{Attempt, Dispatch, Enclosed, Holder, Lost, LostReason, Priority, Revisions, Update};
+use aesp_servers::Server;
 use aesp_session::Memory;
 use aesp_trace::TraceContext;
 use tokio::{
@@ -23,6 +24,7 @@ use self::masked::Held;
 use crate::{
     Calls, View,
     ending::Ending,
+    isolation,
     permitted::Permitted,
     screened::ToolOutput,
     streamed::{Part, Parts, Streamed},
@@ -84,15 +86,16 @@ impl Running<'_> {
             if let Err(error) = self.permitted.recheck(self.calls).await {
                 return (self.ended(error), None);
             }
-            let order = self.order(enclosed);
+            let validated = &self.permitted.validated;
+            let server = match self.calls.server_of(&validated.admitted.view, validated.contract.contract()).await {
+                Ok(server) => server,
+                Err(error) => return (self.ended(error), None),
+            };
+            let order = self.order(enclosed, server.as_deref());
             let revisions = order.revisions;
             let attempt = match self.calls.runtimes().dispatch(order) {
                 Ok(attempt) => attempt,
-                // The Runtimes of a node that has gone are on their way to another.
-                Err(aesp_runtime::Error::NoRuntime { .. })
-                    if wait_until.is_some_and(|until| Instant::now() < until)
-                        && !self.cancel.is_cancelled() =>
-                {
+                Err(error) if self.waits_out(&error, wait_until) => {
                     tokio::time::sleep(LOOK_AGAIN).await;
                     continue;
                 }
@@ -134,6 +137,17 @@ impl Running<'_> {
         }
     }
 
+    /// Returns whether a call that no Runtime took waits for one that is on its way to another node.
+    fn waits_out(&self, error: &aesp_runtime::Error, wait_until: Option<Instant>) -> bool {
+        let until = match error {
+            aesp_runtime::Error::NoRuntime { .. } => wait_until,
+            // After some seconds the key moves to another Runtime.
+            aesp_runtime::Error::Reconnecting => Some(self.permitted.validated.deadline),
+            _ => None,
+        };
+        until.is_some_and(|until| Instant::now() < until) && !self.cancel.is_cancelled()
+    }
+
     /// Looks for permissions newer than these: this node may know of them already, or another knew of them first.
     async fn renew(&self, revisions: Revisions) -> Result<(), Error> {
         let views = self.calls.views();
@@ -156,11 +170,10 @@ impl Running<'_> {
         Ok(())
     }
 
-    fn order(&self, enclosed: Enclosed) -> Dispatch {
+    fn order(&self, enclosed: Enclosed, server: Option<&Server>) -> Dispatch {
         let validated = &self.permitted.validated;
         let admitted = &validated.admitted;
         let contract = validated.contract.contract();
-        let server = admitted.view.servers.of_tags(contract.tags());
         Dispatch {
             id: self.dispatch,
             tenant: admitted.caller.tenant(),
@@ -179,6 +192,7 @@ impl Running<'_> {
             enclosed: Enclosed {
                 traceparent: self.trace.map(|trace| trace.traceparent()).unwrap_or_default(),
                 server: server.map(|server| server.name.clone()).unwrap_or_default(),
+                instance: server.and_then(|server| isolation::instance(server, &admitted.session)),
                 ..enclosed
             },
         }

@@ -58,6 +58,7 @@ mod held;
 mod inspected;
 mod inspection;
 mod invoke;
+mod isolation;
 mod kept;
 mod late;
 mod listed;

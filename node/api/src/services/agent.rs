@@ -199,6 +199,7 @@ impl agent_service_server::AgentService for Agent {
         let ended = self.sessions.destroy(info.tenant, info.id, force, origin(&granted)).await;
         let resource = format!("session:{}", info.id);
         let ended = self.base.settled(&granted, EventType::SessionDestroyed, &resource, ended).await?;
+        self.calls.end_instances(info.tenant, info.id);
         let cancelled_calls = u32::try_from(ended).unwrap_or(u32::MAX);
         Ok(Response::new(DestroySessionResponse { cancelled_calls }))
     }
