@@ -87,10 +87,11 @@ impl Running<'_> {
                 return (self.ended(error), None);
             }
             let validated = &self.permitted.validated;
-            let server = match self.calls.server_of(&validated.admitted.view, validated.contract.contract()).await {
-                Ok(server) => server,
-                Err(error) => return (self.ended(error), None),
-            };
+            let server =
+                match self.calls.server_of(&validated.admitted.view, validated.contract.contract()).await {
+                    Ok(server) => server,
+                    Err(error) => return (self.ended(error), None),
+                };
             let order = self.order(enclosed, server.as_deref());
             let revisions = order.revisions;
             let attempt = match self.calls.runtimes().dispatch(order) {

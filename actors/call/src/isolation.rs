@@ -16,8 +16,13 @@ const KEY_BYTES: usize = 16;
 
 impl Calls {
     /// Returns the server of a contract in `view`. One that the platform offers has the platform's server, never the tenant's of that name.
-    pub(crate) async fn server_of(&self, view: &View, contract: &Contract) -> Result<Option<Arc<Server>>, Error> {
-        let is_own = contract.offered_to().is_empty() || view.catalog.owner(contract.name()) == view.tenant.id();
+    pub(crate) async fn server_of(
+        &self,
+        view: &View,
+        contract: &Contract,
+    ) -> Result<Option<Arc<Server>>, Error> {
+        let is_own =
+            contract.offered_to().is_empty() || view.catalog.owner(contract.name()) == view.tenant.id();
         if is_own {
             return Ok(view.servers.of_tags(contract.tags()).cloned());
         }
@@ -59,8 +64,11 @@ fn session_key(tenant: TenantId, session: SessionId, server: &str) -> Arc<str> {
 }
 
 fn key(kind: u8, tenant: TenantId, id: &[u8; 16], server: &str) -> Arc<str> {
-    let digest =
-        Sha256::new_with_prefix([kind]).chain_update(tenant.as_bytes()).chain_update(id).chain_update(server).finalize();
+    let digest = Sha256::new_with_prefix([kind])
+        .chain_update(tenant.as_bytes())
+        .chain_update(id)
+        .chain_update(server)
+        .finalize();
     HEXLOWER.encode(&digest[..KEY_BYTES]).into()
 }
 

@@ -10,9 +10,9 @@ use tracing::{info, warn};
 
 use crate::{
     Error, Exchange, Upstream,
+    instances::Instances,
     names::Names,
     pass::tool,
-    personal::Personal,
     selection::{Offered, Selection},
     server::{End, Server},
     supervisor::Supervisor,
@@ -77,8 +77,8 @@ pub(crate) struct Line {
     pub(crate) shared: watch::Receiver<Option<End>>,
     /// Notified by calls that wait for the server.
     pub(crate) wanted: Arc<Notify>,
-    /// The servers of those who bring a credential.
-    pub(crate) personal: Option<Personal>,
+    /// The instances of single callers.
+    pub(crate) instances: Instances,
     pub(crate) tracer: Tracer,
 }
 
@@ -139,17 +139,16 @@ impl Bridge {
                 }
             };
             let line = watch::Sender::new(server.as_ref().map(Server::end));
-            let shown_in = options.shown_in.clone();
-            let personal = shown_in.map(|shown_in| Personal::new(&options, shown_in));
+            let instances = Instances::new(&options);
             let way =
-                Line { shared: line.subscribe(), wanted: Arc::default(), personal, tracer: tracer.clone() };
+                Line { shared: line.subscribe(), wanted: Arc::default(), instances, tracer: tracer.clone() };
             runtime = runtime.tools(offered.iter().map(|(name, behind)| tool(name, behind, way.clone())));
             begun.push(Begun { options, server, offered, line, way });
         }
         if begun.iter().all(|begun| begun.server.is_none()) {
             return Err(failed.unwrap_or(Error::NoCommand));
         }
-        let runtime = runtime.metadata("bridge", "mcp").build()?;
+        let runtime = runtime.metadata("bridge", "mcp").instances().build()?;
         let supervised = |(number, begun): (usize, Begun)| {
             let Begun { options, server, offered, line, way } = begun;
             let handle = runtime.handle();
@@ -179,7 +178,14 @@ impl Bridge {
             drop(stopping);
             outcome
         };
-        let all = servers.into_iter().map(|(supervisor, server)| supervisor.supervise(server, stop.clone()));
+        let all = servers.into_iter().map(|(supervisor, server)| {
+            let instances = supervisor.way.instances.clone();
+            let supervised = supervisor.supervise(server, stop.clone());
+            async move {
+                supervised.await;
+                instances.stop().await;
+            }
+        });
         let (outcome, _) = tokio::join!(serving, join_all(all));
         outcome.map_err(Error::from)
     }

@@ -135,15 +135,17 @@ impl Pinned {
         })
     }
 
-    /// Returns our end of the line to the server: the caller's own, if the server takes callers' credentials.
+    /// Returns our end of the line to the server: the caller's own instance, if the call has a key or a credential.
     async fn server(&self, context: &CallContext) -> Result<End, ToolFailure> {
-        if let Some(personal) = &self.line.personal {
+        let instances = &self.line.instances;
+        match (instances.takes_credentials(), context.credential.is_some()) {
             // The shared server only lists the tools: its credential is not the caller's.
-            let credential = context.credential.as_ref().ok_or_else(|| ToolFailure::new(NO_CREDENTIAL))?;
-            return Box::pin(personal.end(context, credential, &self.behind.shape)).await;
+            (true, false) => return Err(ToolFailure::new(NO_CREDENTIAL)),
+            (false, true) => return Err(ToolFailure::new(NO_CREDENTIAL_IN)),
+            _ => {}
         }
-        if context.credential.is_some() {
-            return Err(ToolFailure::new(NO_CREDENTIAL_IN));
+        if context.instance_key.is_some() || context.credential.is_some() {
+            return Box::pin(instances.end(context, &self.behind.shape)).await;
         }
         let mut shared = self.line.shared.clone();
         let open = |end: &Option<End>| end.as_ref().is_some_and(|end| !end.is_closed());

@@ -10,10 +10,7 @@ use aesp_mcp::{Abilities, listed, shape_of};
 use aesp_sdk::CallContext;
 use futures::FutureExt as _;
 use serde_json::{Value, json};
-use tokio::{
-    sync::{Mutex, OnceCell},
-    time::timeout,
-};
+use tokio::{sync::Mutex, time::timeout};
 
 use crate::{
     Error, Upstream,
@@ -21,7 +18,8 @@ use crate::{
     connection::{Connection, START_LIMIT},
     convert,
     fault::Fault,
-    inventory::Inventory,
+    instances::Lease,
+    inventory::{Inventory, Relist},
     list,
     pass::Outcome,
     question_router::QuestionRouter,
@@ -38,12 +36,12 @@ pub(crate) struct End {
     router: Option<QuestionRouter>,
     workload: Workload,
     /// Keeps a caller's own server for as long as something goes on there.
-    _kept: Option<Arc<OnceCell<Server>>>,
+    _kept: Option<Arc<Lease>>,
 }
 
 impl End {
-    pub(crate) fn keeping(self, server: Arc<OnceCell<Server>>) -> Self {
-        Self { _kept: Some(server), ..self }
+    pub(crate) fn keeping(self, lease: Arc<Lease>) -> Self {
+        Self { _kept: Some(lease), ..self }
     }
 
     pub(crate) fn is_closed(&self) -> bool {
@@ -129,8 +127,8 @@ impl Server {
     }
 
     /// See [`Inventory::has`].
-    pub(crate) async fn has(&self, shape: &str, period: Duration) -> Option<bool> {
-        self.inventory.lock().await.has(self, shape, period).await
+    pub(crate) async fn has(&self, shape: &str, period: Duration, relist: Relist) -> Option<bool> {
+        self.inventory.lock().await.has(self, shape, period, relist).await
     }
 
     /// Returns whether the server has announced a change since the last check.

@@ -1,0 +1,237 @@
+//! A server's instances for single callers: a process or an upstream session for each instance key and credential.
+
+mod life;
+mod pool;
+
+use std::{
+    sync::{Arc, Mutex, MutexGuard, Once, PoisonError},
+    time::Duration,
+};
+
+use aesp_sdk::{CallContext, ToolFailure};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use secrecy::ExposeSecret;
+use sha2::{Digest, Sha256};
+use tokio::{sync::watch, time::Instant};
+use tokio_util::{
+    sync::{CancellationToken, DropGuard},
+    task::{TaskTracker, task_tracker::TaskTrackerToken},
+};
+use tracing::warn;
+
+use self::{
+    life::{Instance, State},
+    pool::{Id, Limits, Pool, Ticket},
+};
+use crate::{BridgeOptions, Exchange, Upstream, inventory::Relist, server::End};
+
+/// What the soft limit of open files is raised to. A remote session takes one or two, and a process four.
+const OPEN_FILES: u64 = 65_536;
+
+/// The instances of one server. Cheap to clone; dropping the last clone ends them.
+#[derive(Clone)]
+pub(crate) struct Instances {
+    shared: Arc<Shared>,
+    _stop: Arc<DropGuard>,
+}
+
+/// What the handle and the instances' tasks share.
+struct Shared {
+    upstream: Upstream,
+    /// The header or variable that gets a caller's credential.
+    shown_in: Option<String>,
+    exchange: Option<Exchange>,
+    look_every: Duration,
+    pool: Mutex<Pool<Arc<Instance>>>,
+    count: watch::Sender<usize>,
+    stop: CancellationToken,
+    tasks: TaskTracker,
+}
+
+/// Keeps an instance from being ended as idle.
+pub(crate) struct Lease {
+    shared: Arc<Shared>,
+    instance: Arc<Instance>,
+    ticket: Ticket,
+    _running: TaskTrackerToken,
+}
+
+impl Drop for Lease {
+    fn drop(&mut self) {
+        self.shared.pool().release(self.ticket, Instant::now());
+    }
+}
+
+impl Instances {
+    /// Starts nothing: an instance starts with its first call.
+    pub(crate) fn new(options: &BridgeOptions) -> Self {
+        let limits = match options.upstream {
+            Upstream::Command(_) => Limits::PROCESSES,
+            Upstream::Http(_) => Limits::SESSIONS,
+        };
+        let stop = CancellationToken::new();
+        let shared = Shared {
+            upstream: options.upstream.clone(),
+            shown_in: options.shown_in.clone(),
+            exchange: options.exchange.clone(),
+            look_every: options.look_every,
+            pool: Mutex::new(Pool::new(limits)),
+            count: watch::Sender::new(0),
+            stop: stop.clone(),
+            tasks: TaskTracker::new(),
+        };
+        Self { shared: Arc::new(shared), _stop: Arc::new(stop.drop_guard()) }
+    }
+
+    /// Returns whether every call must bring its caller's own credential.
+    pub(crate) fn takes_credentials(&self) -> bool {
+        self.shared.shown_in.is_some()
+    }
+
+    /// Returns how many instances run, now and later.
+    pub(crate) fn count(&self) -> watch::Receiver<usize> {
+        self.shared.count.subscribe()
+    }
+
+    /// Ends every instance with its calls, and waits until they are gone. None starts afterwards.
+    pub(crate) async fn stop(&self) {
+        self.shared.stop.cancel();
+        self.shared.tasks.close();
+        self.shared.tasks.wait().await;
+    }
+
+    /// Returns our end of the line to the caller's own instance, if that has what was offered with this shape.
+    pub(crate) async fn end(&self, context: &CallContext, shape: &str) -> Result<End, ToolFailure> {
+        // An instance that turns out to have ended is replaced once.
+        for _ in 0..2 {
+            let lease = Arc::new(self.lease(context)?);
+            if let Some(end) = self.check(&lease, context, shape).await? {
+                return Ok(end.keeping(lease));
+            }
+            self.shared.retire(lease.ticket);
+        }
+        Err(unavailable("your instance of the MCP server has ended"))
+    }
+
+    /// Finds or starts the caller's instance.
+    fn lease(&self, context: &CallContext) -> Result<Lease, ToolFailure> {
+        let shared = &self.shared;
+        if shared.stop.is_cancelled() {
+            return Err(unavailable("the MCP server is being stopped"));
+        }
+        let id = identify(context);
+        let user = context.instance_key.is_some().then_some(context.instance_user.as_str());
+        let mut pool = shared.pool();
+        let (ticket, instance) = match pool.acquire(id) {
+            Some(found) => found,
+            None => {
+                let made_room = pool.make_room(user, Instant::now());
+                if let Some(reclaimed) = made_room.map_err(|full| unavailable(&full.to_string()))? {
+                    reclaimed.retired.cancel();
+                }
+                raise_open_files();
+                let (instance, starting) = Instance::new();
+                let ticket = pool.insert(id, user, Arc::clone(&instance));
+                shared.count.send_replace(pool.len());
+                shared.tasks.spawn(starting.run(Arc::clone(shared), ticket, context));
+                (ticket, instance)
+            }
+        };
+        let running = instance.calls.token();
+        Ok(Lease { shared: Arc::clone(shared), instance, ticket, _running: running })
+    }
+
+    /// Waits until the instance has started, and checks that it has the tool. Returns nothing if it has ended.
+    async fn check(
+        &self,
+        lease: &Lease,
+        context: &CallContext,
+        shape: &str,
+    ) -> Result<Option<End>, ToolFailure> {
+        let has_credential = context.credential.is_some();
+        let state = lease.instance.state.read().await;
+        let server = match &*state {
+            State::Running(server) if !server.end().is_closed() => server,
+            State::Running(_) | State::Stopped => return Ok(None),
+            State::Failed if has_credential => {
+                return Err(unavailable("the MCP server does not start with your credential"));
+            }
+            State::Failed => return Err(unavailable("your instance of the MCP server does not start")),
+        };
+        let end = server.end();
+        if end.continues(context) {
+            return Ok(Some(end));
+        }
+        let relist = if has_credential { Relist::Periodically } else { Relist::WhenMissing };
+        let has = Box::pin(server.has(shape, self.shared.look_every, relist));
+        let program = self.shared.upstream.name();
+        match lease.instance.stopping.run_until_cancelled(has).await.flatten() {
+            Some(true) => Ok(Some(end)),
+            Some(false) => {
+                warn!(program, shape, "a caller's mcp server lacks a tool, or has changed it");
+                let whose = if has_credential { "with your credential" } else { "your instance of" };
+                let message = format!("{whose} the MCP server lacks this tool, or has changed it");
+                Err(ToolFailure::of_type(ToolFailure::NOT_FOUND, message))
+            }
+            None if end.is_closed() => Ok(None),
+            None => {
+                warn!(program, "a caller's mcp server does not list its tools, it is replaced");
+                self.shared.retire(lease.ticket);
+                Err(unavailable("the MCP server does not say which tools it has"))
+            }
+        }
+    }
+}
+
+impl Shared {
+    /// Gives an instance no further calls. It stops when those that run have ended.
+    fn retire(&self, ticket: Ticket) {
+        let mut pool = self.pool();
+        if let Some(instance) = pool.remove(ticket) {
+            instance.retired.cancel();
+            self.count.send_replace(pool.len());
+        }
+    }
+
+    /// Retires an instance if it has been idle for too long; otherwise returns when to check again.
+    fn retire_if_idle(&self, ticket: Ticket) -> Option<Instant> {
+        let now = Instant::now();
+        let mut pool = self.pool();
+        let expires = pool.expires(ticket, now)?;
+        if now < expires {
+            return Some(expires);
+        }
+        pool.remove(ticket);
+        self.count.send_replace(pool.len());
+        None
+    }
+
+    fn pool(&self) -> MutexGuard<'_, Pool<Arc<Instance>>> {
+        self.pool.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Identifies a call's instance without storing its credential.
+fn identify(context: &CallContext) -> Id {
+    let key = context.instance_key.as_deref().unwrap_or_default();
+    let credential = context.credential.as_ref().map_or("", |credential| credential.expose_secret());
+    Sha256::new_with_prefix(Sha256::digest(key)).chain_update(credential).finalize().into()
+}
+
+fn unavailable(cause: &str) -> ToolFailure {
+    ToolFailure::of_type(ToolFailure::UNAVAILABLE, format!("{cause}; the tool did not run"))
+}
+
+/// Raises the process's soft limit, which is often 1,024, as far as its hard limit allows.
+fn raise_open_files() {
+    static RAISED: Once = Once::new();
+    RAISED.call_once(|| {
+        let limit = getrlimit(Resource::Nofile);
+        let wanted = limit.maximum.map_or(OPEN_FILES, |hard| hard.min(OPEN_FILES));
+        if limit.current.is_some_and(|soft| soft < wanted)
+            && let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), ..limit })
+        {
+            warn!(%error, "failed to raise the limit of open files");
+        }
+    });
+}
