@@ -270,5 +270,6 @@ fn summary(compiled: &Compiled) -> ToolSummary {
         available: false,
         version: contract.version().to_string(),
         traits: contract.traits().map(Traits::to_wire),
+        deprecation: None,
     }
 }

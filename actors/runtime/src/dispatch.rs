@@ -57,6 +57,8 @@ pub struct Enclosed {
     pub instance: Option<Instance>,
     /// The name of the server that the contract belongs to, or nothing.
     pub server: String,
+    /// What an MCP client takes beyond the contract's schemas.
+    pub mcp: Option<Box<v1::McpDispatch>>,
 }
 
 /// Names a caller's own instance of a server.
@@ -85,11 +87,12 @@ impl Enclosed {
             instance_key: instance.map(|instance| instance.key.to_string()).unwrap_or_default(),
             instance_user: instance.map(|instance| instance.user.to_string()).unwrap_or_default(),
             server: self.server.clone(),
+            mcp: self.mcp.as_deref().cloned(),
         })
     }
 
     pub(crate) fn from_wire(wire: Option<v1::Enclosed>) -> Self {
-        let v1::Enclosed { inputs_json, credential, traceparent, instance_key, instance_user, server } =
+        let v1::Enclosed { inputs_json, credential, traceparent, instance_key, instance_user, server, mcp } =
             wire.unwrap_or_default();
         let instance = (!instance_key.is_empty())
             .then(|| Instance { key: instance_key.into(), user: instance_user.into() });
@@ -99,6 +102,7 @@ impl Enclosed {
             traceparent,
             instance,
             server,
+            mcp: mcp.map(Box::new),
         }
     }
 }

@@ -3,7 +3,10 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
-use aesp_proto::{DispatchId, v1::ToolCall};
+use aesp_proto::{
+    DispatchId,
+    v1::{McpDispatch, ToolCall},
+};
 use secrecy::SecretString;
 use serde_json::Value;
 use tokio::time::Instant;
@@ -53,6 +56,8 @@ pub struct CallContext {
     /// The MCP server that the contract belongs to; empty unless the Host has its definition.
     pub server: String,
     pub(crate) instance_ends: InstanceEnds,
+    /// For a contract imported from an MCP server: what the caller takes beyond the contract's schemas, if it speaks MCP.
+    pub mcp: Option<McpDispatch>,
     pub(crate) cancellation: CancellationToken,
     pub(crate) client: Client,
     pub(crate) usage: Usage,
@@ -98,6 +103,7 @@ impl CallContext {
             instance_user: instance.map(|enclosed| enclosed.instance_user.clone()).unwrap_or_default(),
             server: call.enclosed.as_ref().map(|enclosed| enclosed.server.clone()).unwrap_or_default(),
             instance_ends,
+            mcp: call.enclosed.as_ref().and_then(|enclosed| enclosed.mcp.clone()),
             cancellation: CancellationToken::new(),
             client,
             usage,
