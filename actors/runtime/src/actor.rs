@@ -29,8 +29,9 @@ use crate::{
     offers::Change,
     presence::Presence,
     read, record,
+    servers::tasks,
     shared::Shared,
-    state::{Count, Effect, Event, Farewell, Phase, State},
+    state::{Count, Effect, Event, Farewell, Phase, ServerEffect, ServerEvent, State},
 };
 
 /// How long the tenants' quotas may take to answer.
@@ -53,6 +54,7 @@ pub(crate) enum Message {
     Disconnected,
     Admitted(Result<RuntimeSlot, Error>),
     Recheck(oneshot::Sender<()>),
+    Servers(ServerEvent),
     Drain(Farewell),
     Close(Error, oneshot::Sender<()>),
 }
@@ -139,6 +141,7 @@ impl Actor for ConnectionActor {
             process: OnceLock::new(),
             terms: ArcSwap::from_pointee(None),
             offers: ArcSwap::default(),
+            servers: ArcSwap::default(),
         });
         let presence = Presence::new(&shared, &link);
         let directory = Arc::clone(&shared.wiring.directory);
@@ -205,6 +208,7 @@ impl Connection {
                 // Whoever asked may have stopped waiting.
                 let _ = done.send(());
             }
+            Message::Servers(event) => self.apply(myself, Event::Servers(event)),
             Message::Drain(farewell) => self.apply(myself, Event::Drain(farewell)),
             Message::Close(error, done) => {
                 self.apply(myself, Event::Close(error));
@@ -308,6 +312,7 @@ impl Connection {
             Effect::Late(dispatch, result) => self.late(dispatch, result),
             Effect::Open(dispatch) => self.open(dispatch),
             Effect::Report(seen) => self.report(&seen),
+            Effect::Servers(effect) => self.servers(effect),
             Effect::Note(note) => record::note(&self.shared, &self.link, note),
             Effect::Count(count) => self.count(count),
             Effect::Close(error) => {
@@ -326,6 +331,10 @@ impl Connection {
             if let Some(process) = terms.process() {
                 let _ = self.link.process.set(process);
             }
+        }
+        // A node's own bridge takes no slot from the tenant's Runtimes.
+        if self.state.terms().is_some_and(|terms| terms.registration.is_built_in()) {
+            return drop(myself.send_message(Message::Admitted(Ok(Box::new(())))));
         }
         let admission = Arc::clone(&self.shared.wiring.admission);
         let myself = myself.clone();
@@ -347,6 +356,21 @@ impl Connection {
         if begins {
             self.link.offered.store(true, Ordering::Release);
             cluster::newest(&self.shared, &self.link);
+        }
+    }
+
+    fn servers(&self, effect: ServerEffect) {
+        let shared = Arc::clone(&self.shared);
+        let link = Arc::clone(&self.link);
+        let background = &self.shared.background_tasks;
+        match effect {
+            ServerEffect::Read { tenant, wanted } => {
+                drop(background.spawn(tasks::read(shared, link, tenant, wanted)))
+            }
+            ServerEffect::Store { tenant, list } => {
+                drop(background.spawn(tasks::store_tools(shared, link, tenant, list)))
+            }
+            ServerEffect::Publish { name, status } => tasks::publish(&shared, &link, name, status),
         }
     }
 

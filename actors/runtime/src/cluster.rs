@@ -10,6 +10,7 @@ mod order;
 mod passed;
 mod remote;
 mod serve;
+mod statuses;
 mod wire;
 
 use std::sync::{Arc, Mutex, OnceLock};

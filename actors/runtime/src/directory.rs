@@ -6,7 +6,7 @@ use aesp_proto::{
 };
 use async_trait::async_trait;
 
-use crate::{Registration, Revisions};
+use crate::{Registration, Revisions, ServerOutline};
 
 /// What connections look up in the Host's snapshots. Never blocks, never waits.
 pub trait Directory: Send + Sync + 'static {
@@ -47,6 +47,16 @@ pub trait Directory: Send + Sync + 'static {
     /// Returns for which names [`contract`](Self::contract) may answer differently than at the position `since`. By default, for all.
     fn contract_changes(&self, _tenant: TenantId, _since: Option<u64>) -> ContractChanges {
         ContractChanges::default()
+    }
+
+    /// Returns the tenant's servers: none of a suspended tenant, and nothing while they aren't known.
+    fn servers(&self, _tenant: TenantId) -> Option<Vec<ServerOutline>> {
+        Some(Vec::new())
+    }
+
+    /// Returns the names of the servers whose tags the contract has.
+    fn servers_of(&self, _tenant: TenantId, _contract: &ContractReference) -> Vec<String> {
+        Vec::new()
     }
 
     /// Returns whether the tenant asked for DEVELOPMENT mode by name.

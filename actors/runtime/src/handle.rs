@@ -16,7 +16,7 @@ use tonic::Status;
 
 use crate::{
     Admission, Attempt, Directory, Dispatch, Error, Holder, HostFrames, LateResults, Metrics, Options,
-    PeerIdentity, Peers, RemainingLease, RunningDispatch,
+    PeerIdentity, Peers, RemainingLease, RunningDispatch, ServerStore,
     actor::{Arguments, ConnectionActor},
     cluster::{self, Wanted, Whither},
     instances,
@@ -87,6 +87,11 @@ impl Runtimes {
     /// Makes this node one of several, once. `peers` carries its messages and requests to the others.
     pub fn join(&self, own: Incarnation, peers: Arc<dyn Peers>, jobs: &Jobs) {
         cluster::join(&self.shared, own, peers, jobs);
+    }
+
+    /// Connects the stored side of servers, once. It needs components that need this one.
+    pub fn use_servers(&self, store: Arc<dyn ServerStore>) {
+        self.shared.server_store.get_or_init(|| store);
     }
 
     /// Hears that a peer is connected: it is sent what the Runtimes here fulfil.

@@ -19,6 +19,8 @@
 //! A late result, at any node, is forwarded once to the owner of the session's shard (`late`), and the acknowledgement is relayed back. The
 //! same applies to a result that the last hop forwarded and that was never acknowledged (`cluster::passed`).
 //!
+//! A bridge gets its servers from the Host, and reports their states and tools, on the same connection (`servers`).
+//!
 //! Frames to a Runtime carry the node's remaining lease time, so that the Runtime holds back calls from a node that was silent for a lease.
 
 mod actor;
@@ -52,6 +54,7 @@ mod record;
 mod registration;
 mod revisions;
 mod rows;
+mod servers;
 mod shared;
 mod state;
 mod table;
@@ -77,3 +80,4 @@ pub use peers::{LinkError, PeerAnswer, Peers};
 pub use registration::{BridgeRegistration, Registration, Registrations};
 pub use revisions::Revisions;
 pub use rows::{list, quarantine, register, revoke, withhold};
+pub use servers::{ServerKind, ServerOutline, ServerStore};

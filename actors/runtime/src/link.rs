@@ -8,11 +8,12 @@ use std::{
 
 use aesp_proto::{
     ConnectionId, DispatchId, Error, TenantId, Timestamp,
-    v1::{HostFrame, ResultAck, host_frame::Frame},
+    v1::{HostFrame, ResultAck, ServerStatus, host_frame::Frame},
 };
 use arc_swap::ArcSwap;
 use prost::Message as _;
 use ractor::ActorRef;
+use rpds::HashTrieMapSync;
 use tokio::{
     sync::mpsc,
     time::{Instant, sleep_until},
@@ -71,6 +72,8 @@ pub(crate) struct Link {
     pub(crate) process: OnceLock<Process>,
     pub(crate) terms: ArcSwap<Option<Terms>>,
     pub(crate) offers: ArcSwap<Granted>,
+    /// The state of a bridge's servers, by name.
+    pub(crate) servers: ArcSwap<HashTrieMapSync<String, ServerStatus>>,
 }
 
 impl Link {
@@ -104,6 +107,18 @@ impl Link {
 
     pub(crate) fn runs(&self, runtime_id: &str) -> bool {
         (**self.terms.load()).as_ref().is_some_and(|terms| terms.registration.runtime_id == runtime_id)
+    }
+
+    pub(crate) fn runtime_id(&self) -> String {
+        (**self.terms.load()).as_ref().map(|terms| terms.registration.runtime_id.clone()).unwrap_or_default()
+    }
+
+    /// Returns the state of its servers without their log lines, by name.
+    pub(crate) fn server_states(&self) -> Vec<ServerStatus> {
+        let brief = |status: &ServerStatus| ServerStatus { log_lines: Vec::new(), ..status.clone() };
+        let mut states: Vec<_> = self.servers.load().values().map(brief).collect();
+        states.sort_by(|a, b| a.name.cmp(&b.name));
+        states
     }
 
     pub(crate) fn serves(&self, tenant: TenantId) -> bool {

@@ -108,6 +108,7 @@ fn describe(link: &Arc<Link>, tenant: Option<TenantId>) -> Option<ConnectedRunti
         language: terms.language.clone(),
         version: terms.version.clone(),
         tenant_ids: shown.map(ToString::to_string).collect(),
+        servers: link.server_states(),
     })
 }
 

@@ -82,6 +82,28 @@ pub(crate) struct Change {
 /// What a connection may fulfil, by the contracts' names. A copy shares everything with the original.
 pub(crate) type Granted = HashTrieMapSync<Arc<str>, HashSet<Offer>>;
 
+/// Of which servers a connection may fulfil the contracts.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Scope {
+    #[default]
+    Any,
+    /// Of these, and no contract without a server.
+    Only(HashSet<String>),
+    Except(HashSet<String>),
+}
+
+impl Scope {
+    fn admits(&self, servers: &[String]) -> bool {
+        match self {
+            Self::Any => true,
+            Self::Only(own) => servers.iter().any(|server| own.contains(server)),
+            Self::Except(foreign) => {
+                servers.is_empty() || servers.iter().any(|server| !foreign.contains(server))
+            }
+        }
+    }
+}
+
 /// What one connection offers, and what of it the Host lets it fulfil.
 #[derive(Debug, Default)]
 pub(crate) struct Offers {
@@ -93,6 +115,9 @@ pub(crate) struct Offers {
     /// The names whose wishes or tools changed since `granted` was worked out.
     unsettled: HashSet<String>,
     settled: Option<Basis>,
+    scope: Scope,
+    /// The wished names whose grants depend on whether each server is in the scope.
+    by_server: HashMap<String, HashSet<String>>,
 }
 
 /// What the grants were worked out from.
@@ -145,6 +170,7 @@ impl Offers {
     }
 
     /// Takes the wish to fulfil `text` ("name" or "name@version"), which an MCP server's tool of the fingerprint `source` stands behind.
+    /// A bridge's wish is kept even if it is refused, so that the change that activates its contract also grants it.
     ///
     /// # Errors
     /// The reason for the Runtime's operator.
@@ -159,23 +185,35 @@ impl Offers {
         let wish = Wish { source, ..Wish::parse(text, session)? };
         // A tool that comes back as another one is served as neither, unless it may.
         self.drop_wishes(&wish.name, |own| own.is_for(&wish) && *own != wish);
+        let checked = self.check(&wish, terms, directory);
+        if checked.is_ok() || wish.source.is_some() || terms.has_servers() {
+            return checked.and(self.keep(wish));
+        }
+        checked
+    }
+
+    /// Checks that the wish can be granted for one of the tenants at least.
+    fn check(&self, wish: &Wish, terms: &Terms, directory: &dyn Directory) -> Result<(), String> {
         if !terms.allows_contract(&wish.name) {
             return Err("the Runtime is not registered for this contract".to_owned());
         }
         let mut refused = String::new();
-        let mut fulfilled = false;
         for &tenant in &terms.tenants {
-            match wish.contract(tenant, directory) {
+            refused = match wish.contract(tenant, directory) {
                 Ok(_) if terms.registration.has_violated(tenant, &wish.name) => {
-                    refused = "its results violated this contract: register the Runtime again".into();
+                    "its results violated this contract: register the Runtime again".to_owned()
                 }
-                Ok(_) => fulfilled = true,
-                Err(reason) => refused = reason,
-            }
+                Ok(contract) if !self.scope.admits(&self.servers_of(tenant, &contract, directory)) => {
+                    "the contract does not have the tag of a server that this bridge runs".to_owned()
+                }
+                Ok(_) => return Ok(()),
+                Err(reason) => reason,
+            };
         }
-        if !fulfilled {
-            return Err(refused);
-        }
+        Err(refused)
+    }
+
+    fn keep(&mut self, wish: Wish) -> Result<(), String> {
         let same_name = self.wishes.get(&wish.name).map(Vec::as_slice).unwrap_or_default();
         if !same_name.contains(&wish) {
             self.check_room(same_name.len())?;
@@ -184,6 +222,40 @@ impl Offers {
             self.wishes.entry(wish.name.clone()).or_default().push(wish);
         }
         Ok(())
+    }
+
+    /// Returns the contract's servers, if they matter.
+    fn servers_of(
+        &self,
+        tenant: TenantId,
+        contract: &ContractReference,
+        directory: &dyn Directory,
+    ) -> Vec<String> {
+        if self.scope == Scope::Any { Vec::new() } else { directory.servers_of(tenant, contract) }
+    }
+
+    /// Changes whose contracts may be fulfilled, from the next [`settle`](Self::settle) on.
+    pub(crate) fn restrict(&mut self, scope: Scope) {
+        match (&self.scope, &scope) {
+            (Scope::Any, Scope::Any) => {}
+            (Scope::Only(before), Scope::Only(after)) | (Scope::Except(before), Scope::Except(after)) => {
+                for server in before.symmetric_difference(after) {
+                    self.unsettled.extend(self.by_server.remove(server).unwrap_or_default());
+                }
+            }
+            _ => self.settled = None,
+        }
+        self.scope = scope;
+    }
+
+    /// Returns the texts by which the Runtime asked for an offer.
+    pub(crate) fn wished_as(&self, offer: &Offer) -> Vec<String> {
+        let wishes = self.wishes.get(&*offer.name).into_iter().flatten();
+        let text = |wish: &Wish| match &wish.version {
+            None => Some(wish.name.clone()),
+            Some(version) => (**version == *offer.version).then(|| format!("{}@{version}", wish.name)),
+        };
+        wishes.filter_map(text).collect()
     }
 
     fn drop_wishes(&mut self, name: &str, meant: impl Fn(&Wish) -> bool) {
@@ -316,7 +388,7 @@ impl Offers {
     }
 
     /// Returns what the wishes for one name come to.
-    fn wished(&self, name: &str, terms: &Terms, directory: &dyn Directory) -> HashSet<Offer> {
+    fn wished(&mut self, name: &str, terms: &Terms, directory: &dyn Directory) -> HashSet<Offer> {
         let mut offers = HashSet::new();
         let Some(wishes) = self.wishes.get(name) else { return offers };
         if !terms.allows_contract(name) {
@@ -324,7 +396,13 @@ impl Offers {
         }
         for wish in wishes {
             for &tenant in &terms.tenants {
-                if let Ok(contract) = wish.contract(tenant, directory) {
+                let Ok(contract) = wish.contract(tenant, directory) else { continue };
+                let servers = self.servers_of(tenant, &contract, directory);
+                let is_admitted = self.scope.admits(&servers);
+                for server in servers {
+                    self.by_server.entry(server).or_default().insert(name.to_owned());
+                }
+                if is_admitted {
                     let name = contract.name.into();
                     let version = contract.version.into();
                     offers.insert(Offer { tenant, name, version, session: wish.session, development: false });

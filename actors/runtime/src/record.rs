@@ -2,41 +2,68 @@ use std::{borrow::Cow, sync::Arc};
 
 use aesp_audit::{Event, Refused};
 use aesp_proto::{
-    Action, actions,
-    v1::{EventType, Outcome},
+    Action, TenantId, actions,
+    v1::{EventType, Outcome, ServerAssignment},
 };
 use tracing::{error, info, warn};
 
-use crate::{link::Link, shared::Shared, state::Note, terms::Terms};
+use crate::{link::Link, servers::Health, shared::Shared, state::Note, terms::Terms};
 
-/// Writes what the audit log of every tenant served must hold about a connection.
-fn append(
-    shared: &Arc<Shared>,
-    link: &Link,
+/// What an audit event says of a connection.
+struct Entry<'a> {
     action: Action,
     outcome: Outcome,
-    reason: &str,
-    fields: &[(String, String)],
-) {
-    let terms = link.terms.load();
-    let Some(terms) = terms.as_ref() else { return };
-    let events = terms.tenants.iter().map(|tenant| {
-        let mut event = Event::new(&shared.wiring.entropy, *tenant, EventType::SystemEvent, action, outcome);
-        event.details.resource = terms.registration.runtime_id.clone();
-        event.details.reason = reason.to_owned();
-        event.details.source_ip = link.peer.address.map(|address| address.to_string()).unwrap_or_default();
-        event.details.correlation_id = link.id.to_string();
-        event.details.fields = about(terms);
-        event.details.fields.extend_from_slice(fields);
-        event
-    });
-    for event in events {
-        let recorder = shared.wiring.recorder.clone();
-        shared.background_tasks.spawn(async move {
-            if let Err(failure) = recorder.append(vec![event]).await {
-                error!(%action, error = %failure, "audit event about a runtime connection could not be written");
+    /// The server that it is about; else it is about the Runtime.
+    server: Option<&'a str>,
+    reason: &'a str,
+    fields: Vec<(String, String)>,
+}
+
+impl Entry<'_> {
+    fn success(action: Action) -> Self {
+        Self { action, outcome: Outcome::Success, server: None, reason: "", fields: Vec::new() }
+    }
+
+    /// Returns its event for each tenant that the connection serves.
+    fn events(&self, shared: &Shared, link: &Link) -> Vec<Event> {
+        let terms = link.terms.load();
+        let Some(terms) = terms.as_ref() else { return Vec::new() };
+        let runtime_id = &terms.registration.runtime_id;
+        let event = |tenant: &TenantId| {
+            let mut event = Event::new(
+                &shared.wiring.entropy,
+                *tenant,
+                EventType::SystemEvent,
+                self.action,
+                self.outcome,
+            );
+            let details = &mut event.details;
+            details.resource = runtime_id.clone();
+            details.reason = self.reason.to_owned();
+            details.source_ip = link.peer.address.map(|address| address.to_string()).unwrap_or_default();
+            details.correlation_id = link.id.to_string();
+            details.fields = about(terms);
+            details.fields.extend_from_slice(&self.fields);
+            if let Some(server) = self.server {
+                details.resource = format!("server:{server}");
+                details.fields.push(("runtime".to_owned(), runtime_id.clone()));
             }
-        });
+            event
+        };
+        terms.tenants.iter().map(event).collect()
+    }
+
+    /// Writes it in the background.
+    fn append(&self, shared: &Shared, link: &Link) {
+        let action = self.action;
+        for event in self.events(shared, link) {
+            let recorder = shared.wiring.recorder.clone();
+            shared.background_tasks.spawn(async move {
+                if let Err(failure) = recorder.append(vec![event]).await {
+                    error!(%action, error = %failure, "audit event about a runtime connection could not be written");
+                }
+            });
+        }
     }
 }
 
@@ -46,14 +73,14 @@ fn about(terms: &Terms) -> Vec<(String, String)> {
 }
 
 pub(crate) fn connected(shared: &Arc<Shared>, link: &Link) {
-    append(shared, link, actions::RUNTIME_CONNECT, Outcome::Success, "", &[]);
+    Entry::success(actions::RUNTIME_CONNECT).append(shared, link);
     if let Some(terms) = link.terms.load().as_ref() {
         info!(connection = %link.id, runtime = terms.registration.runtime_id, "runtime connected");
     }
 }
 
 pub(crate) fn disconnected(shared: &Arc<Shared>, link: &Link, reason: &str) {
-    append(shared, link, actions::RUNTIME_DISCONNECT, Outcome::Success, reason, &[]);
+    Entry { reason, ..Entry::success(actions::RUNTIME_DISCONNECT) }.append(shared, link);
     info!(connection = %link.id, reason, "runtime disconnected");
 }
 
@@ -74,13 +101,55 @@ pub(crate) fn note(shared: &Arc<Shared>, link: &Link, note: Note) {
         Note::FulfilmentRefused(tools) => {
             metrics.refused.with_label_values(&["tool"]).inc_by(tools.len() as u64);
             let reason = format!("{} tools refused", tools.len());
-            append(shared, link, actions::RUNTIME_FULFILL, Outcome::Denied, &reason, &fields(tools));
+            let entry = Entry::success(actions::RUNTIME_FULFILL);
+            Entry { outcome: Outcome::Denied, reason: &reason, fields: fields(tools), ..entry }
+                .append(shared, link);
         }
         Note::Registered(names) => {
             let names = names.into_iter().map(|name| (name, "development".to_owned())).collect();
-            append(shared, link, actions::RUNTIME_REGISTER_TOOLS, Outcome::Success, "", &fields(names));
+            Entry { fields: fields(names), ..Entry::success(actions::RUNTIME_REGISTER_TOOLS) }
+                .append(shared, link);
         }
+        Note::Server(health) => server_health(shared, link, &health),
     }
+}
+
+fn server_health(shared: &Shared, link: &Link, health: &Health) {
+    let (Health::Failed(outage) | Health::Recovered(outage) | Health::Gone(outage)) = health;
+    let mut entry = Entry::success(actions::SERVER_RECOVERED);
+    entry.server = Some(&outage.server);
+    entry.fields = vec![
+        ("cause".to_owned(), outage.cause.clone()),
+        ("last_lines".to_owned(), outage.last_lines.clone()),
+    ];
+    match health {
+        Health::Failed(_) => {
+            warn!(
+                server = outage.server,
+                runtime = link.runtime_id(),
+                cause = outage.cause,
+                "mcp server fails"
+            );
+            entry.action = actions::SERVER_FAILED;
+            entry.outcome = Outcome::Failure;
+            entry.reason = &outage.cause;
+        }
+        Health::Recovered(_) => entry.reason = "it serves again",
+        Health::Gone(_) => entry.reason = "this connection of the bridge no longer runs it",
+    }
+    entry.append(shared, link);
+}
+
+/// Returns the events that say that a bridge gets these definitions.
+pub(crate) fn assigned(shared: &Shared, link: &Link, assignments: &[ServerAssignment]) -> Vec<Event> {
+    let mut events = Vec::new();
+    for assignment in assignments {
+        let mut entry = Entry::success(actions::SERVER_ASSIGN);
+        entry.server = Some(&assignment.name);
+        entry.fields = vec![("revision".to_owned(), assignment.revision.to_string())];
+        events.extend(entry.events(shared, link));
+    }
+    events
 }
 
 /// The first ones stand for all, so that an event keeps a sensible size.

@@ -9,7 +9,7 @@ use tokio::sync::{Notify, Semaphore, watch};
 use tokio_util::task::TaskTracker;
 
 use crate::{
-    Dispatch, Holder, RunningDispatch, Wiring, cluster::Cluster, dispatch::HeldBy, link::Link,
+    Dispatch, Holder, RunningDispatch, ServerStore, Wiring, cluster::Cluster, dispatch::HeldBy, link::Link,
     lost::LostDispatches, placements::Placements, table::Table,
 };
 
@@ -19,6 +19,7 @@ const SETTLING: usize = 64;
 /// What the handle, the connections and the attempts share.
 pub(crate) struct Shared {
     pub(crate) wiring: Wiring,
+    pub(crate) server_store: OnceLock<Arc<dyn ServerStore>>,
     pub(crate) links: DashMap<ConnectionId, Arc<Link>>,
     pub(crate) table: Table,
     pub(crate) cluster: Cluster,
@@ -67,6 +68,7 @@ impl Shared {
     pub(crate) fn new(wiring: Wiring) -> Self {
         Self {
             wiring,
+            server_store: OnceLock::new(),
             links: DashMap::new(),
             table: Table::default(),
             cluster: Cluster::default(),

@@ -3,6 +3,7 @@
 mod calls;
 mod effect;
 mod frames;
+mod servers;
 
 use std::{sync::Arc, time::Duration};
 
@@ -16,8 +17,8 @@ use aesp_proto::{
 use prost::Message as _;
 use tokio::time::Instant;
 
-use self::calls::Calls;
-pub(crate) use self::effect::{Count, Effect, Event, Farewell, Note};
+pub(crate) use self::effect::{Count, Effect, Event, Farewell, Note, ServerEffect, ServerEvent};
+use self::{calls::Calls, servers::Servers};
 use crate::{
     Directory, LostReason, PeerIdentity, RemainingLease,
     lease::millis,
@@ -73,6 +74,7 @@ pub(crate) struct State<R> {
     phase: Phase,
     terms: Option<Terms>,
     offers: Offers,
+    servers: Servers,
     calls: Calls<R>,
     penalty: Penalty,
     started: Instant,
@@ -103,6 +105,7 @@ impl<R> State<R> {
             phase: Phase::Fresh,
             terms: None,
             offers: Offers::default(),
+            servers: Servers::new(now),
             calls: Calls::new(limits.queue),
             penalty: Penalty::new(limits.penalty, limits.penalty_leak, now),
             limits,
@@ -156,9 +159,10 @@ impl<R> State<R> {
                 self.pump(now);
             }
             Event::Tick => self.tick(now),
-            Event::Admitted(Ok(())) => self.admitted(),
+            Event::Admitted(Ok(())) => self.admitted(now),
             Event::Admitted(Err(error)) => self.refuse(error),
             Event::Recheck => self.recheck(now),
+            Event::Servers(event) => self.server_event(now, event),
             Event::Drain(farewell) => self.start_drain(now, farewell),
             Event::Close(error) => self.close(error),
             Event::Disconnected => self.end(),
@@ -175,6 +179,7 @@ impl<R> State<R> {
         };
         [Some(beat), self.leave_by, self.serve_until, self.next_planned(), self.calls.next_deadline()]
             .into_iter()
+            .chain([self.servers.next_wake()])
             .flatten()
             .min()
     }
@@ -215,10 +220,11 @@ impl<R> State<R> {
             (_, Frame::CapabilityUpdate(update)) => self.capabilities(now, update),
             (_, Frame::Draining(_)) => self.draining(),
             (_, Frame::Report(report)) => self.report(now, &report),
+            (_, Frame::ServerReport(report)) => self.server_report(now, report),
         }
     }
 
-    fn admitted(&mut self) {
+    fn admitted(&mut self, now: Instant) {
         if self.phase != Phase::Admitting {
             return;
         }
@@ -261,6 +267,7 @@ impl<R> State<R> {
         self.phase = Phase::Serving;
         self.effects.push(Effect::Serving);
         self.send(HostFrame::Announced(response));
+        self.follow_servers(now);
     }
 
     fn tick(&mut self, now: Instant) {
@@ -297,6 +304,7 @@ impl<R> State<R> {
         }
         self.come_true(now);
         self.overdue(now);
+        self.tick_servers(now);
     }
 
     fn heartbeat(&mut self, now: Instant, beat: Heartbeat) {
@@ -343,16 +351,24 @@ impl<R> State<R> {
             Ok(terms) => self.terms = Some(terms),
             Err(error) => return self.close(error),
         }
+        self.follow_servers(now);
         if self.phase == Phase::Serving {
-            self.settle_offers();
+            let change = self.settle();
+            let added = change.added.clone();
+            self.changed(change);
+            self.announce_granted(&added);
             self.revoke(now);
         }
     }
 
     fn settle_offers(&mut self) {
-        let Some(terms) = &self.terms else { return };
-        let change = self.offers.settle(terms, &*self.directory);
+        let change = self.settle();
         self.changed(change);
+    }
+
+    fn settle(&mut self) -> Change {
+        let Some(terms) = &self.terms else { return Change::default() };
+        self.offers.settle(terms, &*self.directory)
     }
 
     fn unoffer(&mut self) {
@@ -407,6 +423,7 @@ impl<R> State<R> {
             return;
         }
         self.unoffer();
+        self.forget_servers();
         self.phase = Phase::Closed;
         self.calls.lose_all(&mut self.effects);
     }
@@ -420,5 +437,7 @@ impl<R> State<R> {
 mod large_tests;
 #[cfg(test)]
 mod model_tests;
+#[cfg(test)]
+mod servers_tests;
 #[cfg(test)]
 mod tests;

@@ -5,12 +5,12 @@ use aesp_proto::{
     v1::{AnnounceRuntime, ComplianceLevel},
 };
 
-use crate::{Directory, PeerIdentity, Registration, placements::Process};
+use crate::{Directory, PeerIdentity, Registration, placements::Process, servers};
 
 /// The version of the protocol that the Host speaks.
 pub(crate) const VERSION: &str = "1.0";
 /// What both sides may agree on beyond the protocol's core.
-pub(crate) const FEATURES: [&str; 4] = ["streaming", "redelivery", "drain", INSTANCES];
+pub(crate) const FEATURES: [&str; 5] = ["streaming", "redelivery", "drain", INSTANCES, servers::FEATURE];
 /// The feature of a Runtime that keeps an instance for each key.
 const INSTANCES: &str = "instances";
 /// The most calls that one connection may have outstanding.
@@ -109,6 +109,11 @@ impl Terms {
         let keeps_instances = self.features.iter().any(|feature| feature == INSTANCES);
         let instance = self.instance.as_deref().unwrap_or_default();
         keeps_instances.then(|| Process::new(&self.registration.runtime_id, instance))
+    }
+
+    /// Returns whether the Runtime takes assignments and reports servers.
+    pub(crate) fn has_servers(&self) -> bool {
+        self.features.iter().any(|feature| feature == servers::FEATURE)
     }
 
     /// As [`Registration::allows_contract`], in constant time.

@@ -16,7 +16,10 @@ use aesp_proto::{
 use bytes::Bytes;
 use tokio::time::Instant;
 
-use crate::{Directory, Dispatch, Enclosed, PeerIdentity, Priority, Registration, RemainingLease, Revisions};
+use crate::{
+    Directory, Dispatch, Enclosed, PeerIdentity, Priority, Registration, RemainingLease, Revisions,
+    ServerOutline,
+};
 
 pub(crate) const IDENTITY: &str = "spiffe://acme/git";
 pub(crate) const KEY_PIN: &str = "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";
@@ -36,6 +39,7 @@ pub(crate) struct Inner {
     pub(crate) source: String,
     /// What the node has applied.
     pub(crate) revisions: Revisions,
+    pub(crate) servers: Option<Vec<ServerOutline>>,
 }
 
 impl FakeDirectory {
@@ -59,6 +63,7 @@ impl FakeDirectory {
             development: false,
             source: String::new(),
             revisions: Revisions::default(),
+            servers: Some(Vec::new()),
         })))
     }
 
@@ -98,6 +103,15 @@ impl Directory for FakeDirectory {
 
     fn contracts(&self, tenant: TenantId) -> Vec<ContractReference> {
         self.contract(tenant, "git_log", None).into_iter().collect()
+    }
+
+    fn servers(&self, _: TenantId) -> Option<Vec<ServerOutline>> {
+        self.0.lock().expect("nobody panics while it is held").servers.clone()
+    }
+
+    /// A contract belongs to the server that its name begins with.
+    fn servers_of(&self, _: TenantId, contract: &ContractReference) -> Vec<String> {
+        contract.name.split_once('_').map(|(server, _)| server.to_owned()).into_iter().collect()
     }
 
     fn development(&self, _: TenantId) -> bool {

@@ -1,12 +1,21 @@
-use std::{collections::HashSet, time::Duration};
+use std::{
+    collections::{BTreeMap, HashSet},
+    time::Duration,
+};
 
 use aesp_proto::{
     DispatchId, Error, ErrorCode, TenantId,
-    v1::{CapabilityUpdate, StreamChunk, ToolResult, host_frame, runtime_frame},
+    v1::{
+        CapabilityUpdate, ServerAssignment, ServerStatus, StreamChunk, ToolResult, host_frame, runtime_frame,
+    },
 };
 use tokio::time::Instant;
 
-use crate::{Dispatch, Update, offers::Change};
+use crate::{
+    Dispatch, Update,
+    offers::Change,
+    servers::{Health, ToolList},
+};
 
 /// What happens to a connection.
 #[derive(Debug)]
@@ -29,6 +38,7 @@ pub(crate) enum Event<R> {
     Admitted(Result<(), Error>),
     /// Registrations, contracts or tenants may have changed.
     Recheck,
+    Servers(ServerEvent),
     Drain(Farewell),
     Close(Error),
     Disconnected,
@@ -68,10 +78,39 @@ pub(crate) enum Effect<R> {
     Open(DispatchId),
     /// Every dispatch that the Runtime's process has seen.
     Report(HashSet<DispatchId>),
+    Servers(ServerEffect),
     Note(Note),
     Count(Count),
     /// Ends the connection, after what was sent.
     Close(Error),
+}
+
+/// What a connection does for its servers.
+#[derive(Debug)]
+pub(crate) enum ServerEffect {
+    /// Reads these revisions of servers, with their secrets.
+    Read {
+        tenant: TenantId,
+        wanted: BTreeMap<String, u64>,
+    },
+    Store {
+        tenant: TenantId,
+        list: ToolList,
+    },
+    /// Without a status, the connection no longer has the server.
+    Publish {
+        name: String,
+        status: Option<ServerStatus>,
+    },
+}
+
+/// The outcome of a [`ServerEffect`].
+#[derive(Debug)]
+pub(crate) enum ServerEvent {
+    /// Nothing if the read failed.
+    Read(Option<Vec<ServerAssignment>>),
+    /// With the list's digest, or why it was refused.
+    Stored { server: String, outcome: Result<String, String> },
 }
 
 /// What the audit log hears.
@@ -81,6 +120,7 @@ pub(crate) enum Note {
     /// Tools with the reasons.
     FulfilmentRefused(Vec<(String, String)>),
     Registered(Vec<String>),
+    Server(Health),
 }
 
 /// What the metrics hear.

@@ -71,7 +71,7 @@ impl<R> State<R> {
             correlation_id: self.id.to_string(),
         };
         self.send(HostFrame::Fulfilled(response));
-        self.charge(now, LOOKUP);
+        self.charge_offer(now);
     }
 
     pub(super) fn register(&mut self, now: Instant, tools: RegisterTools) {
@@ -133,7 +133,7 @@ impl<R> State<R> {
         if self.phase == Phase::Serving {
             self.settle_offers();
         }
-        self.charge(now, LOOKUP);
+        self.charge_offer(now);
     }
 
     /// Keeps an update until its time comes.

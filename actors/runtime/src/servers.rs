@@ -1,0 +1,82 @@
+//! MCP servers on a bridge's connection: which ones the bridge gets from the Host, and what it reports of each.
+//!
+//! [`Assignments`] and [`Reports`] are pure parts of the connection's state; `tasks` does their reads and writes.
+
+mod assignments;
+mod reports;
+pub(crate) mod tasks;
+
+use std::collections::BTreeMap;
+
+use aesp_proto::{Result, TenantId, v1::ServerAssignment};
+use async_trait::async_trait;
+
+pub(crate) use self::{
+    assignments::Assignments,
+    reports::{Health, Reports, ToolList},
+};
+use crate::Registration;
+
+/// The feature of a Runtime that takes assignments and sends reports.
+pub(crate) const FEATURE: &str = "servers";
+
+/// What decides which bridges run a server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ServerOutline {
+    /// Unique in its tenant.
+    pub name: String,
+    /// Differs after each change, also from that of an earlier server of this name.
+    pub revision: u64,
+    /// How it is reached.
+    pub kind: ServerKind,
+    /// The labels that a bridge must have.
+    pub labels: BTreeMap<String, String>,
+}
+
+/// How a server is reached.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ServerKind {
+    /// At a URL.
+    Remote,
+    /// As a child process.
+    Program,
+    /// As a bridge's own file says.
+    File,
+}
+
+impl ServerOutline {
+    /// Returns whether a Runtime with this registration gets the server's definition and secrets.
+    #[must_use]
+    pub fn is_for(&self, registration: &Registration) -> bool {
+        let Some(bridge) = &registration.bridge else { return false };
+        let may_run = match self.kind {
+            ServerKind::Remote => true,
+            // A node's child process could read the node's keys.
+            ServerKind::Program => !registration.is_built_in(),
+            ServerKind::File => false,
+        };
+        may_run && self.labels.iter().all(|(name, value)| bridge.labels.get(name) == Some(value))
+    }
+}
+
+/// The stored side of a tenant's servers.
+#[async_trait]
+pub trait ServerStore: Send + Sync + 'static {
+    /// Reads these servers with their secrets, and leaves out those that don't exist.
+    ///
+    /// # Errors
+    /// Those of the store.
+    async fn assignments(&self, tenant: TenantId, names: &[String]) -> Result<Vec<ServerAssignment>>;
+
+    /// Stores the list of tools that a Runtime has reported, and returns its digest.
+    ///
+    /// # Errors
+    /// Why the list is refused; after a retryable error it is offered again.
+    async fn store_tools(
+        &self,
+        tenant: TenantId,
+        server: &str,
+        runtime_id: &str,
+        list: &[u8],
+    ) -> Result<String>;
+}
