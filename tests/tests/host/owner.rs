@@ -73,6 +73,11 @@ fn workflow(name: &str) -> v1::ApprovalWorkflow {
     }
 }
 
+/// A server that only a bridge's own file could reach.
+fn server(tenant_id: &str, name: &str) -> v1::CreateServerRequest {
+    v1::CreateServerRequest { tenant_id: tenant_id.into(), name: name.into(), ..Default::default() }
+}
+
 /// Roles that nobody here has.
 fn separation(name: &str) -> v1::Separation {
     let roles = ["provisioner", "enforcement-point"].map(str::to_owned).into();
@@ -319,6 +324,7 @@ impl Owned {
             ok(owner.privacy().open_subject_request(subject_request(&tenant_id)).await).request_id;
         for name in ["kept", "removed"] {
             ok(owner.costs().create_budget(budget(&tenant_id, name)).await);
+            ok(owner.servers().create_server(server(&tenant_id, name)).await);
         }
         ok(owner.costs().create_rate_card(rate_card(&tenant_id, 0)).await);
         let identity = world.host.issue("person").await.unwrap().identity;
@@ -489,6 +495,22 @@ impl Owned {
             }
             "ListCredentials" => v1::ListCredentialsRequest {}.encode_to_vec(),
             "DeleteCredential" => v1::DeleteCredentialRequest { name: "tools".into() }.encode_to_vec(),
+            "CreateServer" => server(&tenant_id, "added").encode_to_vec(),
+            "GetServer" => v1::GetServerRequest { tenant_id, name: "kept".into() }.encode_to_vec(),
+            "ListServers" => v1::ListServersRequest { tenant_id, page }.encode_to_vec(),
+            "UpdateServer" => {
+                let definition = Some(v1::ServerDefinition { timeout_ms: 1_000, ..Default::default() });
+                v1::UpdateServerRequest { tenant_id, name: "kept".into(), definition, ..Default::default() }
+                    .encode_to_vec()
+            }
+            "UpgradeServer" => {
+                let tools_json = br#"{"tools":[{"name":"look","inputSchema":{"type":"object"}}]}"#.to_vec();
+                v1::UpgradeServerRequest { tenant_id, name: "kept".into(), tools_json, ..Default::default() }
+                    .encode_to_vec()
+            }
+            "RestartServer" => v1::RestartServerRequest { tenant_id, name: "kept".into() }.encode_to_vec(),
+            "GetServerLogs" => v1::GetServerLogsRequest { tenant_id, name: "kept".into() }.encode_to_vec(),
+            "DeleteServer" => v1::DeleteServerRequest { tenant_id, name: "removed".into() }.encode_to_vec(),
             "GetSession" => v1::GetSessionRequest { session_id }.encode_to_vec(),
             "ListSessions" => v1::ListSessionsRequest { tenant_id, page }.encode_to_vec(),
             "RenewSession" => v1::RenewSessionRequest { session_id }.encode_to_vec(),

@@ -21,6 +21,8 @@ const MAX_DEFINITION_BYTES: usize = 256 << 10;
 /// Of all secrets of a server, with their names.
 const MAX_SECRETS_BYTES: usize = 256 << 10;
 const MAX_SECRETS: usize = 200;
+const MAX_LABELS: usize = 64;
+const MAX_LABEL_BYTES: usize = 128;
 const MAX_TIMEOUT_MS: u32 = 600_000;
 const REQUESTS: [&str; 3] = ["elicitation", "sampling", "roots"];
 
@@ -64,6 +66,7 @@ pub(crate) fn check(name: &str, definition: &v1::ServerDefinition, secrets: &Sec
         (None, Some(program)) => program::check(program, definition, secrets)?,
     }
     check_names(name, definition)?;
+    check_labels(&definition.labels)?;
     check_secrets(definition, secrets)
 }
 
@@ -123,7 +126,7 @@ fn check_in_file(definition: &v1::ServerDefinition, secrets: &Secrets) -> Result
     invalid(problem, "give its URL or command, or leave the server to the bridge's own file")
 }
 
-/// Checks the name, prefix and labels of a server that the Host gives to bridges.
+/// Checks the name and prefix of a server that the Host gives to bridges.
 fn check_names(name: &str, definition: &v1::ServerDefinition) -> Result<(), Error> {
     let in_tool_name = |c: char| c.is_ascii_alphanumeric() || c == '_' || c == '-';
     if name.starts_with('.') || !name.chars().all(|c| in_tool_name(c) || c == '.') {
@@ -140,11 +143,18 @@ fn check_names(name: &str, definition: &v1::ServerDefinition) -> Result<(), Erro
         );
         return invalid(problem, "choose a short one, such as git_: a tool's whole name has 64 characters");
     }
-    let is_label = |label: &str| !label.is_empty() && !label.contains('=');
-    let mut labels = definition.labels.iter();
-    if !labels.all(|(label, value)| is_label(label) && !format!("{label}{value}").contains(char::is_control))
-    {
-        return invalid("a label is malformed", "write it as the bridge's registration does: NAME=VALUE");
+    Ok(())
+}
+
+/// Refuses labels that no bridge could have.
+fn check_labels(labels: &HashMap<String, String>) -> Result<(), Error> {
+    let fits = |text: &str| text.len() <= MAX_LABEL_BYTES && text.bytes().all(|byte| byte.is_ascii_graphic());
+    let are_wellformed = labels.iter().all(|(label, value)| !label.is_empty() && fits(label) && fits(value));
+    if labels.len() > MAX_LABELS || !are_wellformed {
+        let problem = format!(
+            "a server has at most {MAX_LABELS} labels, with names and values of at most {MAX_LABEL_BYTES} visible ASCII characters"
+        );
+        return invalid(problem, "write them as the bridge's registration does");
     }
     Ok(())
 }

@@ -1,5 +1,6 @@
 //! Checks the definition of a server that a bridge starts. Whether a bridge may run it is that bridge's decision.
 
+use aesp_egress::HostPattern;
 use aesp_proto::v1;
 
 use crate::{
@@ -117,12 +118,10 @@ fn check_limits(program: &v1::ProgramServer) -> Result<(), Error> {
             "name a file or folder on the bridge's machine",
         );
     }
-    let mut hosts = program.network.iter().flat_map(|network| &network.hosts);
-    if hosts.any(|host| host.is_empty() || host.contains("://") || host.contains(char::is_whitespace)) {
-        return invalid(
-            "a host that the program may reach is malformed",
-            "write only its name: api.example.com",
-        );
+    for host in program.network.iter().flat_map(|network| &network.hosts) {
+        if let Err(expected) = host.parse::<HostPattern>() {
+            return invalid("a host that the program may reach is malformed", format!("write {expected}"));
+        }
     }
     Ok(())
 }

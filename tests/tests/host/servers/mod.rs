@@ -1,1 +1,3 @@
 //! MCP servers as objects of a tenant.
+
+mod definitions;

@@ -30,7 +30,7 @@ impl Servers {
         tenant: TenantId,
         server: &Server,
     ) -> Result<v1::Server, Error> {
-        let statuses = self.statuses(tenant, &server.name).await;
+        let statuses = self.runtimes.statuses_of_server(tenant, &server.name).await;
         self.describe(tenant, &server.name, Some(server), statuses).await
     }
 
@@ -41,7 +41,7 @@ impl Servers {
         page: &v1::Page,
     ) -> Result<v1::ListServersResponse, Error> {
         let mut reported = BTreeMap::<String, Vec<ServerStatus>>::new();
-        for status in self.runtimes.server_statuses(tenant).await {
+        for status in self.runtimes.server_states(tenant).await {
             reported.entry(status.name.clone()).or_default().push(status);
         }
         let view = self.base.views.get(tenant).await?;
@@ -68,7 +68,7 @@ impl Servers {
     /// Returns a server's state at each bridge, with the lines of its standard error.
     pub(super) async fn logs(&self, tenant: TenantId, name: &str) -> Result<Vec<ServerStatus>, Error> {
         aesp_servers::check_name(name)?;
-        let statuses = self.statuses(tenant, name).await;
+        let statuses = self.runtimes.statuses_of_server(tenant, name).await;
         let is_defined = self.base.views.get(tenant).await?.servers.get(name).is_some();
         if statuses.is_empty() && !is_defined && !self.is_tagged(tenant, name).await? {
             return Err(aesp_servers::Error::NotFound(name.to_owned()).into());
@@ -80,12 +80,6 @@ impl Servers {
     pub(super) async fn is_tagged(&self, tenant: TenantId, name: &str) -> Result<bool, Error> {
         let versions = self.base.listings.of_server(&self.base.store, tenant, name).await?;
         Ok(versions.iter().any(|version| version.status != Status::Retired))
-    }
-
-    async fn statuses(&self, tenant: TenantId, name: &str) -> Vec<ServerStatus> {
-        let mut statuses = self.runtimes.server_statuses(tenant).await;
-        statuses.retain(|status| status.name == name);
-        statuses
     }
 
     async fn describe(
