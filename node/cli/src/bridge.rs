@@ -1,15 +1,16 @@
 use std::{collections::BTreeMap, path::PathBuf};
 
-use aesp_bridge::{
-    Abilities, BridgeOptions, Confinement, Exchange, Files, Late, Limits, McpCommand, McpEndpoint, Selection,
-    Upstream,
-};
+use aesp_bridge::{Abilities, BridgeOptions, Exchange, Files, Late, Limits, McpCommand, Selection, Upstream};
 use aesp_keys::{SecretRef, Secrets};
 use aesp_proto::{Error, ErrorCode};
 use clap::ValueEnum;
 use serde::Deserialize;
 
-use super::{failure::Failure, file, servers};
+use super::{
+    failure::Failure,
+    file,
+    servers::{self, Network, Purpose},
+};
 
 /// The MCP servers of a bridge, as a TOML file names them: docs/guides/bridge.md.
 #[derive(Debug, Deserialize)]
@@ -27,6 +28,10 @@ struct Server {
     url: Option<String>,
     ca: Option<PathBuf>,
     #[serde(default)]
+    plain_http: bool,
+    #[serde(default)]
+    tls12: bool,
+    #[serde(default)]
     headers: BTreeMap<String, SecretRef>,
     #[serde(default)]
     prefix: String,
@@ -43,8 +48,10 @@ struct Server {
     open_files: Option<u64>,
     processor_seconds: Option<u64>,
     files: Option<Reach>,
-    #[serde(default = "yes")]
-    network: bool,
+    network: Option<Network>,
+    isolation: Option<String>,
+    #[serde(default)]
+    private_folder: bool,
     credential_in: Option<String>,
     credential: Option<String>,
     exchange: Option<TokenEndpoint>,
@@ -92,6 +99,10 @@ struct TokenEndpoint {
     url: String,
     ca: Option<PathBuf>,
     #[serde(default)]
+    plain_http: bool,
+    #[serde(default)]
+    tls12: bool,
+    #[serde(default)]
     headers: BTreeMap<String, SecretRef>,
     #[serde(default)]
     parameters: BTreeMap<String, String>,
@@ -101,15 +112,11 @@ struct TokenEndpoint {
 
 impl TokenEndpoint {
     fn into_exchange(self) -> Result<Exchange, Error> {
-        let mut endpoint = McpEndpoint::new(&self.url)?;
+        let mut endpoint = Purpose::Bridge.endpoint(&self.url, self.plain_http, self.tls12)?;
         endpoint.ca = self.ca;
         endpoint.headers = late(self.headers, BTreeMap::new());
         Ok(Exchange { endpoint, parameters: self.parameters, secrets: late(self.secrets, BTreeMap::new()) })
     }
-}
-
-fn yes() -> bool {
-    true
 }
 
 impl BridgeFile {
@@ -126,29 +133,35 @@ impl BridgeFile {
         Ok(parsed)
     }
 
-    pub(crate) fn into_servers(self) -> Result<Vec<servers::Server>, Failure> {
-        self.servers.into_iter().map(Server::into_server).collect()
+    pub(crate) fn into_servers(self, purpose: Purpose) -> Result<Vec<servers::Server>, Failure> {
+        self.servers.into_iter().map(|server| server.into_server(purpose)).collect()
     }
 }
 
 impl Server {
-    fn into_server(mut self) -> Result<servers::Server, Failure> {
+    fn into_server(mut self, purpose: Purpose) -> Result<servers::Server, Failure> {
+        let wrong = |fault: String| Failure::usage(fault, "see docs/guides/bridge.md");
+        if self.url.is_none() && (self.plain_http || self.tls12) {
+            return Err(wrong("plain_http and tls12 have no effect without a url".to_owned()));
+        }
         let name = self.name.take();
         let credential = self.credential.take();
         let credential_in = self.credential_in.clone();
-        let mut server =
-            servers::Server { name, options: self.into_options()?, exclude: Vec::new(), credential: None };
-        server
-            .set_credential(credential_in, credential)
-            .map_err(|fault| Failure::usage(fault, "see docs/guides/bridge.md"))?;
+        let isolation = self.isolation.take();
+        let private_folder = self.private_folder;
+        let network = self.network.take().unwrap_or(Network::AllOrNone(true));
+        let mut server = servers::Server::new(name, self.into_options(purpose)?);
+        server.set_credential(credential_in, credential).map_err(wrong)?;
+        server.set_isolation(isolation.as_deref(), private_folder).map_err(wrong)?;
+        server.set_network(network).map_err(wrong)?;
         Ok(server)
     }
 
-    fn into_options(self) -> Result<BridgeOptions, Failure> {
+    fn into_options(self, purpose: Purpose) -> Result<BridgeOptions, Failure> {
         let may_ask = Asking::abilities(&self.may_ask);
         let upstream = match (&self.url, self.command.is_empty()) {
             (Some(url), true) => {
-                let mut endpoint = McpEndpoint::new(url).map_err(Error::from)?;
+                let mut endpoint = purpose.endpoint(url, self.plain_http, self.tls12).map_err(Error::from)?;
                 endpoint.ca = self.ca;
                 endpoint.headers = late(self.headers, BTreeMap::new());
                 endpoint.may_ask = may_ask;
@@ -166,10 +179,7 @@ impl Server {
                     open_files: self.open_files,
                     processor_seconds: self.processor_seconds,
                 };
-                command.confinement = Confinement {
-                    files: self.files.map(|Reach { read, write }| Files { read, write }),
-                    no_network: !self.network,
-                };
+                command.confinement.files = self.files.map(|Reach { read, write }| Files { read, write });
                 Upstream::from(command)
             }
             _ => {
@@ -221,7 +231,7 @@ mod tests {
     fn options(text: &str) -> Vec<BridgeOptions> {
         BridgeFile::parse(text)
             .unwrap()
-            .into_servers()
+            .into_servers(Purpose::Bridge)
             .unwrap()
             .into_iter()
             .map(|server| server.options)
@@ -229,7 +239,7 @@ mod tests {
     }
 
     fn refused(text: &str) -> bool {
-        BridgeFile::parse(text).and_then(BridgeFile::into_servers).is_err()
+        BridgeFile::parse(text).and_then(|file| file.into_servers(Purpose::Bridge)).is_err()
     }
 
     #[test]
@@ -258,6 +268,10 @@ mod tests {
             "[[servers]]\nurl = \"http://elsewhere.example\"",
             "[[servers]]\ncommand = [\"a\"]\nsecrets = { TOKEN = \"s3cr3t\" }",
             "[[servers]]\ncommand = [\"a\"]\nmemory = 1",
+            "[[servers]]\ncommand = [\"a\"]\ntls12 = true",
+            "[[servers]]\ncommand = [\"a\"]\nisolation = \"user\"",
+            "[[servers]]\ncommand = [\"a\"]\nnetwork = \"a.example\"",
+            "[[servers]]\nurl = \"https://b\"\nnetwork = []",
             "[[servers]]\ncommand = [\"a\"]\ncredential = \"a\"",
             "[[servers]]\ncommand = [\"a\"]\ncredential_in = \"\"",
             "[[servers]]\ncommand = [\"a\"]\ncredential_in = \"TOKEN\"\ncredential = \"A b\"",

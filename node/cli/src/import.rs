@@ -217,6 +217,9 @@ async fn store_server(
 ) -> Result<(), Failure> {
     let selection = &server.options.selection;
     let mut request = v1::ImportMcpRequest { name_prefix: selection.prefix.clone(), ..request.clone() };
+    if request.timeout_ms == 0 {
+        request.timeout_ms = server.timeout_ms;
+    }
     request.tags.extend(
         server
             .name

@@ -6,15 +6,17 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use aesp_bridge::{BridgeOptions, McpCommand, McpEndpoint, Selection, Upstream};
+use aesp_bridge::{AllowedHosts, BridgeOptions, Late, McpCommand, McpEndpoint, Selection, Upstream};
 use aesp_keys::SecretRef;
 use aesp_proto::{Error, v1};
 use anyhow::{anyhow, bail, ensure};
 use clap::Args;
+use serde::Deserialize;
+use serde_json::Value;
 
 use super::{
     bridge::{Asking, BridgeFile, late},
-    client_file,
+    client_file::{self, Source},
     failure::Failure,
     file,
 };
@@ -31,9 +33,105 @@ pub(crate) struct Server {
     pub(crate) exclude: Vec<String>,
     /// The caller's credential that its contracts name.
     pub(crate) credential: Option<String>,
+    /// Unspecified if the file doesn't say.
+    pub(crate) isolation: v1::ServerIsolation,
+    /// Whether each instance of a program gets a folder of its own.
+    pub(crate) private_folder: bool,
+    /// The hosts that a program may reach, if it has a list that is not empty. Its confinement then has `no_network` too.
+    pub(crate) hosts: Option<AllowedHosts>,
+    /// The timeout of a call; 0 if the file doesn't say.
+    pub(crate) timeout_ms: u32,
+    /// The values that a client's file took from the environment or from other files, by the variable's name. Any of them may be a
+    /// secret, wherever it was put.
+    pub(crate) variables: Late,
+}
+
+/// What a file's servers are read for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// To run them from here.
+    Bridge,
+    /// To define them in the Host. The bridge's operator then decides on plain HTTP.
+    Host,
+}
+
+impl Purpose {
+    /// Takes a URL with its entry's `plain_http` and `tls12`.
+    pub(crate) fn endpoint(
+        self,
+        url: &str,
+        plain_http: bool,
+        tls12: bool,
+    ) -> Result<McpEndpoint, aesp_bridge::Error> {
+        let allows_plain = plain_http || self == Self::Host;
+        let endpoint = if allows_plain { McpEndpoint::with_plain_http(url)? } else { McpEndpoint::new(url)? };
+        Ok(if tls12 { endpoint.with_tls12() } else { endpoint })
+    }
+}
+
+/// What a program may reach.
+#[derive(Debug, Deserialize)]
+#[serde(untagged, expecting = "network is true, false, or a list of hosts")]
+pub(crate) enum Network {
+    AllOrNone(bool),
+    Hosts(Vec<String>),
 }
 
 impl Server {
+    pub(crate) fn new(name: Option<String>, options: BridgeOptions) -> Self {
+        Self {
+            name,
+            options,
+            exclude: Vec::new(),
+            credential: None,
+            isolation: v1::ServerIsolation::Unspecified,
+            private_folder: false,
+            hosts: None,
+            timeout_ms: 0,
+            variables: Late::default(),
+        }
+    }
+
+    pub(crate) fn set_isolation(
+        &mut self,
+        isolation: Option<&str>,
+        private_folder: bool,
+    ) -> Result<(), String> {
+        if private_folder && matches!(self.options.upstream, Upstream::Http(_)) {
+            return Err("private_folder has no effect without a command".to_owned());
+        }
+        if self.name.is_none() && (isolation.is_some() || private_folder) {
+            return Err("isolation and private_folder need the server's name".to_owned());
+        }
+        self.private_folder = private_folder;
+        self.isolation = match isolation.map(str::to_ascii_lowercase).as_deref() {
+            None => v1::ServerIsolation::Unspecified,
+            Some("user") => v1::ServerIsolation::User,
+            Some("session") => v1::ServerIsolation::Session,
+            Some("shared") => v1::ServerIsolation::Shared,
+            Some(_) => return Err("isolation is user, session or shared".to_owned()),
+        };
+        Ok(())
+    }
+
+    pub(crate) fn set_network(&mut self, network: Network) -> Result<(), String> {
+        match (&mut self.options.upstream, network) {
+            (Upstream::Command(command), Network::AllOrNone(all)) => {
+                command.confinement.no_network = !all;
+                self.hosts = None;
+            }
+            (Upstream::Command(command), Network::Hosts(hosts)) => {
+                command.confinement.no_network = true;
+                self.hosts = if hosts.is_empty() { None } else { Some(AllowedHosts::parse(&hosts)?) };
+            }
+            (Upstream::Http(_), Network::Hosts(_)) => {
+                return Err("a list in network has no effect without a command".to_owned());
+            }
+            (Upstream::Http(_), Network::AllOrNone(_)) => {}
+        }
+        Ok(())
+    }
+
     /// Has the server take each caller's own credential in a header or variable. The credential is named after the server by default.
     pub(crate) fn set_credential(
         &mut self,
@@ -102,17 +200,37 @@ impl Servers {
         Self::parse(&file::text(path)?, path)
     }
 
-    /// Reads a client's JSON file, or the bridge's own TOML.
+    /// Reads a client's file, or the bridge's own TOML, to run its servers from here.
     pub(crate) fn parse(text: &str, path: &Path) -> Result<Self, Failure> {
+        Self::parse_for(Purpose::Bridge, text, path)
+    }
+
+    pub(crate) fn parse_for(purpose: Purpose, text: &str, path: &Path) -> Result<Self, Failure> {
+        let current = std::env::current_dir().unwrap_or_default();
+        Self::parse_from(
+            text,
+            &Source { path, purpose, current: &current, environment: &|name| std::env::var(name).ok() },
+        )
+    }
+
+    pub(crate) fn parse_from(text: &str, source: &Source<'_>) -> Result<Self, Failure> {
         let start = text.trim_start();
         if start.starts_with(['{', '/'])
             || start.starts_with("[{")
-            || path.extension().is_some_and(|one| one == "json") && !start.contains("[[servers]]")
+            || source.path.extension().is_some_and(|one| one == "json") && !start.contains("[[servers]]")
         {
-            return client_file::parse(text, path, &|name| std::env::var(name).ok());
+            return client_file::parse(text, source);
         }
-        let usable = BridgeFile::parse(text).and_then(BridgeFile::into_servers);
-        Ok(Self { usable: usable.map_err(|failure| failure.about(path.display()))?, ..Self::default() })
+        if let Ok(codex) = toml::from_str::<Value>(text)
+            && codex.get("mcp_servers").is_some()
+        {
+            return client_file::read(&codex, source);
+        }
+        let usable = BridgeFile::parse(text).and_then(|file| file.into_servers(source.purpose));
+        Ok(Self {
+            usable: usable.map_err(|failure| failure.about(source.path.display()))?,
+            ..Self::default()
+        })
     }
 }
 
@@ -219,7 +337,7 @@ impl ServerFlags {
             }),
         };
         options.selection = Selection { prefix: self.prefix.clone(), include: self.include.clone() };
-        Ok(Server { name: None, options, exclude: Vec::new(), credential: None })
+        Ok(Server::new(None, options))
     }
 }
 

@@ -41,7 +41,11 @@ impl Late {
         })
     }
 
-    pub(crate) async fn read(&self) -> Result<Values, Error> {
+    /// Reads them.
+    ///
+    /// # Errors
+    /// Whatever the reading function returns.
+    pub async fn read(&self) -> Result<Values, Error> {
         match &self.0 {
             Some(read) => read().await.map_err(Error::from),
             None => Ok(Values::new()),
