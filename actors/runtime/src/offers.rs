@@ -47,7 +47,7 @@ struct Wish {
 }
 
 /// Why a tool is refused whose server has changed it.
-pub(crate) const CHANGED: &str = "the MCP server has changed this tool since its contract was made: import it again as a new version, review and activate it";
+pub(crate) const CHANGED: &str = "the MCP server has changed this tool since its contract was made: run aesp server upgrade NAME, or import it again as a new version";
 
 /// What the MCP server behind a tool says of it, as fingerprints: of all of it, and of its shape.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -312,6 +312,6 @@ pub(super) fn report(ctx: &Context, imported: &v1::ImportResponse) -> Result<(),
     }
     Err(Failure::local(
         format!("{} imported, {} refused", imported.drafts.len(), imported.refused.len()),
-        "fix what each refusal names and repeat the command; `aesp import mcp --contract 1.1.0` makes a new version",
+        "fix what each refusal names and repeat the command; `aesp server upgrade NAME` makes new versions of changed tools",
     ))
 }

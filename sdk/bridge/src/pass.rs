@@ -18,7 +18,7 @@ const RESTART_WAIT: (u32, Duration) = (10, Duration::from_millis(500));
 /// How many progress notifications wait for a slow caller; more are dropped.
 const PROGRESS: usize = 256;
 const NO_CREDENTIAL: &str = "the MCP server takes each caller's own credential (credential_in), but this contract names none; the tool did \
-    not run. An administrator must import a new version: aesp import mcp --file FILE --contract 1.1.0 --activate. Each caller then runs: \
+    not run. An administrator must make a new version: aesp server upgrade NAME, or aesp import mcp --file FILE --contract 1.1.0 --activate. Each caller then runs: \
     aesp credential set NAME";
 const NO_CREDENTIAL_IN: &str = "this contract names the caller's own credential, but the bridge runs the MCP server without credential_in; \
     the tool did not run. An administrator must add credential_in to the server's entry and restart the bridge, or activate a version \

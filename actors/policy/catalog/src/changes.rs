@@ -7,10 +7,10 @@
 
 use aesp_proto::{PrincipalId, TenantId, Timestamp};
 use aesp_storage::{Blind, Kind, Scan, Transaction, encode};
-use semver::Version;
 
 use crate::{
-    Contract, Digest, Error, compatibility,
+    Contract, Digest, Error, Proposal, Retirement, compatibility,
+    contract::server_in,
     read::active_versions,
     rows::{ByUri, Counts, DefaultVersion, Deprecation, Origin, Status, StoredContract},
 };
@@ -44,6 +44,26 @@ pub async fn replace_draft(
     store_draft(tx, owner, contract, origin, true).await
 }
 
+/// Stores a draft that a [`Plan`](crate::Plan) has made. Returns whether it is new.
+///
+/// # Errors
+/// As [`create_draft`].
+pub async fn create_proposed(
+    tx: &Transaction,
+    owner: TenantId,
+    contract: &Contract,
+    proposal: &Proposal,
+) -> Result<bool, Error> {
+    let key = key_of(tx, owner, contract.name(), &contract.version().to_string()).await?;
+    let is_new = tx.get::<StoredContract>(owner, &key).await?.is_none();
+    let mut row = create_draft(tx, owner, contract, Origin::Mcp).await?;
+    if is_new {
+        row.proposal = Some(proposal.clone());
+        tx.put(owner, &key, &row).await?;
+    }
+    Ok(is_new)
+}
+
 async fn store_draft(
     tx: &Transaction,
     owner: TenantId,
@@ -59,9 +79,15 @@ async fn store_draft(
     }
     let version = contract.version().to_string();
     let key = key_of(tx, owner, contract.name(), &version).await?;
+    let mut row = StoredContract::draft(contract, origin);
     let replaced = match tx.get::<StoredContract>(owner, &key).await? {
         Some(stored) if stored.digest == contract.digest() => return Ok((stored, None)),
-        Some(stored) if replace && stored.status == Status::Draft => Some(stored.digest),
+        Some(stored) if replace && stored.status == Status::Draft => {
+            if stored.origin == Origin::Mcp || stored.proposal.is_some() {
+                row.proposal = Some(Proposal::behind(&stored));
+            }
+            Some(stored.digest)
+        }
         Some(_) => return Err(Error::VersionTaken { name: contract.name().to_owned(), version }),
         None => {
             let versions = counted(tx, owner).await?;
@@ -72,7 +98,6 @@ async fn store_draft(
             None
         }
     };
-    let row = StoredContract::draft(contract, origin);
     tx.put(owner, &key, &row).await?;
     Ok((row, replaced))
 }
@@ -185,15 +210,11 @@ async fn serve(
     Ok((key, row))
 }
 
-/// Refuses a version that those could not use who use the one before it, as semantic versions promise: within a major version, and
-/// below 1.0.0 within a minor one.
+/// Refuses a version that callers of the one before it could not use, unless its number says so.
 async fn refuse_break(tx: &Transaction, owner: TenantId, row: &StoredContract) -> Result<(), Error> {
     let version = &row.content.version;
-    let promises = |other: &Version| {
-        other.major == version.major && (version.major > 0 || other.minor == version.minor) && other < version
-    };
     let mut others = active_versions(tx, owner, &row.content.name).await?;
-    others.retain(|other| promises(&other.content.version));
+    others.retain(|other| compatibility::is_promised(&other.content.version, version));
     let Some(before) = others.into_iter().max_by(|a, b| a.content.version.cmp(&b.content.version)) else {
         return Ok(());
     };
@@ -289,6 +310,33 @@ pub async fn retire(
     }
     bump(tx, owner, &row).await?;
     Ok(row)
+}
+
+/// Retires a version because its MCP server was upgraded or removed. Unlike after [`retire`], an upgrade may bring the tool back.
+/// Leaves a version alone that is retired already or is no longer this server's.
+///
+/// # Errors
+/// [`Error::NotFound`].
+pub async fn retire_of_server(
+    tx: &Transaction,
+    owner: TenantId,
+    server: &str,
+    name: &str,
+    version: &str,
+    retirement: Retirement,
+) -> Result<(), Error> {
+    let key = key_of(tx, owner, name, version).await?;
+    let row = tx.get::<StoredContract>(owner, &key).await?.ok_or(Error::NotFound)?;
+    if row.status == Status::Retired || server_in(&row.content.tags) != Some(server) {
+        return Ok(());
+    }
+    let reason = match retirement {
+        Retirement::Replaced => format!("an upgrade of the server {server} replaced it"),
+        Retirement::Removed => format!("the server {server} was removed, or no longer has it"),
+    };
+    let mut row = retire(tx, owner, (name, version), &reason).await?;
+    row.retirement = Some(retirement);
+    Ok(tx.put(owner, &key, &row).await?)
 }
 
 pub(crate) async fn key_of(

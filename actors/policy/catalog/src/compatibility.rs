@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use semver::Version;
 use serde_json::{Map, Value};
 
 use crate::{Contract, Effects};
@@ -41,6 +42,12 @@ const COMPARED: [&str; 15] = [
     "maxLength",
     "maxItems",
 ];
+
+/// Returns whether semantic versioning promises that callers of `before` can use `next`: within a major version, and below 1.0.0 within
+/// a minor one.
+pub(crate) fn is_promised(before: &Version, next: &Version) -> bool {
+    before.major == next.major && (next.major > 0 || before.minor == next.minor) && before < next
+}
 
 /// Returns in what way `next` breaks those who use `before`: arguments that were right are refused, or results may be such as there
 /// were none.

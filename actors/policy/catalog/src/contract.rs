@@ -14,6 +14,8 @@ use crate::{Exposure, Kind, Traits};
 pub(crate) const SOURCE_TAG: &str = "mcp-tool:";
 /// The same for the tool's shape, which leaves out what does not change its meaning. It counts only beside [`SOURCE_TAG`].
 pub(crate) const SHAPE_TAG: &str = "mcp-shape:";
+/// Begins the tag that names a contract's MCP server.
+const SERVER_TAG: &str = "server:";
 /// The tag of a contract whose results are not passed on if they have instructions or secrets.
 pub const WITHHOLD_TAG: &str = "results:withhold";
 /// The tag of one of whose results that is only put on record.
@@ -110,6 +112,11 @@ pub(crate) struct Content {
     pub(crate) traits: Option<Traits>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) cost_micros: Option<u64>,
+}
+
+/// Returns the MCP server that a contract belongs to. A version that is imported over another server's has its own server's tag first.
+pub(crate) fn server_in(tags: &[String]) -> Option<&str> {
+    tags.iter().find_map(|tag| tag.strip_prefix(SERVER_TAG))
 }
 
 /// A valid tool contract, content-addressed: the Host's own description of what a tool takes, gives and does.

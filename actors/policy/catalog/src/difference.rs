@@ -4,8 +4,10 @@ use serde_json::{Value, json};
 
 use crate::{Contract, Kind, mcp};
 
-/// How many differences are named, and how many characters of each value.
-const MOST: usize = 3;
+/// How many differences are named in one line, and in a list.
+const MOST_IN_LINE: usize = 3;
+const MOST: usize = 20;
+/// How many characters of each value are shown.
 const SHOWN: usize = 60;
 
 /// Returns the first differences between a contract and the server's list entry (JSON); nothing if none can be named.
@@ -15,10 +17,6 @@ pub fn difference(contract: &Contract, definition: &str) -> Option<String> {
     let mut before = json!({ "description": contract.description() });
     let mut now = json!({ "description": entry["description"].as_str().unwrap_or_default() });
     if contract.kind() == Kind::Tool {
-        let output = |result: &Value| match result["required"][1].is_string() {
-            true => result["properties"]["structuredContent"].clone(),
-            false => Value::Null,
-        };
         before["inputSchema"] = contract.parameters().clone();
         before["outputSchema"] = output(contract.result());
         now["inputSchema"] = mcp::parameters(&entry).unwrap_or_default();
@@ -37,7 +35,36 @@ pub fn difference(contract: &Contract, definition: &str) -> Option<String> {
     }
     let mut found = Vec::new();
     compare(Some(&before), Some(&now), "", &mut found);
+    found.truncate(MOST_IN_LINE);
     (!found.is_empty()).then(|| found.join("; "))
+}
+
+/// Returns the first differences between two versions in what they say of their tool, a sentence each.
+pub(crate) fn of_tools(before: &Contract, now: &Contract) -> Vec<String> {
+    let described = |contract: &Contract| {
+        let traits = contract.traits().cloned().unwrap_or_default();
+        let mut entry = serde_json::from_str(&traits.mcp_json).unwrap_or_else(|_| json!({}));
+        entry["title"] = traits.title.into();
+        entry["description"] = contract.description().into();
+        entry["inputSchema"] = contract.parameters().clone();
+        entry["outputSchema"] = output(contract.result());
+        entry["uri"] = traits.uri.into();
+        entry["mimeType"] = traits.mime_type.into();
+        entry["completedBy"] = traits.completed_by.into();
+        entry["streams"] = contract.supports_streaming().into();
+        entry
+    };
+    let mut found = Vec::new();
+    compare(Some(&described(before)), Some(&described(now)), "", &mut found);
+    found.iter().map(|line| line.trim_start_matches('/').to_owned()).collect()
+}
+
+/// Returns the server's `outputSchema` within the schema of a result; null if it has none.
+pub(crate) fn output(result: &Value) -> Value {
+    match result["required"][1].is_string() {
+        true => result["properties"]["structuredContent"].clone(),
+        false => Value::Null,
+    }
 }
 
 fn compare(before: Option<&Value>, now: Option<&Value>, at: &str, found: &mut Vec<String>) {

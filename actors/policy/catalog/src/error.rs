@@ -54,18 +54,18 @@ pub enum Error {
     },
     /// Import it under a new version: the MCP server takes its callers' credentials, and the stored version names none.
     #[error(
-        "{name} {version} is stored without the caller's credential, so the bridge refuses its calls; import it under a new version"
+        "{name} {version} is stored without the caller's credential, so the bridge refuses its calls; {advice}"
     )]
     NoCredential {
         /// The contract.
         name: String,
         /// The version.
         version: String,
+        /// How to make a version that can be activated.
+        advice: String,
     },
     /// Import it under a new version: the MCP server's tool is not the one that the stored version was made of.
-    #[error(
-        "{name} {version} is stored, and the server's tool differs from it: {differences}; import it under a new version"
-    )]
+    #[error("{name} {version} is stored, and the server's tool differs from it: {differences}; {advice}")]
     ToolChanged {
         /// The contract.
         name: String,
@@ -73,6 +73,8 @@ pub enum Error {
         version: String,
         /// The first differences.
         differences: String,
+        /// How to make a version that can be activated.
+        advice: String,
     },
     /// Look at it again: what is stored is not what was reviewed.
     #[error("the stored contract is not the one expected")]
@@ -195,7 +197,7 @@ impl From<Error> for aesp_proto::Error {
             }
             Error::Retired | Error::ToolChanged { .. } | Error::NoCredential { .. } => "choose a new version",
             Error::Breaking { .. } => {
-                "give the draft the next major version; those who use the last one go on with it"
+                "give the draft the next major version, or let aesp server upgrade NAME choose it; those who use the last one go on with it"
             }
             Error::NoSuccessor => "activate the successor first",
             Error::DigestMismatch => "read the contract again and review what it says now",

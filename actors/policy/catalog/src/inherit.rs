@@ -45,7 +45,7 @@ pub(crate) fn inherit(
     }
 }
 
-fn stricter(one: Effects, other: Effects) -> Effects {
+pub(crate) fn stricter(one: Effects, other: Effects) -> Effects {
     match one {
         Effects::ReadOnly => other,
         Effects::Idempotent if other == Effects::NonIdempotent => other,

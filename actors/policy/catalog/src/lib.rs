@@ -25,6 +25,7 @@ mod schema;
 mod similar_keys;
 mod snapshot;
 mod traits;
+mod upgrade;
 mod uris;
 mod violation;
 mod visible;
@@ -37,7 +38,8 @@ mod tests;
 pub use adm::import_adm;
 pub use aesp_policy::{CedarType, Visible};
 pub use changes::{
-    activate, create_draft, deprecate, introduce, note_import, replace_draft, retire, retire_due,
+    activate, create_draft, create_proposed, deprecate, introduce, note_import, replace_draft, retire,
+    retire_due, retire_of_server,
 };
 pub use compiled::{Compiled, Compiler, MAX_ARGUMENTS_BYTES, MAX_RESULT_BYTES};
 pub use contract::{Classification, Contract, Digest, Effects, RECORD_TAG, Risk, WITHHOLD_TAG};
@@ -46,12 +48,13 @@ pub use document::has_wide_number;
 pub use error::{Error, Violation};
 pub use exposure::Exposure;
 pub use import::Import;
-pub use listing::{Cursor, Filter, Listings, MAX_PAGE_BYTES};
+pub use listing::{Cursor, Filter, Listings, MAX_PAGE_BYTES, ServerVersion};
 pub use mcp::{import_mcp, import_mcp_with};
 pub use read::{activation_bytes, get_contract, has_name, highest_draft};
 pub use reimport::import_draft;
-pub use rows::{Deprecation, Origin, Status, StoredContract};
+pub use rows::{Deprecation, Origin, Retirement, Status, StoredContract};
 pub use snapshot::{Snapshot, Update};
 pub use traits::{Asking, Kind, Traits};
+pub use upgrade::{Histories, Plan, Proposal, ServerList, Stage, Step, Target};
 pub use uris::has_uri;
 pub use visible::{Declared, default_visible};

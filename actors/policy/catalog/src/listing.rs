@@ -9,11 +9,11 @@ use aesp_proto::{TenantId, v1};
 use aesp_storage::{Mark, Store, Transaction};
 use prost::Message as _;
 use quick_cache::sync::Cache;
-use rpds::RedBlackTreeMapSync;
+use rpds::{RedBlackTreeMapSync, RedBlackTreeSetSync};
 use semver::Version;
 use tokio::{sync::Mutex, time::Instant};
 
-use crate::{Classification, Error, Status, changes::key_of, pages::Pages, rows::StoredContract};
+use crate::{Classification, Digest, Error, Status, changes::key_of, contract::server_in, pages::Pages, rows::StoredContract};
 
 /// A page ends before it has more bytes than this, unless it has one contract only. gRPC clients read 4 MiB by default.
 pub const MAX_PAGE_BYTES: usize = 2 << 20;
@@ -52,6 +52,19 @@ pub struct Cursor {
     offered: bool,
 }
 
+/// A version of one of an MCP server's contracts.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct ServerVersion {
+    /// The contract's name.
+    pub name: String,
+    /// Its version.
+    pub version: Version,
+    /// Where it stands.
+    pub status: Status,
+    /// Of its content.
+    pub digest: Digest,
+}
+
 /// The node's indexes of catalogues. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Listings(Arc<Cache<TenantId, Arc<Mutex<Option<Index>>>>>);
@@ -59,6 +72,8 @@ pub struct Listings(Arc<Cache<TenantId, Arc<Mutex<Option<Index>>>>>);
 #[derive(Clone, Debug)]
 struct Index {
     versions: RedBlackTreeMapSync<(String, Version), Summary>,
+    /// The server, name and version of each contract of an MCP server.
+    by_server: RedBlackTreeSetSync<(String, String, Version)>,
     mark: Mark,
     built: Instant,
 }
@@ -67,6 +82,7 @@ struct Index {
 #[derive(Debug)]
 struct Summary {
     status: Status,
+    digest: Digest,
     deprecated: bool,
     /// Name and description, in lower case.
     texts: [String; 2],
@@ -130,6 +146,32 @@ impl Listings {
         Ok(page)
     }
 
+    /// Returns the owner's contracts of an MCP server, retired ones included, by name and version.
+    ///
+    /// # Errors
+    /// [`Error::Store`].
+    pub async fn of_server(
+        &self,
+        store: &Store,
+        owner: TenantId,
+        server: &str,
+    ) -> Result<Vec<ServerVersion>, Error> {
+        let index = self.current(store, owner).await?;
+        let first = (server.to_owned(), String::new(), Version::new(0, 0, 0));
+        let places = index.by_server.range(first..).take_while(|(of, ..)| of == server);
+        Ok(places.filter_map(|(_, name, version)| index.server_version(name, version)).collect())
+    }
+
+    /// Returns the MCP servers of which the owner has a draft or a version in service.
+    ///
+    /// # Errors
+    /// [`Error::Store`].
+    pub async fn servers(&self, store: &Store, owner: TenantId) -> Result<BTreeSet<String>, Error> {
+        let index = self.current(store, owner).await?;
+        let kept = index.versions.values().filter(|summary| summary.status != Status::Retired);
+        Ok(kept.filter_map(|summary| server_in(&summary.tags)).map(str::to_owned).collect())
+    }
+
     /// Returns an owner's index with all that is committed.
     async fn current(&self, store: &Store, owner: TenantId) -> Result<Index, Error> {
         let slot = self.0.get_or_insert_with(&owner, || Ok::<_, Error>(Arc::default()))?;
@@ -141,6 +183,7 @@ impl Listings {
             Some(last) if !changes.is_everything() => Index { mark: changes.mark(), ..last },
             _ => Index {
                 versions: RedBlackTreeMapSync::new_sync(),
+                by_server: RedBlackTreeSetSync::new_sync(),
                 mark: changes.mark(),
                 built: Instant::now(),
             },
@@ -148,8 +191,7 @@ impl Listings {
         let mut pages = Pages::<StoredContract>::new(store, &changes)?;
         while let Some(rows) = pages.next().await? {
             for row in rows {
-                let summary = Summary::of(&row);
-                index.versions.insert_mut((row.content.name, row.content.version), summary);
+                index.insert(row);
             }
             tokio::task::yield_now().await;
         }
@@ -173,6 +215,32 @@ async fn read(
 }
 
 impl Index {
+    fn insert(&mut self, row: StoredContract) {
+        let summary = Summary::of(&row);
+        let key = (row.content.name, row.content.version);
+        let place = |summary: &Summary| {
+            server_in(&summary.tags).map(|server| (server.to_owned(), key.0.clone(), key.1.clone()))
+        };
+        // A draft that is replaced may get other tags.
+        if let Some(before) = self.versions.get(&key).and_then(place) {
+            self.by_server.remove_mut(&before);
+        }
+        if let Some(now) = place(&summary) {
+            self.by_server.insert_mut(now);
+        }
+        self.versions.insert_mut(key, summary);
+    }
+
+    fn server_version(&self, name: &str, version: &Version) -> Option<ServerVersion> {
+        let summary = self.versions.get(&(name.to_owned(), version.clone()))?;
+        Some(ServerVersion {
+            name: name.to_owned(),
+            version: version.clone(),
+            status: summary.status,
+            digest: summary.digest,
+        })
+    }
+
     /// Returns the first `limit` versions after the cursor that the filter allows.
     fn find(
         &self,
@@ -208,6 +276,7 @@ impl Summary {
         let content = &row.content;
         Self {
             status: row.status,
+            digest: row.digest,
             deprecated: row.deprecated.is_some(),
             texts: [content.name.to_lowercase(), content.description.to_lowercase()],
             tags: content.tags.clone(),

@@ -6,10 +6,11 @@ use serde_json::json;
 
 use crate::{
     Contract, Error, Origin, Status, StoredContract, WITHHOLD_TAG,
-    contract::{SHAPE_TAG, SOURCE_TAG},
+    contract::{SHAPE_TAG, SOURCE_TAG, server_in},
     create_draft, difference,
     inherit::inherit,
-    read::predecessor,
+    read::{predecessor, versions},
+    upgrade::next_version,
 };
 
 /// Stores an imported draft, with the tags and other settings of the tool's current version.
@@ -48,14 +49,14 @@ pub async fn import_draft(
         });
         return Err(match difference(&stored, &entry.to_string()) {
             Some(differences) if contract.shape().is_some() => {
-                Error::ToolChanged { name, version, differences }
+                Error::ToolChanged { name, version, differences, advice: advice(tx, owner, contract).await? }
             }
             _ => Error::VersionTaken { name, version },
         });
     }
     // A reviewer may have named another credential.
     if names_credential(contract) && !names_credential(&stored) && row.status != Status::Retired {
-        return Err(Error::NoCredential { name, version });
+        return Err(Error::NoCredential { name, version, advice: advice(tx, owner, contract).await? });
     }
     let proposed = |tag: &&String| {
         ["mcp", WITHHOLD_TAG].contains(&tag.as_str())
@@ -70,6 +71,16 @@ pub async fn import_draft(
             && may_ask(&stored) == may_ask(contract)
             && (!timeout_given || stored.timeout() == contract.timeout());
     if has_all_asked_for { Ok(row) } else { Err(Error::VersionTaken { name, version }) }
+}
+
+/// Says how the imported tool gets a version that the rules of compatibility accept.
+async fn advice(tx: &Transaction, owner: TenantId, contract: &Contract) -> Result<String, Error> {
+    let next = next_version(&versions(tx, owner, contract.name()).await?, contract);
+    let import = format!("import it with --contract {next}");
+    Ok(match server_in(contract.tags()) {
+        Some(server) => format!("run `aesp server upgrade {server}` while its bridge runs, or {import}"),
+        None => import,
+    })
 }
 
 fn names_credential(contract: &Contract) -> bool {

@@ -2,7 +2,7 @@ use aesp_proto::{PrincipalId, TenantId, Timestamp, v1};
 use aesp_storage::{Blind, Kind, Row, Transaction};
 use serde::{Deserialize, Serialize};
 
-use crate::{Contract, Digest, Error, Traits, contract::Content};
+use crate::{Contract, Digest, Error, Proposal, Traits, contract::Content};
 
 /// Where a version of a contract stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -47,6 +47,22 @@ pub struct StoredContract {
     /// Which part of the sessions gets it without naming a version, in percent, while it is introduced.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub share: Option<u8>,
+    /// What its MCP server proposed when it was drafted, so that an upgrade can tell a reviewer's edit from a change of the server.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) proposal: Option<Proposal>,
+    /// Absent if an administrator retired this very version.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) retirement: Option<Retirement>,
+}
+
+/// Why a change of its MCP server retired a version.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Retirement {
+    /// An upgrade put another version in its place.
+    Replaced,
+    /// The server was removed, or no longer lists the tool.
+    Removed,
 }
 
 /// That a version will go.
@@ -148,6 +164,8 @@ impl StoredContract {
             retired_because: None,
             deprecated: None,
             share: None,
+            proposal: None,
+            retirement: None,
         }
     }
 
