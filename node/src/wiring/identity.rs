@@ -33,6 +33,13 @@ pub(super) fn base(node: &Foundation, path: &CallPath, audit: &AuditHandles) -> 
         clock: Arc::clone(&node.clock),
         entropy: node.entropy.clone(),
     };
+    let listings = aesp_catalog::Listings::default();
+    let server_tools = aesp_server_tools::ServerTools::new(
+        node.store.clone(),
+        listings.clone(),
+        node.recorder.clone(),
+        node.entropy.clone(),
+    );
     Base {
         store: node.store.clone(),
         recorder: node.recorder.clone(),
@@ -42,7 +49,8 @@ pub(super) fn base(node: &Foundation, path: &CallPath, audit: &AuditHandles) -> 
         propagation,
         accounts,
         damage: Damage::default(),
-        listings: aesp_catalog::Listings::default(),
+        listings,
+        server_tools,
         clock: Arc::clone(&node.clock),
         entropy: node.entropy.clone(),
     }

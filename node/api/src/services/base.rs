@@ -36,6 +36,8 @@ pub struct Base {
     pub damage: super::Damage,
     /// Cached listings of contracts.
     pub listings: aesp_catalog::Listings,
+    /// The tool lists that bridges report.
+    pub server_tools: aesp_server_tools::ServerTools,
     /// The wall clock.
     pub clock: Arc<dyn Clock>,
     /// For ids.

@@ -1,6 +1,7 @@
 mod activation;
 mod batch;
 mod import;
+mod servers;
 
 use std::{collections::BTreeSet, sync::Arc};
 

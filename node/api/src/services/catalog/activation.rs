@@ -85,7 +85,7 @@ impl Catalog {
         finished.map(|()| ActivateContractsResponse { results })
     }
 
-    async fn activate_batches(
+    pub(super) async fn activate_batches(
         &self,
         granted: &Granted,
         wanted: &[ContractToActivate],

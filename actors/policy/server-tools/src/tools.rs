@@ -1,0 +1,206 @@
+//! Compares a server's reported list with its contracts.
+
+use std::{
+    collections::BTreeSet,
+    hash::{DefaultHasher, Hash as _, Hasher as _},
+    sync::Arc,
+};
+
+use aesp_audit::Recorder;
+use aesp_catalog::{Histories, Listings, Plan, ServerVersion, Status};
+use aesp_proto::{Entropy, Error, ErrorCode, TenantId, v1};
+use aesp_servers::Server;
+use aesp_storage::Store;
+use quick_cache::sync::Cache;
+use tokio::sync::Semaphore;
+
+use crate::{
+    ToolList,
+    choice::{self, Revision},
+    rows::{self, Index},
+};
+
+/// How many servers' counts of changed tools are remembered.
+const COUNTS: usize = 10_000;
+/// So many lists are read or compared at once in the process; the others wait.
+static TURNS: Semaphore = Semaphore::const_new(2);
+
+/// Stores reported lists, and plans upgrades from them. Cheap to clone.
+#[derive(Clone)]
+pub struct ServerTools {
+    pub(crate) store: Store,
+    pub(crate) recorder: Recorder,
+    pub(crate) entropy: Entropy,
+    listings: Listings,
+    changed: Arc<Cache<Compared, u32>>,
+}
+
+/// All that a count of changed tools depends on.
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct Compared {
+    tenant: TenantId,
+    server: String,
+    revision: u64,
+    list: String,
+    versions: u64,
+}
+
+/// How many tools a server has.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ToolCounts {
+    /// With a version in service.
+    pub active: u32,
+    /// With a draft.
+    pub draft: u32,
+    /// In service, and an upgrade would change or retire them.
+    pub changed: u32,
+}
+
+impl ServerTools {
+    /// Creates the handle.
+    #[must_use]
+    pub fn new(store: Store, listings: Listings, recorder: Recorder, entropy: Entropy) -> Self {
+        Self { store, recorder, entropy, listings, changed: Arc::new(Cache::new(COUNTS)) }
+    }
+
+    /// Returns the server's drafts and versions in service.
+    ///
+    /// # Errors
+    /// Those of the store.
+    pub async fn contracts(&self, tenant: TenantId, name: &str) -> Result<Vec<ServerVersion>, Error> {
+        let mut versions = self.listings.of_server(&self.store, tenant, name).await?;
+        versions.retain(|version| version.status != Status::Retired);
+        Ok(versions)
+    }
+
+    /// Returns the server's row, or nothing for a server that is known only by its contracts.
+    ///
+    /// # Errors
+    /// `NOT_FOUND` if it has neither.
+    pub async fn find(&self, tenant: TenantId, name: &str) -> Result<Option<Server>, Error> {
+        let server = self.store.run_borrowing(|tx| Box::pin(aesp_servers::get(tx, tenant, name))).await?;
+        if server.is_none() && self.contracts(tenant, name).await?.is_empty() {
+            return Err(aesp_servers::Error::NotFound(name.chars().take(200).collect()).into());
+        }
+        Ok(server)
+    }
+
+    /// Plans the upgrade that a request asks for, and returns the digest of the list that it used. `statuses` are the server's.
+    ///
+    /// # Errors
+    /// `NOT_FOUND`; `STATE_CONFLICT` if there is no current list, or it is not the one that the request names.
+    pub async fn plan_upgrade(
+        &self,
+        tenant: TenantId,
+        request: &v1::UpgradeServerRequest,
+        statuses: &[v1::ServerStatus],
+    ) -> Result<(Plan, String), Error> {
+        let name = request.name.as_str();
+        let server = self.find(tenant, name).await?;
+        let list = if request.tools_json.is_empty() {
+            let index = self.index(tenant, name).await?;
+            let digest = choice::current(name, Revision::of(server.as_ref()), &index, statuses)?;
+            self.list(tenant, name, &digest).await?.ok_or_else(|| choice::not_reported(name))?
+        } else if server.as_ref().is_none_or(Server::is_in_file) {
+            let bytes = request.tools_json.clone();
+            compute(move || ToolList::parse(&bytes)).await?
+        } else {
+            return Err(Error::invalid("tools_json is only for a server of a bridge's file"));
+        };
+        let digest = list.digest().to_owned();
+        if !request.tools_digest.is_empty() && request.tools_digest != digest {
+            let error = Error::new(ErrorCode::StateConflict, format!("the tools of {name} have changed again"));
+            return Err(error.remedy(format!("review them again: aesp server upgrade {name} --dry-run")));
+        }
+        Ok((self.plan(tenant, name, server, list).await?, digest))
+    }
+
+    /// Counts a server's tools. `statuses` are the server's.
+    ///
+    /// # Errors
+    /// Those of the store.
+    pub async fn counts(
+        &self,
+        tenant: TenantId,
+        name: &str,
+        server: Option<&Server>,
+        statuses: &[v1::ServerStatus],
+    ) -> Result<ToolCounts, Error> {
+        let versions = self.contracts(tenant, name).await?;
+        let names_with = |status| {
+            let found = versions.iter().filter(|version| version.status == status);
+            count(found.map(|version| &version.name).collect::<BTreeSet<_>>().len())
+        };
+        let counts = ToolCounts { active: names_with(Status::Active), draft: names_with(Status::Draft), changed: 0 };
+        if counts.active == 0 {
+            return Ok(counts);
+        }
+        let index = self.index(tenant, name).await?;
+        let Ok(digest) = choice::current(name, Revision::of(server), &index, statuses) else { return Ok(counts) };
+        let compared = Compared {
+            tenant,
+            server: name.to_owned(),
+            revision: server.map_or(0, |server| server.revision),
+            list: digest,
+            versions: hash(&versions),
+        };
+        if let Some(changed) = self.changed.get(&compared) {
+            return Ok(ToolCounts { changed, ..counts });
+        }
+        let Some(list) = self.list(tenant, name, &compared.list).await? else { return Ok(counts) };
+        let plan = self.plan(tenant, name, server.cloned(), list).await?;
+        let changed = count(plan.steps.iter().filter(|step| step.from.is_some()).count());
+        self.changed.insert(compared, changed);
+        Ok(ToolCounts { changed, ..counts })
+    }
+
+    pub(crate) async fn plan(
+        &self,
+        tenant: TenantId,
+        name: &str,
+        server: Option<Server>,
+        list: ToolList,
+    ) -> Result<Plan, Error> {
+        let owned_name = name.to_owned();
+        let (list, refused) = compute(move || list.drafted(tenant, &owned_name, server.as_ref())).await?;
+        let stored = self.listings.of_server(&self.store, tenant, name).await?;
+        let mut names = list.names.clone();
+        names.extend(stored.into_iter().map(|version| version.name));
+        let names = Vec::from_iter(names);
+        let histories = Histories::read(&self.store, tenant, &names).await?;
+        let mut plan = compute(move || Ok(Plan::new(&list, &histories))).await?;
+        plan.refused.extend(refused);
+        Ok(plan)
+    }
+
+    pub(crate) async fn index(&self, tenant: TenantId, name: &str) -> Result<Index, Error> {
+        self.store.run_borrowing(|tx| Box::pin(Index::read(tx, tenant, name))).await
+    }
+
+    async fn list(&self, tenant: TenantId, name: &str, digest: &str) -> Result<Option<ToolList>, Error> {
+        self.store.run_borrowing(|tx| Box::pin(rows::get(tx, tenant, name, digest))).await
+    }
+}
+
+/// Runs `work` off the threads that serve calls.
+pub(crate) async fn compute<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, Error> + Send + 'static,
+) -> Result<T, Error> {
+    let turn = TURNS.acquire().await.map_err(Error::internal)?;
+    let done = tokio::task::spawn_blocking(move || {
+        // Held here, because the work goes on when its caller leaves.
+        let _turn = turn;
+        work()
+    });
+    done.await.map_err(Error::internal)?
+}
+
+fn hash(versions: &[ServerVersion]) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    versions.hash(&mut hasher);
+    hasher.finish()
+}
+
+fn count(number: usize) -> u32 {
+    u32::try_from(number).unwrap_or(u32::MAX)
+}
