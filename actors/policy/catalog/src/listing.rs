@@ -13,7 +13,10 @@ use rpds::{RedBlackTreeMapSync, RedBlackTreeSetSync};
 use semver::Version;
 use tokio::{sync::Mutex, time::Instant};
 
-use crate::{Classification, Digest, Error, Status, changes::key_of, contract::server_in, pages::Pages, rows::StoredContract};
+use crate::{
+    Classification, Digest, Error, Status, changes::key_of, contract::server_in, pages::Pages,
+    rows::StoredContract,
+};
 
 /// A page ends before it has more bytes than this, unless it has one contract only. gRPC clients read 4 MiB by default.
 pub const MAX_PAGE_BYTES: usize = 2 << 20;

@@ -118,7 +118,11 @@ pub(crate) async fn active_versions(
 }
 
 /// Returns all versions of a name; none where the owner's keys, and so its catalogue, are gone.
-pub(crate) async fn versions(tx: &Transaction, owner: TenantId, name: &str) -> Result<Vec<StoredContract>, Error> {
+pub(crate) async fn versions(
+    tx: &Transaction,
+    owner: TenantId,
+    name: &str,
+) -> Result<Vec<StoredContract>, Error> {
     match tx.blind(owner, Kind::CONTRACT, name).await {
         Ok(blind) => Ok(tx.scan_all(owner, name_prefix(blind)).await?),
         Err(StoreError::KeyDestroyed { .. }) => Ok(vec![]),

@@ -12,9 +12,9 @@ use std::collections::{BTreeSet, HashMap};
 use aesp_proto::v1;
 use semver::Version;
 
-use self::{history::History, numbering::is_accepted};
 pub(crate) use self::numbering::next_version;
 pub use self::{history::Histories, revise::Proposal};
+use self::{history::History, numbering::is_accepted};
 use crate::{Contract, Kind, Origin, Status, StoredContract, contract::Content, difference};
 
 /// What an MCP server lists, as an import would draft it.
@@ -186,7 +186,9 @@ impl Tool<'_> {
             return Ok(self.leftovers(current, &outdated));
         }
         if let Some(holder) = self.history.other_holder(self.server) {
-            return Err(format!("the name belongs to {holder}; give the server another prefix, or exclude the tool"));
+            return Err(format!(
+                "the name belongs to {holder}; give the server another prefix, or exclude the tool"
+            ));
         }
         let base = self.base();
         let target = self.target(base)?;
@@ -232,7 +234,9 @@ impl Tool<'_> {
     /// Returns a pending draft that has what the next version needs, or else a new version.
     fn target(&self, base: Option<&StoredContract>) -> Result<Target, String> {
         let content = match base {
-            Some(base) => revise::revised(base, self.listed, &self.proposal).map_err(|error| error.to_string())?,
+            Some(base) => {
+                revise::revised(base, self.listed, &self.proposal).map_err(|error| error.to_string())?
+            }
             None => self.listed.content().clone(),
         };
         let next = Contract::new(content);
@@ -261,7 +265,8 @@ impl Tool<'_> {
             |row: &StoredContract| history::is_of(row, self.server) || revise::is_same_tool(row, self.listed);
         let active: Vec<_> = self.own.iter().filter(|row| is_active(row)).collect();
         if !active.is_empty() {
-            let is_rejected = self.history.retired_singly(is_this_tool).is_some_and(|row| self.is_current(row));
+            let is_rejected =
+                self.history.retired_singly(is_this_tool).is_some_and(|row| self.is_current(row));
             return is_rejected && !active.iter().any(|row| self.is_current(row));
         }
         let mut histories = self.former.iter().chain([&self.history]);
@@ -273,7 +278,8 @@ fn differences(before: &StoredContract, next: &Contract) -> Vec<String> {
     let before = before.contract();
     let mut found = Vec::new();
     if before.name() != next.name() {
-        found.push(format!("it was named {}; policies and grants that name it so don't apply", before.name()));
+        found
+            .push(format!("it was named {}; policies and grants that name it so don't apply", before.name()));
     }
     found.extend(difference::of_tools(&before, next));
     found.extend(settings::differences(&before, next));

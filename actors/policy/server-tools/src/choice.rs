@@ -48,15 +48,22 @@ pub(crate) fn current(
     let reported: Vec<_> = running.iter().filter(|status| !status.tools_digest.is_empty()).collect();
     let digests: BTreeSet<_> = reported.iter().map(|status| &status.tools_digest).collect();
     if digests.len() > 1 {
-        let lists: BTreeSet<_> =
-            reported.iter().map(|status| format!("{} has {:.8}", status.runtime_id, status.tools_digest)).collect();
+        let lists: BTreeSet<_> = reported
+            .iter()
+            .map(|status| format!("{} has {:.8}", status.runtime_id, status.tools_digest))
+            .collect();
         let lists = Vec::from_iter(lists).join(", ");
-        let error = Error::new(ErrorCode::StateConflict, format!("the bridges disagree on the tools of {name}: {lists}"));
+        let error = Error::new(
+            ErrorCode::StateConflict,
+            format!("the bridges disagree on the tools of {name}: {lists}"),
+        );
         return Err(error.remedy("finish the rollout or stop the outdated bridge, then repeat the command"));
     }
     let digest = if running.is_empty() { index.digests.first() } else { digests.first().copied() };
     match digest {
-        Some(digest) if index.revision == revision.stored() && index.digests.contains(digest) => Ok(digest.clone()),
+        Some(digest) if index.revision == revision.stored() && index.digests.contains(digest) => {
+            Ok(digest.clone())
+        }
         _ => Err(not_reported(name)),
     }
 }
@@ -85,8 +92,14 @@ mod tests {
     #[test]
     fn the_list_of_the_running_bridges_counts_whoever_reported_last() {
         assert_eq!(chosen(7, &[]).unwrap(), "last");
-        assert_eq!(chosen(7, &[status(7, Serving, "earlier"), status(7, Failing, "last")]).unwrap(), "earlier");
-        assert_eq!(chosen(7, &[status(7, Serving, "earlier"), status(0, Serving, "last")]).unwrap(), "earlier");
+        assert_eq!(
+            chosen(7, &[status(7, Serving, "earlier"), status(7, Failing, "last")]).unwrap(),
+            "earlier"
+        );
+        assert_eq!(
+            chosen(7, &[status(7, Serving, "earlier"), status(0, Serving, "last")]).unwrap(),
+            "earlier"
+        );
     }
 
     #[test]

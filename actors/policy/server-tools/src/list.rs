@@ -202,6 +202,9 @@ mod tests {
         assert_eq!(drafted.contracts[1_099].traits().unwrap().credential, "wiki");
         assert!(drafted.names.contains("w_broken"));
         assert_eq!(drafted.unlisted, [Kind::Prompt]);
-        assert_eq!(refused.iter().map(|one| one.name.as_str()).collect::<Vec<_>>(), ["prompts/list", "broken"]);
+        assert_eq!(
+            refused.iter().map(|one| one.name.as_str()).collect::<Vec<_>>(),
+            ["prompts/list", "broken"]
+        );
     }
 }

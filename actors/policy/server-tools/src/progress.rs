@@ -42,7 +42,10 @@ impl Progress {
     /// Returns those of the wanted steps that have not failed.
     #[must_use]
     pub fn open(&self, is_wanted: impl Fn(&Step) -> bool) -> Vec<Step> {
-        self.steps().filter(|step| is_wanted(step) && !self.failures.contains_key(&step.name)).cloned().collect()
+        self.steps()
+            .filter(|step| is_wanted(step) && !self.failures.contains_key(&step.name))
+            .cloned()
+            .collect()
     }
 
     /// Notes how a part of a tool's step ended.
@@ -85,7 +88,8 @@ impl Progress {
             bytes += change.reason.len() + change.differences.iter().map(String::len).sum::<usize>();
             if bytes > MAX_TEXT_BYTES {
                 change.differences.clear();
-                change.reason = failure.map(|error| error.code().as_str_name().to_owned()).unwrap_or_default();
+                change.reason =
+                    failure.map(|error| error.code().as_str_name().to_owned()).unwrap_or_default();
             }
             changes.push(change);
         }

@@ -76,7 +76,8 @@ impl ServerTools {
         if let Some(server) = server
             && self.contracts(report.tenant, &report.server).await?.is_empty()
         {
-            reported.has_drafts = Box::pin(self.draft_all(&report, server, Arc::unwrap_or_clone(list))).await?;
+            reported.has_drafts =
+                Box::pin(self.draft_all(&report, server, Arc::unwrap_or_clone(list))).await?;
         }
         Ok(reported)
     }

@@ -35,7 +35,12 @@ impl Row for Body {
     type Key = (Blind, Blind);
 }
 
-async fn key(tx: &Transaction, tenant: TenantId, server: &str, digest: &str) -> Result<(Blind, Blind), Error> {
+async fn key(
+    tx: &Transaction,
+    tenant: TenantId,
+    server: &str,
+    digest: &str,
+) -> Result<(Blind, Blind), Error> {
     let server = tx.blind(tenant, Kind::SERVER_TOOLS, server).await?;
     Ok((server, tx.blind(tenant, Kind::SERVER_TOOLS, digest).await?))
 }
@@ -102,7 +107,8 @@ mod tests {
 
     #[test]
     fn the_last_lists_of_one_revision_are_kept() {
-        let index = ["a", "b", "c", "d", "a", "e"].iter().fold(Index::default(), |index, one| index.with(3, one));
+        let index =
+            ["a", "b", "c", "d", "a", "e"].iter().fold(Index::default(), |index, one| index.with(3, one));
         assert_eq!(index.digests, ["e", "a", "d", "c"]);
         assert_eq!(index.with(3, "e"), index);
         assert_eq!(index.with(4, "d").digests, ["d"]);

@@ -80,7 +80,7 @@ impl ServerTools {
     pub async fn find(&self, tenant: TenantId, name: &str) -> Result<Option<Server>, Error> {
         let server = self.store.run_borrowing(|tx| Box::pin(aesp_servers::get(tx, tenant, name))).await?;
         if server.is_none() && self.contracts(tenant, name).await?.is_empty() {
-            return Err(aesp_servers::Error::NotFound(name.chars().take(200).collect()).into());
+            return Err(aesp_servers::Error::NotFound(name.to_owned()).into());
         }
         Ok(server)
     }
@@ -109,7 +109,8 @@ impl ServerTools {
         };
         let digest = list.digest().to_owned();
         if !request.tools_digest.is_empty() && request.tools_digest != digest {
-            let error = Error::new(ErrorCode::StateConflict, format!("the tools of {name} have changed again"));
+            let error =
+                Error::new(ErrorCode::StateConflict, format!("the tools of {name} have changed again"));
             return Err(error.remedy(format!("review them again: aesp server upgrade {name} --dry-run")));
         }
         Ok((self.plan(tenant, name, server, list).await?, digest))
@@ -131,12 +132,15 @@ impl ServerTools {
             let found = versions.iter().filter(|version| version.status == status);
             count(found.map(|version| &version.name).collect::<BTreeSet<_>>().len())
         };
-        let counts = ToolCounts { active: names_with(Status::Active), draft: names_with(Status::Draft), changed: 0 };
+        let counts =
+            ToolCounts { active: names_with(Status::Active), draft: names_with(Status::Draft), changed: 0 };
         if counts.active == 0 {
             return Ok(counts);
         }
         let index = self.index(tenant, name).await?;
-        let Ok(digest) = choice::current(name, Revision::of(server), &index, statuses) else { return Ok(counts) };
+        let Ok(digest) = choice::current(name, Revision::of(server), &index, statuses) else {
+            return Ok(counts);
+        };
         let compared = Compared {
             tenant,
             server: name.to_owned(),

@@ -310,7 +310,11 @@ impl Components {
     }
 
     pub fn servers_service(&self) -> servers::Servers {
-        servers::Servers { base: self.base.clone(), runtimes: self.calls.runtimes.clone() }
+        servers::Servers {
+            base: self.base.clone(),
+            runtimes: self.calls.runtimes.clone(),
+            catalog: self.catalog_service(),
+        }
     }
 
     pub fn session_history_service(&self) -> session_history::SessionHistories {

@@ -11,12 +11,13 @@ use aesp_runtime::Runtimes;
 use futures::FutureExt as _;
 use tonic::{Request, Response, Status};
 
-use super::{Base, enter};
+use super::{Base, catalog::Catalog, enter};
 
 /// The servers' definitions, and what their bridges report of them.
 pub struct Servers {
     pub(super) base: Base,
     pub(super) runtimes: Runtimes,
+    pub(super) catalog: Catalog,
 }
 
 /// Returns a server's name for the audit log. What can't be a name may be a URL with a secret.
@@ -75,8 +76,11 @@ impl ServerService for Servers {
         request: Request<v1::UpgradeServerRequest>,
     ) -> Result<Response<v1::UpgradeServerResponse>, Status> {
         let entry = enter(request)?;
-        self.base.grant(&entry, &entry.message.tenant_id).await?;
-        Err(Status::unimplemented("UpgradeServer"))
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let asked = entry.message;
+        self.base.checked(&granted, "server", aesp_servers::check_name(&asked.name)).await?;
+        let statuses = self.runtimes.statuses_of_server(granted.tenant(), &asked.name).await;
+        Ok(Response::new(self.catalog.upgrade_server(&granted, asked, statuses).boxed().await?))
     }
 
     async fn restart_server(
@@ -113,7 +117,9 @@ impl ServerService for Servers {
         request: Request<v1::DeleteServerRequest>,
     ) -> Result<Response<v1::DeleteServerResponse>, Status> {
         let entry = enter(request)?;
-        self.base.grant(&entry, &entry.message.tenant_id).await?;
-        Err(Status::unimplemented("DeleteServer"))
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let name = entry.message.name;
+        self.base.checked(&granted, "server", aesp_servers::check_name(&name)).await?;
+        Ok(Response::new(self.catalog.delete_server(&granted, &name).boxed().await?))
     }
 }

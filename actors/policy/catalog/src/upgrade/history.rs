@@ -8,7 +8,8 @@ use futures::future::try_join_all;
 use semver::Version;
 
 use crate::{
-    Error, Origin, Retirement, Status, StoredContract, contract::server_in, read::versions, rows::DefaultVersion,
+    Error, Origin, Retirement, Status, StoredContract, contract::server_in, read::versions,
+    rows::DefaultVersion,
 };
 
 /// How many names one transaction reads.
@@ -83,12 +84,17 @@ impl History {
     }
 
     /// Returns the version that an administrator has retired, if that is the last decision on the tool.
-    pub(super) fn retired_singly(&self, is_tool: impl Fn(&StoredContract) -> bool) -> Option<&StoredContract> {
+    pub(super) fn retired_singly(
+        &self,
+        is_tool: impl Fn(&StoredContract) -> bool,
+    ) -> Option<&StoredContract> {
         let is_single = |row: &StoredContract| row.status == Status::Retired && row.retirement.is_none();
         let was_kept =
             |row: &StoredContract| row.activated.is_some() && row.retirement != Some(Retirement::Replaced);
         let decided = self.versions.iter().filter(|row| is_tool(row) && (is_single(row) || was_kept(row)));
-        decided.max_by(|one, other| one.content.version.cmp(&other.content.version)).filter(|row| is_single(row))
+        decided
+            .max_by(|one, other| one.content.version.cmp(&other.content.version))
+            .filter(|row| is_single(row))
     }
 }
 

@@ -10,7 +10,11 @@ pub(crate) fn next_version(stored: &[StoredContract], next: &Contract) -> Versio
         return Version::new(1, 0, 0);
     };
     let minor = Version::new(highest.major, highest.minor.saturating_add(1), 0);
-    if is_accepted(stored, &minor, next) { minor } else { Version::new(highest.major.saturating_add(1), 0, 0) }
+    if is_accepted(stored, &minor, next) {
+        minor
+    } else {
+        Version::new(highest.major.saturating_add(1), 0, 0)
+    }
 }
 
 /// Returns whether a contract with this number follows all versions in service, and keeps what the number promises.

@@ -61,7 +61,10 @@ fn presentation(content: &Content) -> String {
 
 /// Returns a version's fingerprints.
 pub(super) fn pins(row: &StoredContract) -> impl Iterator<Item = &str> {
-    row.content.tags.iter().filter_map(|tag| tag.strip_prefix(SOURCE_TAG).or_else(|| tag.strip_prefix(SHAPE_TAG)))
+    row.content
+        .tags
+        .iter()
+        .filter_map(|tag| tag.strip_prefix(SOURCE_TAG).or_else(|| tag.strip_prefix(SHAPE_TAG)))
 }
 
 /// Returns whether a version was made of the tool as it is listed now.

@@ -103,7 +103,8 @@ impl Catalogue {
 }
 
 fn summary(steps: &[Step]) -> Vec<String> {
-    let line = |change: v1::ToolChange| format!("{} {}>{}", change.name, change.from_version, change.to_version);
+    let line =
+        |change: v1::ToolChange| format!("{} {}>{}", change.name, change.from_version, change.to_version);
     steps.iter().map(Step::to_wire).map(line).collect()
 }
 
@@ -118,7 +119,10 @@ fn tools_are_added_changed_and_removed_under_numbers_that_say_what_breaks() {
         tool("worded", "New.", &[]),
     ];
     let plan = catalogue.upgrade(&wiki(&now));
-    assert_eq!(summary(&plan.steps), ["broken 1.0.0>2.0.0", "gone 1.0.0>", "new >1.0.0", "worded 1.0.0>1.1.0"]);
+    assert_eq!(
+        summary(&plan.steps),
+        ["broken 1.0.0>2.0.0", "gone 1.0.0>", "new >1.0.0", "worded 1.0.0>1.1.0"]
+    );
     assert_eq!(plan.steps[0].differences, [r#"inputSchema/required was [], is ["a"]"#]);
     assert_eq!(plan.steps[3].differences, [r#"description was "Old.", is "New.""#]);
     assert_eq!(plan.unchanged, 1);
@@ -129,7 +133,8 @@ fn tools_are_added_changed_and_removed_under_numbers_that_say_what_breaks() {
 fn a_reviewers_settings_last_until_the_definition_changes_them() {
     let list = |description: &str, credential: &str, timeout_ms| {
         let tools = [tool("t", description, &[])];
-        let list = json!({"tools": tools, "callerCredential": credential, "clientCapabilities": {"sampling": {}}});
+        let list =
+            json!({"tools": tools, "callerCredential": credential, "clientCapabilities": {"sampling": {}}});
         list_of("wiki", "", &list, timeout_ms)
     };
     let mut catalogue = Catalogue::default();

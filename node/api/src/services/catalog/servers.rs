@@ -5,7 +5,9 @@ use aesp_catalog::{Retirement, Stage, Step, Target};
 use aesp_proto::{
     Error,
     actions::{self, Action},
-    v1::{ContractToActivate, DeleteServerResponse, ServerStatus, UpgradeServerRequest, UpgradeServerResponse},
+    v1::{
+        ContractToActivate, DeleteServerResponse, ServerStatus, UpgradeServerRequest, UpgradeServerResponse,
+    },
 };
 use aesp_server_tools::{Progress, Report};
 use futures::{FutureExt as _, future::join_all};
@@ -97,7 +99,9 @@ impl Catalog {
     }
 
     async fn store_target(&self, granted: &Granted, step: &Step) -> Result<(), Error> {
-        let Some(Target { contract, stage: Stage::New(proposal) }) = step.target.clone() else { return Ok(()) };
+        let Some(Target { contract, stage: Stage::New(proposal) }) = step.target.clone() else {
+            return Ok(());
+        };
         let owner = granted.tenant();
         let resource = format!("contract:{}@{}", contract.name(), contract.version());
         let stored = self.base.commit(granted, resource, move |tx| {
@@ -117,7 +121,8 @@ impl Catalog {
     ) -> Result<(), Error> {
         for batch in steps.chunks(MAX_CHANGES) {
             self.base.access.still(granted).await?;
-            let retirements: Vec<_> = batch.iter().map(|step| self.retire_step(granted, server, step)).collect();
+            let retirements: Vec<_> =
+                batch.iter().map(|step| self.retire_step(granted, server, step)).collect();
             for (step, outcome) in batch.iter().zip(join_all(retirements).await) {
                 progress.note(&step.name, outcome)?;
             }
@@ -156,7 +161,11 @@ impl Catalog {
         retired.await
     }
 
-    pub(crate) async fn delete_server(&self, granted: &Granted, name: &str) -> Result<DeleteServerResponse, Error> {
+    pub(crate) async fn delete_server(
+        &self,
+        granted: &Granted,
+        name: &str,
+    ) -> Result<DeleteServerResponse, Error> {
         let found = self.base.server_tools.find(granted.tenant(), name).await;
         self.base.checked(granted, &aesp_servers::tag(name), found).await?;
         let retire = self.permit_for(granted, actions::CONTRACT_RETIRE, name).await?;
@@ -167,7 +176,12 @@ impl Catalog {
     }
 
     /// The definition goes after the contracts, because without it they would be served by a shared instance.
-    async fn retire_and_delete(&self, granted: &Granted, retire: &Granted, name: &str) -> Result<usize, Error> {
+    async fn retire_and_delete(
+        &self,
+        granted: &Granted,
+        retire: &Granted,
+        name: &str,
+    ) -> Result<usize, Error> {
         let tenant = granted.tenant();
         let retired = self.retire_all(retire, name).await?;
         let server = name.to_owned();
@@ -189,7 +203,13 @@ impl Catalog {
             self.base.access.still(granted).await?;
             let mut retirements = Vec::new();
             for one in batch {
-                retirements.push(self.retire(granted, server, &one.name, one.version.to_string(), Retirement::Removed));
+                retirements.push(self.retire(
+                    granted,
+                    server,
+                    &one.name,
+                    one.version.to_string(),
+                    Retirement::Removed,
+                ));
             }
             join_all(retirements).await.into_iter().collect::<Result<(), _>>()?;
         }

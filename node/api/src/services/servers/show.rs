@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use aesp_catalog::{MAX_PAGE_BYTES, Status};
+use aesp_catalog::MAX_PAGE_BYTES;
 use aesp_proto::{
     Error, TenantId,
     v1::{self, ServerState, ServerStatus},
@@ -78,8 +78,7 @@ impl Servers {
 
     /// Returns whether a draft or a contract in service has the server's tag.
     pub(super) async fn is_tagged(&self, tenant: TenantId, name: &str) -> Result<bool, Error> {
-        let versions = self.base.listings.of_server(&self.base.store, tenant, name).await?;
-        Ok(versions.iter().any(|version| version.status != Status::Retired))
+        Ok(!self.base.server_tools.contracts(tenant, name).await?.is_empty())
     }
 
     async fn describe(
@@ -100,6 +99,10 @@ impl Servers {
         let condition = aesp_servers::condition(name, server, &statuses);
         described.set_state(condition.state);
         described.cause = condition.cause;
+        let counts = Box::pin(self.base.server_tools.counts(tenant, name, server, &statuses)).await?;
+        described.active_tools = counts.active;
+        described.draft_tools = counts.draft;
+        described.changed_tools = counts.changed;
         described.statuses = statuses;
         Ok(described)
     }
