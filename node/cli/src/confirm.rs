@@ -20,6 +20,7 @@ pub(crate) const FINAL: &[(&str, &str)] = &[
     ("policy delete", "deletes the policy"),
     ("privacy erase", "erases the subject's tokens, results, captured content and consent records"),
     ("role delete", "deletes the role"),
+    ("server remove", "retires all tools of the server, and deletes its definition and secrets"),
     ("tenant delete", "deletes the tenant and destroys its keys"),
     ("tool retire", "retires the version, which can't be called again"),
 ];

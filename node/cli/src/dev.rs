@@ -10,6 +10,7 @@ use std::{
 use aesp_bridge::{Bridge, Network};
 use aesp_node_config as config;
 use aesp_node_ops::{init, logs};
+use aesp_node_servers::Scope;
 use aesp_proto::{Entropy, Error, SystemClock};
 use aesp_sdk::{Client, Credentials, Runtime, RuntimeHandle, Tls};
 use clap::Args;
@@ -72,8 +73,10 @@ impl Bridged {
         endpoint: &str,
         servers: Servers,
     ) -> Result<Self, Failure> {
-        let onboarded = setup::onboard(ctx, administrator, tenant::TENANT, &servers, setup::AGENT).await?;
-        let issued = tenant::runtime(administrator, pki, BRIDGE, BRIDGE).await?;
+        let scope = Scope { ctx, client: administrator.clone(), tenant: tenant::TENANT.to_owned() };
+        let onboarded = setup::onboard(&scope, &servers, setup::AGENT).await?;
+        let registration = setup::bridge_registration(BRIDGE, tenant::TENANT);
+        let issued = tenant::runtime(administrator, pki, registration, BRIDGE).await?;
         let tls = Tls::from_files(pki.join("ca.pem"), Some((issued.certificate, issued.key)))?;
         let runtime = Runtime::builder(BRIDGE, tls).endpoint(endpoint.parse()?);
         let options = servers.usable.into_iter().map(|server| server.options);

@@ -5,6 +5,7 @@ mod cluster;
 mod host;
 mod identity;
 mod local;
+mod servers;
 
 use serde_json::json;
 

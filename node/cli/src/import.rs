@@ -7,6 +7,7 @@ use std::{collections::HashSet, path::PathBuf};
 
 use aesp_bridge::list_tools_json;
 use aesp_mcp::{Listed, listed, split, upstream::well_formed};
+use aesp_node_servers::Scope;
 use aesp_proto::{Error, v1};
 use aesp_sdk::Client;
 use clap::{Args, Subcommand};
@@ -21,6 +22,7 @@ use super::{
     context::Context,
     failure::Failure,
     file,
+    server_entries::create_isolated,
     servers::{Server, ServerFlags, Servers},
     tool::COLUMNS,
 };
@@ -151,7 +153,11 @@ async fn from_mcp(
     };
     let text = file::text(&path)?;
     let Some(list) = saved_list(&text) else {
-        return import(ctx, client, &request, &flags.apply(Some(Servers::parse(&text, &path)?))?).await;
+        let servers = flags.apply(Some(Servers::parse(&text, &path)?))?;
+        let imported = import(ctx, client, &request, &servers).await?;
+        let scope = Scope { ctx, client: client.clone(), tenant: request.tenant_id };
+        Box::pin(create_isolated(&scope, &servers, &imported)).await?;
+        return Ok(imported);
     };
     if flags.has_environment() {
         return Err(Failure::usage(

@@ -57,7 +57,7 @@ impl Init {
             "\nThe administrator's key is not shown again: store it now.\n\
              Next:  aesp node --config {config}\n       \
              AESP_API_KEY=… aesp login --ca {ca}\n       \
-             aesp setup --servers mcp.json",
+             aesp server add https://SERVER/mcp --activate",
             config = made.config.display(),
             ca = made.ca.display(),
         ))

@@ -49,6 +49,7 @@ mod receipt;
 mod restore;
 mod role;
 mod runtime;
+mod server_entries;
 mod servers;
 mod session;
 mod setup;
@@ -104,6 +105,8 @@ enum Command {
     Dev(dev::Dev),
     /// Put the MCP servers listed in a file behind the Host, and print the configuration for an MCP client.
     Setup(setup::Setup),
+    /// Add, watch, upgrade and remove MCP servers.
+    Server(aesp_node_servers::Command),
     /// Manage tenants: isolated customers or teams that share the Host.
     #[command(subcommand)]
     Tenant(tenant::Tenant),
@@ -282,6 +285,7 @@ async fn run(mut cli: Cli, server: Box<dyn Server>) -> Result<(), Failure> {
         Command::Init(command) => command.run(&ctx).await,
         Command::Dev(command) => Box::pin(command.run(&ctx)).await,
         Command::Setup(command) => Box::pin(command.run(&ctx)).await,
+        Command::Server(command) => Box::pin(command.run(&ctx, cli.yes, server_entries::read)).await,
         Command::Tenant(command) => command.run(&ctx).await,
         Command::Tool(command) => command.run(&ctx).await,
         Command::Import(command) => command.run(&ctx).await,

@@ -2,30 +2,26 @@
 
 mod access;
 mod renamed;
+mod rows;
 mod tools;
 
-use std::{
-    path::{Path, PathBuf},
-    time::Duration,
-};
+use std::path::{Path, PathBuf};
 
-use aesp_proto::{Error, v1};
+use aesp_node_servers::{DEFAULT_TENANT, Scope, registration, stored_registration};
+use aesp_proto::v1;
 use aesp_sdk::{Client, Enrolment};
 use clap::Args;
 use serde_json::{Value, json};
-use tokio::time::{Instant, sleep};
 
-use self::{access::Access, renamed::Renamed, tools::History};
-use super::{console::Format, context::Context, failure::Failure, import, page, servers::Servers};
+use self::{access::Access, renamed::Renamed, rows::Rows, tools::History};
+use super::{console::Format, context::Context, failure::Failure, import, servers::Servers};
 
 /// The account that `aesp setup` and `aesp dev` make for the client.
 pub(super) const AGENT: &str = "assistant";
-/// How long a node may take to start.
-const NODE_START: Duration = Duration::from_secs(15);
 
 /// Put the MCP servers of a file behind the Host, and print the configuration for an MCP client.
 ///
-/// Makes what is missing of: the tenant (`default` without --tenant), active contracts, a role for each server, an agent's account with these roles,
+/// Makes what is missing of: the tenant (`default` without --tenant), the servers with an instance for each user, active contracts, a role for each server, an agent's account with these roles,
 /// and a certificate for the bridge. Run it again after you add a server: it restores nothing that was revoked, narrowed or
 /// retired, and lists what it left. Approval workflows still apply.
 #[derive(Args, Debug)]
@@ -51,26 +47,22 @@ pub(super) struct Onboarded {
     pub(super) api_key: Option<String>,
     /// What an administrator has changed since an earlier run, and so was left as it is.
     left: Vec<String>,
+    /// Where the Host's servers differ from the file, each with the command that settles it.
+    advice: Vec<String>,
 }
 
 impl Setup {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let servers = Servers::read(&self.servers)?;
-        let client = ctx.client()?;
-        let tenant = ctx.profile.tenant.clone().unwrap_or_else(|| "default".to_owned());
-        let is_new_tenant = !has_tenant(&client, &tenant).await?;
-        if is_new_tenant {
-            client
-                .tenants()
-                .create_tenant(v1::CreateTenantRequest { name: tenant.clone(), ..Default::default() })
-                .await?;
-        }
+        let tenant = ctx.profile.tenant.clone().unwrap_or_else(|| DEFAULT_TENANT.to_owned());
+        let scope = Scope { ctx, client: ctx.client()?, tenant: tenant.clone() };
+        let is_new_tenant = scope.ensure_tenant().await?;
         // Before the account is made, whose key is shown once.
         let runtime_id = format!("{tenant}-mcp");
-        let wanted = crate::dev::tenant::registration(&runtime_id, &tenant);
-        let runtime_left = Box::pin(self.enrol(ctx, &client, wanted, is_new_tenant)).await?;
-        let Onboarded { imported, api_key, mut left } =
-            Box::pin(onboard(ctx, &client, &tenant, &servers, &self.agent)).await?;
+        let wanted = bridge_registration(&runtime_id, &tenant);
+        let runtime_left = Box::pin(self.enrol(ctx, &scope.client, wanted, is_new_tenant)).await?;
+        let Onboarded { imported, api_key, mut left, advice } =
+            Box::pin(onboard(&scope, &servers, &self.agent)).await?;
         left.extend(runtime_left);
         let rest = self.rest.clone().unwrap_or_else(|| {
             let endpoint =
@@ -83,6 +75,7 @@ impl Setup {
             ctx.console.value(&json!({
                 "tenant": tenant, "agent": self.agent, "api_key": api_key, "runtime_id": runtime_id, "dir": self.dir,
                 "tools": active(&imported).collect::<Vec<_>>(), "refused": refusals(&imported), "left": left, "client": snippet,
+                "advice": advice,
             }))?;
         } else {
             let key =
@@ -95,12 +88,14 @@ impl Setup {
             let dir = self.dir.display();
             let file = self.servers.display();
             ctx.console.note(&format!(
-                "\nNext, to run the servers:  aesp runtime mcp --enrolled {dir} --file {file}"
+                "\nNext, to run the servers:  aesp runtime mcp --enrolled {dir} --file {file}\n\
+                 A bridge that is running follows the file by itself."
             ))?;
         }
         for what in &left {
             ctx.console.note(&format!("left as it is: {what}"))?;
         }
+        advice.iter().try_for_each(|line| ctx.console.note(line))?;
         import::report(ctx, &imported)
     }
 
@@ -118,14 +113,14 @@ impl Setup {
             let message = format!("{} has the certificate of the Runtime {other}", self.dir.display());
             return Err(Failure::usage(message, "name another folder with --dir"));
         }
-        let stored = match registration(client, &runtime_id).await {
+        let stored = match stored_registration(client, &runtime_id).await {
             // A tenant's administrator may add servers, but not read the registrations.
             Err(_) if enrolled.is_some() => return Ok(None),
             stored => stored?,
         };
         if stored.as_ref().is_some_and(|stored| stored.revoked) {
             return Ok(Some(format!(
-                "the Runtime {runtime_id} is revoked; to admit it again: aesp runtime register {runtime_id} --identity {} --serves {}",
+                "the Runtime {runtime_id} is revoked; to admit it again: aesp runtime register {runtime_id} --identity {} --serves {} --bridge",
                 wanted.certificate_identity,
                 wanted.tenant_ids.join(","),
             )));
@@ -146,39 +141,14 @@ impl Setup {
     }
 }
 
-async fn registration(client: &Client, runtime_id: &str) -> Result<Option<v1::RuntimeRegistration>, Failure> {
-    let all = page::all(async |page| {
-        let request = v1::ListRuntimeRegistrationsRequest { page };
-        let listed = client.runtimes().list_runtime_registrations(request).await?.into_inner();
-        Ok((listed.registrations, listed.next_cursor))
-    });
-    Ok(all.await?.into_iter().find(|one| one.runtime_id == runtime_id))
-}
-
-/// Returns whether the tenant is there. Waits for a node that was started by the command before.
-async fn has_tenant(client: &Client, tenant: &str) -> Result<bool, Failure> {
-    let deadline = Instant::now() + NODE_START;
-    loop {
-        let found = client.tenants().get_tenant(v1::GetTenantRequest { tenant_id: tenant.to_owned() }).await;
-        match found.map_err(|status| Error::from_status(&status)) {
-            Err(error) if error.is_retryable() && Instant::now() < deadline => {
-                sleep(Duration::from_millis(200)).await
-            }
-            Err(error) if error.is_retryable() => return Err(error.into()),
-            // Whoever may not read it hears why from the attempt to create it.
-            found => return Ok(found.is_ok()),
-        }
-    }
+/// Returns the registration of a bridge that serves one tenant.
+pub(super) fn bridge_registration(runtime_id: &str, tenant: &str) -> v1::RegisterRuntimeRequest {
+    v1::RegisterRuntimeRequest { bridge: Some(Default::default()), ..registration(runtime_id, tenant) }
 }
 
 /// Imports and activates the servers' new tools, and gives the agent a role for each new server.
-pub(super) async fn onboard(
-    ctx: &Context,
-    client: &Client,
-    tenant: &str,
-    servers: &Servers,
-    agent: &str,
-) -> Result<Onboarded, Failure> {
+pub(super) async fn onboard(scope: &Scope<'_>, servers: &Servers, agent: &str) -> Result<Onboarded, Failure> {
+    let Scope { ctx, client, tenant } = scope;
     let names: Option<Vec<_>> = servers.usable.iter().map(|server| server.name.as_deref()).collect();
     let mut names = names.ok_or_else(|| {
         Failure::usage(
@@ -192,11 +162,15 @@ pub(super) async fn onboard(
     let history = History::read(client, tenant).await?;
     let mut access = Access::read(client, tenant, agent).await?;
     let request = v1::ImportMcpRequest {
-        tenant_id: tenant.into(),
+        tenant_id: tenant.clone(),
         version: tools::VERSION.into(),
         ..Default::default()
     };
     let mut imported = Box::pin(import::import(ctx, client, &request, servers)).await?;
+    let rows = Rows::read(scope, &history).await?;
+    // Before the activation, so that no call of a new server is ever shared.
+    Box::pin(rows.create_new(servers, &imported)).await?;
+    let advice = rows.advice(servers, &imported)?;
     let mut left = Vec::new();
     for Renamed { server, former, was_restricted } in renamed::find(&names, &imported, &history, &access) {
         let found = format!("the server {server} has the tools of {former}, which is no longer in the file");
@@ -217,16 +191,19 @@ pub(super) async fn onboard(
     for server in &names {
         left.extend(check_prefix(ctx, server, &mut imported, &history, &access)?);
     }
-    warn_of_shared_credentials(ctx, servers, &history)?;
+    warn_of_shared_credentials(scope, servers, &history)?;
     left.extend(history.set_aside(&mut imported));
     if imported.drafts.is_empty() && left.is_empty() {
-        import::report(ctx, &imported)?;
+        import::report(ctx, &imported).inspect_err(|_| {
+            // The refusals are the failure, whether or not this can be shown.
+            drop(advice.iter().try_for_each(|line| ctx.console.note(line)));
+        })?;
     }
     // Before the activation, after which a repeated run would not take the servers for new.
     left.extend(Box::pin(access.grant(&names, &history)).await?);
     import::activate_all(ctx, client, tenant, &mut imported).await?;
     let api_key = access.create_account().await?;
-    Ok(Onboarded { imported, api_key, left })
+    Ok(Onboarded { imported, api_key, left, advice })
 }
 
 /// Treats a changed prefix like a renamed server: takes the new names out of the import and returns why, or only warns.
@@ -252,14 +229,18 @@ fn check_prefix(
     )))
 }
 
-/// Warns of each imported server that has got `credential_in`, since a bridge reads the file only at its start.
-fn warn_of_shared_credentials(ctx: &Context, servers: &Servers, history: &History) -> Result<(), Failure> {
+/// Warns of each imported server that has got `credential_in`, which its contracts don't name.
+fn warn_of_shared_credentials(
+    scope: &Scope<'_>,
+    servers: &Servers,
+    history: &History,
+) -> Result<(), Failure> {
     let personal = servers.usable.iter().filter(|server| server.credential.is_some());
     let names = personal.filter_map(|server| server.name.as_deref());
     for name in names.filter(|name| history.uses_shared_credential(name)) {
-        ctx.console.note(&format!(
-            "warning: {name} was imported without credential_in; a running bridge uses the shared credential until it is restarted. \
-             Import a new version, then restart the bridge, or the nodes if they run it"
+        let upgrade = scope.command(&format!("server upgrade {name}"));
+        scope.ctx.console.note(&format!(
+            "warning: {name} was imported without credential_in, so the bridge refuses its calls until you run: {upgrade}"
         ))?;
     }
     Ok(())

@@ -21,6 +21,7 @@ pub use changes::{Change, delete, get, restart};
 pub use definition::check_name;
 pub use error::Error;
 pub use plan::Plan;
+pub use secret_text::{is_secret, is_secret_name};
 pub use secrets::assignment;
 pub use server::{Isolation, Server, TAG_PREFIX, names_in, tag};
 pub use servers::{Servers, Update};

@@ -51,7 +51,8 @@ pub(crate) fn with_stand_ins(text: &str) -> String {
 
 /// Returns whether a header, variable, option or parameter of this name holds a credential. Only its last word counts, so
 /// `GITHUB_TOKEN` and `apiKey` do, and `TOKEN_FILE` and `MAX_TOKENS` don't.
-pub(crate) fn is_secret_name(name: &str) -> bool {
+#[must_use]
+pub fn is_secret_name(name: &str) -> bool {
     let word = name.rsplit(|c: char| !c.is_ascii_alphanumeric()).next().unwrap_or_default();
     let is_camel_case = word.contains(|c: char| c.is_ascii_lowercase());
     let start = if is_camel_case { word.rfind(|c: char| c.is_ascii_uppercase()).unwrap_or(0) } else { 0 };
@@ -61,7 +62,8 @@ pub(crate) fn is_secret_name(name: &str) -> bool {
 }
 
 /// Returns whether the value of a header, variable or option looks like a secret.
-pub(crate) fn is_secret(name: &str, value: &str) -> bool {
+#[must_use]
+pub fn is_secret(name: &str, value: &str) -> bool {
     is_named_secret(name, &with_stand_ins(value)) || has_secret(value)
 }
 

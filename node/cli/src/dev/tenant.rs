@@ -2,7 +2,8 @@
 
 use std::{io::Write, path::Path, time::Duration};
 
-use aesp_node_ops::init::{Authority, Issued, Subject, TRUST_DOMAIN};
+use aesp_node_ops::init::{Authority, Issued, Subject};
+use aesp_node_servers::registration;
 use aesp_proto::{
     Clock, Entropy, Error, SystemClock,
     v1::{
@@ -67,7 +68,7 @@ pub(crate) async fn prepare(administrator: &Client, pki: &Path) -> anyhow::Resul
     };
     let account = administrator.identity().create_service_account(account).await.map_err(refused)?;
 
-    let runtime = runtime(administrator, pki, RUNTIME, "runtime").await?;
+    let runtime = runtime(administrator, pki, registration(RUNTIME, TENANT), "runtime").await?;
     let api_key = account.into_inner().api_key;
     let login = AuthenticateServiceAccountRequest { api_key: api_key.clone() };
     let login = administrator.authentication().authenticate_service_account(login).await.map_err(refused)?;
@@ -81,31 +82,20 @@ pub(crate) async fn prepare(administrator: &Client, pki: &Path) -> anyhow::Resul
 pub(crate) async fn runtime(
     administrator: &Client,
     pki: &Path,
-    id: &str,
+    registration: RegisterRuntimeRequest,
     file: &str,
 ) -> anyhow::Result<Issued> {
     let authority = Authority::open(pki, &Entropy::from_system())?;
     let issued = authority.issue(
-        &Subject::Runtime { id: id.into(), zone: None },
+        &Subject::Runtime { id: registration.runtime_id.clone(), zone: None },
         file,
         pki,
         SystemClock.now(),
         LIFE,
     )?;
-    let registered = administrator.runtimes().register_runtime(registration(id, TENANT)).await;
+    let registered = administrator.runtimes().register_runtime(registration).await;
     registered.map_err(|status| Error::from_status(&status))?;
     Ok(issued)
-}
-
-/// Returns the registration of a Runtime that may fulfil every contract of a tenant, under the identity that `aesp pki issue` gives it.
-pub(crate) fn registration(id: &str, tenant: &str) -> RegisterRuntimeRequest {
-    RegisterRuntimeRequest {
-        runtime_id: id.into(),
-        certificate_identity: format!("spiffe://{TRUST_DOMAIN}/runtime/{id}"),
-        tenant_ids: vec![tenant.into()],
-        contracts: vec!["*".into()],
-        ..Default::default()
-    }
 }
 
 /// Writes a file that only its owner may read, so that whoever waits for it finds it whole.

@@ -8,7 +8,7 @@ use tonic::Response;
 
 use super::{
     check::{Check, Status, expiry, roughly},
-    cluster, identity,
+    cluster, identity, servers,
 };
 use crate::{context::Context, failure::Failure};
 
@@ -27,7 +27,7 @@ pub(super) async fn checks(ctx: &Context) -> Vec<Check> {
     let mut checks = vec![connection];
     let Some(client) = client else {
         let rest = [KEYS, CERTIFICATES].into_iter().chain(cluster::NAMES).chain(identity::NAMES);
-        checks.extend(rest.chain([SINKS, BACKUP]).map(|name| {
+        checks.extend(rest.chain([servers::NAME, SINKS, BACKUP]).map(|name| {
             let remedy = "correct the connection, then: aesp doctor";
             Check::new(name, Status::Skipped, "not checked: no node can be asked", remedy)
         }));
@@ -37,6 +37,7 @@ pub(super) async fn checks(ctx: &Context) -> Vec<Check> {
     checks.push(Box::pin(certificates(&client)).await);
     checks.extend(Box::pin(cluster::checks(&client)).await);
     checks.extend(Box::pin(identity::checks(ctx, &client)).await);
+    checks.extend(Box::pin(servers::checks(ctx, &client)).await);
     checks.extend(Box::pin(sinks(&client)).await);
     checks.push(Box::pin(backup(&client)).await);
     checks

@@ -15,7 +15,7 @@ const DIRECTORIES: &str = "directories";
 pub(super) const NAMES: [&str; 2] = [PROVIDERS, DIRECTORIES];
 
 /// How many tenants are checked at once.
-const CONCURRENCY: usize = 8;
+pub(super) const CONCURRENCY: usize = 8;
 
 pub(super) async fn checks(ctx: &Context, client: &Client) -> Vec<Check> {
     let tenants = match tenants(ctx, client).await {
@@ -38,7 +38,7 @@ pub(super) async fn checks(ctx: &Context, client: &Client) -> Vec<Check> {
 }
 
 /// Returns the tenant that is named, or else all active ones. A caller who may not list them gets its login's tenant.
-async fn tenants(ctx: &Context, client: &Client) -> Result<Vec<String>, Failure> {
+pub(super) async fn tenants(ctx: &Context, client: &Client) -> Result<Vec<String>, Failure> {
     if let Some(named) = &ctx.named_tenant {
         return Ok(vec![named.clone()]);
     }

@@ -1,12 +1,12 @@
 //! `aesp runtime register`.
 
+use aesp_node_servers::{label, stored_registration};
 use aesp_proto::v1;
 use clap::Args;
 
 use crate::{
     context::Context,
     failure::Failure,
-    page,
     update::{readable, replace_list},
 };
 
@@ -29,7 +29,13 @@ pub(crate) struct Register {
     /// The base64 SHA-256 of a public key that its certificates may have; may be repeated. Replaces all earlier pins. Without a pin, any key is accepted.
     #[arg(long = "key-pin", value_name = "BASE64")]
     key_pins: Vec<String>,
-    /// Give omitted options their defaults: every contract, no zones and no pins.
+    /// Make it a bridge, to which the Host gives its tenant's servers with their secrets.
+    #[arg(long)]
+    bridge: bool,
+    /// A label of the bridge, which runs the servers whose labels it all has; may be repeated. Replaces all earlier labels.
+    #[arg(long = "label", value_name = "KEY=VALUE", value_parser = label, requires = "bridge")]
+    labels: Vec<(String, String)>,
+    /// Give omitted options their defaults: every contract, no zones, no pins, and no bridge.
     #[arg(long)]
     replace: bool,
 }
@@ -52,6 +58,13 @@ impl Register {
             request.contracts = stored.contracts;
             request.security_zones = stored.security_zones;
             request.key_pins = stored.key_pins;
+            request.bridge = stored.bridge;
+        }
+        if self.bridge {
+            let bridge = request.bridge.get_or_insert_default();
+            if !self.labels.is_empty() {
+                bridge.labels = self.labels.into_iter().collect();
+            }
         }
         replace_list(&mut request.contracts, self.contracts);
         replace_list(&mut request.security_zones, self.security_zones);
@@ -61,11 +74,5 @@ impl Register {
 }
 
 async fn registered(ctx: &Context, runtime_id: &str) -> Result<Option<v1::RuntimeRegistration>, Failure> {
-    let client = ctx.client()?;
-    let all = page::all(async |page| {
-        let request = v1::ListRuntimeRegistrationsRequest { page };
-        let listed = client.runtimes().list_runtime_registrations(request).await?.into_inner();
-        Ok((listed.registrations, listed.next_cursor))
-    });
-    Ok(all.await?.into_iter().find(|stored| stored.runtime_id == runtime_id && !stored.revoked))
+    Ok(stored_registration(&ctx.client()?, runtime_id).await?.filter(|stored| !stored.revoked))
 }

@@ -1,5 +1,6 @@
 //! Gives the agent a role for each server. An account that exists gets only the roles of new servers, so that no revocation is undone.
 
+use aesp_node_servers::{is_unchanged, role_for};
 use aesp_proto::{ErrorCode, v1};
 use aesp_sdk::Client;
 
@@ -142,20 +143,5 @@ impl<'a> Access<'a> {
             ..Default::default()
         };
         Ok(Some(self.client.identity().create_service_account(request).await?.into_inner().api_key))
-    }
-}
-
-fn is_unchanged(stored: &v1::Role, wanted: &v1::Role) -> bool {
-    stored.grants == wanted.grants && stored.inherits.is_empty()
-}
-
-fn role_for(server: &str) -> v1::Role {
-    let grant =
-        v1::Grant { actions: vec!["tool.invoke".into()], resources: vec![format!("tag:server:{server}")] };
-    v1::Role {
-        name: format!("mcp-{server}"),
-        description: format!("Calls the tools of the MCP server {server}."),
-        grants: vec![grant],
-        ..Default::default()
     }
 }

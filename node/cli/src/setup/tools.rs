@@ -1,6 +1,6 @@
 //! Separates the tools that are new to a tenant from those that were in service before, which stay as its administrators left them.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use aesp_proto::v1;
 use aesp_sdk::Client;
@@ -41,6 +41,22 @@ impl History {
 
     pub(super) fn has_server(&self, name: &str) -> bool {
         self.reviewed().any(|contract| is_of_server(contract, name))
+    }
+
+    /// Returns the servers that have a tool in service.
+    pub(super) fn servers_in_service(&self) -> BTreeSet<&str> {
+        let in_service = self.reviewed().filter(|one| one.approval_status() != v1::ContractStatus::Retired);
+        let tags = in_service.flat_map(|one| &one.compliance_tags);
+        tags.filter_map(|tag| tag.strip_prefix(SERVER_TAG)).collect()
+    }
+
+    /// Returns whether an import's refusal is that of a tool in service which its server has changed.
+    pub(super) fn is_changed(&self, refusal: &v1::ImportRefusal, server: &str) -> bool {
+        let Some((of, tool)) = refused_tool(refusal) else { return false };
+        let versions = self.versions_of(tool);
+        of == server
+            && versions.iter().any(|one| is_of_server(one, server) && !is_draft(one))
+            && reason_to_ignore_refusal(versions).is_none()
     }
 
     pub(super) fn has_tool(&self, name: &str) -> bool {

@@ -19,7 +19,7 @@ const addServer = () =>
     tone: "primary",
     about: html`
       <p>The Host starts no programs and calls no servers, so it takes the list of an MCP server's tools. They become drafts to review.</p>
-      <p>With the command line, <code>aesp setup --servers mcp.json</code> asks the servers itself.</p>`,
+      <p>With the command line, <code>aesp server add URL</code> asks the server itself.</p>`,
     fields: [
       { name: "server", label: "Server's name", required: true, hint: "Its tools get the prefix NAME_ and the tag server:NAME." },
       { name: "version", label: "Version", value: "1.0.0", required: true },

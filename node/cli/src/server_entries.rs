@@ -1,0 +1,169 @@
+//! Turns the entries of a server file into the Host's servers.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::{Path, PathBuf},
+};
+
+use aesp_bridge::{Late, McpCommand, McpEndpoint, Upstream};
+use aesp_node_servers::{Entries, Entry, Scope, isolation_name, isolation_of};
+use aesp_proto::{Error, ErrorCode, v1};
+use secrecy::ExposeSecret as _;
+
+use super::{
+    failure::Failure,
+    file,
+    servers::{Purpose, Server, Servers},
+};
+
+/// Reads a file for `aesp server add`. Variables and referenced files are read on this machine.
+pub(crate) async fn read(path: &Path) -> Result<Entries, Failure> {
+    let servers = Servers::parse_for(Purpose::Host, &file::text(path)?, path)?;
+    let mut entries = Entries { usable: Vec::new(), refused: servers.refused, notes: servers.notes };
+    for (number, server) in (1..).zip(&servers.usable) {
+        match managed(server).await {
+            Ok(entry) => entries.usable.push(entry),
+            Err(failure) => {
+                let name = server.name.clone().unwrap_or_else(|| format!("server {number}"));
+                let next = failure.next().map(|next| format!("; {next}")).unwrap_or_default();
+                entries
+                    .refused
+                    .push(v1::ImportRefusal { name, reason: format!("{}{next}", failure.message()) });
+            }
+        }
+    }
+    Ok(entries)
+}
+
+async fn managed(server: &Server) -> Result<Entry, Failure> {
+    let name = server.name.clone().ok_or_else(|| Failure::usage("it has no name", "add `name = \"…\"`"))?;
+    let options = &server.options;
+    if options.exchange.is_some() {
+        let next = "keep it in the bridge's file, and run aesp setup";
+        return Err(Failure::usage("only a bridge's own file can set a token exchange", next));
+    }
+    let may_ask = match &options.upstream {
+        Upstream::Command(command) => command.may_ask,
+        Upstream::Http(endpoint) => endpoint.may_ask,
+    };
+    let kinds =
+        [("elicitation", may_ask.elicitation), ("sampling", may_ask.sampling), ("roots", may_ask.roots)];
+    let prefix = &options.selection.prefix;
+    let definition = v1::ServerDefinition {
+        isolation: server.isolation.into(),
+        prefix: (*prefix != format!("{name}_")).then(|| prefix.clone()),
+        include: options.selection.include.clone(),
+        exclude: server.exclude.clone(),
+        may_ask: kinds
+            .iter()
+            .filter(|(_, is_allowed)| *is_allowed)
+            .map(|(kind, _)| (*kind).to_owned())
+            .collect(),
+        credential_in: options.shown_in.clone().unwrap_or_default(),
+        credential: server.credential.clone().unwrap_or_default(),
+        timeout_ms: server.timeout_ms,
+        ..Default::default()
+    };
+    let mut entry = Entry { name, definition, secrets: BTreeMap::new() };
+    match &options.upstream {
+        Upstream::Http(endpoint) => entry.definition.remote = Some(remote(endpoint)?),
+        Upstream::Command(command) => entry.definition.program = Some(program(server, command)),
+    }
+    // A file doesn't say which of its headers are secret, and most are.
+    entry.secrets = match &options.upstream {
+        Upstream::Http(endpoint) => values(&endpoint.headers).await?,
+        Upstream::Command(command) => values(&command.secrets).await?,
+    };
+    for (variable, value) in values(&server.variables).await? {
+        entry.hide_variable(&variable, &value);
+    }
+    Ok(entry)
+}
+
+fn remote(endpoint: &McpEndpoint) -> Result<v1::RemoteServer, Failure> {
+    let ca_pem = endpoint.ca.as_deref().map(file::text).transpose()?.unwrap_or_default();
+    Ok(v1::RemoteServer { url: endpoint.expose_url().to_owned(), ca_pem, ..Default::default() })
+}
+
+fn program(server: &Server, command: &McpCommand) -> v1::ProgramServer {
+    let text = |path: &PathBuf| path.display().to_string();
+    let inherited = command.inherit.iter().filter_map(|name| Some((name.clone(), std::env::var(name).ok()?)));
+    let files = command.confinement.files.as_ref().map(|files| v1::ProgramFiles {
+        read: files.read.iter().map(text).collect(),
+        write: files.write.iter().map(text).collect(),
+    });
+    let hosts = server.hosts.iter().flat_map(|hosts| hosts.patterns()).map(ToString::to_string).collect();
+    v1::ProgramServer {
+        command: [&command.program].into_iter().chain(&command.args).cloned().collect(),
+        env: inherited.chain(command.env.clone()).collect(),
+        folder: command.folder.as_ref().map(text).unwrap_or_default(),
+        private_folder: server.private_folder,
+        memory_mib: command.limits.memory_bytes.unwrap_or_default() >> 20,
+        open_files: command.limits.open_files.unwrap_or_default(),
+        processor_seconds: command.limits.processor_seconds.unwrap_or_default(),
+        files,
+        network: command.confinement.no_network.then_some(v1::ProgramNetwork { hosts }),
+    }
+}
+
+/// Reads the values that are not empty: a secret can't be.
+async fn values(late: &Late) -> Result<BTreeMap<String, String>, Failure> {
+    let read = late.read().await.map_err(Error::from)?;
+    let values = read.into_iter().map(|(name, value)| (name, value.expose_secret().to_owned()));
+    Ok(values.filter(|(_, value)| !value.is_empty()).collect())
+}
+
+/// Returns the isolation that a file's entries of this name ask for, if any does.
+pub(crate) fn isolation_in(servers: &Servers, name: &str) -> Result<Option<v1::ServerIsolation>, Failure> {
+    let entries = servers.usable.iter().filter(|server| server.name.as_deref() == Some(name));
+    let mut stated =
+        entries.map(|server| server.isolation).filter(|one| *one != v1::ServerIsolation::Unspecified);
+    let first = stated.next();
+    if stated.any(|other| Some(other) != first) {
+        let message = format!("the entries named {name} differ in their isolation");
+        return Err(Failure::usage(message, "give them the same, or different names"));
+    }
+    Ok(first)
+}
+
+/// Returns the server of a bridge's file as the Host knows it: by its name and isolation alone.
+pub(crate) fn in_file(name: &str, isolation: v1::ServerIsolation) -> Entry {
+    let definition = v1::ServerDefinition { isolation: isolation.into(), ..Default::default() };
+    Entry { name: name.to_owned(), definition, ..Entry::default() }
+}
+
+/// Returns the advice for a server whose isolation at the Host is not the `wanted` one of its file.
+pub(crate) fn isolation_advice(
+    scope: &Scope<'_>,
+    stored: &v1::Server,
+    wanted: v1::ServerIsolation,
+) -> Option<String> {
+    let name = &stored.name;
+    let actual = isolation_name(isolation_of(stored));
+    let set = scope.command(&format!("server set {name} --isolation {}", isolation_name(wanted)));
+    let advice = format!("the isolation of {name} is {actual}, whatever the file says; to change it: {set}");
+    (isolation_of(stored) != wanted).then_some(advice)
+}
+
+/// Stores the imported servers whose entries state an isolation, unless the Host has their definition.
+pub(crate) async fn create_isolated(
+    scope: &Scope<'_>,
+    servers: &Servers,
+    imported: &v1::ImportResponse,
+) -> Result<(), Failure> {
+    let tags = imported.drafts.iter().flat_map(|draft| &draft.compliance_tags);
+    let names: BTreeSet<_> = tags.filter_map(|tag| tag.strip_prefix("server:")).collect();
+    for name in names {
+        let Some(wanted) = isolation_in(servers, name)? else { continue };
+        let stored = match scope.server(name).await {
+            Err(failure) if failure.has_code(ErrorCode::NotFound) => continue,
+            stored => stored?,
+        };
+        if stored.definition.is_none() {
+            scope.create(in_file(name, wanted)).await?;
+        } else if let Some(advice) = isolation_advice(scope, &stored, wanted) {
+            scope.ctx.warnings.show(&advice);
+        }
+    }
+    Ok(())
+}

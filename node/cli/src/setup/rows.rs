@@ -1,0 +1,90 @@
+//! Makes the file's new servers known to the Host, which then isolates their callers, and finds where the two differ.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use aesp_node_servers::{Scope, is_managed};
+use aesp_proto::v1;
+
+use super::tools::{History, is_of_server};
+use crate::{
+    failure::Failure,
+    server_entries::{in_file, isolation_advice, isolation_in},
+    servers::Servers,
+};
+
+/// The tenant's servers before the command ran.
+pub(super) struct Rows<'a> {
+    scope: &'a Scope<'a>,
+    history: &'a History,
+    stored: BTreeMap<String, v1::Server>,
+    /// The servers that have a tool in service.
+    deployed: BTreeSet<&'a str>,
+}
+
+impl<'a> Rows<'a> {
+    pub(super) async fn read(scope: &'a Scope<'a>, history: &'a History) -> Result<Self, Failure> {
+        let stored = scope.servers().await?.into_iter().map(|server| (server.name.clone(), server)).collect();
+        Ok(Self { scope, history, stored, deployed: history.servers_in_service() })
+    }
+
+    /// Stores each server whose first tools are about to be activated. One that is deployed stays shared, and a removed one removed.
+    pub(super) async fn create_new(
+        &self,
+        servers: &Servers,
+        imported: &v1::ImportResponse,
+    ) -> Result<(), Failure> {
+        let mut seen = BTreeSet::new();
+        for server in &servers.usable {
+            let Some(name) = server.name.as_deref() else { continue };
+            let has_row = self.stored.get(name).is_some_and(|stored| stored.definition.is_some());
+            let is_new = |draft: &v1::EnterpriseToolContract| {
+                is_of_server(draft, name) && !self.history.has_tool(&draft.name)
+            };
+            if seen.insert(name)
+                && !has_row
+                && !self.deployed.contains(name)
+                && imported.drafts.iter().any(is_new)
+            {
+                let isolation = isolation_in(servers, name)?.unwrap_or(v1::ServerIsolation::User);
+                self.scope.create(in_file(name, isolation)).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns what the file can't change by itself, each with the command that does.
+    pub(super) fn advice(
+        &self,
+        servers: &Servers,
+        imported: &v1::ImportResponse,
+    ) -> Result<Vec<String>, Failure> {
+        let command = |words: String| self.scope.command(&words);
+        let mut advice = Vec::new();
+        for (name, stored) in &self.stored {
+            if !servers.usable.iter().any(|server| server.name.as_ref() == Some(name)) {
+                let is_refused = servers.refused.iter().any(|refusal| refusal.name == *name);
+                if !is_refused && !is_managed(stored) && self.deployed.contains(name.as_str()) {
+                    let remove = command(format!("server remove {name}"));
+                    advice.push(format!("the server {name} is not in the file, and its tools are still listed; to retire them: {remove}"));
+                }
+                continue;
+            }
+            if is_managed(stored) {
+                advice.push(format!("the Host has its own server {name}; rename the file's, or take it out"));
+            }
+            if stored.changed_tools > 0
+                || imported.refused.iter().any(|one| self.history.is_changed(one, name))
+            {
+                let upgrade = command(format!("server upgrade {name}"));
+                advice.push(format!("the tools of {name} have changed; with the bridge running: {upgrade}"));
+            }
+            let is_settled = stored.definition.is_some() || self.deployed.contains(name.as_str());
+            if let Some(wanted) = isolation_in(servers, name)?
+                && is_settled
+            {
+                advice.extend(isolation_advice(self.scope, stored, wanted));
+            }
+        }
+        Ok(advice)
+    }
+}

@@ -1,0 +1,89 @@
+//! The subcommands of `aesp server`.
+
+use std::path::Path;
+
+use aesp_node_command::{context::Context, failure::Failure, page::Page};
+use aesp_proto::v1;
+use clap::Subcommand;
+
+use crate::{Entries, Scope, add::Add, bridge::Bridge, role_for, set, show, upgrade::Upgrade};
+
+/// Add, watch, upgrade and remove MCP servers.
+#[derive(Debug, clap::Args)]
+#[group(skip)]
+#[command(subcommand_required = true, arg_required_else_help = true)]
+pub struct Command {
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(Debug, Subcommand)]
+enum Verb {
+    /// Add a server by its URL, its command or a client's file, and wait for its tools.
+    #[command(visible_alias = "create")]
+    Add(Box<Add>),
+    /// List the servers, with their states and why they fail.
+    List(Page),
+    /// Show a server's definition, and its state at each bridge.
+    Show {
+        /// The server's name.
+        name: String,
+    },
+    /// Change a server. Omitted options stay unchanged, but a changed URL or command drops the secrets.
+    #[command(visible_alias = "update")]
+    Set(Box<set::Set>),
+    /// Show how a server's tools have changed, and activate new versions of them.
+    Upgrade(Upgrade),
+    /// End a server's processes and sessions, and start it again.
+    Restart {
+        /// The server's name.
+        name: String,
+    },
+    /// Print the last lines of a server's standard error.
+    Logs {
+        /// The server's name.
+        name: String,
+    },
+    /// Retire all of a server's tools, and delete its definition and secrets.
+    #[command(visible_alias = "delete")]
+    Remove {
+        /// The server's name.
+        name: String,
+    },
+    /// Register a bridge for the tenant's servers, and print the command that enrols and starts it.
+    Bridge(Bridge),
+}
+
+impl Command {
+    /// Runs the command. `read_file` reads a client's file, and `yes` skips the questions.
+    pub async fn run(
+        self,
+        ctx: &Context,
+        yes: bool,
+        read_file: impl AsyncFnOnce(&Path) -> Result<Entries, Failure>,
+    ) -> Result<(), Failure> {
+        match self.verb {
+            Verb::Add(add) => Box::pin(add.run(ctx, read_file)).await,
+            Verb::Bridge(bridge) => Box::pin(bridge.run(ctx)).await,
+            Verb::List(page) => show::list(&Scope::open(ctx).await?, page).await,
+            Verb::Show { name } => show::show(&Scope::open(ctx).await?, &name).await,
+            Verb::Logs { name } => show::logs(&Scope::open(ctx).await?, name).await,
+            Verb::Set(set) => Box::pin(set.run(&Scope::open(ctx).await?)).await,
+            Verb::Restart { name } => Box::pin(set::restart(&Scope::open(ctx).await?, name)).await,
+            Verb::Upgrade(upgrade) => Box::pin(upgrade.run(&Scope::open(ctx).await?, yes)).await,
+            Verb::Remove { name } => remove(&Scope::open(ctx).await?, name).await,
+        }
+    }
+}
+
+async fn remove(scope: &Scope<'_>, name: String) -> Result<(), Failure> {
+    let role = role_for(&name).name;
+    let request = v1::DeleteServerRequest { tenant_id: scope.tenant.clone(), name };
+    let answer = scope.client.servers().delete_server(request).await?;
+    scope.ctx.show("DeleteServerResponse", answer)?;
+    let delete = scope.command(&format!("role delete {role}"));
+    scope
+        .ctx
+        .console
+        .note(&format!("\nRoles stay, and would grant a later server of this name. If unused:  {delete}"))
+}

@@ -1,0 +1,23 @@
+//! `aesp server`: adds, shows, changes, upgrades and removes a tenant's MCP servers, and registers the bridges that run them.
+//!
+//! `aesp setup`, `aesp import` and `aesp doctor` share its [`Scope`], its [role](role_for) and its descriptions of a server.
+
+mod add;
+mod bridge;
+mod command;
+mod entry;
+mod pasted;
+mod role;
+mod scope;
+mod set;
+mod settings;
+mod show;
+mod upgrade;
+mod wait;
+
+pub use bridge::{label, registration, stored_registration};
+pub use command::Command;
+pub use entry::{Entries, Entry};
+pub use role::{is_unchanged, role_for};
+pub use scope::{DEFAULT_TENANT, Scope};
+pub use show::{add_log_lines, is_managed, isolation_name, isolation_of, last_lines};

@@ -1,0 +1,158 @@
+//! `aesp server set` and `aesp server restart`.
+
+use std::time::Duration;
+
+use aesp_node_command::failure::Failure;
+use aesp_proto::v1;
+use clap::{Args, ValueEnum};
+use tokio::time::Instant;
+
+use crate::{Entry, Scope, is_managed, pasted, settings::Settings, show, wait};
+
+/// How long the command waits to say what came of a change.
+const RESTART_TIMEOUT: Duration = Duration::from_secs(15);
+
+#[derive(Args, Debug)]
+pub(crate) struct Set {
+    /// The server's name.
+    name: String,
+    /// A header, variable, secret or secret reference to remove; may be repeated.
+    #[arg(long, value_name = "NAME")]
+    unset: Vec<String>,
+    /// A setting to return to its default; may be repeated.
+    #[arg(long, value_enum, value_name = "SETTING")]
+    reset: Vec<Resettable>,
+    #[command(flatten)]
+    settings: Settings,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Resettable {
+    Labels,
+    Prefix,
+    Include,
+    Exclude,
+    MayAsk,
+    Credential,
+    Timeout,
+    ServerCa,
+    Folder,
+    PrivateFolder,
+    Files,
+    Network,
+}
+
+impl Set {
+    pub(crate) async fn run(&self, scope: &Scope<'_>) -> Result<(), Failure> {
+        let before = scope.server(&self.name).await?;
+        let entry = self.changed(&before)?;
+        let remove_secrets = self.removed_secrets(&before, &entry);
+        let stored = if before.definition.is_none() {
+            scope.create(entry).await?
+        } else {
+            let request = v1::UpdateServerRequest {
+                tenant_id: scope.tenant.clone(),
+                name: entry.name,
+                definition: Some(entry.definition),
+                secrets: entry.secrets.into_iter().collect(),
+                remove_secrets: remove_secrets.clone(),
+                expected_revision: before.revision,
+            };
+            scope.client.servers().update_server(request).await?.into_inner()
+        };
+        let is_dropped =
+            |name: &&String| !stored.secret_names.contains(name) && !remove_secrets.contains(name);
+        for name in before.secret_names.iter().filter(is_dropped) {
+            let again = scope.command(&format!("server set {} --secret {name}=…", self.name));
+            scope
+                .ctx
+                .warnings
+                .show(&format!("the change dropped the secret {name}; to give it again: {again}"));
+        }
+        Box::pin(show_outcome(scope, &before, stored)).await
+    }
+
+    /// Returns the stored definition with the options applied, and the new secrets.
+    fn changed(&self, before: &v1::Server) -> Result<Entry, Failure> {
+        // A server that is known only by its tag is shared.
+        let shared =
+            v1::ServerDefinition { isolation: v1::ServerIsolation::Shared.into(), ..Default::default() };
+        let definition = before.definition.clone().unwrap_or(shared);
+        let mut entry = Entry { name: self.name.clone(), definition, ..Entry::default() };
+        for name in &self.unset {
+            let is_secret = before.secret_names.iter().any(|secret| entry.is_same_name(secret, name));
+            if !entry.unset(name) && !is_secret {
+                let message = format!("{} has no header, variable or secret {name:?}", self.name);
+                return Err(Failure::usage(message, "aesp server show lists them"));
+            }
+        }
+        self.reset.iter().for_each(|setting| setting.reset(&mut entry.definition));
+        self.settings.apply(&mut entry)?;
+        // A new value of a secret is a secret, however it looks.
+        for secret in &before.secret_names {
+            if let Some(value) = entry.plain(secret) {
+                entry.set_secret(secret, value)?;
+            }
+        }
+        pasted::extract(&mut entry, before.definition.as_ref());
+        Ok(entry)
+    }
+
+    /// Returns the stored secrets that are unset, or are replaced by a reference or by another spelling of their name.
+    fn removed_secrets(&self, before: &v1::Server, entry: &Entry) -> Vec<String> {
+        let is_removed = |secret: &&String| {
+            let mut named = self.unset.iter().chain(entry.names());
+            !entry.secrets.contains_key(*secret) && named.any(|name| entry.is_same_name(name, secret))
+        };
+        before.secret_names.iter().filter(is_removed).cloned().collect()
+    }
+}
+
+impl Resettable {
+    fn reset(self, definition: &mut v1::ServerDefinition) {
+        let remote = definition.remote.iter_mut();
+        let program = definition.program.iter_mut();
+        match self {
+            Self::Labels => definition.labels.clear(),
+            Self::Prefix => definition.prefix = None,
+            Self::Include => definition.include.clear(),
+            Self::Exclude => definition.exclude.clear(),
+            Self::MayAsk => definition.may_ask.clear(),
+            Self::Credential => {
+                definition.credential_in.clear();
+                definition.credential.clear();
+            }
+            Self::Timeout => definition.timeout_ms = 0,
+            Self::ServerCa => remote.for_each(|remote| remote.ca_pem.clear()),
+            Self::Folder => program.for_each(|program| program.folder.clear()),
+            Self::PrivateFolder => program.for_each(|program| program.private_folder = false),
+            Self::Files => program.for_each(|program| program.files = None),
+            Self::Network => program.for_each(|program| program.network = None),
+        }
+    }
+}
+
+pub(crate) async fn restart(scope: &Scope<'_>, name: String) -> Result<(), Failure> {
+    let before = scope.server(&name).await?;
+    let request = v1::RestartServerRequest { tenant_id: scope.tenant.clone(), name };
+    let stored = scope.client.servers().restart_server(request).await?.into_inner();
+    Box::pin(show_outcome(scope, &before, stored)).await
+}
+
+/// Shows the server once its bridges have taken up the change. The change is made, so a server that fails is only a warning.
+async fn show_outcome(scope: &Scope<'_>, before: &v1::Server, stored: v1::Server) -> Result<(), Failure> {
+    if stored.revision == before.revision {
+        scope.ctx.console.note("nothing has changed")?;
+        return show::print(scope, before);
+    }
+    if before.statuses.is_empty() || !is_managed(&stored) {
+        return show::print(scope, &stored);
+    }
+    match wait::until_ready(scope, &stored, Instant::now(), RESTART_TIMEOUT).await {
+        Ok(server) => show::print(scope, &server),
+        Err(failure) => {
+            scope.ctx.warnings.show(failure.message());
+            show::print(scope, &scope.server(&stored.name).await?)
+        }
+    }
+}

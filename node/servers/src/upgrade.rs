@@ -1,0 +1,119 @@
+//! `aesp server upgrade`: shows what has changed in a server's tools, and applies exactly that.
+
+use aesp_node_command::{confirm::confirm, console::Format, failure::Failure};
+use aesp_proto::{printable_line, v1};
+use clap::Args;
+
+use crate::Scope;
+
+#[derive(Args, Debug)]
+pub(crate) struct Upgrade {
+    /// The server's name.
+    name: String,
+    /// Only show the changes.
+    #[arg(long)]
+    dry_run: bool,
+    /// Create drafts for a review, and neither activate nor retire anything.
+    #[arg(long, conflicts_with = "dry_run")]
+    drafts: bool,
+    /// Upgrade only if the server's tools still have this digest, from an earlier --dry-run.
+    #[arg(long, value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    digest: Option<String>,
+}
+
+impl Upgrade {
+    pub(crate) async fn run(self, scope: &Scope<'_>, yes: bool) -> Result<(), Failure> {
+        let console = scope.ctx.console;
+        let name = &self.name;
+        let mut servers = scope.client.servers();
+        let wanted = v1::UpgradeServerRequest {
+            drafts_only: self.drafts,
+            tools_digest: self.digest.clone().unwrap_or_default(),
+            ..request(scope, name)
+        };
+        let preview = v1::UpgradeServerRequest { dry_run: true, ..wanted.clone() };
+        let plan = servers.upgrade_server(preview).await?.into_inner();
+        if console.format == Format::Table {
+            console.line(&describe(&plan))?;
+        }
+        if self.dry_run || plan.changes.is_empty() {
+            return self.finish_unchanged(scope, &plan);
+        }
+        if !yes && !self.drafts {
+            confirm(&format!("applies {} changes to the tools of {name}", plan.changes.len()))?;
+        }
+        // The server may have changed again while its changes were read.
+        let request = v1::UpgradeServerRequest { tools_digest: plan.tools_digest, ..wanted };
+        let answer = servers.upgrade_server(request).await?.into_inner();
+        if console.format == Format::Json {
+            console.one("UpgradeServerResponse", &answer)?;
+        }
+        if self.drafts {
+            let show = scope.command("tool show NAME VERSION");
+            let upgrade = scope.command(&format!("server upgrade {name}"));
+            console.note(&format!("\nNext:  review the drafts ({show}), then activate them: {upgrade}"))?;
+            return fail_for(&answer.refused);
+        }
+        let applied = answer.changes.iter().filter(|change| change.applied).count();
+        console.note(&format!("\n{applied} of {} changes are in effect.", answer.changes.len()))?;
+        fail_for(&unapplied(&answer))
+    }
+
+    fn finish_unchanged(&self, scope: &Scope<'_>, plan: &v1::UpgradeServerResponse) -> Result<(), Failure> {
+        let console = scope.ctx.console;
+        if console.format == Format::Json {
+            console.one("UpgradeServerResponse", plan)?;
+        }
+        if !self.dry_run {
+            return fail_for(&plan.refused);
+        }
+        if plan.changes.is_empty() {
+            return Ok(());
+        }
+        let upgrade = format!("server upgrade {} --digest {}", self.name, plan.tools_digest);
+        console.note(&format!("\nNothing was changed. Next:  {}", scope.command(&upgrade)))
+    }
+}
+
+/// Returns the request that upgrades a server to whatever it has now.
+pub(crate) fn request(scope: &Scope<'_>, name: &str) -> v1::UpgradeServerRequest {
+    v1::UpgradeServerRequest { tenant_id: scope.tenant.clone(), name: name.to_owned(), ..Default::default() }
+}
+
+/// Returns the tools that were refused, and the changes that are not in effect.
+pub(crate) fn unapplied(answer: &v1::UpgradeServerResponse) -> Vec<v1::ImportRefusal> {
+    let changes = answer.changes.iter().filter(|change| !change.applied);
+    let changes = changes.map(|one| v1::ImportRefusal { name: one.name.clone(), reason: one.reason.clone() });
+    answer.refused.iter().cloned().chain(changes).collect()
+}
+
+fn fail_for(refused: &[v1::ImportRefusal]) -> Result<(), Failure> {
+    if refused.is_empty() {
+        return Ok(());
+    }
+    let lines = refused.iter().map(|one| printable_line(&format!("{}: {}", one.name, one.reason)));
+    let message = format!("some tools are not upgraded:\n  {}", lines.collect::<Vec<_>>().join("\n  "));
+    Err(Failure::local(message, "follow what each line says, and repeat the command"))
+}
+
+fn describe(plan: &v1::UpgradeServerResponse) -> String {
+    let mut lines = Vec::new();
+    for change in &plan.changes {
+        let v1::ToolChange { name, from_version, to_version, .. } = change;
+        lines.push(match change.kind() {
+            v1::ToolChangeKind::Added => format!("added    {name} {to_version}"),
+            v1::ToolChangeKind::Removed => format!("removed  {name} {from_version}"),
+            _ => format!("changed  {name} {from_version} -> {to_version}"),
+        });
+        lines.extend(change.differences.iter().map(|difference| format!("    {difference}")));
+        if !change.reason.is_empty() {
+            lines.push(format!("    ({})", change.reason));
+        }
+    }
+    lines.extend(plan.refused.iter().map(|one| format!("refused  {}: {}", one.name, one.reason)));
+    lines.extend(
+        plan.retired.iter().map(|name| format!("retired  {name}: it stays so; --drafts makes a draft of it")),
+    );
+    lines.push(format!("unchanged: {}", plan.unchanged));
+    lines.iter().map(|line| printable_line(line)).collect::<Vec<_>>().join("\n")
+}
