@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use crate::{
     folder::Folder,
     kind::{Action, Change, Kind},
-    kinds::{Workflows, kinds},
+    kinds::{Servers, Workflows, kinds},
     tenant::Tenant,
     warnings::HeldWarnings,
 };
@@ -47,6 +47,8 @@ impl Apply {
         // What was created last is removed first, but workflows stay until they have seen every other removal.
         removals.reverse();
         removals.sort_by_key(|change| change.kind == Workflows.name());
+        // A server goes before its contracts: retired singly, they would stay out of service if it were added again.
+        removals.sort_by_key(|change| change.kind != Servers.name());
         let unlisted: Vec<String> = removals.iter().map(Change::title).collect();
         if self.prune {
             if !self.dry_run && !is_confirmed && !removals.is_empty() {
@@ -64,6 +66,7 @@ impl Apply {
             make(changes).await
         };
         warnings.show(ctx, &defined);
+        tenant.notes.take().iter().try_for_each(|note| ctx.console.note(note))?;
         report(ctx, &rows, &unlisted, self.dry_run)?;
         outcome
     }

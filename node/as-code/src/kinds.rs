@@ -16,18 +16,21 @@ mod rate_card;
 mod retention;
 mod roles;
 mod separations;
+mod servers;
 mod settings;
 mod workflows;
 
 pub(crate) use self::{
-    default_versions::of_tenant as default_versions, settings::not_exported as settings_not_exported,
+    default_versions::of_tenant as default_versions,
+    servers::{Servers, secrets as server_secrets},
+    settings::not_exported as settings_not_exported,
     workflows::Workflows,
 };
 use crate::kind::AnyKind;
 
 /// Returns the kinds in the order in which they are applied: each comes after those that it names, what restricts comes before the
 /// assignments that grant, and workflows come last so that they don't hold up the folder that introduces them.
-pub(crate) fn kinds() -> [&'static dyn AnyKind; 19] {
+pub(crate) fn kinds() -> [&'static dyn AnyKind; 20] {
     [
         &quotas::Quotas,
         &retention::Retention,
@@ -36,6 +39,7 @@ pub(crate) fn kinds() -> [&'static dyn AnyKind; 19] {
         &policies::POLICIES,
         &roles::Roles,
         &separations::Separations,
+        &Servers,
         &contracts::Contracts,
         &default_versions::DefaultVersions,
         &owners::Owners,

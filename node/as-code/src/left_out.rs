@@ -80,6 +80,7 @@ pub(crate) async fn of_tenant(tenant: &Tenant) -> Result<Vec<LeftOut>, Failure> 
         "settings that are secret or that a cost system writes",
         kinds::settings_not_exported(tenant).await,
     )?;
+    list.add("secrets of servers", kinds::server_secrets(tenant).await)?;
     list.add(
         "draft contracts",
         contracts(tenant, |one| one.approval_status() == ContractStatus::Draft).await,

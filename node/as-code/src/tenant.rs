@@ -1,6 +1,9 @@
 //! The tenant that is exported or changed.
 
-use std::{cell::OnceCell, collections::BTreeMap};
+use std::{
+    cell::{OnceCell, RefCell},
+    collections::BTreeMap,
+};
 
 use aesp_node_command::{context::Context, failure::Failure, page};
 use aesp_proto::v1;
@@ -11,6 +14,8 @@ pub(crate) struct Tenant {
     pub(crate) client: Client,
     pub(crate) id: String,
     pub(crate) quotas: v1::Quotas,
+    /// What to tell the user about the changes that were made.
+    pub(crate) notes: RefCell<Vec<String>>,
     principals: OnceCell<Vec<v1::Principal>>,
     contracts: OnceCell<Vec<v1::EnterpriseToolContract>>,
 }
@@ -41,6 +46,7 @@ impl Tenant {
             client,
             id: found.tenant_id,
             quotas: found.quotas.unwrap_or_default(),
+            notes: RefCell::default(),
             principals: OnceCell::new(),
             contracts: OnceCell::new(),
         })

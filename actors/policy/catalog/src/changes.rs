@@ -10,7 +10,7 @@ use aesp_storage::{Blind, Kind, Scan, Transaction, encode};
 
 use crate::{
     Contract, Digest, Error, Proposal, Retirement, compatibility,
-    contract::server_in,
+    contract::{SOURCE_TAG, server_in},
     read::active_versions,
     rows::{ByUri, Counts, DefaultVersion, Deprecation, Origin, Status, StoredContract},
 };
@@ -83,9 +83,7 @@ async fn store_draft(
     let replaced = match tx.get::<StoredContract>(owner, &key).await? {
         Some(stored) if stored.digest == contract.digest() => return Ok((stored, None)),
         Some(stored) if replace && stored.status == Status::Draft => {
-            if stored.origin == Origin::Mcp || stored.proposal.is_some() {
-                row.proposal = Some(Proposal::behind(&stored));
-            }
+            row.proposal = Proposal::known(&stored);
             Some(stored.digest)
         }
         Some(_) => return Err(Error::VersionTaken { name: contract.name().to_owned(), version }),
@@ -95,11 +93,27 @@ async fn store_draft(
                 return Err(Error::TooMany { limit: MAX_VERSIONS });
             }
             set_count(tx, owner, versions + 1).await?;
+            if origin == Origin::Administrator {
+                row.proposal = proposal_of_copy(tx, owner, contract).await?;
+            }
             None
         }
     };
     tx.put(owner, &key, &row).await?;
     Ok((row, replaced))
+}
+
+/// Returns the proposal behind the imported version that a reviewer has copied under a new number.
+async fn proposal_of_copy(
+    tx: &Transaction,
+    owner: TenantId,
+    copy: &Contract,
+) -> Result<Option<Proposal>, Error> {
+    let Some(source) = copy.source() else { return Ok(None) };
+    let mut rows = crate::read::versions(tx, owner, copy.name()).await?;
+    rows.retain(|row| row.content.tags.iter().any(|tag| tag.strip_prefix(SOURCE_TAG) == Some(source)));
+    rows.sort_by(|one, other| one.content.version.cmp(&other.content.version));
+    Ok(rows.iter().rev().find_map(Proposal::known))
 }
 
 /// Returns how many versions a tenant has. The first time, it counts them and indexes the resources in service: a store that has no

@@ -40,7 +40,8 @@ pub fn check_name(name: &str) -> Result<(), Error> {
 }
 
 /// Returns the definition as it is stored.
-pub(crate) fn normalised(mut definition: v1::ServerDefinition) -> v1::ServerDefinition {
+#[must_use]
+pub fn normalised(mut definition: v1::ServerDefinition) -> v1::ServerDefinition {
     if definition.isolation == i32::from(v1::ServerIsolation::Unspecified) {
         definition.set_isolation(v1::ServerIsolation::User);
     }

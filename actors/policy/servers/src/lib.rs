@@ -18,7 +18,7 @@ mod state;
 mod tests;
 
 pub use changes::{Change, delete, get, restart};
-pub use definition::check_name;
+pub use definition::{check_name, normalised};
 pub use error::Error;
 pub use plan::Plan;
 pub use secret_text::{is_secret, is_secret_name};

@@ -4,7 +4,7 @@ use aesp_catalog::Contract;
 use aesp_node_command::{failure::Failure, file, render};
 use aesp_policy::{NameKind, Reference};
 use aesp_proto::{
-    Error,
+    Error, ErrorCode,
     v1::{self, ContractStatus},
 };
 use serde_json::Value;
@@ -216,7 +216,10 @@ impl Kind for Contracts {
             version: held.contract.version().to_string(),
             reason: "not in the applied files".into(),
         };
-        tenant.client.catalog().retire_contract(request).await?;
-        Ok(())
+        match tenant.client.catalog().retire_contract(request).await.map_err(Failure::from) {
+            // It is retired already, for example with its server.
+            Err(failure) if failure.has_code(ErrorCode::StateConflict) => Ok(()),
+            retired => retired.map(drop),
+        }
     }
 }

@@ -5,7 +5,7 @@ use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
 use crate::{
-    Asking, Contract, Error, Kind, StoredContract, Traits,
+    Asking, Contract, Error, Kind, Origin, StoredContract, Traits,
     contract::{Content, SHAPE_TAG, SOURCE_TAG},
     difference,
     inherit::{inherit, stricter},
@@ -32,9 +32,9 @@ impl Proposal {
         }
     }
 
-    /// Returns the proposal that a version was made of.
-    pub(crate) fn behind(row: &StoredContract) -> Self {
-        row.proposal.clone().unwrap_or_else(|| Self::assumed(&row.content))
+    /// Returns the proposal that a version was made of; nothing if an administrator wrote it.
+    pub(crate) fn known(row: &StoredContract) -> Option<Self> {
+        row.proposal.clone().or_else(|| (row.origin == Origin::Mcp).then(|| Self::assumed(&row.content)))
     }
 
     fn assumed(content: &Content) -> Self {
@@ -82,7 +82,7 @@ pub(super) fn is_same_tool(row: &StoredContract, listed: &Contract) -> bool {
 /// # Errors
 /// [`Error::InvalidContract`] if the earlier version's tags don't fit the changed tool.
 pub(super) fn revised(earlier: &StoredContract, listed: &Contract, now: &Proposal) -> Result<Content, Error> {
-    let before = Proposal::behind(earlier);
+    let before = earlier.proposal.clone().unwrap_or_else(|| Proposal::assumed(&earlier.content));
     let mut content = if is_same_tool(earlier, listed) {
         let mut content = earlier.content.clone();
         if before.presentation.is_some() && before.presentation != now.presentation {

@@ -1,0 +1,211 @@
+//! The definitions of MCP servers. Their secrets stay in the Host.
+
+use std::collections::BTreeMap;
+
+use aesp_node_command::{failure::Failure, file, page, render};
+use aesp_policy::{NameKind, Reference};
+use aesp_proto::v1;
+use serde_json::Value;
+
+use super::contracts;
+use crate::{
+    contract::ContractFile,
+    folder::Folder,
+    kind::{Files, Kind, to_toml},
+    tenant::Tenant,
+};
+
+const FILE: &str = "servers.toml";
+const ISOLATION: &str = "SERVER_ISOLATION_";
+/// Fields that mean something else when they are empty than when they are absent.
+const KEPT_EMPTY: [&str; 3] = ["prefix", "files", "network"];
+
+pub(crate) struct Servers;
+
+/// Returns the tenant's servers, also those that have no definition.
+async fn list(tenant: &Tenant) -> Result<Vec<v1::Server>, Failure> {
+    page::all(async |page| {
+        let request = v1::ListServersRequest { tenant_id: tenant.id.clone(), page };
+        let listed = tenant.client.servers().list_servers(request).await?.into_inner();
+        Ok((listed.servers, listed.next_cursor))
+    })
+    .await
+}
+
+/// Returns the names of the stored secrets, each with its server.
+pub(crate) async fn secrets(tenant: &Tenant) -> Result<Vec<String>, Failure> {
+    let mut names = Vec::new();
+    for server in list(tenant).await? {
+        names.extend(server.secret_names.iter().map(|secret| format!("{secret} of {}", server.name)));
+    }
+    Ok(names)
+}
+
+/// Reads a server's table, and returns the definition as the Host would store it.
+fn definition(mut table: Value) -> Result<v1::ServerDefinition, Failure> {
+    if table.get("secrets").is_some() {
+        let next = "store them with aesp server set, or name the bridge's own in secret_references";
+        return Err(Failure::usage("secrets are not kept in files", next));
+    }
+    if let Some(Value::String(isolation)) = table.get_mut("isolation") {
+        let word = isolation.to_ascii_uppercase();
+        let word = word.trim_start_matches(ISOLATION);
+        if !["USER", "SESSION", "SHARED"].contains(&word) {
+            return Err(Failure::usage("the isolation is unknown", "write user, session or shared"));
+        }
+        *isolation = format!("{ISOLATION}{word}");
+    }
+    Ok(aesp_servers::normalised(render::from_json("ServerDefinition", &table.to_string())?))
+}
+
+fn table(definition: &v1::ServerDefinition) -> Value {
+    let mut table = render::to_json("ServerDefinition", definition).expect("the message is part of aesp.v1");
+    table["isolation"] =
+        definition.isolation().as_str_name().trim_start_matches(ISOLATION).to_lowercase().into();
+    for message in ["/program/files", "/program/network", "/program", "/remote", ""] {
+        if let Some(Value::Object(fields)) = table.pointer_mut(message) {
+            fields.retain(|name, field| {
+                !field.is_null() && (KEPT_EMPTY.contains(&name.as_str()) || !render::is_default(field))
+            });
+        }
+    }
+    table.sort_all_objects();
+    table
+}
+
+/// Refuses to remove a server whose contracts the files still have, since its removal would retire them.
+async fn check_removals(tenant: &Tenant, folder: &Folder, wanted: &[v1::Server]) -> Result<(), Failure> {
+    let mut removed = list(tenant).await?;
+    removed.retain(|held| held.definition.is_some() && wanted.iter().all(|one| one.name != held.name));
+    if removed.is_empty() {
+        return Ok(());
+    }
+    for path in folder.files(&[contracts::FOLDER])? {
+        let tags = file::parse(&path, ContractFile::parse)?.into_draft().tags;
+        let server = aesp_servers::names_in(&tags).next();
+        if let Some(held) = removed.iter().find(|held| Some(held.name.as_str()) == server) {
+            let message = format!("its server {} is not in {FILE}, and --prune would retire it", held.name);
+            let next = "list the server, or remove the files of its contracts too";
+            return Err(Failure::usage(message, next).about(path.display()));
+        }
+    }
+    Ok(())
+}
+
+impl Kind for Servers {
+    type Object = v1::Server;
+
+    fn name(&self) -> &'static str {
+        "server"
+    }
+
+    fn entries(&self) -> &'static [&'static str] {
+        &[FILE]
+    }
+
+    async fn fetch(&self, tenant: &Tenant) -> Result<Vec<v1::Server>, Failure> {
+        let mut servers = list(tenant).await?;
+        servers.retain(|server| server.definition.is_some());
+        Ok(servers)
+    }
+
+    async fn read(&self, tenant: &Tenant, folder: &Folder) -> Result<Vec<v1::Server>, Failure> {
+        let mut servers = Vec::new();
+        for (name, table) in folder.toml::<BTreeMap<String, Value>>(FILE)? {
+            let read = definition(table).map_err(|failure| failure.about(format!("{FILE}: {name}")))?;
+            servers.push(v1::Server { name, definition: Some(read), ..v1::Server::default() });
+        }
+        if folder.prunes {
+            check_removals(tenant, folder, &servers).await?;
+        }
+        Ok(servers)
+    }
+
+    fn defines(&self, server: &v1::Server) -> Vec<Reference> {
+        vec![Reference::new(NameKind::Tag, &aesp_servers::tag(&server.name))]
+    }
+
+    fn key(&self, server: &v1::Server) -> String {
+        server.name.clone()
+    }
+
+    fn text(&self, server: &v1::Server) -> String {
+        to_toml(&BTreeMap::from([(&server.name, table(&server.definition.clone().unwrap_or_default()))]))
+    }
+
+    fn files(&self, all: &[v1::Server]) -> Files {
+        let texts: Vec<_> = all.iter().map(|server| self.text(server)).collect();
+        vec![(FILE.to_owned(), texts.join("\n"))]
+    }
+
+    async fn put(
+        &self,
+        tenant: &Tenant,
+        wanted: v1::Server,
+        held: Option<v1::Server>,
+    ) -> Result<(), Failure> {
+        let mut servers = tenant.client.servers();
+        let tenant_id = tenant.id.clone();
+        let v1::Server { name, definition, .. } = wanted;
+        let Some(held) = held else {
+            servers
+                .create_server(v1::CreateServerRequest { tenant_id, name, definition, ..Default::default() })
+                .await?;
+            return Ok(());
+        };
+        let expected_revision = held.revision;
+        let request =
+            v1::UpdateServerRequest { tenant_id, name, definition, expected_revision, ..Default::default() };
+        let stored = servers.update_server(request).await?.into_inner();
+        let mut dropped = held.secret_names;
+        dropped.retain(|secret| !stored.secret_names.contains(secret));
+        if !dropped.is_empty() {
+            tenant.notes.borrow_mut().push(format!(
+                "warning: the change of the server {} dropped its secrets {}; store them again with aesp server set",
+                stored.name,
+                dropped.join(", ")
+            ));
+        }
+        Ok(())
+    }
+
+    async fn remove(&self, tenant: &Tenant, held: v1::Server) -> Result<(), Failure> {
+        let request = v1::DeleteServerRequest { tenant_id: tenant.id.clone(), name: held.name };
+        tenant.client.servers().delete_server(request).await?;
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(text: &str) -> Result<v1::ServerDefinition, Failure> {
+        definition(toml::from_str(text).unwrap())
+    }
+
+    #[test]
+    fn an_empty_prefix_sandbox_or_value_is_exported_as_it_is() {
+        let text = r#"
+            prefix = ""
+            isolation = "Session"
+            [program]
+            command = ["serve", ""]
+            env = { B = "", A = "1" }
+            memory_mib = 512
+            files = {}
+            network = { hosts = [] }
+        "#;
+        let first = read(text).unwrap();
+        assert!(first.program.as_ref().is_some_and(|one| one.files.is_some() && one.network.is_some()));
+        assert_eq!(read(&to_toml(&table(&first))).unwrap(), first);
+        assert_eq!(to_toml(&table(&read("").unwrap())), "isolation = \"user\"\n");
+    }
+
+    #[test]
+    fn a_secret_or_an_unknown_setting_is_refused_without_its_value() {
+        for text in ["secrets = { TOKEN = \"canary\" }", "isolation = \"canary\"", "url = \"canary\""] {
+            assert!(!read(text).unwrap_err().message().contains("canary"), "{text}");
+        }
+    }
+}
