@@ -107,6 +107,23 @@ pub fn filesystem(folder: &Path) -> anyhow::Result<McpCommand> {
     mcp_js_server("mcp-server-filesystem", &[&folder.to_string_lossy()])
 }
 
+/// Returns the command line of the Playwright server, with the system's Chromium.
+///
+/// # Errors
+/// When either is not installed.
+pub fn playwright() -> anyhow::Result<Vec<String>> {
+    let [node, server] =
+        ["node", "playwright-mcp"].map(|binary| find("AESP_PLAYWRIGHT_BIN", "playwright", binary));
+    let chromium = env::var("AESP_CHROMIUM").unwrap_or_else(|_| "/usr/bin/chromium".to_owned());
+    ensure!(
+        Path::new(&chromium).is_file(),
+        "{chromium} is not there: run scripts/install-peers, or set AESP_CHROMIUM"
+    );
+    let mut line = vec![node?.display().to_string(), server?.display().to_string()];
+    line.extend(["--headless", "--no-sandbox", "--executable-path", &chromium].map(str::to_owned));
+    Ok(line)
+}
+
 fn mcp_js_server(binary: &str, arguments: &[&str]) -> anyhow::Result<McpCommand> {
     let server = mcp_js(binary, None)?.into_std();
     let program = server.get_program().to_string_lossy();

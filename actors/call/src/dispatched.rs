@@ -193,7 +193,9 @@ impl Running<'_> {
             enclosed: Enclosed {
                 traceparent: self.trace.map(|trace| trace.traceparent()).unwrap_or_default(),
                 server: server.map(|server| server.name.clone()).unwrap_or_default(),
-                instance: server.and_then(|server| isolation::instance(server, &admitted.session)),
+                instance: server.and_then(|server| {
+                    isolation::instance(&server.name, server.isolation, &admitted.session)
+                }),
                 ..enclosed
             },
         }

@@ -44,17 +44,17 @@ impl Calls {
 /// reaches its caller's instance.
 ///
 /// INVARIANT: a key is made only of what the Host has authenticated, and includes the tenant.
-pub(crate) fn instance(server: &Server, session: &SessionInfo) -> Option<Instance> {
+pub(crate) fn instance(server: &str, isolation: Isolation, session: &SessionInfo) -> Option<Instance> {
     let person = session.on_behalf_of.unwrap_or(session.principal);
-    let user = || key(b'u', session.tenant, person.as_bytes(), &server.name);
-    match server.isolation {
+    let user = || key(b'u', session.tenant, person.as_bytes(), server);
+    match isolation {
         Isolation::Shared => None,
         Isolation::User => {
             let user = user();
             Some(Instance { key: Arc::clone(&user), user })
         }
         Isolation::Session => {
-            Some(Instance { key: session_key(session.tenant, session.id, &server.name), user: user() })
+            Some(Instance { key: session_key(session.tenant, session.id, server), user: user() })
         }
     }
 }
@@ -74,20 +74,59 @@ fn key(kind: u8, tenant: TenantId, id: &[u8; 16], server: &str) -> Arc<str> {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::HashSet;
+    use std::{collections::BTreeMap, time::Duration};
+
+    use aesp_proto::{PrincipalId, Timestamp, v1::SessionStatus};
 
     use super::*;
 
+    const ANN: u8 = 1;
+    const BOB: u8 = 2;
+    const AGENT: u8 = 3;
+
+    fn session(number: u8, principal: u8, on_behalf_of: Option<u8>) -> SessionInfo {
+        let id = |number: u8| PrincipalId::from_bytes([number; 16]);
+        SessionInfo {
+            id: SessionId::from_bytes([number; 16]),
+            tenant: TenantId::from_bytes([1; 16]),
+            principal: id(principal),
+            on_behalf_of: on_behalf_of.map(id),
+            status: SessionStatus::Active,
+            created_at: Timestamp(0),
+            expires_at: Timestamp(0),
+            ttl: Duration::ZERO,
+            calls_in_flight: 0,
+            metadata: BTreeMap::new(),
+        }
+    }
+
     #[test]
-    fn every_part_of_a_key_changes_it() {
-        let tenant = TenantId::from_bytes([1; 16]);
-        let keys = [
-            key(b'u', tenant, &[3; 16], "notes"),
-            key(b's', tenant, &[3; 16], "notes"),
-            key(b'u', TenantId::from_bytes([2; 16]), &[3; 16], "notes"),
-            key(b'u', tenant, &[4; 16], "notes"),
-            key(b'u', tenant, &[3; 16], "browser"),
-        ];
-        assert_eq!(keys.iter().collect::<HashSet<_>>().len(), keys.len());
+    fn an_agent_reaches_the_instance_of_the_person_that_it_acts_for() {
+        let of = |session: SessionInfo| instance("notes", Isolation::User, &session).unwrap().key;
+        let for_ann = of(session(1, AGENT, Some(ANN)));
+        assert_eq!(for_ann, of(session(2, ANN, None)));
+        assert_ne!(for_ann, of(session(3, AGENT, Some(BOB))));
+        assert_ne!(for_ann, of(session(4, AGENT, None)));
+    }
+
+    #[test]
+    fn a_users_sessions_have_different_keys_and_count_as_that_users() {
+        let [first, second] =
+            [1, 2].map(|number| instance("notes", Isolation::Session, &session(number, ANN, None)).unwrap());
+        assert_ne!(first.key, second.key);
+        assert_eq!(first.user, second.user);
+        assert_ne!(first.key, first.user, "although the ids have the same bytes");
+    }
+
+    #[test]
+    fn keys_differ_between_tenants_and_between_servers() {
+        let own = session(1, ANN, None);
+        let foreign = SessionInfo { tenant: TenantId::from_bytes([2; 16]), ..own.clone() };
+        for isolation in [Isolation::User, Isolation::Session] {
+            let key = |server: &str, session: &SessionInfo| instance(server, isolation, session).unwrap().key;
+            assert_ne!(key("notes", &own), key("notes", &foreign));
+            assert_ne!(key("notes", &own), key("browser", &own));
+        }
+        assert_eq!(instance("notes", Isolation::Shared, &own), None);
     }
 }

@@ -1,7 +1,8 @@
 //! Every control on every path of a call.
 //!
-//! A row is a [`Control`]. A [`Column`] is an endpoint, a kind of contract and a node. Each row runs twice, each time in a tenant of its
-//! own: with only its control turned on, and with all of them. The rows share one cluster and one MCP server, and run side by side.
+//! A row is a [`Control`]. A [`Column`] is an endpoint, a kind of contract and a node. Each row runs three times, each time in a tenant of
+//! its own: on an imported server with only its control turned on, then with all of them, and with all of them on a server from
+//! `aesp server add`. The rows share one cluster and one MCP server, and run side by side.
 
 mod answer;
 mod cell;
@@ -17,7 +18,6 @@ use aesp_tests::Trio;
 use futures::{StreamExt, future::try_join_all, stream};
 
 use self::{
-    column::Column,
     control::Control,
     run::{Enabled, Run},
     server::Server,
@@ -25,20 +25,23 @@ use self::{
 
 #[tokio::test]
 async fn every_control_holds_on_every_path() {
-    let cluster = Trio::new().await.unwrap();
-    let server = Server::new().unwrap();
+    let settings =
+        [r#"bridge.private_networks=["127.0.0.1/32"]"#, r#"bridge.plain_http_hosts=["127.0.0.1"]"#];
+    let cluster = Trio::with(settings.map(str::to_owned).to_vec()).await.unwrap();
+    let server = Server::new().await.unwrap();
     let mut runs = Vec::new();
     for control in Control::ALL {
-        for enabled in [Enabled::Alone, Enabled::WithAll] {
-            runs.push(Box::pin(Run::prepare(&cluster, &server, control, enabled)).await.unwrap());
-        }
+        let variants = [Enabled::Alone, Enabled::WithAll, Enabled::Managed];
+        let prepared = variants.map(|enabled| Box::pin(Run::prepare(&cluster, &server, control, enabled)));
+        runs.extend(try_join_all(prepared).await.unwrap());
     }
-    let tenants = Vec::from_iter(runs.iter().map(|run| &run.tenant));
+    let imported = runs.iter().filter(|run| run.enabled != Enabled::Managed);
+    let tenants = Vec::from_iter(imported.map(|run| &run.tenant));
     let _bridge = server.bridge(&cluster.nodes[0], &tenants).await.unwrap();
     try_join_all(runs.iter().map(Run::wait_for_tools)).await.unwrap();
 
     // A run's cells go one after another, because they share its tenant's quota.
-    let cells = runs.iter().map(|run| stream::iter(Column::all()).then(move |column| run.check(column)));
+    let cells = runs.iter().map(|run| stream::iter(run.columns()).then(move |column| run.check(column)));
     let mut cells = stream::select_all(cells.map(Box::pin));
     let mut failed = 0;
     while let Some(outcome) = cells.next().await {
@@ -47,5 +50,10 @@ async fn every_control_holds_on_every_path() {
             failed += 1;
         }
     }
-    assert_eq!(failed, 0, "{failed} of {} cells failed", runs.len() * Column::all().len());
+    assert_eq!(
+        failed,
+        0,
+        "{failed} of {} cells failed",
+        runs.iter().map(|run| run.columns().len()).sum::<usize>()
+    );
 }

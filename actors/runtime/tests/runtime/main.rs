@@ -4,4 +4,5 @@
 mod cluster;
 mod connections;
 mod harness;
+mod instances;
 mod mesh;

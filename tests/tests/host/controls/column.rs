@@ -67,6 +67,16 @@ impl Column {
         }
         columns
     }
+
+    /// Returns one column for each target. Together they have every endpoint and node, in pairs that depend on `shift`.
+    pub(super) fn sample(shift: usize) -> Vec<Self> {
+        let all = Self::all();
+        let of_target = |(number, target): (usize, Target)| {
+            let paths = Vec::from_iter(all.iter().filter(|column| column.target == target));
+            *paths[(3 * number + shift) % paths.len()]
+        };
+        Target::ALL.into_iter().enumerate().map(of_target).collect()
+    }
 }
 
 impl fmt::Display for Column {

@@ -1,6 +1,6 @@
 //! One run of a row: a tenant with the server's contracts, in which the row's control is on.
 
-use aesp_sdk::Client;
+use aesp_sdk::{Client, v1};
 use aesp_tests::{Account, HOUR, Tenant, Trio, command::json_of, platform, until};
 use anyhow::{Context, ensure};
 
@@ -21,6 +21,8 @@ pub(super) const SENDER: &str = "sender";
 pub(super) enum Enabled {
     Alone,
     WithAll,
+    /// All of them, on a server from `aesp server add`: the nodes' own bridges give each account an instance.
+    Managed,
 }
 
 pub(super) struct Run<'a> {
@@ -31,7 +33,7 @@ pub(super) struct Run<'a> {
     pub(super) officer: Client,
     officer_account: Account,
     control: Control,
-    enabled: Enabled,
+    pub(super) enabled: Enabled,
 }
 
 impl<'a> Run<'a> {
@@ -46,8 +48,12 @@ impl<'a> Run<'a> {
         let officer_account = tenant.account("officer", &["tenant-admin"]).await?;
         let officer = officer_account.client(&cluster.nodes[0])?;
         let run = Self { cluster, server, tenant, officer, officer_account, control, enabled };
-        run.import(&["tools", "prompts"], "/customer").await?;
-        run.import(&["resources"], "/uri").await?;
+        if enabled == Enabled::Managed {
+            Box::pin(run.add_server()).await?;
+        } else {
+            run.import(&["tools", "prompts"], "/customer").await?;
+            run.import(&["resources"], "/uri").await?;
+        }
         for target in Target::ALL {
             run.tenant.role(target.name(), &[&format!("tool:{}*", target.name())]).await?;
         }
@@ -74,6 +80,29 @@ impl<'a> Run<'a> {
         self.aesp(&arguments).await
     }
 
+    /// Adds the server, and reviews its drafts: they get the tags for consent.
+    async fn add_server(&self) -> anyhow::Result<()> {
+        self.aesp(&["server", "add", "shop", &self.server.url, "--prefix", ""]).await?;
+        let mut catalog = self.officer.catalog();
+        let drafts =
+            catalog.list_contracts(v1::ListContractsRequest::default()).await?.into_inner().contracts;
+        for stored in drafts {
+            let mut draft = draft_of(stored);
+            let is_resource = draft.name.starts_with(Target::Resource.name());
+            draft.tags.push(format!("data-purpose:{}", consent::PURPOSE));
+            draft.tags.push(format!("data-subject:{}", if is_resource { "/uri" } else { "/customer" }));
+            let request =
+                v1::CreateContractRequest { draft: Some(draft), replace_draft: true, ..Default::default() };
+            catalog.create_contract(request).await?;
+        }
+        self.aesp(&["tool", "activate", "--all"]).await
+    }
+
+    /// Returns the run's columns. A managed server's calls differ only behind the dispatch, so each row takes a sample of the paths.
+    pub(super) fn columns(&self) -> Vec<Column> {
+        if self.enabled == Enabled::Managed { Column::sample(self.control as usize) } else { Column::all() }
+    }
+
     pub(super) async fn wait_for_tools(&self) -> anyhow::Result<()> {
         let account = self.tenant.account("probe", &[SENDER]).await?;
         let session = account.client(&self.cluster.nodes[0])?.session(HOUR).await?;
@@ -87,7 +116,7 @@ impl<'a> Run<'a> {
 
     /// Returns whether a control is on.
     pub(super) fn has(&self, control: Control) -> bool {
-        self.enabled == Enabled::WithAll || self.control == control
+        self.enabled != Enabled::Alone || self.control == control
     }
 
     /// Runs a command as the tenant's administrator.
@@ -104,5 +133,25 @@ impl<'a> Run<'a> {
         // A cell that failed must not leave a call in the next one's quota.
         self.server.release(&cell.customer)?;
         outcome.context(name)
+    }
+}
+
+fn draft_of(stored: v1::EnterpriseToolContract) -> v1::ContractDraft {
+    v1::ContractDraft {
+        name: stored.name,
+        version: stored.contract_version,
+        description: stored.description,
+        parameters_json: stored.parameters,
+        return_type_json: stored.return_type,
+        supports_streaming: stored.supports_streaming,
+        chunk_schema_json: stored.chunk_schema,
+        effects: stored.effects,
+        risk: stored.risk_assessment,
+        timeout_ms: stored.timeout_ms,
+        security_classification: stored.security_classification,
+        tags: stored.compliance_tags,
+        policy_visible: stored.policy_visible,
+        traits: stored.traits,
+        ..Default::default()
     }
 }

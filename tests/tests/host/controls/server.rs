@@ -5,6 +5,7 @@ use std::{fs, io::ErrorKind, path::PathBuf};
 use aesp_tests::{Host, Process, Tenant, platform};
 use serde::Deserialize;
 use tempfile::TempDir;
+use tokio::process::Command;
 
 const PROGRAM: &str = concat!(env!("AESP_REPOSITORY"), "/tests/peers/mcp_recorder.py");
 
@@ -33,11 +34,21 @@ pub(super) struct Received {
 /// Keeps its records by the calls' `customer`.
 pub(super) struct Server {
     folder: TempDir,
+    /// Where it also answers over HTTP.
+    pub(super) url: String,
+    _remote: Process,
 }
 
 impl Server {
-    pub(super) fn new() -> anyhow::Result<Self> {
-        Ok(Self { folder: tempfile::tempdir()? })
+    pub(super) async fn new() -> anyhow::Result<Self> {
+        let folder = tempfile::tempdir()?;
+        let mut command = Command::new("python3");
+        command.arg(PROGRAM).arg(folder.path()).args(["tools", "prompts", "resources", "--http"]);
+        let mut remote = Process::start(command, &folder.path().join("remote.log"))?;
+        let url = remote
+            .line("the server listens", |line| line.starts_with("http://").then(|| line.to_owned()))
+            .await?;
+        Ok(Self { folder, url, _remote: remote })
     }
 
     /// Returns the command line of the server with these MCP capabilities.

@@ -1,3 +1,4 @@
 //! MCP servers as objects of a tenant.
 
 mod definitions;
+mod isolation;

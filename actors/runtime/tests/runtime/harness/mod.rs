@@ -224,6 +224,19 @@ impl Node {
         runtime
     }
 
+    /// Connects a process of the Runtime `bridge`, which fulfils `echo` and keeps instances.
+    pub(crate) async fn bridge(&self, process: &str, credits: u32) -> Runtime {
+        let announcement = AnnounceRuntime {
+            metadata: [("instance".to_owned(), process.to_owned())].into(),
+            optional_features: vec!["instances".to_owned()],
+            ..announcement("bridge", credits)
+        };
+        let mut runtime = self.announce_as(announcement).await;
+        assert!(matches!(runtime.next().await, Host::Announced(_)));
+        assert_eq!(runtime.fulfil("echo").await.fulfilled, ["echo"]);
+        runtime
+    }
+
     /// Connects and announces a Runtime, but offers nothing.
     pub(crate) async fn announce(&self, runtime_id: &str, credits: u32) -> Runtime {
         self.announce_as(announcement(runtime_id, credits)).await
