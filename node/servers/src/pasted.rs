@@ -20,7 +20,7 @@ const GENERATED_LENGTH: usize = 20;
 pub(crate) fn extract(entry: &mut Entry, stored: Option<&v1::ServerDefinition>) {
     let stored_url = stored.and_then(|stored| stored.remote.as_ref()).map(|remote| &remote.url);
     let stored_command = stored.and_then(|stored| stored.program.as_ref()).map(|program| &program.command);
-    let mut found = Found { secrets: &mut entry.secrets };
+    let mut found = Found { is_remote: entry.definition.remote.is_some(), secrets: &mut entry.secrets };
     if let Some(remote) = &mut entry.definition.remote {
         remote.headers.retain(|name, value| !found.take_named(name, value));
         if stored_url != Some(&remote.url) {
@@ -43,6 +43,7 @@ impl Entry {
         {
             return;
         }
+        let is_remote = self.definition.remote.is_some();
         let secrets = &mut self.secrets;
         let mut texts = Vec::new();
         let mut named = Vec::new();
@@ -57,7 +58,7 @@ impl Entry {
         for plain in named {
             secrets.extend(plain.extract_if(|_, text| text.contains(value)));
         }
-        let mut found = Found { secrets };
+        let mut found = Found { is_remote, secrets };
         for text in texts.into_iter().filter(|text| text.contains(value)) {
             *text = text.replace(value, &found.hide("FILE", variable, value));
         }
@@ -65,6 +66,8 @@ impl Entry {
 }
 
 struct Found<'a> {
+    /// A bridge percent-encodes what it puts into a server's URL, but not into an argument.
+    is_remote: bool,
     secrets: &'a mut BTreeMap<String, String>,
 }
 
@@ -161,16 +164,17 @@ impl Found<'_> {
         if value.contains("${") {
             return value.to_owned();
         }
+        let value = if self.is_remote { percent_decoded(value) } else { value.to_owned() };
         let words: Vec<_> = [place].into_iter().chain(words(name)).collect();
         let first = words.join("_").to_ascii_uppercase();
         let mut name = first.clone();
         let mut number = 1;
-        while self.secrets.get(&name).is_some_and(|other| other != value) {
+        while self.secrets.get(&name).is_some_and(|other| *other != value) {
             number += 1;
             name = format!("{first}_{number}");
         }
         let placeholder = format!("${{{name}}}");
-        self.secrets.insert(name, value.to_owned());
+        self.secrets.insert(name, value);
         placeholder
     }
 }
@@ -193,6 +197,12 @@ fn connection_password(text: &str) -> Option<&str> {
     let (user, password) = user_part.split_once(':')?;
     let is_package = ["npm", "jsr", "github"].contains(&user) || host.starts_with("sha256:");
     (!is_package && !password.is_empty() && !user.contains([' ', '"'])).then_some(password)
+}
+
+/// Leaves `+` as it is: a key has no spaces.
+fn percent_decoded(value: &str) -> String {
+    let pair = format!("={}", value.replace('+', "%2B").replace('&', "%26"));
+    url::form_urlencoded::parse(pair.as_bytes()).map(|(_, decoded)| decoded).collect()
 }
 
 fn words(name: &str) -> impl Iterator<Item = &str> {
@@ -239,7 +249,7 @@ fn has_secret_member(text: &str) -> bool {
 
 fn has_secret_inside(value: &str) -> bool {
     let mut secrets = BTreeMap::new();
-    Found { secrets: &mut secrets }.argument("", value);
+    Found { is_remote: false, secrets: &mut secrets }.argument("", value);
     !secrets.is_empty()
 }
 
@@ -304,6 +314,20 @@ mod tests {
         ] {
             assert_eq!(extracted(line), line);
         }
+    }
+
+    #[test]
+    fn a_secret_of_a_servers_url_is_stored_decoded() {
+        let url =
+            "https://bob:p%40ss@tools.example/mcp?key=a+b%3D&id=v4lu3-0f-4-v4r14bl3-0f-4-f1l3".to_owned();
+        let mut entry = Entry::default();
+        entry.definition.remote = Some(v1::RemoteServer { url, ..Default::default() });
+        entry.hide_variable("ID", "v4lu3-0f-4-v4r14bl3-0f-4-f1l3");
+        extract(&mut entry, None);
+        let url = entry.definition.remote.unwrap().url;
+        assert_eq!(url, "https://bob:${URL_PASSWORD}@tools.example/mcp?key=${URL_KEY}&id=${FILE_ID}");
+        assert_eq!(entry.secrets["URL_PASSWORD"], "p@ss");
+        assert_eq!(entry.secrets["URL_KEY"], "a+b=");
     }
 
     #[test]

@@ -212,12 +212,12 @@ async fn a_changed_prefix_without_restrictions_is_activated_with_a_warning() {
 }
 
 #[tokio::test]
-async fn adding_credential_in_warns_that_the_bridge_must_be_restarted() {
+async fn adding_credential_in_warns_that_the_server_needs_an_upgrade() {
     let shop = Shop::new().await;
     shop.set_up(&["docs"], "bridge").await;
     let file = shop.file_with(&["docs", "new"], "run", json!({ "credential_in": "TOKEN" }));
     let setup = format!("--output table {}", shop.setup_line(&file, "bridge"));
-    let warning = "without credential_in; a running bridge uses the shared credential until it is restarted";
+    let warning = "without credential_in, so the bridge refuses its calls until you run: aesp server upgrade";
     let (_, _, said) = shop.try_run(&setup).await;
     assert!(said.contains(&format!("docs was imported {warning}")), "{said}");
     assert_eq!(said.matches(warning).count(), 1, "{said}");
@@ -225,4 +225,47 @@ async fn adding_credential_in_warns_that_the_bridge_must_be_restarted() {
     shop.run(&format!("import mcp --contract 1.1.0 --activate --file {file}")).await;
     let (_, _, said) = shop.try_run(&setup).await;
     assert!(!said.contains(warning), "{said}");
+}
+
+#[tokio::test]
+async fn only_a_server_that_is_new_to_the_tenant_is_isolated() {
+    let shop = Shop::new().await;
+    shop.set_up(&["first"], "bridge").await;
+    shop.run(&format!("import mcp --activate --file {}", shop.file(&["deployed"]))).await;
+    let stated = shop.file_with(&["stated"], "run", json!({ "isolation": "session" }));
+    shop.run(&format!("import mcp --file {stated}")).await;
+    let file = shop.file_with(&["first", "deployed", "second"], "run", json!({ "isolation": "session" }));
+    let advice = shop.run(&shop.setup_line(&file, "bridge")).await["advice"].to_string();
+    for server in ["first", "deployed"] {
+        assert!(
+            advice.contains(&format!("aesp server set {server} --isolation session -t shop")),
+            "{advice}"
+        );
+    }
+    for (server, isolation) in [
+        ("first", json!("SERVER_ISOLATION_USER")),
+        ("deployed", Value::Null),
+        ("stated", json!("SERVER_ISOLATION_SESSION")),
+        ("second", json!("SERVER_ISOLATION_SESSION")),
+    ] {
+        assert_eq!(shop.run(&format!("server show {server}")).await["definition"]["isolation"], isolation);
+    }
+    let registered = shop.run("runtime registrations").await;
+    assert_eq!(registered["registrations"][0]["bridge"], json!({ "labels": {} }));
+}
+
+#[tokio::test]
+async fn a_changed_or_absent_server_gets_its_command_and_a_removed_one_stays_removed() {
+    let shop = Shop::new().await;
+    shop.set_up(&["docs", "gone"], "bridge").await;
+    let changed = shop.file_with(&["docs"], "run", json!({ "credential_in": "TOKEN" }));
+    let (_, _, said) = shop.try_run(&format!("--output table {}", shop.setup_line(&changed, "bridge"))).await;
+    assert!(said.contains("the tools of docs have changed"), "{said}");
+    assert!(said.contains("aesp server remove gone -t shop"), "{said}");
+
+    shop.run("server remove gone").await;
+    let again = shop.set_up(&["docs", "gone"], "bridge").await;
+    assert_left(&again, &["gone_run 1.0.0 is retired"]);
+    assert_eq!(again["advice"], json!([]));
+    assert_eq!(shop.run("server list").await["servers"].as_array().unwrap().len(), 1);
 }

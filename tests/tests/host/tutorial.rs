@@ -1,11 +1,17 @@
-//! Runs `docs/getting-started/tutorial.md` and the quick start of the README as they stand.
+//! Runs the tutorial, the first steps and the quick start of the README as they stand.
 
-use std::{env, fs, path::Path, process::Stdio};
+use std::{
+    env, fs,
+    os::unix::fs::PermissionsExt,
+    path::{Path, PathBuf},
+    process::Stdio,
+};
 
-use aesp_tests::{aesp_binary, peers};
+use aesp_tests::{aesp_binary, peers, reserve_address};
 use tokio::process::Command;
 
 const TUTORIAL: &str = include_str!("../../../docs/getting-started/tutorial.md");
+const FIRST_STEPS: &str = include_str!("../../../docs/getting-started/first-steps.md");
 const README: &str = include_str!("../../../README.md");
 /// Separates what the blocks print.
 const MARK: &str = "==== next block ====";
@@ -54,14 +60,38 @@ async fn the_readme_and_the_tutorial_do_what_they_say() {
     run(TUTORIAL, 9).await;
 }
 
+#[tokio::test]
+async fn the_first_steps_do_what_they_say() {
+    run(FIRST_STEPS.split_once("\n## Keep the servers in a file").unwrap().0, 3).await;
+}
+
+/// Writes an `aesp` whose `init` chooses free ports instead of the usual ones, and returns its path.
+fn with_free_ports(folder: &Path) -> PathBuf {
+    let flags =
+        ["grpc", "https", "metrics"].map(|name| format!("--listen-{name} {}", reserve_address().unwrap()));
+    let script = format!(
+        "#!/bin/sh\n[ \"$1\" = init ] && set -- \"$@\" {}\nexec '{}' \"$@\"\n",
+        flags.join(" "),
+        aesp_binary().unwrap().display()
+    );
+    let path = folder.join("aesp");
+    fs::write(&path, script).unwrap();
+    fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
+    path
+}
+
 async fn run(page: &str, least_blocks: usize) {
     let folder = tempfile::tempdir().unwrap();
     let (script, expected) = script(page, folder.path());
     assert!(expected.len() >= least_blocks, "the page lost its commands");
     let sdk = tempfile::tempdir().unwrap();
     peers::install_python_sdk(sdk.path()).await.unwrap();
-    let programs =
-        [aesp_binary().unwrap(), peers::sdk_python().unwrap(), peers::server("mcp-server-time").unwrap()];
+    let bin = tempfile::tempdir().unwrap();
+    let programs = [
+        with_free_ports(bin.path()),
+        peers::sdk_python().unwrap(),
+        peers::server("mcp-server-time").unwrap(),
+    ];
     let own = programs.iter().filter_map(|program| program.parent().map(Path::to_owned));
     let path = env::var_os("PATH").unwrap_or_default();
     // Ends the whole group when the time is over.

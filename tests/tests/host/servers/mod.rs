@@ -1,4 +1,5 @@
 //! MCP servers as objects of a tenant.
 
+mod commands;
 mod definitions;
 mod isolation;
