@@ -1,5 +1,6 @@
 //! `aesp export` and `aesp apply`.
 
+mod servers;
 mod settings;
 
 use std::{collections::BTreeMap, fs, path::Path};

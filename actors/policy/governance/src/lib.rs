@@ -58,8 +58,8 @@ pub use owners::{Owners, list_owners, set_owners};
 pub use rejections::{Rejection, Rejections};
 pub use reports::{ToolReport, keep_report, report_of};
 pub use requests::{
-    Wish, content, contract, decide, get, history, open_requests, request, request_demanded, require,
-    time_to_approve_ms,
+    Wish, content, contract, decide, get, history, is_approved, open_requests, request, request_demanded,
+    require, time_to_approve_ms,
 };
 pub use review::{AccessReview, Counts, Fate, Outcome, Plan, ReviewItem, Unconfirmed};
 pub use reviews::{

@@ -71,6 +71,34 @@ pub async fn require(
     artifact: &Artifact,
     now: Timestamp,
 ) -> Result<Option<ApprovalId>, Error> {
+    let Some(approval) = taken(tx, tenant, artifact, now).await? else { return Ok(None) };
+    put(tx, tenant, &approval, now).await?;
+    Ok(Some(approval.id))
+}
+
+/// Returns whether [`require`] would succeed, without taking the approval. For a change whose last transaction takes it.
+///
+/// # Errors
+/// Those of the store.
+pub async fn is_approved(
+    tx: &Transaction,
+    tenant: TenantId,
+    artifact: &Artifact,
+    now: Timestamp,
+) -> Result<bool, Error> {
+    match taken(tx, tenant, artifact, now).await {
+        Err(error @ Error::Store(_)) => Err(error),
+        outcome => Ok(outcome.is_ok()),
+    }
+}
+
+/// Returns the approval as it is once it is taken; nothing if none is needed.
+async fn taken(
+    tx: &Transaction,
+    tenant: TenantId,
+    artifact: &Artifact,
+    now: Timestamp,
+) -> Result<Option<Approval>, Error> {
     let Some(demand) = demanded(tx, tenant, artifact, None).await? else { return Ok(None) };
     check_tested(tx, tenant, artifact, &demand).await?;
     let mut approval = last(tx, tenant, artifact).await?.ok_or(Error::NotApproved)?;
@@ -79,8 +107,7 @@ pub async fn require(
         return Err(Error::NotApproved);
     }
     approval.take(now, &artifact.digest)?;
-    put(tx, tenant, &approval, now).await?;
-    Ok(Some(approval.id))
+    Ok(Some(approval))
 }
 
 /// Returns the draft of a contract that may need an approval to go into service. There is none if it is in service, or not there.

@@ -2,6 +2,7 @@
 
 use aesp_call::Granted;
 use aesp_catalog::{Retirement, Stage, Step, Target};
+use aesp_governance::{Sort, is_approved};
 use aesp_proto::{
     Error,
     actions::{self, Action},
@@ -11,9 +12,10 @@ use aesp_proto::{
 };
 use aesp_server_tools::{Progress, Report};
 use futures::{FutureExt as _, future::join_all};
+use serde_json::json;
 
 use super::{Catalog, batch::MAX_CHANGES};
-use crate::services::Base;
+use crate::services::{Base, governed};
 
 /// The caller's permissions for the parts of an upgrade.
 struct Grants {
@@ -175,7 +177,8 @@ impl Catalog {
         Ok(DeleteServerResponse { retired_versions: u32::try_from(deleted?).unwrap_or(u32::MAX) })
     }
 
-    /// The definition goes after the contracts, because without it they would be served by a shared instance.
+    /// The definition goes after the contracts, because without it they would be served by a shared instance. Its removal takes the
+    /// approval, so that a repeat after a failure needs no second one.
     async fn retire_and_delete(
         &self,
         granted: &Granted,
@@ -183,9 +186,15 @@ impl Catalog {
         name: &str,
     ) -> Result<usize, Error> {
         let tenant = granted.tenant();
-        let retired = self.retire_all(retire, name).await?;
+        let now = self.base.clock.now();
+        let content = json!({ "server": name, "removed": true });
+        let (artifact, _) = governed::change(Sort::Server, name, name.to_owned(), content.clone());
+        let artifact = &artifact;
+        let approved = self.base.store.run_borrowing(|tx| Box::pin(is_approved(tx, tenant, artifact, now)));
+        let retired = if approved.await? { self.retire_all(retire, name).await? } else { 0 };
         let server = name.to_owned();
-        let deleted = self.base.commit(granted, aesp_servers::tag(name), move |tx| {
+        let wanted = governed::known(Sort::Server, name, content);
+        let deleted = self.base.commit_governed(granted, aesp_servers::tag(name), wanted, move |tx| {
             let server = server.clone();
             Box::pin(async move {
                 aesp_servers::delete(tx, tenant, &server).await?;
