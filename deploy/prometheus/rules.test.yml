@@ -369,3 +369,14 @@ tests:
         exp_alerts:
           - exp_labels: { job: aesp, severity: page }
             exp_annotations: { summary: The store is 98.04% full., runbook: "docs/operations/runbook.md#aespstorealmostfull" }
+
+  - name: an MCP server fails, and then loses its bridge
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'aesp_servers{job="aesp",instance="n1",tenant="t",server="wiki",state="serving"}', values: 1x60 stale }
+      - { series: 'aesp_servers{job="aesp",instance="n1",tenant="t",server="wiki",state="failing"}', values: _x61 1x2 stale }
+      - { series: 'aesp_servers{job="aesp",instance="n1",tenant="t",server="wiki",state="no_bridge"}', values: _x64 1x30 }
+    promql_expr_test:
+      - *quiet
+      - { expr: *firing, eval_time: 67m, exp_samples: [{ labels: '{alertname="AespServerDown"}', value: 1 }] }

@@ -128,6 +128,13 @@ groups:
         annotations:
           summary: "The job {{ $labels.name }} on {{ $labels.instance }} keeps failing."
           runbook: docs/operations/runbook.md#aespjobfailing
+      - alert: AespServerDown
+        expr: sum by (namespace, job, tenant, server) (aesp_servers{state=~"failing|no_bridge"}) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The MCP server {{ $labels.server }} of {{ $labels.tenant }} fails or has no bridge."
+          runbook: docs/operations/runbook.md#aespserverdown
   - name: aesp-audit
     rules:
       - alert: AespAuditLogDamaged

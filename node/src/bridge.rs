@@ -1,75 +1,83 @@
-//! Runs the MCP bridge in the node. It connects as any Runtime does, but through memory.
+//! Runs MCP bridges in the node. Each connects as any Runtime does, but through memory.
 
-use std::time::Duration;
+mod file;
+mod tenants;
 
-use aesp_bridge::{Bridge, BridgeOptions};
+use aesp_bridge::{Bridge, FileServers, HostServers};
 use aesp_call::Views;
 use aesp_cluster::Lease;
 use aesp_node_api::services::Components;
+use aesp_node_config::Config;
 use aesp_proto::{Error, ErrorCode, v1::RuntimeFrame};
-use aesp_runtime::{HostFrames, PeerIdentity, Runtimes};
+use aesp_runtime::{HostFrames, PeerIdentity, Registration, Runtimes};
 use aesp_sdk::{Runtime, RuntimeHandle, RuntimeState};
-use aesp_supervision::{Job, JobError, Jobs, Schedule};
+use aesp_supervision::{JobError, Jobs};
 use aesp_trace::Tracer;
-use anyhow::Context as _;
-use async_trait::async_trait;
 use futures::{StreamExt, stream::BoxStream};
 use tokio_util::task::AbortOnDropHandle;
 
-const SCHEDULE: Schedule = Schedule::new("mcp-bridge", Duration::from_secs(2)).optional();
 /// The most that one Runtime connection may take; tenants' quotas and the node's limits apply before it.
 const CONCURRENCY: u32 = 4_096;
 
-/// Starts the job that keeps the bridge running.
-pub(crate) fn start(
-    config: &aesp_node_config::FileBridge,
-    components: &Components,
-    lease: Lease,
-    jobs: &Jobs,
-) -> anyhow::Result<()> {
-    let servers = aesp_node_cli::remote_servers(&config.file).context("bridge.file")?;
+/// Starts the jobs that keep the configured bridges running.
+pub(crate) fn start(config: &Config, components: &Components, jobs: &Jobs) -> anyhow::Result<()> {
+    // INVARIANT: a node runs no program for a tenant, and gives it none of its own secrets.
+    let mut rules = HostServers::default();
+    rules.destinations = config.destinations();
     let node = Node {
-        config: config.clone(),
         views: components.base.views.clone(),
         runtimes: components.calls.runtimes.clone(),
         tracer: components.calls.calls.tracer().clone(),
-        lease,
+        lease: components.node.cluster.lease(),
+        rules,
     };
-    jobs.start(SCHEDULE, move || Keeper { node: node.clone(), servers: servers.clone(), running: None });
+    if let Some(bridge) = config.file_bridge() {
+        file::start(node.clone(), bridge, jobs)?;
+    }
+    if config.bridges_tenant_servers() {
+        tenants::start(node, config.node.name.clone(), components, jobs);
+    }
     Ok(())
 }
 
+/// What a bridge needs of its node.
 #[derive(Clone)]
 struct Node {
-    config: aesp_node_config::FileBridge,
     views: Views,
     runtimes: Runtimes,
     tracer: Tracer,
     lease: Lease,
+    rules: HostServers,
 }
 
 impl Node {
-    fn check_registration(&self) -> Result<(), Error> {
-        let id = &self.config.runtime_id;
-        let identity = self.config.identity();
-        if self.views.registrations().get(id).is_some_and(|found| found.certificate_identity == identity) {
-            return Ok(());
-        }
-        let step = format!("aesp runtime register {id} --identity {identity} --serves TENANT");
-        Err(Error::new(
-            ErrorCode::PermissionDenied,
-            format!("the node's bridge is not registered; run {step}"),
-        ))
+    /// Starts a bridge with these servers of its own.
+    #[expect(clippy::disallowed_methods, reason = "the task ends with the job that holds it")]
+    fn open(&self, runtime_id: &str, identity: String, servers: FileServers) -> Result<Running, JobError> {
+        let node = self.clone();
+        let id = runtime_id.to_owned();
+        let connect = move |frames| node.clone().connect(id.clone(), identity.clone(), frames);
+        let runtime = Runtime::in_process(runtime_id, connect)?.concurrency(CONCURRENCY);
+        let bridge = Bridge::open(servers, self.rules.clone(), runtime, self.tracer.clone())?;
+        let handle = bridge.handle();
+        Ok(Running { handle, task: AbortOnDropHandle::new(tokio::spawn(Box::pin(bridge.run()))) })
     }
 
-    async fn connect(self, frames: BoxStream<'static, RuntimeFrame>) -> Result<HostFrames, Error> {
+    async fn connect(
+        self,
+        runtime_id: String,
+        identity: String,
+        frames: BoxStream<'static, RuntimeFrame>,
+    ) -> Result<HostFrames, Error> {
         if !self.lease.is_held() {
             return Err(Error::new(ErrorCode::ServiceUnavailable, "this node does not hold a cluster lease"));
         }
-        self.check_registration()?;
-        let identity = self.config.identity();
+        let tenants = match Registration::of_built_in_id(&runtime_id) {
+            Some(built_in) => built_in.tenants,
+            None => self.views.registrations().tenants_of(&identity),
+        };
         // The connection looks its tenants up in the views.
-        for tenant in self.views.registrations().tenants_of(&identity) {
+        for tenant in tenants {
             self.views.get(tenant).await?;
         }
         let peer = PeerIdentity { identities: vec![identity], key_pin: String::new(), address: None };
@@ -77,35 +85,29 @@ impl Node {
     }
 }
 
-struct Keeper {
-    node: Node,
-    servers: Vec<BridgeOptions>,
-    running: Option<(RuntimeHandle, AbortOnDropHandle<Result<(), aesp_bridge::Error>>)>,
+/// A bridge, which ends when this is dropped.
+struct Running {
+    handle: RuntimeHandle,
+    task: AbortOnDropHandle<Result<(), aesp_bridge::Error>>,
 }
 
-#[async_trait]
-impl Job for Keeper {
-    /// Fails while the bridge doesn't serve, with the reason.
-    #[expect(clippy::disallowed_methods, reason = "the task ends with the job")]
-    async fn run(&mut self) -> Result<(), JobError> {
-        if let Some((_, ended)) = self.running.take_if(|(_, task)| task.is_finished()) {
-            ended.await??;
+impl Running {
+    fn has_ended(&self) -> bool {
+        self.task.is_finished()
+    }
+
+    /// Returns why a bridge has ended.
+    async fn outcome(self) -> Result<(), JobError> {
+        Ok(self.task.await??)
+    }
+
+    /// Fails with the reason while the bridge isn't connected.
+    fn check(&self) -> Result<(), JobError> {
+        let status = self.handle.status();
+        let status = status.borrow();
+        match &status.last_error {
+            Some(error) if status.state != RuntimeState::Serving => Err(error.clone().into()),
+            _ => Ok(()),
         }
-        if let Some((runtime, _)) = &self.running {
-            let status = runtime.status().borrow().clone();
-            return match status.last_error {
-                Some(error) if status.state != RuntimeState::Serving => Err(error.into()),
-                _ => Ok(()),
-            };
-        }
-        self.node.check_registration()?;
-        let node = self.node.clone();
-        let tracer = self.node.tracer.clone();
-        let runtime =
-            Runtime::in_process(&self.node.config.runtime_id, move |frames| node.clone().connect(frames))?;
-        let bridge = Bridge::start_traced(self.servers.clone(), runtime.concurrency(CONCURRENCY), tracer);
-        let bridge = Box::pin(bridge).await?;
-        self.running = Some((bridge.handle(), AbortOnDropHandle::new(tokio::spawn(Box::pin(bridge.run())))));
-        Ok(())
     }
 }

@@ -5,9 +5,11 @@ use aesp_proto::{
     Result, TenantId,
     v1::{ContractDraft, ContractReference},
 };
-use aesp_runtime::{Admission, ContractChanges, Directory, Registration, Revisions, RuntimeSlot};
+use aesp_runtime::{Admission, ContractChanges, Directory, Registration, Revisions, RuntimeSlot, ServerOutline};
 use aesp_tenant::{RuntimeMode, Tenants};
 use async_trait::async_trait;
+
+use crate::servers::outline;
 
 /// Shows Runtime connections the node's snapshots. A tenant whose view is not loaded fulfils nothing: connections are opened
 /// only after the views of the tenants that their registration names were.
@@ -15,7 +17,8 @@ pub(crate) struct ViewDirectory(pub(crate) Views);
 
 impl Directory for ViewDirectory {
     fn registration(&self, runtime_id: &str) -> Option<Arc<Registration>> {
-        self.0.registrations().get(runtime_id)
+        let built_in = Registration::of_built_in_id(runtime_id).map(Arc::new);
+        built_in.or_else(|| self.0.registrations().get(runtime_id))
     }
 
     fn tenant(&self, id_or_name: &str) -> Option<TenantId> {
@@ -73,6 +76,24 @@ impl Directory for ViewDirectory {
             position: Some(view.catalog.position()),
             names: names.map(|names| names.into_iter().map(str::to_owned).collect()),
         }
+    }
+
+    fn servers(&self, tenant: TenantId) -> Option<Vec<ServerOutline>> {
+        let view = self.0.peek(tenant)?;
+        if view.tenant.refuses_calls().is_some() {
+            return Some(Vec::new());
+        }
+        Some(view.servers.iter().map(|server| outline(server)).collect())
+    }
+
+    fn servers_of(&self, tenant: TenantId, contract: &ContractReference) -> Vec<String> {
+        let Some(view) = self.0.peek(tenant) else { return Vec::new() };
+        let Some(found) = view.catalog.find(&contract.name, Some(&contract.version)) else { return Vec::new() };
+        // INVARIANT T1: the tag of a contract that the platform offers does not name a server of the tenant.
+        if !found.contract().offered_to().is_empty() && view.catalog.owner(&contract.name) != tenant {
+            return Vec::new();
+        }
+        aesp_servers::names_in(found.contract().tags()).map(str::to_owned).collect()
     }
 
     fn development(&self, tenant: TenantId) -> bool {

@@ -14,6 +14,7 @@ mod jobs;
 mod listen;
 mod metrics;
 mod serve;
+mod servers;
 mod shutdown;
 mod threat;
 pub mod wiring;

@@ -25,7 +25,7 @@ use prometheus::Registry;
 use tokio::sync::Mutex;
 
 use self::foundation::Foundation;
-use crate::{Build, Host, cluster::Member, drain::NodeDrain, health, jobs};
+use crate::{Build, Host, cluster::Member, drain::NodeDrain, health, jobs, servers};
 
 /// Opens the store, joins the cluster, starts the actors and makes the services.
 ///
@@ -98,11 +98,11 @@ async fn start(
         base,
     };
     jobs::start(&node.jobs, &components.base);
+    servers::connect(&components);
+    servers::start_metric(&components, &node.registry, config.telemetry.tool_labels as usize, &node.jobs)?;
     let endpoints = endpoints::build(&node, config, &components)?;
     let membership = membership::serve(&node, config, &components, prepared.member, endpoints.owner).await?;
-    if let Some(bridge) = &config.file_bridge() {
-        crate::bridge::start(bridge, &components, node.cluster.lease(), &node.jobs)?;
-    }
+    crate::bridge::start(config, &components, &node.jobs)?;
 
     let Foundation { cluster, recorder, root, jobs, closing, registry, .. } = node;
     let tokens = Arc::clone(&components.calls.tokens);

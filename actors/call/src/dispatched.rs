@@ -5,6 +5,7 @@ mod checked;
 mod lost;
 mod masked;
 mod output;
+mod unserved;
 
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
@@ -68,7 +69,7 @@ impl Running<'_> {
     /// Returns the attempt too, to be acknowledged when the record is durable.
     pub(crate) async fn run(&mut self) -> (Ending, Option<Attempt>) {
         let mut renewals = 0;
-        let mut wait_until = None;
+        let mut wait_until = unserved::grace(&self.permitted.validated);
         loop {
             // For each attempt: a credential may have been replaced since the last one.
             let enclosed =
@@ -102,7 +103,8 @@ impl Running<'_> {
                 }
                 Err(error) => {
                     self.attempts += 1;
-                    return (self.ended(error.into()), None);
+                    let error = unserved::explain(error, self.permitted.validated.contract.contract());
+                    return (self.ended(error), None);
                 }
             };
             self.attempts += 1;

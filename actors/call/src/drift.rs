@@ -45,6 +45,10 @@ impl Drift {
 impl Calls {
     /// Gives the Runtime no more calls of the tool by this tenant, on any node, until it is registered again.
     pub(crate) async fn quarantine(&self, identity: &str, tenant: TenantId, tool: &str) -> Result<(), Error> {
+        // The nodes' own bridges have no registration that could be changed, or made again to lift it.
+        if aesp_runtime::Registration::is_built_in_identity(identity, tenant) {
+            return Ok(());
+        }
         let mut event = Event::new(
             &self.access().entropy,
             tenant,

@@ -78,6 +78,12 @@ impl Registration {
         Some(Self::built_in(node, tenant.parse().ok()?))
     }
 
+    /// Returns whether this is the identity of the nodes' own bridges for the tenant.
+    #[must_use]
+    pub fn is_built_in_identity(identity: &str, tenant: TenantId) -> bool {
+        identity == built_in_identity(tenant)
+    }
+
     /// Returns whether this is a node's own bridge.
     pub(crate) fn is_built_in(&self) -> bool {
         self.bridge.is_some() && Self::of_built_in_id(&self.runtime_id).is_some()
@@ -160,7 +166,7 @@ impl Registrations {
     /// Returns whether a Runtime with this certificate identity may fulfil contracts of this name for `tenant`.
     #[must_use]
     pub fn may_fulfil(&self, identity: &str, tenant: TenantId, contract: &str) -> bool {
-        if identity == built_in_identity(tenant) {
+        if Registration::is_built_in_identity(identity, tenant) {
             return true;
         }
         self.by_runtime.values().any(|found| {

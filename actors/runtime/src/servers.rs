@@ -13,7 +13,7 @@ use async_trait::async_trait;
 
 pub(crate) use self::{
     assignments::Assignments,
-    reports::{Health, Reports, ToolList},
+    reports::{Health, Reports},
 };
 use crate::Registration;
 
@@ -57,6 +57,17 @@ impl ServerOutline {
         };
         may_run && self.labels.iter().all(|(name, value)| bridge.labels.get(name) == Some(value))
     }
+}
+
+/// A whole list of a server's tools.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ToolList {
+    /// The server's name.
+    pub server: String,
+    /// The revision that the bridge runs, of a server that it is assigned; 0 for one of its own file.
+    pub revision: u64,
+    /// As in `ImportMcpRequest.tools_json`.
+    pub bytes: Vec<u8>,
 }
 
 /// The stored side of a tenant's servers.

@@ -267,7 +267,7 @@ impl<R> State<R> {
         self.phase = Phase::Serving;
         self.effects.push(Effect::Serving);
         self.send(HostFrame::Announced(response));
-        self.follow_servers(now);
+        self.begin_servers(now);
     }
 
     fn tick(&mut self, now: Instant) {

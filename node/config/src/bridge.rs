@@ -15,6 +15,9 @@ pub struct Bridge {
     /// The operator's own servers, as `aesp runtime mcp --file` reads them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<PathBuf>,
+    /// Whether it serves the remote servers that tenants define without labels; it does if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tenant_servers: Option<bool>,
     /// The networks in which tenants' servers may be, beside public addresses.
     pub private_networks: Vec<String>,
     /// The hosts of tenants' servers that may be reached by `http://`.
@@ -48,6 +51,12 @@ impl Config {
     pub fn file_bridge(&self) -> Option<FileBridge> {
         let bridge = self.bridge.as_ref()?;
         Some(FileBridge { runtime_id: bridge.runtime_id.clone()?, file: bridge.file.clone()? })
+    }
+
+    /// Returns whether the node runs a bridge for tenants' remote servers.
+    #[must_use]
+    pub fn bridges_tenant_servers(&self) -> bool {
+        self.bridge.as_ref().and_then(|bridge| bridge.tenant_servers).unwrap_or(true)
     }
 
     /// Returns where the servers that tenants define may be.

@@ -35,6 +35,20 @@ impl Runtimes {
         self.gather(tenant, ServerStatusQuery { without_log_lines: true, ..Default::default() }).await
     }
 
+    /// Returns the state of every tenant's servers at the bridges of this node, without the log lines.
+    #[must_use]
+    pub fn local_server_states(&self) -> Vec<(TenantId, ServerStatus)> {
+        let mut states = Vec::new();
+        for link in self.shared().select(|link| !link.draining.load(Ordering::Acquire)) {
+            if let Some(terms) = &**link.terms.load()
+                && let [tenant] = terms.tenants[..]
+            {
+                states.extend(link.server_states().into_iter().map(|status| (tenant, status)));
+            }
+        }
+        states
+    }
+
     async fn gather(&self, tenant: TenantId, mut query: ServerStatusQuery) -> Vec<ServerStatus> {
         let shared = self.shared();
         query.tenant_id = tenant.as_bytes().to_vec();

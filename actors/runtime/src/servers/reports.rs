@@ -8,8 +8,10 @@ use std::{
 use aesp_proto::v1::{ServerState, ServerStatus};
 use tokio::time::Instant;
 
-/// The most servers of one connection.
-const MAX_SERVERS: usize = 2_000;
+use super::ToolList;
+
+/// The most servers of one connection: all that a tenant can define, and those of a file.
+const MAX_SERVERS: usize = 2_500;
 const MAX_NAME_BYTES: usize = 128;
 const CAUSE_BYTES: usize = 2 << 10;
 /// Of one server's log lines together.
@@ -41,13 +43,6 @@ pub(crate) enum Health {
     Gone(Outage),
 }
 
-/// A whole list of a server's tools.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) struct ToolList {
-    pub(crate) server: String,
-    pub(crate) bytes: Vec<u8>,
-}
-
 #[derive(Debug)]
 struct Reported {
     status: ServerStatus,
@@ -64,7 +59,8 @@ pub(crate) struct Reports {
     /// The list whose parts arrive.
     arriving: Option<ToolList>,
     waiting: VecDeque<ToolList>,
-    storing: bool,
+    /// The revision of the list that is being stored.
+    storing: Option<u64>,
     /// When a change may be recorded that was held back.
     next_event: Option<Instant>,
 }
@@ -108,6 +104,9 @@ impl Reports {
     pub(crate) fn set(&mut self, now: Instant, status: &ServerStatus) -> bool {
         let Some(status) = bounded(status) else { return false };
         if let Some(known) = self.servers.get_mut(&status.name) {
+            if known.status.revision != status.revision {
+                known.list = None;
+            }
             known.status = status;
         } else if self.servers.len() < MAX_SERVERS {
             let name = status.name.clone();
@@ -165,8 +164,9 @@ impl Reports {
     pub(crate) fn add_part(&mut self, name: &str, part: &[u8], is_last: bool) {
         let Some(server) = self.servers.get_mut(name) else { return };
         server.list = None;
-        let begun = self.arriving.take().filter(|list| list.server == name);
-        let mut list = begun.unwrap_or_else(|| ToolList { server: name.to_owned(), bytes: Vec::new() });
+        let revision = server.status.revision;
+        let begun = self.arriving.take().filter(|list| list.server == name && list.revision == revision);
+        let mut list = begun.unwrap_or_else(|| ToolList { server: name.to_owned(), revision, bytes: Vec::new() });
         // One byte too many marks a list that is too large.
         let room = MAX_LIST_BYTES + 1 - list.bytes.len();
         list.bytes.extend_from_slice(&part[..part.len().min(room)]);
@@ -187,19 +187,19 @@ impl Reports {
 
     /// Returns the next list to store; none while another is being stored.
     pub(crate) fn begin_store(&mut self) -> Option<ToolList> {
-        if self.storing {
+        if self.storing.is_some() {
             return None;
         }
         let list = self.waiting.pop_front()?;
-        self.storing = true;
+        self.storing = Some(list.revision);
         Some(list)
     }
 
     /// Notes the digest of a stored list, or why it was refused.
     pub(crate) fn end_store(&mut self, name: &str, outcome: Result<String, String>) {
-        self.storing = false;
+        let revision = self.storing.take();
         let has_newer = self.waiting.iter().chain(&self.arriving).any(|list| list.server == name);
-        if !has_newer && let Some(server) = self.servers.get_mut(name) {
+        if !has_newer && let Some(server) = self.servers.get_mut(name) && Some(server.status.revision) == revision {
             server.list.get_or_insert(outcome);
         }
     }

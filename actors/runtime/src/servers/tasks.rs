@@ -55,7 +55,7 @@ pub(crate) async fn store_tools(shared: Arc<Shared>, link: Arc<Link>, tenant: Te
     let runtime_id = link.runtime_id();
     let outcome = loop {
         let stored =
-            async { store(&shared)?.store_tools(tenant, &list.server, &runtime_id, &list.bytes).await };
+            async { store(&shared)?.store_tools(tenant, &runtime_id, list.clone()).await };
         match stored.await {
             Err(error) if error.is_retryable() => {
                 warn!(server = list.server, %error, "failed to store a server's tools; will retry");

@@ -27,7 +27,7 @@ use crate::{
 /// When the view or the store is tried again.
 const RETRY: Duration = Duration::from_secs(1);
 /// The points that a bridge may spend at once on reports and offers: enough to start all servers that it may have.
-const BUDGET: u32 = 50_000;
+const BUDGET: u32 = 60_000;
 const BUDGET_PER_SECOND: u32 = 2_000;
 /// What a frame costs that offers tools, adds a server, or has a part of a list.
 const WORK: u32 = 5;
@@ -98,6 +98,14 @@ impl<R> State<R> {
         let terms = self.bridge_terms()?;
         let [tenant] = terms.tenants[..] else { return None };
         (!terms.registration.has_violated(tenant, "*")).then_some(tenant)
+    }
+
+    /// Sends a new connection its assignments. Its reports can't be judged without them, and they are sent only once.
+    pub(super) fn begin_servers(&mut self, now: Instant) {
+        self.follow_servers(now);
+        if self.bridge_terms().is_some() && self.servers.basis.is_none() {
+            self.close(Error::new(ErrorCode::ServiceUnavailable, "the tenant's servers are being loaded"));
+        }
     }
 
     /// Brings the assignments up to date with the view and the registration.
@@ -269,8 +277,7 @@ impl<R> State<R> {
         if report.removed {
             self.forget_server(name.to_owned());
         } else if self.servers.reports.set(now, status) {
-            // What the Host's own server lists is known only to the bridges that have its definition.
-            if has_list && (is_assigned || !self.servers.is_defined(name)) {
+            if has_list {
                 self.servers.reports.add_part(name, &report.tools_part, report.tools_complete);
                 self.begin_store();
             }

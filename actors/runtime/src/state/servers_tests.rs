@@ -226,7 +226,7 @@ fn the_change_that_activates_a_contract_grants_its_refused_offer() {
 }
 
 #[test]
-fn any_runtime_of_one_tenant_reports_its_files_servers_but_not_the_tools_of_the_hosts() {
+fn any_runtime_of_one_tenant_reports_its_files_servers_but_no_revision_of_the_hosts() {
     let servers =
         vec![server("wiki", 1, ServerKind::Remote, None), server("file", 4, ServerKind::File, None)];
     let mut bench = Bench::new(Registration { bridge: None, ..bridge(None) }, servers.clone());
@@ -235,10 +235,10 @@ fn any_runtime_of_one_tenant_reports_its_files_servers_but_not_the_tools_of_the_
         tools_complete,
         ..report(name, 0, ServerState::Serving)
     };
-    bench.report(part("wiki", b"[]", true));
+    bench.report(ServerReport { status: report("wiki", 1, ServerState::Serving).status, ..part("wiki", b"[]", true) });
     bench.report(part("file", b"[", false));
     bench.report(part("file", b"]", true));
-    assert_eq!(bench.lists, [ToolList { server: "file".to_owned(), bytes: b"[]".to_vec() }]);
+    assert_eq!(bench.lists, [ToolList { server: "file".to_owned(), revision: 0, bytes: b"[]".to_vec() }]);
     assert_eq!(bench.running, [("file".to_owned(), 4)].into());
     assert!(!bench.statuses["file"].tools_reported);
     bench
@@ -272,9 +272,9 @@ fn reports_are_bounded_in_size_count_and_rate() {
     });
     assert!(bench.lists.is_empty() && bench.statuses["file"].cause.contains("larger than 32 MiB"));
 
-    (0..2_010).for_each(|n| bench.report(report(&format!("s{n}"), 0, ServerState::Serving)));
-    assert_eq!((bench.statuses.len(), bench.state.phase()), (2_000, Phase::Serving));
-    (0..50_000).for_each(|_| bench.report(report("file", 0, ServerState::Serving)));
+    (0..2_510).for_each(|n| bench.report(report(&format!("s{n}"), 0, ServerState::Serving)));
+    assert_eq!((bench.statuses.len(), bench.state.phase()), (2_500, Phase::Serving));
+    (0..60_000).for_each(|_| bench.report(report("file", 0, ServerState::Serving)));
     assert_eq!(bench.state.phase(), Phase::Closed);
 }
 

@@ -68,7 +68,8 @@ impl RuntimeHandle {
         self.0.servers.set_status(status);
     }
 
-    /// Reports what a server lists, in the form of `ImportMcpRequest.tools_json`. It is sent like the server's state, once there is one.
+    /// Reports what a server lists, in the form of `ImportMcpRequest.tools_json`. It is sent while the server serves, once for each
+    /// change, revision and connection.
     pub fn report_server_tools(&self, name: &str, tools_json: Vec<u8>) {
         self.0.servers.set_tools(name, tools_json);
     }

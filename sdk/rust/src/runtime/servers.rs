@@ -6,7 +6,7 @@ use aesp_proto::{
     Error, ErrorCode,
     v1::{
         AnnounceRuntimeResponse, AssignedServerNames, RuntimeFrame, ServerAssignments, ServerReport,
-        ServerStatus, runtime_frame::Frame,
+        ServerState, ServerStatus, runtime_frame::Frame,
     },
 };
 use tokio::{
@@ -44,6 +44,19 @@ impl Servers {
     }
 
     pub(crate) fn assign(&self, assignments: ServerAssignments) {
+        // The Host may have had no use for the list of a file's server before it knew the server.
+        self.latest.send_if_modified(|table| {
+            let mut is_modified = false;
+            for assignment in &assignments.changed {
+                if let Some(Latest { status: Some(status), tools: Some(tools) }) = table.get_mut(&assignment.name)
+                    && status.revision == 0
+                {
+                    *tools = Arc::new(tools.to_vec());
+                    is_modified = true;
+                }
+            }
+            is_modified
+        });
         if let Some(bridge) = &self.assignments {
             // A bridge that no longer listens is shutting down.
             drop(bridge.send(assignments));
@@ -152,20 +165,28 @@ fn catch_up(sent: &mut Table, latest: &Table, part_bytes: usize) -> Vec<ServerRe
     });
     for (name, server) in latest {
         let Some(status) = &server.status else { continue };
-        let before = sent.get(name).cloned().unwrap_or_default();
-        let report = || ServerReport { status: Some(ServerStatus::clone(status)), ..ServerReport::default() };
-        match &server.tools {
-            Some(tools) if !tools.is_empty() && is_new(tools, before.tools.as_ref()) => {
-                let parts = tools.len().div_ceil(part_bytes);
-                for (number, part) in tools.chunks(part_bytes).enumerate() {
-                    let tools_complete = number + 1 == parts;
-                    reports.push(ServerReport { tools_part: part.to_vec(), tools_complete, ..report() });
-                }
-            }
-            _ if is_new(status, before.status.as_ref()) => reports.push(report()),
-            _ => continue,
+        let known = sent.entry(name.clone()).or_default();
+        // The Host keeps a list for each revision.
+        if known.status.as_ref().is_some_and(|before| before.revision != status.revision) {
+            known.tools = None;
         }
-        sent.insert(name.clone(), server.clone());
+        let report = || ServerReport { status: Some(ServerStatus::clone(status)), ..ServerReport::default() };
+        // Until a revision serves, the list may be that of the one before.
+        if status.state() == ServerState::Serving
+            && let Some(tools) = &server.tools
+            && !tools.is_empty()
+            && is_new(tools, known.tools.as_ref())
+        {
+            let parts = tools.len().div_ceil(part_bytes);
+            for (number, part) in tools.chunks(part_bytes).enumerate() {
+                let tools_complete = number + 1 == parts;
+                reports.push(ServerReport { tools_part: part.to_vec(), tools_complete, ..report() });
+            }
+            known.tools = Some(Arc::clone(tools));
+        } else if is_new(status, known.status.as_ref()) {
+            reports.push(report());
+        }
+        known.status = Some(Arc::clone(status));
     }
     reports
 }
@@ -176,8 +197,6 @@ fn is_new<T>(value: &Arc<T>, sent: Option<&Arc<T>>) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use aesp_proto::v1::ServerState;
-
     use super::*;
 
     fn status(name: &str, state: ServerState) -> ServerStatus {
@@ -207,6 +226,11 @@ mod tests {
         let failing = status("wiki", ServerState::Failing);
         servers.set_status(failing.clone());
         assert_eq!(due(&servers, &mut sent), [ServerReport { status: Some(failing), ..Default::default() }]);
+
+        servers.set_status(ServerStatus { revision: 2, ..status("wiki", ServerState::Starting) });
+        assert_eq!(due(&servers, &mut sent).len(), 1);
+        servers.set_status(ServerStatus { revision: 2, ..status("wiki", ServerState::Serving) });
+        assert_eq!(due(&servers, &mut sent).len(), 3, "each revision has its own list");
         assert_eq!(due(&servers, &mut Table::new()).len(), 3);
 
         servers.remove("wiki");
