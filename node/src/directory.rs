@@ -5,7 +5,9 @@ use aesp_proto::{
     Result, TenantId,
     v1::{ContractDraft, ContractReference},
 };
-use aesp_runtime::{Admission, ContractChanges, Directory, Registration, Revisions, RuntimeSlot, ServerOutline};
+use aesp_runtime::{
+    Admission, ContractChanges, Directory, Registration, Revisions, RuntimeSlot, ServerOutline,
+};
 use aesp_tenant::{RuntimeMode, Tenants};
 use async_trait::async_trait;
 
@@ -88,7 +90,9 @@ impl Directory for ViewDirectory {
 
     fn servers_of(&self, tenant: TenantId, contract: &ContractReference) -> Vec<String> {
         let Some(view) = self.0.peek(tenant) else { return Vec::new() };
-        let Some(found) = view.catalog.find(&contract.name, Some(&contract.version)) else { return Vec::new() };
+        let Some(found) = view.catalog.find(&contract.name, Some(&contract.version)) else {
+            return Vec::new();
+        };
         // INVARIANT T1: the tag of a contract that the platform offers does not name a server of the tenant.
         if !found.contract().offered_to().is_empty() && view.catalog.owner(&contract.name) != tenant {
             return Vec::new();

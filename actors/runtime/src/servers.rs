@@ -83,11 +83,5 @@ pub trait ServerStore: Send + Sync + 'static {
     ///
     /// # Errors
     /// Why the list is refused; after a retryable error it is offered again.
-    async fn store_tools(
-        &self,
-        tenant: TenantId,
-        server: &str,
-        runtime_id: &str,
-        list: &[u8],
-    ) -> Result<String>;
+    async fn store_tools(&self, tenant: TenantId, runtime_id: &str, list: ToolList) -> Result<String>;
 }

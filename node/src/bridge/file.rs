@@ -14,7 +14,12 @@ const SCHEDULE: Schedule = Schedule::new("mcp-bridge", Duration::from_secs(2)).o
 
 pub(super) fn start(node: Node, config: FileBridge, jobs: &Jobs) -> anyhow::Result<()> {
     let servers = aesp_node_cli::remote_servers(&config.file).context("bridge.file")?;
-    let make = move || Keeper { node: node.clone(), config: config.clone(), servers: servers.clone(), running: None };
+    let make = move || Keeper {
+        node: node.clone(),
+        config: config.clone(),
+        servers: servers.clone(),
+        running: None,
+    };
     jobs.start(SCHEDULE, make);
     Ok(())
 }
@@ -30,7 +35,8 @@ impl Keeper {
     fn check_registration(&self) -> Result<(), JobError> {
         let id = &self.config.runtime_id;
         let identity = self.config.identity();
-        if self.node.views.registrations().get(id).is_some_and(|found| found.certificate_identity == identity) {
+        if self.node.views.registrations().get(id).is_some_and(|found| found.certificate_identity == identity)
+        {
             return Ok(());
         }
         let step = format!("aesp runtime register {id} --identity {identity} --serves TENANT");

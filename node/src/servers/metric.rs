@@ -20,7 +20,12 @@ const SCHEDULE: Schedule = Schedule::new("server-states", Duration::from_secs(5)
 const OTHER: &str = "other";
 
 /// Starts the job that keeps the metric up to date. At most `named` servers have labels of their own.
-pub(crate) fn start(components: &Components, registry: &Registry, named: usize, jobs: &Jobs) -> prometheus::Result<()> {
+pub(crate) fn start(
+    components: &Components,
+    registry: &Registry,
+    named: usize,
+    jobs: &Jobs,
+) -> prometheus::Result<()> {
     let help = "Bridges at this node that have an MCP server in this state; 1 for no_bridge.";
     let counter = Counter {
         gauge: registry.gauge_vec("aesp_servers", help, &["tenant", "server", "state"])?,
@@ -143,7 +148,8 @@ mod tests {
     #[test]
     fn beyond_the_bound_the_servers_in_trouble_keep_their_labels() {
         let tenant = TenantId::from_bytes([1; 16]);
-        let mut samples: Vec<_> = (0..50).map(|n| Sample::new(tenant, format!("a{n}"), ServerState::Serving)).collect();
+        let mut samples: Vec<_> =
+            (0..50).map(|n| Sample::new(tenant, format!("a{n}"), ServerState::Serving)).collect();
         samples.extend([0, 1].map(|_| Sample::new(tenant, "wiki".to_owned(), ServerState::Failing)));
         let expected = [
             ([tenant.to_string(), "wiki".to_owned(), "failing".to_owned()], 2),

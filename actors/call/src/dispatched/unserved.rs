@@ -22,10 +22,11 @@ pub(super) fn grace(call: &Validated) -> Option<Instant> {
 pub(super) fn explain(error: aesp_runtime::Error, contract: &Contract) -> Error {
     let aesp_runtime::Error::NoRuntime { name, .. } = &error else { return error.into() };
     match server(contract) {
-        Some(server) => {
-            Error::new(ErrorCode::ResourceUnavailable, format!("{name} is not served: no bridge serves it for the MCP server {server}"))
-                .remedy(format!("ask an administrator; `aesp server show {server}` says why"))
-        }
+        Some(server) => Error::new(
+            ErrorCode::ResourceUnavailable,
+            format!("{name} is not served: no bridge serves it for the MCP server {server}"),
+        )
+        .remedy(format!("ask an administrator; `aesp server show {server}` says why")),
         None if contract.source().is_some() => {
             Error::new(ErrorCode::ResourceUnavailable, format!("{name} is not served: no bridge serves it"))
                 .remedy("ask an administrator; `aesp runtime list` shows which bridges are connected")

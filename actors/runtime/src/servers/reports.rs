@@ -166,7 +166,8 @@ impl Reports {
         server.list = None;
         let revision = server.status.revision;
         let begun = self.arriving.take().filter(|list| list.server == name && list.revision == revision);
-        let mut list = begun.unwrap_or_else(|| ToolList { server: name.to_owned(), revision, bytes: Vec::new() });
+        let mut list =
+            begun.unwrap_or_else(|| ToolList { server: name.to_owned(), revision, bytes: Vec::new() });
         // One byte too many marks a list that is too large.
         let room = MAX_LIST_BYTES + 1 - list.bytes.len();
         list.bytes.extend_from_slice(&part[..part.len().min(room)]);
@@ -199,7 +200,10 @@ impl Reports {
     pub(crate) fn end_store(&mut self, name: &str, outcome: Result<String, String>) {
         let revision = self.storing.take();
         let has_newer = self.waiting.iter().chain(&self.arriving).any(|list| list.server == name);
-        if !has_newer && let Some(server) = self.servers.get_mut(name) && Some(server.status.revision) == revision {
+        if !has_newer
+            && let Some(server) = self.servers.get_mut(name)
+            && Some(server.status.revision) == revision
+        {
             server.list.get_or_insert(outcome);
         }
     }

@@ -54,8 +54,7 @@ async fn read_and_record(
 pub(crate) async fn store_tools(shared: Arc<Shared>, link: Arc<Link>, tenant: TenantId, list: ToolList) {
     let runtime_id = link.runtime_id();
     let outcome = loop {
-        let stored =
-            async { store(&shared)?.store_tools(tenant, &runtime_id, list.clone()).await };
+        let stored = async { store(&shared)?.store_tools(tenant, &runtime_id, list.clone()).await };
         match stored.await {
             Err(error) if error.is_retryable() => {
                 warn!(server = list.server, %error, "failed to store a server's tools; will retry");

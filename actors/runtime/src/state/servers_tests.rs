@@ -235,7 +235,10 @@ fn any_runtime_of_one_tenant_reports_its_files_servers_but_no_revision_of_the_ho
         tools_complete,
         ..report(name, 0, ServerState::Serving)
     };
-    bench.report(ServerReport { status: report("wiki", 1, ServerState::Serving).status, ..part("wiki", b"[]", true) });
+    bench.report(ServerReport {
+        status: report("wiki", 1, ServerState::Serving).status,
+        ..part("wiki", b"[]", true)
+    });
     bench.report(part("file", b"[", false));
     bench.report(part("file", b"]", true));
     assert_eq!(bench.lists, [ToolList { server: "file".to_owned(), revision: 0, bytes: b"[]".to_vec() }]);

@@ -48,7 +48,8 @@ impl Servers {
         self.latest.send_if_modified(|table| {
             let mut is_modified = false;
             for assignment in &assignments.changed {
-                if let Some(Latest { status: Some(status), tools: Some(tools) }) = table.get_mut(&assignment.name)
+                if let Some(Latest { status: Some(status), tools: Some(tools) }) =
+                    table.get_mut(&assignment.name)
                     && status.revision == 0
                 {
                     *tools = Arc::new(tools.to_vec());

@@ -3,4 +3,5 @@
 mod commands;
 mod definitions;
 mod isolation;
+mod life_cycle;
 mod upgrades;
