@@ -51,16 +51,13 @@ struct Node {
 }
 
 impl Node {
-    /// Starts a bridge with these servers of its own.
-    #[expect(clippy::disallowed_methods, reason = "the task ends with the job that holds it")]
-    fn open(&self, runtime_id: &str, identity: String, servers: FileServers) -> Result<Running, JobError> {
+    /// Makes a bridge with these servers of its own.
+    fn open(&self, runtime_id: &str, identity: String, servers: FileServers) -> Result<Bridge, JobError> {
         let node = self.clone();
         let id = runtime_id.to_owned();
         let connect = move |frames| node.clone().connect(id.clone(), identity.clone(), frames);
         let runtime = Runtime::in_process(runtime_id, connect)?.concurrency(CONCURRENCY);
-        let bridge = Bridge::open(servers, self.rules.clone(), runtime, self.tracer.clone())?;
-        let handle = bridge.handle();
-        Ok(Running { handle, task: AbortOnDropHandle::new(tokio::spawn(Box::pin(bridge.run()))) })
+        Ok(Bridge::open(servers, self.rules.clone(), runtime, self.tracer.clone())?)
     }
 
     async fn connect(
@@ -92,6 +89,12 @@ struct Running {
 }
 
 impl Running {
+    #[expect(clippy::disallowed_methods, reason = "the task ends with the job that holds it")]
+    fn start(bridge: Bridge) -> Self {
+        let handle = bridge.handle();
+        Self { handle, task: AbortOnDropHandle::new(tokio::spawn(Box::pin(bridge.run()))) }
+    }
+
     fn has_ended(&self) -> bool {
         self.task.is_finished()
     }

@@ -121,19 +121,18 @@ impl TokenEndpoint {
 
 impl BridgeFile {
     pub(crate) fn parse(text: &str) -> Result<Self, Failure> {
-        let parsed: Self = toml::from_str(text).map_err(|error| {
+        toml::from_str(text).map_err(|error| {
             Failure::usage(
                 file::toml_fault(text, &error),
                 "see docs/guides/bridge.md for the settings of a server",
             )
-        })?;
-        if parsed.servers.is_empty() {
-            return Err(Failure::usage("the file names no server", "add a section [[servers]]"));
-        }
-        Ok(parsed)
+        })
     }
 
     pub(crate) fn into_servers(self, purpose: Purpose) -> Result<Vec<servers::Server>, Failure> {
+        if self.servers.is_empty() && purpose != Purpose::Reread {
+            return Err(Failure::usage("the file names no server", "add a section [[servers]]"));
+        }
         self.servers.into_iter().map(|server| server.into_server(purpose)).collect()
     }
 }
@@ -207,7 +206,8 @@ pub(super) fn late(references: BTreeMap<String, SecretRef>, known: BTreeMap<Stri
     if references.is_empty() && known.is_empty() {
         return Late::default();
     }
-    Late::new(move || {
+    let sources = format!("{references:?} {known:?}");
+    let late = Late::new(move || {
         let references = references.clone();
         let mut values: BTreeMap<_, _> =
             known.iter().map(|(name, value)| (name.clone(), value.as_str().into())).collect();
@@ -221,7 +221,8 @@ pub(super) fn late(references: BTreeMap<String, SecretRef>, known: BTreeMap<Stri
             }
             Ok(values)
         }
-    })
+    });
+    late.identified_by(&sources)
 }
 
 #[cfg(test)]

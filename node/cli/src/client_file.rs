@@ -74,17 +74,21 @@ pub(super) fn parse(text: &str, source: &Source<'_>) -> Result<Servers, Failure>
     read(&file, source)
 }
 
+/// Returns the name of the server whose entry has this key.
+pub(super) fn server_name(key: &str) -> String {
+    key.chars()
+        .map(|c| if c.is_ascii_alphanumeric() || c == '-' { c } else { '_' })
+        .take(NAME_BYTES)
+        .collect()
+}
+
 /// Reads a file's content, which is TOML for Codex.
 pub(super) fn read(file: &Value, source: &Source<'_>) -> Result<Servers, Failure> {
     let Sections { listed, notes } = Sections::of(file, source);
     let mut servers = Servers { notes, ..Servers::default() };
     for listed in listed {
         let given = listed.name;
-        let name: String = given
-            .chars()
-            .map(|c| if c.is_ascii_alphanumeric() || c == '-' { c } else { '_' })
-            .take(NAME_BYTES)
-            .collect();
+        let name = server_name(given);
         let mut entry = Entry::new(&listed, source);
         let taken = servers.usable.iter().any(|server| server.name.as_ref() == Some(&name));
         let server = if listed.disabled { Ok(None) } else { entry.server(&name) };
@@ -106,7 +110,7 @@ pub(super) fn read(file: &Value, source: &Source<'_>) -> Result<Servers, Failure
             Err(reason) => servers.refused.push(v1::ImportRefusal { name: given.to_owned(), reason }),
         }
     }
-    if servers.usable.is_empty() && servers.refused.is_empty() {
+    if servers.usable.is_empty() && servers.refused.is_empty() && source.purpose != Purpose::Reread {
         let mut lines = vec![
             "names no enabled server under mcpServers, servers, context_servers, mcp_servers or mcp"
                 .to_owned(),

@@ -74,7 +74,7 @@ use aesp_node_command::{
 };
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
 
-pub use self::servers::remote_servers;
+pub use self::servers::{remote_servers, reread_remote_servers};
 use self::{
     context::{Context, Global},
     failure::Failure,

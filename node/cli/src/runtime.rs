@@ -1,26 +1,11 @@
+mod mcp;
 mod register;
 
-use std::{path::PathBuf, sync::Arc};
-
-use aesp_bridge::Bridge;
-use aesp_node_config::{Log, LogFormat};
-use aesp_node_ops::logs;
-use aesp_node_ops::traces::Exporter;
 use aesp_proto::v1;
-use aesp_sdk::Enrolment;
-use aesp_trace::Tracer;
-use clap::{Args, Subcommand};
-use tokio::signal::unix::{SignalKind, signal};
+use clap::Subcommand;
 
-use super::{
-    audit,
-    cluster::seconds,
-    context::Context,
-    enrol::Enrol,
-    failure::Failure,
-    page::Page,
-    servers::{ServerFlags, Servers},
-};
+use self::mcp::Mcp;
+use super::{audit, cluster::seconds, context::Context, enrol::Enrol, failure::Failure, page::Page};
 
 const CONNECTED: &[&str] =
     &["runtime_id", "connection_id", "state", "outstanding", "credits", "tools", "connected_at_ms"];
@@ -36,6 +21,8 @@ const SEEN: &[&str] = &["runtime.connect", "runtime.register_tools", "runtime.fu
 #[derive(Subcommand, Debug)]
 pub(crate) enum Runtime {
     /// Run MCP servers as a Runtime (the bridge). It offers their tools, and the Host governs every call.
+    ///
+    /// Runs the servers that the Host assigns to it and those of --file, or else the one that --url or a command names.
     Mcp(Box<Mcp>),
     /// Register a Runtime: which certificate may serve which tenants and contracts. Also lifts a quarantine.
     ///
@@ -85,33 +72,6 @@ pub(crate) enum Runtime {
         #[arg(long, default_value = "asked by an operator")]
         reason: String,
     },
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct Mcp {
-    /// The Runtime's registered id.
-    #[arg(long, required_unless_present = "enrolled", default_value = "", hide_default_value = true)]
-    runtime_id: String,
-    /// The directory in which aesp runtime enrol saved the certificate. The certificate is renewed in place.
-    #[arg(long, value_name = "DIR", conflicts_with = "runtime_id")]
-    enrolled: Option<PathBuf>,
-    /// The security zone that the Runtime claims.
-    #[arg(long)]
-    zone: Option<String>,
-    /// The maximum number of concurrent calls.
-    #[arg(long, default_value_t = 64)]
-    concurrency: u32,
-    /// A file that lists several servers: a client's mcpServers file, or a TOML file. See docs/guides/bridge.md.
-    #[arg(long, short, required_unless_present_any = ["command", "url"])]
-    file: Option<PathBuf>,
-    /// An OTLP/HTTP collector for the bridge's spans of traced calls.
-    #[arg(long, value_name = "URL")]
-    otlp_endpoint: Option<String>,
-    /// The CAs of the collector's certificate, PEM [default: the system's].
-    #[arg(long, value_name = "FILE", requires = "otlp_endpoint")]
-    otlp_ca: Option<PathBuf>,
-    #[command(flatten)]
-    server: ServerFlags,
 }
 
 impl Runtime {
@@ -192,71 +152,4 @@ async fn logs(ctx: &Context, runtime_id: Option<String>, follow: bool) -> Result
     answer.get_mut().events.reverse();
     answer.get_mut().next_cursor.clear();
     ctx.show_list("QueryEventsResponse", answer, "events", EVENTS)
-}
-
-impl Mcp {
-    #[expect(clippy::disallowed_methods, reason = "the task ends with the command")]
-    async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        logs::start(&Log { level: "info".into(), format: LogFormat::Text });
-        let servers = self.server.apply(self.file.as_deref().map(Servers::read).transpose()?)?;
-        servers.notes.iter().for_each(|note| tracing::info!(note, "ignoring part of the server file"));
-        for v1::ImportRefusal { name, reason } in &servers.refused {
-            if servers.usable.is_empty() {
-                return Err(Failure::usage(
-                    format!("the server {name:?} can't be used: {reason}"),
-                    "correct the file",
-                ));
-            }
-            tracing::warn!(name, reason, "an mcp server of the file can't be used");
-        }
-        let servers = servers.usable.into_iter().map(|server| server.options);
-        let instance =
-            self.enrolled.as_ref().map_or_else(|| self.runtime_id.clone(), |dir| dir.display().to_string());
-        let (tracer, exporter) = match &self.otlp_endpoint {
-            Some(address) => trace_to(address, self.otlp_ca, &instance).await?,
-            None => Default::default(),
-        };
-        let runtime = match self.enrolled {
-            Some(folder) => Enrolment::open(folder)?.runtime()?,
-            None => aesp_sdk::Runtime::builder(self.runtime_id, ctx.tls()?),
-        };
-        let mut runtime = runtime.endpoints(ctx.endpoints()?).concurrency(self.concurrency);
-        if let Some(zone) = self.zone {
-            runtime = runtime.security_zone(zone);
-        }
-        if let Some(tenant) = ctx.profile.tenant.clone() {
-            runtime = runtime.tenant(tenant);
-        }
-        let bridge = Bridge::start_traced(servers, runtime, tracer).await.map_err(aesp_proto::Error::from)?;
-        let handle = bridge.handle();
-        let mut terminate = signal(SignalKind::terminate())?;
-        let mut interrupt = signal(SignalKind::interrupt())?;
-        tokio::spawn(async move {
-            tokio::select! {
-                _ = terminate.recv() => {}
-                _ = interrupt.recv() => {}
-            }
-            handle.drain("asked to stop");
-        });
-        Box::pin(bridge.run()).await.map_err(aesp_proto::Error::from)?;
-        if let Some(exporter) = exporter
-            && let Err(error) = exporter.export().await
-        {
-            tracing::warn!(%error, "the last spans were not exported");
-        }
-        Ok(())
-    }
-}
-
-/// The Host decides which calls are traced, so the bridge begins no trace.
-async fn trace_to(
-    address: &str,
-    ca: Option<PathBuf>,
-    instance: &str,
-) -> anyhow::Result<(Tracer, Option<Arc<Exporter>>)> {
-    let clock = Arc::new(aesp_proto::SystemClock);
-    let tracer = Tracer::new("aesp-bridge", instance, 0.0, aesp_proto::Entropy::from_system(), clock);
-    let jobs = aesp_supervision::Jobs::standalone(tokio_util::sync::CancellationToken::new()).await?;
-    let collector = (address, ca, aesp_outbound::LateSecret::new(aesp_keys::Secrets::new(Vec::new()), None));
-    Ok((tracer.clone(), Some(Exporter::start(tracer, collector, &jobs, &prometheus::Registry::new())?)))
 }

@@ -6,10 +6,12 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use aesp_bridge::{AllowedHosts, BridgeOptions, Late, McpCommand, McpEndpoint, Selection, Upstream};
+use aesp_bridge::{
+    AllowedHosts, BridgeOptions, FileServers, Late, McpCommand, McpEndpoint, NamedServer, Selection, Upstream,
+};
 use aesp_keys::SecretRef;
 use aesp_proto::{Error, v1};
-use anyhow::{anyhow, bail, ensure};
+use anyhow::{anyhow, bail};
 use clap::Args;
 use serde::Deserialize;
 use serde_json::Value;
@@ -51,6 +53,8 @@ pub(crate) struct Server {
 pub(crate) enum Purpose {
     /// To run them from here.
     Bridge,
+    /// To change what a bridge runs. The file may then name no server.
+    Reread,
     /// To define them in the Host. The bridge's operator then decides on plain HTTP.
     Host,
 }
@@ -90,6 +94,13 @@ impl Server {
             timeout_ms: 0,
             variables: Late::default(),
         }
+    }
+
+    fn into_named(self) -> NamedServer {
+        let mut named = NamedServer::new(self.name.unwrap_or_default(), self.options);
+        named.exclude = self.exclude;
+        named.credential = self.credential;
+        named
     }
 
     pub(crate) fn set_isolation(
@@ -200,6 +211,23 @@ impl Servers {
         Self::parse(&file::text(path)?, path)
     }
 
+    /// Reads the file of a bridge that runs.
+    pub(crate) fn reread(path: &Path) -> Result<Self, Failure> {
+        Self::parse_for(Purpose::Reread, &file::text(path)?, path)
+    }
+
+    pub(crate) fn into_file_servers(self) -> FileServers {
+        let mut refused = self.refused;
+        for entry in &mut refused {
+            entry.name = client_file::server_name(&entry.name);
+        }
+        FileServers {
+            usable: self.usable.into_iter().map(Server::into_named).collect(),
+            refused,
+            notes: self.notes,
+        }
+    }
+
     /// Reads a client's file, or the bridge's own TOML, to run its servers from here.
     pub(crate) fn parse(text: &str, path: &Path) -> Result<Self, Failure> {
         Self::parse_for(Purpose::Bridge, text, path)
@@ -238,26 +266,39 @@ impl Servers {
 ///
 /// # Errors
 /// If one can't be used or is a program: a child process of a node could read the node's keys.
-pub fn remote_servers(path: &Path) -> anyhow::Result<Vec<BridgeOptions>> {
+pub fn remote_servers(path: &Path) -> anyhow::Result<FileServers> {
     let explained =
         |failure: Failure| anyhow!("{}; {}", failure.message(), failure.next().unwrap_or("correct it"));
-    let servers = Servers::read(path).map_err(explained)?;
+    let servers = without_programs(Servers::read(path).map_err(explained)?);
     if let Some(v1::ImportRefusal { name, reason }) = servers.refused.first() {
         bail!("the server {name:?} can't be used: {reason}");
     }
-    ensure!(!servers.usable.is_empty(), "the file names no server");
-    servers.notes.iter().for_each(|note| tracing::info!(note, "ignoring part of the server file"));
-    let remote = |server: Server| match &server.options.upstream {
-        Upstream::Http(_) => Ok(server.options),
-        Upstream::Command(McpCommand { program, .. }) => {
-            bail!("a node starts no programs; run {program:?} with aesp runtime mcp")
-        }
-    };
-    servers.usable.into_iter().map(remote).collect()
+    Ok(servers)
+}
+
+/// Reads that file again, for [`aesp_bridge::Bridge::watch_file`]. An entry that can't be used loses only itself.
+///
+/// # Errors
+/// Why the file can't be read.
+pub fn reread_remote_servers(path: &Path) -> Result<FileServers, String> {
+    Servers::reread(path).map(without_programs).map_err(|failure| failure.message().to_owned())
+}
+
+fn without_programs(servers: Servers) -> FileServers {
+    let mut servers = servers.into_file_servers();
+    servers.usable.retain(|server| {
+        let Upstream::Command(command) = &server.options.upstream else { return true };
+        // A client's file may have a whole command line, with its secrets, in the program's place.
+        let program = command.program.split(' ').next().unwrap_or_default();
+        let reason = format!("a node starts no programs; run {program:?} with aesp runtime mcp");
+        servers.refused.push(v1::ImportRefusal { name: server.name.clone(), reason });
+        false
+    });
+    servers
 }
 
 /// How a server is started or reached.
-#[derive(Args, Debug, Default)]
+#[derive(Args, Clone, Debug, Default)]
 pub(crate) struct ServerFlags {
     /// The server's URL: streamable HTTP, or the older HTTP+SSE.
     #[arg(long, conflicts_with_all = ["file", "command", "inherit", "env"])]
@@ -292,6 +333,26 @@ impl ServerFlags {
     /// Returns whether a flag is given that only a running server has use for.
     pub(crate) fn has_environment(&self) -> bool {
         !self.inherit.is_empty() || !self.env.is_empty()
+    }
+
+    /// Returns whether the flags name a server.
+    pub(crate) fn names_server(&self) -> bool {
+        self.url.is_some() || !self.command.is_empty()
+    }
+
+    /// Refuses flags that would have no effect, since there is neither a file nor a server on the command line.
+    pub(crate) fn check_unused(&self) -> Result<(), Failure> {
+        if self.has_environment()
+            || !self.prefix.is_empty()
+            || !self.include.is_empty()
+            || !self.may_ask.is_empty()
+        {
+            return Err(Failure::usage(
+                "--env, --inherit, --prefix, --include and --may-ask don't apply to the Host's servers",
+                "name a server with --url or after `--`, or change the Host's: aesp server set",
+            ));
+        }
+        Ok(())
     }
 
     /// Returns the servers of a file, or else the one that the flags name. `--inherit` and `--env` hold for every program.

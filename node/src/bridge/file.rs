@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use aesp_bridge::NamedServer;
+use aesp_bridge::FileServers;
 use aesp_node_config::FileBridge;
 use aesp_supervision::{Job, JobError, Jobs, Schedule};
 use anyhow::Context as _;
@@ -27,7 +27,7 @@ pub(super) fn start(node: Node, config: FileBridge, jobs: &Jobs) -> anyhow::Resu
 struct Keeper {
     node: Node,
     config: FileBridge,
-    servers: Vec<NamedServer>,
+    servers: FileServers,
     running: Option<Running>,
 }
 
@@ -55,8 +55,9 @@ impl Job for Keeper {
         if let Some(running) = &self.running {
             return running.check();
         }
-        let servers = self.servers.clone().into();
-        self.running = Some(self.node.open(&self.config.runtime_id, self.config.identity(), servers)?);
+        let bridge = self.node.open(&self.config.runtime_id, self.config.identity(), self.servers.clone())?;
+        let bridge = bridge.watch_file(self.config.file.clone(), aesp_node_cli::reread_remote_servers);
+        self.running = Some(Running::start(bridge));
         Ok(())
     }
 }

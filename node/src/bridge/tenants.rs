@@ -108,7 +108,7 @@ impl Keeper {
             None => {
                 let own = Registration::built_in(&self.name, tenant);
                 let bridge = self.node.open(&own.runtime_id, own.certificate_identity, Vec::new().into())?;
-                self.running.insert(tenant, bridge);
+                self.running.insert(tenant, Running::start(bridge));
                 Ok(())
             }
         }

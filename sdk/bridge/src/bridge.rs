@@ -1,21 +1,27 @@
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{
+    path::{Path, PathBuf},
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
 
-use aesp_proto::Entropy;
+use aesp_proto::{Entropy, v1};
 use aesp_sdk::{Runtime, RuntimeBuilder, RuntimeHandle};
 use aesp_trace::Tracer;
-use futures::future::join_all;
-use tokio::sync::{Notify, watch};
-use tokio_util::sync::CancellationToken;
-use tracing::{info, warn};
+use futures::{
+    StreamExt as _,
+    future::join_all,
+    stream::{self, BoxStream},
+};
+use tokio::sync::mpsc;
+use tracing::{Instrument as _, warn};
 
 use crate::{
-    Error, Exchange, Upstream,
-    instances::Instances,
-    names::Names,
-    pass::tool,
-    selection::{Offered, Selection},
-    server::{End, Server},
-    supervisor::Supervisor,
+    Error, Exchange, FileServers, HostServers, NamedServer, Upstream,
+    file_watch::{self, Contents},
+    report::Report,
+    selection::Selection,
+    server::Server,
+    server_set::ServerSet,
 };
 
 /// A server that is bridged, and how.
@@ -60,38 +66,51 @@ impl BridgeOptions {
 /// A Runtime whose tools are those of MCP servers.
 pub struct Bridge {
     runtime: Runtime,
-    servers: Vec<(Supervisor, Option<Server>)>,
+    servers: ServerSet,
+    assignments: mpsc::UnboundedReceiver<v1::ServerAssignments>,
+    /// Only `run` uses it. The lock keeps the bridge `Sync`.
+    file_changes: Mutex<BoxStream<'static, Contents>>,
 }
 
 impl std::fmt::Debug for Bridge {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let names = self.servers.iter().map(|(supervisor, _)| supervisor.options.upstream.name());
-        f.debug_struct("Bridge").field("servers", &names.collect::<Vec<_>>()).finish_non_exhaustive()
+        f.debug_struct("Bridge").field("servers", &self.servers.names()).finish_non_exhaustive()
     }
 }
 
-/// How handlers reach a server.
-#[derive(Clone)]
-pub(crate) struct Line {
-    /// The present end of the line; none while the server is being started again.
-    pub(crate) shared: watch::Receiver<Option<End>>,
-    /// Notified by calls that wait for the server.
-    pub(crate) wanted: Arc<Notify>,
-    /// The instances of single callers.
-    pub(crate) instances: Instances,
-    pub(crate) tracer: Tracer,
-}
-
-/// A server whose Runtime is not there yet.
-struct Begun {
-    options: BridgeOptions,
-    server: Option<Server>,
-    offered: BTreeMap<String, Offered>,
-    line: watch::Sender<Option<End>>,
-    way: Line,
-}
-
 impl Bridge {
+    /// Starts a bridge whose servers can change: those of its file, and those that the Host assigns as far as `rules` allow. It waits
+    /// for none of them, and reports each one's state and tools to the Host. Needs a Tokio runtime.
+    ///
+    /// # Errors
+    /// [`Error::Runtime`] if the description of the Runtime is incomplete.
+    pub fn open(
+        file: impl Into<FileServers>,
+        rules: HostServers,
+        runtime: RuntimeBuilder,
+        tracer: Tracer,
+    ) -> Result<Self, Error> {
+        let (sender, assignments) = mpsc::unbounded_channel();
+        let mut bridge = Self::empty(runtime.servers(sender), rules, tracer)?;
+        bridge.assignments = assignments;
+        bridge.servers.read_file(file.into());
+        Ok(bridge)
+    }
+
+    /// Has a bridge from [`Bridge::open`] call `read` whenever its file changes. If that fails, the earlier servers stay. A pipe is not
+    /// read again.
+    #[must_use]
+    pub fn watch_file(
+        mut self,
+        path: PathBuf,
+        read: impl Fn(&Path) -> Result<FileServers, String> + Send + Sync + 'static,
+    ) -> Self {
+        if path.is_file() {
+            self.file_changes = file_watch::changes(path, Arc::new(read)).boxed().into();
+        }
+        self
+    }
+
     /// Starts the servers, and adds their tools to the description of the Runtime. One of several that does not start is tried again later.
     ///
     /// # Errors
@@ -109,54 +128,49 @@ impl Bridge {
     /// As [`Bridge::start`].
     pub async fn start_traced(
         servers: impl IntoIterator<Item = BridgeOptions>,
-        mut runtime: RuntimeBuilder,
+        runtime: RuntimeBuilder,
         tracer: Tracer,
     ) -> Result<Self, Error> {
-        let mut begun = Vec::new();
+        let servers: Vec<_> = servers.into_iter().map(|options| NamedServer::new("", options)).collect();
+        let reports: Vec<_> = servers.iter().map(|server| Report::new(server, None)).collect();
+        let mut starting = Vec::new();
+        for (server, report) in servers.iter().zip(&reports) {
+            starting.push(Server::introduced(&server.options.upstream, report).instrument(report.span()));
+        }
+        let started = join_all(starting).await;
+        let mut introduced = Vec::new();
         let mut failed = None;
-        let names = Names::default();
-        let servers: Vec<_> = servers.into_iter().collect();
-        let started = join_all(servers.iter().map(|options| Server::introduced(&options.upstream))).await;
-        for (number, (options, started)) in servers.into_iter().zip(started).enumerate() {
-            let program = options.upstream.name().to_owned();
-            let mut offered = BTreeMap::new();
-            let server = match started {
-                Ok((server, list)) => {
-                    if let Some(tool) = options.selection.missing(&list) {
+        for (server, started) in servers.iter().zip(started) {
+            let program = server.options.upstream.name().to_owned();
+            match started {
+                Ok((running, list)) => {
+                    if let Some(tool) = server.options.selection.missing(&list) {
                         return Err(Error::UnknownTool { program, tool: tool.to_owned() });
                     }
-                    offered = names.claim(number, options.selection.apply(&list));
-                    info!(program, tools = offered.len(), "mcp server is bridged");
-                    if let Some(failed) = list.get("failed") {
-                        warn!(program, %failed, "some lists of the mcp server failed");
-                    }
-                    Some(server)
+                    introduced.push(Some((running, list)));
                 }
                 Err(error) => {
-                    warn!(program, error = error.explained(), "mcp server does not start, it is tried again");
+                    warn!(program, error = error.explained(), "mcp server does not start");
+                    introduced.push(None);
                     failed = Some(error);
-                    None
                 }
-            };
-            let line = watch::Sender::new(server.as_ref().map(Server::end));
-            let instances = Instances::new(&options);
-            let way =
-                Line { shared: line.subscribe(), wanted: Arc::default(), instances, tracer: tracer.clone() };
-            runtime = runtime.tools(offered.iter().map(|(name, behind)| tool(name, behind, way.clone())));
-            begun.push(Begun { options, server, offered, line, way });
+            }
         }
-        if begun.iter().all(|begun| begun.server.is_none()) {
+        if introduced.iter().all(Option::is_none) {
             return Err(failed.unwrap_or(Error::NoCommand));
         }
+        let mut bridge = Self::empty(runtime, HostServers::default(), tracer)?;
+        for ((server, report), introduced) in servers.into_iter().zip(reports).zip(introduced) {
+            bridge.servers.adopt(server, report, introduced);
+        }
+        Ok(bridge)
+    }
+
+    fn empty(runtime: RuntimeBuilder, rules: HostServers, tracer: Tracer) -> Result<Self, Error> {
         let runtime = runtime.metadata("bridge", "mcp").instances().build()?;
-        let supervised = |(number, begun): (usize, Begun)| {
-            let Begun { options, server, offered, line, way } = begun;
-            let handle = runtime.handle();
-            let names = names.clone();
-            (Supervisor { number, options, handle, line, way, names, offered }, server)
-        };
-        let servers = begun.into_iter().enumerate().map(supervised).collect();
-        Ok(Self { runtime, servers })
+        let servers = ServerSet::new(runtime.handle(), rules, tracer);
+        let (_, assignments) = mpsc::unbounded_channel();
+        Ok(Self { runtime, servers, assignments, file_changes: stream::pending().boxed().into() })
     }
 
     /// Returns the handle of the Runtime: drain it to end the bridge.
@@ -170,23 +184,20 @@ impl Bridge {
     /// # Errors
     /// The Host's refusal, as of [`Runtime::run`].
     pub async fn run(self) -> Result<(), Error> {
-        let Self { runtime, servers } = self;
-        let stop = CancellationToken::new();
-        let stopping = stop.clone().drop_guard();
-        let serving = async {
-            let outcome = runtime.run().await;
-            drop(stopping);
-            outcome
-        };
-        let all = servers.into_iter().map(|(supervisor, server)| {
-            let instances = supervisor.way.instances.clone();
-            let supervised = supervisor.supervise(server, stop.clone());
-            async move {
-                supervised.await;
-                instances.stop().await;
+        let Self { runtime, mut servers, mut assignments, file_changes } = self;
+        let mut file_changes = file_changes.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let mut serving = Box::pin(runtime.run());
+        let outcome = loop {
+            tokio::select! {
+                outcome = &mut serving => break outcome,
+                Some(assignments) = assignments.recv() => servers.assign(assignments).await,
+                Some(contents) = file_changes.next() => match contents {
+                    Ok(file) => servers.read_file(file),
+                    Err(reason) => servers.keep_file(&reason),
+                },
             }
-        });
-        let (outcome, _) = tokio::join!(serving, join_all(all));
+        };
+        servers.stop().await;
         outcome.map_err(Error::from)
     }
 }

@@ -15,7 +15,7 @@ const INHERITED: [&str; 4] = ["PATH", "HOME", "LANG", "TZ"];
 const SECRET_WORDS: [&str; 8] = ["key", "token", "secret", "pass", "pwd", "auth", "credential", "header"];
 
 /// How a stdio MCP server is started.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct McpCommand {
     /// The program.
     pub program: String,
@@ -38,7 +38,7 @@ pub struct McpCommand {
 }
 
 /// What a program and those that it starts may take, each.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Limits {
     /// Memory in bytes, all that it maps. What it can't have, it hears of.
     pub memory_bytes: Option<u64>,
@@ -89,6 +89,7 @@ impl McpCommand {
     /// Returns a redactor for `secrets`, and for the variables and arguments that are URLs or are named like secrets.
     pub(crate) fn redactor(&self, secrets: &BTreeMap<String, SecretString>) -> Redactor {
         let mut redactor = Redactor::default();
+        self.secrets.add_hidden_to(&mut redactor);
         for secret in secrets.values() {
             redactor.add(secret.expose_secret());
         }

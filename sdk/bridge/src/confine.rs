@@ -25,7 +25,7 @@ const X32: i64 = 0x4000_0000;
 const CAPABILITIES: u32 = 0x2008_0522;
 
 /// What a program and those that it starts may reach.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Confinement {
     /// Which files; all that its user may, without it.
     pub files: Option<Files>,
@@ -34,7 +34,7 @@ pub struct Confinement {
 }
 
 /// The files that a program may reach, beside those of the system, which it may read.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Files {
     /// Files and folders that it may read and run.
     pub read: Vec<PathBuf>,

@@ -15,6 +15,7 @@ use crate::{
     fault::Fault,
     inbox::Inbox,
     question_router::QuestionRouter,
+    report::Report,
     transport::{Transport, http::Http, stdio},
 };
 
@@ -32,22 +33,22 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
-    pub(crate) async fn open(upstream: &Upstream) -> Result<Self, Error> {
+    pub(crate) async fn open(upstream: &Upstream, report: &Report) -> Result<Self, Error> {
         match upstream {
-            Upstream::Command(command) => Box::pin(Self::spawn(command)).await,
+            Upstream::Command(command) => Box::pin(Self::spawn(command, report)).await,
             Upstream::Http(endpoint) => timeout(START_LIMIT, Box::pin(Self::dial(endpoint)))
                 .await
                 .map_err(|_| Error::Silent { program: upstream.name().to_owned(), limit: START_LIMIT })?,
         }
     }
 
-    async fn spawn(command: &McpCommand) -> Result<Self, Error> {
+    async fn spawn(command: &McpCommand, report: &Report) -> Result<Self, Error> {
         let secrets = command.secrets.read().await?;
         let redactor = Arc::new(command.redactor(&secrets));
         let program = command.name().to_owned();
         let group = command.to_group(&secrets);
         let started = Self::over(command.may_ask, redactor, async |inbox, stop| {
-            stdio::start(command, group, inbox, stop)
+            stdio::start(command, group, inbox, stop, report.clone())
         });
         let mut connection =
             started.await.map_err(|source| Error::Spawn { program: program.clone(), source })?;

@@ -19,7 +19,7 @@ const ANSWER_BYTES: usize = 64 << 10;
 const UNSAID_SECONDS: u32 = 300;
 
 /// Where and how the credential that comes with a call is exchanged.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Exchange {
     /// The token endpoint, with the authority of its certificate and the headers that it wants.
     pub endpoint: McpEndpoint,

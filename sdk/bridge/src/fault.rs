@@ -27,6 +27,13 @@ pub(crate) enum Fault {
     TooLong,
 }
 
+impl Fault {
+    /// Returns whether the server refused the credentials, after which the connection was closed.
+    pub(crate) fn is_unauthorized(&self) -> bool {
+        matches!(self, Self::NotRun(cause) if cause.starts_with("HTTP 401"))
+    }
+}
+
 impl From<Failed> for Fault {
     fn from(failed: Failed) -> Self {
         match failed {

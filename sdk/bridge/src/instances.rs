@@ -12,18 +12,18 @@ use aesp_sdk::{CallContext, ToolFailure};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use secrecy::ExposeSecret;
 use sha2::{Digest, Sha256};
-use tokio::{sync::watch, time::Instant};
+use tokio::time::Instant;
 use tokio_util::{
     sync::{CancellationToken, DropGuard},
     task::{TaskTracker, task_tracker::TaskTrackerToken},
 };
-use tracing::warn;
+use tracing::{Instrument as _, warn};
 
 use self::{
     life::{Instance, State},
     pool::{Id, Limits, Pool, Ticket},
 };
-use crate::{BridgeOptions, Exchange, Upstream, inventory::Relist, server::End};
+use crate::{BridgeOptions, Exchange, Upstream, inventory::Relist, report::Report, server::End};
 
 /// What the soft limit of open files is raised to. A remote session takes one or two, and a process four.
 const OPEN_FILES: u64 = 65_536;
@@ -43,7 +43,9 @@ struct Shared {
     exchange: Option<Exchange>,
     look_every: Duration,
     pool: Mutex<Pool<Arc<Instance>>>,
-    count: watch::Sender<usize>,
+    report: Report,
+    /// Cancelled when the server has a new definition, or none.
+    retired: CancellationToken,
     stop: CancellationToken,
     tasks: TaskTracker,
 }
@@ -64,7 +66,7 @@ impl Drop for Lease {
 
 impl Instances {
     /// Starts nothing: an instance starts with its first call.
-    pub(crate) fn new(options: &BridgeOptions) -> Self {
+    pub(crate) fn new(options: &BridgeOptions, report: Report) -> Self {
         let limits = match options.upstream {
             Upstream::Command(_) => Limits::PROCESSES,
             Upstream::Http(_) => Limits::SESSIONS,
@@ -76,7 +78,8 @@ impl Instances {
             exchange: options.exchange.clone(),
             look_every: options.look_every,
             pool: Mutex::new(Pool::new(limits)),
-            count: watch::Sender::new(0),
+            report,
+            retired: CancellationToken::new(),
             stop: stop.clone(),
             tasks: TaskTracker::new(),
         };
@@ -88,9 +91,11 @@ impl Instances {
         self.shared.shown_in.is_some()
     }
 
-    /// Returns how many instances run, now and later.
-    pub(crate) fn count(&self) -> watch::Receiver<usize> {
-        self.shared.count.subscribe()
+    /// Ends every instance once its running calls have finished, and waits until all are gone.
+    pub(crate) async fn finish(&self) {
+        self.shared.retired.cancel();
+        self.shared.tasks.close();
+        self.shared.tasks.wait().await;
     }
 
     /// Ends every instance with its calls, and waits until they are gone. None starts afterwards.
@@ -132,8 +137,9 @@ impl Instances {
                 raise_open_files();
                 let (instance, starting) = Instance::new();
                 let ticket = pool.insert(id, user, Arc::clone(&instance));
-                shared.count.send_replace(pool.len());
-                shared.tasks.spawn(starting.run(Arc::clone(shared), ticket, context));
+                shared.report.count_instances(pool.len());
+                let life = starting.run(Arc::clone(shared), ticket, context);
+                shared.tasks.spawn(life.instrument(shared.report.span()));
                 (ticket, instance)
             }
         };
@@ -176,6 +182,7 @@ impl Instances {
             None if end.is_closed() => Ok(None),
             None => {
                 warn!(program, "a caller's mcp server does not list its tools, it is replaced");
+                self.shared.report.incident("a caller's instance did not list its tools".to_owned());
                 self.shared.retire(lease.ticket);
                 Err(unavailable("the MCP server does not say which tools it has"))
             }
@@ -189,7 +196,7 @@ impl Shared {
         let mut pool = self.pool();
         if let Some(instance) = pool.remove(ticket) {
             instance.retired.cancel();
-            self.count.send_replace(pool.len());
+            self.report.count_instances(pool.len());
         }
     }
 
@@ -202,7 +209,7 @@ impl Shared {
             return Some(expires);
         }
         pool.remove(ticket);
-        self.count.send_replace(pool.len());
+        self.report.count_instances(pool.len());
         None
     }
 

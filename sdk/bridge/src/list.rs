@@ -10,6 +10,7 @@ use crate::{
     Error, Upstream,
     client::{Client, Request},
     fault::{Fault, METHOD_NOT_FOUND},
+    report::Report,
     server::Server,
     workload::Workload,
 };
@@ -33,7 +34,7 @@ const OTHER_LISTS: Duration = Duration::from_secs(5);
 /// # Errors
 /// Any of [`Error`] but [`Error::UnknownTool`] and [`Error::Runtime`].
 pub async fn list_tools_json(upstream: &Upstream) -> Result<Value, Error> {
-    let (server, list) = Server::introduced(upstream).await?;
+    let (server, list) = Server::introduced(upstream, &Report::default()).await?;
     server.stop().await;
     Ok(list)
 }

@@ -10,8 +10,9 @@ use tokio::{
     sync::{broadcast::error::RecvError, mpsc},
     time::timeout,
 };
+use tracing::Instrument as _;
 
-use crate::{bridge::Line, client::Request, convert, selection::Offered, server::End};
+use crate::{client::Request, convert, line::Line, selection::Offered, server::End};
 
 /// A call waits this often for a server that is being started again, and each time this long.
 const RESTART_WAIT: (u32, Duration) = (10, Duration::from_millis(500));
@@ -21,7 +22,7 @@ const NO_CREDENTIAL: &str = "the MCP server takes each caller's own credential (
     not run. An administrator must make a new version: aesp server upgrade NAME, or aesp import mcp --file FILE --contract 1.1.0 --activate. Each caller then runs: \
     aesp credential set NAME";
 const NO_CREDENTIAL_IN: &str = "this contract names the caller's own credential, but the bridge runs the MCP server without credential_in; \
-    the tool did not run. An administrator must add credential_in to the server's entry and restart the bridge, or activate a version \
+    the tool did not run. An administrator must add credential_in to the server's entry, or activate a version \
     that names no credential";
 
 pub(crate) type Outcome = Result<Box<RawValue>, ToolFailure>;
@@ -35,13 +36,17 @@ struct Pinned {
 /// Makes the tool that passes calls on to the server.
 pub(crate) fn tool(name: &str, behind: &Offered, line: Line) -> Tool {
     let pinned = Arc::new(Pinned { line, behind: behind.clone() });
-    Tool::raw(name, move |context, args, chunks| Arc::clone(&pinned).pass(context, args, chunks))
-        .from_source(&behind.fingerprint)
-        .with_shape(&behind.shape, &behind.definition)
+    let span = pinned.line.report.span();
+    Tool::raw(name, move |context, args, chunks| {
+        Arc::clone(&pinned).pass(context, args, chunks).instrument(span.clone())
+    })
+    .from_source(&behind.fingerprint)
+    .with_shape(&behind.shape, &behind.definition)
 }
 
 impl Pinned {
     async fn pass(self: Arc<Self>, context: CallContext, args: Box<RawValue>, chunks: Chunks) -> Outcome {
+        self.line.check_server(&context)?;
         let mut request = self.request(args)?;
         let span = self.trace(&context, &mut request);
         let outcome = self.send(&context, &request, chunks).await;

@@ -4,7 +4,7 @@ use aesp_mcp::{Feature, Listed, fingerprint_of, listed, shape_of};
 use serde_json::Value;
 
 /// What of a server is offered, and by which names.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Selection {
     /// Put before each name, so that what several servers have does not meet.
     pub prefix: String,

@@ -23,6 +23,7 @@ use crate::{
     list,
     pass::Outcome,
     question_router::QuestionRouter,
+    report::Report,
     workload::Workload,
 };
 
@@ -35,6 +36,7 @@ pub(crate) struct End {
     /// Where calls wait for what it asks; only if it may ask, and asks while it works.
     router: Option<QuestionRouter>,
     workload: Workload,
+    report: Report,
     /// Keeps a caller's own server for as long as something goes on there.
     _kept: Option<Arc<Lease>>,
 }
@@ -68,12 +70,15 @@ impl End {
             }
         }
         let client = Arc::clone(&self.client);
+        let report = self.report.clone();
         let working = self.workload.begin();
         let begun = async move {
             // The server is at it also while it waits for its caller's answer.
             let _working = working;
             let method = request.method;
-            convert::result(method, &client.request(request).await.map_err(convert::failure)?)
+            let answer = client.request(request).await;
+            report.called(answer.as_ref().err());
+            convert::result(method, &answer.map_err(convert::failure)?)
         };
         match &self.router {
             Some(router) => router.attend(context, begun.boxed()).await,
@@ -99,8 +104,8 @@ pub(crate) enum Event {
 
 impl Server {
     /// Starts the server, and asks what it has.
-    pub(crate) async fn introduced(upstream: &Upstream) -> Result<(Self, Value), Error> {
-        let server = Self::start(upstream).await?;
+    pub(crate) async fn introduced(upstream: &Upstream, report: &Report) -> Result<(Self, Value), Error> {
+        let server = Self::start(upstream, report).await?;
         let program = upstream.name().to_owned();
         match timeout(START_LIMIT, Box::pin(server.everything())).await {
             Ok(Ok(list)) => Ok((server, list)),
@@ -113,12 +118,19 @@ impl Server {
     }
 
     /// Starts the server, or connects to it, and waits until it has introduced itself.
-    pub(crate) async fn start(upstream: &Upstream) -> Result<Self, Error> {
-        let connection = Connection::open(upstream).await?;
+    pub(crate) async fn start(upstream: &Upstream, report: &Report) -> Result<Self, Error> {
+        let connection = Connection::open(upstream, report).await?;
         let client = Arc::clone(&connection.client);
         let asks = client.may_ask != Abilities::default() && !client.is_stateless();
         let router = asks.then(|| connection.router.clone());
-        let end = End { client, shapes: Arc::default(), router, workload: Workload::default(), _kept: None };
+        let end = End {
+            client,
+            shapes: Arc::default(),
+            router,
+            workload: Workload::default(),
+            report: report.clone(),
+            _kept: None,
+        };
         Ok(Self { end, connection, inventory: Mutex::default() })
     }
 
@@ -160,8 +172,8 @@ impl Server {
         }
     }
 
-    /// Stops it, and waits until it is gone.
-    pub(crate) async fn stop(self) {
-        self.connection.close().await;
+    /// Stops it, and waits until it is gone. Returns how a child ended.
+    pub(crate) async fn stop(self) -> String {
+        self.connection.close().await
     }
 }

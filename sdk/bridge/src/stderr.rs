@@ -1,4 +1,4 @@
-//! What a child writes to standard error, into our log.
+//! What a child writes to standard error, into our log and the report for the Host.
 
 use std::{collections::VecDeque, sync::Arc};
 
@@ -6,13 +6,19 @@ use aesp_proto::Redactor;
 use tokio::io::{AsyncBufReadExt, AsyncRead, BufReader};
 use tracing::info;
 
-use crate::fault::printable;
+use crate::{fault::printable, report::Report};
 
 const LINE_BYTES: usize = 4096;
 const LAST_LINES: usize = 30;
+const BEFORE_LINES: &str = "; its standard error:\n";
 
 /// Logs each line, cut at 4 KiB and without the child's secrets, until the stream ends. Returns the last lines, indented, to explain a crash.
-pub(crate) async fn log(stream: impl AsyncRead + Unpin, program: String, redactor: Arc<Redactor>) -> String {
+pub(crate) async fn log(
+    stream: impl AsyncRead + Unpin,
+    program: String,
+    redactor: Arc<Redactor>,
+    report: Report,
+) -> String {
     let mut lines = Lines::new(BufReader::new(stream));
     let mut last = VecDeque::new();
     while let Some((line, cut)) = lines.next().await {
@@ -21,9 +27,23 @@ pub(crate) async fn log(stream: impl AsyncRead + Unpin, program: String, redacto
         if last.len() == LAST_LINES {
             last.pop_front();
         }
-        last.push_back(format!("  {}", printable(&line)));
+        let line = printable(&line);
+        last.push_back(format!("  {line}"));
+        if !line.is_empty() {
+            report.wrote(line);
+        }
     }
     Vec::from(last).join("\n")
+}
+
+/// Adds a child's last lines to how it ended.
+pub(crate) fn with_lines(ended: String, lines: &str) -> String {
+    if lines.is_empty() { ended } else { format!("{ended}{BEFORE_LINES}{lines}") }
+}
+
+/// Returns a cause without those lines. The Host shows them only to those who may read the server's log.
+pub(crate) fn without_lines(cause: &str) -> &str {
+    cause.split_once(BEFORE_LINES).map_or(cause, |(cause, _)| cause)
 }
 
 struct Lines<R> {

@@ -1,106 +1,188 @@
-use std::{collections::BTreeMap, time::Duration};
+//! Keeps one definition of a server running, and the offered tools in step with it.
+
+use std::time::Duration;
 
 use aesp_proto::Backoff;
-use aesp_sdk::RuntimeHandle;
 use serde_json::Value;
 use tokio::{
     sync::watch,
     time::{Instant, sleep, timeout},
 };
 use tokio_util::sync::CancellationToken;
-use tracing::warn;
+use tracing::{info, warn};
 
 use crate::{
-    BridgeOptions, Upstream,
-    bridge::Line,
+    NamedServer, Upstream,
     fault::Fault,
-    names::Names,
-    pass::tool,
-    selection::Offered,
+    line::Line,
+    names::Offers,
     server::{End, Event, Server},
+    stderr::without_lines,
 };
 
 /// How long tools stay offered of which the server has said that some are others now.
 const ANNOUNCED_LIMIT: Duration = Duration::from_secs(5);
 /// Longer than it takes to kill a server.
 const STOP_LIMIT: Duration = Duration::from_secs(20);
+/// The longest that a call may take, and so how long a retired server may be busy.
+const FINISH_LIMIT: Duration = Duration::from_secs(600);
+/// The least time between two lists that failed calls ask for.
+const CHECK_PAUSE: Duration = Duration::from_secs(1);
 const UNLISTED: &str = "the MCP server does not say which tools it has";
 
-/// Looks after one server of a bridge.
 pub(crate) struct Supervisor {
-    /// Distinguishes it from the bridge's other servers.
-    pub(crate) number: usize,
-    pub(crate) options: BridgeOptions,
-    pub(crate) handle: RuntimeHandle,
+    pub(crate) server: NamedServer,
     pub(crate) line: watch::Sender<Option<End>>,
     /// How its tools reach the server.
     pub(crate) way: Line,
-    pub(crate) names: Names,
-    pub(crate) offered: BTreeMap<String, Offered>,
+    pub(crate) offers: Offers,
+    /// Cancelled when the definition is replaced or removed, or the bridge stops. Running calls may finish.
+    pub(crate) retired: CancellationToken,
+    /// Cancelled when the bridge stops.
+    pub(crate) stop: CancellationToken,
 }
 
 impl Supervisor {
-    /// Keeps a server running until asked to stop, and the offered tools in step with it.
-    pub(crate) async fn supervise(mut self, mut begun: Option<Server>, stop: CancellationToken) {
+    /// Runs until the definition is retired and its server has stopped.
+    pub(crate) async fn supervise(&self, mut running: Option<Server>) {
         // Starts in a row that failed or did not last.
         let mut failures = 0;
+        let mut ended = None;
         loop {
-            let server = match begun.take() {
-                Some(server) => server,
-                None => tokio::select! {
-                    started = Box::pin(self.restart(&mut failures)) => started,
-                    () = stop.cancelled() => return,
-                },
-            };
+            if running.is_none() {
+                let starting = Box::pin(self.start(&mut failures, ended.take()));
+                running = self.retired.run_until_cancelled(starting).await;
+            }
+            let Some(server) = running.take() else { return };
             let started = Instant::now();
-            stop.run_until_cancelled(Box::pin(self.attend(&server))).await;
+            self.retired.run_until_cancelled(Box::pin(self.attend(&server))).await;
             self.line.send_replace(None);
-            if started.elapsed() >= self.options.restart_longest {
+            if self.retired.is_cancelled() {
+                self.stop.run_until_cancelled(timeout(FINISH_LIMIT, server.done())).await;
+            }
+            if started.elapsed() >= self.server.options.restart_longest {
                 failures = 0;
             }
-            if timeout(STOP_LIMIT, server.stop()).await.is_err() {
-                warn!(program = self.options.upstream.name(), "mcp server does not stop");
-            }
-            if stop.is_cancelled() {
+            let how =
+                timeout(STOP_LIMIT, server.stop()).await.unwrap_or_else(|_| "it does not stop".to_owned());
+            if self.retired.is_cancelled() {
                 return;
             }
-            warn!(program = self.options.upstream.name(), "mcp server ended, it is started again");
+            warn!(how, "mcp server ended, it is started again");
+            let cause = format!("its process ended ({})", without_lines(&how));
+            if !self.is_remote() {
+                self.way.report.failing(cause.clone());
+            }
+            ended = Some(cause);
         }
     }
 
-    /// Attends to a server until it has ended, or is of no use any more.
-    async fn attend(&mut self, server: &Server) {
+    /// Waits until the definition is retired, and ends its callers' instances.
+    pub(crate) async fn end_instances(&self) {
+        self.retired.cancelled().await;
+        self.stop.run_until_cancelled(timeout(FINISH_LIMIT, self.way.instances.finish())).await;
+        self.way.instances.stop().await;
+    }
+
+    /// Serves with a server that has just listed its tools.
+    pub(crate) fn adopt(&self, server: &Server, list: &Value) {
+        self.line.send_replace(Some(server.end()));
+        let tools = self.synchronise(list);
+        info!(program = self.server.options.upstream.name(), tools, "mcp server is bridged");
+        if let Some(failed) = list.get("failed") {
+            warn!(%failed, "some lists of the mcp server failed");
+        }
+    }
+
+    /// Starts the server, as often as it takes. `ended` says how it ended, if it has run before.
+    async fn start(&self, failures: &mut u32, mut ended: Option<String>) -> Server {
+        if ended.is_some() {
+            self.back_off(failures).await;
+        }
         loop {
-            let announced = match timeout(self.options.look_every, server.next()).await {
-                Ok(Event::Ended) => return,
-                Ok(Event::Changed) => true,
-                Err(_) => false,
+            match Server::introduced(&self.server.options.upstream, &self.way.report).await {
+                Ok((server, list)) => {
+                    self.adopt(&server, &list);
+                    if let Some(ended) = ended
+                        && !self.is_remote()
+                    {
+                        self.way.report.incident(format!("{ended} and was started again"));
+                    }
+                    return server;
+                }
+                Err(error) => {
+                    let error = error.explained();
+                    warn!(error, failures = *failures, "mcp server does not start, it is tried again");
+                    self.way.report.failing(without_lines(&error).to_owned());
+                    if !self.is_remote() {
+                        self.offers.withdraw_all("the MCP server does not start");
+                    }
+                }
+            }
+            ended = None;
+            self.back_off(failures).await;
+        }
+    }
+
+    /// Waits between half and all of the pause that is due, so that many bridges do not start at once. Calls cut it short for a remote server.
+    async fn back_off(&self, failures: &mut u32) {
+        let options = &self.server.options;
+        let pause = Backoff::new(options.restart_base, options.restart_longest).after(*failures);
+        let wanted = async {
+            sleep(options.restart_base).await;
+            tokio::select! {
+                () = self.way.wanted.notified() => {}
+                () = self.way.report.doubted() => {}
+            }
+        };
+        tokio::select! {
+            () = sleep(pause.jittered(&options.entropy)) => {}
+            () = wanted, if self.is_remote() => {}
+        }
+        *failures = failures.saturating_add(1);
+    }
+
+    /// Attends to a server until it has ended, or is of no use any more.
+    async fn attend(&self, server: &Server) {
+        loop {
+            // What a caller's own session is told may hold for this one, too.
+            let doubted = async {
+                sleep(CHECK_PAUSE).await;
+                self.way.report.doubted().await;
+            };
+            let announced = tokio::select! {
+                event = server.next() => match event {
+                    Event::Ended => return,
+                    Event::Changed => true,
+                },
+                () = sleep(self.server.options.look_every) => false,
+                () = doubted, if self.is_remote() => false,
             };
             match self.look(server, announced).await {
-                Some(Ok(list)) => self.synchronise(&list),
+                Some(Ok(list)) => {
+                    self.synchronise(&list);
+                }
+                // One that refuses is there, and is asked again.
+                Some(Err(error @ Fault::Refused { .. })) => {
+                    warn!(%error, "mcp server does not list its tools");
+                    self.unlisted(format!("it does not list its tools: {error}"));
+                }
                 Some(Err(error)) => {
-                    warn!(program = self.options.upstream.name(), %error, "mcp server does not list its tools");
-                    // One that refuses is there, and is asked again.
-                    let refuses = matches!(error, Fault::Refused { .. });
-                    if refuses || !self.is_remote() {
-                        self.withdraw_all(UNLISTED);
+                    warn!(%error, "mcp server does not list its tools");
+                    if !self.is_remote() {
+                        self.offers.withdraw_all(UNLISTED);
                     }
-                    if !refuses {
-                        self.line.send_replace(None);
-                        return server.done().await;
-                    }
+                    self.line.send_replace(None);
+                    return server.done().await;
                 }
-                None => {
-                    warn!(program = self.options.upstream.name(), "mcp server hangs");
-                    return;
-                }
+                None => return warn!("mcp server hangs"),
             }
         }
     }
 
     /// Asks a server what it has; nothing if it hangs. One that does one thing at a time answers after the calls before, however long they take.
-    async fn look(&mut self, server: &Server, announced: bool) -> Option<Result<Value, Fault>> {
-        let period = self.options.look_every;
+    async fn look(&self, server: &Server, announced: bool) -> Option<Result<Value, Fault>> {
+        let period = self.server.options.look_every;
         let silence = async {
             if announced {
                 sleep(period.min(ANNOUNCED_LIMIT)).await;
@@ -110,7 +192,7 @@ impl Supervisor {
                 sleep(period / 2).await;
             }
             // Without new calls nothing excuses it any more.
-            self.withdraw_all(UNLISTED);
+            self.unlisted("it hangs: it does not answer tools/list".to_owned());
             sleep(period / 2).await;
             server.done().await;
             sleep(period / 2).await;
@@ -123,76 +205,21 @@ impl Supervisor {
 
     /// A server elsewhere comes back without us. Its tools stay offered, so that the next call can have it tried at once.
     fn is_remote(&self) -> bool {
-        matches!(self.options.upstream, Upstream::Http(_))
+        matches!(self.server.options.upstream, Upstream::Http(_))
     }
 
-    async fn restart(&mut self, failures: &mut u32) -> Server {
-        loop {
-            let wanted = async {
-                sleep(self.options.restart_base).await;
-                self.way.wanted.notified().await;
-            };
-            tokio::select! {
-                () = sleep(self.pause(*failures)) => {}
-                () = wanted, if self.is_remote() => {}
-            }
-            *failures = failures.saturating_add(1);
-            let started = Server::introduced(&self.options.upstream).await;
-            match started {
-                Ok((server, list)) => {
-                    self.synchronise(&list);
-                    self.line.send_replace(Some(server.end()));
-                    return server;
-                }
-                Err(error) => {
-                    warn!(
-                        error = error.explained(),
-                        failures = *failures,
-                        "mcp server could not be started again"
-                    );
-                    if !self.is_remote() {
-                        self.withdraw_all("the MCP server does not start");
-                    }
-                }
-            }
-        }
+    /// Offers and reports what the server has now. Returns how many tools that is.
+    fn synchronise(&self, list: &Value) -> usize {
+        let wanted = self.server.offers(list);
+        let tools = wanted.len();
+        self.offers.replace(wanted);
+        let reported = self.server.reported_list(list).to_string().into_bytes();
+        self.way.report.serving(reported, self.server.options.selection.missing(list));
+        tools
     }
 
-    /// Returns between half and all of the pause that is due, so that many bridges do not start at once.
-    fn pause(&self, failures: u32) -> Duration {
-        Backoff::new(self.options.restart_base, self.options.restart_longest)
-            .after(failures)
-            .jittered(&self.options.entropy)
-    }
-
-    /// Offers what the server has now and withdraws what it has no longer. A tool that is another under its old name is offered as that: the
-    /// Host refuses it until its contract is created again.
-    fn synchronise(&mut self, list: &Value) {
-        let now = self.names.claim(self.number, self.options.selection.apply(list));
-        let is_same =
-            |name: &String, before: &Offered| now.get(name).is_some_and(|now| now.shape == before.shape);
-        let gone: Vec<_> = self
-            .offered
-            .iter()
-            .filter(|(name, before)| !is_same(name, before))
-            .map(|(name, _)| name.clone())
-            .collect();
-        let new = now.iter().filter(|(name, behind)| self.offered.get(*name) != Some(behind));
-        let new: Vec<_> = new.map(|(name, behind)| tool(name, behind, self.way.clone())).collect();
-        if !gone.is_empty() {
-            warn!(program = self.options.upstream.name(), tools = ?gone, "the mcp server has these tools no longer, or has changed them");
-            self.handle.withdraw(&gone, "the MCP server no longer has them, or has changed them");
-        }
-        if !new.is_empty() {
-            self.handle.offer(new);
-        }
-        self.offered = now;
-    }
-
-    fn withdraw_all(&mut self, reason: &str) {
-        let all: Vec<_> = std::mem::take(&mut self.offered).into_keys().collect();
-        if !all.is_empty() {
-            self.handle.withdraw(&all, reason);
-        }
+    fn unlisted(&self, cause: String) {
+        self.offers.withdraw_all(UNLISTED);
+        self.way.report.failing(cause);
     }
 }

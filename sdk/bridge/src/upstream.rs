@@ -19,7 +19,7 @@ use crate::{Error, Late, command::McpCommand};
 const CONNECT_LIMIT: Duration = Duration::from_secs(10);
 
 /// An MCP server, and how it is reached.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub enum Upstream {
     /// A program that is started, and speaks on its standard input and output.
     Command(McpCommand),
@@ -51,6 +51,20 @@ struct LoadedTls {
     fingerprint: [u8; 32],
     tls12: bool,
     config: ClientConfig,
+}
+
+/// The operator's destinations don't change while a bridge runs, so only their presence is compared.
+impl PartialEq for McpEndpoint {
+    fn eq(&self, other: &Self) -> bool {
+        let Self { url, name: _, ca, headers, may_ask, ca_pem, tls12, destinations, tls: _ } = self;
+        *url == other.url
+            && *ca == other.ca
+            && *headers == other.headers
+            && *may_ask == other.may_ask
+            && *ca_pem == other.ca_pem
+            && *tls12 == other.tls12
+            && destinations.is_some() == other.destinations.is_some()
+    }
 }
 
 impl fmt::Debug for McpEndpoint {
@@ -156,6 +170,7 @@ impl McpEndpoint {
     /// Returns a redactor for the URL's secrets, and for the `Basic` credential that `client` makes of its user part.
     pub(crate) fn redactor(&self, client: &Client) -> Redactor {
         let mut redactor = Redactor::for_url(self.url.as_str());
+        self.headers.add_hidden_to(&mut redactor);
         if let Ok(request) = client.get(self.url.clone()).build()
             && let Some(basic) = request.headers().get(AUTHORIZATION)
         {

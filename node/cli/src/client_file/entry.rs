@@ -85,8 +85,19 @@ impl<'a> Entry<'a> {
             self.flag("private_folder")?.unwrap_or_default(),
         )?;
         self.sandbox(&mut server)?;
+        self.hide_variables(&mut server.options.upstream);
         server.variables = late(BTreeMap::new(), mem::take(&mut self.variables.used));
         Ok(Some(server))
+    }
+
+    /// Has the values that the entry took from the environment redacted, wherever it put them. Paths are no secrets.
+    fn hide_variables(&self, upstream: &mut Upstream) {
+        let values = self.variables.used.values().filter(|value| !value.starts_with('/'));
+        let secrets = match upstream {
+            Upstream::Command(command) => &mut command.secrets,
+            Upstream::Http(endpoint) => &mut endpoint.headers,
+        };
+        *secrets = mem::take(secrets).hiding(values.map(|value| value.as_str().into()).collect());
     }
 
     /// Brings each client's own forms into the common one.

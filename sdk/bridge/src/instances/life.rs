@@ -12,7 +12,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tracing::warn;
 
 use super::{Shared, pool::Ticket};
-use crate::{Error, server::Server};
+use crate::{Error, server::Server, stderr::without_lines};
 
 /// What an instance's task shares with its calls.
 pub(super) struct Instance {
@@ -99,13 +99,16 @@ impl Starting {
                 tokio::select! {
                     () = end.client.inbox.closed.cancelled() => warn!(program, "a caller's mcp server has ended"),
                     () = instance.retired.cancelled() => {}
+                    () = shared.retired.cancelled() => {}
                     () = until(stale) => {}
                     () = idle(shared, ticket) => {}
                 }
                 shared.retire(ticket);
             }
             Err(error) => {
-                warn!(program, error = error.explained(), "mcp server does not start for a caller");
+                let error = error.explained();
+                warn!(program, error, "mcp server does not start for a caller");
+                shared.report.instance_failed(without_lines(&error));
                 shared.retire(ticket);
                 *state = State::Failed;
                 drop(state);
@@ -119,7 +122,7 @@ impl Starting {
 /// Starts a server, with the caller's credential or with the token that this is exchanged for.
 async fn start(shared: &Shared, credential: Option<SecretString>) -> Result<Started, Error> {
     let (Some(name), Some(mut credential)) = (&shared.shown_in, credential) else {
-        return Ok(Started { server: Server::start(&shared.upstream).await?, stale: None });
+        return Ok(Started { server: Server::start(&shared.upstream, &shared.report).await?, stale: None });
     };
     let mut stale = None;
     if let Some(exchange) = &shared.exchange {
@@ -127,7 +130,7 @@ async fn start(shared: &Shared, credential: Option<SecretString>) -> Result<Star
         credential = token;
         stale = Some(too_old);
     }
-    let server = Server::start(&shared.upstream.showing(name, &credential)).await?;
+    let server = Server::start(&shared.upstream.showing(name, &credential), &shared.report).await?;
     Ok(Started { server, stale })
 }
 

@@ -9,20 +9,24 @@ use tokio::{
     process::{ChildStdin, ChildStdout},
     sync::mpsc,
     task::JoinHandle,
-    time::timeout,
+    time::{sleep, timeout},
 };
 use tokio_util::sync::CancellationToken;
-use tracing::debug;
+use tracing::{Instrument as _, debug};
 
 use super::Transport;
 use crate::{
     McpCommand,
+    descendants::Descendants,
     inbox::{Inbox, MESSAGE_BYTES},
+    report::Report,
     stderr,
 };
 
 /// How long a child has after its input is closed, and again after SIGTERM.
 const GRACE: Duration = Duration::from_secs(3);
+/// How long the output of a child that has ended is read. What it has started may keep the stream open.
+const LAST_OUTPUT: Duration = Duration::from_millis(200);
 /// How many messages wait for a child that does not read.
 const LINES: usize = 64;
 
@@ -33,12 +37,15 @@ pub(crate) fn start(
     mut group: CommandWrap,
     inbox: Arc<Inbox>,
     stop: CancellationToken,
+    report: Report,
 ) -> io::Result<(Transport, JoinHandle<String>)> {
     group.command_mut().stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut descendants = Descendants::of(group.command_mut());
     let mut child = command.confinement.spawn(|| group.spawn())?;
     let program = command.name().to_owned();
     debug!(program, pid = child.id(), "mcp server started");
     if let Some(pid) = child.id() {
+        descendants.led_by(pid);
         command.limits.apply(pid)?;
     }
     let (Some(input), Some(output), Some(errors)) =
@@ -46,21 +53,31 @@ pub(crate) fn start(
     else {
         return Err(io::Error::other("it has no standard streams"));
     };
-    let errors = tokio::spawn(stderr::log(errors, program, Arc::clone(&inbox.redactor)));
+    let logging = stderr::log(errors, program, Arc::clone(&inbox.redactor), report.clone());
+    let errors = tokio::spawn(logging.instrument(report.span()));
     let (lines, written) = mpsc::channel(LINES);
     let task = tokio::spawn(async move {
         let mut output = BufReader::with_capacity(64 << 10, output);
+        let exited = async {
+            drop(child.inner_mut().wait().await);
+            sleep(LAST_OUTPUT).await;
+        };
         tokio::select! {
             () = read(&mut output, &inbox) => {}
             () = write(input, written) => {}
+            () = exited => {}
             () = stop.cancelled() => {}
         }
+        let by_itself = !stop.is_cancelled();
         inbox.end();
         let ended = shut_down(&mut *child).await;
-        // What the child has started may keep the stream open.
+        if by_itself {
+            report.incident(format!("one of its processes ended ({ended})"));
+        }
+        descendants.end().await;
         let errors =
             timeout(Duration::from_secs(1), errors).await.ok().and_then(Result::ok).unwrap_or_default();
-        if errors.is_empty() { ended } else { format!("{ended}; its standard error:\n{errors}") }
+        stderr::with_lines(ended, &errors)
     });
     Ok((Transport::Stdio(lines), task))
 }

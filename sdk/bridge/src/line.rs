@@ -1,0 +1,79 @@
+//! Connects the handlers of a server's tools to its instances.
+
+use std::{
+    collections::HashSet,
+    sync::{Arc, PoisonError, RwLock},
+};
+
+use aesp_sdk::{CallContext, ToolFailure};
+use aesp_trace::Tracer;
+use tokio::sync::{Notify, watch};
+
+use crate::{NamedServer, instances::Instances, report::Report, server::End};
+
+/// The names of a bridge's servers. Cheap to clone.
+#[derive(Clone, Default)]
+pub(crate) struct ServerNames(Arc<RwLock<HashSet<String>>>);
+
+impl ServerNames {
+    pub(crate) fn set(&self, name: &str, is_present: bool) {
+        let mut names = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        if is_present {
+            names.insert(name.to_owned());
+        } else {
+            names.remove(name);
+        }
+    }
+
+    fn contains(&self, name: &str) -> bool {
+        self.0.read().unwrap_or_else(PoisonError::into_inner).contains(name)
+    }
+}
+
+/// How handlers reach a server.
+#[derive(Clone)]
+pub(crate) struct Line {
+    /// The server's name; empty if it has none.
+    pub(crate) server: Arc<str>,
+    /// The present end of the line; none while the server is being started again.
+    pub(crate) shared: watch::Receiver<Option<End>>,
+    /// Notified by calls that wait for the server.
+    pub(crate) wanted: Arc<Notify>,
+    /// The instances of single callers.
+    pub(crate) instances: Instances,
+    pub(crate) report: Report,
+    pub(crate) tracer: Tracer,
+    server_names: ServerNames,
+}
+
+impl Line {
+    pub(crate) fn new(
+        server: &NamedServer,
+        shared: watch::Receiver<Option<End>>,
+        report: &Report,
+        server_names: ServerNames,
+        tracer: Tracer,
+    ) -> Self {
+        Self {
+            server: server.name.as_str().into(),
+            shared,
+            wanted: Arc::default(),
+            instances: Instances::new(&server.options, report.clone()),
+            report: report.clone(),
+            tracer,
+            server_names,
+        }
+    }
+
+    /// Refuses a call whose contract belongs to another server of the bridge. Two that run the same program have tools of the same shape.
+    pub(crate) fn check_server(&self, context: &CallContext) -> Result<(), ToolFailure> {
+        if context.server == *self.server || !self.server_names.contains(&context.server) {
+            return Ok(());
+        }
+        let message = format!(
+            "another server of the bridge has this tool's name, so the call can't reach {}; the tool did not run",
+            context.server
+        );
+        Err(ToolFailure::of_type(ToolFailure::UNAVAILABLE, message))
+    }
+}

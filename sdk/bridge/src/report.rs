@@ -1,0 +1,175 @@
+//! Collects what happens to a server and its instances, for the log and for the Host.
+
+mod health;
+mod status;
+
+use std::{
+    collections::VecDeque,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use aesp_proto::v1::ServerState;
+use tokio::{sync::Notify, time::Instant};
+use tracing::{Span, error_span, warn};
+
+use self::health::{Event, Health};
+pub(crate) use self::status::{Status, Subject};
+use crate::{NamedServer, fault::Fault};
+
+/// How many lines of standard error the Host gets.
+const LAST_LINES: usize = 50;
+
+/// The report on one definition of a server. Cheap to clone. Nobody reads the default one.
+#[derive(Clone, Default)]
+pub(crate) struct Report(Arc<Shared>);
+
+#[derive(Default)]
+struct Shared {
+    span: Option<Span>,
+    /// Whether its instances run with their callers' credentials, whose refusal says nothing about the server.
+    takes_credentials: bool,
+    health: Mutex<Health>,
+    /// The list that the Host has yet to get.
+    tools: Mutex<Option<Vec<u8>>>,
+    /// Notified when a call contradicts the server's state.
+    doubted: Notify,
+    journal: Arc<Journal>,
+}
+
+/// What a server keeps from one definition to the next.
+#[derive(Default)]
+struct Journal {
+    lines: Mutex<VecDeque<String>>,
+    state_changed: Notify,
+    /// Notified for a new line or instance.
+    detail_changed: Notify,
+}
+
+impl Report {
+    /// Begins a report that goes to `status`, or only to the log.
+    pub(crate) fn new(server: &NamedServer, status: Option<&Status>) -> Self {
+        let name = if server.name.is_empty() { server.options.upstream.name() } else { &server.name };
+        Self(Arc::new(Shared {
+            // At this level no filter drops the name.
+            span: Some(error_span!(parent: None, "server", server = name)),
+            takes_credentials: server.options.shown_in.is_some(),
+            journal: status.map(Status::journal).unwrap_or_default(),
+            ..Shared::default()
+        }))
+    }
+
+    /// Returns the span that names the server in the log.
+    pub(crate) fn span(&self) -> Span {
+        self.0.span.clone().unwrap_or_else(Span::none)
+    }
+
+    /// Notes the server's list, and a tool of its include list that it lacks.
+    pub(crate) fn serving(&self, tools: Vec<u8>, missing: Option<&str>) {
+        *lock(&self.0.tools) = Some(tools);
+        let cause = missing.map(|tool| format!("it has no tool {tool:?}; correct its include list"));
+        self.warn_once(Event::Missing(cause.clone()), cause);
+        self.note(Event::Listed);
+        self.0.journal.state_changed.notify_one();
+    }
+
+    /// Notes why the server doesn't start or list its tools.
+    pub(crate) fn failing(&self, cause: String) {
+        self.note(Event::Failed(cause));
+    }
+
+    /// Notes which of its tools' names other servers have.
+    pub(crate) fn clashes(&self, cause: Option<String>) {
+        self.warn_once(Event::Clash(cause.clone()), cause);
+    }
+
+    /// Notes something that went wrong although the server serves.
+    pub(crate) fn incident(&self, cause: String) {
+        self.note(Event::Incident(cause));
+    }
+
+    pub(crate) fn instance_failed(&self, cause: &str) {
+        let cause = format!("a caller's instance did not start: {cause}");
+        if !self.0.takes_credentials {
+            self.note(Event::CallsFail(cause.clone()));
+        }
+        self.incident(cause);
+        self.0.doubted.notify_one();
+    }
+
+    /// Notes how a call ended. The body of an HTTP error is left out, because it may quote the call's arguments.
+    pub(crate) fn called(&self, fault: Option<&Fault>) {
+        let event = match fault {
+            None | Some(Fault::Refused { .. } | Fault::TooLong) => Event::Answered,
+            Some(fault) if fault.is_unauthorized() && self.0.takes_credentials => {
+                Event::Incident("it refused a caller's own credential with HTTP 401 Unauthorized".to_owned())
+            }
+            Some(fault) if fault.is_unauthorized() => {
+                Event::CallsFail("it answers calls with HTTP 401 Unauthorized; check its secrets".to_owned())
+            }
+            Some(Fault::Status { status, .. }) => {
+                Event::Incident(format!("it answered a call with HTTP {status}"))
+            }
+            Some(Fault::Broken(cause)) => Event::Incident(format!("a call failed: {cause}")),
+            // It is sent again on a new connection, whose failure would be reported.
+            Some(Fault::NotRun(_)) => return,
+        };
+        let succeeded = event == Event::Answered;
+        self.note(event);
+        if succeeded != self.health().lists() {
+            self.0.doubted.notify_one();
+        }
+    }
+
+    /// Waits until a call fails although the server lists its tools, or succeeds although it doesn't.
+    pub(crate) async fn doubted(&self) {
+        self.0.doubted.notified().await;
+    }
+
+    /// Keeps a line of standard error, which must be redacted.
+    pub(crate) fn wrote(&self, line: String) {
+        let mut lines = lock(&self.0.journal.lines);
+        if lines.len() == LAST_LINES {
+            lines.pop_front();
+        }
+        lines.push_back(line);
+        self.0.journal.detail_changed.notify_one();
+    }
+
+    pub(crate) fn count_instances(&self, instances: usize) {
+        self.health().instances = u32::try_from(instances).unwrap_or(u32::MAX);
+        self.0.journal.detail_changed.notify_one();
+    }
+
+    /// Returns the state, and adds what is wrong to `causes`.
+    fn state(&self, causes: &mut Vec<String>) -> ServerState {
+        let health = self.health();
+        let now = Instant::now();
+        causes.extend(health.causes(now).into_iter().map(str::to_owned));
+        health.state(now)
+    }
+
+    fn warn_once(&self, event: Event, cause: Option<String>) {
+        if self.note(event)
+            && let Some(cause) = cause
+        {
+            self.span().in_scope(|| warn!(cause, "some tools of the mcp server are not offered"));
+        }
+    }
+
+    /// Returns whether the event changed anything.
+    fn note(&self, event: Event) -> bool {
+        let changed = self.health().step(Instant::now(), event);
+        if changed {
+            self.0.journal.state_changed.notify_one();
+        }
+        changed
+    }
+
+    fn health(&self) -> MutexGuard<'_, Health> {
+        lock(&self.0.health)
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

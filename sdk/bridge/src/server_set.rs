@@ -1,0 +1,238 @@
+//! The changing set of a bridge's servers: those of its file, and those that the Host assigns.
+
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
+    mem,
+};
+
+use aesp_proto::v1;
+use aesp_sdk::RuntimeHandle;
+use aesp_trace::Tracer;
+use serde_json::Value;
+use tracing::{info, warn};
+
+use crate::{
+    FileServers, HostServers, NamedServer,
+    assigned::is_defined,
+    names::Rank,
+    report::{Report, Status, Subject},
+    server::Server,
+    supervisors::{Running, Start, Supervisors},
+};
+
+const SHADOWED: &str = "the bridge's own file has a server of this name, which runs instead of the Host's definition; remove one";
+
+#[derive(Clone)]
+struct Ranked {
+    rank: Rank,
+    server: NamedServer,
+}
+
+struct Assigned {
+    assignment: v1::ServerAssignment,
+    /// The server, or why it is refused. Absent if the assignment refers to the bridge's file.
+    admitted: Option<Result<Ranked, String>>,
+}
+
+/// All that has one name. The file's servers without a name share the empty one.
+#[derive(Default)]
+struct Slot {
+    in_file: Vec<Ranked>,
+    /// What is wrong with the file, or with this name's entry in it.
+    file_fault: Option<String>,
+    assigned: Option<Assigned>,
+    running: Vec<Running>,
+    /// The fault that was logged last.
+    fault: Option<String>,
+    status: Option<Status>,
+}
+
+/// What should run under a name.
+struct Plan {
+    servers: Vec<Ranked>,
+    revision: u64,
+    fault: Option<String>,
+}
+
+impl Slot {
+    fn plan(&self) -> Plan {
+        let of_file = |fault| Plan { servers: self.in_file.clone(), revision: 0, fault };
+        let Some(Assigned { assignment, admitted: Some(admitted) }) = &self.assigned else {
+            return of_file(self.file_fault.clone());
+        };
+        if !self.in_file.is_empty() {
+            return of_file(Some(SHADOWED.to_owned()));
+        }
+        let servers = admitted.iter().cloned().collect();
+        Plan { servers, revision: assignment.revision, fault: admitted.as_ref().err().cloned() }
+    }
+}
+
+pub(crate) struct ServerSet {
+    handle: RuntimeHandle,
+    rules: HostServers,
+    supervisors: Supervisors,
+    slots: HashMap<String, Slot>,
+    file_notes: Vec<String>,
+    last_rank: Rank,
+}
+
+impl ServerSet {
+    pub(crate) fn new(handle: RuntimeHandle, rules: HostServers, tracer: Tracer) -> Self {
+        let supervisors = Supervisors::new(handle.clone(), tracer);
+        Self { handle, rules, supervisors, slots: HashMap::new(), file_notes: Vec::new(), last_rank: 0 }
+    }
+
+    pub(crate) fn names(&self) -> Vec<&str> {
+        let running = self.slots.values().flat_map(|slot| &slot.running);
+        running.map(|running| running.server.options.upstream.name()).collect()
+    }
+
+    /// Adds a server without a name that was started already, or has failed to.
+    pub(crate) fn adopt(&mut self, server: NamedServer, report: Report, introduced: Option<(Server, Value)>) {
+        let rank = self.next_rank();
+        let start = introduced.map_or(Start::New(rank), |(server, list)| Start::Introduced {
+            rank,
+            server: Box::new(server),
+            list,
+        });
+        let running = self.supervisors.start(server, report, start);
+        self.slots.entry(String::new()).or_default().running.push(running);
+    }
+
+    /// Takes the file's present servers. Those that have not changed go on undisturbed.
+    pub(crate) fn read_file(&mut self, file: FileServers) {
+        let logged: HashSet<_> = self.file_notes.iter().collect();
+        for note in file.notes.iter().filter(|note| !logged.contains(note)) {
+            info!(note, "ignoring part of the server file");
+        }
+        self.file_notes = file.notes;
+        let mut usable: BTreeMap<String, Vec<Ranked>> = BTreeMap::new();
+        for server in file.usable {
+            let rank = self.next_rank();
+            usable.entry(server.name.clone()).or_default().push(Ranked { rank, server });
+        }
+        let refused: HashMap<_, _> =
+            file.refused.into_iter().map(|entry| (entry.name, entry.reason)).collect();
+        let names: BTreeSet<_> =
+            self.slots.keys().chain(usable.keys()).chain(refused.keys()).cloned().collect();
+        for name in names {
+            let slot = self.slots.entry(name.clone()).or_default();
+            let reason = refused.get(&name);
+            slot.file_fault =
+                reason.map(|reason| format!("its entry in the bridge's file is refused: {reason}"));
+            match (usable.remove(&name), &mut slot.file_fault) {
+                (None, Some(fault)) if !slot.in_file.is_empty() => {
+                    fault.push_str("; the earlier entry still runs")
+                }
+                (servers, _) => slot.in_file = servers.unwrap_or_default(),
+            }
+            self.reconcile(&name, false);
+        }
+    }
+
+    /// Keeps the file's earlier servers, and reports why.
+    pub(crate) fn keep_file(&mut self, reason: &str) {
+        warn!(reason, "the server file can't be used, so its earlier servers still run");
+        let of_file = self.slots.iter().filter(|(_, slot)| !slot.in_file.is_empty());
+        let names: Vec<_> = of_file.map(|(name, _)| name.clone()).collect();
+        for name in names {
+            let fault = format!("the bridge's file can't be used, so the earlier entry still runs: {reason}");
+            self.slots.entry(name.clone()).or_default().file_fault = Some(fault);
+            self.reconcile(&name, false);
+        }
+    }
+
+    /// Takes the Host's changes.
+    pub(crate) async fn assign(&mut self, assignments: v1::ServerAssignments) {
+        let mut removed = assignments.removed;
+        if let Some(all) = assignments.all {
+            let all: HashSet<_> = all.names.into_iter().collect();
+            removed.extend(self.slots.keys().filter(|name| !all.contains(*name)).cloned());
+        }
+        for name in removed {
+            if self.slots.get_mut(&name).and_then(|slot| slot.assigned.take()).is_some() {
+                self.reconcile(&name, false);
+            }
+        }
+        for assignment in assignments.changed.into_iter().filter(|assignment| !assignment.name.is_empty()) {
+            let name = assignment.name.clone();
+            let mut admitted = None;
+            if is_defined(&assignment) {
+                let rank = self.next_rank();
+                admitted = Some(self.rules.admit(&assignment).await.map(|server| Ranked { rank, server }));
+            }
+            let slot = self.slots.entry(name.clone()).or_default();
+            let before = slot.assigned.as_ref();
+            let restarts = before.is_some_and(|before| asks_for_restart(&before.assignment, &assignment));
+            slot.assigned = Some(Assigned { assignment, admitted });
+            self.reconcile(&name, restarts);
+        }
+    }
+
+    /// Stops all servers, and waits until they are gone.
+    pub(crate) async fn stop(self) {
+        self.slots
+            .values()
+            .flat_map(|slot| &slot.running)
+            .for_each(|running| self.supervisors.remove(running));
+        self.supervisors.stop().await;
+    }
+
+    fn next_rank(&mut self) -> Rank {
+        self.last_rank += 1;
+        self.last_rank
+    }
+
+    /// Makes what runs under a name agree with its definitions, and reports it.
+    fn reconcile(&mut self, name: &str, restarts: bool) {
+        let Some(mut slot) = self.slots.remove(name) else { return };
+        let Plan { servers, revision, fault } = slot.plan();
+        let is_reported = !name.is_empty() && (!servers.is_empty() || fault.is_some());
+        if !is_reported {
+            slot.status = None;
+        } else if slot.status.is_none() {
+            slot.status = Some(Status::start(name.to_owned(), self.handle.clone()));
+        }
+        self.supervisors.server_names.set(name, is_reported);
+        self.run(&mut slot, servers, restarts);
+        if fault.is_some() && fault != slot.fault {
+            warn!(server = name, cause = fault, "the definition of an mcp server can't be used");
+        }
+        slot.fault.clone_from(&fault);
+        if let Some(status) = &slot.status {
+            let reports = slot.running.iter().map(|running| running.report.clone()).collect();
+            status.describe(Subject { revision, reports, fault });
+        }
+        if is_reported || !slot.running.is_empty() || slot.assigned.is_some() {
+            self.slots.insert(name.to_owned(), slot);
+        }
+    }
+
+    fn run(&mut self, slot: &mut Slot, wanted: Vec<Ranked>, restarts: bool) {
+        let mut earlier = mem::take(&mut slot.running);
+        let mut changed = Vec::new();
+        for one in wanted {
+            match earlier.iter().position(|running| running.server.runs_like(&one.server)) {
+                Some(same) if !restarts => slot.running.push(earlier.remove(same)),
+                _ => changed.push(one),
+            }
+        }
+        let mut earlier = earlier.into_iter();
+        for Ranked { rank, server } in changed {
+            let report = Report::new(&server, slot.status.as_ref());
+            let start = earlier.next().map_or(Start::New(rank), |earlier| Start::After(Box::new(earlier)));
+            slot.running.push(self.supervisors.start(server, report, start));
+        }
+        earlier.for_each(|running| self.supervisors.remove(&running));
+    }
+}
+
+/// A restart is a new revision that changes nothing else. It may also be among revisions that the bridge has missed.
+fn asks_for_restart(before: &v1::ServerAssignment, now: &v1::ServerAssignment) -> bool {
+    if now.revision == before.revision {
+        return false;
+    }
+    let is_next = now.revision.checked_sub(before.revision) == Some(1);
+    !is_next || (now.definition == before.definition && now.secrets == before.secrets)
+}
