@@ -310,7 +310,7 @@ impl Access {
             None => aesp_policy::authorize(&view.policy, &self.entropy, &own),
             Some(person) => {
                 let theirs = question(person, None, as_of(resource, caller, person.id))?;
-                aesp_policy::authorize_both(&self.entropy, (&view.policy, &own), (&view.policy, &theirs))
+                aesp_policy::authorize_both(&self.entropy, &view.policy, &own, &view.policy, &theirs)
             }
         };
         // An override is for the one that it names, and not for who acts for them.

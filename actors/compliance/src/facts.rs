@@ -353,7 +353,7 @@ impl Reader<'_> {
 
         let requests = pages(store, move |tx, cursor| {
             Box::pin(async move {
-                let found = aesp_privacy::requests(tx, tenant, None, (&cursor, PAGE), now).await?;
+                let found = aesp_privacy::requests(tx, tenant, None, &cursor, PAGE, now).await?;
                 Ok((found.requests, found.next_cursor))
             })
         });

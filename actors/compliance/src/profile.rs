@@ -289,7 +289,8 @@ impl Compliance {
         let now = self.wiring.clock.now();
         let comment = format!("profile {}", plan.shown.profile);
         for (key, version, value) in &plan.settings {
-            aesp_tenant::config_set(tx, tenant, key, value, *version, (by, now, &comment)).await?;
+            let note = aesp_tenant::ChangeNote { by, at: now, comment: &comment };
+            aesp_tenant::config_set(tx, tenant, key, value, *version, note).await?;
         }
         if let Some((version, policy)) = &plan.retention {
             aesp_retention::set_policy(tx, tenant, policy, &wiring.retention, *version, by, now).await?;
@@ -305,7 +306,7 @@ impl Compliance {
             };
             let (id, alive) =
                 (ReviewId::timed(now, &wiring.entropy), |id| view.identity.active(id).is_some());
-            aesp_governance::begin_review(tx, tenant, id, &review, by, (&alive, now)).await?;
+            aesp_governance::begin_review(tx, tenant, id, &review, by, &alive, now).await?;
         }
         let mut settings = Settings::load(tx, tenant).await?;
         settings.profiles.insert(plan.shown.profile.clone());

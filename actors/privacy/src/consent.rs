@@ -194,7 +194,8 @@ pub async fn consents(
 pub async fn put_consents(
     tx: &Transaction,
     tenant: TenantId,
-    (consents, reinstate): (&[Consent], bool),
+    consents: &[Consent],
+    reinstate: bool,
     now: Timestamp,
 ) -> Result<(PutConsentsResponse, Vec<(PrincipalId, Consent)>), Error> {
     if consents.len() > MAX_CONSENTS {
@@ -255,7 +256,8 @@ pub async fn put_consents(
 pub async fn withdraw(
     tx: &Transaction,
     tenant: TenantId,
-    (subject, identifier): (PrincipalId, &str),
+    subject: PrincipalId,
+    identifier: &str,
     only: &str,
     now: Timestamp,
 ) -> Result<(), Error> {

@@ -40,7 +40,8 @@ pub async fn forget(
 pub async fn certificate(
     tx: &Transaction,
     tenant: TenantId,
-    (subject, identifier): (PrincipalId, &str),
+    subject: PrincipalId,
+    identifier: &str,
     salt: [u8; 16],
     now: Timestamp,
 ) -> Result<Value, Error> {

@@ -88,7 +88,8 @@ async fn open_rows(tx: &Transaction, tenant: TenantId) -> Result<Vec<(SubjectReq
 pub async fn open_request(
     tx: &Transaction,
     tenant: TenantId,
-    (id, subject): (SubjectRequestId, PrincipalId),
+    id: SubjectRequestId,
+    subject: PrincipalId,
     asked: &OpenSubjectRequestRequest,
     now: Timestamp,
 ) -> Result<SubjectRequest, Error> {
@@ -168,7 +169,8 @@ pub async fn requests(
     tx: &Transaction,
     tenant: TenantId,
     only: Option<PrincipalId>,
-    (cursor, limit): (&str, usize),
+    cursor: &str,
+    limit: usize,
     now: Timestamp,
 ) -> Result<ListSubjectRequestsResponse, Error> {
     let rows =

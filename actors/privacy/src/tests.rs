@@ -293,7 +293,7 @@ async fn consent_ends_by_expiry_and_withdrawal_and_an_old_record_does_not_bring_
         let expires_at_ms = start.plus(10 * DAY).0;
         let consents = [Consent { subject, purpose, granted_at_ms, expires_at_ms, ..Consent::default() }];
         store
-            .run_borrowing(|tx| Box::pin(put_consents(tx, TENANT, (&consents, reinstate), now)))
+            .run_borrowing(|tx| Box::pin(put_consents(tx, TENANT, &consents, reinstate, now)))
             .await
             .unwrap()
             .0
@@ -302,7 +302,7 @@ async fn consent_ends_by_expiry_and_withdrawal_and_an_old_record_does_not_bring_
     let withdraw = async || {
         fixture.clock.advance(DAY);
         let now = fixture.clock.now();
-        store.run(move |tx| Box::pin(withdraw(tx, TENANT, (ada, "C-17"), "", now))).await.unwrap();
+        store.run(move |tx| Box::pin(withdraw(tx, TENANT, ada, "C-17", "", now))).await.unwrap();
     };
     assert!(!fixture.may(ada).await);
     assert_eq!(put(start, false).await, 1);
@@ -337,9 +337,14 @@ async fn a_request_is_reported_once_when_it_is_due_soon_and_once_when_it_is_over
         kind: SubjectRequestKind::Export.into(),
         ..Default::default()
     };
-    let ids = (SubjectRequestId::random(&entropy), fixture.subject("C-17").await);
+    let id = SubjectRequestId::random(&entropy);
+    let subject = fixture.subject("C-17").await;
     let now = fixture.clock.now();
-    fixture.store.run_borrowing(|tx| Box::pin(open_request(tx, TENANT, ids, &asked, now))).await.unwrap();
+    fixture
+        .store
+        .run_borrowing(|tx| Box::pin(open_request(tx, TENANT, id, subject, &asked, now)))
+        .await
+        .unwrap();
     let mut reported = Vec::new();
     for day in 1..40 {
         let events =

@@ -105,7 +105,8 @@ pub(crate) async fn restore(
 pub async fn tokens_of(
     tx: &Transaction,
     tenant: TenantId,
-    (session, subject): (SessionId, PrincipalId),
+    session: SessionId,
+    subject: PrincipalId,
     after: Option<Vec<u8>>,
 ) -> Result<(Vec<SubjectValue>, Option<Vec<u8>>), Error> {
     let scan = Scan { prefix: encode(&session), after, limit: PAGE, reverse: false };

@@ -27,7 +27,7 @@ impl Sessions {
             return match self.0.context.shards.fence(session.as_bytes()) {
                 Ok(fence) if fence == live.fence => Ok(live.clone()),
                 Ok(_) => {
-                    self.leave(key, live);
+                    self.leave(tenant, session, live);
                     Err(aesp_supervision::Error::Gone.into())
                 }
                 Err(elsewhere) => Err(elsewhere.into()),
@@ -47,7 +47,7 @@ impl Sessions {
             // INVARIANT S1: the shard may have left while the session was activated.
             let fence = self.0.context.shards.fence(session.as_bytes());
             if fence != Ok(found.fence) {
-                self.leave(key, found);
+                self.leave(tenant, session, found);
                 return Err(fence.map_or_else(Into::into, |_| aesp_supervision::Error::Gone.into()));
             }
         }
@@ -77,10 +77,10 @@ impl Sessions {
     }
 
     /// Sends a session out of memory that was activated under an older epoch.
-    fn leave(&self, key: (TenantId, SessionId), live: &Live) {
+    fn leave(&self, tenant: TenantId, session: SessionId, live: &Live) {
         // One that is gone has left already.
         let _ = live.handle.tell(Message::Leave);
-        forget(&self.0.live, key, &live.shared);
+        forget(&self.0.live, (tenant, session), &live.shared);
     }
 
     async fn activate(&self, tenant: TenantId, session: SessionId) -> Result<Live, Error> {

@@ -36,9 +36,9 @@ impl Sessions {
         principal: PrincipalId,
         on_behalf_of: Option<PrincipalId>,
     ) -> Result<Option<SessionInfo>, Error> {
-        let key = (principal, on_behalf_of.unwrap_or(principal));
+        let acts_for = on_behalf_of.unwrap_or(principal);
         let now = self.now();
-        let run = self.0.context.store.run(move |tx| Box::pin(held(tx, tenant, key, now)));
+        let run = self.0.context.store.run(move |tx| Box::pin(held(tx, tenant, principal, acts_for, now)));
         Ok(run.await?.map(|row| SessionInfo::new(&row, 0, now)))
     }
 
@@ -55,11 +55,13 @@ impl Sessions {
         origin: Origin,
     ) -> Result<SessionInfo, Error> {
         let id = tenant.id();
-        let key = (new.principal, new.on_behalf_of.unwrap_or(new.principal));
+        let principal = new.principal;
+        let acts_for = new.on_behalf_of.unwrap_or(principal);
         let created = self.create(tenant, new, origin.clone()).await?;
         let session = created.id;
         let now = self.now();
-        let run = self.0.context.store.run(move |tx| Box::pin(appoint(tx, id, key, session, now)));
+        let run =
+            self.0.context.store.run(move |tx| Box::pin(appoint(tx, id, principal, acts_for, session, now)));
         match run.await? {
             None => Ok(created),
             Some(first) => {
@@ -73,10 +75,13 @@ impl Sessions {
 async fn held(
     tx: &Transaction,
     tenant: TenantId,
-    key: (PrincipalId, PrincipalId),
+    principal: PrincipalId,
+    acts_for: PrincipalId,
     now: Timestamp,
 ) -> Result<Option<SessionRow>, Error> {
-    let Some(standing) = tx.get::<DefaultSessionRow>(tenant, &key).await? else { return Ok(None) };
+    let Some(standing) = tx.get::<DefaultSessionRow>(tenant, &(principal, acts_for)).await? else {
+        return Ok(None);
+    };
     let row = tx.get::<SessionRow>(tenant, &SessionKey(standing.session)).await?;
     Ok(row.filter(|row| row.status == Status::Active && now < row.expires_at.plus(CLOCKS)))
 }
@@ -85,13 +90,14 @@ async fn held(
 async fn appoint(
     tx: &Transaction,
     tenant: TenantId,
-    key: (PrincipalId, PrincipalId),
+    principal: PrincipalId,
+    acts_for: PrincipalId,
     session: SessionId,
     now: Timestamp,
 ) -> Result<Option<SessionRow>, Error> {
-    let first = held(tx, tenant, key, now).await?;
+    let first = held(tx, tenant, principal, acts_for, now).await?;
     if first.is_none() {
-        tx.put(tenant, &key, &DefaultSessionRow { session }).await?;
+        tx.put(tenant, &(principal, acts_for), &DefaultSessionRow { session }).await?;
     }
     Ok(first)
 }

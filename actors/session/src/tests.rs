@@ -291,7 +291,8 @@ async fn a_renewed_session_lives_its_time_again_but_not_beyond_the_longest() {
     let tenant = node.tenant;
     let set = node.store.run(move |tx| {
         let key = "sessions.max_lifetime_seconds";
-        Box::pin(async move { aesp_tenant::config_set(tx, tenant, key, "100", 0, (ALICE, START, "")).await })
+        let note = aesp_tenant::ChangeNote { by: ALICE, at: START, comment: "" };
+        Box::pin(async move { aesp_tenant::config_set(tx, tenant, key, "100", 0, note).await })
     });
     set.await.unwrap();
     let session = node.create(60).await;

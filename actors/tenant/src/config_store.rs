@@ -76,6 +76,17 @@ impl From<Value> for v1::ConfigValue {
     }
 }
 
+/// Who changes a configuration value, when and why.
+#[derive(Clone, Copy, Debug)]
+pub struct ChangeNote<'a> {
+    /// Who changes it.
+    pub by: PrincipalId,
+    /// When.
+    pub at: Timestamp,
+    /// Why; at most 500 characters.
+    pub comment: &'a str,
+}
+
 /// Returns the value that holds.
 ///
 /// # Errors
@@ -108,12 +119,12 @@ pub async fn set(
     key: &str,
     value: &str,
     expected_version: u32,
-    by: (PrincipalId, Timestamp, &str),
+    note: ChangeNote<'_>,
 ) -> Result<Value, Error> {
     let key = Key::find(key)?;
     let value = key.canonical(value);
     key.check(value)?;
-    write(tx, tenant, key, Some(value.to_owned()), expected_version, by).await
+    write(tx, tenant, key, Some(value.to_owned()), expected_version, note).await
 }
 
 /// Returns what the key was set to at `version`, also if that is a secret; nothing for its default.
@@ -143,13 +154,13 @@ pub async fn rollback(
     tenant: TenantId,
     key: &str,
     version: u32,
-    by: (PrincipalId, Timestamp, &str),
+    note: ChangeNote<'_>,
 ) -> Result<Value, Error> {
     let value = value_at(tx, tenant, key, version).await?;
     let key = Key::find(key)?;
     // A value that this release would not take is not brought back either.
     value.as_deref().map_or(Ok(()), |value| key.check(value))?;
-    write(tx, tenant, key, value, 0, by).await
+    write(tx, tenant, key, value, 0, note).await
 }
 
 /// Returns up to `limit` versions, the newest first; `before` is the last version of the page before.
@@ -195,17 +206,17 @@ async fn write(
     key: &'static Key,
     value: Option<String>,
     expected_version: u32,
-    (changed_by, changed_at, comment): (PrincipalId, Timestamp, &str),
+    note: ChangeNote<'_>,
 ) -> Result<Value, Error> {
-    if comment.chars().count() > MAX_COMMENT_CHARS {
+    if note.comment.chars().count() > MAX_COMMENT_CHARS {
         return Err(Error::Invalid(format!("a comment has at most {MAX_COMMENT_CHARS} characters")));
     }
     let stored = current(tx, tenant, key).await?.map_or(0, |version| version.version);
     if expected_version != 0 && expected_version != stored {
         return Err(Error::VersionConflict { key: key.name, current: stored });
     }
-    let comment = comment.to_owned();
-    let version = Version { version: stored + 1, value, changed_at, changed_by, comment };
+    let comment = note.comment.to_owned();
+    let version = Version { version: stored + 1, value, changed_at: note.at, changed_by: note.by, comment };
     let name = key.name.to_owned();
     tx.put(tenant, &(name.clone(), version.version), &HistoryRow(version.clone())).await?;
     tx.put(tenant, &name, &ConfigRow(version.clone())).await?;

@@ -80,8 +80,8 @@ pub use change::{
 };
 pub use config::Config;
 pub use config_store::{
-    Value, get as config_get, history as config_history, list as config_list, rollback as config_rollback,
-    set as config_set, value_at as config_value_at,
+    ChangeNote, Value, get as config_get, history as config_history, list as config_list,
+    rollback as config_rollback, set as config_set, value_at as config_value_at,
 };
 pub use config_watch::{Change, changes as config_changes};
 pub use error::Error;

@@ -17,12 +17,13 @@ use prometheus::Registry;
 use secrecy::ExposeSecret;
 
 use crate::{
-    CountSessions, Error, Metrics, NewTenant, Quotas, RuntimeMode, Snapshot, Status, Tenants, Wiring,
-    config_changes, config_get, config_history, config_list, config_rollback, config_set, create,
+    ChangeNote, CountSessions, Error, Metrics, NewTenant, Quotas, RuntimeMode, Snapshot, Status, Tenants,
+    Wiring, config_changes, config_get, config_history, config_list, config_rollback, config_set, create,
     create_platform, delete, get, list, resolve, resume, suspend, update_quotas,
 };
 
 const NOW: Timestamp = Timestamp(1_000);
+const NOTE: ChangeNote<'static> = ChangeNote { by: BY, at: NOW, comment: "" };
 const BY: PrincipalId = PrincipalId::from_bytes([9; 16]);
 const SECRET: &str = "notification.webhook_secret";
 const TTL: &str = "sessions.default_ttl_seconds";
@@ -55,7 +56,7 @@ async fn snapshot(store: &Store, tenant: TenantId) -> Snapshot {
 
 async fn set(store: &Store, tenant: TenantId, key: &'static str, value: &'static str) -> Result<u32, Error> {
     run(store, move |tx| {
-        Box::pin(async move { Ok(config_set(tx, tenant, key, value, 0, (BY, NOW, "")).await?.version) })
+        Box::pin(async move { Ok(config_set(tx, tenant, key, value, 0, NOTE).await?.version) })
     })
     .await
 }
@@ -142,21 +143,22 @@ async fn configuration_has_types_versions_and_a_way_back() {
     let loaded = snapshot(&store, id).await;
     assert_eq!(loaded.config().session_ttl(), Duration::from_secs(120));
     assert_eq!(loaded.config().runtime_mode(), RuntimeMode::Development);
-    let stale = run(&store, move |tx| Box::pin(config_set(tx, id, TTL, "5", 1, (BY, NOW, "")))).await;
+    let stale = run(&store, move |tx| Box::pin(config_set(tx, id, TTL, "5", 1, NOTE))).await;
     assert!(matches!(stale, Err(Error::VersionConflict { current: 2, .. })));
-    let back = run(&store, move |tx| Box::pin(config_rollback(tx, id, TTL, 1, (BY, NOW, "too long"))))
-        .await
-        .unwrap();
+    let back = run(&store, move |tx| {
+        Box::pin(config_rollback(tx, id, TTL, 1, ChangeNote { comment: "too long", ..NOTE }))
+    })
+    .await
+    .unwrap();
     assert_eq!((back.value.as_str(), back.version), ("60", 3));
-    let default =
-        run(&store, move |tx| Box::pin(config_rollback(tx, id, TTL, 0, (BY, NOW, "")))).await.unwrap();
+    let default = run(&store, move |tx| Box::pin(config_rollback(tx, id, TTL, 0, NOTE))).await.unwrap();
     assert!(default.is_default && default.value == "3600" && default.version == 4);
     let page = run(&store, move |tx| Box::pin(config_history(tx, id, TTL, None, 3))).await.unwrap();
     let versions = |page: &[crate::Value]| page.iter().map(|value| value.version).collect::<Vec<_>>();
     assert_eq!(versions(&page), [4, 3, 2]);
     let page = run(&store, move |tx| Box::pin(config_history(tx, id, TTL, Some(2), 3))).await.unwrap();
     assert_eq!(versions(&page), [1]);
-    let gone = run(&store, move |tx| Box::pin(config_rollback(tx, id, TTL, 99, (BY, NOW, "")))).await;
+    let gone = run(&store, move |tx| Box::pin(config_rollback(tx, id, TTL, 99, NOTE))).await;
     assert!(matches!(gone, Err(Error::UnknownVersion { version: 99, .. })));
 }
 
@@ -166,8 +168,7 @@ async fn a_secret_is_used_and_never_read_back() {
     let id = acme(&store).await;
     set(&store, id, SECRET, "hush-canary").await.unwrap();
     set(&store, id, SECRET, "other-canary").await.unwrap();
-    let rolled =
-        run(&store, move |tx| Box::pin(config_rollback(tx, id, SECRET, 1, (BY, NOW, "")))).await.unwrap();
+    let rolled = run(&store, move |tx| Box::pin(config_rollback(tx, id, SECRET, 1, NOTE))).await.unwrap();
     let got = run(&store, move |tx| Box::pin(config_get(tx, id, SECRET))).await.unwrap();
     let all = run(&store, move |tx| Box::pin(config_list(tx, id))).await.unwrap();
     let history = run(&store, move |tx| Box::pin(config_history(tx, id, SECRET, None, 10))).await.unwrap();

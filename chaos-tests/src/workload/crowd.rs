@@ -2,7 +2,7 @@
 
 mod opener;
 
-use std::{sync::Arc, time::Duration};
+use std::{ops::RangeInclusive, sync::Arc, time::Duration};
 
 use aesp_proto::{Entropy, Error};
 use aesp_sdk::{
@@ -37,14 +37,14 @@ const CALLERS: usize = 3;
 const OPENERS: usize = 4;
 /// In turns, calls are so long that places are rare, and so short that only their rate is.
 const TURN_MS: u64 = 3_000;
-const LONG_MS: (u64, u64) = (100, 900);
-const SHORT_MS: (u64, u64) = (0, 20);
+const LONG_MS: RangeInclusive<u64> = 100..=900;
+const SHORT_MS: RangeInclusive<u64> = 0..=20;
 /// How long the Host has for a call, and the client for its answer.
 const CALL_LIMIT_MS: u32 = 2_500;
 const ATTEMPT: Duration = Duration::from_secs(3);
 /// Between two calls, or after a refusal.
-const PAUSE_MS: (u64, u64) = (0, 20);
-const REFUSED_MS: (u64, u64) = (100, 300);
+const PAUSE_MS: RangeInclusive<u64> = 0..=20;
+const REFUSED_MS: RangeInclusive<u64> = 100..=300;
 
 /// The tenant of the crowd.
 #[derive(Clone)]
@@ -186,8 +186,8 @@ fn is_lost(code: ErrorCode) -> bool {
     matches!(code, ErrorCode::DeadlineExceeded | ErrorCode::TransportError | ErrorCode::ServiceUnavailable)
 }
 
-fn between(random: &Entropy, (least, most): (u64, u64)) -> u64 {
-    least + random.below(most - least + 1)
+fn between(random: &Entropy, range: RangeInclusive<u64>) -> u64 {
+    range.start() + random.below(range.end() - range.start() + 1)
 }
 
 async fn rest(stop: &CancellationToken, milliseconds: u64) {

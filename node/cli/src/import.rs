@@ -28,7 +28,8 @@ use super::{
 };
 
 /// The most entries and bytes of one request.
-const PART: (usize, usize) = (500, 512 << 10);
+const PART_ENTRIES: usize = 500;
+const PART_BYTES: usize = 512 << 10;
 /// How many servers are started at once.
 const STARTING: usize = 4;
 
@@ -279,7 +280,7 @@ async fn store(
     };
     // Every part has the contract that completes arguments.
     let mut seen = HashSet::new();
-    for mut part in split(list, &request.name_prefix, wanted, PART) {
+    for mut part in split(list, &request.name_prefix, wanted, PART_ENTRIES, PART_BYTES) {
         if let Some(credential) = credential {
             part["callerCredential"] = credential.into();
         }

@@ -31,7 +31,9 @@ impl Exporter {
     /// When the address or the CA can't be used.
     pub fn start(
         tracer: Tracer,
-        (address, ca, secret): (&str, Option<std::path::PathBuf>, LateSecret),
+        address: &str,
+        ca: Option<std::path::PathBuf>,
+        secret: LateSecret,
         jobs: &Jobs,
         registry: &Registry,
     ) -> anyhow::Result<Arc<Self>> {

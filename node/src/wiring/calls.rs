@@ -158,8 +158,8 @@ fn tracing(node: &Foundation, config: &Config) -> anyhow::Result<(Tracer, Option
     let clock = Arc::clone(&node.clock);
     let tracer = Tracer::new("aesp", &config.node.name, telemetry.sample_ratio(), entropy, clock);
     let secret = LateSecret::new(node.secrets.clone(), telemetry.otlp_secret.clone());
-    let collector = (address.as_str(), telemetry.otlp_ca.clone(), secret);
-    Ok((tracer.clone(), Some(Exporter::start(tracer, collector, &node.jobs, &node.registry)?)))
+    let ca = telemetry.otlp_ca.clone();
+    Ok((tracer.clone(), Some(Exporter::start(tracer, address, ca, secret, &node.jobs, &node.registry)?)))
 }
 
 async fn tenants_and_sessions(node: &Foundation) -> anyhow::Result<(Tenants, Sessions)> {

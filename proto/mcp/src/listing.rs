@@ -95,7 +95,8 @@ pub fn split(
     list: &Value,
     prefix: &str,
     wanted: impl Fn(&Listed<'_>) -> bool,
-    (entries, bytes): (usize, usize),
+    entries: usize,
+    bytes: usize,
 ) -> Vec<Value> {
     let all = listed(list, prefix);
     let (prompts, others): (Vec<_>, Vec<_>) = all.iter().partition(|one| one.feature == Feature::Prompt);
@@ -205,7 +206,7 @@ mod tests {
         });
         let whole: HashSet<_> = names(&list, "").into_iter().collect();
         assert_eq!(whole.len(), 10);
-        let parts = split(&list, "", |_| true, (2, 1_000));
+        let parts = split(&list, "", |_| true, 2, 1_000);
         assert_eq!(parts.len(), 4);
         assert_eq!(parts.iter().flat_map(|part| names(part, "")).collect::<HashSet<_>>(), whole);
     }

@@ -28,12 +28,7 @@ async fn import(world: &World, names: &[&str]) {
 }
 
 /// Stores a draft as `tool show` prints it, with one field changed.
-async fn edit(
-    world: &World,
-    name: &str,
-    (field, value): (&str, Value),
-    flags: &[&str],
-) -> anyhow::Result<Value> {
+async fn edit(world: &World, name: &str, field: &str, value: Value, flags: &[&str]) -> anyhow::Result<Value> {
     let mut shown = run(world, &["tool", "show", name]).await;
     shown[field] = value;
     let path = file(world, &format!("\u{feff}{shown:#}").replace('\n', "\r\n"));
@@ -69,13 +64,16 @@ async fn a_draft_is_listed_shown_edited_and_replaced() {
 
     let shown = run(&world, &["tool", "show", "a"]).await;
     assert_eq!(shown["approval_status"], "DRAFT");
-    let unchanged = edit(&world, "a", ("name", "a".into()), &[]).await.unwrap();
+    let unchanged = edit(&world, "a", "name", "a".into(), &[]).await.unwrap();
     assert_eq!(unchanged, shown, "nothing is lost on the way");
 
-    let risk = || ("risk_assessment", json!("MEDIUM"));
-    let refused = edit(&world, "a", risk(), &[]).await.unwrap_err().to_string();
+    let risk = || json!("MEDIUM");
+    let refused = edit(&world, "a", "risk_assessment", risk(), &[]).await.unwrap_err().to_string();
     assert!(refused.contains("STATE_CONFLICT") && refused.contains("--replace"), "{refused}");
-    assert_eq!(edit(&world, "a", risk(), &["--replace"]).await.unwrap()["risk_assessment"], "MEDIUM");
+    assert_eq!(
+        edit(&world, "a", "risk_assessment", risk(), &["--replace"]).await.unwrap()["risk_assessment"],
+        "MEDIUM"
+    );
     let query = v1::QueryEventsRequest { action: "contract.create".into(), ..Default::default() };
     let event = format!("{:?}", world.acme.events(query).await.unwrap()[0]);
     assert!(
@@ -86,15 +84,15 @@ async fn a_draft_is_listed_shown_edited_and_replaced() {
     let reviewed = ["tool", "activate", "a", "1.0.0", "--digest", shown["digest"].as_str().unwrap()];
     assert!(fails(aesp_for(&world, &reviewed)).await.contains("not the one expected"));
     assert_eq!(run(&world, &["tool", "activate", "a", "1.0.0"]).await["approval_status"], "ACTIVE");
-    edit(&world, "a", ("timeout_ms", 5.into()), &["--replace"]).await.expect_err("it is in service");
+    edit(&world, "a", "timeout_ms", 5.into(), &["--replace"]).await.expect_err("it is in service");
 }
 
 #[tokio::test]
 async fn drafts_are_activated_by_name_tag_prefix_or_all() {
     let world = World::new().await.unwrap();
     import(&world, &["git_log", "git_show", "fs_read", "fs_write", "mail", "news", "web"]).await;
-    edit(&world, "mail", ("compliance_tags", json!(["office"])), &["--replace"]).await.unwrap();
-    edit(&world, "web", ("contract_version", "1.0.1".into()), &[]).await.unwrap();
+    edit(&world, "mail", "compliance_tags", json!(["office"]), &["--replace"]).await.unwrap();
+    edit(&world, "web", "contract_version", "1.0.1".into(), &[]).await.unwrap();
 
     for wrong in [
         &[][..],
@@ -149,7 +147,7 @@ async fn an_approval_holds_up_only_its_own_draft_and_is_for_one_content() {
         (1, vec!["list", "read"], vec!["pay"])
     );
     let first = approve(&done).await;
-    edit(&world, "pay", ("description", "Pays anybody.".into()), &["--replace"]).await.unwrap();
+    edit(&world, "pay", "description", "Pays anybody.".into(), &["--replace"]).await.unwrap();
     let (code, done) = activate(&world, &["--all"]).await;
     assert_eq!((code, names(&done["refused"])), (1, vec!["pay"]), "the old content was approved");
     assert_ne!(approve(&done).await, first);

@@ -14,10 +14,10 @@ const ARGUMENTS: &str = r#"{"iban":"canary","amount":7}"#;
 
 async fn choosing(capture: &'static str) -> Pipeline {
     let pipeline = Pipeline::start(Store::for_tests()).await;
-    let by = (pipeline.agent, Timestamp(1), "");
+    let note = aesp_tenant::ChangeNote { by: pipeline.agent, at: Timestamp(1), comment: "" };
     let set = pipeline
         .store
-        .run(move |tx| Box::pin(aesp_tenant::config_set(tx, TENANT, "audit.capture", capture, 0, by)));
+        .run(move |tx| Box::pin(aesp_tenant::config_set(tx, TENANT, "audit.capture", capture, 0, note)));
     set.await.unwrap();
     pipeline.views.refresh(TENANT).await.unwrap();
     pipeline

@@ -44,15 +44,14 @@ async fn offer(pipeline: &Pipeline, drafts: impl IntoIterator<Item = ContractDra
         let offered = pipeline.store.run_borrowing(|tx| {
             Box::pin(async move {
                 aesp_catalog::create_draft(tx, TENANT, contract, Origin::Administrator).await?;
-                aesp_catalog::activate(
-                    tx,
-                    TENANT,
-                    (contract.name(), "1.0.0"),
-                    None,
-                    pipeline.agent,
-                    Timestamp(1),
-                )
-                .await?;
+                let activation = aesp_catalog::Activation {
+                    name: contract.name(),
+                    version: "1.0.0",
+                    digest: None,
+                    by: pipeline.agent,
+                    at: Timestamp(1),
+                };
+                aesp_catalog::activate(tx, TENANT, activation).await?;
                 Ok::<_, Error>(())
             })
         });
@@ -62,7 +61,7 @@ async fn offer(pipeline: &Pipeline, drafts: impl IntoIterator<Item = ContractDra
 }
 
 async fn retire(pipeline: &Pipeline, name: &'static str) {
-    pipeline.store.run(|tx| Box::pin(aesp_catalog::retire(tx, TENANT, (name, "1.0.0"), ""))).await.unwrap();
+    pipeline.store.run(|tx| Box::pin(aesp_catalog::retire(tx, TENANT, name, "1.0.0", ""))).await.unwrap();
     pipeline.views.refresh(TENANT).await.unwrap();
 }
 

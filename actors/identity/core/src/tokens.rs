@@ -211,7 +211,8 @@ impl Tokens {
     pub fn issue_delegated(
         &self,
         subject: &Claims,
-        (actor, key): (&Principal, Option<ClientKey>),
+        actor: &Principal,
+        key: Option<ClientKey>,
         style: &TokenStyle,
         entropy: &Entropy,
         now: Timestamp,

@@ -23,7 +23,8 @@ pub async fn apply(
     tenant: TenantId,
     name: &SourceName,
     settings: &Settings,
-    (by, now): (PrincipalId, Timestamp),
+    by: PrincipalId,
+    now: Timestamp,
 ) -> Result<Directory, Error> {
     let key = key_of(tx, tenant, name).await?;
     let known = tx.get::<Directory>(tenant, &key).await?;

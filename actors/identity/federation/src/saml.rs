@@ -67,7 +67,8 @@ impl Federation {
         &self,
         tenant: TenantId,
         named: &SourceName,
-        (message, relay_state): (&str, &str),
+        message: &str,
+        relay_state: &str,
     ) -> Result<Taken, Error> {
         let taken = self.taken(tenant, named, message, relay_state).await;
         // Whoever comes in is counted at the end of the login.

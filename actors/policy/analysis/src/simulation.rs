@@ -299,7 +299,7 @@ impl Call {
         let own = self.request(&self.own, past);
         match &self.theirs {
             None => authorize(policy, entropy, &own),
-            Some(theirs) => authorize_both(entropy, (policy, &own), (policy, &self.request(theirs, past))),
+            Some(theirs) => authorize_both(entropy, policy, &own, policy, &self.request(theirs, past)),
         }
     }
 

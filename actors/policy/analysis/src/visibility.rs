@@ -136,11 +136,7 @@ impl Analyser {
     /// contract, and only at the policies that are about this one.
     ///
     /// A policy that is activated at the same moment isn't seen here. It refuses the calls that have the argument.
-    pub async fn check_activation(
-        &self,
-        owner: TenantId,
-        (name, version): (&str, &str),
-    ) -> Result<(), Error> {
+    pub async fn check_activation(&self, owner: TenantId, name: &str, version: &str) -> Result<(), Error> {
         // The activation itself reports a deleted tenant.
         let Some(own) = self.views.get(owner).await? else { return Ok(()) };
         if owner != TenantId::PLATFORM && !own.policy.reads_arguments() {

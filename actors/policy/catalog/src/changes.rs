@@ -145,6 +145,21 @@ pub async fn note_import(tx: &Transaction, owner: TenantId) -> Result<(), Error>
     bump_one(tx, owner).await
 }
 
+/// A request to put a version into service.
+#[derive(Clone, Copy, Debug)]
+pub struct Activation<'a> {
+    /// The contract's name.
+    pub name: &'a str,
+    /// The version.
+    pub version: &'a str,
+    /// The digest that the version must have, if one was reviewed.
+    pub digest: Option<&'a [u8]>,
+    /// Who activates it.
+    pub by: PrincipalId,
+    /// When.
+    pub at: Timestamp,
+}
+
 /// Puts a version into service, and makes it the default of its name. For a version in service already only the latter.
 ///
 /// # Errors
@@ -153,16 +168,13 @@ pub async fn note_import(tx: &Transaction, owner: TenantId) -> Result<(), Error>
 pub async fn activate(
     tx: &Transaction,
     owner: TenantId,
-    (name, version): (&str, &str),
-    expected: Option<&[u8]>,
-    by: PrincipalId,
-    now: Timestamp,
+    activation: Activation<'_>,
 ) -> Result<StoredContract, Error> {
-    let (key, mut row) = serve(tx, owner, name, version, expected, by, now).await?;
+    let (key, mut row) = serve(tx, owner, activation).await?;
     row.share = None;
     row.deprecated = None;
     tx.put(owner, &key, &row).await?;
-    let default = DefaultVersion { name: name.to_owned(), version: row.content.version.clone() };
+    let default = DefaultVersion { name: activation.name.to_owned(), version: row.content.version.clone() };
     tx.put(owner, &key.0, &default).await?;
     bump(tx, owner, &row).await?;
     Ok(row)
@@ -175,15 +187,13 @@ pub async fn activate(
 pub async fn introduce(
     tx: &Transaction,
     owner: TenantId,
-    (name, version): (&str, &str),
-    expected: Option<&[u8]>,
+    activation: Activation<'_>,
     percent: u8,
-    (by, now): (PrincipalId, Timestamp),
 ) -> Result<StoredContract, Error> {
     if !(1..=99).contains(&percent) {
         return Err(Error::InvalidContract("the share of the sessions is from 1 to 99 percent".into()));
     }
-    let (key, mut row) = serve(tx, owner, name, version, expected, by, now).await?;
+    let (key, mut row) = serve(tx, owner, activation).await?;
     let default = tx.get::<DefaultVersion>(owner, &key.0).await?;
     if default.is_none_or(|default| default.version == row.content.version) {
         return Err(Error::InvalidContract(
@@ -200,15 +210,12 @@ pub async fn introduce(
 async fn serve(
     tx: &Transaction,
     owner: TenantId,
-    name: &str,
-    version: &str,
-    expected: Option<&[u8]>,
-    by: PrincipalId,
-    now: Timestamp,
+    activation: Activation<'_>,
 ) -> Result<((Blind, Blind), StoredContract), Error> {
+    let Activation { name, version, digest, by, at } = activation;
     let key = key_of(tx, owner, name, version).await?;
     let mut row = tx.get::<StoredContract>(owner, &key).await?.ok_or(Error::NotFound)?;
-    if expected.is_some_and(|digest| digest != row.digest.as_bytes().as_slice()) {
+    if digest.is_some_and(|expected| expected != row.digest.as_bytes().as_slice()) {
         return Err(Error::DigestMismatch);
     }
     if row.status == Status::Retired {
@@ -219,7 +226,7 @@ async fn serve(
     if row.status == Status::Draft {
         refuse_break(tx, owner, &row).await?;
         row.status = Status::Active;
-        row.activated = Some((by, now));
+        row.activated = Some((by, at));
     }
     Ok((key, row))
 }
@@ -251,7 +258,8 @@ async fn refuse_break(tx: &Transaction, owner: TenantId, row: &StoredContract) -
 pub async fn deprecate(
     tx: &Transaction,
     owner: TenantId,
-    (name, version): (&str, &str),
+    name: &str,
+    version: &str,
     deprecation: &Deprecation,
 ) -> Result<StoredContract, Error> {
     let key = key_of(tx, owner, name, version).await?;
@@ -290,7 +298,7 @@ pub async fn retire_due(
     let mut retired = Vec::new();
     for (name, version) in candidates {
         if tx.get(owner, &key_of(tx, owner, name, version).await?).await?.is_some_and(is_due) {
-            retired.push(retire(tx, owner, (name, version), "it was deprecated until now").await?);
+            retired.push(retire(tx, owner, name, version, "it was deprecated until now").await?);
         }
     }
     Ok(retired)
@@ -303,7 +311,8 @@ pub async fn retire_due(
 pub async fn retire(
     tx: &Transaction,
     owner: TenantId,
-    (name, version): (&str, &str),
+    name: &str,
+    version: &str,
     reason: &str,
 ) -> Result<StoredContract, Error> {
     tx.use_reserve();

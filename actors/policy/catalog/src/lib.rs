@@ -38,8 +38,8 @@ mod tests;
 pub use adm::import_adm;
 pub use aesp_policy::{CedarType, Visible};
 pub use changes::{
-    activate, create_draft, create_proposed, deprecate, introduce, note_import, replace_draft, retire,
-    retire_due, retire_of_server,
+    Activation, activate, create_draft, create_proposed, deprecate, introduce, note_import, replace_draft,
+    retire, retire_due, retire_of_server,
 };
 pub use compiled::{Compiled, Compiler, MAX_ARGUMENTS_BYTES, MAX_RESULT_BYTES};
 pub use contract::{Classification, Contract, Digest, Effects, RECORD_TAG, Risk, WITHHOLD_TAG};

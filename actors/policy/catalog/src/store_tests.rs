@@ -7,7 +7,8 @@ use aesp_storage::{Kind as RowKind, Store, Transaction, row_key};
 use futures::future::BoxFuture;
 
 use crate::{
-    Compiler, Contract, Error, Filter, Kind, Listings, MAX_PAGE_BYTES, Origin, Snapshot, Update, activate,
+    Activation, Compiler, Contract, Error, Filter, Kind, Listings, MAX_PAGE_BYTES, Origin, Snapshot, Update,
+    activate,
     changes::{MAX_VERSIONS, set_count},
     create_draft, has_name, highest_draft, replace_draft, retire,
     rows::Counts,
@@ -81,16 +82,14 @@ impl World {
 
     async fn offer(&self, owner: TenantId, draft: v1::ContractDraft) -> Result<(), Error> {
         self.create(owner, draft.clone()).await?;
-        let which = (draft.name.as_str(), draft.version.as_str());
         let by = PrincipalId::from_bytes([9; 16]);
-        self.0
-            .run_borrowing(|tx| Box::pin(activate(tx, owner, which, None, by, Timestamp(1))))
-            .await
-            .map(drop)
+        let activation =
+            Activation { name: &draft.name, version: &draft.version, digest: None, by, at: Timestamp(1) };
+        self.0.run_borrowing(|tx| Box::pin(activate(tx, owner, activation))).await.map(drop)
     }
 
     async fn retire(&self, name: &'static str) {
-        self.run(|tx| Box::pin(retire(tx, ACME, (name, "1.0.0"), ""))).await.unwrap();
+        self.run(|tx| Box::pin(retire(tx, ACME, name, "1.0.0", ""))).await.unwrap();
     }
 
     async fn replace(&self, draft: v1::ContractDraft) -> Result<bool, Error> {

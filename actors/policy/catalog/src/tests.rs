@@ -9,12 +9,17 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use crate::{
-    Compiled, Compiler, Contract, Deprecation, Effects, Error, Import, Kind, Origin, Snapshot, Status,
-    activate, create_draft, deprecate, get_contract, import_adm, import_mcp, introduce, retire, retire_due,
+    Activation, Compiled, Compiler, Contract, Deprecation, Effects, Error, Import, Kind, Origin, Snapshot,
+    Status, activate, create_draft, deprecate, get_contract, import_adm, import_mcp, introduce, retire,
+    retire_due,
     store_tests::{list, load},
 };
 
 const NOW: Timestamp = Timestamp(1_790_000_000_000);
+
+fn activation(version: &'static str) -> Activation<'static> {
+    Activation { name: "git_log", version, digest: None, by: PrincipalId::from_bytes([9; 16]), at: NOW }
+}
 
 fn draft() -> v1::ContractDraft {
     let parameters = json!({
@@ -501,12 +506,11 @@ impl World {
     }
 
     async fn activate(&self, owner: TenantId, version: &'static str) -> Result<(), Error> {
-        let by = PrincipalId::from_bytes([9; 16]);
-        in_tx!(self.store, [], |tx| activate(tx, owner, ("git_log", version), None, by, NOW).await).map(drop)
+        in_tx!(self.store, [], |tx| activate(tx, owner, activation(version)).await).map(drop)
     }
 
     async fn retire(&self, owner: TenantId, version: &'static str) -> Result<(), Error> {
-        in_tx!(self.store, [], |tx| retire(tx, owner, ("git_log", version), "old").await).map(drop)
+        in_tx!(self.store, [], |tx| retire(tx, owner, "git_log", version, "old").await).map(drop)
     }
 
     /// Returns what a tenant gets for the name without and with each version.
@@ -558,8 +562,7 @@ async fn a_break_needs_a_major_version_and_some_sessions_try_a_new_one_first() {
     let refused = world.activate(tenant(1), "1.1.0").await.expect_err("breaks");
     assert!(refused.to_string().contains("branch must be there"), "{refused}");
 
-    let by = (PrincipalId::from_bytes([9; 16]), NOW);
-    in_tx!(world.store, [], |tx| introduce(tx, tenant(1), ("git_log", "2.0.0"), None, 30, by).await)
+    in_tx!(world.store, [], |tx| introduce(tx, tenant(1), activation("2.0.0"), 30).await)
         .expect("introduced");
     let load = async || load(&world.store, &Snapshot::empty(tenant(1)), &world.compiler).await;
     let snapshot = load().await;
@@ -580,10 +583,11 @@ async fn a_break_needs_a_major_version_and_some_sessions_try_a_new_one_first() {
     };
     let wrong = deprecation("3.0.0");
     let right = deprecation("2.0.0");
-    let which = ("git_log", "1.0.0");
-    let refused = in_tx!(world.store, [wrong], |tx| deprecate(tx, tenant(1), which, &wrong).await);
+    let refused =
+        in_tx!(world.store, [wrong], |tx| deprecate(tx, tenant(1), "git_log", "1.0.0", &wrong).await);
     assert!(matches!(refused, Err(Error::NoSuccessor)));
-    let row = in_tx!(world.store, [right], |tx| deprecate(tx, tenant(1), which, &right).await).expect("said");
+    let row = in_tx!(world.store, [right], |tx| deprecate(tx, tenant(1), "git_log", "1.0.0", &right).await)
+        .expect("said");
     assert_eq!(row.to_wire(tenant(1)).approval_status(), v1::ContractStatus::Deprecated);
     assert_eq!(world.finds(tenant(1)).await, (Some("2.0.0".into()), vec!["1.0.0", "2.0.0"]));
     let snapshot = load().await;
@@ -604,10 +608,8 @@ async fn a_version_means_one_content() {
     let other = Contract::from_draft(&other, BTreeSet::new()).expect("valid");
     let again = in_tx!(world.store, [other], |tx| create_draft(tx, tenant(1), &other, Origin::Mcp).await);
     assert!(matches!(again, Err(Error::VersionTaken { .. })));
-    let by = PrincipalId::from_bytes([9; 16]);
-    let expecting = in_tx!(world.store, [], |tx| {
-        activate(tx, tenant(1), ("git_log", "1.0.0"), Some(&[0; 32]), by, NOW).await
-    });
+    let reviewed = Activation { digest: Some(&[0; 32]), ..activation("1.0.0") };
+    let expecting = in_tx!(world.store, [], |tx| activate(tx, tenant(1), reviewed).await);
     assert!(matches!(expecting, Err(Error::DigestMismatch)));
     let (owner, row) = in_tx!(world.store, [], |tx| get_contract(tx, tenant(1), "git_log", Some("1.0.0"))
         .await)

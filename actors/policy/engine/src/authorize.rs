@@ -58,13 +58,15 @@ fn answer(snapshot: &Snapshot, request: &Request<'_>, decision: DecisionId, lot:
 #[must_use]
 pub fn authorize_both(
     entropy: &Entropy,
-    actor: (&Snapshot, &Request<'_>),
-    origin: (&Snapshot, &Request<'_>),
+    actor_snapshot: &Snapshot,
+    actor: &Request<'_>,
+    origin_snapshot: &Snapshot,
+    origin: &Request<'_>,
 ) -> Decision {
-    let granted = match authorize(origin.0, entropy, origin.1) {
+    let granted = match authorize(origin_snapshot, entropy, origin) {
         Decision::Permit(permit) => permit,
         Decision::Pending(pending) => {
-            return match authorize(actor.0, entropy, actor.1) {
+            return match authorize(actor_snapshot, entropy, actor) {
                 Decision::Permit(_) => Decision::Pending(pending),
                 Decision::Pending(other) => Decision::Pending(pending.and(other)),
                 refusal => refusal,
@@ -72,7 +74,7 @@ pub fn authorize_both(
         }
         refusal => return refusal,
     };
-    match authorize(actor.0, entropy, actor.1) {
+    match authorize(actor_snapshot, entropy, actor) {
         Decision::Permit(permit) => Decision::Permit(permit.and(granted)),
         refusal => refusal,
     }

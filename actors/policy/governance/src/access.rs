@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::{
-    Approval, Approver, Artifact, Entitlement, Error, Sort, Stage, Status, Wish,
+    Approval, Approver, Artifact, Entitlement, Error, NewRequest, Sort, Stage, Status, Wish,
     entitlement::{included, is_same, role_of_tool},
     owners::owners_of,
     requests::{covers, file, put},
@@ -67,7 +67,8 @@ pub async fn request_access(
     tenant: TenantId,
     id: ApprovalId,
     wanted: &AccessRequest,
-    (requester, wish): (PrincipalId, &Wish),
+    requester: PrincipalId,
+    wish: &Wish,
     now: Timestamp,
 ) -> Result<(Approval, AccessRequest), Error> {
     if wish.justification.trim().is_empty() {
@@ -81,9 +82,8 @@ pub async fn request_access(
     }
     let thing = Thing::of(tx, tenant, wanted).await?;
     let demand = thing.demand(tx, tenant, requester).await?;
-    let artifact = &thing.artifact;
-    let content = &thing.content;
-    let approval = file(tx, tenant, id, (artifact, content), demand, (requester, wish), now).await?;
+    let new = NewRequest { id, artifact: &thing.artifact, content: &thing.content, requester, wish };
+    let approval = file(tx, tenant, new, demand, now).await?;
     if approval.id == id {
         tx.put(tenant, &id, wanted).await?;
     }

@@ -101,6 +101,23 @@ pub struct Vote {
     pub at: Timestamp,
 }
 
+/// A decision as an approver submits it.
+#[derive(Clone, Copy, Debug)]
+pub struct NewVote<'a> {
+    /// Whether the approver agrees.
+    pub verdict: Verdict,
+    /// The approver's comments.
+    pub comments: &'a str,
+    /// The conditions that the approver attaches.
+    pub conditions: &'a [String],
+}
+
+impl From<Verdict> for NewVote<'_> {
+    fn from(verdict: Verdict) -> Self {
+        Self { verdict, comments: "", conditions: &[] }
+    }
+}
+
 /// Somebody who decides.
 #[derive(Clone, Debug)]
 pub struct Decider {
@@ -189,13 +206,8 @@ impl Approval {
     /// # Errors
     /// [`Error::Settled`] if there is nothing left to decide, [`Error::OwnRequest`], [`Error::NotApprover`], [`Error::Heard`] if
     /// this person, or the one in whose place it decides, has decided in this stage.
-    pub fn decide(
-        &mut self,
-        now: Timestamp,
-        decider: &Decider,
-        verdict: Verdict,
-        (comments, conditions): (String, Vec<String>),
-    ) -> Result<(), Error> {
+    pub fn decide(&mut self, now: Timestamp, decider: &Decider, vote: NewVote<'_>) -> Result<(), Error> {
+        let verdict = vote.verdict;
         let (stage, since) = match (self.status(now), self.state) {
             (Status::Pending, State::Pending { stage, since }) => (stage, since),
             (status, _) => return Err(Error::Settled(status)),
@@ -209,6 +221,8 @@ impl Approval {
             return Err(Error::OwnRequest);
         }
         let in_place_of = if by == self.requester { None } else { self.seat(stage, since, now, decider)? };
+        let comments = vote.comments.to_owned();
+        let conditions = vote.conditions.to_vec();
         self.votes.push(Vote { stage, by, in_place_of, verdict, comments, conditions, at: now });
         self.state = match verdict {
             Verdict::Reject if by == self.requester => State::Settled(Status::Withdrawn, now),

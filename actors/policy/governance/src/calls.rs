@@ -7,7 +7,7 @@ use aesp_storage::Transaction;
 use serde_json::Value;
 
 use crate::{
-    Approval, Artifact, Error, Status, Wish,
+    Approval, Artifact, Error, NewRequest, Status, Wish,
     rejections::call_key,
     requests::{file, get, last, put},
     workflows::{Demand, demanded},
@@ -64,7 +64,8 @@ pub async fn request_call(
     }
     let demand = all.ok_or_else(|| Error::Invalid("no policy wants the call approved".into()))?;
     let wish = Wish { justification: requirements.join(", "), ..Wish::default() };
-    let mut approval = file(tx, tenant, id, (artifact, content), demand, (*requester, &wish), now).await?;
+    let new = NewRequest { id, artifact, content, requester: *requester, wish: &wish };
+    let mut approval = file(tx, tenant, new, demand, now).await?;
     let keys = tx.tenant_keys(tenant).await?;
     approval.call = Some(call_key(&keys, digest));
     put(tx, tenant, &approval, now).await?;

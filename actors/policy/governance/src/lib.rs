@@ -40,7 +40,7 @@ mod workflow;
 mod workflows;
 
 pub use access::{AccessRequest, access_request, grant_access, request_access};
-pub use approval::{Approval, Decider, Status, Verdict, Vote};
+pub use approval::{Approval, Decider, NewVote, Status, Verdict, Vote};
 pub use artifact::{Artifact, Sort};
 pub use calls::{HeldCall, call_approval, give_back, request_call, take_call};
 pub use delegation::{Delegation, delegate, delegators};
@@ -58,13 +58,13 @@ pub use owners::{Owners, list_owners, set_owners};
 pub use rejections::{Rejection, Rejections};
 pub use reports::{ToolReport, keep_report, report_of};
 pub use requests::{
-    Wish, content, contract, decide, get, history, is_approved, open_requests, request, request_demanded,
-    require, time_to_approve_ms,
+    NewRequest, Wish, content, contract, decide, get, history, is_approved, open_requests, request,
+    request_demanded, require, time_to_approve_ms,
 };
 pub use review::{AccessReview, Counts, Fate, Outcome, Plan, ReviewItem, Unconfirmed};
 pub use reviews::{
-    Alive, Lapsed, begin_review, cancel_review, decide_review, due_reviews, forget_reviews, get_review,
-    lapse_reviews, list_reviews, note_reminded, reminders, review_items,
+    Alive, Lapsed, ReviewDecision, begin_review, cancel_review, decide_review, due_reviews, forget_reviews,
+    get_review, lapse_reviews, list_reviews, note_reminded, reminders, review_items,
 };
 pub use sweep::{Happening, is_due, sweep};
 pub use view::{TenantView, TenantViews, email_address};

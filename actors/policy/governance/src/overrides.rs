@@ -133,7 +133,8 @@ pub async fn review_override(
     tx: &Transaction,
     tenant: TenantId,
     id: OverrideId,
-    (by, findings): (PrincipalId, &str),
+    by: PrincipalId,
+    findings: &str,
     now: Timestamp,
 ) -> Result<Override, Error> {
     let mut found = get_override(tx, tenant, id).await?;

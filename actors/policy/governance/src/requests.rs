@@ -9,7 +9,7 @@ use futures::future::try_join_all;
 use serde_json::Value;
 
 use crate::{
-    Approval, Approver, Artifact, Decider, Error, Sort, Stage, Status, Verdict,
+    Approval, Approver, Artifact, Decider, Error, NewVote, Sort, Stage, Status,
     notices::queue_notice,
     rejections::note_decision,
     report_of,
@@ -129,6 +129,21 @@ pub async fn contract(
     }
 }
 
+/// A request for an approval, before it is stored.
+#[derive(Clone, Copy, Debug)]
+pub struct NewRequest<'a> {
+    /// Its id, unless an open request for the same thing exists.
+    pub id: ApprovalId,
+    /// What is to be approved.
+    pub artifact: &'a Artifact,
+    /// What approvers are shown of it.
+    pub content: &'a Value,
+    /// Who asks.
+    pub requester: PrincipalId,
+    /// The requester's justification and options.
+    pub wish: &'a Wish,
+}
+
 /// Asks for the approval of one thing. The same thing again is the same request, while it is open.
 ///
 /// # Errors
@@ -136,14 +151,12 @@ pub async fn contract(
 pub async fn request(
     tx: &Transaction,
     tenant: TenantId,
-    id: ApprovalId,
-    (artifact, content): (&Artifact, &Value),
-    (requester, wish): (PrincipalId, &Wish),
+    new: NewRequest<'_>,
     now: Timestamp,
 ) -> Result<Approval, Error> {
-    let demand = demanded(tx, tenant, artifact, None).await?;
-    let demand = demand.unwrap_or_else(|| Demand::anybody(artifact.sort, ""));
-    file(tx, tenant, id, (artifact, content), demand, (requester, wish), now).await
+    let demand = demanded(tx, tenant, new.artifact, None).await?;
+    let demand = demand.unwrap_or_else(|| Demand::anybody(new.artifact.sort, ""));
+    file(tx, tenant, new, demand, now).await
 }
 
 /// As [`request`], if workflows demand an approval at all.
@@ -153,24 +166,21 @@ pub async fn request(
 pub async fn request_demanded(
     tx: &Transaction,
     tenant: TenantId,
-    id: ApprovalId,
-    what: (&Artifact, &Value),
-    asked: (PrincipalId, &Wish),
+    new: NewRequest<'_>,
     now: Timestamp,
 ) -> Result<Option<Approval>, Error> {
-    let Some(demand) = demanded(tx, tenant, what.0, None).await? else { return Ok(None) };
-    file(tx, tenant, id, what, demand, asked, now).await.map(Some)
+    let Some(demand) = demanded(tx, tenant, new.artifact, None).await? else { return Ok(None) };
+    file(tx, tenant, new, demand, now).await.map(Some)
 }
 
 pub(crate) async fn file(
     tx: &Transaction,
     tenant: TenantId,
-    id: ApprovalId,
-    (artifact, content): (&Artifact, &Value),
+    new: NewRequest<'_>,
     mut demand: Demand,
-    (requester, wish): (PrincipalId, &Wish),
     now: Timestamp,
 ) -> Result<Approval, Error> {
+    let NewRequest { id, artifact, content, requester, wish } = new;
     wish.check(now)?;
     check_tested(tx, tenant, artifact, &demand).await?;
     if !wish.approvers.is_empty() {
@@ -270,16 +280,17 @@ pub async fn decide(
     tenant: TenantId,
     id: ApprovalId,
     decider: &Decider,
-    (verdict, comments, conditions): (Verdict, &str, &[String]),
+    vote: NewVote<'_>,
     now: Timestamp,
 ) -> Result<Approval, Error> {
+    let NewVote { comments, conditions, .. } = vote;
     let conditions_long = conditions.len() > 20 || conditions.iter().any(|one| one.len() > 1_000);
     if comments.len() > MAX_TEXT_BYTES || conditions_long {
         return Err(Error::Invalid("comments are at most 4096 bytes, conditions 20 texts of 1000".into()));
     }
     let mut approval = get(tx, tenant, id).await?;
     let stage = approval.stage();
-    approval.decide(now, decider, verdict, (comments.to_owned(), conditions.to_vec()))?;
+    approval.decide(now, decider, vote)?;
     put(tx, tenant, &approval, now).await?;
     note_decision(tx, tenant, &approval, now).await?;
     if approval.status(now) == Status::Pending && approval.stage() != stage {

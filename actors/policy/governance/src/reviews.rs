@@ -54,7 +54,8 @@ pub async fn begin_review(
     id: ReviewId,
     plan: &Plan,
     by: PrincipalId,
-    (alive, now): (Alive<'_>, Timestamp),
+    alive: Alive<'_>,
+    now: Timestamp,
 ) -> Result<AccessReview, Error> {
     let open = tx.scan_all::<AccessReview>(tenant, vec![]).await?;
     if open.iter().filter(|one| one.next_step_at().is_some()).count() >= MAX_OPEN {
@@ -95,6 +96,19 @@ async fn begin(
     Ok(review)
 }
 
+/// A reviewer's decision on one access.
+#[derive(Clone, Copy, Debug)]
+pub struct ReviewDecision<'a> {
+    /// The review.
+    pub review: ReviewId,
+    /// The number of the access in the review.
+    pub number: u32,
+    /// Whether the access stays. Otherwise it is revoked.
+    pub confirms: bool,
+    /// Why.
+    pub reason: &'a str,
+}
+
 /// Confirms an access, or takes it back.
 ///
 /// # Errors
@@ -102,11 +116,11 @@ async fn begin(
 pub async fn decide_review(
     tx: &Transaction,
     tenant: TenantId,
-    (id, number): (ReviewId, u32),
     decider: &Decider,
-    (confirms, reason): (bool, &str),
+    decision: ReviewDecision<'_>,
     now: Timestamp,
 ) -> Result<(AccessReview, ReviewItem), Error> {
+    let ReviewDecision { review: id, number, confirms, reason } = decision;
     if reason.trim().is_empty() || reason.len() > MAX_TEXT_BYTES {
         return Err(Error::Invalid("reason has 1 to 1000 bytes: an auditor will ask for it".into()));
     }

@@ -82,7 +82,7 @@ pub(crate) async fn demand(store: &Store, tenant: TenantId, workflow: Workflow) 
 pub(crate) async fn approve(store: &Store, approval: ApprovalId, by: Decider) -> Result<Approval> {
     run(store, move |tx| {
         let by = by.clone();
-        Box::pin(async move { Ok(decide(tx, ACME, approval, &by, (Verdict::Approve, "", &[]), NOW).await?) })
+        Box::pin(async move { Ok(decide(tx, ACME, approval, &by, Verdict::Approve.into(), NOW).await?) })
     })
     .await
 }
@@ -118,8 +118,10 @@ async fn a_contract_goes_into_service_once_everybody_agreed_who_must() {
             Box::pin(async move {
                 let contract = contract("1.0.0");
                 let wish = Wish::default();
-                let what = (&Artifact::contract(&contract), &contract.document());
-                Ok(request_demanded(tx, ACME, id(number), what, (person(1), &wish), NOW).await?)
+                let artifact = &Artifact::contract(&contract);
+                let content = &contract.document();
+                let new = NewRequest { id: id(number), artifact, content, requester: person(1), wish: &wish };
+                Ok(request_demanded(tx, ACME, new, NOW).await?)
             })
         })
     };
@@ -148,8 +150,14 @@ async fn what_others_must_approve_by_now_is_not_approved() {
             Box::pin(async move {
                 let content = json!({});
                 let wish = Wish::default();
-                let asked = (person(1), &wish);
-                Ok(request(tx, ACME, id(number), (&artifact, &content), asked, NOW).await?)
+                let new = NewRequest {
+                    id: id(number),
+                    artifact: &artifact,
+                    content: &content,
+                    requester: person(1),
+                    wish: &wish,
+                };
+                Ok(request(tx, ACME, new, NOW).await?)
             })
         })
     };
@@ -209,7 +217,10 @@ async fn what_is_over_is_swept_out_of_the_open_ones() {
         let artifact = artifact.clone();
         Box::pin(async move {
             let wish = Wish { until: Some(Timestamp(NOW.0 + 10)), ..Wish::default() };
-            Ok(request(tx, ACME, id(1), (&artifact, &json!(1)), (person(1), &wish), NOW).await?)
+            let content = &json!(1);
+            let new =
+                NewRequest { id: id(1), artifact: &artifact, content, requester: person(1), wish: &wish };
+            Ok(request(tx, ACME, new, NOW).await?)
         })
     });
     asked.await.unwrap();

@@ -1,5 +1,6 @@
 use std::{
     collections::HashSet,
+    ops::RangeInclusive,
     sync::{Arc, Mutex, PoisonError},
 };
 
@@ -14,7 +15,7 @@ use tokio_util::sync::CancellationToken;
 use super::{ATTEMPT, REFUSED_MS, between, rest};
 use crate::{crowding::Stay, history::Recorder, steady, workload::SESSION_SECONDS};
 
-const STAYS_MS: (u64, u64) = (200, 800);
+const STAYS_MS: RangeInclusive<u64> = 200..=800;
 /// After so many refusals in a row it is looked for sessions whose answers were lost.
 const REFUSALS: u32 = 6;
 const CLOSES: usize = 3;

@@ -298,7 +298,7 @@ impl access_service_server::AccessService for Access {
                 let wish = wish.clone();
                 Box::pin(async move {
                     let filed =
-                        aesp_governance::request_access(tx, tenant, id, &wanted, (requester, &wish), now)
+                        aesp_governance::request_access(tx, tenant, id, &wanted, requester, &wish, now)
                             .await?;
                     with_status(tx, tenant, filed.0, now).await
                 })

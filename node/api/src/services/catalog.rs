@@ -165,8 +165,7 @@ impl catalog_service_server::CatalogService for Catalog {
             let asked = asked.clone();
             let deprecation = deprecation.clone();
             Box::pin(async move {
-                let which = (asked.name.as_str(), asked.version.as_str());
-                Ok(aesp_catalog::deprecate(tx, owner, which, &deprecation).await?)
+                Ok(aesp_catalog::deprecate(tx, owner, &asked.name, &asked.version, &deprecation).await?)
             })
         });
         Ok(Response::new(stored.await?.to_wire(owner)))
@@ -184,8 +183,7 @@ impl catalog_service_server::CatalogService for Catalog {
             self.base.change(&granted, format!("contract:{}@{}", asked.name, asked.version), move |tx| {
                 let asked = asked.clone();
                 Box::pin(async move {
-                    let which = (asked.name.as_str(), asked.version.as_str());
-                    Ok(aesp_catalog::retire(tx, owner, which, &asked.reason).await?)
+                    Ok(aesp_catalog::retire(tx, owner, &asked.name, &asked.version, &asked.reason).await?)
                 })
             });
         Ok(Response::new(stored.await?.to_wire(owner)))

@@ -114,9 +114,9 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
             move |tx| {
                 let asked = asked.clone();
                 Box::pin(async move {
-                    let by = (by, now, asked.comment.as_str());
+                    let note = aesp_tenant::ChangeNote { by, at: now, comment: &asked.comment };
                     let expected = asked.expected_version;
-                    Ok(aesp_tenant::config_set(tx, tenant, &asked.key, &asked.value, expected, by).await?)
+                    Ok(aesp_tenant::config_set(tx, tenant, &asked.key, &asked.value, expected, note).await?)
                 })
             },
         );
@@ -232,8 +232,8 @@ impl enterprise_configuration_service_server::EnterpriseConfigurationService for
             move |tx| {
                 let asked = asked.clone();
                 Box::pin(async move {
-                    let by = (by, now, "rolled back");
-                    Ok(aesp_tenant::config_rollback(tx, tenant, &asked.key, asked.version, by).await?)
+                    let note = aesp_tenant::ChangeNote { by, at: now, comment: "rolled back" };
+                    Ok(aesp_tenant::config_rollback(tx, tenant, &asked.key, asked.version, note).await?)
                 })
             },
         );

@@ -82,8 +82,12 @@ impl Base {
                 if said.stage.is_some_and(|stage| stage != before.stage()) {
                     return Err(aesp_governance::Error::Heard.into());
                 }
-                let words = (said.verdict, said.comments.as_str(), said.conditions.as_slice());
-                let mut approval = aesp_governance::decide(tx, tenant, id, &decider, words, now).await?;
+                let vote = aesp_governance::NewVote {
+                    verdict: said.verdict,
+                    comments: &said.comments,
+                    conditions: &said.conditions,
+                };
+                let mut approval = aesp_governance::decide(tx, tenant, id, &decider, vote, now).await?;
                 let given = aesp_governance::grant_access(tx, tenant, &mut approval, by, now).await?;
                 if let Some(given) = &given {
                     let who = aesp_identity::find(tx, tenant, &given.principal.to_string()).await?;

@@ -78,7 +78,7 @@ impl directory_service_server::DirectoryService for Directories {
                     let stored = all.into_iter().find(|stored| stored.name == name);
                     settings.ca = stored.and_then(|stored| stored.settings.ca);
                 }
-                let applied = aesp_directory::apply(tx, tenant, &name, &settings, (by, now)).await?;
+                let applied = aesp_directory::apply(tx, tenant, &name, &settings, by, now).await?;
                 described(tx, tenant, applied).await
             })
         });

@@ -100,8 +100,10 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
                 if !asked.artifact_data.is_empty() && asked.artifact_data != draft.digest().as_bytes() {
                     return Err(aesp_catalog::Error::DigestMismatch.into());
                 }
-                let what = (&Artifact::contract(&draft), &draft.document());
-                Ok(aesp_governance::request(tx, tenant, id, what, (requester, &wish), now).await?)
+                let artifact = &Artifact::contract(&draft);
+                let content = &draft.document();
+                let new = aesp_governance::NewRequest { id, artifact, content, requester, wish: &wish };
+                Ok(aesp_governance::request(tx, tenant, new, now).await?)
             })
         });
         Ok(Response::new(filed.await?.to_wire(tenant, now)))

@@ -120,10 +120,14 @@ impl Base {
                 let mut events = Vec::new();
                 for (artifact, content) in wanted(tx).await? {
                     let id = ApprovalId::timed(now, &entropy);
-                    let what = (&artifact, &content);
-                    let asked = (requester, &wish);
-                    let approval =
-                        aesp_governance::request_demanded(tx, tenant, id, what, asked, now).await?;
+                    let new = aesp_governance::NewRequest {
+                        id,
+                        artifact: &artifact,
+                        content: &content,
+                        requester,
+                        wish: &wish,
+                    };
+                    let approval = aesp_governance::request_demanded(tx, tenant, new, now).await?;
                     let Some(approval) = approval.filter(|one| one.status(now) == Status::Pending) else {
                         continue;
                     };

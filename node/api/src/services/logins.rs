@@ -374,8 +374,8 @@ impl Authentication {
         let style = self.base.token_style(represented.as_deref().unwrap_or(caller.principal())).await?;
         // A bound token buys no unbound one.
         let bound = if let Means::Token(claims) = caller.means() { claims.key } else { None };
-        let actor = (caller.principal(), bound.or(caller.source().shown.key()));
-        let issued = self.tokens.issue_delegated(&subject, actor, &style, entropy, now)?;
+        let key = bound.or(caller.source().shown.key());
+        let issued = self.tokens.issue_delegated(&subject, caller.principal(), key, &style, entropy, now)?;
         let resource = format!("principal:{}", subject.principal);
         let mut event = granted.event(EventType::Authentication, Outcome::Success, resource);
         event.on_behalf_of = Some(subject.principal);

@@ -118,7 +118,7 @@ impl Governance {
         let reviewed = self.base.commit(&granted, format!("override:{id}"), move |tx| {
             let findings = findings.clone();
             Box::pin(async move {
-                Ok(aesp_governance::review_override(tx, tenant, id, (by, &findings), now).await?)
+                Ok(aesp_governance::review_override(tx, tenant, id, by, &findings, now).await?)
             })
         });
         Ok(wire(reviewed.await?, tenant, now))

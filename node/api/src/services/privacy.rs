@@ -98,7 +98,7 @@ impl PrivacyService for Privacy {
             Box::pin(async move {
                 let (asked, granted) = &*asked;
                 let (answer, stored) =
-                    aesp_privacy::put_consents(tx, tenant, (&asked.consents, asked.reinstate), now).await?;
+                    aesp_privacy::put_consents(tx, tenant, &asked.consents, asked.reinstate, now).await?;
                 let mut events = granted.changed("consents");
                 events.extend(
                     stored.iter().map(|(subject, consent)| consent_event(granted, *subject, consent)),
@@ -126,7 +126,7 @@ impl PrivacyService for Privacy {
             let asked = Arc::clone(&asked);
             Box::pin(async move {
                 let (asked, granted) = &*asked;
-                aesp_privacy::withdraw(tx, tenant, (subject, &asked.subject), &asked.purpose, now).await?;
+                aesp_privacy::withdraw(tx, tenant, subject, &asked.subject, &asked.purpose, now).await?;
                 let consents = aesp_privacy::consents(tx, tenant, subject, now).await?;
                 let mut events = granted.changed("consents");
                 let changed = consents.iter().filter(|consent| consent.withdrawn_at_ms == now.0);
@@ -190,7 +190,7 @@ impl PrivacyService for Privacy {
             let asked = Arc::clone(&asked);
             Box::pin(async move {
                 let (asked, events, entropy) = &*asked;
-                let opened = aesp_privacy::open_request(tx, tenant, (id, subject), asked, now).await?;
+                let opened = aesp_privacy::open_request(tx, tenant, id, subject, asked, now).await?;
                 // One that is entered late raises its alert at once.
                 Ok::<_, Error>((
                     opened,
@@ -231,7 +231,7 @@ impl PrivacyService for Privacy {
         let found = self.base.read(&granted, "subject requests".into(), move |tx| {
             let page = page.clone();
             Box::pin(async move {
-                aesp_privacy::requests(tx, tenant, None, (&page.cursor, limit(&page)), now).await
+                aesp_privacy::requests(tx, tenant, None, &page.cursor, limit(&page), now).await
             })
         });
         Ok(Response::new(found.await?))
@@ -275,7 +275,7 @@ impl PrivacyService for Privacy {
                 aesp_threat::behaviour::forget(tx, tenant, subject).await?;
                 let closed = aesp_privacy::forget(tx, tenant, subject, now).await?;
                 let statement =
-                    aesp_privacy::certificate(tx, tenant, (subject, &asked.subject), salt, now).await?;
+                    aesp_privacy::certificate(tx, tenant, subject, &asked.subject, salt, now).await?;
                 let fields = vec![
                     ("keys".to_owned(), keys.to_string()),
                     ("closed_requests".to_owned(), closed.join("; ")),

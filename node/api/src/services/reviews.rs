@@ -219,7 +219,7 @@ impl access_review_service_server::AccessReviewService for Reviews {
             let view = view.clone();
             Box::pin(async move {
                 let alive = |who: PrincipalId| view.identity.active(who).is_some();
-                Ok(aesp_governance::begin_review(tx, tenant, id, &plan, by, (&alive, now)).await?)
+                Ok(aesp_governance::begin_review(tx, tenant, id, &plan, by, &alive, now).await?)
             })
         });
         let begun = v1::AccessReview { tenant_id: tenant.to_string(), ..review(&begun.await?) };
@@ -304,8 +304,9 @@ impl access_review_service_server::AccessReviewService for Reviews {
             let decider = decider.clone();
             let reason = reason.clone();
             Box::pin(async move {
-                let said = (confirms, reason.as_str());
-                Ok(aesp_governance::decide_review(tx, tenant, (id, number), &decider, said, now).await?)
+                let decision =
+                    aesp_governance::ReviewDecision { review: id, number, confirms, reason: &reason };
+                Ok(aesp_governance::decide_review(tx, tenant, &decider, decision, now).await?)
             })
         });
         let (_, decided) = decided.await?;

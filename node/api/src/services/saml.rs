@@ -82,8 +82,11 @@ impl saml_service_server::SamlService for Saml {
         let asked = request.into_inner();
         let named = self.named(&asked.tenant_id, &asked.provider).await;
         let (tenant, provider) = named.map_err(|error| self.0.failed(&source, LOGIN, error))?;
-        let brought = (asked.saml_response.as_str(), asked.relay_state.as_str());
-        let taken = self.0.federation.take_response(tenant, &provider, brought).await;
+        let taken = self
+            .0
+            .federation
+            .take_response(tenant, &provider, &asked.saml_response, &asked.relay_state)
+            .await;
         let taken = taken.map_err(|error| self.refused(&source, LOGIN, tenant, error))?;
         Ok(Response::new(match taken {
             Taken::Back(address) => TakeSamlAnswerResponse { address, code: String::new() },

@@ -427,7 +427,9 @@ async fn populate(tx: &Transaction, entropy: &Entropy, now: Timestamp) -> Result
         };
         let contract = Contract::from_draft(&draft, BTreeSet::new())?;
         aesp_catalog::create_draft(tx, TENANT, &contract, ContractOrigin::Administrator).await?;
-        aesp_catalog::activate(tx, TENANT, (tool, "1.0.0"), None, agent.id, now).await?;
+        let activation =
+            aesp_catalog::Activation { name: tool, version: "1.0.0", digest: None, by: agent.id, at: now };
+        aesp_catalog::activate(tx, TENANT, activation).await?;
     }
     Ok(agent)
 }

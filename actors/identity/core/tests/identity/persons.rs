@@ -192,7 +192,7 @@ async fn who_acts_for_another_does_so_as_long_as_both_may() {
     };
     let own = login().await;
     let delegated = tokens
-        .issue_delegated(&own.claims, (&agent, None), &TokenStyle::default(), &world.entropy, world.now())
+        .issue_delegated(&own.claims, &agent, None, &TokenStyle::default(), &world.entropy, world.now())
         .unwrap();
     let claims = tokens.verify(delegated.reveal(), world.now()).unwrap();
     assert_eq!(*claims, *delegated.claims);
@@ -203,12 +203,13 @@ async fn who_acts_for_another_does_so_as_long_as_both_may() {
     assert_eq!(checked(&claims).await.unwrap(), agent.id);
 
     let again =
-        tokens.issue_delegated(&claims, (&agent, None), &TokenStyle::default(), &world.entropy, world.now());
+        tokens.issue_delegated(&claims, &agent, None, &TokenStyle::default(), &world.entropy, world.now());
     assert!(matches!(again, Err(Error::Token(Refusal::Type))), "no chains");
     let (of_other_tenant, _) = world.account(world.globex, "agent").await.unwrap();
     let across = tokens.issue_delegated(
         &own.claims,
-        (&of_other_tenant, None),
+        &of_other_tenant,
+        None,
         &TokenStyle::default(),
         &world.entropy,
         world.now(),
@@ -223,7 +224,7 @@ async fn who_acts_for_another_does_so_as_long_as_both_may() {
 
     let own = login().await;
     let delegated = tokens
-        .issue_delegated(&own.claims, (&agent, None), &TokenStyle::default(), &world.entropy, world.now())
+        .issue_delegated(&own.claims, &agent, None, &TokenStyle::default(), &world.entropy, world.now())
         .unwrap();
     world.revoke_all(&agent).await.unwrap();
     assert!(matches!(checked(&delegated.claims).await, Err(Error::Token(Refusal::Revoked))));

@@ -100,11 +100,12 @@ impl World {
         let settings = Settings::parse(settings, &fs::read_to_string(ldap.ca()).unwrap()).unwrap();
         let name: SourceName = name.parse().unwrap();
         let tenant = self.tenant;
-        let by = (PrincipalId::from_bytes([9; 16]), SystemClock.now());
+        let by = PrincipalId::from_bytes([9; 16]);
+        let now = SystemClock.now();
         let applied = self.run(move |tx| {
             let name = name.clone();
             let settings = settings.clone();
-            Box::pin(async move { aesp_directory::apply(tx, tenant, &name, &settings, by).await })
+            Box::pin(async move { aesp_directory::apply(tx, tenant, &name, &settings, by, now).await })
         });
         applied.await.unwrap();
     }

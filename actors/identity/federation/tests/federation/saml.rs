@@ -84,7 +84,7 @@ impl World {
     }
 
     pub(crate) async fn take(&self, form: &Form) -> Result<Taken, Error> {
-        self.federation.take_response(TENANT, &idp(), (&form.response, &form.relay_state)).await
+        self.federation.take_response(TENANT, &idp(), &form.response, &form.relay_state).await
     }
 
     /// Ends a login with the address that the browser was sent to.

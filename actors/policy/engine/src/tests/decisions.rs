@@ -267,7 +267,7 @@ fn on_behalf_of_needs_both() {
         let mut actor = request(actor, "tool.invoke", tool("git_log", &[], &[]));
         actor.on_behalf_of = Some(principal(origin));
         let origin = request(origin, "tool.invoke", tool("git_log", &[], &[]));
-        authorize_both(&Entropy::from_seed(1), (&snapshot, &actor), (&snapshot, &origin))
+        authorize_both(&Entropy::from_seed(1), &snapshot, &actor, &snapshot, &origin)
     };
     let Decision::Permit(permit) = both(1, 2) else { panic!("denied") };
     assert_eq!((permit.principal(), permit.on_behalf_of()), (principal(1), Some(principal(2))));
@@ -286,7 +286,7 @@ fn what_two_parties_need_approved_is_asked_for_at_once() {
         actor.on_behalf_of = Some(principal(2));
         actor.context.approved = approved;
         origin.context.approved = approved;
-        authorize_both(&Entropy::from_seed(1), (&snapshot, &actor), (&snapshot, &origin))
+        authorize_both(&Entropy::from_seed(1), &snapshot, &actor, &snapshot, &origin)
     };
     let Decision::Pending(pending) = both(1, &[]) else { panic!("not pending") };
     assert_eq!(Vec::from_iter(pending.requirements), ["agents", "people"]);

@@ -22,7 +22,14 @@ async fn owned() -> Store {
         Box::pin(async move {
             let contract = contract("1.0.0");
             aesp_catalog::create_draft(tx, ACME, &contract, From::Administrator).await?;
-            aesp_catalog::activate(tx, ACME, ("tool", "1.0.0"), None, person(9), NOW).await?;
+            let activation = aesp_catalog::Activation {
+                name: "tool",
+                version: "1.0.0",
+                digest: None,
+                by: person(9),
+                at: NOW,
+            };
+            aesp_catalog::activate(tx, ACME, activation).await?;
             Ok(())
         })
     });
@@ -48,7 +55,7 @@ async fn ask(store: &Store, number: u8) -> Result<Approval> {
             let entitlement = Entitlement::Tool("tool".into());
             let wanted = AccessRequest { entitlement, principal: person(1), lasts: Some(DAY), granted: None };
             let wish = Wish { justification: "needed".into(), ..Wish::default() };
-            Ok(request_access(tx, ACME, id(number), &wanted, (person(1), &wish), NOW).await?.0)
+            Ok(request_access(tx, ACME, id(number), &wanted, person(1), &wish, NOW).await?.0)
         })
     })
     .await
@@ -59,8 +66,7 @@ async fn agree(store: &Store, number: u8, by: Decider) -> Result<Option<AccessRe
     run(store, move |tx| {
         let by = by.clone();
         Box::pin(async move {
-            let said = (Verdict::Approve, "", &[][..]);
-            let mut approval = decide(tx, ACME, id(number), &by, said, NOW).await?;
+            let mut approval = decide(tx, ACME, id(number), &by, Verdict::Approve.into(), NOW).await?;
             Ok(grant_access(tx, ACME, &mut approval, by.principal, NOW).await?)
         })
     })
@@ -153,7 +159,7 @@ async fn review(store: &Store, number: u8, role: &str, repeat_days: u32) {
         let plan = plan.clone();
         Box::pin(async move {
             let review = ReviewId::from_bytes([number; 16]);
-            Ok(begin_review(tx, ACME, review, &plan, person(9), (&|_| true, NOW)).await?)
+            Ok(begin_review(tx, ACME, review, &plan, person(9), &|_| true, NOW).await?)
         })
     });
     assert_eq!(begun.await.unwrap().plan.reviewers, [administrators(ACME)].into());
@@ -265,7 +271,7 @@ async fn the_next_stage_is_notified_though_the_first_decides_while_its_notificat
         Box::pin(async move {
             let by = approver(2, &["role:finance"]);
             let later = NOW.plus(Duration::from_secs(1));
-            Ok(decide(tx, ACME, id(1), &by, (Verdict::Approve, "", &[][..]), later).await?)
+            Ok(decide(tx, ACME, id(1), &by, Verdict::Approve.into(), later).await?)
         })
     });
     decided.await.unwrap();

@@ -88,7 +88,7 @@ proptest! {
                 Step::Decide { by, stands_for, verdict } => {
                     let stands_for = stands_for.map(|who| (person(who), roles(who))).into_iter().collect();
                     let decider = Decider { principal: person(by), on_behalf_of: None, holds: roles(by), stands_for };
-                    let decided = approval.decide(Timestamp(now), &decider, verdict, Default::default());
+                    let decided = approval.decide(Timestamp(now), &decider, verdict.into());
                     prop_assert!(decided.is_err() || before.1 == Status::Pending, "decided after the end");
                     prop_assert!(decided.is_ok() || approval == before.0, "a refusal changes nothing");
                 }
@@ -135,7 +135,7 @@ proptest! {
 fn others_may_decide_when_nobody_has() {
     let mut approval = asked(0, vec![stage("a", 1)]);
     let other = Decider { principal: person(6), on_behalf_of: None, holds: roles(6), stands_for: vec![] };
-    let mut decide = |at| approval.decide(Timestamp(at), &other, Verdict::Approve, Default::default());
+    let mut decide = |at| approval.decide(Timestamp(at), &other, Verdict::Approve.into());
     assert!(matches!(decide(ESCALATION_MS - 1), Err(Error::NotApprover)));
     decide(ESCALATION_MS).unwrap();
     assert_eq!(approval.status(Timestamp(ESCALATION_MS)), Status::Approved);
@@ -152,8 +152,7 @@ fn who_acts_for_another_is_no_second_person() {
     };
     let mut approval = asked(1, vec![stage("a", 1)]);
     approval.on_behalf_of = Some(person(3));
-    let mut decide =
-        |decider: &Decider| approval.decide(Timestamp(1), decider, Verdict::Approve, Default::default());
+    let mut decide = |decider: &Decider| approval.decide(Timestamp(1), decider, Verdict::Approve.into());
     for own in [acting(2, 1), acting(2, 3)] {
         assert!(matches!(decide(&own), Err(Error::OwnRequest)));
     }
@@ -171,8 +170,8 @@ fn a_requester_may_withdraw_and_not_agree() {
         holds: roles(1),
         stands_for: vec![(person(2), roles(2))],
     };
-    let agreed = approval.decide(Timestamp(1), &own, Verdict::Approve, Default::default());
+    let agreed = approval.decide(Timestamp(1), &own, Verdict::Approve.into());
     assert!(matches!(agreed, Err(Error::OwnRequest)));
-    approval.decide(Timestamp(1), &own, Verdict::Reject, Default::default()).unwrap();
+    approval.decide(Timestamp(1), &own, Verdict::Reject.into()).unwrap();
     assert_eq!(approval.status(Timestamp(1)), Status::Withdrawn);
 }

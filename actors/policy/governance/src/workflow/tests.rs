@@ -3,7 +3,7 @@ use serde_json::Value;
 
 use super::*;
 use crate::{
-    Wish, request_demanded,
+    NewRequest, Wish, request_demanded,
     tests::{ACME, NOW, contract, demand, id, person, run, store, workflow},
     update_workflow,
 };
@@ -37,8 +37,15 @@ async fn only_those_stages_are_asked_whose_conditions_hold() {
             let artifact = artifact.clone();
             let wish = Wish::default();
             Box::pin(async move {
-                Ok(request_demanded(tx, ACME, id(number), (&artifact, &Value::Null), (person(1), &wish), NOW)
-                    .await?)
+                let content = &Value::Null;
+                let new = NewRequest {
+                    id: id(number),
+                    artifact: &artifact,
+                    content,
+                    requester: person(1),
+                    wish: &wish,
+                };
+                Ok(request_demanded(tx, ACME, new, NOW).await?)
             })
         });
         let stages = asked.await.unwrap().into_iter().flat_map(|approval| approval.stages);

@@ -34,7 +34,7 @@ impl Catalog {
         let by = granted.caller().principal_id();
         let now = self.base.clock.now();
         let resource = format!("contract:{}@{}", wanted.name, wanted.version);
-        let visible = self.analyser.check_activation(owner, (&wanted.name, &wanted.version)).boxed().await;
+        let visible = self.analyser.check_activation(owner, &wanted.name, &wanted.version).boxed().await;
         self.base.checked(granted, &resource, visible).await?;
         let named = wanted.clone();
         let stored = self.base.commit_governed(
@@ -54,15 +54,14 @@ impl Catalog {
             move |tx| {
                 let ContractToActivate { name, version, expected_digest } = wanted.clone();
                 Box::pin(async move {
-                    let expected = (!expected_digest.is_empty()).then_some(expected_digest.as_slice());
-                    let which = (name.as_str(), version.as_str());
+                    let digest = (!expected_digest.is_empty()).then_some(expected_digest.as_slice());
+                    let activation =
+                        aesp_catalog::Activation { name: &name, version: &version, digest, by, at: now };
                     if share_percent > 0 {
                         let percent = u8::try_from(share_percent).unwrap_or(u8::MAX);
-                        return Ok(
-                            aesp_catalog::introduce(tx, owner, which, expected, percent, (by, now)).await?
-                        );
+                        return Ok(aesp_catalog::introduce(tx, owner, activation, percent).await?);
                     }
-                    Ok(aesp_catalog::activate(tx, owner, which, expected, by, now).await?)
+                    Ok(aesp_catalog::activate(tx, owner, activation).await?)
                 })
             },
         );

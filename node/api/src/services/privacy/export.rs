@@ -79,7 +79,7 @@ impl Privacy {
             "requests" => {
                 let found = store
                     .run_borrowing(|tx| {
-                        Box::pin(aesp_privacy::requests(tx, tenant, Some(subject), (rest, REQUESTS), now))
+                        Box::pin(aesp_privacy::requests(tx, tenant, Some(subject), rest, REQUESTS, now))
                     })
                     .await?;
                 page.requests = found.requests;
@@ -92,7 +92,7 @@ impl Privacy {
                 let (session, after) = within()?;
                 let next;
                 let found = store.run(move |tx| {
-                    Box::pin(aesp_privacy::tokens_of(tx, tenant, (session, subject), after.clone()))
+                    Box::pin(aesp_privacy::tokens_of(tx, tenant, session, subject, after.clone()))
                 });
                 (page.values, next) = found.await?;
                 next.map_or(format!("outcomes:{session}:"), |key| {

@@ -54,8 +54,8 @@ async fn main() -> anyhow::Result<()> {
     let store = if on_foundationdb() { Value::Null } else { growth(&sides.all[1], &sides.store).await? };
     let mut rows = Vec::new();
     say("clients   bytes  side                 calls/s  of the peer's (range)   p50 ms  CPU µs a call");
-    for load in LOADS {
-        rows.extend(compare(&sides, load, &arguments).await?);
+    for (clients, bytes) in LOADS {
+        rows.extend(compare(&sides, clients, bytes, &arguments).await?);
     }
     std::fs::create_dir_all(&arguments.out)?;
     let report = serde_json::to_vec_pretty(&json!({ "rows": rows, "store": store }))?;
@@ -87,7 +87,8 @@ async fn growth(side: &Side, store: &Path) -> anyhow::Result<Value> {
 /// Returns each side's medians. A ratio is that of two rates of one round.
 async fn compare(
     sides: &Sides,
-    (clients, bytes): (usize, usize),
+    clients: usize,
+    bytes: usize,
     arguments: &Arguments,
 ) -> anyhow::Result<Vec<Value>> {
     let mut seen = [Vec::new(), Vec::new(), Vec::new()];

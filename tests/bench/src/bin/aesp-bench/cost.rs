@@ -39,8 +39,7 @@ pub(crate) async fn measure(length: Duration, rounds: usize) -> anyhow::Result<V
 
     let args = json!({ "text": "x".repeat(245) });
     let sessions = sessions.try_into().ok().context("there are two tenants")?;
-    let (calls, figures) =
-        load::compare(sessions, &args, (length, rounds), "prices and a hard budget").await?;
+    let (calls, figures) = load::compare(sessions, &args, length, rounds, "prices and a hard budget").await?;
     let listed = costs.list_budgets(ListBudgetsRequest { tenant_id, ..Default::default() }).await?;
     let spent = listed.into_inner().budgets.pop().context("the budget is gone")?.spent_micros;
     let due = i64::try_from(calls * u64::from(PRICE_MICROS))?;

@@ -97,7 +97,8 @@ pub(crate) async fn run_spread(
 pub(crate) async fn compare(
     sessions: [Session; 2],
     args: &Value,
-    (length, rounds): (Duration, usize),
+    length: Duration,
+    rounds: usize,
     what: &str,
 ) -> anyhow::Result<(u64, Value)> {
     const IN_FLIGHT: usize = 64;

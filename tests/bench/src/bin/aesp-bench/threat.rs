@@ -31,7 +31,7 @@ pub(crate) async fn measure(length: Duration, rounds: usize, all_controls: bool)
     .await?;
     let what = if all_controls { "masking, a hard budget and threat detection" } else { "threat detection" };
     let args = json!({ "text": format!("https://docs.example/{}", "x".repeat(224)) });
-    Ok(load::compare([without, with], &args, (length, rounds), what).await?.1)
+    Ok(load::compare([without, with], &args, length, rounds, what).await?.1)
 }
 
 /// The tool is untrusted and acts, so that each call is checked and each result is learned.
