@@ -187,7 +187,21 @@ impl Admitted {
 }
 
 /// A call that was refused, with what its record needs.
-pub(crate) type Refusal = Box<(Admitted, Error)>;
+#[derive(Debug)]
+pub(crate) struct RefusedCall {
+    pub(crate) admitted: Admitted,
+    pub(crate) error: Error,
+}
+
+/// The error of a stage; boxed, because it is large.
+pub(crate) type Refusal = Box<RefusedCall>;
+
+impl Admitted {
+    /// Ends the call with an error.
+    pub(crate) fn refused(self, error: Error) -> Refusal {
+        Box::new(RefusedCall { admitted: self, error })
+    }
+}
 
 /// The one answer for a session that does not exist, has ended, or is another's.
 pub(crate) fn session_invalid() -> Error {

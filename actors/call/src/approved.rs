@@ -49,7 +49,7 @@ impl Calls {
         if permitted.validated.admitted.scanned
             && let Err(error) = Box::pin(self.clear_data(&mut permitted)).await
         {
-            return Err(Box::new((permitted.validated.admitted, error)));
+            return Err(permitted.validated.admitted.refused(error));
         }
         Ok(permitted)
     }
@@ -72,19 +72,19 @@ impl Calls {
     async fn authorised(&self, admitted: Admitted) -> Result<Box<Permitted>, Refusal> {
         let mut validated = self.validated(admitted)?;
         if let Err(error) = validated.check_rejections() {
-            return Err(Box::new((validated.admitted, error)));
+            return Err(validated.admitted.refused(error));
         }
         let contract = validated.contract.contract();
         if validated.admitted.view.costs.is_used() || contract.cost_micros().is_some_and(|price| price > 0) {
             match Box::pin(self.priced(&validated.admitted, contract)).await {
                 Ok(priced) => validated.admitted.priced = Some(priced),
-                Err(error) => return Err(Box::new((validated.admitted, error))),
+                Err(error) => return Err(validated.admitted.refused(error)),
             }
         }
         if validated.needs_inspection(self) {
             match Box::pin(self.inspect(&validated)).await {
                 Ok(inspection) => validated.admitted.inspection = Some(inspection),
-                Err(error) => return Err(Box::new((validated.admitted, error))),
+                Err(error) => return Err(validated.admitted.refused(error)),
             }
         }
         if validated.admitted.view.policy.looks_back() {
@@ -96,16 +96,16 @@ impl Calls {
             Err(refused) => refused,
         };
         let (mut validated, wanted) = match *refused {
-            (validated, Refused::Denied(error)) => return Err(Box::new((validated.admitted, error))),
+            (validated, Refused::Denied(error)) => return Err(validated.admitted.refused(error)),
             (validated, Refused::Pending(wanted)) => (validated, wanted),
         };
         match Box::pin(self.approval(&validated, wanted.demands, Vec::from_iter(wanted.requirements))).await {
             Ok(approved) => validated.approved = Some(approved),
-            Err(error) => return Err(Box::new((validated.admitted, error))),
+            Err(error) => return Err(validated.admitted.refused(error)),
         }
         Box::pin(validated.permit(self)).await.map_err(|refused| {
             let (validated, refused) = *refused;
-            Box::new((validated.admitted, refused.into()))
+            validated.admitted.refused(refused.into())
         })
     }
 
@@ -116,7 +116,7 @@ impl Calls {
         event.details.reason = "an emergency override permits the call".into();
         match self.access().record_emergency(&permitted.permit, event).await {
             Ok(()) => Ok(permitted),
-            Err(error) => Err(Box::new((permitted.validated.admitted, error))),
+            Err(error) => Err(permitted.validated.admitted.refused(error)),
         }
     }
 

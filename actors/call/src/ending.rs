@@ -33,10 +33,19 @@ pub(crate) struct Reply {
     pub(crate) receipt: Option<Receipt>,
     /// The last parts of a stream, which waited for the record.
     pub(crate) last: VecDeque<StreamChunk>,
-    /// If `result` is masked: the result as the tool gave it, and the view that it was masked under.
-    pub(crate) unmasked: Option<Box<(FunctionResult, Arc<View>)>>,
+    /// Set if `result` is masked.
+    pub(crate) unmasked: Option<Box<Unmasked>>,
     /// What the answer was permitted by, for what is read later.
     pub(crate) right: Option<(Arc<View>, Arc<Authorization>)>,
+}
+
+/// The original of a masked result.
+#[derive(Clone, Debug)]
+pub(crate) struct Unmasked {
+    /// The result as the tool gave it.
+    pub(crate) result: FunctionResult,
+    /// The view that it was masked under.
+    pub(crate) view: Arc<View>,
 }
 
 impl Ending {

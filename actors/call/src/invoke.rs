@@ -14,11 +14,11 @@ use futures::future::BoxFuture;
 use crate::{
     Caller, Calls,
     access::event_of,
-    admitted::{Admitted, Refusal},
+    admitted::{Admitted, Refusal, RefusedCall},
     captured, decided,
     disclosure::masking_changed,
     dispatched::Running,
-    ending::{Ending, Reply, is_denial},
+    ending::{Ending, Reply, Unmasked, is_denial},
     measured::Measure,
     metrics::Stage,
     permitted::Permitted,
@@ -159,7 +159,7 @@ impl Calls {
             measure.enter(Stage::Protect);
             admitted = match Box::pin(self.protected(admitted, RunBy::Runtime)).await {
                 Ok(admitted) => admitted,
-                Err(refused) => return Err(Box::pin(self.refuse(&refused.0, refused.1)).await),
+                Err(refused) => return Err(Box::pin(self.refuse(&refused.admitted, refused.error)).await),
             };
         }
         measure.enter(Stage::Authorize);
@@ -173,7 +173,7 @@ impl Calls {
             }
             Err(refused) => refused,
         };
-        let (admitted, error) = *refused;
+        let RefusedCall { admitted, error } = *refused;
         Err(Box::pin(self.refuse(&admitted, error)).await)
     }
 
@@ -293,7 +293,7 @@ impl Calls {
             }
             let who = permitted.disclosure(self);
             let is_masked = !who.view.masks()
-                || reply.unmasked.as_ref().is_some_and(|masked| who.accepts_masking_of(&masked.1));
+                || reply.unmasked.as_ref().is_some_and(|unmasked| who.accepts_masking_of(&unmasked.view));
             if is_masked && !due && recorded == permitted.permit.decision() {
                 let right = (Arc::clone(&permitted.validated.admitted.view), Arc::clone(&permitted.standing));
                 return Ok(Reply { right: Some(right), ..reply });
@@ -324,7 +324,7 @@ impl Calls {
             self.plain_event(permitted, EventType::DataAccess, actions::TOOL_ANSWER, Outcome::Success);
         // The call's own record has these, as far as they may be kept.
         event.details.fields.retain(|(name, _)| name != POLICY_ARGUMENTS && name != ARGUMENTS_CONTENT);
-        let result = reply.unmasked.take().map_or_else(|| reply.result.clone(), |unmasked| unmasked.0);
+        let result = reply.unmasked.take().map_or_else(|| reply.result.clone(), |unmasked| unmasked.result);
         let protection = admitted.protection.as_deref();
         let named = protection.map_or(&[][..], |protection| &protection.data.named);
         let known = protection.map(|protection| protection.known()).unwrap_or_default();
@@ -334,7 +334,7 @@ impl Calls {
         {
             Ok(masked) => {
                 reply.result = masked;
-                reply.unmasked = Some(Box::new((result, Arc::clone(&admitted.view))));
+                reply.unmasked = Some(Box::new(Unmasked { result, view: Arc::clone(&admitted.view) }));
                 Ok(event)
             }
             Err(error) => {

@@ -14,6 +14,7 @@ use aesp_session::{Depth, Outcome, OutcomeRow, OutcomeState, Settled};
 use crate::{
     Caller, Calls,
     access::event_of,
+    admitted::RefusedCall,
     approval::APPROVAL_ID,
     permitted::Permitted,
     price::{Bill, post},
@@ -92,13 +93,13 @@ impl Calls {
         if admitted.scanned {
             admitted = match Box::pin(self.protected(admitted, RunBy::Agent)).await {
                 Ok(admitted) => admitted,
-                Err(refused) => return Err(self.refuse(&refused.0, refused.1).await),
+                Err(refused) => return Err(self.refuse(&refused.admitted, refused.error).await),
             };
         }
         let permitted = match self.permitted(admitted).await {
             Ok(permitted) => permitted,
             Err(refused) => {
-                let (admitted, error) = *refused;
+                let RefusedCall { admitted, error } = *refused;
                 return Err(self.refuse(&admitted, error).await);
             }
         };
@@ -125,7 +126,7 @@ impl Calls {
             // The id was drawn a moment ago.
             Ok(Reserved::Replay(..)) => Err(Error::internal("a generated invocation id was in use")),
             Err(refused) => {
-                let (admitted, error) = *refused;
+                let RefusedCall { admitted, error } = *refused;
                 Err(self.refuse(&admitted, error).await)
             }
         }

@@ -27,7 +27,7 @@ impl Calls {
         }
         match self.protect(&mut admitted, &contract, run_by).await {
             Ok(()) => Ok(admitted),
-            Err(error) => Err(Box::new((admitted, error))),
+            Err(error) => Err(admitted.refused(error)),
         }
     }
 

@@ -20,7 +20,7 @@ use crate::{
     commit::{ALREADY_SETTLED, CallCommit, OpenCall, OutcomeChange, Withdrawal},
     decided,
     dispatched::Running,
-    ending::{Ending, Reply, host_failure},
+    ending::{Ending, Reply, Unmasked, host_failure},
     permitted::Permitted,
     price::Bill,
 };
@@ -244,7 +244,7 @@ impl Running<'_> {
         let unmasked = masked.map(|masked| {
             let masked = FunctionResult { name: result.name.clone(), ..masked };
             let view = Arc::clone(&self.permitted.validated.admitted.view);
-            Box::new((std::mem::replace(&mut result, masked), view))
+            Box::new(Unmasked { result: std::mem::replace(&mut result, masked), view })
         });
         let last = self.streamed.take_last();
         Reply { result, event, replayed: false, receipt, last, unmasked, right: None }

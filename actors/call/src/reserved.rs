@@ -99,7 +99,7 @@ impl Permitted {
     }
 
     pub(crate) fn refused(self: Box<Self>, error: Error) -> Refusal {
-        Box::new((self.validated.admitted, error))
+        self.validated.admitted.refused(error)
     }
 
     /// Decides what an earlier attempt's row means: its answer, another attempt (`None`), or a refusal.

@@ -19,7 +19,8 @@ type Ended = Result<(String, String, Reply), Error>;
 /// A call and its parts, as they are read.
 struct Flow<F> {
     calls: Calls,
-    ids: (String, String),
+    invocation_id: String,
+    correlation_id: String,
     parts: mpsc::Receiver<Part>,
     /// Drives the call; none once it has ended.
     call: Option<Pin<Box<F>>>,
@@ -35,11 +36,20 @@ impl Calls {
         request: InvokeRequest,
     ) -> impl Stream<Item = Result<InvokeStreamResponse, Error>> + Send + use<> {
         let (sender, parts) = mpsc::channel(PARTS);
-        let ids = (request.invocation_id.clone(), request.correlation_id.clone());
+        let invocation_id = request.invocation_id.clone();
+        let correlation_id = request.correlation_id.clone();
         let calls = self.clone();
         let call = async move { calls.start(caller, request, Some(sender)).await };
         let calls = self.clone();
-        let flow = Flow { calls, ids, parts, call: Some(Box::pin(call)), ended: None, over: false };
+        let flow = Flow {
+            calls,
+            invocation_id,
+            correlation_id,
+            parts,
+            call: Some(Box::pin(call)),
+            ended: None,
+            over: false,
+        };
         stream::unfold(flow, |mut flow| async move { flow.next().await.map(|part| (part, flow)) })
     }
 }
@@ -76,7 +86,7 @@ impl<F: Future<Output = Ended>> Flow<F> {
             Err(error) => {
                 self.over = true;
                 self.call = None;
-                Err(error.correlated(&self.ids.1))
+                Err(error.correlated(&self.correlation_id))
             }
         }
     }
@@ -117,8 +127,8 @@ impl<F: Future<Output = Ended>> Flow<F> {
 
     fn response(&self, chunk: StreamChunk) -> InvokeStreamResponse {
         InvokeStreamResponse {
-            invocation_id: self.ids.0.clone(),
-            correlation_id: self.ids.1.clone(),
+            invocation_id: self.invocation_id.clone(),
+            correlation_id: self.correlation_id.clone(),
             chunk_id: chunk.chunk_id,
             payload_json: chunk.payload,
             ..InvokeStreamResponse::default()

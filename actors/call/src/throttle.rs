@@ -8,16 +8,23 @@ use dashmap::DashMap;
 
 const MINUTE: Duration = Duration::from_secs(60);
 
-/// When each throttle's minute began, and its calls since.
+/// The calls since a minute began.
+#[derive(Debug)]
+struct Minute {
+    began: Timestamp,
+    calls: u32,
+}
+
+/// Each throttle's current minute.
 #[derive(Debug, Default)]
-pub(crate) struct Throttles(DashMap<ContainmentId, (Timestamp, u32)>);
+pub(crate) struct Throttles(DashMap<ContainmentId, Minute>);
 
 impl Throttles {
     pub(crate) fn admit(&self, throttle: &Measure, now: Timestamp) -> Result<(), Error> {
-        self.0.retain(|_, (began, _)| now.since(*began) < MINUTE);
-        let mut minute = self.0.entry(throttle.id).or_insert((now, 0));
-        if minute.1 < throttle.calls_per_minute {
-            minute.1 += 1;
+        self.0.retain(|_, minute| now.since(minute.began) < MINUTE);
+        let mut minute = self.0.entry(throttle.id).or_insert(Minute { began: now, calls: 0 });
+        if minute.calls < throttle.calls_per_minute {
+            minute.calls += 1;
             return Ok(());
         }
         let message = format!(
@@ -25,7 +32,7 @@ impl Throttles {
             throttle.calls_per_minute
         );
         Err(Error::new(ErrorCode::RateLimitExceeded, message)
-            .retry_after(minute.0.plus(MINUTE).since(now))
+            .retry_after(minute.began.plus(MINUTE).since(now))
             .remedy(format!("wait, or have an administrator end this: aesp threat undo {}", throttle.id)))
     }
 }

@@ -28,7 +28,7 @@ impl Calls {
             let error =
                 Error::new(ErrorCode::ToolNotFound, "there is no such tool, or it is not offered to you")
                     .remedy("list the tools that you may call: aesp session tools");
-            return Err(Box::new((admitted, error)));
+            return Err(admitted.refused(error));
         };
         admitted.validate_against(contract)
     }

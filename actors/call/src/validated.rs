@@ -56,7 +56,7 @@ impl Admitted {
                     Some(protection) => protection.redact_error(error.into()),
                     None => error.into(),
                 };
-                Err(Box::new((self, error)))
+                Err(self.refused(error))
             }
         }
     }
@@ -81,7 +81,7 @@ impl Calls {
                 validated.before = Some(Before { history, past: Past { seen, act }, turn: Some(turn) });
                 Ok(validated)
             }
-            Err(error) => Err(Box::new((validated.admitted, error.into()))),
+            Err(error) => Err(validated.admitted.refused(error.into())),
         }
     }
 }

@@ -22,11 +22,12 @@ const TAIL_BYTES: usize = 4;
 const STARS_ALONE: std::ops::RangeInclusive<usize> = 4..=14;
 
 /// A token or a hash, also with its brackets escaped or dropped.
-static KEYED: LazyLock<Regex> = LazyLock::new(|| pattern(r"([A-Z][A-Z0-9_]*)([_:])[0-9a-f]{16}(?-u:\b)"));
-static REDACTED: LazyLock<Regex> = LazyLock::new(|| pattern(r"\[([A-Z][A-Z0-9_]*)\]"));
+static KEYED: LazyLock<Regex> =
+    LazyLock::new(|| pattern(r"(?<name>[A-Z][A-Z0-9_]*)(?<separator>[_:])[0-9a-f]{16}(?-u:\b)"));
+static REDACTED: LazyLock<Regex> = LazyLock::new(|| pattern(r"\[(?<name>[A-Z][A-Z0-9_]*)\]"));
 static MARKDOWN_ESCAPE: LazyLock<Regex> = LazyLock::new(|| pattern(r"\\+([_*\[\]])"));
 static TOKEN_IN_ANY_CASE: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r"(?i-u)<([a-z][a-z0-9_]*_)([0-9a-f]{16})>"));
+    LazyLock::new(|| pattern(r"(?i-u)<(?<name>[a-z][a-z0-9_]*_)(?<digits>[0-9a-f]{16})>"));
 static STARS: LazyLock<Regex> = LazyLock::new(|| pattern(r"\*{3,}"));
 
 fn pattern(text: &str) -> Regex {
@@ -74,7 +75,7 @@ pub(crate) fn form_of_partial(mask: &str) -> String {
 fn possible_forms(json: &[u8], detector: &Detector) -> BTreeSet<String> {
     let mut forms = BTreeSet::new();
     for found in REDACTED.captures_iter(json) {
-        let name = String::from_utf8_lossy(&found[1]);
+        let name = String::from_utf8_lossy(&found["name"]);
         if detector.data_type(&name).is_some() {
             forms.insert(format!("[{name}]"));
         }
@@ -96,8 +97,9 @@ fn possible_forms(json: &[u8], detector: &Detector) -> BTreeSet<String> {
 /// Undoes what agents do to a placeholder: Markdown's escapes, and a change of letter case.
 fn as_given(json: &[u8]) -> Vec<u8> {
     let unescaped = MARKDOWN_ESCAPE.replace_all(json, b"$1");
-    let recase =
-        |token: &Captures<'_>| [token[1].to_ascii_uppercase(), token[2].to_ascii_lowercase()].concat();
+    let recase = |token: &Captures<'_>| {
+        [token["name"].to_ascii_uppercase(), token["digits"].to_ascii_lowercase()].concat()
+    };
     TOKEN_IN_ANY_CASE.replace_all(&unescaped, recase).into_owned()
 }
 
@@ -109,10 +111,11 @@ fn passed_on(sent: &[u8], outgoing: &[u8], detector: &Detector) -> Option<Placeh
     }
     KEYED.captures_iter(outgoing).filter(|found| sent.contains(&found[0])).find_map(|found| {
         // An escaped bracket may end in a capital, as `%3C` does.
-        let types =
-            detector.types().filter(|data| data.name != TOKEN && found[1].ends_with(data.name.as_bytes()));
+        let types = detector
+            .types()
+            .filter(|data| data.name != TOKEN && found["name"].ends_with(data.name.as_bytes()));
         let name = &types.max_by_key(|data| data.name.len())?.name;
-        Some(match &found[2] {
+        Some(match &found["separator"] {
             b"_" => Placeholder::Token(name.clone()),
             _ => Placeholder::Mask(format!("[{name}:…]")),
         })

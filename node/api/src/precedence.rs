@@ -27,12 +27,18 @@ const TURN_TIMEOUT: Duration = Duration::from_secs(5);
 /// How many tenants, and how many addresses, are tracked separately.
 const QUEUES: usize = 4_096;
 
+/// The count of calls when it was last read, and until when logins yield because of it.
+#[derive(Debug)]
+struct Seen {
+    calls: u64,
+    yield_until: Instant,
+}
+
 /// Says when a login may begin.
 pub struct Precedence {
     /// Grows with each call. It is counted anyway, so that calls pay nothing for their precedence.
     calls: Box<dyn Fn() -> u64 + Send + Sync>,
-    /// That count when it was last looked at, and until when logins yield because of it.
-    seen: Mutex<(u64, Instant)>,
+    seen: Mutex<Seen>,
     pause: Duration,
     addresses: Queues<(Option<TenantId>, Option<IpAddr>)>,
     tenants: Queues<Option<TenantId>>,
@@ -54,7 +60,7 @@ impl Precedence {
     fn new(calls: impl Fn() -> u64 + Send + Sync + 'static, pause: Duration) -> Self {
         Self {
             calls: Box::new(calls),
-            seen: Mutex::new((0, Instant::now())),
+            seen: Mutex::new(Seen { calls: 0, yield_until: Instant::now() }),
             pause,
             addresses: Cache::new(QUEUES),
             tenants: Cache::new(QUEUES),
@@ -95,10 +101,10 @@ impl Precedence {
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
         let calls = (self.calls)();
         let now = Instant::now();
-        if calls != seen.0 {
-            *seen = (calls, now + QUIET);
+        if calls != seen.calls {
+            *seen = Seen { calls, yield_until: now + QUIET };
         }
-        now < seen.1
+        now < seen.yield_until
     }
 }
 

@@ -26,19 +26,20 @@ impl Follow {
     pub(super) fn start(self, jobs: &Jobs) {
         let seen = self.stamps();
         let follow = Arc::new(self);
-        jobs.start(Schedule::new("peer-tls-reload", INTERVAL), move || {
-            ReloadJob(Arc::clone(&follow), seen.clone())
+        jobs.start(Schedule::new("peer-tls-reload", INTERVAL), move || ReloadJob {
+            follow: Arc::clone(&follow),
+            seen: seen.clone(),
         });
     }
 
-    fn stamps(&self) -> (tls::Stamps, tls::Stamps) {
-        (tls::stamps(&self.tls), vec![tls::stamp(&self.secret)])
+    fn stamps(&self) -> FileStamps {
+        FileStamps { certificates: tls::stamps(&self.tls), secret: vec![tls::stamp(&self.secret)] }
     }
 
-    fn step(&self, seen: &(tls::Stamps, tls::Stamps)) -> (tls::Stamps, tls::Stamps) {
+    fn step(&self, seen: &FileStamps) -> FileStamps {
         // Before the files are read: a change during the read is seen the next time.
         let stamps = self.stamps();
-        if stamps.0 != seen.0 {
+        if stamps.certificates != seen.certificates {
             match tls::peers(&self.tls, &self.clock) {
                 Ok(material) => {
                     self.live.replace(material);
@@ -51,7 +52,7 @@ impl Follow {
                 ),
             }
         }
-        if stamps.1 != seen.1 {
+        if stamps.secret != seen.secret {
             match read_secrets(&self.secret) {
                 Ok(secrets) => {
                     self.gossip.rotate(&secrets);
@@ -68,14 +69,24 @@ impl Follow {
     }
 }
 
-struct ReloadJob(Arc<Follow>, (tls::Stamps, tls::Stamps));
+/// What shows that the files have changed.
+#[derive(Clone)]
+struct FileStamps {
+    certificates: tls::Stamps,
+    secret: tls::Stamps,
+}
+
+struct ReloadJob {
+    follow: Arc<Follow>,
+    seen: FileStamps,
+}
 
 #[async_trait]
 impl Job for ReloadJob {
     async fn run(&mut self) -> Result<(), JobError> {
-        let follow = Arc::clone(&self.0);
-        let seen = self.1.clone();
-        self.1 = tokio::task::spawn_blocking(move || follow.step(&seen)).await?;
+        let follow = Arc::clone(&self.follow);
+        let seen = self.seen.clone();
+        self.seen = tokio::task::spawn_blocking(move || follow.step(&seen)).await?;
         Ok(())
     }
 }

@@ -22,7 +22,8 @@ impl Destinations {
     pub(crate) fn of(contract: &Contract) -> Self {
         let declared = contract.tags().iter().filter_map(|tag| tag.strip_prefix(TAG));
         // JSON may escape slashes; what stands before an @ is not the host, and may be a password.
-        let url = r#"[A-Za-z]:\\?/\\?/(?:[^\s/?\#"\\]*@)?([A-Za-z0-9._-]{1,253}|\[[0-9A-Fa-f:.]{2,45}\])"#;
+        let url =
+            r#"[A-Za-z]:\\?/\\?/(?:[^\s/?\#"\\]*@)?(?<host>[A-Za-z0-9._-]{1,253}|\[[0-9A-Fa-f:.]{2,45}\])"#;
         Self {
             declared: declared.map(str::to_ascii_lowercase).collect(),
             named: BTreeSet::new(),
@@ -41,7 +42,7 @@ impl Destinations {
     pub(crate) fn named_in(&mut self, text: &str, place: &str) -> Vec<Finding> {
         let mut found = Vec::new();
         for url in self.url.captures_iter(text) {
-            let host = spelt(&url[1]);
+            let host = spelt(&url["host"]);
             if !self.is_declared(&host) && self.named.len() < MOST_NAMED && self.named.insert(host.clone()) {
                 let what = format!("names {host}, which the contract does not declare");
                 found.push(finding(Severity::Warning, CHECK, place, &what));

@@ -33,12 +33,17 @@ impl Path<'_> {
     }
 }
 
-/// The offsets after an escape: in the decoded text, and in the encoded one.
-pub(crate) type Shift = (usize, usize);
+/// The offsets after an escape.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Shift {
+    decoded: usize,
+    encoded: usize,
+}
 
 /// Returns the encoded offset of a decoded one.
 pub(crate) fn shifted(shifts: &[Shift], at: usize) -> usize {
-    shifts[..shifts.partition_point(|shift| shift.0 <= at)].last().map_or(at, |shift| shift.1 + at - shift.0)
+    let before = &shifts[..shifts.partition_point(|shift| shift.decoded <= at)];
+    before.last().map_or(at, |shift| shift.encoded + at - shift.decoded)
 }
 
 /// A decoded string or name, or a number.
@@ -275,7 +280,7 @@ impl<'a> Reader<'a> {
             let (character, length) = escape(self.rest()).ok_or_else(|| self.malformed())?;
             let from = self.at + length;
             decoded.text.push(character);
-            decoded.shifts.push((decoded.text.len(), from - start));
+            decoded.shifts.push(Shift { decoded: decoded.text.len(), encoded: from - start });
             self.at = from + plain_length(&self.text.as_bytes()[from..]);
             decoded.text.push_str(&self.text[from..self.at]);
         }

@@ -29,6 +29,14 @@ impl Known {
     }
 }
 
+/// How far the outermost leaf of the last finding was counted.
+#[derive(Clone, Copy, Default)]
+struct Counted {
+    leaf_start: usize,
+    bytes: usize,
+    code_points: usize,
+}
+
 pub(crate) struct Locate<'d> {
     detector: &'d Detector,
     evidence: &'d Evidence<'d>,
@@ -37,8 +45,7 @@ pub(crate) struct Locate<'d> {
     ahead: &'d [(usize, Hit<'d>)],
     leaves: usize,
     last_record: u32,
-    /// The start of the outermost leaf of the last finding, and the bytes and code points that were counted in it.
-    counted: (usize, usize, usize),
+    counted: Counted,
     scratch: Vec<Hit<'d>>,
     pub(crate) findings: Vec<Finding>,
 }
@@ -59,7 +66,7 @@ impl<'d> Locate<'d> {
             ahead: &evidence.hits,
             leaves: 0,
             last_record: 0,
-            counted: (0, 0, 0),
+            counted: Counted::default(),
             scratch: Vec::new(),
             findings: Vec::new(),
         }
@@ -68,9 +75,10 @@ impl<'d> Locate<'d> {
     /// Returns where an offset in a leaf lies in the input, and in code points of the outermost leaf. Offsets must ascend.
     fn place(&mut self, leaf: &Leaf<'_>, at: usize) -> (usize, usize) {
         let (outer, at) = leaf.outermost(at);
-        let (_, bytes, points) = if self.counted.0 == outer.start { self.counted } else { (0, 0, 0) };
-        self.counted = (outer.start, at, points + outer.text[bytes..at].chars().count());
-        (outer.start + shifted(outer.shifts, at), self.counted.2)
+        let before = if self.counted.leaf_start == outer.start { self.counted } else { Counted::default() };
+        let code_points = before.code_points + outer.text[before.bytes..at].chars().count();
+        self.counted = Counted { leaf_start: outer.start, bytes: at, code_points };
+        (outer.start + shifted(outer.shifts, at), code_points)
     }
 
     fn gather(&mut self, leaf: &Leaf<'_>) -> Result<(), Error> {

@@ -55,8 +55,10 @@ struct Part {
     /// Where it begins in the running text.
     offset: usize,
     running: Running,
-    /// The bytes and code points before the end of its last finding.
-    counted: (usize, usize),
+    /// The bytes before the end of its last finding.
+    counted_bytes: usize,
+    /// The code points in those bytes.
+    counted_points: usize,
 }
 
 #[derive(Default)]
@@ -131,7 +133,7 @@ impl StreamScanner {
             let before = text.units.context_bytes();
             let units = text.units.push(&running.text, &tools)?;
             queue.bytes = queue.bytes + text.units.context_bytes() - before;
-            text.parts.push_back(Part { chunk, offset, running, counted: (0, 0) });
+            text.parts.push_back(Part { chunk, offset, running, counted_bytes: 0, counted_points: 0 });
             queue.assign(text, units)?;
         }
         let released = queue.release();
@@ -147,8 +149,9 @@ impl Part {
     /// Returns where an offset of the running text lies in the chunk, and in code points of this part. Offsets must ascend.
     fn place(&mut self, offset: usize) -> (usize, usize) {
         let at = offset.clamp(self.offset, self.end()) - self.offset;
-        self.counted = (at, self.counted.1 + self.running.text[self.counted.0..at].chars().count());
-        (self.running.start + shifted(&self.running.shifts, at), self.counted.1)
+        self.counted_points += self.running.text[self.counted_bytes..at].chars().count();
+        self.counted_bytes = at;
+        (self.running.start + shifted(&self.running.shifts, at), self.counted_points)
     }
 }
 

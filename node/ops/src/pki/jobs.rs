@@ -54,8 +54,9 @@ impl Pki {
             work.fetch().await;
             Ok::<_, Infallible>(())
         });
-        jobs.start(Schedule::new("certificate-report", REPORT), move || {
-            ReportJob(work.clone(), Reported::default())
+        jobs.start(Schedule::new("certificate-report", REPORT), move || ReportJob {
+            work: work.clone(),
+            reported: Reported::default(),
         });
     }
 }
@@ -66,12 +67,15 @@ struct Work {
     wiring: Wiring,
 }
 
-struct ReportJob(Work, Reported);
+struct ReportJob {
+    work: Work,
+    reported: Reported,
+}
 
 #[async_trait]
 impl Job for ReportJob {
     async fn run(&mut self) -> Result<(), JobError> {
-        Ok(self.0.report_certificates(&mut self.1).await?)
+        Ok(self.work.report_certificates(&mut self.reported).await?)
     }
 }
 

@@ -29,6 +29,14 @@ pub struct BlindSpot {
     pub strict: bool,
 }
 
+/// How the rules of one policy read one argument.
+#[derive(Default)]
+struct Reading {
+    types: Needs,
+    is_sole_tool: bool,
+    strict: bool,
+}
+
 impl Snapshot {
     /// Returns whether any policy reads arguments.
     #[must_use]
@@ -39,27 +47,32 @@ impl Snapshot {
     /// Returns what the policies about a tool read and can't see. Looks at no other policies.
     #[must_use]
     pub fn blind_spots(&self, tool: &Resource<'_>, visible: &[Visible]) -> Vec<BlindSpot> {
-        let mut read = BTreeMap::<_, (Needs, bool, bool)>::new();
+        let mut read = BTreeMap::<_, Reading>::new();
         for entry in self.readers(tool) {
             let sole = !entry.one_of_many
                 && entry.scope_resource().is_some_and(|uid| *uid.type_name() == vocabulary().tool);
             for (pointer, types) in entry.reads_for(tool).pointers {
                 let all = read.entry((Arc::clone(&entry.source), pointer)).or_default();
-                *all = (all.0 | types, all.1 || sole, entry.strict);
+                *all = Reading {
+                    types: all.types | types,
+                    is_sole_tool: all.is_sole_tool || sole,
+                    strict: entry.strict,
+                };
             }
         }
-        let spots = read.into_iter().filter_map(|((source, pointer), (types, is_sole_tool, strict))| {
-            let shown_as = shown_as(visible, &pointer);
-            let read_as = CedarType::ALL.into_iter().filter(|one| types.contains(one.need())).collect();
-            (!finds(types, shown_as)).then_some(BlindSpot {
-                source,
-                pointer,
-                read_as,
-                shown_as,
-                is_sole_tool,
-                strict,
-            })
-        });
+        let spots =
+            read.into_iter().filter_map(|((source, pointer), Reading { types, is_sole_tool, strict })| {
+                let shown_as = shown_as(visible, &pointer);
+                let read_as = CedarType::ALL.into_iter().filter(|one| types.contains(one.need())).collect();
+                (!finds(types, shown_as)).then_some(BlindSpot {
+                    source,
+                    pointer,
+                    read_as,
+                    shown_as,
+                    is_sole_tool,
+                    strict,
+                })
+            });
         spots.collect()
     }
 
