@@ -2,6 +2,7 @@
 #![allow(
     missing_docs,
     clippy::all,
+    clippy::too_many_lines,
     unreachable_pub,
     unused_qualifications,
     rust_2018_idioms,

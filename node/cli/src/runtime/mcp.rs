@@ -210,6 +210,7 @@ async fn trace_to(
     let clock = Arc::new(aesp_proto::SystemClock);
     let tracer = Tracer::new("aesp-bridge", instance, 0.0, aesp_proto::Entropy::from_system(), clock);
     let jobs = aesp_supervision::Jobs::standalone(tokio_util::sync::CancellationToken::new()).await?;
-    let collector = (address, ca, aesp_outbound::LateSecret::new(aesp_keys::Secrets::new(Vec::new()), None));
-    Ok((tracer.clone(), Some(Exporter::start(tracer, collector, &jobs, &prometheus::Registry::new())?)))
+    let secret = aesp_outbound::LateSecret::new(aesp_keys::Secrets::new(Vec::new()), None);
+    let exporter = Exporter::start(tracer.clone(), address, ca, secret, &jobs, &prometheus::Registry::new())?;
+    Ok((tracer, Some(exporter)))
 }

@@ -8,7 +8,7 @@ use aesp_counterpart::{Process, program, reserve_port, skip};
 use rcgen::{BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair};
 use tokio::process::Command;
 
-use crate::fixture::{World, config, until};
+use crate::fixture::{Running, World, config, until};
 
 /// aiosmtpd with TLS and a user, which writes each mail into a file of its own.
 const SERVER: &str = r#"
@@ -123,18 +123,21 @@ async fn mailed(scheme: &str) {
         why.starts_with("not sent to gone@example.com, gone2@example.com") && why.contains("550"),
         "{why}"
     );
+    mailed_directly(&running, &folder).await;
+}
 
-    // The same way leads to a single person, and to nobody else.
+/// The same receiver sends to a single person, and to nobody else.
+async fn mailed_directly(running: &Running, folder: &Path) {
     let direct = DirectMessage {
         to: "ada@example.com".into(),
         subject: "for you\r\nBcc: x@example.com".into(),
         text: "only you".into(),
         document: serde_json::Value::Null,
     };
-    let before = fs::read_dir(&folder).unwrap().count();
+    let before = fs::read_dir(folder).unwrap().count();
     running.alerts.write("mail", &direct).await.unwrap();
-    until("the direct message is there", async || fs::read_dir(&folder).unwrap().count() > before).await;
-    let mails = fs::read_dir(&folder).unwrap().map(|entry| entry.unwrap().path());
+    until("the direct message is there", async || fs::read_dir(folder).unwrap().count() > before).await;
+    let mails = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let mails = mails.filter(|path| path.extension().is_some_and(|extension| extension == "mail"));
     let texts: Vec<_> = mails.map(|path| fs::read_to_string(path).unwrap()).collect();
     let own = texts.iter().find(|text| text.contains("only you")).expect("it was sent");

@@ -89,6 +89,7 @@ impl Pipeline {
     }
 
     /// As [`Pipeline::start_at`], with other bounds for the audit writers.
+    #[expect(clippy::too_many_lines, reason = "wires every component of a node, in order")]
     pub(crate) async fn start_with(
         store: Store,
         clock: Arc<dyn Clock>,

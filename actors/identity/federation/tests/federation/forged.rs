@@ -167,8 +167,8 @@ impl Forged {
         all
     }
 
-    /// Returns what each is, why it must be refused, and the response in base64.
-    pub(crate) async fn hostile(&self) -> Vec<(&'static str, &'static str, String)> {
+    /// Returns correctly signed responses that each make one wrong statement, in the form of [`Self::hostile`].
+    async fn with_wrong_statements(&self) -> Vec<(&'static str, &'static str, String)> {
         type Spoil = fn(&mut Says);
         let said: [(&str, &str, Spoil); 11] = [
             ("of another issuer", "issuer", |says| says.issuer = "urn:evil".into()),
@@ -191,6 +191,12 @@ impl Forged {
             spoil(&mut says);
             all.push((what, why, self.signed(&says).await));
         }
+        all
+    }
+
+    /// Returns what each is, why it must be refused, and the response in base64.
+    pub(crate) async fn hostile(&self) -> Vec<(&'static str, &'static str, String)> {
+        let mut all = self.with_wrong_statements().await;
         all.extend(self.against_the_profiles().await);
         let good = self.good();
         let victim = Says { name: "id-of-root".into(), ..good.clone() };

@@ -15,7 +15,7 @@ use crate::{Detector, Hints, fuzzing::masked};
 /// Replaces `{a20}` and the like by random characters, so that the repository has nothing for a secret scanner to find.
 fn drawn(template: &str) -> String {
     let draw = |found: &Captures<'_>| -> String {
-        let alphabet: &[u8] = match found.get(1).map(|letter| letter.as_str()) {
+        let alphabet: &[u8] = match found.name("alphabet").map(|letter| letter.as_str()) {
             Some("a") => b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789",
             Some("l") => b"abcdefghijklmnopqrstuvwxyz0123456789",
             Some("h") => b"0123456789abcdef",
@@ -24,11 +24,11 @@ fn drawn(template: &str) -> String {
             None => return String::new(),
         };
         let random = |at| usize::from(Sha256::digest(format!("{} {at}", &found[0]))[0]);
-        (0..found[2].parse().unwrap())
+        (0..found["length"].parse().unwrap())
             .map(|at: usize| char::from(alphabet[random(at) % alphabet.len()]))
             .collect()
     };
-    Regex::new(r"\{(?:([alhdB])([0-9]+))?\}").unwrap().replace_all(template, draw).into()
+    Regex::new(r"\{(?:(?<alphabet>[alhdB])(?<length>[0-9]+))?\}").unwrap().replace_all(template, draw).into()
 }
 
 fn mask_with(detector: &Detector, json: &str, hints: &Hints<'_>) -> String {
