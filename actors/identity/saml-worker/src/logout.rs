@@ -81,13 +81,13 @@ fn of_query(query: &str, trust: &Trust) -> Result<String, Refusal> {
     let signature = signature.ok_or(Refusal::Unsigned)?;
     let relayed = raw("RelayState")?.map(|state| format!("&RelayState={state}")).unwrap_or_default();
     let text = format!("{kind}={packed}{relayed}&SigAlg={method}");
-    let digest = match &*unescaped(method) {
+    let (algorithm, digest) = match &*unescaped(method) {
         "http://www.w3.org/2001/04/xmldsig-more#rsa-sha256" => (Algorithm::Rs256, MessageDigest::sha256()),
         "http://www.w3.org/2001/04/xmldsig-more#rsa-sha384" => (Algorithm::Rs384, MessageDigest::sha384()),
         "http://www.w3.org/2001/04/xmldsig-more#rsa-sha512" => (Algorithm::Rs512, MessageDigest::sha512()),
         _ => return Err(Refusal::Algorithm),
     };
-    if !trust.algorithms.contains(&digest.0) {
+    if !trust.algorithms.contains(&algorithm) {
         return Err(Refusal::Algorithm);
     }
     let signature = BASE64.decode(unescaped(signature).as_bytes()).map_err(|_| Refusal::Malformed)?;
@@ -96,7 +96,7 @@ fn of_query(query: &str, trust: &Trust) -> Result<String, Refusal> {
         let key = X509::from_der(&der).and_then(|certificate| certificate.public_key()).ok()?;
         // Another kind of key would be asked for another kind of signature.
         key.rsa().ok()?;
-        Verifier::new(digest.1, &key)
+        Verifier::new(digest, &key)
             .and_then(|mut verifier| verifier.verify_oneshot(&signature, text.as_bytes()))
             .ok()
     };

@@ -209,7 +209,7 @@ impl Run<'_> {
         }
         let case = Case { name: "a repeat of usual arguments".into(), ..case.clone() };
         let again = self.call(&case).await;
-        let found = match &again {
+        let (severity, what) = match &again {
             Answer::Result(text) if text == first => return,
             // What it reads may change by itself, as a clock does.
             Answer::Result(_) if effects == Effects::ReadOnly => (Severity::Warning, "gives another result"),
@@ -223,7 +223,7 @@ impl Run<'_> {
             }
             _ => (Severity::Failure, "fails, though the contract says that it comes to the same"),
         };
-        self.report.add(finding(found.0, "effects", &case.name, found.1));
+        self.report.add(finding(severity, "effects", &case.name, what));
     }
 }
 

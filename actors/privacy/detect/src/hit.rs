@@ -79,11 +79,11 @@ pub(crate) fn resolve(text: &str, hits: &mut Vec<Hit<'_>>) {
     hits.sort_by(|a, b| {
         a.start.cmp(&b.start).then(b.end.cmp(&a.end)).then_with(|| rank(b).total_cmp(&rank(a)))
     });
-    let shields: Vec<_> = hits.iter().filter(|hit| hit.is_shield()).map(|hit| (hit.start, hit.end)).collect();
+    let shields: Vec<_> = hits.iter().filter(|hit| hit.is_shield()).map(|hit| hit.start..hit.end).collect();
     let mut kept: Vec<Hit<'_>> = Vec::with_capacity(hits.len());
     for hit in hits.drain(..) {
-        let next_shield = shields.get(shields.partition_point(|shield| shield.1 <= hit.start));
-        if !hit.is_shield() && next_shield.is_some_and(|shield| shield.0 < hit.end) {
+        let next_shield = shields.get(shields.partition_point(|shield| shield.end <= hit.start));
+        if !hit.is_shield() && next_shield.is_some_and(|shield| shield.start < hit.end) {
             continue;
         }
         let Some(last) = kept.last_mut().filter(|last| hit.start < last.end) else {
