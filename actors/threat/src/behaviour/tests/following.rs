@@ -275,21 +275,3 @@ async fn switching_off_deletes_baselines_and_the_past_is_not_read_afterwards() {
         assert_eq!((world.stored().await, world.findings().await), (vec![], vec![]));
     }
 }
-
-#[tokio::test]
-async fn scratch_cost() {
-    let world = World::new().await;
-    let follower = world.follower();
-    let mut a = Duration::ZERO;
-    let mut b = Duration::ZERO;
-    for _ in 0..20 {
-        let events = Vec::from_iter((0..1000).map(|n| world.call(2 + n % 50, BERLIN)));
-        let t = tokio::time::Instant::now();
-        world.append(events).await;
-        a += t.elapsed();
-        let t = tokio::time::Instant::now();
-        world.catch_up(&follower).await;
-        b += t.elapsed();
-    }
-    println!("append {:?} follow {:?}", a / 20000, b / 20000);
-}
