@@ -1,12 +1,14 @@
 //! What of the machine the program of a server may reach, as the kernel enforces it.
 
-use std::{env::consts::ARCH, io, path::PathBuf, thread};
+use std::{collections::BTreeMap, env::consts::ARCH, io, path::PathBuf, thread};
 
 use landlock::{
-    ABI, Access, AccessFs, CompatLevel, Compatible, Ruleset, RulesetAttr, RulesetCreatedAttr, Scope,
+    ABI, Access, AccessFs, CompatLevel, Compatible, Ruleset, RulesetAttr, RulesetCreated, RulesetCreatedAttr, Scope,
     path_beneath_rules,
 };
-use seccompiler::{BpfProgram, SeccompAction, SeccompFilter, TargetArch};
+use seccompiler::{
+    BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter, SeccompRule, TargetArch,
+};
 use tokio::runtime::Handle;
 
 /// What programs need of a system to start at all.
@@ -16,9 +18,10 @@ const SINKS: [&str; 3] = ["/dev/null", "/dev/zero", "/dev/urandom"];
 /// What a kernel must know; what newer ones know besides is asked of them, too.
 const LEAST: ABI = ABI::V2;
 const MOST: ABI = ABI::V6;
-/// What leads to others: sockets, of whatever kind; the queues that open them unseen; and those that another process has.
-const WAYS_OUT: [i64; 4] =
-    [libc::SYS_socket, libc::SYS_io_uring_setup, libc::SYS_pidfd_getfd, libc::SYS_ptrace];
+/// What leads to others beside `socket`: the queues that open sockets unseen, and those that another process has.
+const WAYS_OUT: [i64; 3] = [libc::SYS_io_uring_setup, libc::SYS_pidfd_getfd, libc::SYS_ptrace];
+/// The bits of a socket's type that are no flags.
+const SOCKET_TYPE: u64 = 0xf;
 /// Marks the same calls where a program makes them as x32 does.
 const X32: i64 = 0x4000_0000;
 /// The version of the interface by which capabilities are set.
@@ -62,15 +65,17 @@ impl Confinement {
     fn take_on(&self) -> io::Result<()> {
         leave_privileges()?;
         if self.no_network {
-            leave_network().map_err(|error| {
-                let next = "it takes a kernel with seccomp: run the server in a container without a network";
-                io::Error::other(format!("it can't be kept from the network ({error}); {next}"))
-            })?;
+            seccompiler::apply_filter(&socket_filter(&[])?).map_err(without_seccomp)?;
         }
+        self.ruleset()?.restrict_self().map(drop).map_err(without_landlock)
+    }
+
+    /// Returns the rules for files and other processes, which are not yet in force.
+    pub(crate) fn ruleset(&self) -> io::Result<RulesetCreated> {
         match &self.files {
-            Some(files) => files.take_on(),
+            Some(files) => files.ruleset(),
             // Who writes another process's memory has its network. Any domain of landlock, also one of all files, shuts those outside it.
-            None => Files { read: Vec::new(), write: vec!["/".into()] }.take_on(),
+            None => Files { read: Vec::new(), write: vec!["/".into()] }.ruleset(),
         }
     }
 }
@@ -78,7 +83,7 @@ impl Confinement {
 /// Gives up what root may beyond others: it reads the environment of any process, whatever landlock says. Nothing that is started from here
 /// on gets it back, for whoever is confined gains no privileges.
 #[expect(unsafe_code, reason = "the C library has a number for it, and no function")]
-fn leave_privileges() -> io::Result<()> {
+pub(crate) fn leave_privileges() -> io::Result<()> {
     let mut this_thread = [CAPABILITIES, 0];
     let nothing = [0_u32; 6];
     // SAFETY: both are as long as this version of the interface has them, and the kernel keeps neither.
@@ -86,19 +91,44 @@ fn leave_privileges() -> io::Result<()> {
     if left == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }
 
-/// Gives up all that opens a connection. What is refused fails as if it were not permitted.
-fn leave_network() -> Result<(), seccompiler::Error> {
-    let calls = WAYS_OUT.into_iter().flat_map(|call| [call, call | X32]);
-    let rules = calls.map(|call| (call, Vec::new())).collect();
+/// Returns the filter that allows sockets of these families only. What is refused fails as if it were not permitted.
+pub(crate) fn socket_filter(families: &[i32]) -> io::Result<BpfProgram> {
+    compile_filter(families).map_err(|error| without_seccomp(error.into()))
+}
+
+fn compile_filter(families: &[i32]) -> Result<BpfProgram, seccompiler::BackendError> {
+    let condition = |argument: u8, comparison: SeccompCmpOp, value: i32| {
+        SeccompCondition::new(argument, SeccompCmpArgLen::Dword, comparison, value.unsigned_abs().into())
+    };
+    // A call without rules is always refused.
+    let mut rules = BTreeMap::from(WAYS_OUT.map(|call| (call, Vec::new())));
+    let of_socket = rules.entry(libc::SYS_socket).or_default();
+    if !families.is_empty() {
+        let is_other = families.iter().map(|family| condition(0, SeccompCmpOp::Ne, *family));
+        of_socket.push(SeccompRule::new(is_other.collect::<Result<_, _>>()?)?);
+    }
+    // One of a pair of datagram sockets can send to any Unix socket that has a path.
+    for kind in [libc::SOCK_DGRAM, libc::SOCK_RAW] {
+        let is_of_kind = condition(1, SeccompCmpOp::MaskedEq(SOCKET_TYPE), kind)?;
+        rules.entry(libc::SYS_socketpair).or_default().push(SeccompRule::new(vec![is_of_kind])?);
+    }
+    rules.extend(rules.clone().into_iter().map(|(call, rules)| (call | X32, rules)));
     let denied = SeccompAction::Errno(libc::EACCES.unsigned_abs());
-    let architecture = TargetArch::try_from(ARCH)?;
-    let program =
-        BpfProgram::try_from(SeccompFilter::new(rules, SeccompAction::Allow, denied, architecture)?)?;
-    seccompiler::apply_filter(&program)
+    SeccompFilter::new(rules, SeccompAction::Allow, denied, TargetArch::try_from(ARCH)?)?.try_into()
+}
+
+fn without_seccomp(error: seccompiler::Error) -> io::Error {
+    let next = "it takes a kernel with seccomp: run the server in a container without a network";
+    io::Error::other(format!("it can't be kept from the network ({error}); {next}"))
+}
+
+fn without_landlock(error: landlock::RulesetError) -> io::Error {
+    let next = "it takes Linux 5.19 or newer with landlock: run the server in a container instead";
+    io::Error::new(io::ErrorKind::Unsupported, format!("it can't be kept from other files and processes ({error}); {next}"))
 }
 
 impl Files {
-    fn take_on(&self) -> io::Result<()> {
+    fn ruleset(&self) -> io::Result<RulesetCreated> {
         for path in self.read.iter().chain(&self.write) {
             // What is not there would silently not be allowed.
             path.metadata()
@@ -106,7 +136,7 @@ impl Files {
         }
         let read = AccessFs::from_read(MOST);
         let all = AccessFs::from_all(MOST);
-        let ruleset = Ruleset::default()
+        Ruleset::default()
             .set_compatibility(CompatLevel::HardRequirement)
             .handle_access(AccessFs::from_all(LEAST))
             .map(|ruleset| ruleset.set_compatibility(CompatLevel::BestEffort))
@@ -118,14 +148,7 @@ impl Files {
             .and_then(|ruleset| ruleset.add_rules(path_beneath_rules(SINKS, all)))
             .and_then(|ruleset| ruleset.add_rules(path_beneath_rules(&self.read, read)))
             .and_then(|ruleset| ruleset.add_rules(path_beneath_rules(&self.write, all)))
-            .and_then(|ruleset| ruleset.restrict_self());
-        ruleset.map(drop).map_err(|error| {
-            let next = "it takes Linux 5.19 or newer with landlock: run the server in a container instead";
-            io::Error::new(
-                io::ErrorKind::Unsupported,
-                format!("it can't be kept from other files and processes ({error}); {next}"),
-            )
-        })
+            .map_err(without_landlock)
     }
 }
 
