@@ -1,6 +1,7 @@
 //! The bridge between a stub of the Host and real MCP servers.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
+mod destinations;
 mod instances;
 mod peers;
 #[path = "../../rust/tests/stub/mod.rs"]
