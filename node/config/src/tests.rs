@@ -112,6 +112,22 @@ fn proxies_are_addresses_or_whole_networks() {
 }
 
 #[test]
+fn the_bridge_has_lists_without_a_file() {
+    let config = load_text("[bridge]\nprivate_networks = [\"10.0.0.0/8\"]\n", &[]).unwrap();
+    assert_eq!(config.file_bridge(), None);
+    assert_eq!(config.destinations().check(&"https://10.1.2.3".parse().unwrap()), Ok(()));
+    for (line, key) in [
+        ("private_networks = [\"intranet\"]", "bridge.private_networks"),
+        ("plain_http_hosts = [\"http://wiki\"]", "bridge.plain_http_hosts"),
+        ("runtime_id = \"tools\"", "bridge.file"),
+        ("file = \"servers.toml\"", "bridge.runtime_id"),
+    ] {
+        let refusal = load_text(&format!("[bridge]\n{line}\n"), &[]).unwrap_err();
+        assert!(refusal.contains(key), "{refusal}");
+    }
+}
+
+#[test]
 fn hosts_of_client_metadata_are_named_one_by_one() {
     load_text("mcp.client_metadata_hosts = [\"app.example\", \"[::1]:444\"]", &[]).unwrap();
     for host in ["*.example", "https://app.example", "app.example/a", "app.example:x", ""] {

@@ -5,3 +5,4 @@ mod definitions;
 mod isolation;
 mod life_cycle;
 mod upgrades;
+mod network;
