@@ -198,7 +198,8 @@ pub(super) async fn import(
         ctx.console.note(&note)?;
     }
     let mut answer = v1::ImportResponse { refused: servers.refused.clone(), ..Default::default() };
-    let asked = servers.usable.iter().map(|server| Box::pin(list_tools_json(&server.options.upstream)));
+    let named: Vec<_> = servers.usable.iter().cloned().map(Server::into_named).collect();
+    let asked = named.iter().map(|server| Box::pin(server.list_tools_json()));
     ctx.console.note(&format!("asking the MCP servers ({}) for their tools …", servers.usable.len()))?;
     let lists: Vec<_> = stream::iter(asked).buffered(STARTING).collect().await;
     for (number, (server, list)) in (1..).zip(servers.usable.iter().zip(lists)) {

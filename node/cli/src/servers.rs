@@ -96,10 +96,11 @@ impl Server {
         }
     }
 
-    fn into_named(self) -> NamedServer {
+    pub(crate) fn into_named(self) -> NamedServer {
         let mut named = NamedServer::new(self.name.unwrap_or_default(), self.options);
         named.exclude = self.exclude;
         named.credential = self.credential;
+        named.hosts = self.hosts;
         named
     }
 

@@ -13,8 +13,8 @@ use reqwest::Url;
 use secrecy::{ExposeSecret, SecretString};
 
 use crate::{
-    BridgeOptions, Confinement, Destinations, Files, Late, Limits, McpCommand, McpEndpoint, NamedServer,
-    Selection, Upstream,
+    AllowedHosts, BridgeOptions, Confinement, Destinations, Files, Late, Limits, McpCommand, McpEndpoint,
+    NamedServer, Selection, Upstream,
 };
 
 /// The operator's rules for the servers that the Host assigns. By default they are remote, at public addresses, with their own secrets.
@@ -65,6 +65,7 @@ impl HostServers {
         let mut server = NamedServer::new(&assignment.name, options);
         server.exclude = definition.exclude;
         server.is_assigned = true;
+        server.hosts = self.hosts(definition.program.as_ref())?;
         Ok(server)
     }
 
@@ -92,6 +93,13 @@ impl HostServers {
         self.secrets.get(reference).ok_or_else(|| {
             format!("this bridge has no secret {reference}; start it with --secret {reference}=file:PATH")
         })
+    }
+
+    /// Returns a program's list of hosts. With an empty one it needs no proxy: its confinement allows no socket.
+    fn hosts(&self, program: Option<&v1::ProgramServer>) -> Result<Option<AllowedHosts>, String> {
+        let network = program.and_then(|program| program.network.as_ref());
+        let Some(network) = network.filter(|network| !network.hosts.is_empty()) else { return Ok(None) };
+        Ok(Some(AllowedHosts::parse(&network.hosts)?.within(&self.destinations)))
     }
 
     fn endpoint(&self, remote: &v1::RemoteServer, secrets: &mut Secrets) -> Result<McpEndpoint, String> {

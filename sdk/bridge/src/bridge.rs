@@ -135,7 +135,8 @@ impl Bridge {
         let reports: Vec<_> = servers.iter().map(|server| Report::new(server, None)).collect();
         let mut starting = Vec::new();
         for (server, report) in servers.iter().zip(&reports) {
-            starting.push(Server::introduced(&server.options.upstream, report).instrument(report.span()));
+            let launch = server.launch();
+            starting.push(async move { Server::introduced(&launch, report).await }.instrument(report.span()));
         }
         let started = join_all(starting).await;
         let mut introduced = Vec::new();

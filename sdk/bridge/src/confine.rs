@@ -3,11 +3,12 @@
 use std::{collections::BTreeMap, env::consts::ARCH, io, path::PathBuf, thread};
 
 use landlock::{
-    ABI, Access, AccessFs, CompatLevel, Compatible, Ruleset, RulesetAttr, RulesetCreated, RulesetCreatedAttr, Scope,
-    path_beneath_rules,
+    ABI, Access, AccessFs, CompatLevel, Compatible, Ruleset, RulesetAttr, RulesetCreated, RulesetCreatedAttr,
+    Scope, path_beneath_rules,
 };
 use seccompiler::{
-    BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter, SeccompRule, TargetArch,
+    BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter, SeccompRule,
+    TargetArch,
 };
 use tokio::runtime::Handle;
 
@@ -124,7 +125,10 @@ fn without_seccomp(error: seccompiler::Error) -> io::Error {
 
 fn without_landlock(error: landlock::RulesetError) -> io::Error {
     let next = "it takes Linux 5.19 or newer with landlock: run the server in a container instead";
-    io::Error::new(io::ErrorKind::Unsupported, format!("it can't be kept from other files and processes ({error}); {next}"))
+    io::Error::new(
+        io::ErrorKind::Unsupported,
+        format!("it can't be kept from other files and processes ({error}); {next}"),
+    )
 }
 
 impl Files {

@@ -14,6 +14,7 @@ use crate::{
     client::Client,
     fault::Fault,
     inbox::Inbox,
+    launch::Launch,
     question_router::QuestionRouter,
     report::Report,
     transport::{Transport, http::Http, stdio},
@@ -33,22 +34,23 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
-    pub(crate) async fn open(upstream: &Upstream, report: &Report) -> Result<Self, Error> {
+    pub(crate) async fn open(launch: &Launch, report: &Report) -> Result<Self, Error> {
+        let upstream = &launch.upstream;
         match upstream {
-            Upstream::Command(command) => Box::pin(Self::spawn(command, report)).await,
+            Upstream::Command(command) => Box::pin(Self::spawn(command, launch, report)).await,
             Upstream::Http(endpoint) => timeout(START_LIMIT, Box::pin(Self::dial(endpoint)))
                 .await
                 .map_err(|_| Error::Silent { program: upstream.name().to_owned(), limit: START_LIMIT })?,
         }
     }
 
-    async fn spawn(command: &McpCommand, report: &Report) -> Result<Self, Error> {
+    async fn spawn(command: &McpCommand, launch: &Launch, report: &Report) -> Result<Self, Error> {
         let secrets = command.secrets.read().await?;
         let redactor = Arc::new(command.redactor(&secrets));
         let program = command.name().to_owned();
         let group = command.to_group(&secrets);
         let started = Self::over(command.may_ask, redactor, async |inbox, stop| {
-            stdio::start(command, group, inbox, stop, report.clone())
+            stdio::start(command, launch.hosts.clone(), group, inbox, stop, report.clone())
         });
         let mut connection =
             started.await.map_err(|source| Error::Spawn { program: program.clone(), source })?;

@@ -23,7 +23,9 @@ use self::{
     life::{Instance, State},
     pool::{Id, Limits, Pool, Ticket},
 };
-use crate::{BridgeOptions, Exchange, Upstream, inventory::Relist, report::Report, server::End};
+use crate::{
+    Exchange, NamedServer, Upstream, inventory::Relist, launch::Launch, report::Report, server::End,
+};
 
 /// What the soft limit of open files is raised to. A remote session takes one or two, and a process four.
 const OPEN_FILES: u64 = 65_536;
@@ -37,7 +39,7 @@ pub(crate) struct Instances {
 
 /// What the handle and the instances' tasks share.
 struct Shared {
-    upstream: Upstream,
+    launch: Launch,
     /// The header or variable that gets a caller's credential.
     shown_in: Option<String>,
     exchange: Option<Exchange>,
@@ -66,14 +68,15 @@ impl Drop for Lease {
 
 impl Instances {
     /// Starts nothing: an instance starts with its first call.
-    pub(crate) fn new(options: &BridgeOptions, report: Report) -> Self {
+    pub(crate) fn new(server: &NamedServer, report: Report) -> Self {
+        let options = &server.options;
         let limits = match options.upstream {
             Upstream::Command(_) => Limits::PROCESSES,
             Upstream::Http(_) => Limits::SESSIONS,
         };
         let stop = CancellationToken::new();
         let shared = Shared {
-            upstream: options.upstream.clone(),
+            launch: server.launch(),
             shown_in: options.shown_in.clone(),
             exchange: options.exchange.clone(),
             look_every: options.look_every,
@@ -170,7 +173,7 @@ impl Instances {
         }
         let relist = if has_credential { Relist::Periodically } else { Relist::WhenMissing };
         let has = Box::pin(server.has(shape, self.shared.look_every, relist));
-        let program = self.shared.upstream.name();
+        let program = self.shared.launch.upstream.name();
         match lease.instance.stopping.run_until_cancelled(has).await.flatten() {
             Some(true) => Ok(Some(end)),
             Some(false) => {

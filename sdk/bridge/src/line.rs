@@ -58,7 +58,7 @@ impl Line {
             server: server.name.as_str().into(),
             shared,
             wanted: Arc::default(),
-            instances: Instances::new(&server.options, report.clone()),
+            instances: Instances::new(server, report.clone()),
             report: report.clone(),
             tracer,
             server_names,

@@ -7,11 +7,9 @@ use serde_json::{Value, json, value::RawValue};
 use tokio::time::sleep;
 
 use crate::{
-    Error, Upstream,
+    BridgeOptions, Error, NamedServer, Upstream,
     client::{Client, Request},
     fault::{Fault, METHOD_NOT_FOUND},
-    report::Report,
-    server::Server,
     workload::Workload,
 };
 
@@ -34,9 +32,7 @@ const OTHER_LISTS: Duration = Duration::from_secs(5);
 /// # Errors
 /// Any of [`Error`] but [`Error::UnknownTool`] and [`Error::Runtime`].
 pub async fn list_tools_json(upstream: &Upstream) -> Result<Value, Error> {
-    let (server, list) = Server::introduced(upstream, &Report::default()).await?;
-    server.stop().await;
-    Ok(list)
+    Box::pin(NamedServer::new("", BridgeOptions::new(upstream.clone())).list_tools_json()).await
 }
 
 /// Returns all lists of a server, as [`list_tools_json`] does. Fails only if nothing could be listed, or the connection has closed.

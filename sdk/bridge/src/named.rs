@@ -6,7 +6,9 @@ use aesp_mcp::{Listed, split};
 use aesp_proto::v1;
 use serde_json::Value;
 
-use crate::{BridgeOptions, selection::Offered};
+use crate::{
+    AllowedHosts, BridgeOptions, Error, launch::Launch, report::Report, selection::Offered, server::Server,
+};
 
 /// A server that the bridge reports to the Host and names in its log.
 #[derive(Clone, Debug)]
@@ -19,6 +21,8 @@ pub struct NamedServer {
     pub exclude: Vec<String>,
     /// The caller's credential that its contracts name.
     pub credential: Option<String>,
+    /// The only hosts that a program may reach. It takes the place of its confinement's `no_network`.
+    pub hosts: Option<AllowedHosts>,
     /// Whether the Host defined it, and so knows which of its tools are wanted.
     pub(crate) is_assigned: bool,
 }
@@ -44,7 +48,28 @@ impl NamedServer {
     /// Names a server of the bridge's own.
     #[must_use]
     pub fn new(name: impl Into<String>, options: BridgeOptions) -> Self {
-        Self { name: name.into(), options, exclude: Vec::new(), credential: None, is_assigned: false }
+        Self {
+            name: name.into(),
+            options,
+            exclude: Vec::new(),
+            credential: None,
+            hosts: None,
+            is_assigned: false,
+        }
+    }
+
+    /// Asks the server what it has, as [`list_tools_json`](crate::list_tools_json) does.
+    ///
+    /// # Errors
+    /// As that function.
+    pub async fn list_tools_json(&self) -> Result<Value, Error> {
+        let (server, list) = Server::introduced(&self.launch(), &Report::default()).await?;
+        server.stop().await;
+        Ok(list)
+    }
+
+    pub(crate) fn launch(&self) -> Launch {
+        Launch { upstream: self.options.upstream.clone(), hosts: self.hosts.clone() }
     }
 
     /// Returns the list that the Host gets for this server, given the server's own. That of a file's server has only the wanted entries,
@@ -92,6 +117,8 @@ impl NamedServer {
         self.selects_like(other)
             && self.is_assigned == other.is_assigned
             && self.credential == other.credential
+            && self.hosts.as_ref().map(AllowedHosts::patterns)
+                == other.hosts.as_ref().map(AllowedHosts::patterns)
             && self.options.upstream == other.options.upstream
             && self.options.shown_in == other.options.shown_in
             && self.options.exchange == other.options.exchange

@@ -48,10 +48,15 @@ pub(crate) fn spawn(
         (Err(error), Ok(None)) => {
             let next = "that takes unprivileged user namespaces and seccomp, which container runtimes and AppArmor often forbid: \
                 allow them for the bridge, or set network to true or false";
-            Err(io::Error::new(io::ErrorKind::Unsupported, format!("its list of hosts can't be enforced ({error}); {next}")))
+            Err(io::Error::new(
+                io::ErrorKind::Unsupported,
+                format!("its list of hosts can't be enforced ({error}); {next}"),
+            ))
         }
         (Err(error), _) => Err(error),
-        (Ok(_), _) => Err(io::Error::other("its proxy's socket did not arrive; the bridge may have too many open files")),
+        (Ok(_), _) => Err(io::Error::other(
+            "its proxy's socket did not arrive; the bridge may have too many open files",
+        )),
     }
 }
 
@@ -142,7 +147,10 @@ impl Rights {
 
 /// Calls `transfer` with a message of one byte, which has `rights` if there are any. The message is valid during the call.
 #[expect(unsafe_code, reason = "some C libraries have private padding in it")]
-fn with_message(rights: Option<&mut Rights>, transfer: impl FnOnce(&mut libc::msghdr) -> isize) -> io::Result<()> {
+fn with_message(
+    rights: Option<&mut Rights>,
+    transfer: impl FnOnce(&mut libc::msghdr) -> isize,
+) -> io::Result<()> {
     let mut byte = 0_u8;
     let mut data = libc::iovec { iov_base: (&raw mut byte).cast(), iov_len: 1 };
     // SAFETY: it consists of numbers and pointers, which may be null.

@@ -13,13 +13,14 @@ use serde_json::{Value, json};
 use tokio::{sync::Mutex, time::timeout};
 
 use crate::{
-    Error, Upstream,
+    Error,
     client::{Client, Request},
     connection::{Connection, START_LIMIT},
     convert,
     fault::Fault,
     instances::Lease,
     inventory::{Inventory, Relist},
+    launch::Launch,
     list,
     pass::Outcome,
     question_router::QuestionRouter,
@@ -104,9 +105,9 @@ pub(crate) enum Event {
 
 impl Server {
     /// Starts the server, and asks what it has.
-    pub(crate) async fn introduced(upstream: &Upstream, report: &Report) -> Result<(Self, Value), Error> {
-        let server = Self::start(upstream, report).await?;
-        let program = upstream.name().to_owned();
+    pub(crate) async fn introduced(launch: &Launch, report: &Report) -> Result<(Self, Value), Error> {
+        let server = Self::start(launch, report).await?;
+        let program = launch.upstream.name().to_owned();
         match timeout(START_LIMIT, Box::pin(server.everything())).await {
             Ok(Ok(list)) => Ok((server, list)),
             Ok(Err(fault)) => Err(Error::list(program, &fault, &server.connection.close().await)),
@@ -118,8 +119,8 @@ impl Server {
     }
 
     /// Starts the server, or connects to it, and waits until it has introduced itself.
-    pub(crate) async fn start(upstream: &Upstream, report: &Report) -> Result<Self, Error> {
-        let connection = Connection::open(upstream, report).await?;
+    pub(crate) async fn start(launch: &Launch, report: &Report) -> Result<Self, Error> {
+        let connection = Connection::open(launch, report).await?;
         let client = Arc::clone(&connection.client);
         let asks = client.may_ask != Abilities::default() && !client.is_stateless();
         let router = asks.then(|| connection.router.clone());

@@ -100,7 +100,7 @@ impl Supervisor {
             self.back_off(failures).await;
         }
         loop {
-            match Server::introduced(&self.server.options.upstream, &self.way.report).await {
+            match Server::introduced(&self.server.launch(), &self.way.report).await {
                 Ok((server, list)) => {
                     self.adopt(&server, &list);
                     if let Some(ended) = ended

@@ -90,7 +90,7 @@ impl Starting {
     /// Starts the server, and returns when it gets no further calls and its last one has ended.
     async fn serve(self, shared: &Shared, ticket: Ticket, credential: Option<SecretString>) {
         let Self { instance, mut state } = self;
-        let program = shared.upstream.name();
+        let program = shared.launch.upstream.name();
         match Box::pin(start(shared, credential)).await {
             Ok(Started { server, stale }) => {
                 let end = server.end();
@@ -122,7 +122,7 @@ impl Starting {
 /// Starts a server, with the caller's credential or with the token that this is exchanged for.
 async fn start(shared: &Shared, credential: Option<SecretString>) -> Result<Started, Error> {
     let (Some(name), Some(mut credential)) = (&shared.shown_in, credential) else {
-        return Ok(Started { server: Server::start(&shared.upstream, &shared.report).await?, stale: None });
+        return Ok(Started { server: Server::start(&shared.launch, &shared.report).await?, stale: None });
     };
     let mut stale = None;
     if let Some(exchange) = &shared.exchange {
@@ -130,7 +130,7 @@ async fn start(shared: &Shared, credential: Option<SecretString>) -> Result<Star
         credential = token;
         stale = Some(too_old);
     }
-    let server = Server::start(&shared.upstream.showing(name, &credential), &shared.report).await?;
+    let server = Server::start(&shared.launch.showing(name, &credential), &shared.report).await?;
     Ok(Started { server, stale })
 }
 

@@ -1,24 +1,27 @@
 //! A server as a child process: one message a line.
 
-use std::{io, process::Stdio, sync::Arc, time::Duration};
+use std::{future::pending, io, process::Stdio, sync::Arc, time::Duration};
 
 use aesp_mcp::upstream::Frame;
 use process_wrap::tokio::{ChildWrapper, CommandWrap};
 use tokio::{
     io::{AsyncBufReadExt, AsyncWriteExt, BufReader},
+    net::TcpListener,
     process::{ChildStdin, ChildStdout},
     sync::mpsc,
     task::JoinHandle,
     time::{sleep, timeout},
 };
 use tokio_util::sync::CancellationToken;
-use tracing::{Instrument as _, debug};
+use tracing::{Instrument as _, debug, warn};
 
 use super::Transport;
 use crate::{
-    McpCommand,
+    AllowedHosts, McpCommand,
     descendants::Descendants,
+    fault::printable,
     inbox::{Inbox, MESSAGE_BYTES},
+    namespace,
     report::Report,
     stderr,
 };
@@ -34,6 +37,7 @@ const LINES: usize = 64;
 #[expect(clippy::disallowed_methods, reason = "the tasks end with the process")]
 pub(crate) fn start(
     command: &McpCommand,
+    hosts: Option<AllowedHosts>,
     mut group: CommandWrap,
     inbox: Arc<Inbox>,
     stop: CancellationToken,
@@ -41,7 +45,13 @@ pub(crate) fn start(
 ) -> io::Result<(Transport, JoinHandle<String>)> {
     group.command_mut().stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut descendants = Descendants::of(group.command_mut());
-    let mut child = command.confinement.spawn(|| group.spawn())?;
+    let (mut child, listener) = match &hosts {
+        Some(hosts) => {
+            let (child, listener) = namespace::spawn(group, &command.confinement, hosts)?;
+            (child, Some(listener))
+        }
+        None => (command.confinement.spawn(|| group.spawn())?, None),
+    };
     let program = command.name().to_owned();
     debug!(program, pid = child.id(), "mcp server started");
     if let Some(pid) = child.id() {
@@ -66,6 +76,7 @@ pub(crate) fn start(
             () = read(&mut output, &inbox) => {}
             () = write(input, written) => {}
             () = exited => {}
+            () = proxy(hosts, listener, &inbox, &report) => {}
             () = stop.cancelled() => {}
         }
         let by_itself = !stop.is_cancelled();
@@ -80,6 +91,17 @@ pub(crate) fn start(
         stderr::with_lines(ended, &errors)
     });
     Ok((Transport::Stdio(lines), task))
+}
+
+/// Relays the connections of a child that has a list of hosts, and writes to its log what is refused. Never ends.
+async fn proxy(hosts: Option<AllowedHosts>, listener: Option<TcpListener>, inbox: &Inbox, report: &Report) {
+    let (Some(hosts), Some(listener)) = (hosts, listener) else { return pending().await };
+    let log = |line: &str| {
+        let line = printable(&inbox.redactor.redact(line));
+        report.span().in_scope(|| warn!(line, "mcp server did not get a connection"));
+        report.wrote(format!("aesp: {line}"));
+    };
+    Box::pin(hosts.serve(listener, log)).await;
 }
 
 async fn read(output: &mut BufReader<ChildStdout>, inbox: &Inbox) {

@@ -50,12 +50,17 @@ impl Web {
     }
 }
 
-async fn answer(stream: impl AsyncRead + AsyncWrite + Unpin, [to_get, to_others]: [String; 2]) -> std::io::Result<()> {
+async fn answer(
+    stream: impl AsyncRead + AsyncWrite + Unpin,
+    [to_get, to_others]: [String; 2],
+) -> std::io::Result<()> {
     let mut stream = BufReader::new(stream);
     let mut line = String::new();
     stream.read_line(&mut line).await?;
     let answer = if line.starts_with("GET") { to_get } else { to_others };
-    stream.write_all(format!("HTTP/1.1 {}", answer.replacen("\r\n", "\r\nconnection: close\r\n", 1)).as_bytes()).await?;
+    stream
+        .write_all(format!("HTTP/1.1 {}", answer.replacen("\r\n", "\r\nconnection: close\r\n", 1)).as_bytes())
+        .await?;
     stream.shutdown().await?;
     tokio::io::copy(&mut stream, &mut tokio::io::sink()).await.map(drop)
 }
@@ -76,7 +81,10 @@ async fn a_name_is_checked_by_its_resolved_address() {
     let web = Web::start(None, REACHED, REACHED).await;
     let url = format!("http://localhost:{}/mcp", web.port);
     let refusal = failure(McpEndpoint::within(&url, &Destinations::default()).unwrap()).await;
-    assert!(refusal.contains("is not a public address; start the bridge with --private-network"), "{refusal}");
+    assert!(
+        refusal.contains("is not a public address; start the bridge with --private-network"),
+        "{refusal}"
+    );
     assert_eq!(web.connections(), 0);
     assert!(failure(McpEndpoint::within(&url, &loopback()).unwrap()).await.contains("HTTP 401"));
     assert!(failure(McpEndpoint::new(&url).unwrap()).await.contains("HTTP 401"));
@@ -87,7 +95,8 @@ async fn a_server_does_not_send_the_bridge_elsewhere() {
     let other = Web::start(None, REACHED, REACHED).await;
     let elsewhere = format!("http://127.0.0.1:{}/mcp", other.port);
     let redirect = format!("307 Moved\r\nlocation: {elsewhere}\r\ncontent-length: 0\r\n\r\n");
-    let announcement = format!("200 OK\r\ncontent-type: text/event-stream\r\n\r\nevent: endpoint\ndata: {elsewhere}\n\n");
+    let announcement =
+        format!("200 OK\r\ncontent-type: text/event-stream\r\n\r\nevent: endpoint\ndata: {elsewhere}\n\n");
     let redirecting = Web::start(None, &redirect, &redirect).await;
     let announcing = Web::start(None, &announcement, "405 No\r\ncontent-length: 0\r\n\r\n").await;
     for (web, cause) in [(redirecting, "HTTP 307"), (announcing, "another host")] {
@@ -117,7 +126,11 @@ async fn tls_12_needs_the_setting_that_its_refusal_names() {
     let refusal = failure(McpEndpoint::within(&url, &destinations).unwrap().with_ca_pem(&ca)).await;
     assert!(refusal.ends_with(&format!("--tls12-host {host}")), "{refusal}");
     destinations.tls12_hosts.push(host.parse().unwrap());
-    assert!(failure(McpEndpoint::within(&url, &destinations).unwrap().with_ca_pem(&ca)).await.contains("HTTP 401"));
+    assert!(
+        failure(McpEndpoint::within(&url, &destinations).unwrap().with_ca_pem(&ca))
+            .await
+            .contains("HTTP 401")
+    );
 
     let own = McpEndpoint::new(&url).unwrap().with_ca_pem(&ca);
     assert!(failure(own.clone()).await.contains("set tls12 to true"));

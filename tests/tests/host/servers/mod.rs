@@ -4,5 +4,5 @@ mod commands;
 mod definitions;
 mod isolation;
 mod life_cycle;
-mod upgrades;
 mod network;
+mod upgrades;

@@ -59,7 +59,8 @@ async fn logged(world: &World, server: &str, lines: &[&str]) {
 }
 
 async fn add_fetcher(world: &World, port: &str) {
-    let add = ["server", "add", "fetcher", "--allow-host", "localhost", "--", "python3", "-c", FETCH, port, NOTES];
+    let add =
+        ["server", "add", "fetcher", "--allow-host", "localhost", "--", "python3", "-c", FETCH, port, NOTES];
     json_of(aesp_for(world, &add)).await.unwrap();
 }
 
@@ -81,5 +82,6 @@ async fn a_tenants_list_does_not_open_the_bridges_own_network() {
     let port = web_server().await;
     let _bridge = Process::start(bridge(&world).await, &world.host.folder().join("bridge.log")).unwrap();
     add_fetcher(&world, &port).await;
-    logged(&world, "fetcher", &["localhost is out of reach", "start the bridge with --private-network"]).await;
+    logged(&world, "fetcher", &["localhost is out of reach", "start the bridge with --private-network"])
+        .await;
 }

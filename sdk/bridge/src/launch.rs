@@ -1,0 +1,19 @@
+use aesp_egress::AllowedHosts;
+use secrecy::SecretString;
+
+use crate::Upstream;
+
+/// All that starting one instance of a server takes.
+#[derive(Clone, Debug)]
+pub(crate) struct Launch {
+    pub(crate) upstream: Upstream,
+    /// The only hosts that a program may reach.
+    pub(crate) hosts: Option<AllowedHosts>,
+}
+
+impl Launch {
+    /// See [`Upstream::showing`].
+    pub(crate) fn showing(&self, name: &str, credential: &SecretString) -> Self {
+        Self { upstream: self.upstream.showing(name, credential), ..self.clone() }
+    }
+}
