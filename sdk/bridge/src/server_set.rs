@@ -22,6 +22,9 @@ use crate::{
 
 const SHADOWED: &str = "the bridge's own file has a server of this name, which runs instead of the Host's definition; remove one";
 
+/// The Host's servers rank after all of the file's.
+const FIRST_ASSIGNED_RANK: Rank = 1 << 63;
+
 #[derive(Clone)]
 struct Ranked {
     rank: Rank,
@@ -159,7 +162,7 @@ impl ServerSet {
             let name = assignment.name.clone();
             let mut admitted = None;
             if is_defined(&assignment) {
-                let rank = self.next_rank();
+                let rank = FIRST_ASSIGNED_RANK + self.next_rank();
                 admitted = Some(self.rules.admit(&assignment).await.map(|server| Ranked { rank, server }));
             }
             let slot = self.slots.entry(name.clone()).or_default();

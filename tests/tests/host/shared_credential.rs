@@ -103,16 +103,15 @@ async fn a_contract_that_names_no_credential_is_refused_until_it_is_imported_aga
 }
 
 #[tokio::test]
-async fn a_bridge_that_runs_without_credential_in_refuses_until_it_is_restarted() {
+async fn a_bridge_that_runs_without_credential_in_refuses_until_its_file_has_it() {
     let files = Files::new().await;
     let world = World::new().await.unwrap();
     import(&world, &files.shared, "1.0.0").await;
-    let mut stale = files.start_bridge(&world, &files.shared);
+    let _bridge = files.start_bridge(&world, &files.shared);
     import(&world, &files.personal, "1.1.0").await;
     store_credential(&world).await;
-    all_answer(&world, "add credential_in to the server's entry and restart the bridge").await;
+    all_answer(&world, "add credential_in to the server's entry").await;
 
-    stale.stop().await.unwrap();
-    let _bridge = files.start_bridge(&world, &files.personal);
+    fs::copy(&files.personal, &files.shared).unwrap();
     all_answer(&world, "Bearer of-the-agent").await;
 }

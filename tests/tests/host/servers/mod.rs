@@ -1,5 +1,6 @@
 //! MCP servers as objects of a tenant.
 
+mod bridges;
 mod commands;
 mod definitions;
 mod isolation;

@@ -10,12 +10,18 @@ mod many;
 mod report;
 mod rights;
 mod rival;
+mod servers;
 mod side;
 mod threat;
 
-use std::{path::PathBuf, process::ExitCode, time::Duration};
+use std::{
+    path::{Path, PathBuf},
+    process::ExitCode,
+    time::Duration,
+};
 
 use clap::{Parser, Subcommand};
+use serde::Serialize;
 
 use crate::{many::Protocol, report::Report};
 
@@ -51,6 +57,8 @@ enum Command {
         #[arg(default_values_t = [1_000, 10_000])]
         sizes: Vec<usize>,
     },
+    /// Measure 200 servers and 200 users on one bridge, and write servers.json.
+    Servers,
     /// Measure the RPO, what snapshots cost running calls, and a restore, and write backup.json.
     Backup {
         /// On a FoundationDB server of its own, from the programs in `AESP_TEST_FDB_BIN`; writes backup-fdb.json.
@@ -97,22 +105,22 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
     if let Some(Command::Rights) = arguments.command {
         let rights = rights::measure(10_000 / scale).await?;
         rights.show();
-        std::fs::create_dir_all(&arguments.out)?;
-        return Ok(std::fs::write(arguments.out.join("rights.json"), serde_json::to_vec_pretty(&rights)?)?);
+        return write(&arguments.out, "rights.json", &rights);
+    }
+    if let Some(Command::Servers) = arguments.command {
+        return write(&arguments.out, "servers.json", &Box::pin(servers::measure(200 / scale)).await?);
     }
     if let Some(Command::Catalog { sizes }) = &arguments.command {
         let mut figures = Vec::new();
         for size in sizes {
             figures.push(Box::pin(catalog::measure((size / scale).max(1))).await?);
         }
-        std::fs::create_dir_all(&arguments.out)?;
-        return Ok(std::fs::write(arguments.out.join("catalog.json"), serde_json::to_vec_pretty(&figures)?)?);
+        return write(&arguments.out, "catalog.json", &figures);
     }
     if let Some(Command::Backup { fdb }) = arguments.command {
         let figures = Box::pin(backup::measure(fdb, arguments.quick)).await?;
         let name = if fdb { "backup-fdb.json" } else { "backup.json" };
-        std::fs::create_dir_all(&arguments.out)?;
-        return Ok(std::fs::write(arguments.out.join(name), serde_json::to_vec_pretty(&figures)?)?);
+        return write(&arguments.out, name, &figures);
     }
     let rounds = if arguments.quick { 1 } else { arguments.rounds.max(1) };
     if let Some(command @ (Command::Cost | Command::Threat | Command::Controls)) = &arguments.command {
@@ -121,8 +129,7 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
             Command::Threat => ("threat.json", Box::pin(threat::measure(length, rounds, false)).await?),
             _ => ("controls.json", Box::pin(threat::measure(length, rounds, true)).await?),
         };
-        std::fs::create_dir_all(&arguments.out)?;
-        return Ok(std::fs::write(arguments.out.join(name), serde_json::to_vec_pretty(&figures)?)?);
+        return write(&arguments.out, name, &figures);
     }
     let mut report = Report::default();
     if let Some(Command::InFlight) = arguments.command {
@@ -157,6 +164,11 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
     report.write(&arguments.out)?;
     report.show(&arguments.out);
     Ok(())
+}
+
+fn write(folder: &Path, name: &str, figures: &impl Serialize) -> anyhow::Result<()> {
+    std::fs::create_dir_all(folder)?;
+    Ok(std::fs::write(folder.join(name), serde_json::to_vec_pretty(figures)?)?)
 }
 
 async fn many_calls(report: &mut Report, scale: usize) -> anyhow::Result<()> {
