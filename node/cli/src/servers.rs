@@ -101,6 +101,7 @@ impl Server {
         named.exclude = self.exclude;
         named.credential = self.credential;
         named.hosts = self.hosts;
+        named.private_folder = self.private_folder;
         named
     }
 

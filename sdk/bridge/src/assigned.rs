@@ -65,6 +65,7 @@ impl HostServers {
         let mut server = NamedServer::new(&assignment.name, options);
         server.exclude = definition.exclude;
         server.is_assigned = true;
+        server.private_folder = definition.program.as_ref().is_some_and(|program| program.private_folder);
         server.hosts = self.hosts(definition.program.as_ref())?;
         Ok(server)
     }

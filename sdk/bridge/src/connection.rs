@@ -15,6 +15,7 @@ use crate::{
     fault::Fault,
     inbox::Inbox,
     launch::Launch,
+    private_folder::PrivateFolder,
     question_router::QuestionRouter,
     report::Report,
     transport::{Transport, http::Http, stdio},
@@ -48,12 +49,15 @@ impl Connection {
         let secrets = command.secrets.read().await?;
         let redactor = Arc::new(command.redactor(&secrets));
         let program = command.name().to_owned();
+        let not_started = |source| Error::Spawn { program: program.clone(), source };
+        let folder = launch.private_folder.then(PrivateFolder::create).transpose().map_err(not_started)?;
+        let moved = folder.as_ref().map(|folder| folder.around(command));
+        let command = moved.as_ref().unwrap_or(command);
         let group = command.to_group(&secrets);
         let started = Self::over(command.may_ask, redactor, async |inbox, stop| {
-            stdio::start(command, launch.hosts.clone(), group, inbox, stop, report.clone())
+            stdio::start(command, launch.hosts.clone(), folder, group, inbox, stop, report.clone())
         });
-        let mut connection =
-            started.await.map_err(|source| Error::Spawn { program: program.clone(), source })?;
+        let mut connection = started.await.map_err(not_started)?;
         let client = Arc::clone(&connection.client);
         let greeting = async {
             match client.initialize().await {

@@ -9,6 +9,8 @@ pub(crate) struct Launch {
     pub(crate) upstream: Upstream,
     /// The only hosts that a program may reach.
     pub(crate) hosts: Option<AllowedHosts>,
+    /// Whether each process of a program gets a folder of its own.
+    pub(crate) private_folder: bool,
 }
 
 impl Launch {

@@ -24,6 +24,7 @@ mod named;
 mod names;
 mod namespace;
 mod pass;
+mod private_folder;
 mod question_router;
 mod report;
 mod selection;

@@ -1,7 +1,7 @@
 //! Connects the handlers of a server's tools to its instances.
 
 use std::{
-    collections::HashSet,
+    collections::HashMap,
     sync::{Arc, PoisonError, RwLock},
 };
 
@@ -11,22 +11,28 @@ use tokio::sync::{Notify, watch};
 
 use crate::{NamedServer, instances::Instances, report::Report, server::End};
 
-/// The names of a bridge's servers. Cheap to clone.
+const NO_KEY: &str = "the MCP server keeps its callers apart, but this call names no instance; the tool did not run. An administrator \
+    must upgrade all nodes, and check that the contract has the server's tag";
+
+/// The names of a bridge's servers, each with whether the Host has said that it is isolated. Cheap to clone.
 #[derive(Clone, Default)]
-pub(crate) struct ServerNames(Arc<RwLock<HashSet<String>>>);
+pub(crate) struct ServerNames(Arc<RwLock<HashMap<String, bool>>>);
 
 impl ServerNames {
-    pub(crate) fn set(&self, name: &str, is_present: bool) {
-        let mut names = self.0.write().unwrap_or_else(PoisonError::into_inner);
-        if is_present {
-            names.insert(name.to_owned());
-        } else {
-            names.remove(name);
-        }
+    pub(crate) fn insert(&self, name: &str, is_isolated: bool) {
+        self.0.write().unwrap_or_else(PoisonError::into_inner).insert(name.to_owned(), is_isolated);
+    }
+
+    pub(crate) fn remove(&self, name: &str) {
+        self.0.write().unwrap_or_else(PoisonError::into_inner).remove(name);
     }
 
     fn contains(&self, name: &str) -> bool {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).contains(name)
+        self.0.read().unwrap_or_else(PoisonError::into_inner).contains_key(name)
+    }
+
+    fn is_isolated(&self, name: &str) -> bool {
+        self.0.read().unwrap_or_else(PoisonError::into_inner).get(name) == Some(&true)
     }
 }
 
@@ -67,6 +73,13 @@ impl Line {
 
     /// Refuses a call whose contract belongs to another server of the bridge. Two that run the same program have tools of the same shape.
     pub(crate) fn check_server(&self, context: &CallContext) -> Result<(), ToolFailure> {
+        // A node of an earlier release names neither the server nor an instance.
+        if context.server.is_empty()
+            && context.instance_key.is_none()
+            && self.server_names.is_isolated(&self.server)
+        {
+            return Err(ToolFailure::new(NO_KEY));
+        }
         if context.server == *self.server || !self.server_names.contains(&context.server) {
             return Ok(());
         }

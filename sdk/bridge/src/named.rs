@@ -23,6 +23,8 @@ pub struct NamedServer {
     pub credential: Option<String>,
     /// The only hosts that a program may reach. It takes the place of its confinement's `no_network`.
     pub hosts: Option<AllowedHosts>,
+    /// Whether each process of a program gets an empty folder as `HOME`, `TMPDIR` and default working directory, deleted when it ends.
+    pub private_folder: bool,
     /// Whether the Host defined it, and so knows which of its tools are wanted.
     pub(crate) is_assigned: bool,
 }
@@ -54,6 +56,7 @@ impl NamedServer {
             exclude: Vec::new(),
             credential: None,
             hosts: None,
+            private_folder: false,
             is_assigned: false,
         }
     }
@@ -69,7 +72,11 @@ impl NamedServer {
     }
 
     pub(crate) fn launch(&self) -> Launch {
-        Launch { upstream: self.options.upstream.clone(), hosts: self.hosts.clone() }
+        Launch {
+            upstream: self.options.upstream.clone(),
+            hosts: self.hosts.clone(),
+            private_folder: self.private_folder,
+        }
     }
 
     /// Returns the list that the Host gets for this server, given the server's own. That of a file's server has only the wanted entries,
@@ -117,6 +124,7 @@ impl NamedServer {
         self.selects_like(other)
             && self.is_assigned == other.is_assigned
             && self.credential == other.credential
+            && self.private_folder == other.private_folder
             && self.hosts.as_ref().map(AllowedHosts::patterns)
                 == other.hosts.as_ref().map(AllowedHosts::patterns)
             && self.options.upstream == other.options.upstream

@@ -58,6 +58,13 @@ struct Plan {
 }
 
 impl Slot {
+    fn is_isolated(&self) -> bool {
+        let definition = self.assigned.as_ref().and_then(|assigned| assigned.assignment.definition.as_ref());
+        definition.is_some_and(|definition| {
+            matches!(definition.isolation(), v1::ServerIsolation::User | v1::ServerIsolation::Session)
+        })
+    }
+
     fn plan(&self) -> Plan {
         let of_file = |fault| Plan { servers: self.in_file.clone(), revision: 0, fault };
         let Some(Assigned { assignment, admitted: Some(admitted) }) = &self.assigned else {
@@ -197,7 +204,11 @@ impl ServerSet {
         } else if slot.status.is_none() {
             slot.status = Some(Status::start(name.to_owned(), self.handle.clone()));
         }
-        self.supervisors.server_names.set(name, is_reported);
+        if is_reported {
+            self.supervisors.server_names.insert(name, slot.is_isolated());
+        } else {
+            self.supervisors.server_names.remove(name);
+        }
         self.run(&mut slot, servers, restarts);
         if fault.is_some() && fault != slot.fault {
             warn!(server = name, cause = fault, "the definition of an mcp server can't be used");

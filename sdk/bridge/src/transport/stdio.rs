@@ -22,6 +22,7 @@ use crate::{
     fault::printable,
     inbox::{Inbox, MESSAGE_BYTES},
     namespace,
+    private_folder::PrivateFolder,
     report::Report,
     stderr,
 };
@@ -38,6 +39,7 @@ const LINES: usize = 64;
 pub(crate) fn start(
     command: &McpCommand,
     hosts: Option<AllowedHosts>,
+    folder: Option<PrivateFolder>,
     mut group: CommandWrap,
     inbox: Arc<Inbox>,
     stop: CancellationToken,
@@ -86,6 +88,9 @@ pub(crate) fn start(
             report.incident(format!("one of its processes ended ({ended})"));
         }
         descendants.end().await;
+        if let Some(folder) = folder {
+            folder.delete().await;
+        }
         let errors =
             timeout(Duration::from_secs(1), errors).await.ok().and_then(Result::ok).unwrap_or_default();
         stderr::with_lines(ended, &errors)
