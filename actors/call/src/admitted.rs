@@ -4,7 +4,7 @@ use aesp_audit::{
     Event,
     fields::{AUTHENTICATION, BEHALF_AUTHENTICATION, CREDENTIAL, DEPTH},
 };
-use aesp_catalog::Compiled;
+use aesp_catalog::{Compiled, Role};
 use aesp_cost::{Covered, Quote};
 use aesp_proto::{
     Action, Error, ErrorCode, Timestamp,
@@ -87,6 +87,9 @@ impl Calls {
         }
         let slot = self.tenants().admit_call(&view.tenant, lasts).await?;
         let place = self.room().take()?;
+        if let Some(reader) = contract.filter(|contract| contract.role() == Role::Links) {
+            Box::pin(self.check_link(&view, &owner, reader, &request.arguments)).await?;
+        }
         Ok(Admitted {
             caller,
             request,

@@ -198,6 +198,7 @@ impl Running<'_> {
                 instance: server.and_then(|server| {
                     isolation::instance(&server.name, server.isolation, &admitted.session)
                 }),
+                mcp: self.mcp_dispatch(),
                 ..enclosed
             },
         }

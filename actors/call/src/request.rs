@@ -1,6 +1,7 @@
 use std::time::Duration;
 
 use aesp_catalog::Contract;
+use aesp_mcp::Level;
 use aesp_proto::{DispatchId, Error, SessionId, v1};
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
@@ -8,7 +9,7 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 
 /// The longest URI of a resource, in bytes.
-const URI_MAX: usize = 2_048;
+pub(crate) const URI_MAX: usize = 2_048;
 /// The longest answers to what a tool asked.
 const INPUTS_MAX: usize = 1 << 20;
 /// The longest correlation id, in characters.
@@ -58,6 +59,8 @@ pub struct CallRequest {
     pub(crate) unnamed: bool,
     /// What the caller answers to what the tool asked before; JSON, or nothing.
     pub(crate) inputs: Bytes,
+    /// Present if the caller speaks MCP.
+    pub(crate) mcp: Option<v1::McpOptions>,
 }
 
 impl CallRequest {
@@ -82,6 +85,10 @@ impl CallRequest {
         if request.inputs_json.len() > INPUTS_MAX {
             return Err(Error::invalid("inputs_json is longer than 1 MiB"));
         }
+        let level = request.mcp.as_ref().map_or("", |mcp| &mcp.log_level);
+        if !level.is_empty() && Level::parse(level).is_none() {
+            return Err(Error::invalid("mcp.log_level is a level of RFC 5424 in lower case, such as info"));
+        }
         let arguments =
             if is_uri { serde_json::json!({ "uri": call.name }).to_string().into() } else { call.args_json };
         let on_behalf_of = match request.on_behalf_of_dispatch_id.as_str() {
@@ -104,6 +111,7 @@ impl CallRequest {
             approval_wait: Duration::from_millis(request.approval_wait_ms.into()).min(APPROVAL_WAIT_MAX),
             unnamed: request.unnamed,
             inputs: request.inputs_json.into(),
+            mcp: request.mcp,
         })
     }
 }
@@ -123,11 +131,11 @@ impl CallRequest {
         let Some(digits) = self.tool.strip_prefix(ALIAS_PREFIX) else { return };
         let digest = HEXLOWER.decode(digits.as_bytes()).unwrap_or_default();
         let found = catalog.all().find(|one| one.contract().digest().as_bytes()[..ALIAS_BYTES] == digest[..]);
-        let Some(traits) = found.and_then(|one| one.contract().traits()) else { return };
-        if !traits.uri.is_empty() {
-            self.arguments = serde_json::json!({ "uri": traits.uri }).to_string().into();
-            self.tool.clone_from(&traits.uri);
-        }
+        let Some(contract) = found.map(|one| one.contract()) else { return };
+        let Some(traits) = contract.traits().filter(|traits| !traits.uri.is_empty()) else { return };
+        self.arguments = serde_json::json!({ "uri": traits.uri }).to_string().into();
+        let is_shared = catalog.resources_named(&traits.uri).count() > 1;
+        self.tool = if is_shared { contract.name().to_owned() } else { traits.uri.clone() };
     }
 }
 

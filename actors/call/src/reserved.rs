@@ -142,7 +142,9 @@ impl Permitted {
     /// Returns whether a repeat is answered from the store. Nobody can ask for an unnamed call again, and if it only reads, a node that
     /// repeats it after a failover may run it twice.
     pub(crate) fn keeps_outcome(&self) -> bool {
-        !self.validated.admitted.request.unnamed
+        let request = &self.validated.admitted.request;
+        !request.unnamed
+            || request.mcp.as_ref().is_some_and(|mcp| mcp.task)
             || self.validated.contract.contract().effects() != Effects::ReadOnly
             || self.needs_intent()
     }

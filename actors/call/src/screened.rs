@@ -44,6 +44,12 @@ impl ToolOutput {
         }
     }
 
+    /// As [`in_result`](Self::in_result), in the contract that holds a server's instructions.
+    pub(crate) fn in_instructions(contract: &Contract) -> Option<Self> {
+        Self::of(contract, b"", None)
+            .map(|_| Self { text: contract.description().to_owned(), instructs: true })
+    }
+
     fn of(contract: &Contract, json: &[u8], error: Option<&ToolError>) -> Option<Self> {
         contract.tags().iter().find(|tag| [WITHHOLD_TAG, RECORD_TAG].contains(&tag.as_str()))?;
         let mut text = texts(json);

@@ -1,11 +1,11 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use aesp_catalog::{Compiled, Contract, Kind, MAX_PAGE_BYTES, Traits};
-use aesp_policy::{Context, Deadline, Decision, Inquiries, Remote};
+use aesp_policy::{Context, Deadline, Decision, History, Inquiries, Remote};
 use aesp_privacy::{relax_parameters, relax_result};
 use aesp_proto::{
     Error, ErrorCode, SessionId, actions,
-    v1::{ListToolsResponse, ToolSummary},
+    v1::{ListToolsResponse, ToolDeprecation, ToolSummary},
 };
 use aesp_tenant::RuntimeMode;
 use prost::Message as _;
@@ -130,14 +130,14 @@ impl Calls {
     }
 
     /// Returns a contract as the caller's list shows it, if it can be shown.
-    async fn entry(
+    pub(crate) async fn entry(
         &self,
         granted: &Granted,
         view: &View,
         session: SessionId,
         compiled: &Compiled,
     ) -> Result<Option<ToolSummary>, Error> {
-        let mut entry = summary(compiled);
+        let mut entry = summary(view, compiled);
         // A development tool is there because a Runtime registered it a moment ago.
         entry.available = entry.development
             || self.runtimes().fulfils(view.tenant.id(), session, &entry.name, &entry.version);
@@ -192,21 +192,49 @@ impl Calls {
         {
             return None;
         }
-        let mut changed = Vec::new();
-        for name in after.catalog.changed_since(before.catalog.position())? {
-            for catalog in [&before.catalog, &after.catalog] {
-                if catalog.is_introduced(name) {
-                    return None;
-                }
-                if let Some(found) = catalog.find(name, None)
-                    && !catalog.completes(name)
-                {
-                    changed.push(Arc::clone(found));
-                }
+        let names = after.catalog.changed_since(before.catalog.position())?;
+        let mut entries = Vec::new();
+        for view in [before, after] {
+            let catalog = &view.catalog;
+            if names.iter().any(|name| catalog.is_introduced(name)) {
+                return None;
             }
+            let listed = names.iter().filter(|name| !catalog.completes(name));
+            let changed: Vec<_> = listed.filter_map(|name| catalog.find(name, None)).cloned().collect();
+            let callable =
+                self.callable(after, caller, &self.access().context(caller, None), &changed).ok()?;
+            entries.extend(callable.iter().map(|compiled| summary(view, compiled)));
         }
-        let callable = self.callable(after, caller, &self.access().context(caller, None), &changed).ok()?;
-        Some(callable.iter().map(|compiled| summary(compiled)).collect())
+        Some(entries)
+    }
+
+    /// Returns the first `most` of the contracts that the caller may call in a session without a history.
+    pub(crate) async fn usable(
+        &self,
+        view: &View,
+        caller: &Caller,
+        contracts: &[Arc<Compiled>],
+        most: usize,
+    ) -> Result<Vec<Arc<Compiled>>, Error> {
+        let history = History::default();
+        let inquiries = Inquiries::default();
+        let context = Context {
+            history: Some(&history),
+            remote: Remote::Asked(&inquiries),
+            ..self.access().context(caller, None)
+        };
+        let mut usable = Vec::new();
+        for some in contracts.chunks(TURN.min(most)) {
+            let decide = || self.callable(view, caller, &context, some);
+            self.consult(&view.policy, &inquiries, || drop(decide())).await;
+            usable.extend(decide()?);
+            if usable.len() >= most {
+                break;
+            }
+            tokio::task::coop::consume_budget().await;
+        }
+        usable.truncate(most);
+        Ok(usable)
     }
 
     /// Returns those of the tools that the caller may call.
@@ -255,8 +283,14 @@ fn merge(
     some
 }
 
-fn summary(compiled: &Compiled) -> ToolSummary {
+fn summary(view: &View, compiled: &Compiled) -> ToolSummary {
     let contract = compiled.contract();
+    let version = contract.version().to_string();
+    let deprecation = view.catalog.deprecation(contract.name(), &version).map(|said| ToolDeprecation {
+        retire_at_ms: said.retire_at.unwrap_or_default().0,
+        successor: said.successor.as_ref().map(ToString::to_string).unwrap_or_default(),
+        reason: said.reason.clone(),
+    });
     ToolSummary {
         name: contract.name().to_owned(),
         description: contract.description().to_owned(),
@@ -268,8 +302,8 @@ fn summary(compiled: &Compiled) -> ToolSummary {
         classification: contract.classification().as_str().to_owned(),
         development: contract.is_development(),
         available: false,
-        version: contract.version().to_string(),
+        version,
         traits: contract.traits().map(Traits::to_wire),
-        deprecation: None,
+        deprecation,
     }
 }

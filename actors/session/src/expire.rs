@@ -9,6 +9,7 @@ use crate::{
     end::Ending,
     outcome::purge_outcomes,
     rows::{Due, DueRow, SessionKey, SessionRow, Status},
+    task::purge_tasks,
 };
 
 /// Sessions that end, and outcomes that are removed, in one commit.
@@ -112,7 +113,7 @@ async fn purge_some(
     session: SessionId,
 ) -> Result<bool, Error> {
     fence.check(tx).await?;
-    purge_outcomes(tx, tenant, session, BATCH).await
+    Ok(purge_outcomes(tx, tenant, session, BATCH).await? || purge_tasks(tx, tenant, session, BATCH).await?)
 }
 
 async fn purge_session(tx: &Transaction, fence: Fence, tenant: TenantId, due: Due) -> Result<(), Error> {

@@ -33,6 +33,7 @@ mod rows;
 mod sessions;
 mod state;
 mod sweeper;
+mod task;
 mod tenancy;
 #[cfg(test)]
 mod tests;
@@ -52,3 +53,4 @@ pub use outcome::{
 pub use payload::Payload;
 pub use provenance::Provenance;
 pub use sessions::{Context, Options, Sessions};
+pub use task::{Task, TaskEvent, TaskKey, TaskState};

@@ -1,10 +1,8 @@
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-use crate::{Filter, Id, List, Refusal, Revision, extension, json::Object};
+use crate::{Filter, Id, List, Refusal, Revision, extension, json::Object, lists::FRESH_MS};
 
-/// For how long a client need not ask again what the Host is.
-const FRESH_MS: u64 = 3_600_000;
 const INSTRUCTIONS: &str = "Every call is checked against the tool's contract and the organisation's policies, and recorded. A refusal says what to do next. \
      To ask again safely after a lost answer, send the same _meta[\"aesp/idempotencyKey\"].";
 
@@ -34,7 +32,12 @@ pub fn answer(revision: Revision, id: &Id, result: &impl Serialize) -> Vec<u8> {
 /// Returns the body of an answer that asks something, in the newest revision.
 #[must_use]
 pub fn asking(id: &Id, question: &Value) -> Vec<u8> {
-    let result = Complete { kind: Some("input_required"), result: question };
+    of_kind("input_required", id, question)
+}
+
+/// Returns the body of an answer with this `resultType`.
+pub(crate) fn of_kind(kind: &'static str, id: &Id, result: &impl Serialize) -> Vec<u8> {
+    let result = Complete { kind: Some(kind), result };
     serde_json::to_vec(&Response { jsonrpc: "2.0", id, result }).expect("names are texts")
 }
 
@@ -71,7 +74,23 @@ fn capabilities(revision: Revision) -> Value {
     if revision >= Revision::Batching {
         capabilities["completions"] = json!({});
     }
+    // Apps need the `_meta` of tools.
+    if revision >= Revision::Structured {
+        capabilities["extensions"] = json!({ extension::APPS: {} });
+    }
+    if revision == Revision::Handshake {
+        capabilities["tasks"] = json!({ "list": {}, "cancel": {}, "requests": { "tools": { "call": {} } } });
+    }
+    if revision == Revision::Stateless {
+        capabilities["extensions"][extension::TASKS] = json!({});
+    }
     capabilities
+}
+
+/// Returns the Host's own instructions, and then those of servers.
+fn instructions(of_servers: &[String]) -> String {
+    let all = std::iter::once(INSTRUCTIONS).chain(of_servers.iter().map(String::as_str));
+    all.collect::<Vec<_>>().join("\n\n")
 }
 
 /// What the Host is, for clients that begin a session.
@@ -81,18 +100,18 @@ pub struct Initialized {
     protocol_version: &'static str,
     capabilities: Value,
     server_info: Value,
-    instructions: &'static str,
+    instructions: String,
 }
 
 impl Initialized {
-    /// Answers a handshake in the revision that was negotiated.
+    /// Answers a handshake in the revision that was negotiated, with the instructions of the caller's servers.
     #[must_use]
-    pub fn new(revision: Revision) -> Self {
+    pub fn new(revision: Revision, of_servers: &[String]) -> Self {
         Self {
             protocol_version: revision.as_str(),
             capabilities: capabilities(revision),
             server_info: server(revision),
-            instructions: INSTRUCTIONS,
+            instructions: instructions(of_servers),
         }
     }
 }
@@ -103,7 +122,7 @@ impl Initialized {
 pub struct Discovered {
     supported_versions: Vec<&'static str>,
     capabilities: Value,
-    instructions: &'static str,
+    instructions: String,
     ttl_ms: u64,
     cache_scope: &'static str,
     #[serde(rename = "_meta")]
@@ -111,23 +130,17 @@ pub struct Discovered {
 }
 
 impl Discovered {
-    /// Says what the Host is.
+    /// Says what the Host is, with the instructions of the caller's servers.
     #[must_use]
-    pub fn new() -> Self {
+    pub fn new(of_servers: &[String]) -> Self {
         Self {
             supported_versions: Revision::names(),
             capabilities: capabilities(Revision::Stateless),
-            instructions: INSTRUCTIONS,
+            instructions: instructions(of_servers),
             ttl_ms: FRESH_MS,
-            cache_scope: "public",
+            cache_scope: "private",
             meta: json!({ extension::SERVER: server(Revision::Stateless) }),
         }
-    }
-}
-
-impl Default for Discovered {
-    fn default() -> Self {
-        Self::new()
     }
 }
 
@@ -194,6 +207,10 @@ pub fn request(id: &str, asked: &Value) -> String {
     // Clients refuse `"params": null`.
     if asked["params"].is_object() {
         request["params"] = asked["params"].clone();
+    }
+    // Servers of 2026-07-28 give none, and clients of 2025-11-25 demand it.
+    if asked["params"]["mode"] == "url" && asked["params"]["elicitationId"].is_null() {
+        request["params"]["elicitationId"] = id.into();
     }
     request.to_string()
 }

@@ -38,6 +38,7 @@ impl Routing {
         let name: Option<String> = match method {
             "tools/call" | "prompts/get" => params.read("name"),
             "resources/read" => params.read("uri"),
+            "tasks/get" | "tasks/update" | "tasks/cancel" => params.read("taskId"),
             _ => None,
         };
         Some(Self { version, name: name.map(encoded) })

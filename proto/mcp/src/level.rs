@@ -23,3 +23,17 @@ pub enum Level {
     /// Nothing works.
     Emergency,
 }
+
+impl Level {
+    /// Reads a level's name.
+    #[must_use]
+    pub fn parse(name: &str) -> Option<Self> {
+        serde_json::from_value(name.into()).ok()
+    }
+
+    /// Returns its name.
+    #[must_use]
+    pub fn name(self) -> String {
+        format!("{self:?}").to_lowercase()
+    }
+}

@@ -11,6 +11,8 @@
 //! Source: <https://modelcontextprotocol.io/specification/2026-07-28> and its predecessors.
 
 mod answer;
+pub mod apps;
+mod capabilities;
 mod content;
 mod entry;
 mod extension;
@@ -18,6 +20,7 @@ mod headers;
 mod id;
 mod json;
 mod level;
+mod links;
 mod listing;
 mod lists;
 mod media;
@@ -31,6 +34,7 @@ mod refusal;
 mod request;
 mod revision;
 mod schema;
+mod task;
 mod threshold;
 mod tool;
 pub mod upstream;
@@ -42,15 +46,18 @@ pub use answer::{
     Discovered, Initialized, Listening, Notice, acknowledged, answer, asking, empty, list_changed, refusal,
     request, resource_updated,
 };
+pub use capabilities::Capabilities;
+pub use extension::is_reserved;
 pub use headers::{Headers, Routing};
 pub use id::Id;
 pub use level::Level;
-pub use listing::{Feature, Listed, listed, split};
+pub use links::{links_in, readdress, relink};
+pub use listing::{Feature, Listed, listed, split, tool_name};
 pub use lists::Listing;
 pub use media::{Accept, is_json};
 pub use message::Message;
 pub use outcome::{Outcome, failed, refused, succeeded};
-pub use pin::{fingerprint, fingerprint_of, meaning, shape_of};
+pub use pin::{completion_fingerprint, fingerprint, fingerprint_of, meaning, shape_of};
 pub use progress::Progress;
 pub use question::{Abilities, Question};
 pub use read::{Reading, completed, proposed, read};
@@ -58,4 +65,5 @@ pub use refusal::Refusal;
 pub use request::{Call, Completing, Filter, List, Meta, Method, Reference, Request, Sought, Written};
 pub use revision::Revision;
 pub use schema::embedded;
+pub use task::{Task, TaskMethod, TaskStatus, of_task};
 pub use threshold::{ForeignRequest, Threshold};

@@ -10,6 +10,10 @@ const NAME: usize = 64;
 const SUFFIX: usize = 7;
 /// In a part of a split list: the contract names of tools that are in other parts, as far as a prompt could want them.
 const TAKEN: &str = "takenNames";
+/// The names of auxiliary contracts, behind the prefix.
+const COMPLETION: &str = "completion";
+const INSTRUCTIONS: &str = "instructions";
+const LINKS: &str = "linked_resources";
 
 /// What is listed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -23,6 +27,18 @@ pub enum Feature {
     Prompt,
     /// That the server proposes values for arguments of prompts and templates.
     Completion,
+    /// What the server tells models about itself.
+    Instructions,
+    /// That the server can read the resources which its results link to.
+    Links,
+}
+
+impl Feature {
+    /// Returns whether its contract serves the server's other contracts. Clients don't get it in their lists.
+    #[must_use]
+    pub fn is_auxiliary(self) -> bool {
+        matches!(self, Self::Completion | Self::Instructions | Self::Links)
+    }
 }
 
 /// Something that an MCP server has.
@@ -41,7 +57,7 @@ pub struct Listed<'a> {
 /// Returns what a server has, by the names of the contracts for it: both who makes these and who fulfils them ask here.
 ///
 /// `list` is the result of `tools/list`, beside whose `tools` there may be `resources`, `resourceTemplates`, `prompts` and the server's
-/// `capabilities`. A tool keeps its name behind the prefix if a contract can have that name. Otherwise it gets a similar name that ends in six
+/// `capabilities`, `instructions` and `serverName`. A tool keeps its name behind the prefix if a contract can have that name. Otherwise it gets a similar name that ends in six
 /// digits of its digest, whatever other tools there are. A prompt that is called as a tool is gets `_prompt` behind its name, and a resource six
 /// digits of the digest of its URI.
 #[must_use]
@@ -51,10 +67,7 @@ pub fn listed<'a>(list: &'a Value, prefix: &str) -> Vec<Listed<'a>> {
     let mut found = Vec::new();
     for tool in all("tools") {
         let original = text(tool, "name");
-        let mut name = format!("{prefix}{original}");
-        if name != plain(prefix, original, NAME) {
-            name = digested(prefix, original, original);
-        }
+        let name = tool_name(prefix, original);
         found.push(Listed { feature: Feature::Tool, name, original, described: tool });
     }
     let elsewhere = all(TAKEN).iter().filter_map(|name| name.as_str().map(str::to_owned));
@@ -77,13 +90,41 @@ pub fn listed<'a>(list: &'a Value, prefix: &str) -> Vec<Listed<'a>> {
         let name = digested(prefix, text(described, "name"), original);
         found.push(Listed { feature: Feature::Resource, name, original, described });
     }
+    found.extend(auxiliary(list, prefix, |name| tools.contains(name) || prompts.contains(name)));
+    found
+}
+
+/// Returns the name of a tool's contract.
+#[must_use]
+pub fn tool_name(prefix: &str, original: &str) -> String {
+    let name = format!("{prefix}{original}");
+    if name == plain(prefix, original, NAME) { name } else { digested(prefix, original, original) }
+}
+
+fn auxiliary<'a>(list: &'a Value, prefix: &str, is_taken: impl Fn(&str) -> bool) -> Vec<Listed<'a>> {
+    let mut found = Vec::new();
     let completes = &list["capabilities"]["completions"];
     if completes.is_object() {
-        let mut name = plain(prefix, "completion", NAME);
-        if tools.contains(&name) || prompts.contains(&name) {
-            name = digested(prefix, "completion", "completion/complete");
+        let mut name = plain(prefix, COMPLETION, NAME);
+        if is_taken(&name) {
+            name = digested(prefix, COMPLETION, "completion/complete");
         }
         found.push(Listed { feature: Feature::Completion, name, original: "", described: completes });
+    }
+    let mut add = |feature, word: &str, described| {
+        let mut name = plain(prefix, word, NAME);
+        // Several servers may have no prefix.
+        if prefix.is_empty() || name.len() == NAME || is_taken(&name) {
+            name = digested(prefix, word, &format!("{word} {}", list["serverName"]));
+        }
+        found.push(Listed { feature, name, original: "", described });
+    };
+    if list["instructions"].as_str().is_some_and(|text| !text.trim().is_empty()) {
+        add(Feature::Instructions, INSTRUCTIONS, &list["instructions"]);
+    }
+    let reads = &list["capabilities"]["resources"];
+    if reads.is_object() && list["tools"].as_array().is_some_and(|tools| !tools.is_empty()) {
+        add(Feature::Links, LINKS, reads);
     }
     found
 }
@@ -100,7 +141,8 @@ pub fn split(
 ) -> Vec<Value> {
     let all = listed(list, prefix);
     let (prompts, others): (Vec<_>, Vec<_>) = all.iter().partition(|one| one.feature == Feature::Prompt);
-    let mut contested: HashSet<String> = HashSet::from([plain(prefix, "completion", NAME)]);
+    let mut contested: HashSet<String> =
+        [COMPLETION, INSTRUCTIONS, LINKS].map(|word| plain(prefix, word, NAME)).into();
     for prompt in &prompts {
         contested.insert(plain(prefix, prompt.original, NAME));
         contested.insert(plain(prefix, prompt.original, NAME - SUFFIX) + "_prompt");
@@ -108,11 +150,12 @@ pub fn split(
     let taken = others.iter().filter(|one| one.feature == Feature::Tool && contested.contains(&one.name));
     let mut empty = json!({ "tools": [], "prompts": [], "resources": [], "resourceTemplates": [] });
     empty[TAKEN] = taken.map(|tool| tool.name.as_str()).collect();
-    for shared in ["capabilities", "clientCapabilities", "protocolVersion"] {
+    for shared in ["capabilities", "clientCapabilities", "protocolVersion", "serverName"] {
         empty[shared] = list[shared].clone();
     }
     let mut parts = Vec::new();
     let mut part = empty.clone();
+    part["instructions"] = list["instructions"].clone();
     let mut used_entries = 0;
     let mut used_bytes = 0;
     for one in prompts.into_iter().chain(others).filter(|one| wanted(one)) {
@@ -121,7 +164,7 @@ pub fn split(
             Feature::Prompt => "prompts",
             Feature::Resource if one.described["uri"] == one.original => "resources",
             Feature::Resource => "resourceTemplates",
-            Feature::Completion => continue,
+            Feature::Completion | Feature::Instructions | Feature::Links => continue,
         };
         let size = one.described.to_string().len();
         if one.feature != Feature::Prompt
@@ -202,13 +245,28 @@ mod tests {
             "prompts": [{"name": "review"}, {"name": "x y"}, {"name": "x_y"}],
             "resources": [{"uri": "file:///a", "name": "a"}],
             "resourceTemplates": [{"uriTemplate": "file:///{a}", "name": "a"}],
-            "capabilities": {"completions": {}},
+            "capabilities": {"completions": {}, "resources": {}},
+            "instructions": "Be brief.",
+            "serverName": "s",
         });
         let whole: HashSet<_> = names(&list, "").into_iter().collect();
-        assert_eq!(whole.len(), 10);
+        assert_eq!(whole.len(), 12);
         let parts = split(&list, "", |_| true, 2, 1_000);
         assert_eq!(parts.len(), 4);
         assert_eq!(parts.iter().flat_map(|part| names(part, "")).collect::<HashSet<_>>(), whole);
+    }
+
+    #[test]
+    fn auxiliary_contracts_take_no_name_of_a_tool_or_of_another_server() {
+        let list = |server: &str| {
+            let tools = json!([{"name": "instructions"}]);
+            json!({"tools": tools, "capabilities": {"resources": {}}, "instructions": "x", "serverName": server})
+        };
+        let found = names(&list("a"), "a_");
+        assert!(found[0] == "a_instructions" && found[1].starts_with("a_instructions_"), "{found:?}");
+        assert_eq!(found[2], "a_linked_resources");
+        let both: HashSet<_> = [names(&list("a"), ""), names(&list("b"), "")].concat().into_iter().collect();
+        assert_eq!(both.len(), 5, "{both:?}");
     }
 
     #[test]

@@ -3,7 +3,7 @@ use serde::Serialize;
 use serde_json::{Value, json, value::RawValue};
 
 use crate::{
-    List, Revision, entry, extension,
+    List, Revision, apps, entry,
     json::{Object, is_number, raw},
     tool::tool,
 };
@@ -11,7 +11,7 @@ use crate::{
 /// The most JSON that the entries of one page take. Some clients read only the first page, so it is as large as clients can take.
 const PAGE_BYTES: usize = 8 << 20;
 /// For how long a client need not ask again. Calls are decided when they are made, whatever the list said.
-const FRESH_MS: u64 = 60_000;
+pub(crate) const FRESH_MS: u64 = 60_000;
 
 /// How long an answer stays fresh, and for whom, which only the newest revision says.
 #[derive(Debug, Serialize)]
@@ -45,6 +45,8 @@ pub struct Listing {
     revision: Revision,
     #[serde(skip)]
     bytes: usize,
+    #[serde(skip)]
+    shows_apps: bool,
 }
 
 type Entries = Vec<Box<RawValue>>;
@@ -68,7 +70,28 @@ impl Listing {
             List::Templates => Items::ResourceTemplates(Vec::new()),
             List::Prompts => Items::Prompts(Vec::new()),
         };
-        Self { items, next_cursor: None, freshness: Freshness::of(revision, FRESH_MS), revision, bytes: 0 }
+        Self {
+            items,
+            next_cursor: None,
+            freshness: Freshness::of(revision, FRESH_MS),
+            revision,
+            bytes: 0,
+            shows_apps: false,
+        }
+    }
+
+    /// Says whether the client shows MCP Apps. Any other would give its model the tools that are only for apps.
+    #[must_use]
+    pub fn showing_apps(self, shows_apps: bool) -> Self {
+        Self { shows_apps, ..self }
+    }
+
+    fn hides(&self, traits: &ContractTraits) -> bool {
+        let entry = || serde_json::from_str::<Value>(&traits.mcp_json).unwrap_or_default();
+        if traits.uri.starts_with(apps::SCHEME) {
+            return entry()[apps::UNLISTED] == true;
+        }
+        !self.shows_apps && traits.mcp_json.contains("visibility") && !apps::is_visible(&entry(), "model")
     }
 
     /// Makes a page of summaries that fit on one; `next_cursor` is empty on the last page.
@@ -85,6 +108,9 @@ impl Listing {
         let none = ContractTraits::default();
         for (done, one) in all.iter().enumerate() {
             let traits = one.traits.as_ref().unwrap_or(&none);
+            if self.hides(traits) {
+                continue;
+            }
             let (entries, entry) = match (&mut self.items, traits.uri.contains('{')) {
                 (Items::Tools(entries), _) => (entries, tool(revision, one, traits)),
                 (Items::Prompts(entries), _) => (entries, prompt(revision, one, traits)),
@@ -112,12 +138,6 @@ impl Listing {
     }
 }
 
-/// Returns what the Host adds to the `_meta` of a resource or prompt.
-fn own(one: &ToolSummary) -> Object {
-    let version = Object::default().with(extension::TOOL_VERSION, &one.version);
-    version.with(extension::CLASSIFICATION, &one.classification)
-}
-
 /// `address` names the member that holds the URI.
 fn resource(revision: Revision, one: &ToolSummary, traits: &ContractTraits, address: &str) -> Object {
     let imported = entry::imported(traits);
@@ -130,7 +150,7 @@ fn resource(revision: Revision, one: &ToolSummary, traits: &ContractTraits, addr
         shown.set_some("size", imported.get("size").filter(|size| is_number(size)));
         shown.set_some("annotations", entry::annotations(imported));
     }
-    entry::end(revision, shown, imported.as_ref(), &own(one))
+    entry::end(revision, shown, imported.as_ref(), &entry::own(one))
 }
 
 fn prompt(revision: Revision, one: &ToolSummary, traits: &ContractTraits) -> Object {
@@ -144,7 +164,7 @@ fn prompt(revision: Revision, one: &ToolSummary, traits: &ContractTraits) -> Obj
     }
     let mut shown = entry::begin(revision, &one.name, one, traits);
     shown.set_some("arguments", arguments);
-    entry::end(revision, shown, imported.as_ref(), &own(one))
+    entry::end(revision, shown, imported.as_ref(), &entry::own(one))
 }
 
 /// Returns the arguments of a prompt by its contract's parameters.

@@ -1,8 +1,13 @@
 use aesp_proto::{Error, v1::InvokeResponse};
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value, json, value::RawValue};
+use serde_json::{json, value::RawValue};
 
-use crate::{Revision, content, extension, json::raw, refusal::described, upstream::well_formed};
+use crate::{
+    Revision, content, extension,
+    json::{Object, raw},
+    refusal::described,
+    upstream::well_formed,
+};
 
 /// What a call came to, as clients read it.
 #[derive(Debug, Serialize)]
@@ -13,7 +18,7 @@ pub struct Outcome {
     structured_content: Option<Box<RawValue>>,
     is_error: bool,
     #[serde(rename = "_meta")]
-    meta: Map<String, Value>,
+    meta: Object,
 }
 
 /// A result as MCP servers give it, through a bridge.
@@ -24,6 +29,8 @@ struct Given<'a> {
     content: &'a RawValue,
     #[serde(borrow)]
     structured_content: Option<&'a RawValue>,
+    #[serde(rename = "_meta", borrow)]
+    meta: Option<&'a RawValue>,
 }
 
 #[derive(Deserialize)]
@@ -49,24 +56,25 @@ impl<'a> Given<'a> {
 /// Returns the result of a call that was made, whether its tool succeeded or not.
 #[must_use]
 pub fn succeeded(revision: Revision, answer: &InvokeResponse) -> Outcome {
-    let mut meta = Map::from_iter([
-        (extension::EVENT.to_owned(), answer.event_id.clone().into()),
-        (extension::INVOCATION.to_owned(), answer.invocation_id.clone().into()),
-    ]);
-    if answer.replayed {
-        meta.insert(extension::REPLAYED.to_owned(), true.into());
-    }
     let error = answer.result.as_ref().and_then(|result| result.error.as_ref());
-    if let Some(error) = error {
-        meta.insert(extension::ERROR.to_owned(), json!({ "code": "TOOL_FAILED", "type": error.r#type }));
-    }
     let json = well_formed(answer.result.as_ref().map(|result| &*result.content_json).unwrap_or_default());
-    let outcome = match (Given::parse(&json), error) {
-        (Some(given), _) => Outcome::given(revision, &given),
+    let mut outcome = match (Given::parse(&json), error) {
+        (Some(given), _) => {
+            let meta = extension::passed(given.meta.and_then(|meta| Object::parse(meta.get())));
+            Outcome { meta, ..Outcome::given(revision, &given) }
+        }
         (None, Some(error)) => Outcome::text(&error.message),
         (None, None) => Outcome::own(revision, &json),
     };
-    Outcome { is_error: error.is_some(), meta, ..outcome }
+    let meta = &mut outcome.meta;
+    meta.set(extension::EVENT, &answer.event_id);
+    meta.set(extension::INVOCATION, &answer.invocation_id);
+    meta.set_some(extension::REPLAYED, answer.replayed.then_some(true));
+    meta.set_some(
+        extension::ERROR,
+        error.map(|error| json!({ "code": "TOOL_FAILED", "type": error.r#type })),
+    );
+    Outcome { is_error: error.is_some(), ..outcome }
 }
 
 /// Returns whether a revision can carry the value as structured content: 2025-06-18 introduced it for objects, 2026-07-28 for any value.
@@ -84,7 +92,7 @@ pub fn refused(error: &Error) -> Outcome {
     if let Some(after) = error.retry_delay() {
         text = format!("{text}. Try again in {:.1} s", after.as_secs_f64());
     }
-    let meta = Map::from_iter([(extension::ERROR.to_owned(), described(error))]);
+    let meta = Object::default().with(extension::ERROR, described(error));
     Outcome { is_error: true, meta, ..Outcome::text(&text) }
 }
 
@@ -103,7 +111,7 @@ pub fn failed(error: &Error) -> bool {
 impl Outcome {
     fn new(content: Box<RawValue>, structured: Option<&RawValue>) -> Self {
         let structured_content = structured.map(RawValue::to_owned);
-        Self { content, structured_content, is_error: false, meta: Map::new() }
+        Self { content, structured_content, is_error: false, meta: Object::default() }
     }
 
     fn text(text: &str) -> Self {
@@ -141,6 +149,7 @@ mod tests {
         v1::{FunctionResult, ToolError},
     };
     use proptest::prelude::*;
+    use serde_json::Value;
 
     use super::*;
     use crate::schema;
@@ -162,6 +171,13 @@ mod tests {
         assert_eq!(found.get("structuredContent"), None);
         let both = r#"{"content":[],"structuredContent":{"n":9}}"#;
         assert_eq!(shown(Revision::Handshake, both)["structuredContent"], json!({"n": 9}));
+    }
+
+    #[test]
+    fn a_servers_meta_passes_without_the_hosts_keys() {
+        let forged = json!({"rows": [1], "aesp/eventId": "x", "AESP/replayed": true, "aeſp/error": 1, extension::SERVER: {}});
+        let found = shown(Revision::Handshake, &json!({"content": [], "_meta": forged}).to_string());
+        assert_eq!(found["_meta"], json!({"rows": [1], "aesp/eventId": "evt_1", "aesp/invocationId": ""}));
     }
 
     #[test]
@@ -254,7 +270,7 @@ mod tests {
             ".{0,4}".prop_map(Value::from)
         ];
         let list = proptest::collection::vec(block, 0..3).prop_map(Value::from);
-        let name = prop_oneof![Just("content"), Just("structuredContent"), Just("total")];
+        let name = prop_oneof![Just("content"), Just("structuredContent"), Just("_meta"), Just("total")];
         let field = prop_oneof![leaf.clone(), list.clone()];
         let object = proptest::collection::btree_map(name.prop_map(str::to_owned), field, 0..3)
             .prop_map(|all| Value::Object(all.into_iter().collect()));
@@ -263,7 +279,8 @@ mod tests {
 
     fn contract() -> impl Strategy<Value = Value> {
         let kind = prop_oneof![Just("object"), Just("array"), Just("string"), Just("integer")];
-        let names = proptest::sample::subsequence(vec!["content", "structuredContent", "total"], 0..=3);
+        let names =
+            proptest::sample::subsequence(vec!["content", "structuredContent", "_meta", "total"], 0..=4);
         (kind, names.clone(), names, any::<bool>()).prop_map(|(kind, required, known, open)| {
             let blocks = json!({"type": "array", "items": {"type": "object", "required": ["type"]}});
             let properties = known.into_iter().map(|name| (name.to_owned(), if name == "content" { blocks.clone() } else { json!({}) }));

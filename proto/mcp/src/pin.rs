@@ -30,8 +30,16 @@ pub fn fingerprint_of(listed: &Listed<'_>) -> String {
             let arguments = said["arguments"].as_array().map(|all| all.iter().map(known).collect::<Vec<_>>());
             pinned(&json!(["prompt", [said["name"], said["description"], arguments]]))
         }
-        Feature::Completion => pinned(&json!(["completion"])),
+        Feature::Completion => completion_fingerprint(),
+        Feature::Instructions => pinned(&json!(["instructions", said])),
+        Feature::Links => pinned(&json!(["links"])),
     }
+}
+
+/// Returns the fingerprint that every server's contract for completions has.
+#[must_use]
+pub fn completion_fingerprint() -> String {
+    pinned(&json!(["completion"]))
 }
 
 /// As [`fingerprint_of`], but without what may differ between two starts of the same tool: see [`meaning`].

@@ -2,7 +2,7 @@ use aesp_proto::v1::FunctionResult;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use crate::{Refusal, Revision, extension, upstream::well_formed};
+use crate::{Capabilities, Refusal, Revision, extension, upstream::well_formed};
 
 /// What a client can be asked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -29,6 +29,9 @@ pub struct Question {
     /// What comes back with the answers.
     #[serde(rename = "requestState")]
     pub state: Option<String>,
+    /// The server's message, if it has refused the call until its user has visited these URLs.
+    #[serde(rename = "urlElicitationRequired")]
+    pub url_required: Option<String>,
 }
 
 impl Abilities {
@@ -79,17 +82,19 @@ impl Question {
     /// The refusal that names what the client would have to be capable of, if nothing is left.
     ///
     /// Source: MCP 2026-07-28, "Multi Round-Trip Requests" and "Missing Required Capabilities".
-    pub fn read(result: &FunctionResult, abilities: Abilities) -> Result<Self, Refusal> {
+    pub fn read(result: &FunctionResult, capabilities: Capabilities) -> Result<Self, Refusal> {
         let mut question: Self = serde_json::from_str(&well_formed(&result.content_json)).unwrap_or_default();
         let needed = |request: &Value| ASKED.iter().find(|(_, method)| request["method"] == *method);
         let mut missing = Map::new();
-        question.requests.retain(|_, request| match needed(request) {
-            Some((name, _)) if abilities.has(name) => true,
-            Some((name, _)) => {
-                missing.insert((*name).to_owned(), json!({}));
-                false
+        question.requests.retain(|_, request| {
+            let Some(&(name, _)) = needed(request) else { return false };
+            let mode =
+                if name == "elicitation" { capabilities.missing_mode(&request["params"]) } else { None };
+            if capabilities.asks.has(name) && mode.is_none() {
+                return true;
             }
-            None => false,
+            missing.insert(name.to_owned(), mode.map_or_else(|| json!({}), |mode| json!({ mode: {} })));
+            false
         });
         if question.requests.is_empty() { Err(Refusal::incapable(missing)) } else { Ok(question) }
     }
@@ -98,6 +103,13 @@ impl Question {
     #[must_use]
     pub fn fits(&self, revision: Revision) -> bool {
         self.requests.values().all(|request| revision >= introduced(&request["params"]))
+    }
+
+    /// Returns the error by which 2025-11-25 sends a user to URLs before a call can succeed, if the server has answered with that.
+    #[must_use]
+    pub fn url_refusal(&self) -> Option<Refusal> {
+        let elicitations = self.requests.values().map(|request| request["params"].clone());
+        Some(Refusal::url_required(self.url_required.as_deref()?, elicitations.collect()))
     }
 
     /// Returns it as the result of a request, which the client then makes again.
@@ -154,7 +166,7 @@ mod tests {
             (json!({"requestedSchema": {"properties": {"days": {"type": "array"}}}}), Revision::Handshake),
         ] {
             let requests = Map::from_iter([("a".to_owned(), json!({ "params": params }))]);
-            let question = Question { requests, state: None };
+            let question = Question { requests, ..Question::default() };
             for revision in Revision::ALL {
                 assert_eq!(question.fits(revision), revision >= first, "{params} in {revision:?}");
             }
@@ -168,7 +180,7 @@ mod tests {
             "requestState": "s",
         });
         let result = FunctionResult { content_json: asked.to_string().into(), ..FunctionResult::default() };
-        let can = |names: &str| Question::read(&result, Abilities::from_text(names));
+        let can = |names: &str| Question::read(&result, Capabilities::from_text(names));
         let question = can("sampling roots").expect("can be asked");
         assert_eq!(question.requests.keys().collect::<Vec<_>>(), ["joke"]);
         assert_eq!(can("elicitation sampling").unwrap().requests.len(), 2);

@@ -1,9 +1,11 @@
 use aesp_proto::v1::{InvokeResponse, ToolSummary};
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value, json, value::RawValue};
+use serde_json::{Value, json, value::RawValue};
 
 use crate::{
-    Refusal, Revision, Sought, Written, content, extension, json::raw, lists::Freshness,
+    Refusal, Revision, Sought, Written, content, extension,
+    json::{Object, raw},
+    lists::Freshness,
     upstream::well_formed,
 };
 
@@ -22,7 +24,7 @@ pub struct Reading {
     #[serde(flatten)]
     freshness: Option<Freshness>,
     #[serde(rename = "_meta")]
-    meta: Map<String, Value>,
+    meta: Object,
 }
 
 #[derive(Default, Deserialize)]
@@ -32,6 +34,8 @@ struct Given<'a> {
     #[serde(borrow)]
     messages: Option<&'a RawValue>,
     description: Option<String>,
+    #[serde(rename = "_meta", borrow)]
+    meta: Option<&'a RawValue>,
 }
 
 /// Returns the result of reading a resource or prompt. A Runtime may give any value: a text is one, and everything else is JSON.
@@ -72,7 +76,8 @@ pub fn read(
         // It may hold something else at any time.
         freshness = Some(Freshness::of(revision, 0));
     }
-    let meta = Map::from_iter([(extension::EVENT.to_owned(), answer.event_id.clone().into())]);
+    let meta = extension::passed(given.meta.and_then(|meta| Object::parse(meta.get())));
+    let meta = meta.with(extension::EVENT, &answer.event_id);
     Ok(Reading { contents, messages, description: given.description, freshness, meta })
 }
 

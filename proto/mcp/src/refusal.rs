@@ -11,6 +11,7 @@ const INTERNAL_ERROR: i32 = -32_603;
 const HEADER_MISMATCH: i32 = -32_020;
 const MISSING_CAPABILITY: i32 = -32_021;
 const UNSUPPORTED_VERSION: i32 = -32_022;
+pub(crate) const URL_ELICITATION_REQUIRED: i32 = -32_042;
 
 /// Why a message gets no result, as JSON-RPC and HTTP say it.
 #[derive(Clone, Debug, PartialEq)]
@@ -90,6 +91,12 @@ impl Refusal {
         let data = json!({ "requiredCapabilities": missing });
         let message = "the client lacks a capability that this request needs";
         Self { data: Some(data), ..Self::new(MISSING_CAPABILITY, message, 400) }
+    }
+
+    /// Refuses a call until the user has completed these elicitations.
+    pub(crate) fn url_required(message: &str, elicitations: Value) -> Self {
+        let data = json!({ "elicitations": elicitations });
+        Self { data: Some(data), ..Self::new(URL_ELICITATION_REQUIRED, message, 200) }
     }
 
     /// Returns the refusal for a resource or prompt whose Runtime failed.

@@ -1,7 +1,7 @@
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use serde_json::{Map, Value, value::RawValue};
+use serde_json::{Map, Value, json, value::RawValue};
 
-use crate::{Abilities, Headers, Id, Level, Refusal, Revision, extension, json::or_default};
+use crate::{Capabilities, Headers, Id, Level, Refusal, Revision, TaskMethod, extension, json::or_default};
 
 /// A request of a client: what it asks, and how it wants it.
 #[derive(Debug)]
@@ -19,8 +19,8 @@ pub struct Request {
 pub enum Method {
     /// To begin a session.
     Initialize {
-        /// What the client can be asked.
-        abilities: Abilities,
+        /// What the client declares.
+        capabilities: Capabilities,
     },
     /// What the Host is and can do.
     Discover,
@@ -48,6 +48,8 @@ pub enum Method {
     Complete(Completing),
     /// To be notified of changes.
     Listen(Filter),
+    /// Something about calls that run as tasks.
+    Task(TaskMethod),
 }
 
 /// What can be listed.
@@ -89,9 +91,16 @@ pub struct Call {
     arguments: Option<Box<RawValue>>,
     input_responses: Option<Box<RawValue>>,
     request_state: Option<Box<RawValue>>,
+    task: Option<Map<String, Value>>,
 }
 
 impl Call {
+    /// Returns whether the client asks for a task, as it does in 2025-11-25.
+    #[must_use]
+    pub fn wants_task(&self) -> bool {
+        self.task.is_some()
+    }
+
     /// Returns the arguments as they were sent: JSON; an empty object where there are none.
     #[must_use]
     pub fn arguments(&self) -> &str {
@@ -236,11 +245,18 @@ struct CancelledParams {
     request_id: Id,
 }
 
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct TaskParams {
+    task_id: String,
+    input_responses: Option<Map<String, Value>>,
+}
+
 impl Meta {
-    /// Returns what the client can be asked; nothing is known of it outside of the newest revision.
+    /// Returns what the client declares; nothing is known of it outside of the newest revision.
     #[must_use]
-    pub fn capabilities(&self) -> Abilities {
-        Abilities::of(self.capabilities.as_ref())
+    pub fn capabilities(&self) -> Capabilities {
+        Capabilities::of(self.capabilities.as_ref())
     }
 }
 
@@ -261,6 +277,11 @@ impl Request {
             }
         }
         let method = asked(revision, headers, method, params)?;
+        if revision == Revision::Stateless && matches!(method, Method::Task(_)) && !meta.capabilities().tasks
+        {
+            let missing = json!({ extension::TASKS: {} });
+            return Err(Refusal::incapable(Map::from_iter([("extensions".to_owned(), missing)])));
+        }
         Ok(Self { revision, meta, method })
     }
 
@@ -322,7 +343,7 @@ fn asked(revision: Revision, headers: &Headers<'_>, method: &str, params: &str) 
         }
         "initialize" if sessions => {
             let capabilities = read::<InitializeParams>(params)?.capabilities;
-            Method::Initialize { abilities: Abilities::of(capabilities.as_ref()) }
+            Method::Initialize { capabilities: Capabilities::of(capabilities.as_ref()) }
         }
         "ping" if sessions => Method::Ping,
         "logging/setLevel" if sessions => Method::SetLevel(read::<LevelParams>(params)?.level),
@@ -339,12 +360,31 @@ fn asked(revision: Revision, headers: &Headers<'_>, method: &str, params: &str) 
             Method::Subscribe { uri: read::<UriParams>(params)?.uri, wanted: false }
         }
         "completion/complete" => Method::Complete(read(params)?),
+        "tasks/list" if sessions => {
+            Method::Task(TaskMethod::List(read::<ListParams>(params)?.cursor.unwrap_or_default()))
+        }
+        "tasks/get" | "tasks/cancel" => task(revision, headers, method, params)?,
+        "tasks/result" if sessions => task(revision, headers, method, params)?,
+        "tasks/update" if !sessions => task(revision, headers, method, params)?,
         _ => return Err(Refusal::unknown_method(revision)),
     };
     if !sessions {
         headers.agree(method, None)?;
     }
     Ok(found)
+}
+
+fn task(revision: Revision, headers: &Headers<'_>, method: &str, params: &str) -> Result<Method, Refusal> {
+    let TaskParams { task_id: id, input_responses } = read(params)?;
+    if !revision.has_sessions() {
+        headers.agree(method, Some(&id))?;
+    }
+    Ok(Method::Task(match method {
+        "tasks/get" => TaskMethod::Get(id),
+        "tasks/result" => TaskMethod::Result(id),
+        "tasks/cancel" => TaskMethod::Cancel(id),
+        _ => TaskMethod::Update { id, responses: input_responses.unwrap_or_default() },
+    }))
 }
 
 fn list(of: List, params: &str) -> Result<Method, Refusal> {
@@ -358,8 +398,6 @@ fn read<T: DeserializeOwned>(params: &str) -> Result<T, Refusal> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     fn stateless<'a>(method: &'a str, name: Option<&'a str>) -> Headers<'a> {

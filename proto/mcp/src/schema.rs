@@ -64,7 +64,7 @@ fn form(schema: &Value) -> Form {
     let properties = schema.get("properties").and_then(Value::as_object);
     let closed = schema.get("additionalProperties") == Some(&Value::Bool(false))
         && schema.get("patternProperties").is_none();
-    let own = |name: &str| name != CONTENT && name != STRUCTURED;
+    let own = |name: &str| ![CONTENT, STRUCTURED, "_meta"].contains(&name);
     if kind != Some("object") {
         return Form::Either;
     }

@@ -35,10 +35,12 @@ pub(crate) fn tool(revision: Revision, tool: &ToolSummary, traits: &ContractTrai
     if revision >= Revision::Batching {
         shown.set_some("annotations", annotations);
     }
-    let mut own = Object::default()
-        .with(extension::TOOL_VERSION, &tool.version)
-        .with(extension::RISK, &tool.risk)
-        .with(extension::CLASSIFICATION, &tool.classification);
+    // The Host runs such a tool either way, whatever its server demands.
+    if revision == Revision::Handshake && imported.as_ref().is_some_and(|all| all.get("execution").is_some())
+    {
+        shown.set("execution", json!({ "taskSupport": "optional" }));
+    }
+    let mut own = entry::own(tool).with(extension::RISK, &tool.risk);
     own.set_some(extension::DEVELOPMENT, tool.development.then_some(true));
     entry::end(revision, shown, imported.as_ref(), &own)
 }
@@ -84,6 +86,8 @@ fn corrected(mut given: Option<Object>, tool: &ToolSummary) -> Option<Object> {
 
 #[cfg(test)]
 mod tests {
+    use aesp_proto::v1::ToolDeprecation;
+
     use super::*;
 
     fn summary(effects: &str, risk: &str) -> ToolSummary {
@@ -155,6 +159,18 @@ mod tests {
             let shown = shown(Revision::Handshake, &summary(effects, risk), "", &imported);
             assert_eq!(shown["annotations"], expected, "{given} {effects} {risk}");
         }
+    }
+
+    #[test]
+    fn a_deprecated_tool_says_so_to_models_and_programs() {
+        let reason = "use git_history".into();
+        let deprecation = ToolDeprecation { retire_at_ms: 86_400_000, reason, ..ToolDeprecation::default() };
+        let mut one = ToolSummary { deprecation: Some(deprecation), ..summary("READ_ONLY", "LOW") };
+        one.description = "Shows commits".into();
+        let notice = "Deprecated, to be retired on 1970-01-02: use git_history.\n\nShows commits";
+        assert_eq!(shown(Revision::Initial, &one, "", "")["description"], notice);
+        let said = json!({"retireAt": "1970-01-02T00:00:00Z", "reason": "use git_history"});
+        assert_eq!(shown(Revision::Handshake, &one, "", "")["_meta"]["aesp/deprecated"], said);
     }
 
     #[test]

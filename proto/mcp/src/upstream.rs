@@ -6,6 +6,8 @@ use std::borrow::Cow;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, value::RawValue};
 
+use crate::refusal::URL_ELICITATION_REQUIRED;
+
 /// How much of a message's top level is kept to find its id.
 const OUTLINE_BYTES: usize = 4_096;
 
@@ -35,10 +37,32 @@ pub enum Failed {
         /// Its message.
         message: String,
     },
+    /// The error of 2025-11-25 that sends the user to URLs first.
+    UrlRequired {
+        /// Its message.
+        message: String,
+        /// The parameters of at least one elicitation, each with a `url`.
+        elicitations: Vec<Value>,
+    },
     /// The message is longer than the limit.
     TooLong,
     /// The message is not JSON: it may hold `NaN`, or a raw control character.
     NotJson,
+}
+
+impl Failed {
+    /// Reads a JSON-RPC error object.
+    #[must_use]
+    pub fn of(error: &Value) -> Self {
+        let code = error["code"].as_i64().unwrap_or_default();
+        let message = error["message"].as_str().map_or_else(|| error.to_string(), str::to_owned);
+        let mut elicitations = error["data"]["elicitations"].as_array().cloned().unwrap_or_default();
+        elicitations.retain(|one| one["mode"] == "url" && one["url"].is_string());
+        if code == i64::from(URL_ELICITATION_REQUIRED) && !elicitations.is_empty() {
+            return Self::UrlRequired { message, elicitations };
+        }
+        Self::Error { code, message }
+    }
 }
 
 #[derive(Deserialize)]
@@ -71,10 +95,7 @@ impl Envelope {
             return Some(Incoming::Request { id: self.id, method, params: self.params });
         }
         let outcome = match self.error {
-            Some(error) => Err(Failed::Error {
-                code: error["code"].as_i64().unwrap_or_default(),
-                message: error["message"].as_str().map_or_else(|| error.to_string(), str::to_owned),
-            }),
+            Some(error) => Err(Failed::of(&error)),
             None => Ok(self.result?),
         };
         Some(Incoming::Response(answered?, outcome))

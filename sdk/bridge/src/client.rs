@@ -2,13 +2,13 @@
 
 use std::{
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc, Mutex, OnceLock, PoisonError,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
 };
 
-use aesp_mcp::Abilities;
+use aesp_mcp::{Abilities, Capabilities, Level};
 use futures::StreamExt as _;
 use http::StatusCode;
 use serde::Serialize;
@@ -39,6 +39,14 @@ pub(crate) struct Client {
     next_id: AtomicU64,
     /// Empty until one is agreed.
     revision: Mutex<String>,
+    pub(crate) introduction: OnceLock<Introduction>,
+}
+
+/// What a server has said of itself, beside its capabilities.
+pub(crate) struct Introduction {
+    pub(crate) name: Value,
+    pub(crate) instructions: Value,
+    logs: bool,
 }
 
 #[derive(Clone, Default)]
@@ -49,7 +57,10 @@ pub(crate) struct Request {
     pub(crate) arguments: Option<Box<RawValue>>,
     /// The arguments that the tool's schema wants repeated in headers (`x-mcp-header`).
     pub(crate) repeated: Vec<(String, String)>,
-    pub(crate) progress: Option<mpsc::Sender<Box<RawValue>>>,
+    /// The token of the [`Parts`](crate::listeners::Parts) that get its progress and log messages.
+    pub(crate) listener: Option<u64>,
+    /// Whether the server runs the tool only as a task.
+    pub(crate) needs_task: bool,
 }
 
 impl Request {
@@ -97,7 +108,14 @@ impl Drop for Waiting<'_> {
 
 impl Client {
     pub(crate) fn new(transport: Transport, inbox: Arc<Inbox>, may_ask: Abilities) -> Arc<Self> {
-        Arc::new(Self { inbox, may_ask, transport, next_id: AtomicU64::new(1), revision: Mutex::default() })
+        Arc::new(Self {
+            inbox,
+            may_ask,
+            transport,
+            next_id: AtomicU64::new(1),
+            revision: Mutex::default(),
+            introduction: OnceLock::new(),
+        })
     }
 
     pub(crate) fn revision(&self) -> String {
@@ -121,7 +139,9 @@ impl Client {
         let spoken = |found: &Value| {
             found["supportedVersions"].as_array().is_some_and(|all| all.contains(&STATELESS.into()))
         };
-        let capabilities = found.filter(spoken).map(|found| found["capabilities"].clone());
+        let capabilities = found
+            .filter(spoken)
+            .map(|found| self.introduced(&found, &found["_meta"]["io.modelcontextprotocol/serverInfo"]));
         if capabilities.is_none() {
             self.speak("");
         }
@@ -132,14 +152,36 @@ impl Client {
     pub(crate) async fn initialize(self: &Arc<Self>) -> Result<Value, Fault> {
         let params = json!({
             "protocolVersion": HANDSHAKE,
-            "capabilities": self.may_ask.to_capabilities(),
+            "capabilities": Capabilities::of_bridge(self.may_ask, false),
             "clientInfo": info(),
         });
         let answer = parsed(&self.exchange(Request::new("initialize", params)).await?)?;
         let revision = answer["protocolVersion"].as_str();
         self.speak(revision.ok_or_else(|| Fault::Broken("it names no protocol version".to_owned()))?);
         self.notify(json!({ "method": "notifications/initialized" })).await?;
-        Ok(answer["capabilities"].clone())
+        Ok(self.introduced(&answer, &answer["serverInfo"]))
+    }
+
+    /// Keeps what a server says of itself, and returns its capabilities.
+    fn introduced(&self, said: &Value, info: &Value) -> Value {
+        self.introduction.get_or_init(|| Introduction {
+            name: info["name"].clone(),
+            instructions: said["instructions"].clone(),
+            logs: said["capabilities"]["logging"].is_object(),
+        });
+        said["capabilities"].clone()
+    }
+
+    /// Has the server send log messages from `level` on, for this request at least.
+    pub(crate) async fn ask_for_logs(self: &Arc<Self>, level: Level, request: &mut Request) {
+        let is_lower = self.inbox.listeners.lower_level(level);
+        if self.is_stateless() {
+            request.params["_meta"]["io.modelcontextprotocol/logLevel"] = level.name().into();
+        } else if is_lower && self.introduction.get().is_some_and(|said| said.logs) {
+            let set = Request::new("logging/setLevel", json!({ "level": level }));
+            // A server that refuses logs as it likes.
+            drop(timeout(NOTIFY_TIMEOUT, self.exchange(set)).await);
+        }
     }
 
     /// Sends a request, and waits for its result. If the server has lost the session, refuses the credentials or can't be reached, the connection
@@ -171,27 +213,28 @@ impl Client {
     }
 
     async fn exchange(self: &Arc<Self>, request: Request) -> Answer {
-        let Request { method, mut params, arguments, repeated, progress } = request;
+        let Request { method, mut params, arguments, repeated, listener, .. } = request;
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let revision = self.revision();
         let mut headers = Vec::new();
-        if progress.is_some() {
-            params["_meta"]["progressToken"] = id.into();
+        if let Some(token) = listener {
+            params["_meta"]["progressToken"] = token.into();
         }
         let stateless = revision == STATELESS;
         if stateless {
             params["_meta"]["io.modelcontextprotocol/protocolVersion"] = STATELESS.into();
             params["_meta"]["io.modelcontextprotocol/clientInfo"] = info();
-            params["_meta"]["io.modelcontextprotocol/clientCapabilities"] = self.may_ask.to_capabilities();
+            params["_meta"]["io.modelcontextprotocol/clientCapabilities"] =
+                Capabilities::of_bridge(self.may_ask, true);
             headers.push(("mcp-method".to_owned(), method.to_owned()));
-            let name = params["name"].as_str().or(params["uri"].as_str());
+            let name = params["name"].as_str().or(params["uri"].as_str()).or(params["taskId"].as_str());
             headers.extend(name.map(|name| ("mcp-name".to_owned(), name.to_owned())));
             headers.extend(repeated.into_iter().map(|(name, value)| (format!("mcp-param-{name}"), value)));
         }
         let params = Params { others: &params, arguments: arguments.as_deref() };
         let body =
             serde_json::to_vec(&Written { jsonrpc: "2.0", id, method, params }).expect("JSON serialises");
-        let answered = self.inbox.expect(id, progress);
+        let answered = self.inbox.expect(id, listener);
         // Without a session, closing the HTTP request cancels it.
         let cancels = !revision.is_empty() && (!stateless || matches!(self.transport, Transport::Stdio(_)));
         let mut waiting = Waiting { client: self, id, cancels };

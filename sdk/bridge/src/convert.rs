@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use aesp_mcp::is_reserved;
 use aesp_sdk::ToolFailure;
 use serde::Deserialize;
 use serde_json::{
@@ -12,6 +13,7 @@ use serde_json::{
 use crate::{
     fault::{Fault, INVALID_PARAMS, METHOD_NOT_FOUND},
     pass::Outcome,
+    url_elicitation,
 };
 
 const MESSAGE_BYTES: usize = 4096;
@@ -23,11 +25,12 @@ struct Block {
     text: Option<String>,
 }
 
-/// Maps the result of a method: the members that the imported contract has, each as the server wrote it.
+/// Maps the result of a method: the members that the imported contract has, each as the server wrote it, and `_meta` if the caller
+/// takes that.
 ///
 /// # Errors
 /// The server's own failure when it says `isError`, or its question.
-pub(crate) fn result(method: &str, answer: &RawValue) -> Outcome {
+pub(crate) fn result(method: &str, answer: &RawValue, takes_meta: bool) -> Outcome {
     let mut result = members(answer)?;
     let text = |name: &str| result.get(name).map_or("null", |value| value.get());
     if text("resultType") == "\"input_required\"" {
@@ -38,6 +41,7 @@ pub(crate) fn result(method: &str, answer: &RawValue) -> Outcome {
         ));
     }
     let failed = text("isError") == "true";
+    let meta = if takes_meta { result.get("_meta").and_then(|meta| passed(meta)) } else { None };
     let kept: &[&str] = match method {
         "tools/call" => &["content", "structuredContent"],
         "prompts/get" => &["messages", "description"],
@@ -51,6 +55,7 @@ pub(crate) fn result(method: &str, answer: &RawValue) -> Outcome {
     // Some servers leave an empty list out.
     let list =
         *result.entry(kept[0].to_owned()).or_insert_with(|| serde_json::from_str("[]").expect("is JSON"));
+    result.extend(meta.as_deref().map(|meta| ("_meta".to_owned(), meta)));
     let result = to_raw_value(&result).expect("JSON serialises");
     if !failed {
         return Ok(result);
@@ -60,6 +65,13 @@ pub(crate) fn result(method: &str, answer: &RawValue) -> Outcome {
     let message =
         if texts.is_empty() { "the tool failed without a message".to_owned() } else { texts.join("\n") };
     Err(ToolFailure::new(bounded(message)).with_content(result.get()))
+}
+
+/// Returns a result's `_meta` without the keys that are not the server's to pass on; nothing if none is left.
+fn passed(meta: &RawValue) -> Option<Box<RawValue>> {
+    let mut meta = members(meta).ok()?;
+    meta.retain(|key, _| !is_reserved(key));
+    if meta.is_empty() { None } else { to_raw_value(&meta).ok() }
 }
 
 fn members(object: &RawValue) -> Result<Members<'_>, ToolFailure> {
@@ -82,6 +94,9 @@ pub(crate) fn failure(fault: Fault) -> ToolFailure {
         Fault::Refused { code: INVALID_PARAMS, message } => (ToolFailure::SCHEMA_VIOLATION, message),
         Fault::Refused { code: METHOD_NOT_FOUND, message } => (ToolFailure::NOT_FOUND, message),
         Fault::Refused { message, .. } => (ToolFailure::FAILED, message),
+        Fault::UrlRequired { message, elicitations } => {
+            (ToolFailure::FAILED, url_elicitation::text(&message, &elicitations))
+        }
         Fault::NotRun(cause) => {
             tracing::warn!(cause, "mcp server did not take a call");
             (ToolFailure::UNAVAILABLE, "the MCP server is unavailable; the tool did not run".to_owned())
@@ -109,7 +124,7 @@ mod tests {
     use super::*;
 
     fn called(json: &str) -> Result<String, ToolFailure> {
-        result("tools/call", serde_json::from_str(json).expect("is JSON"))
+        result("tools/call", serde_json::from_str(json).expect("is JSON"), false)
             .map(|result| result.get().to_owned())
     }
 
@@ -122,6 +137,13 @@ mod tests {
             Ok(r#"{"content":[]}"#.to_owned())
         );
         assert_eq!(called("null").expect_err("is no result").kind(), ToolFailure::TRANSPORT_ERROR);
+    }
+
+    #[test]
+    fn meta_passes_to_a_caller_that_takes_it() {
+        let answer = r#"{"content":[],"_meta":{"rows":[0.70],"aesp/eventId":"x"}}"#;
+        let passed = result("tools/call", serde_json::from_str(answer).unwrap(), true).unwrap();
+        assert_eq!(passed.get(), r#"{"_meta":{"rows":[0.70]},"content":[]}"#);
     }
 
     #[test]

@@ -1,6 +1,7 @@
 use aesp_mcp::upstream::Failed;
 use aesp_proto::Redactor;
 use http::StatusCode;
+use serde_json::Value;
 
 /// JSON-RPC's codes.
 pub(crate) const INVALID_REQUEST: i64 = -32_600;
@@ -13,6 +14,9 @@ pub(crate) enum Fault {
     /// The server answered with a JSON-RPC error.
     #[error("error {code}: {}", printable(message))]
     Refused { code: i64, message: String },
+    /// The server wants its user to open URLs first.
+    #[error("it wants a user to open a URL: {}", printable(message))]
+    UrlRequired { message: String, elicitations: Vec<Value> },
     /// The server answered with an HTTP error, which may hold a JSON-RPC error.
     #[error("HTTP {status} {}", printable(body))]
     Status { status: StatusCode, body: String, refusal: Option<Failed> },
@@ -38,6 +42,7 @@ impl From<Failed> for Fault {
     fn from(failed: Failed) -> Self {
         match failed {
             Failed::Error { code, message } => Self::Refused { code, message },
+            Failed::UrlRequired { message, elicitations } => Self::UrlRequired { message, elicitations },
             Failed::TooLong => Self::TooLong,
             Failed::NotJson => Self::Broken("the answer is not valid JSON".to_owned()),
         }
@@ -48,6 +53,9 @@ impl From<Failed> for Fault {
 pub(crate) fn redacted(failed: Failed, redactor: &Redactor) -> Failed {
     match failed {
         Failed::Error { code, message } => Failed::Error { code, message: redactor.redact(&message) },
+        Failed::UrlRequired { message, elicitations } => {
+            Failed::UrlRequired { message: redactor.redact(&message), elicitations }
+        }
         other => other,
     }
 }

@@ -1,11 +1,14 @@
-//! Sorts what a server sends: answers and progress to the requests that wait for them, the rest to whoever listens.
+//! Sorts what a server sends: answers, progress and log messages to the requests that wait for them, the rest to whoever listens.
 
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use aesp_mcp::upstream::{Frame, Incoming};
+use aesp_mcp::{
+    Level,
+    upstream::{Frame, Incoming},
+};
 use aesp_proto::Redactor;
 use serde::{Deserialize, Serialize};
 use serde_json::{
@@ -15,7 +18,10 @@ use serde_json::{
 use tokio::sync::{Notify, broadcast, mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
-use crate::fault::{Fault, redacted};
+use crate::{
+    fault::{Fault, redacted},
+    listeners::{Listeners, LogMessage},
+};
 
 /// The longest message of a server: the most that a node can be configured to take.
 pub(crate) const MESSAGE_BYTES: usize = 64 << 20;
@@ -30,6 +36,7 @@ pub(crate) type Asked = (Value, Value);
 pub(crate) struct Inbox {
     pending: Mutex<HashMap<u64, Pending>>,
     asked: mpsc::Sender<Asked>,
+    pub(crate) listeners: Listeners,
     /// Notified when the server says that it has other tools, prompts or resources.
     pub(crate) changed: Notify,
     /// The URIs of resources that the server says have changed.
@@ -42,7 +49,17 @@ pub(crate) struct Inbox {
 
 struct Pending {
     answer: oneshot::Sender<Answer>,
-    progress: Option<mpsc::Sender<Box<RawValue>>>,
+    /// The token of the call's [`Parts`](crate::listeners::Parts).
+    listener: Option<u64>,
+}
+
+/// A log message, as a part of a call's stream.
+#[derive(Deserialize, Serialize)]
+struct Logged {
+    level: Level,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    logger: Option<String>,
+    data: Box<RawValue>,
 }
 
 /// A progress notification; without its token, a part of the call's stream.
@@ -63,6 +80,7 @@ impl Inbox {
         let inbox = Self {
             pending: Mutex::default(),
             asked,
+            listeners: Listeners::default(),
             changed: Notify::new(),
             updated: broadcast::Sender::new(WAITING),
             closed: CancellationToken::new(),
@@ -71,13 +89,9 @@ impl Inbox {
         (Arc::new(inbox), requests)
     }
 
-    pub(crate) fn expect(
-        &self,
-        id: u64,
-        progress: Option<mpsc::Sender<Box<RawValue>>>,
-    ) -> oneshot::Receiver<Answer> {
+    pub(crate) fn expect(&self, id: u64, listener: Option<u64>) -> oneshot::Receiver<Answer> {
         let (answer, answered) = oneshot::channel();
-        self.pending().insert(id, Pending { answer, progress });
+        self.pending().insert(id, Pending { answer, listener });
         answered
     }
 
@@ -97,6 +111,11 @@ impl Inbox {
     }
 
     pub(crate) fn deliver(&self, frame: &Frame) {
+        self.deliver_for(frame, None);
+    }
+
+    /// As [`deliver`](Self::deliver), for what came on the HTTP stream of this request.
+    pub(crate) fn deliver_for(&self, frame: &Frame, request: Option<u64>) {
         for message in frame.messages() {
             match message {
                 Incoming::Response(id, outcome) => {
@@ -107,20 +126,22 @@ impl Inbox {
                     }
                 }
                 Incoming::Request { id, method, params } => {
-                    self.hear(id, &method, params.as_deref().map_or("{}", RawValue::get));
+                    self.hear(id, &method, params.as_deref().map_or("{}", RawValue::get), request);
                 }
             }
         }
     }
 
     /// Drops what nobody listens to, and what comes faster than it is read.
-    fn hear(&self, id: Option<Value>, method: &str, params: &str) -> Option<()> {
+    fn hear(&self, id: Option<Value>, method: &str, params: &str, request: Option<u64>) -> Option<()> {
         let parsed = || serde_json::from_str::<Value>(params).unwrap_or_default();
         if let Some(id) = id {
-            return self
-                .asked
-                .try_send((id, serde_json::json!({ "method": method, "params": parsed() })))
-                .ok();
+            let mut params = parsed();
+            // The server's tasks are not those of the Host's clients.
+            if let Some(Value::Object(meta)) = params.get_mut("_meta") {
+                meta.retain(|key, _| !aesp_mcp::is_reserved(key));
+            }
+            return self.asked.try_send((id, serde_json::json!({ "method": method, "params": params }))).ok();
         }
         match method.strip_prefix("notifications/")? {
             "tools/list_changed" | "prompts/list_changed" | "resources/list_changed" => {
@@ -129,8 +150,19 @@ impl Inbox {
             "resources/updated" => drop(self.updated.send(parsed()["uri"].as_str()?.to_owned())),
             "progress" => {
                 let part: Progress = serde_json::from_str(params).ok()?;
-                let id = part.token.as_u64().or_else(|| part.token.as_str()?.parse().ok())?;
-                drop(self.pending().get(&id)?.progress.as_ref()?.try_send(to_raw_value(&part).ok()?));
+                let token = part.token.as_u64().or_else(|| part.token.as_str()?.parse().ok())?;
+                self.listeners.progress(token, to_raw_value(&part).ok()?);
+            }
+            "message" => {
+                let logged: Logged = serde_json::from_str(&self.redactor.redact(params)).ok()?;
+                let message = LogMessage { level: logged.level, part: to_raw_value(&logged).ok()? };
+                match request {
+                    Some(request) => {
+                        let token = self.pending().get(&request)?.listener?;
+                        self.listeners.log_of(token, message);
+                    }
+                    None => self.listeners.log(message),
+                }
             }
             _ => {}
         }

@@ -20,6 +20,7 @@ mod late;
 mod launch;
 mod line;
 mod list;
+mod listeners;
 mod named;
 mod names;
 mod namespace;
@@ -33,8 +34,10 @@ mod server_set;
 mod stderr;
 mod supervisor;
 mod supervisors;
+mod task;
 mod transport;
 mod upstream;
+mod url_elicitation;
 mod workload;
 
 pub use aesp_egress::{AllowedHosts, Destinations, HostPattern, Network};

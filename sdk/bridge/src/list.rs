@@ -2,6 +2,7 @@
 
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
+use aesp_mcp::apps;
 use serde::Deserialize;
 use serde_json::{Value, json, value::RawValue};
 use tokio::time::sleep;
@@ -26,7 +27,8 @@ const MAX_ENTRIES: usize = 50_000;
 const OTHER_LISTS: Duration = Duration::from_secs(5);
 
 /// Starts an MCP server or connects to it, asks what it has, leaves it, and returns that for the import of contracts: its `tools/list` result,
-/// `{"tools": […]}`, with `prompts`, `resources`, `resourceTemplates`, `capabilities`, `clientCapabilities` and `protocolVersion` beside the tools.
+/// `{"tools": […]}`, with `prompts`, `resources`, `resourceTemplates`, `capabilities`, `clientCapabilities`, `protocolVersion`, `serverName`
+/// and `instructions` beside the tools.
 /// If some lists fail, `failed` has the cause for each of their methods.
 ///
 /// # Errors
@@ -63,6 +65,10 @@ pub(crate) async fn everything(
         "protocolVersion": client.revision(),
         "tools": [],
     });
+    if let Some(said) = client.introduction.get() {
+        list["serverName"] = said.name.clone();
+        list["instructions"] = said.instructions.clone();
+    }
     let mut first_fault = None;
     let mut listed = false;
     for (method, member, entries) in futures::future::join_all(answers).await {
@@ -77,9 +83,26 @@ pub(crate) async fn everything(
             }
         }
     }
+    if list["failed"]["resources/list"].is_null() {
+        add_unlisted_views(&mut list);
+    }
     match first_fault {
         Some(fault) if !listed || client.inbox.closed.is_cancelled() => Err(fault),
         _ => Ok(list),
+    }
+}
+
+/// Adds the views of MCP Apps that only their tools name, so that they get contracts.
+fn add_unlisted_views(list: &mut Value) {
+    let all = |member: &str| list[member].as_array().into_iter().flatten();
+    let mut known: HashSet<_> = all("resources").filter_map(|resource| resource["uri"].as_str()).collect();
+    let unlisted = all("tools").flat_map(apps::views).filter(|uri| known.insert(*uri));
+    let entry =
+        |uri| json!({ "uri": uri, "name": "view", "mimeType": apps::MEDIA_TYPE, apps::UNLISTED: true });
+    let views: Vec<_> = unlisted.map(entry).collect();
+    if !views.is_empty() {
+        let resources: Value = all("resources").cloned().chain(views).collect();
+        list["resources"] = resources;
     }
 }
 

@@ -5,19 +5,17 @@ use std::{sync::Arc, time::Duration};
 use aesp_mcp::Feature;
 use aesp_sdk::{CallContext, Chunks, Tool, ToolFailure};
 use aesp_trace::{Span, SpanKind, TraceContext};
-use serde_json::{Value, json, value::RawValue};
-use tokio::{
-    sync::{broadcast::error::RecvError, mpsc},
-    time::timeout,
+use serde_json::{
+    Value, json,
+    value::{RawValue, to_raw_value},
 };
+use tokio::{sync::broadcast::error::RecvError, time::timeout};
 use tracing::Instrument as _;
 
 use crate::{client::Request, convert, line::Line, selection::Offered, server::End};
 
 /// A call waits this often for a server that is being started again, and each time this long.
 const RESTART_WAIT: (u32, Duration) = (10, Duration::from_millis(500));
-/// How many progress notifications wait for a slow caller; more are dropped.
-const PROGRESS: usize = 256;
 const NO_CREDENTIAL: &str = "the MCP server takes each caller's own credential (credential_in), but this contract names none; the tool did \
     not run. An administrator must make a new version: aesp server upgrade NAME, or aesp import mcp --file FILE --contract 1.1.0 --activate. Each caller then runs: \
     aesp credential set NAME";
@@ -47,7 +45,13 @@ pub(crate) fn tool(name: &str, behind: &Offered, line: Line) -> Tool {
 impl Pinned {
     async fn pass(self: Arc<Self>, context: CallContext, args: Box<RawValue>, chunks: Chunks) -> Outcome {
         self.line.check_server(&context)?;
-        let mut request = self.request(args)?;
+        // INVARIANT: a node that sends no such options does not check that the caller was linked to the resource.
+        if self.behind.feature == Feature::Links && context.mcp.is_none() {
+            return Err(ToolFailure::new(
+                "a linked resource is read over MCP, through nodes that know links",
+            ));
+        }
+        let Some(mut request) = self.request(args)? else { return Ok(self.instructions()) };
         let span = self.trace(&context, &mut request);
         let outcome = self.send(&context, &request, chunks).await;
         if let Some(span) = span
@@ -56,6 +60,12 @@ impl Pinned {
             span.fail("tool_error");
         }
         outcome
+    }
+
+    /// Returns what the server has told models about itself.
+    fn instructions(&self) -> Box<RawValue> {
+        let entry: Value = serde_json::from_str(&self.behind.definition).unwrap_or_default();
+        to_raw_value(&json!({ "instructions": entry["description"] })).expect("JSON serialises")
     }
 
     /// Passes the trace on to the server, through a span of the bridge's own if it makes any.
@@ -80,10 +90,11 @@ impl Pinned {
         let mut repeated = false;
         loop {
             let server = self.server(context).await?;
+            server.enter(context);
             let outcome = if self.behind.feature == Feature::Resource && context.streaming {
                 follow(&server, &request.params["uri"], &mut chunks).await
             } else {
-                attend(&server, context, request.clone(), &mut chunks).await
+                Box::pin(server.attend(context, request.clone(), &mut chunks)).await
             };
             // A server that has restarted refuses the old session. Nothing ran, so the call goes to the new one.
             let not_run = outcome.as_ref().is_err_and(|failure| failure.kind() == ToolFailure::UNAVAILABLE);
@@ -93,14 +104,16 @@ impl Pinned {
         }
     }
 
-    fn request(&self, args: Box<RawValue>) -> Result<Request, ToolFailure> {
+    /// Returns the request to the server; nothing for its instructions, which need none.
+    fn request(&self, args: Box<RawValue>) -> Result<Option<Request>, ToolFailure> {
         if !args.get().starts_with('{') {
             let message = "the arguments of a tool are a JSON object";
             return Err(ToolFailure::of_type(ToolFailure::SCHEMA_VIOLATION, message));
         }
         let Offered { feature, original, completes, repeated, .. } = &self.behind;
         let parsed = || serde_json::from_str::<Value>(args.get()).unwrap_or_default();
-        Ok(match feature {
+        Ok(Some(match feature {
+            Feature::Instructions => return Ok(None),
             Feature::Tool => {
                 let values = if repeated.is_empty() { Value::Null } else { parsed() };
                 let header = |(pointer, name): &(String, String)| match values.pointer(pointer)? {
@@ -113,13 +126,16 @@ impl Pinned {
                 Request {
                     arguments: Some(args),
                     repeated,
+                    needs_task: self.behind.needs_task,
                     ..Request::new("tools/call", json!({ "name": original }))
                 }
             }
             Feature::Prompt => {
                 Request { arguments: Some(args), ..Request::new("prompts/get", json!({ "name": original })) }
             }
-            Feature::Resource => Request::new("resources/read", json!({ "uri": parsed()["uri"] })),
+            Feature::Resource | Feature::Links => {
+                Request::new("resources/read", json!({ "uri": parsed()["uri"] }))
+            }
             Feature::Completion => {
                 let args = parsed();
                 let of = match args["contract"].as_str().and_then(|name| completes.get(name)) {
@@ -137,7 +153,7 @@ impl Pinned {
                 }
                 Request::new("completion/complete", params)
             }
-        })
+        }))
     }
 
     /// Returns our end of the line to the server: the caller's own instance, if the call has a key or a credential.
@@ -174,27 +190,6 @@ impl Pinned {
             "the MCP server is unavailable; the tool did not run",
         ))
     }
-}
-
-/// Waits for the server's result, and passes its progress on to a caller that reads it.
-async fn attend(server: &End, context: &CallContext, mut request: Request, chunks: &mut Chunks) -> Outcome {
-    if !context.streaming {
-        return Box::pin(server.attend(context, request)).await;
-    }
-    let (progress, mut parts) = mpsc::channel(PROGRESS);
-    request.progress = Some(progress);
-    let mut attended = Box::pin(server.attend(context, request));
-    // Progress that can't be sent is no reason to fail a call that runs.
-    let outcome = loop {
-        tokio::select! {
-            outcome = &mut attended => break outcome,
-            Some(part) = parts.recv() => drop(chunks.send_raw(&part).await),
-        }
-    };
-    while let Ok(part) = parts.try_recv() {
-        drop(chunks.send_raw(&part).await);
-    }
-    outcome
 }
 
 /// Reports changes of a resource until the server ends or nobody wants to hear of them.

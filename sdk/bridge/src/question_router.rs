@@ -4,11 +4,12 @@
 
 use std::{
     collections::HashMap,
+    ops::ControlFlow,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
-use aesp_sdk::{CallContext, ToolFailure};
+use aesp_sdk::{CallContext, Chunks, ToolFailure};
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use tokio::{
@@ -16,7 +17,11 @@ use tokio::{
     time::timeout,
 };
 
-use crate::{convert, pass::Outcome};
+use crate::{
+    convert,
+    listeners::{Parts, relay},
+    pass::Outcome,
+};
 
 /// How long a caller may take to answer a question.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(600);
@@ -40,8 +45,15 @@ struct Question {
     answer: oneshot::Sender<Value>,
 }
 
+/// A request that a server works on.
+pub(crate) struct Begun {
+    pub(crate) outcome: BoxFuture<'static, Outcome>,
+    /// Present if its caller reads parts.
+    pub(crate) parts: Option<Parts>,
+}
+
 struct Work {
-    outcome: BoxFuture<'static, Outcome>,
+    begun: Begun,
     questions: mpsc::Receiver<Question>,
 }
 
@@ -51,14 +63,16 @@ struct Waiting {
 }
 
 impl QuestionRouter {
-    /// Waits until the server has done what `outcome` asks of it, or asks something first. A call that brings the answer is not sent again: it continues
-    /// where the one before had stopped.
+    /// Waits until the server has done what `begin` asks of it, or asks something first. A call that brings the answer to the question with
+    /// this `state` is not sent again: it continues where the one before had stopped.
     pub(crate) async fn attend(
         &self,
         context: &CallContext,
-        outcome: BoxFuture<'static, Outcome>,
+        state: Option<&str>,
+        chunks: &mut Chunks,
+        begin: impl FnOnce() -> Begun,
     ) -> Outcome {
-        let mut work = match &context.answers.state {
+        let mut work = match state {
             Some(state) => {
                 let Waiting { work, answer } = self.known().waiting.remove(state).ok_or_else(|| {
                     let message = "the MCP server waits for this answer no longer: call the tool again";
@@ -71,15 +85,23 @@ impl QuestionRouter {
             }
             None => {
                 let (line, questions) = mpsc::channel(1);
+                let begun = begin();
                 let mut known = self.known();
                 known.calls.retain(|call| !call.is_closed());
                 known.calls.push(line);
-                Work { outcome, questions }
+                Work { begun, questions }
             }
         };
-        tokio::select! {
-            outcome = &mut work.outcome => outcome,
-            Some(Question { request, answer }) = work.questions.recv() => {
+        let next = async {
+            tokio::select! {
+                outcome = &mut work.begun.outcome => ControlFlow::Break(outcome),
+                Some(question) = work.questions.recv() => ControlFlow::Continue(question),
+            }
+        };
+        let next = relay(work.begun.parts.as_mut(), chunks, next).await;
+        match next {
+            ControlFlow::Break(outcome) => outcome,
+            ControlFlow::Continue(Question { request, answer }) => {
                 let state = context.dispatch_id.to_string();
                 self.known().waiting.insert(state.clone(), Waiting { work, answer });
                 Err(convert::question(&json!({ ASKED: request }), Some(&state)))

@@ -1,7 +1,7 @@
 use std::collections::{BTreeMap, HashSet};
 
 use aesp_mcp::{Feature, Listed, fingerprint_of, listed, shape_of};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// What of a server is offered, and by which names.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -26,6 +26,8 @@ pub(crate) struct Offered {
     pub(crate) definition: String,
     /// The arguments that a tool wants repeated in headers: their JSON pointers, and the headers' names.
     pub(crate) repeated: Vec<(String, String)>,
+    /// Whether the server runs the tool only as a task.
+    pub(crate) needs_task: bool,
     /// Of what proposes values: what for, by the names of the contracts.
     pub(crate) completes: BTreeMap<String, (Feature, String)>,
 }
@@ -34,7 +36,7 @@ impl Selection {
     /// Returns what a server has by the names that it is offered by.
     pub(crate) fn apply(&self, list: &Value) -> BTreeMap<String, Offered> {
         let wanted = |one: &Listed<'_>| {
-            one.feature == Feature::Completion
+            one.feature.is_auxiliary()
                 || self.include.is_empty()
                 || self.include.iter().any(|name| name == one.original)
         };
@@ -45,7 +47,7 @@ impl Selection {
             let original = one.original.to_owned();
             let fingerprint = fingerprint_of(&one);
             let completes = match feature {
-                Feature::Tool => BTreeMap::new(),
+                Feature::Tool | Feature::Instructions | Feature::Links => BTreeMap::new(),
                 // The last of the list.
                 Feature::Completion => std::mem::take(&mut completes),
                 Feature::Prompt | Feature::Resource => {
@@ -54,10 +56,26 @@ impl Selection {
                 }
             };
             let shape = shape_of(&one);
-            let definition = one.described.to_string();
+            let definition = match feature {
+                // As its contract has it, so that the Host can say what has changed.
+                Feature::Instructions => {
+                    json!({ "description": one.described, "inputSchema": { "type": "object" } }).to_string()
+                }
+                _ => one.described.to_string(),
+            };
+            let needs_task = one.described["execution"]["taskSupport"] == "required";
             let repeated = repeated(&one.described["inputSchema"], "");
             // Of two with one name the first is offered, as it is imported.
-            let offer = Offered { feature, original, fingerprint, shape, definition, repeated, completes };
+            let offer = Offered {
+                feature,
+                original,
+                fingerprint,
+                shape,
+                definition,
+                repeated,
+                needs_task,
+                completes,
+            };
             offered.entry(one.name).or_insert(offer);
         }
         offered
@@ -85,8 +103,6 @@ fn repeated(schema: &Value, at: &str) -> Vec<(String, String)> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]

@@ -6,8 +6,8 @@ use std::{
     time::Duration,
 };
 
-use aesp_mcp::{Abilities, listed, shape_of};
-use aesp_sdk::CallContext;
+use aesp_mcp::{Abilities, Level, listed, shape_of};
+use aesp_sdk::{CallContext, Chunks};
 use futures::FutureExt as _;
 use serde_json::{Value, json};
 use tokio::{sync::Mutex, time::timeout};
@@ -22,9 +22,11 @@ use crate::{
     inventory::{Inventory, Relist},
     launch::Launch,
     list,
+    listeners::relay,
     pass::Outcome,
-    question_router::QuestionRouter,
+    question_router::{Begun, QuestionRouter},
     report::Report,
+    task, url_elicitation,
     workload::Workload,
 };
 
@@ -58,33 +60,65 @@ impl End {
 
     /// Returns whether a call only brings the answer that the server waits for within an earlier one.
     pub(crate) fn continues(&self, context: &CallContext) -> bool {
-        self.router.is_some() && context.answers.state.is_some()
+        self.router.is_some() && context.answers.state.is_some() && !url_elicitation::is_answered(context)
     }
 
-    /// Waits until the server has done what is asked of it, or asks its caller something first.
-    pub(crate) async fn attend(&self, context: &CallContext, mut request: Request) -> Outcome {
+    /// Notes whose request the server is about to get.
+    pub(crate) fn enter(&self, context: &CallContext) {
+        let caller = context.instance_key.as_ref().or(context.mcp.as_ref().map(|mcp| &mcp.caller_key));
+        self.client.inbox.listeners.enter(caller.unwrap_or(&context.session_id));
+    }
+
+    /// Waits until the server has done what is asked of it, or asks its caller something first. Passes on its progress and log messages.
+    pub(crate) async fn attend(
+        &self,
+        context: &CallContext,
+        mut request: Request,
+        chunks: &mut Chunks,
+    ) -> Outcome {
+        url_elicitation::check_consent(context)?;
         let answers = &context.answers;
-        if self.router.is_none() && (!answers.responses.is_empty() || answers.state.is_some()) {
+        if let Some(router) = &self.router {
+            let state = if self.continues(context) { answers.state.as_deref() } else { None };
+            return router.attend(context, state, chunks, || self.begin(context, request)).await;
+        }
+        if (!answers.responses.is_empty() || answers.state.is_some())
+            && !url_elicitation::is_answered(context)
+        {
             request.params["inputResponses"] = json!(answers.responses);
             if let Some(state) = &answers.state {
                 request.params["requestState"] = state.as_str().into();
             }
         }
+        let Begun { outcome, mut parts } = self.begin(context, request);
+        relay(parts.as_mut(), chunks, outcome).await
+    }
+
+    fn begin(&self, context: &CallContext, mut request: Request) -> Begun {
         let client = Arc::clone(&self.client);
-        let report = self.report.clone();
         let working = self.workload.begin();
-        let begun = async move {
+        let mcp = context.mcp.as_ref();
+        let level = if context.streaming { mcp.and_then(|mcp| Level::parse(&mcp.log_level)) } else { None };
+        let parts = context.streaming.then(|| client.inbox.listeners.listen(level));
+        request.listener = parts.as_ref().map(|parts| parts.token);
+        let method = request.method;
+        let takes_meta = mcp.is_some();
+        let opens_urls = mcp.is_some_and(|mcp| mcp.url_elicitation);
+        let outcome = async move {
             // The server is at it also while it waits for its caller's answer.
             let _working = working;
-            let method = request.method;
-            let answer = client.request(request).await;
-            report.called(answer.as_ref().err());
-            convert::result(method, &answer.map_err(convert::failure)?)
+            if let Some(level) = level {
+                Box::pin(client.ask_for_logs(level, &mut request)).await;
+            }
+            match task::request(&client, request).await {
+                Ok(answer) => convert::result(method, &answer, takes_meta),
+                Err(Fault::UrlRequired { message, elicitations }) if opens_urls => {
+                    Err(url_elicitation::question(&message, elicitations))
+                }
+                Err(fault) => Err(convert::failure(fault)),
+            }
         };
-        match &self.router {
-            Some(router) => router.attend(context, begun.boxed()).await,
-            None => begun.await,
-        }
+        Begun { outcome: outcome.boxed(), parts }
     }
 }
 

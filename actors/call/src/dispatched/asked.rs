@@ -3,12 +3,17 @@
 //! The caller answers with a second call, which passes through every stage again. The Host keeps no state between the two: the caller
 //! returns the tool's state, sealed so that it is valid only for this session, tool and arguments.
 
-use aesp_proto::{Error, ErrorCode, v1::FunctionResult};
+use aesp_catalog::Asking;
+use aesp_proto::{
+    Error, ErrorCode,
+    v1::{FunctionResult, McpDispatch},
+};
 use aesp_runtime::Enclosed;
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use bytes::Bytes;
 use data_encoding::BASE64URL_NOPAD;
 use serde_json::Value;
+use sha2::{Digest, Sha256};
 
 use crate::{dispatched::Running, ending::Ending, request::digest};
 
@@ -30,6 +35,26 @@ impl Running<'_> {
     pub(crate) fn encloses(&self) -> bool {
         let inputs = &self.permitted.validated.admitted.request.inputs;
         !inputs.is_empty() || self.permitted.standing.wants_credential().is_some()
+    }
+
+    /// Returns what a bridge needs to know of a caller that speaks MCP.
+    pub(crate) fn mcp_dispatch(&self) -> Option<Box<McpDispatch>> {
+        let validated = &self.permitted.validated;
+        let options = validated.admitted.request.mcp.as_ref()?;
+        validated.contract.imported()?;
+        let traits = validated.contract.contract().traits();
+        let may_elicit = traits.is_some_and(|traits| traits.may_ask.contains(&Asking::Elicitation));
+        let session = &validated.admitted.session;
+        let mut caller = Sha256::new_with_prefix(session.principal.as_bytes());
+        caller.update(session.on_behalf_of.unwrap_or(session.principal).as_bytes());
+        if let Some(server) = validated.contract.server() {
+            caller.update(server.as_str());
+        }
+        Some(Box::new(McpDispatch {
+            log_level: options.log_level.clone(),
+            url_elicitation: options.url_elicitation && may_elicit,
+            caller_key: BASE64URL_NOPAD.encode(&caller.finalize()[..16]),
+        }))
     }
 
     /// Ends the call with a question, if the contract lets the tool ask it.

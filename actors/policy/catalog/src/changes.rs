@@ -11,6 +11,7 @@ use aesp_storage::{Blind, Kind, Scan, Transaction, encode};
 use crate::{
     Contract, Digest, Error, Proposal, Retirement, compatibility,
     contract::{SOURCE_TAG, server_in},
+    imported::are_of_different_servers,
     read::active_versions,
     rows::{ByUri, Counts, DefaultVersion, Deprecation, Origin, Status, StoredContract},
 };
@@ -222,7 +223,7 @@ async fn serve(
         return Err(Error::Retired);
     }
     refuse_clash(tx, owner, &row).await?;
-    claim_uri(tx, owner, &key, &row).await?;
+    claim_uri(tx, owner, &key, &mut row).await?;
     if row.status == Status::Draft {
         refuse_break(tx, owner, &row).await?;
         row.status = Status::Active;
@@ -393,24 +394,30 @@ async fn refuse_clash(tx: &Transaction, owner: TenantId, row: &StoredContract) -
     Ok(())
 }
 
-/// Gives a resource its URI, which means one thing in a catalogue, too.
+/// Gives a resource its URI. Only resources of different MCP servers can share one.
 async fn claim_uri(
     tx: &Transaction,
     owner: TenantId,
     key: &(Blind, Blind),
-    row: &StoredContract,
+    row: &mut StoredContract,
 ) -> Result<(), Error> {
     let Some(own) = uri_key(tx, owner, key, row).await? else { return Ok(()) };
     counted(tx, owner).await?;
+    row.yields_uri = false;
     for ((_, name, version), _) in
         tx.scan::<ByUri>(owner, Scan { prefix: encode(&own.0), ..Scan::default() }).await?
     {
+        if name == own.1 {
+            continue;
+        }
         // An older node retires a version without removing it from the index.
-        let is_active = |other: StoredContract| other.status == Status::Active;
-        if name != own.1 && tx.get(owner, &(name, version)).await?.is_some_and(is_active) {
+        let other = tx.get::<StoredContract>(owner, &(name, version)).await?;
+        let Some(other) = other.filter(|other| other.status == Status::Active) else { continue };
+        if !are_of_different_servers(&row.contract(), &other.contract()) {
             let uri = row.uri().unwrap_or_default().to_owned();
             return Err(Error::NameTaken { name: uri, owner: "the tenant" });
         }
+        row.yields_uri |= !other.yields_uri;
     }
     Ok(tx.put(owner, &own, &ByUri).await?)
 }

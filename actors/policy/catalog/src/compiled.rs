@@ -1,13 +1,14 @@
 use std::sync::Arc;
 
+use aesp_mcp::Level;
 use aesp_policy::{CallArguments, PolicyArguments, Resource};
 use aesp_proto::TenantId;
 use quick_cache::sync::Cache;
 use serde_json::{Map, Value};
 
 use crate::{
-    Asking, Contract, Digest, Error, Kind, Violation, document, rows::StoredContract, schema::Schema,
-    similar_keys::SimilarKeys, uris::Uris,
+    Asking, Contract, Digest, Error, Imported, Kind, Role, ServerKey, Violation, document,
+    rows::StoredContract, schema::Schema, similar_keys::SimilarKeys, uris::Uris,
 };
 
 /// The longest arguments and parts of a stream.
@@ -27,6 +28,7 @@ pub struct Compiled {
     chunk: Option<Schema>,
     /// Of a resource.
     uris: Option<Uris>,
+    imported: Option<Imported>,
 }
 
 /// Compiles contracts, each content once: validators are kept by digest.
@@ -81,6 +83,7 @@ impl Compiled {
                 None => None,
             },
             version: contract.version().to_string(),
+            imported: Imported::of(&contract),
             contract,
         })
     }
@@ -89,6 +92,24 @@ impl Compiled {
     #[must_use]
     pub fn contract(&self) -> &Contract {
         &self.contract
+    }
+
+    /// Returns what it is to its MCP server, if it was imported from one.
+    #[must_use]
+    pub fn imported(&self) -> Option<&Imported> {
+        self.imported.as_ref()
+    }
+
+    /// Returns the MCP server that it was imported from, if that is known.
+    #[must_use]
+    pub fn server(&self) -> Option<&ServerKey> {
+        self.imported.as_ref()?.server.as_ref()
+    }
+
+    /// Returns what it stands for. A contract that was not imported is an entry.
+    #[must_use]
+    pub fn role(&self) -> Role {
+        self.imported.as_ref().map_or(Role::Entry, |imported| imported.role)
     }
 
     /// Returns whether a Runtime registered it itself, for one session.
@@ -146,12 +167,23 @@ impl Compiled {
         self.uris.as_ref()
     }
 
-    /// Checks a result.
+    /// Checks a result. That of an imported contract may have `_meta` beside what the schema describes.
     ///
     /// # Errors
     /// As [`check_arguments`](Self::check_arguments).
     pub fn check_result(&self, json: &[u8]) -> Result<Value, Error> {
-        check("result", &self.result, read("result", json, MAX_RESULT_BYTES)?)
+        check("result", &self.result, self.read_result(json)?)
+    }
+
+    fn read_result(&self, json: &[u8]) -> Result<Value, Error> {
+        let mut result = read("result", json, MAX_RESULT_BYTES)?;
+        if self.imported.is_some()
+            && let Some(members) = result.as_object_mut()
+            && members.get("_meta").is_some_and(Value::is_object)
+        {
+            members.remove("_meta");
+        }
+        Ok(result)
     }
 
     /// Returns whether a failure may keep this content: the whole error result of an MCP server, for a contract that returns MCP's content.
@@ -163,7 +195,7 @@ impl Compiled {
                 && members.all(|(name, _)| name == "content" || name == "structuredContent")
         };
         self.contract.result()["properties"]["content"]["type"] == "array"
-            && read("result", json, MAX_RESULT_BYTES).is_ok_and(is_mcp)
+            && self.read_result(json).is_ok_and(is_mcp)
     }
 
     /// Checks what the tool asks of its caller before it answers: an object whose `inputRequests` are requests of MCP by their names.
@@ -186,7 +218,7 @@ impl Compiled {
         Ok(asked)
     }
 
-    /// Checks a part of a streamed result.
+    /// Checks a part of a streamed result. That of an imported contract may be a log message instead.
     ///
     /// # Errors
     /// As [`check_arguments`](Self::check_arguments); [`Error::Malformed`] if the contract does not stream.
@@ -194,7 +226,11 @@ impl Compiled {
         let Some(chunk) = &self.chunk else {
             return Err(Error::Malformed { what: "chunk", reason: "the contract does not stream".into() });
         };
-        check("chunk", chunk, read("chunk", json, MAX_ARGUMENTS_BYTES)?)
+        let part = read("chunk", json, MAX_ARGUMENTS_BYTES)?;
+        if self.imported.is_some() && is_log_message(&part) {
+            return Ok(part);
+        }
+        check("chunk", chunk, part)
     }
 
     /// Returns the visible arguments that are not redacted, of those that are there.
@@ -210,6 +246,12 @@ impl Compiled {
     pub fn call_arguments<'a>(&'a self, json: &'a Value) -> CallArguments<'a> {
         CallArguments { json, visible: self.contract.policy_visible() }
     }
+}
+
+fn is_log_message(part: &Value) -> bool {
+    let is_known = |name: &String| ["level", "logger", "data"].contains(&name.as_str());
+    part["level"].as_str().and_then(Level::parse).is_some()
+        && part.as_object().is_some_and(|all| all.keys().all(is_known))
 }
 
 fn read(what: &'static str, json: &[u8], limit: usize) -> Result<Value, Error> {

@@ -14,6 +14,7 @@ mod exposure;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod import;
+mod imported;
 mod inherit;
 mod listing;
 mod mcp;
@@ -48,6 +49,7 @@ pub use document::has_wide_number;
 pub use error::{Error, Violation};
 pub use exposure::Exposure;
 pub use import::Import;
+pub use imported::{Imported, Role, ServerKey};
 pub use listing::{Cursor, Filter, Listings, MAX_PAGE_BYTES, ServerVersion};
 pub use mcp::{import_mcp, import_mcp_with};
 pub use read::{activation_bytes, get_contract, has_name, highest_draft};

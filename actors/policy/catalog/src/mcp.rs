@@ -2,14 +2,15 @@
 //!
 //! Source: <https://modelcontextprotocol.io/specification>, `tools/list`, `prompts/list`, `resources/list`.
 
-use aesp_mcp::{Feature, Listed, embedded, fingerprint_of, listed, shape_of, upstream::well_formed};
+use aesp_mcp::{Feature, Listed, apps, embedded, fingerprint_of, listed, shape_of, upstream::well_formed};
 use aesp_proto::v1;
 use serde_json::{Map, Value, json};
 
 use crate::{
     Error,
-    contract::{SHAPE_TAG, SOURCE_TAG, WITHHOLD_TAG},
+    contract::{SHAPE_TAG, SOURCE_TAG, WITHHOLD_TAG, server_in},
     import::{Import, MAX_IMPORT_BYTES, MAX_TOOLS, cautious},
+    imported::{INSTRUCTIONS, LINKS, MCP_TAG, PREFIX, ROLE},
 };
 
 /// How long a client is notified of changes before it must be authorised again.
@@ -19,7 +20,7 @@ const TIMEOUT_MS: u32 = 300_000;
 const TITLE_CHARACTERS: usize = 250;
 
 /// Reads the result of `tools/list` (JSON; the whole JSON-RPC answer will do), which may have the server's `prompts`, `resources`,
-/// `resourceTemplates` and `capabilities` beside its tools, and `clientCapabilities`, which say what the server may ask of its client.
+/// `resourceTemplates`, `instructions` and `capabilities` beside its tools, and `clientCapabilities`, which say what the server may ask of its client.
 /// Each becomes a draft of `version` whose name starts with `prefix`, or is refused with the reason.
 ///
 /// The annotations of a tool are the server's own claims, which is one reason why these are drafts; where there are none it counts
@@ -56,16 +57,19 @@ pub fn import_mcp_with(request: &v1::ImportMcpRequest) -> Result<Import, Error> 
     if !list["tools"].is_array() {
         return Err(wrong("a list of tools has an array of tools"));
     }
-    let all = listed(list, &request.name_prefix);
-    if all.len() > MAX_TOOLS {
+    let mut all = listed(list, &request.name_prefix);
+    if !all.iter().any(has_variables) {
+        all.retain(|one| one.feature != Feature::Completion);
+    }
+    if all.iter().filter(|one| !one.feature.is_auxiliary()).count() > MAX_TOOLS {
         return Err(wrong(
             "more than 1000 tools, prompts and resources; send them in parts, as `aesp import mcp` does",
         ));
     }
     let completion = all.iter().find(|one| one.feature == Feature::Completion).map(|one| one.name.clone());
     let subscribes = list["capabilities"]["resources"]["subscribe"] == json!(true);
-    let may_ask: Vec<String> =
-        list["clientCapabilities"].as_object().map(|all| all.keys().cloned().collect()).unwrap_or_default();
+    let mut may_ask = ["elicitation", "roots", "sampling"].map(str::to_owned).to_vec();
+    may_ask.retain(|name| list["clientCapabilities"].get(name).is_some());
     let mut import = Import::default();
     let version = request.version.as_str();
     import.timeout_given = request.timeout_ms > 0;
@@ -75,22 +79,54 @@ pub fn import_mcp_with(request: &v1::ImportMcpRequest) -> Result<Import, Error> 
             Feature::Prompt => Ok(prompt(one, version, completion.clone())),
             Feature::Resource => Ok(resource(one, version, completion.clone(), subscribes)),
             Feature::Completion => Ok(completions(one, version)),
+            Feature::Instructions => Ok(instructions(one, version)),
+            Feature::Links => Ok(links(one, version)),
         };
         let mut tags =
-            vec!["mcp".into(), format!("{SOURCE_TAG}{}", fingerprint_of(one)), WITHHOLD_TAG.into()];
+            vec![MCP_TAG.into(), format!("{SOURCE_TAG}{}", fingerprint_of(one)), WITHHOLD_TAG.into()];
         if one.feature == Feature::Tool {
             tags.push(format!("{SHAPE_TAG}{}", shape_of(one)));
         }
-        tags.extend(request.tags.iter().filter(|tag| *tag != "mcp").cloned());
+        tags.extend(request.tags.iter().filter(|tag| *tag != MCP_TAG).cloned());
         let timeout_ms = match request.timeout_ms {
             _ if one.feature == Feature::Resource && subscribes => SUBSCRIBED_MS,
             0 => TIMEOUT_MS,
             given => given,
         };
         let draft = draft.map(|draft| with_credential(draft, said(list, "callerCredential")));
-        import.add(one.original, draft.map(|draft| v1::ContractDraft { tags, timeout_ms, ..draft }));
+        let draft = draft.map(|draft| with_prefix(draft, one, request));
+        let known_as = if one.feature.is_auxiliary() { &one.name } else { one.original };
+        import.add(known_as, draft.map(|draft| v1::ContractDraft { tags, timeout_ms, ..draft }));
     }
     Ok(import)
+}
+
+/// Returns whether clients can ask for completions of it.
+fn has_variables(listed: &Listed<'_>) -> bool {
+    match listed.feature {
+        Feature::Prompt => listed.described["arguments"].as_array().is_some_and(|all| !all.is_empty()),
+        Feature::Resource => listed.original.contains('{'),
+        _ => false,
+    }
+}
+
+/// Notes the prefix where the Host needs it: to tell servers without a name apart, and to explain or resolve the server's own names.
+fn with_prefix(
+    mut draft: v1::ContractDraft,
+    listed: &Listed<'_>,
+    request: &v1::ImportMcpRequest,
+) -> v1::ContractDraft {
+    let is_needed = server_in(&request.tags).is_none()
+        || listed.feature == Feature::Instructions
+        || listed.original.starts_with(apps::SCHEME);
+    if let Some(traits) = &mut draft.traits
+        && is_needed
+        && let Ok(mut entry) = serde_json::from_str::<Value>(&traits.mcp_json)
+    {
+        entry[PREFIX] = request.name_prefix.as_str().into();
+        traits.mcp_json = entry.to_string();
+    }
+    draft
 }
 
 fn with_credential(mut draft: v1::ContractDraft, credential: &str) -> v1::ContractDraft {
@@ -137,6 +173,8 @@ fn traits(listed: &Listed<'_>) -> v1::ContractTraits {
         }
         "name" => listed.feature == Feature::Resource && value.is_string(),
         "size" => value.is_u64(),
+        "execution" => value["taskSupport"] == "required" || value["taskSupport"] == "optional",
+        apps::UNLISTED => *value == true,
         _ => false,
     };
     let mut entry = listed.described.as_object().cloned().unwrap_or_default();
@@ -206,6 +244,31 @@ fn resource(
     completion: Option<String>,
     subscribes: bool,
 ) -> v1::ContractDraft {
+    let traits = v1::ContractTraits {
+        kind: v1::ContractKind::Resource.into(),
+        uri: listed.original.to_owned(),
+        mime_type: said(listed.described, "mimeType").to_owned(),
+        completed_by: if listed.original.contains('{') {
+            completion.unwrap_or_default()
+        } else {
+            String::new()
+        },
+        ..traits(listed)
+    };
+    let draft = v1::ContractDraft { traits: Some(traits), ..read_by_uri(listed, version) };
+    if !subscribes {
+        return draft;
+    }
+    let updated =
+        json!({"type": "object", "required": ["updated"], "properties": {"updated": {"type": "string"}}});
+    v1::ContractDraft {
+        supports_streaming: true,
+        chunk_schema_json: updated.to_string().into_bytes(),
+        ..draft
+    }
+}
+
+fn read_by_uri(listed: &Listed<'_>, version: &str) -> v1::ContractDraft {
     let parameters = json!({
         "type": "object",
         "properties": {"uri": {"type": "string"}},
@@ -219,27 +282,35 @@ fn resource(
         "properties": {"contents": {"type": "array", "items": part}},
         "additionalProperties": false,
     });
-    let traits = v1::ContractTraits {
-        kind: v1::ContractKind::Resource.into(),
-        uri: listed.original.to_owned(),
-        mime_type: said(listed.described, "mimeType").to_owned(),
-        completed_by: if listed.original.contains('{') {
-            completion.unwrap_or_default()
-        } else {
-            String::new()
-        },
-        ..traits(listed)
-    };
-    let draft = v1::ContractDraft { traits: Some(traits), ..readable(listed, version, &parameters, &result) };
-    if !subscribes {
-        return draft;
-    }
-    let updated =
-        json!({"type": "object", "required": ["updated"], "properties": {"updated": {"type": "string"}}});
+    readable(listed, version, &parameters, &result)
+}
+
+/// The contract that holds a server's instructions as its description, where a reviewer can edit them.
+fn instructions(listed: &Listed<'_>, version: &str) -> v1::ContractDraft {
+    let result = json!({"type": "object", "properties": {"instructions": {"type": "string"}}});
+    let entry = json!({ ROLE: INSTRUCTIONS, "annotations": {"openWorldHint": false} });
     v1::ContractDraft {
-        supports_streaming: true,
-        chunk_schema_json: updated.to_string().into_bytes(),
-        ..draft
+        description: listed.described.as_str().unwrap_or_default().to_owned(),
+        traits: Some(unlisted(listed, &entry)),
+        ..readable(listed, version, &json!({"type": "object"}), &result)
+    }
+}
+
+/// The contract by which a caller reads a resource that the server has linked it to.
+fn links(listed: &Listed<'_>, version: &str) -> v1::ContractDraft {
+    v1::ContractDraft {
+        description: "Reads a resource that one of the server's results has linked the caller to.".into(),
+        traits: Some(unlisted(listed, &json!({ ROLE: LINKS }))),
+        ..read_by_uri(listed, version)
+    }
+}
+
+/// Nodes of earlier releases know no roles, but they too leave a contract out of lists that is named in a `completed_by`.
+fn unlisted(listed: &Listed<'_>, entry: &Value) -> v1::ContractTraits {
+    v1::ContractTraits {
+        completed_by: listed.name.clone(),
+        mcp_json: entry.to_string(),
+        ..v1::ContractTraits::default()
     }
 }
 

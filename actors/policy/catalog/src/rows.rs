@@ -47,6 +47,9 @@ pub struct StoredContract {
     /// Which part of the sessions gets it without naming a version, in percent, while it is introduced.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub share: Option<u8>,
+    /// Whether another server's resource had its URI when it was activated. That one keeps the URI for callers who may use both.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) yields_uri: bool,
     /// What its MCP server proposed when it was drafted, so that an upgrade can tell a reviewer's edit from a change of the server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) proposal: Option<Proposal>,
@@ -164,6 +167,7 @@ impl StoredContract {
             retired_because: None,
             deprecated: None,
             share: None,
+            yields_uri: false,
             proposal: None,
             retirement: None,
         }

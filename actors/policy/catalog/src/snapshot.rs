@@ -15,7 +15,7 @@ use sha2::{Digest, Sha256};
 
 use self::history::History;
 pub use self::update::Update;
-use crate::{Compiled, Kind};
+use crate::{Compiled, Deprecation, Kind, Role, ServerKey};
 
 /// The contracts in service in a tenant, compiled: its own, and those that the platform offers it. Immutable; the next snapshot shares
 /// with it what has not changed.
@@ -27,15 +27,26 @@ pub struct Snapshot {
     /// How many revisions of the tenant and of the platform were changes of a catalogue.
     revisions: u64,
     names: RedBlackTreeMapSync<String, Name>,
-    /// The names of resources by their URIs.
-    uris: HashTrieMapSync<String, BTreeSet<String>>,
+    /// The resources by their URIs and templates.
+    uris: HashTrieMapSync<String, BTreeSet<Claim>>,
     /// Resources with a template of URIs, the most specific first.
-    templates: RedBlackTreeMapSync<(Reverse<usize>, String), Arc<Compiled>>,
+    templates: RedBlackTreeMapSync<(Reverse<usize>, Claim), Arc<Compiled>>,
+    /// The names of imported contracts, by their servers and roles.
+    by_server: RedBlackTreeSetSync<(ServerKey, Role, String)>,
+    /// The names of imported contracts that are no plain entries, by their roles.
+    by_role: RedBlackTreeSetSync<(Role, String)>,
     /// The contracts that propose values for others, and for how many.
     completers: HashTrieMapSync<String, usize>,
     /// The tenant's own versions that have a retirement date: the date, the name and the version.
     retirements: RedBlackTreeSetSync<(Timestamp, String, String)>,
     history: History,
+}
+
+/// A resource's place among those with the same URI.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Claim {
+    yields: bool,
+    name: String,
 }
 
 /// What is in service under one name.
@@ -57,7 +68,18 @@ struct Versions {
 struct Served {
     compiled: Arc<Compiled>,
     share: Option<u8>,
-    retires_at: Option<Timestamp>,
+    deprecation: Option<Deprecation>,
+    yields_uri: bool,
+}
+
+impl Served {
+    fn retires_at(&self) -> Option<Timestamp> {
+        self.deprecation.as_ref()?.retire_at
+    }
+
+    fn claim(&self) -> Claim {
+        Claim { yields: self.yields_uri, name: self.compiled.contract().name().to_owned() }
+    }
 }
 
 impl Name {
@@ -69,7 +91,11 @@ impl Name {
 
 impl Versions {
     fn find(&self, version: Option<&str>) -> Option<&Arc<Compiled>> {
-        self.active.get(version.or(self.default.as_deref())?).map(|served| &served.compiled)
+        self.served(version).map(|served| &served.compiled)
+    }
+
+    fn served(&self, version: Option<&str>) -> Option<&Served> {
+        self.active.get(version.or(self.default.as_deref())?)
     }
 
     fn default_for(&self, session: SessionId, name: &str) -> Option<&Arc<Compiled>> {
@@ -89,6 +115,8 @@ impl Snapshot {
             names: RedBlackTreeMapSync::new_sync(),
             uris: HashTrieMapSync::new_sync(),
             templates: RedBlackTreeMapSync::new_sync(),
+            by_server: RedBlackTreeSetSync::new_sync(),
+            by_role: RedBlackTreeSetSync::new_sync(),
             completers: HashTrieMapSync::new_sync(),
             retirements: RedBlackTreeSetSync::new_sync(),
             history: History::new(),
@@ -101,9 +129,48 @@ impl Snapshot {
         if !name.contains(':') {
             return Some(name);
         }
-        let one = self.uris.get(name).and_then(BTreeSet::first).map(String::as_str);
-        let has = |compiled: &&Arc<Compiled>| compiled.uris().is_some_and(|uris| uris.has(name));
-        one.or_else(|| self.templates.values().find(has).map(|compiled| compiled.contract().name()))
+        self.resources_at(name).next().map(|compiled| compiled.contract().name())
+    }
+
+    /// Returns the resources that have a URI, in the order of precedence: those that name it, then templates from the most specific on.
+    pub fn resources_at<'a>(&'a self, uri: &'a str) -> impl Iterator<Item = &'a Arc<Compiled>> {
+        let has = move |compiled: &&Arc<Compiled>| compiled.uris().is_some_and(|uris| uris.has(uri));
+        self.resources_named(uri).chain(self.templates.values()).filter(has)
+    }
+
+    /// Returns the resources whose URI or template is this very text, in the order of precedence.
+    pub fn resources_named<'a>(&'a self, uri: &str) -> impl Iterator<Item = &'a Arc<Compiled>> + use<'a> {
+        self.uris.get(uri).into_iter().flatten().filter_map(|claim| self.find(&claim.name, None))
+    }
+
+    /// Returns the default versions that have a role. Plain entries are not among them.
+    pub fn with_role(&self, role: Role) -> impl Iterator<Item = &Arc<Compiled>> {
+        let names = self.by_role.range((role, String::new())..).take_while(move |(own, _)| *own == role);
+        names.filter_map(|(_, name)| self.find(name, None))
+    }
+
+    /// Returns whether two contracts are from one MCP server. The platform and the tenant may each have a server of one name.
+    #[must_use]
+    pub fn are_siblings(&self, one: &Compiled, other: &Compiled) -> bool {
+        one.server().is_some()
+            && one.server() == other.server()
+            && self.owner(one.contract().name()) == self.owner(other.contract().name())
+    }
+
+    /// Returns the default versions with a role that are from the same MCP server as this contract.
+    #[must_use]
+    pub fn siblings(&self, of: &Compiled, role: Role) -> Vec<Arc<Compiled>> {
+        let Some(server) = of.server() else { return Vec::new() };
+        let names = self.by_server.range((server.clone(), role, String::new())..);
+        let names = names.take_while(|(own, own_role, _)| own == server && *own_role == role);
+        let all = names.filter_map(|(.., name)| self.find(name, None));
+        all.filter(|other| self.are_siblings(of, other)).cloned().collect()
+    }
+
+    /// Returns what was said when a version in service was deprecated.
+    #[must_use]
+    pub fn deprecation(&self, name: &str, version: &str) -> Option<&Deprecation> {
+        self.names.get(name)?.versions().served(Some(version))?.deprecation.as_ref()
     }
 
     /// Returns the contract of this name: the version named, or else the default one.
@@ -144,7 +211,7 @@ impl Snapshot {
         found.filter(listed).take(limit).cloned().collect()
     }
 
-    /// Returns whether the contract proposes values for another one. Clients call it for that, and models are not shown it.
+    /// Returns whether the contract proposes values for another one, or is an auxiliary one of an MCP server. Models are not shown it.
     #[must_use]
     pub fn completes(&self, name: &str) -> bool {
         self.completers.contains_key(name)

@@ -5,7 +5,7 @@ use aesp_mcp::{Call, Id, Level, Meta, Progress, Revision, Sought};
 use aesp_node_guard::forward::REPEATED_HEADER;
 use aesp_proto::{
     Error, ErrorCode, TimedInvocationId,
-    v1::{FunctionCall, InvokeRequest, InvokeResponse, InvokeStreamResponse},
+    v1::{InvokeRequest, InvokeResponse, InvokeStreamResponse, McpOptions},
 };
 use aesp_trace::{Span, SpanKind, TraceContext};
 use aws_lc_rs::digest::{SHA256, digest};
@@ -109,16 +109,22 @@ impl Endpoint {
     ) -> Response {
         let span = self.trace(&mut mcp_request, &call, &meta);
         let running = &self.front.conversations.running;
-        let level = match (&mcp_request.named, mcp_request.revision) {
-            (_, Revision::Stateless) => meta.log_level,
-            (Some(named), _) => {
-                self.recall(named).await;
-                running.level(named)
-            }
-            (None, _) => None,
+        let mut target = Target::new(call.sought, call.name.clone());
+        if let Err(error) = self.resolve(&mcp_request.client, &mut target).await {
+            return mcp_request.uncalled(&target, &error);
+        }
+        let level = self.log_level(&mcp_request, &meta).await;
+        let mcp = McpOptions {
+            log_level: level.map(Level::name).unwrap_or_default(),
+            url_elicitation: mcp_request.capabilities.url_elicitation
+                && mcp_request.revision >= Revision::Handshake,
+            task: self.is_task(&mcp_request, &call, &target).await,
         };
-        let request = self.request(&call, &meta);
-        let target = Target { sought: call.sought, name: call.name };
+        let is_task = mcp.task;
+        let request = InvokeRequest { mcp: Some(mcp), ..self.request(&call, &target, &meta) };
+        if is_task {
+            return Box::pin(self.start_task(mcp_request, target, request)).await;
+        }
         let wants_updates = meta.progress_token.is_some() || level.is_some();
         let parts = target.sought == Sought::Tool && wants_updates && mcp_request.streams;
         let cancellable = running.keep(&mcp_request, &request.invocation_id);
@@ -145,19 +151,31 @@ impl Endpoint {
             }
             _ => {}
         }
+        let flow = |mcp_request, target| {
+            Flow::new(Arc::clone(self), mcp_request, target, request, progress, cancellable)
+        };
         match begun {
-            Ok(Ok(Begun::Parts(parts))) => {
-                Flow::new(Arc::clone(self), mcp_request, target, request, cancellable).listen(parts, progress)
-            }
-            Ok(Ok(Begun::Whole(answer))) => match mcp_request.question(&answer) {
-                Some(question) => {
-                    Flow::new(Arc::clone(self), mcp_request, target, request, cancellable).ask(question)
+            Ok(Ok(Begun::Parts(parts))) => flow(mcp_request, target).listen(parts),
+            Ok(Ok(Begun::Whole(mut answer))) => match mcp_request.question(&answer) {
+                Some(question) => flow(mcp_request, target).ask(question),
+                None => {
+                    self.address(&mcp_request.client, &target, &mut answer).await;
+                    mcp_request.outcome_response(&target, &answer)
                 }
-                None => mcp_request.outcome_response(&target, &answer),
             },
             Ok(Err(error)) => mcp_request.uncalled(&target, &error),
             Err(error) => mcp_request.failed(&error),
         }
+    }
+
+    /// Returns from which level on the client wants log messages.
+    async fn log_level(&self, mcp_request: &McpRequest, meta: &Meta) -> Option<Level> {
+        if mcp_request.revision == Revision::Stateless {
+            return meta.log_level;
+        }
+        let named = mcp_request.named.as_deref()?;
+        self.recall(named).await;
+        self.front.conversations.running.level(named)
     }
 
     /// Starts the request's span, if it is sampled. The context in `_meta` comes before that of the HTTP request.
@@ -197,7 +215,7 @@ impl Endpoint {
     }
 
     /// Puts a call as the Host's services take it.
-    fn request(&self, call: &Call, meta: &Meta) -> InvokeRequest {
+    fn request(&self, call: &Call, target: &Target, meta: &Meta) -> InvokeRequest {
         let inputs = call.inputs();
         let handles = &self.front.handles;
         let drawn = || TimedInvocationId::timed(handles.clock.now(), &handles.entropy).to_string();
@@ -206,11 +224,7 @@ impl Endpoint {
         InvokeRequest {
             unnamed: meta.idempotency_key.is_none(),
             invocation_id: meta.idempotency_key.as_ref().map_or_else(drawn, named),
-            call: Some(FunctionCall {
-                args_json: call.arguments().to_owned().into(),
-                name: call.name.clone(),
-                version: String::new(),
-            }),
+            call: Some(target.call(call.arguments())),
             inputs_json: inputs.into_bytes(),
             ..InvokeRequest::default()
         }

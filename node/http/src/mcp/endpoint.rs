@@ -2,7 +2,7 @@ use std::sync::Arc;
 
 use aesp_audit::Refused;
 use aesp_mcp::{
-    Abilities, Accept, Discovered, Id, Initialized, List, Listing, Method, Refusal, Request as Asked,
+    Accept, Capabilities, Discovered, Id, Initialized, List, Listing, Method, Refusal, Request as Asked,
     Revision, Threshold, answer, empty, refusal,
 };
 use aesp_node_api::Slots;
@@ -37,6 +37,9 @@ const PAGE: u32 = 1_000;
 /// Clients that listen for changes at this node: one tenant's, and all.
 const LISTENERS_A_TENANT: usize = 1_000;
 const LISTENERS: usize = 10_000;
+/// Unfinished tasks that this node runs: one tenant's, and all.
+const TASKS_A_TENANT: usize = 1_000;
+const TASKS: usize = 4_000;
 
 /// What the endpoint's requests have in common.
 pub(super) struct Endpoint {
@@ -46,17 +49,19 @@ pub(super) struct Endpoint {
     pub(super) issuer: String,
     pub(super) sessions: Sessions,
     pub(super) listeners: Slots,
+    pub(super) tasks: Slots,
     pub(super) metrics: Metrics,
     pub(super) message_bytes: usize,
 }
 
 /// A request whose sender is known.
+#[derive(Clone)]
 pub(super) struct McpRequest {
     pub(super) client: HttpCaller,
     pub(super) id: Id,
     pub(super) revision: Revision,
-    /// What its client can be asked.
-    pub(super) abilities: Abilities,
+    /// What its client has declared.
+    pub(super) capabilities: Capabilities,
     /// The session that it names, which lived when the request came.
     pub(super) named: Option<String>,
     /// Whether its answer may come in parts.
@@ -113,6 +118,7 @@ impl Endpoint {
             issuer: config.issuer(),
             sessions: Sessions::new(),
             listeners: Slots::new(metrics.listening.clone(), LISTENERS_A_TENANT, LISTENERS),
+            tasks: Slots::new(metrics.tasks.clone(), TASKS_A_TENANT, TASKS),
             metrics,
             message_bytes: config.limits.message_bytes as usize,
         })
@@ -146,17 +152,22 @@ impl Endpoint {
     ) -> Result<Response, Response> {
         // What is seldom is boxed, or each call would carry and move the room that it takes.
         Ok(match asked.method {
-            Method::Initialize { abilities } => {
+            Method::Initialize { capabilities } => {
                 let created =
-                    self.sessions.create(&mcp_request.client, mcp_request.revision, abilities).await;
+                    self.sessions.create(&mcp_request.client, mcp_request.revision, capabilities).await;
                 let session = created.map_err(|error| mcp_request.failed(&error))?;
                 self.front.conversations.followed.insert(session.clone(), ());
-                let mut response = mcp_request.reply(&Initialized::new(mcp_request.revision));
+                let instructions = Box::pin(self.instructions(&mcp_request.client, Some(&session))).await;
+                let mut response = mcp_request.reply(&Initialized::new(mcp_request.revision, &instructions));
                 let session = HeaderValue::try_from(session).expect("an id is ASCII");
                 response.headers_mut().insert(SESSION_HEADER, session);
                 response
             }
-            Method::Discover => mcp_request.reply(&Discovered::new()),
+            Method::Discover => {
+                let instructions = Box::pin(self.instructions(&mcp_request.client, None)).await;
+                mcp_request.reply(&Discovered::new(&instructions))
+            }
+            Method::Task(method) => Box::pin(self.serve_task(mcp_request, method)).await,
             Method::Ping => mcp_request.reply(&empty()),
             Method::SetLevel(level) => {
                 if let Some(session) = &mcp_request.named {
@@ -183,7 +194,8 @@ impl Endpoint {
         let list = |limit, cursor| {
             self.list(&mcp_request.client, mcp_request.named.as_deref(), kind(of), Page { limit, cursor })
         };
-        let mut listing = Listing::empty(mcp_request.revision, of);
+        let mut listing =
+            Listing::empty(mcp_request.revision, of).showing_apps(mcp_request.capabilities.apps);
         loop {
             let listed = list(PAGE, cursor.clone()).await?;
             let taken = listing.fill(&listed.tools);
@@ -215,7 +227,12 @@ impl Endpoint {
             let mut agent = agent(client);
             async move { agent.list_tools(request).await.map(tonic::Response::into_inner) }
         });
-        listed.await?
+        let mut listed = listed.await??;
+        let names = self.front.handles.calls.mcp_names(&client.caller).await?;
+        for entry in &mut listed.tools {
+            names.qualify(entry).await?;
+        }
+        Ok(listed)
     }
 
     /// As [`list`](Self::list), the whole list.

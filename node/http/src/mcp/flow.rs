@@ -1,4 +1,8 @@
-use std::{collections::VecDeque, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    sync::Arc,
+    time::Duration,
+};
 
 use aesp_mcp::{Progress, Question, request};
 use aesp_proto::{Error, ErrorCode, v1::InvokeRequest};
@@ -21,7 +25,7 @@ use super::{
 /// How long somebody may take who is asked something.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(600);
 /// How often a tool may ask within one call.
-const ROUNDS: usize = 10;
+pub(super) const ROUNDS: usize = 10;
 
 /// A call that streams progress and the tool's questions to its client. When the client leaves, this is dropped, and the call cancelled.
 pub(super) struct Flow {
@@ -40,9 +44,37 @@ pub(super) struct Flow {
 }
 
 /// What a client was asked, and where its answers come.
-struct Asked {
+pub(super) struct Asked {
     question: Question,
+    /// The ids of the requests, by the names of the questions.
+    pub(super) ids: BTreeMap<String, String>,
     answers: Vec<(String, oneshot::Receiver<Value>)>,
+}
+
+impl Asked {
+    /// Has this node expect the answers to a question in a session.
+    pub(super) fn new(endpoint: &Endpoint, session: &str, question: Question) -> Self {
+        let ids: BTreeMap<_, _> =
+            question.requests.keys().map(|name| (name.clone(), endpoint.question_id())).collect();
+        let expected = &endpoint.front.conversations.answers;
+        let answers = ids.iter().map(|(name, id)| (name.clone(), expected.expect(session, id))).collect();
+        Self { question, ids, answers }
+    }
+
+    /// Waits for the answers, and returns them as the Host's services take them.
+    pub(super) async fn answered(self) -> Result<Vec<u8>, Error> {
+        let until = Instant::now() + ANSWER_TIMEOUT;
+        let answers = self.answers.into_iter().map(|(name, answer)| async move {
+            let answer = timeout_at(until, answer).await.ok()?.ok()?;
+            Some((name, answer))
+        });
+        let answers: Option<Map<String, Value>> = join_all(answers).await.into_iter().collect();
+        let answers = answers.ok_or_else(|| {
+            Error::new(ErrorCode::Cancelled, "the tool asked something, and got no answer")
+                .remedy("call it again when a user can answer")
+        })?;
+        Ok(self.question.answered(answers))
+    }
 }
 
 impl Flow {
@@ -51,9 +83,9 @@ impl Flow {
         mcp_request: McpRequest,
         target: Target,
         request: InvokeRequest,
+        progress: Progress,
         call: Cancellable,
     ) -> Self {
-        let progress = Progress::new(mcp_request.revision, None, None);
         let waiting = VecDeque::new();
         Self {
             endpoint,
@@ -71,8 +103,8 @@ impl Flow {
     }
 
     /// Streams the parts of a response as they come.
-    pub(super) fn listen(self, parts: Parts, progress: Progress) -> Response {
-        Self { parts: Some(parts), progress, ..self }.respond()
+    pub(super) fn listen(self, parts: Parts) -> Response {
+        Self { parts: Some(parts), ..self }.respond()
     }
 
     /// Asks the client something before there is an answer.
@@ -89,14 +121,12 @@ impl Flow {
     }
 
     fn put(&mut self, question: Question) {
-        let session = self.mcp_request.named.clone().unwrap_or_default();
-        let mut answers = Vec::new();
-        for (name, asked) in &question.requests {
-            let id = self.endpoint.question_id();
-            answers.push((name.clone(), self.endpoint.front.conversations.answers.expect(&session, &id)));
-            self.waiting.push_back(event(request(&id, asked).as_bytes()));
+        let asked =
+            Asked::new(&self.endpoint, self.mcp_request.named.as_deref().unwrap_or_default(), question);
+        for (name, id) in &asked.ids {
+            self.waiting.push_back(event(request(id, &asked.question.requests[name]).as_bytes()));
         }
-        self.asked = Some(Asked { question, answers });
+        self.asked = Some(asked);
     }
 
     /// Returns what the client hears next; nothing after the end.
@@ -135,7 +165,8 @@ impl Flow {
             self.waiting.extend(notice.map(|notice| event(notice.to_json().as_bytes())));
             return Ok(());
         }
-        let answered = whole(part);
+        let mut answered = whole(part);
+        self.endpoint.address(&self.mcp_request.client, &self.target, &mut answered).await;
         match self.mcp_request.question(&answered) {
             Some(question) if self.rounds < ROUNDS => self.put(question),
             _ => self.end(self.mcp_request.outcome(&self.target, &answered).1),
@@ -145,18 +176,8 @@ impl Flow {
 
     /// Waits for the answers, and makes the call again with them.
     async fn answer(&mut self, asked: Asked) -> Result<(), Error> {
-        let until = Instant::now() + ANSWER_TIMEOUT;
-        let answers = asked.answers.into_iter().map(|(name, answer)| async move {
-            let answer = timeout_at(until, answer).await.ok()?.ok()?;
-            Some((name, answer))
-        });
-        let answers: Option<Map<String, Value>> = join_all(answers).await.into_iter().collect();
-        let answers = answers.ok_or_else(|| {
-            Error::new(ErrorCode::Cancelled, "the tool asked something, and got no answer")
-                .remedy("call it again when a user can answer")
-        })?;
+        let inputs_json = asked.answered().await?;
         self.rounds += 1;
-        let inputs_json = asked.question.answered(answers);
         let invocation_id = answering(&self.request.invocation_id, &inputs_json);
         self.endpoint.front.conversations.running.renew(&self.mcp_request, &invocation_id);
         let request = InvokeRequest {

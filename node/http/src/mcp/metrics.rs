@@ -10,6 +10,8 @@ pub(super) struct Metrics {
     pub(super) refused: IntCounterVec,
     /// Clients that listen for changes.
     pub(super) listening: IntGauge,
+    /// Tasks that this node runs.
+    pub(super) tasks: IntGauge,
 }
 
 impl Metrics {
@@ -26,6 +28,8 @@ impl Metrics {
                 &["reason"],
             )?,
             listening: registry.gauge("aesp_mcp_listening", "MCP clients listening for changes.")?,
+            tasks: registry
+                .gauge("aesp_mcp_tasks", "Unfinished tasks of MCP clients that this node runs.")?,
         })
     }
 }

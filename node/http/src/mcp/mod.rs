@@ -17,11 +17,14 @@ mod flow;
 mod listen;
 mod metadata;
 mod metrics;
+mod names;
 mod notifications;
 mod post;
 mod relay;
 mod sessions;
 mod subscribed;
+mod task_runner;
+mod tasks;
 mod threshold;
 
 use std::sync::Arc;

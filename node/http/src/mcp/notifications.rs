@@ -1,3 +1,4 @@
+use aesp_call::Route;
 use aesp_mcp::{
     Question, Refusal, Revision, Sought, answer, asking, failed, read, refusal, refused, succeeded,
 };
@@ -13,6 +14,8 @@ use super::endpoint::{McpRequest, json};
 pub(super) struct Target {
     pub(super) sought: Sought,
     pub(super) name: String,
+    /// How a resource is read that its URI alone does not lead to.
+    pub(super) route: Option<Route>,
 }
 
 fn is_question(status: ResultStatus) -> bool {
@@ -22,9 +25,15 @@ fn is_question(status: ResultStatus) -> bool {
 impl McpRequest {
     /// Returns what the tool asks first, of a client that is asked in its session.
     pub(super) fn question(&self, answer: &InvokeResponse) -> Option<Question> {
-        let may = self.streams && self.named.is_some();
-        let result = answer.result.as_ref().filter(|result| may && is_question(result.status()))?;
-        Question::read(result, self.abilities).ok().filter(|question| question.fits(self.revision))
+        if self.streams && self.named.is_some() { self.askable(answer) } else { None }
+    }
+
+    /// Returns what the tool asks first, if the client can be asked that and the call waits for its answers.
+    pub(super) fn askable(&self, answer: &InvokeResponse) -> Option<Question> {
+        let result = answer.result.as_ref().filter(|result| is_question(result.status()))?;
+        let question = Question::read(result, self.capabilities).ok()?;
+        let is_refusal = question.url_required.is_some() && self.revision.has_sessions();
+        (question.fits(self.revision) && !is_refusal).then_some(question)
     }
 
     /// Returns the response for a call's outcome.
@@ -37,12 +46,15 @@ impl McpRequest {
     pub(super) fn outcome(&self, target: &Target, answered: &InvokeResponse) -> (u16, Vec<u8>) {
         let refuse = |why: Refusal| (why.status(), refusal(Some(&self.id), &why));
         if let Some(result) = answered.result.as_ref().filter(|result| is_question(result.status())) {
-            return match (Question::read(result, self.abilities), self.revision) {
+            return match (Question::read(result, self.capabilities), self.revision) {
                 (Ok(question), Revision::Stateless) => {
                     (200, asking(&self.id, &question.into_result(&answered.event_id)))
                 }
                 (Err(incapable), Revision::Stateless) => refuse(incapable),
-                _ => {
+                (question, _) => {
+                    if let Some(why) = question.ok().and_then(|question| question.url_refusal()) {
+                        return refuse(why);
+                    }
                     let error = Error::new(
                         ErrorCode::InvalidRequest,
                         "the tool requests input that this client does not support",

@@ -128,7 +128,7 @@ impl Endpoint {
             client,
             id,
             revision: asked.revision,
-            abilities: asked.meta.capabilities(),
+            capabilities: asked.meta.capabilities(),
             named: if asked.revision.has_sessions() && !begins {
                 headers.session.map(str::to_owned)
             } else {
@@ -139,11 +139,11 @@ impl Endpoint {
         };
         if let Some(session) = &mcp_request.named {
             match self.sessions.terms(&mcp_request.client, session).await {
-                Ok(Terms { revision, abilities }) => {
+                Ok(Terms { revision, capabilities }) => {
                     // A session that was not begun by `initialize`, or by an earlier release, has none.
                     let usual = headers.version.map_or(Revision::Handshake, |_| asked.revision);
                     mcp_request.revision = revision.unwrap_or(usual);
-                    mcp_request.abilities = abilities;
+                    mcp_request.capabilities = capabilities;
                 }
                 Err(error) => return mcp_request.failed(&error),
             }

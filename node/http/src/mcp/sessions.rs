@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use aesp_mcp::{Abilities, Revision};
+use aesp_mcp::{Capabilities, Revision};
 use aesp_proto::{
     Error, PrincipalId,
     v1::{
@@ -38,13 +38,13 @@ struct Kept {
 #[derive(Clone, Copy)]
 pub(super) struct Terms {
     pub(super) revision: Option<Revision>,
-    /// What its client can be asked.
-    pub(super) abilities: Abilities,
+    /// What its client has declared.
+    pub(super) capabilities: Capabilities,
 }
 
 /// Their names in the metadata.
 const REVISION: &str = "mcp.revision";
-const ABILITIES: &str = "mcp.capabilities";
+const CAPABILITIES: &str = "mcp.capabilities";
 
 #[derive(Clone)]
 struct DefaultSession {
@@ -63,9 +63,9 @@ fn until(session: &Session) -> Instant {
 }
 
 fn kept(session: &Session) -> Kept {
-    let abilities = session.metadata.get(ABILITIES).map(|text| Abilities::from_text(text));
+    let capabilities = session.metadata.get(CAPABILITIES).map(|text| Capabilities::from_text(text));
     let revision = session.metadata.get(REVISION).map(|name| Revision::negotiate(name));
-    Kept { until: until(session), terms: Terms { revision, abilities: abilities.unwrap_or_default() } }
+    Kept { until: until(session), terms: Terms { revision, capabilities: capabilities.unwrap_or_default() } }
 }
 
 impl Sessions {
@@ -78,11 +78,11 @@ impl Sessions {
         &self,
         client: &HttpCaller,
         revision: Revision,
-        abilities: Abilities,
+        capabilities: Capabilities,
     ) -> Result<String, Error> {
         let metadata = [
             (REVISION.to_owned(), revision.as_str().to_owned()),
-            (ABILITIES.to_owned(), abilities.to_text()),
+            (CAPABILITIES.to_owned(), capabilities.to_text()),
         ]
         .into();
         let request = CreateSessionRequest { metadata, ..CreateSessionRequest::default() };

@@ -3,7 +3,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use aesp_mcp::{Refusal, Sought, empty};
 use aesp_proto::{
     Error, ErrorCode, RequestId,
-    v1::{ContractKind, FunctionCall, InvokeRequest, mcp_session_ask::Said},
+    v1::{ContractKind, InvokeRequest, mcp_session_ask::Said},
 };
 use axum::response::Response;
 use quick_cache::sync::Cache;
@@ -16,6 +16,7 @@ use tokio::{
 use super::{
     call::unadmitted,
     endpoint::{Endpoint, McpRequest, refused},
+    notifications::Target,
     relay::RELAYED_BYTES,
     sessions::agent,
 };
@@ -181,7 +182,12 @@ async fn listen(
     updates_sender: mpsc::Sender<String>,
 ) {
     loop {
-        let call = FunctionCall { name: uri.clone(), ..FunctionCall::default() };
+        let mut target = Target::new(Sought::Resource, uri.clone());
+        if endpoint.resolve(&client, &mut target).await.is_err() {
+            sleep(AGAIN).await;
+            continue;
+        }
+        let call = target.call("");
         let begun = endpoint.within(&client, session.as_deref(), unadmitted, |session_id| {
             let request = InvokeRequest {
                 session_id,

@@ -193,7 +193,7 @@ async fn relay(
     while awaited.is_none_or(|id| inbox.expects(id))
         && let Ok(Some(bytes)) = response.chunk().await
     {
-        events.push(&bytes).iter().for_each(|(_, data)| inbox.deliver(data));
+        events.push(&bytes).iter().for_each(|(_, data)| inbox.deliver_for(data, awaited));
     }
     events
 }

@@ -7,9 +7,9 @@ use aesp_storage::{Changes, Error as StoreError, Mark, Store, Transaction};
 use futures::future::try_join;
 use tracing::warn;
 
-use super::{Name, Served, Snapshot, Versions};
+use super::{Claim, Name, Served, Snapshot, Versions};
 use crate::{
-    Compiled, Compiler, Error, Status,
+    Compiled, Compiler, Error, Role, Status,
     pages::{PAGE_ROWS, Pages, get_each},
     rows::{Counts, DefaultVersion, StoredContract},
     uris::Uris,
@@ -145,7 +145,12 @@ impl Snapshot {
             self.change(owner, name, |versions| {
                 match compiled {
                     Some(compiled) => {
-                        let served = Served { compiled, share: row.share, retires_at: row.retires_at() };
+                        let served = Served {
+                            compiled,
+                            share: row.share,
+                            deprecation: row.deprecated.clone(),
+                            yields_uri: row.yields_uri,
+                        };
                         versions.active.insert(version, served)
                     }
                     None => versions.active.remove(&version),
@@ -188,15 +193,8 @@ impl Snapshot {
     }
 
     fn index(&mut self, name: &str, served: &Name) {
-        if let Some(compiled) = served.versions().find(None) {
-            match compiled.uris() {
-                Some(Uris::One(uri)) => self.change_uri(uri, |names| names.insert(name.to_owned())),
-                Some(uris) => {
-                    self.templates
-                        .insert_mut((Reverse(uris.literal()), name.to_owned()), Arc::clone(compiled));
-                }
-                None => {}
-            }
+        if let Some(default) = served.versions().served(None) {
+            self.index_default(default);
         }
         for completer in served.versions().completers() {
             let count = self.completers.get(completer).map_or(1, |count| count + 1);
@@ -204,19 +202,15 @@ impl Snapshot {
             self.history.note(completer);
         }
         for (version, one) in &served.own.active {
-            if let Some(at) = one.retires_at {
+            if let Some(at) = one.retires_at() {
                 self.retirements.insert_mut((at, name.to_owned(), version.clone()));
             }
         }
     }
 
     fn unindex(&mut self, name: &str, served: &Name) {
-        match served.versions().find(None).and_then(|compiled| compiled.uris()) {
-            Some(Uris::One(uri)) => self.change_uri(uri, |names| names.remove(name)),
-            Some(uris) => {
-                self.templates.remove_mut(&(Reverse(uris.literal()), name.to_owned()));
-            }
-            None => {}
+        if let Some(default) = served.versions().served(None) {
+            self.unindex_default(default);
         }
         for completer in served.versions().completers() {
             match self.completers.get(completer).copied() {
@@ -228,13 +222,45 @@ impl Snapshot {
             self.history.note(completer);
         }
         for (version, one) in &served.own.active {
-            if let Some(at) = one.retires_at {
+            if let Some(at) = one.retires_at() {
                 self.retirements.remove_mut(&(at, name.to_owned(), version.clone()));
             }
         }
     }
 
-    fn change_uri(&mut self, uri: &str, change: impl FnOnce(&mut BTreeSet<String>) -> bool) {
+    fn index_default(&mut self, default: &Served) {
+        let compiled = &default.compiled;
+        let name = compiled.contract().name();
+        self.change_uri(compiled, |claims| claims.insert(default.claim()));
+        if let Some(uris @ Uris::Template { .. }) = compiled.uris() {
+            self.templates.insert_mut((Reverse(uris.literal()), default.claim()), Arc::clone(compiled));
+        }
+        if let Some(server) = compiled.server() {
+            self.by_server.insert_mut((server.clone(), compiled.role(), name.to_owned()));
+        }
+        if compiled.role() != Role::Entry {
+            self.by_role.insert_mut((compiled.role(), name.to_owned()));
+        }
+    }
+
+    fn unindex_default(&mut self, default: &Served) {
+        let compiled = &default.compiled;
+        let name = compiled.contract().name();
+        self.change_uri(compiled, |claims| claims.remove(&default.claim()));
+        if let Some(uris @ Uris::Template { .. }) = compiled.uris() {
+            self.templates.remove_mut(&(Reverse(uris.literal()), default.claim()));
+        }
+        if let Some(server) = compiled.server() {
+            self.by_server.remove_mut(&(server.clone(), compiled.role(), name.to_owned()));
+        }
+        if compiled.role() != Role::Entry {
+            self.by_role.remove_mut(&(compiled.role(), name.to_owned()));
+        }
+    }
+
+    fn change_uri(&mut self, resource: &Compiled, change: impl FnOnce(&mut BTreeSet<Claim>) -> bool) {
+        let uri = resource.contract().traits().map(|traits| traits.uri.as_str());
+        let Some(uri) = uri.filter(|uri| !uri.is_empty()) else { return };
         let mut names = self.uris.get(uri).cloned().unwrap_or_default();
         change(&mut names);
         if names.is_empty() {
@@ -246,14 +272,15 @@ impl Snapshot {
 }
 
 impl Versions {
-    /// Returns the contracts that propose values for the versions that sessions get.
+    /// Returns the contracts that the versions which sessions get keep out of lists: those that propose their values, and auxiliary ones.
     fn completers(&self) -> impl Iterator<Item = &str> {
         let introduced = self.introduced.as_ref().and_then(|(version, _)| self.find(Some(version)));
-        let traits = self
-            .find(None)
-            .into_iter()
-            .chain(introduced)
-            .filter_map(|one: &Arc<Compiled>| one.contract().traits());
-        traits.map(|traits| traits.completed_by.as_str()).filter(|name| !name.is_empty())
+        let hidden = self.find(None).into_iter().chain(introduced).filter_map(|one| {
+            if one.role().is_auxiliary() {
+                return Some(one.contract().name());
+            }
+            one.contract().traits().map(|traits| traits.completed_by.as_str())
+        });
+        hidden.filter(|name| !name.is_empty())
     }
 }
