@@ -97,7 +97,9 @@ impl McpClient {
             let both = own.as_object().into_iter().flatten().chain(meta.as_object().into_iter().flatten());
             params["_meta"] = both.map(|(name, value)| (name.clone(), value.clone())).collect();
             request = request.header("mcp-protocol-version", STATELESS).header("mcp-method", method);
-            if let Some(name) = params["name"].as_str().or(params["uri"].as_str()) {
+            if let Some(name) =
+                params["name"].as_str().or(params["uri"].as_str()).or(params["taskId"].as_str())
+            {
                 request = request.header("mcp-name", name);
             }
         }

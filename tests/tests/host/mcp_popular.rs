@@ -117,7 +117,7 @@ async fn on_request_every_tool_of_popular_servers_is_listed_as_its_server_lists_
             names.push(format!("{name}@1.0.0"));
         }
     }
-    assert!(shown.keys().all(|name| name.ends_with("_completion")), "no server lists {:?}", shown.keys());
+    assert!(shown.is_empty(), "no server lists {:?}", shown.keys());
 
     // Each pin holds for the servers' next start.
     let mut runtime = host.command();

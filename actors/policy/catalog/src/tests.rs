@@ -9,9 +9,9 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use crate::{
-    Activation, Compiled, Compiler, Contract, Deprecation, Effects, Error, Import, Kind, Origin, Snapshot,
-    Status, activate, create_draft, deprecate, get_contract, import_adm, import_mcp, introduce, retire,
-    retire_due,
+    Activation, Compiled, Compiler, Contract, Deprecation, Effects, Error, Import, Imported, Kind, Origin,
+    Role, Snapshot, Status, activate, create_draft, deprecate, get_contract, import_adm, import_mcp,
+    introduce, retire, retire_due,
     store_tests::{list, load},
 };
 
@@ -648,4 +648,32 @@ async fn the_platform_offers_and_names_do_not_clash() {
     world.activate(tenant(1), "2.0.0").await.expect("the name is free");
     world.draft(TenantId::PLATFORM, "1.1.0", &[tenant(1)]).await.expect("stored");
     assert!(matches!(world.activate(TenantId::PLATFORM, "1.1.0").await, Err(Error::NameTaken { .. })));
+}
+
+#[test]
+fn a_server_without_arguments_to_complete_gets_no_contract_for_that() {
+    let list = json!({
+        "tools": [{"name": "a", "inputSchema": {"type": "object"}}],
+        "prompts": [{"name": "plain"}],
+        "capabilities": {"completions": {}},
+    });
+    let import = import_mcp(list.to_string().as_bytes(), "1.0.0", "").expect("a list");
+    assert_eq!(import.drafts.iter().map(|draft| draft.name.as_str()).collect::<Vec<_>>(), ["a", "plain"]);
+}
+
+#[test]
+fn auxiliary_contracts_stay_out_of_an_earlier_releases_lists() {
+    let list = json!({
+        "tools": [{"name": "a", "inputSchema": {"type": "object"}, "role": "links"}],
+        "capabilities": {"resources": {}},
+        "instructions": "Be brief.",
+    });
+    let import = import_mcp(list.to_string().as_bytes(), "1.0.0", "s_").expect("a list");
+    let described = |draft: &v1::ContractDraft| {
+        let contract = Contract::from_draft(draft, BTreeSet::new()).expect("valid");
+        let names_itself = contract.traits().is_some_and(|traits| traits.completed_by == draft.name);
+        (Imported::of(&contract).expect("is imported").role, names_itself)
+    };
+    let found: Vec<_> = import.drafts.iter().map(described).collect();
+    assert_eq!(found, [(Role::Entry, false), (Role::Instructions, true), (Role::Links, true)]);
 }

@@ -19,7 +19,7 @@ const NOTES: &str = concat!(env!("AESP_REPOSITORY"), "/tests/peers/mcp_notes.py"
 const URI: &str = "notes://current";
 
 /// Registers and starts a bridge that runs the tenant's programs. It connects to `nodes[0]` first.
-async fn bridge(nodes: &[&Host], tenant: &Tenant, name: &str) -> Process {
+pub(super) async fn bridge(nodes: &[&Host], tenant: &Tenant, name: &str) -> Process {
     let node = nodes[0];
     let certificate = node.issue(name).await.unwrap();
     let request = v1::RegisterRuntimeRequest {
@@ -39,7 +39,13 @@ async fn bridge(nodes: &[&Host], tenant: &Tenant, name: &str) -> Process {
 }
 
 /// Adds a program, and returns the administrator who did.
-async fn add(node: &Host, tenant: &Tenant, name: &str, options: &[&str], command: &[&str]) -> Account {
+pub(super) async fn add(
+    node: &Host,
+    tenant: &Tenant,
+    name: &str,
+    options: &[&str],
+    command: &[&str],
+) -> Account {
     let officer = tenant.account("officer", &["tenant-admin"]).await.unwrap();
     let arguments = [&["server", "add", name, "--activate"], options, &["--"], command].concat();
     json_of(aesp(node, &officer, &arguments)).await.unwrap();

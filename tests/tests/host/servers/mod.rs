@@ -6,4 +6,5 @@ mod definitions;
 mod isolation;
 mod life_cycle;
 mod network;
+mod unchanged;
 mod upgrades;
