@@ -66,7 +66,7 @@ impl Apply {
             make(changes).await
         };
         warnings.show(ctx, &defined);
-        tenant.notes.take().iter().try_for_each(|note| ctx.console.note(note))?;
+        tenant.warnings.take().iter().for_each(|warning| ctx.warnings.show(warning));
         report(ctx, &rows, &unlisted, self.dry_run)?;
         outcome
     }

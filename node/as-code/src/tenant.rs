@@ -14,8 +14,8 @@ pub(crate) struct Tenant {
     pub(crate) client: Client,
     pub(crate) id: String,
     pub(crate) quotas: v1::Quotas,
-    /// What to tell the user about the changes that were made.
-    pub(crate) notes: RefCell<Vec<String>>,
+    /// Side effects of the changes that were made.
+    pub(crate) warnings: RefCell<Vec<String>>,
     principals: OnceCell<Vec<v1::Principal>>,
     contracts: OnceCell<Vec<v1::EnterpriseToolContract>>,
 }
@@ -46,7 +46,7 @@ impl Tenant {
             client,
             id: found.tenant_id,
             quotas: found.quotas.unwrap_or_default(),
-            notes: RefCell::default(),
+            warnings: RefCell::default(),
             principals: OnceCell::new(),
             contracts: OnceCell::new(),
         })

@@ -2,6 +2,7 @@
 
 mod access;
 mod renamed;
+mod restore;
 mod rows;
 mod tools;
 
@@ -35,6 +36,9 @@ pub(crate) struct Setup {
     /// The directory for the bridge's certificate and key.
     #[arg(long, default_value = "aesp-bridge", value_name = "DIR")]
     dir: PathBuf,
+    /// Add a server again that `aesp server remove` has removed; may be repeated. Tools that were retired singly stay retired.
+    #[arg(long, value_name = "NAME")]
+    restore: Vec<String>,
     /// The Host's HTTPS address, for the client's configuration [default: the host of --endpoint, at the port that aesp init configured, or 8443].
     #[arg(long, env = "AESP_REST", value_name = "URL")]
     rest: Option<String>,
@@ -61,8 +65,13 @@ impl Setup {
         let runtime_id = format!("{tenant}-mcp");
         let wanted = bridge_registration(&runtime_id, &tenant);
         let runtime_left = Box::pin(self.enrol(ctx, &scope.client, wanted, is_new_tenant)).await?;
+        let mut unrestored = Vec::new();
+        for name in &self.restore {
+            unrestored.extend(Box::pin(restore::restore(&scope, &servers, name)).await?);
+        }
         let Onboarded { imported, api_key, mut left, advice } =
             Box::pin(onboard(&scope, &servers, &self.agent)).await?;
+        left.extend(unrestored);
         left.extend(runtime_left);
         let rest = self.rest.clone().unwrap_or_else(|| {
             let endpoint =

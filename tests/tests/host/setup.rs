@@ -269,3 +269,24 @@ async fn a_changed_or_absent_server_gets_its_command_and_a_removed_one_stays_rem
     assert_eq!(again["advice"], json!([]));
     assert_eq!(shop.run("server list").await["servers"].as_array().unwrap().len(), 1);
 }
+
+#[tokio::test]
+async fn a_removed_server_comes_back_only_on_request() {
+    let shop = Shop::new().await;
+    shop.set_up(&["docs"], "bridge").await;
+    shop.run("server remove docs").await;
+    let setup = shop.setup_line(&shop.file(&["docs"]), "bridge");
+    let again = shop.run(&setup).await;
+    assert_eq!(again["tools"], json!([]));
+    assert!(again["advice"].to_string().contains("--restore docs"), "{again}");
+
+    for line in [format!("{setup} --restore docs"), setup.clone()] {
+        let restored = shop.run(&line).await;
+        assert_eq!(restored["tools"], json!(["docs_run"]));
+        assert_left(&restored, &[]);
+    }
+    assert_eq!(shop.run("tool show docs_run").await["contract_version"], "1.1.0");
+    assert_eq!(shop.run("server show docs").await["definition"]["isolation"], "SERVER_ISOLATION_USER");
+    let (code, _, said) = shop.try_run(&format!("{setup} --restore docs")).await;
+    assert_eq!(code, Some(64), "{said}");
+}

@@ -160,8 +160,8 @@ impl Kind for Servers {
         let mut dropped = held.secret_names;
         dropped.retain(|secret| !stored.secret_names.contains(secret));
         if !dropped.is_empty() {
-            tenant.notes.borrow_mut().push(format!(
-                "warning: the change of the server {} dropped its secrets {}; store them again with aesp server set",
+            tenant.warnings.borrow_mut().push(format!(
+                "the change of the server {} dropped its secrets {}; store them again with aesp server set",
                 stored.name,
                 dropped.join(", ")
             ));

@@ -52,6 +52,11 @@ impl<'a> Rows<'a> {
         Ok(())
     }
 
+    fn is_removed(&self, name: &str) -> bool {
+        let has_row = self.stored.get(name).is_some_and(|stored| stored.definition.is_some());
+        !has_row && !self.deployed.contains(name) && self.history.has_server(name)
+    }
+
     /// Returns what the file can't change by itself, each with the command that does.
     pub(super) fn advice(
         &self,
@@ -60,6 +65,12 @@ impl<'a> Rows<'a> {
     ) -> Result<Vec<String>, Failure> {
         let command = |words: String| self.scope.command(&words);
         let mut advice = Vec::new();
+        let names: BTreeSet<_> = servers.usable.iter().filter_map(|server| server.name.as_deref()).collect();
+        for name in names.into_iter().filter(|name| self.is_removed(name)) {
+            advice.push(format!(
+                "the server {name} was removed; to add it again, repeat this with --restore {name}"
+            ));
+        }
         for (name, stored) in &self.stored {
             if !servers.usable.iter().any(|server| server.name.as_ref() == Some(name)) {
                 let is_refused = servers.refused.iter().any(|refusal| refusal.name == *name);

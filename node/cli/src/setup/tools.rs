@@ -78,6 +78,14 @@ impl History {
 
     /// Takes out of an import what must not be activated, and the refusals that an administrator has dealt with. Returns why for each.
     pub(super) fn set_aside(&self, imported: &mut v1::ImportResponse) -> Vec<String> {
+        for contract in &mut imported.drafts {
+            // An upgrade has replaced it.
+            if contract.approval_status() == v1::ContractStatus::Retired
+                && let Some(active) = highest_active(self.versions_of(&contract.name))
+            {
+                contract.clone_from(active);
+            }
+        }
         let mut left: Vec<_> =
             imported.drafts.iter().filter_map(|contract| self.reason_to_leave(contract)).collect();
         imported.drafts.retain(|contract| self.reason_to_leave(contract).is_none());
@@ -90,7 +98,7 @@ impl History {
             };
             left.push(reason);
             // It still counts among the server's active tools.
-            let active = versions.iter().rfind(|one| one.approval_status() == v1::ContractStatus::Active);
+            let active = highest_active(versions);
             imported.drafts.extend(active.filter(|one| names.insert(one.name.clone())).cloned());
         }
         left
@@ -135,6 +143,10 @@ pub(super) fn refused_tool(refusal: &v1::ImportRefusal) -> Option<(&str, &str)> 
 
 pub(super) fn is_of_server(contract: &Contract, server: &str) -> bool {
     contract.compliance_tags.iter().any(|tag| tag.strip_prefix(SERVER_TAG) == Some(server))
+}
+
+fn highest_active(versions: &[Contract]) -> Option<&Contract> {
+    versions.iter().rfind(|one| one.approval_status() == v1::ContractStatus::Active)
 }
 
 fn is_draft(contract: &Contract) -> bool {
