@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashSet};
 
 use aesp_catalog::{Contract, Kind, ServerList};
-use aesp_mcp::{Listed, listed, meaning, split, upstream::well_formed};
+use aesp_mcp::{Feature, Listed, listed, meaning, split, upstream::well_formed};
 use aesp_proto::{Error, TenantId, v1};
 use aesp_servers::Server;
 use data_encoding::HEXLOWER;
@@ -13,7 +13,8 @@ use sha2::{Digest as _, Sha256};
 /// The longest list. It fits a row.
 const MAX_BYTES: usize = 8 << 20;
 /// The most entries and bytes that are imported at once.
-const PART: (usize, usize) = (500, 512 << 10);
+const PART_ENTRIES: usize = 500;
+const PART_BYTES: usize = 512 << 10;
 /// The members of a list that hold entries.
 const ENTRIES: [&str; 4] = ["tools", "prompts", "resources", "resourceTemplates"];
 
@@ -73,11 +74,13 @@ impl ToolList {
         let is_wanted = |one: &Listed<'_>| {
             (include.is_empty() || include.contains(one.original)) && !exclude.contains(one.original)
         };
-        // Every part has the contract that completes arguments.
+        // Several parts may have the same auxiliary contract.
         let mut seen = HashSet::new();
-        for mut part in split(list, prefix, is_wanted, PART) {
+        for mut part in split(list, prefix, is_wanted, PART_ENTRIES, PART_BYTES) {
             part["callerCredential"] = list["callerCredential"].clone();
-            drafted.names.extend(listed(&part, prefix).into_iter().map(|one| one.name));
+            // The import decides whether a server gets a contract for completions.
+            let entries = listed(&part, prefix).into_iter().filter(|one| one.feature != Feature::Completion);
+            drafted.names.extend(entries.map(|one| one.name));
             let import = aesp_catalog::import_mcp_with(&v1::ImportMcpRequest {
                 tools_json: part.to_string().into_bytes(),
                 version: "1.0.0".into(),
@@ -98,6 +101,7 @@ impl ToolList {
                 drafted.contracts.push(Contract::from_draft(draft, BTreeSet::from([tenant]))?);
             }
         }
+        drafted.names.extend(seen);
         Ok((drafted, refused))
     }
 }

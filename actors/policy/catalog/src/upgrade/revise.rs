@@ -1,7 +1,7 @@
 //! Merges what a server proposes now into a version that a reviewer may have edited.
 
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Map, Value, json};
 use sha2::{Digest as _, Sha256};
 
 use crate::{
@@ -51,9 +51,11 @@ impl Proposal {
 
 fn presentation(content: &Content) -> String {
     let traits = content.traits.clone().unwrap_or_default();
-    // A resource's size and time of change vary with its content.
-    let members = if traits.kind == Kind::Resource { "" } else { traits.mcp_json.as_str() };
-    let members: serde_json::Value = serde_json::from_str(members).unwrap_or_default();
+    let mut members: Map<String, Value> = serde_json::from_str(&traits.mcp_json).unwrap_or_default();
+    if traits.kind == Kind::Resource {
+        // Its size and time of change vary with its content.
+        members.retain(|name, _| name != "size" && name != "annotations");
+    }
     let shown = json!([traits.title, members, traits.completed_by, content.chunk.is_some()]);
     let canonical = serde_jcs::to_vec(&shown).expect("JSON serialises");
     data_encoding::BASE64URL_NOPAD.encode(&Sha256::digest(canonical))
