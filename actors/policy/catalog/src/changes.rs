@@ -358,7 +358,7 @@ pub async fn retire_of_server(
         Retirement::Replaced => format!("an upgrade of the server {server} replaced it"),
         Retirement::Removed => format!("the server {server} was removed, or no longer has it"),
     };
-    let mut row = retire(tx, owner, (name, version), &reason).await?;
+    let mut row = retire(tx, owner, name, version, &reason).await?;
     row.retirement = Some(retirement);
     Ok(tx.put(owner, &key, &row).await?)
 }
