@@ -46,6 +46,7 @@ async fn link(n: u8, credits: u32) -> Arc<Link> {
         process: std::sync::OnceLock::new(),
         terms: ArcSwap::from_pointee(None),
         offers: ArcSwap::default(),
+        servers: Default::default(),
     })
 }
 
