@@ -75,6 +75,30 @@ impl Upgrade {
     }
 }
 
+impl Scope<'_> {
+    /// Stores a file's server that was removed, and activates new versions of the tools in `list`. Returns what is not in effect.
+    pub async fn restore(
+        &self,
+        entry: crate::Entry,
+        list: &serde_json::Value,
+    ) -> Result<Vec<String>, Failure> {
+        let name = entry.name.clone();
+        let stored = self.servers().await?.into_iter().find(|server| server.name == name).unwrap_or_default();
+        if stored.active_tools > 0 {
+            let next = format!("to change its tools: {}", self.command(&format!("server upgrade {name}")));
+            return Err(Failure::usage(format!("the server {name} is in service"), next));
+        }
+        if stored.definition.is_none() {
+            self.create(entry).await?;
+        }
+        let tools_json = list.to_string().into_bytes();
+        let request = v1::UpgradeServerRequest { tools_json, ..request(self, &name) };
+        let answer = self.client.servers().upgrade_server(request).await?.into_inner();
+        let line = |one: &v1::ImportRefusal| format!("the tool {} is not restored: {}", one.name, one.reason);
+        Ok(unapplied(&answer).iter().map(line).collect())
+    }
+}
+
 /// Returns the request that upgrades a server to whatever it has now.
 pub(crate) fn request(scope: &Scope<'_>, name: &str) -> v1::UpgradeServerRequest {
     v1::UpgradeServerRequest { tenant_id: scope.tenant.clone(), name: name.to_owned(), ..Default::default() }
