@@ -80,7 +80,7 @@ fn check_variables(
         let problem = "the name of a variable or secret consists of letters, digits, _, - and dots";
         return invalid(problem, "name a variable, such as API_KEY, and give its value separately");
     }
-    check_distinct("variable", names.iter().map(|name| String::clone(name)))?;
+    check_distinct("variable", names.iter().copied().cloned())?;
     if !names.contains(&own)
         && let Some(name) = names.iter().find(|name| name.eq_ignore_ascii_case(own))
     {
