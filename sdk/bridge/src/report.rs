@@ -99,7 +99,9 @@ impl Report {
     /// Notes how a call ended. The body of an HTTP error is left out, because it may quote the call's arguments.
     pub(crate) fn called(&self, fault: Option<&Fault>) {
         let event = match fault {
-            None | Some(Fault::Refused { .. } | Fault::TooLong) => Event::Answered,
+            None | Some(Fault::Refused { .. } | Fault::UrlRequired { .. } | Fault::TooLong) => {
+                Event::Answered
+            }
             Some(fault) if fault.is_unauthorized() && self.0.takes_credentials => {
                 Event::Incident("it refused a caller's own credential with HTTP 401 Unauthorized".to_owned())
             }
