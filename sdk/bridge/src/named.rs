@@ -92,7 +92,7 @@ impl NamedServer {
                 selection.include.is_empty() || selection.include.iter().any(|name| name == one.original);
             is_included && !self.excludes(one.original)
         };
-        let mut narrowed = split(list, &selection.prefix, wanted, (usize::MAX, usize::MAX)).swap_remove(0);
+        let mut narrowed = split(list, &selection.prefix, wanted, usize::MAX, usize::MAX).swap_remove(0);
         narrowed["prefix"] = selection.prefix.as_str().into();
         if let Some(credential) = &self.credential {
             narrowed["callerCredential"] = credential.as_str().into();

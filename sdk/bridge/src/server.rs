@@ -96,6 +96,7 @@ impl End {
 
     fn begin(&self, context: &CallContext, mut request: Request) -> Begun {
         let client = Arc::clone(&self.client);
+        let report = self.report.clone();
         let working = self.workload.begin();
         let mcp = context.mcp.as_ref();
         let level = if context.streaming { mcp.and_then(|mcp| Level::parse(&mcp.log_level)) } else { None };
@@ -110,7 +111,9 @@ impl End {
             if let Some(level) = level {
                 Box::pin(client.ask_for_logs(level, &mut request)).await;
             }
-            match task::request(&client, request).await {
+            let answer = task::request(&client, request).await;
+            report.called(answer.as_ref().err());
+            match answer {
                 Ok(answer) => convert::result(method, &answer, takes_meta),
                 Err(Fault::UrlRequired { message, elicitations }) if opens_urls => {
                     Err(url_elicitation::question(&message, elicitations))

@@ -127,7 +127,7 @@ impl Supervisor {
     /// Waits between half and all of the pause that is due, so that many bridges do not start at once. Calls cut it short for a remote server.
     async fn back_off(&self, failures: &mut u32) {
         let options = &self.server.options;
-        let pause = Backoff::new(options.restart_base, options.restart_longest).after(*failures);
+        let mut pause = Backoff::new(options.restart_base, options.restart_longest).after(*failures);
         let wanted = async {
             sleep(options.restart_base).await;
             tokio::select! {
