@@ -18,8 +18,7 @@ from typing import Any
 import aesp
 from commands import CHART, HERE, CommandError, run
 
-SERVERS = {"slow": {"command": "python3", "args": ["/server.py"]}}
-BRIDGE = {"name": "tools", "image": "localhost/tools:1", "servers": SERVERS}
+BRIDGE = {"name": "tools", "image": "localhost/tools:1", "allowPrograms": True}
 CALLERS = 8
 
 
@@ -121,18 +120,18 @@ class Release:
         """Runs the command line as the administrator."""
         files = {"--ca": "ca.crt", "--client-cert": "tls.crt", "--client-key": "tls.key"}
         flags = [f"{flag}={self.folder / name}" for flag, name in files.items()]
-        return json.loads(run("aesp", *arguments, "--endpoint", self.endpoint, "--output", "json", *flags) or "null")
+        return json.loads(run("aesp", "--endpoint", self.endpoint, "--output", "json", *flags, *arguments) or "null")
 
     def onboard(self, values: dict[str, Any], *, overlay: bool = False) -> None:
         """Adds the bridge as the manual says, and an agent that may call its tool."""
         self.admin("tenant", "create", "acme")
-        self.admin("runtime", "register", "tools", "--identity", f"tools.bridge.aesp.{self.namespace}.aesp.internal", "--serves", "acme")
+        identity = f"tools.bridge.aesp.{self.namespace}.aesp.internal"
+        self.admin("runtime", "register", "tools", "--identity", identity, "--serves", "acme", "--bridge")
         self.deploy({**values, "bridges": [BRIDGE]}, overlay=overlay)
-        servers = self.folder / "mcp.json"
-        servers.write_text(json.dumps({"mcpServers": SERVERS}).replace("/server.py", str(HERE / "server.py")))
-        self.admin("import", "mcp", "-t", "acme", "--file", servers, "--activate")
-        self.admin("role", "create", "slow", "-t", "acme", "--grant", "tool.invoke=tag:server:slow")
-        self.agent_key = self.admin("account", "create", "agent", "-t", "acme", "--role", "agent", "--role", "slow")["api_key"]
+        until("a bridge connects", lambda: self.admin("runtime", "list", "-t", "acme")["runtimes"])
+        # Shared, so that the one agent's calls reach both bridges.
+        self.admin("server", "add", "slow", "-t", "acme", "--isolation", "shared", "--activate", "--", "python3", "/server.py")
+        self.agent_key = self.admin("account", "create", "agent", "-t", "acme", "--role", "agent", "--role", "mcp-slow")["api_key"]
         until("both bridges serve", lambda: sum(bool(one["tools"]) for one in self.admin("runtime", "list", "-t", "acme")["runtimes"]) == 2)
 
     def call(self, text: str, key: str = "") -> str:

@@ -46,6 +46,24 @@ def test_no_key_is_generated(arguments: list[str]) -> None:
     assert not [one for one in render(*arguments) if one["kind"] == "Secret"]
 
 
+@pytest.mark.parametrize(
+    ("values", "flags"),
+    [
+        ("replicas=1", []),
+        ("allowPrograms=true,bridges[0].args[0]=--tls12-host=a.example", ["--allow-programs", "--tls12-host=a.example"]),
+        ("servers.time.command=mcp-server-time", ["--file", "/etc/aesp/servers/mcp.json"]),
+    ],
+)
+def test_a_bridge_has_a_file_only_for_servers_of_its_own(values: str, flags: list[str]) -> None:
+    objects = render("--set", f"bridges[0].name=tools,bridges[0].{values}")
+    [pod] = [one["spec"]["template"]["spec"] for one in objects if one["kind"] == "Deployment"]
+    [container] = pod["containers"]
+    assert container["command"] == ["/usr/local/bin/aesp", "runtime", "mcp", "--runtime-id", "tools", *flags]
+    has_file = any("mcp.json" in one["data"] for one in objects if one["kind"] == "ConfigMap")
+    assert has_file == ("--file" in flags) == any(volume["name"] == "servers" for volume in pod["volumes"])
+    assert [mount["name"] for mount in container["volumeMounts"]] == [volume["name"] for volume in pod["volumes"]]
+
+
 def test_the_grace_period_follows_the_drain() -> None:
     [nodes] = [one for one in render("--set", "config.limits.drain_seconds=100,preStopSeconds=7") if one["kind"] == "StatefulSet"]
     assert nodes["spec"]["template"]["spec"]["terminationGracePeriodSeconds"] == 7 + 2 * 100 + 30
@@ -63,7 +81,7 @@ def test_the_grace_period_follows_the_drain() -> None:
         ("replicas=many", "replicas"),
         ("foundationdb.clusterFile=/etc/fdb.cluster", "clusterFile"),
         ("hosts[0]=https://a.example", "hosts"),
-        ("bridges[0].name=tools", "servers"),
+        ("bridges[0].allowPrograms=true", "name"),
     ],
 )
 def test_wrong_values_are_refused(values: str, said: str) -> None:

@@ -97,10 +97,12 @@ env: []
 volumes: []
 volumeMounts: []
 
-# Each becomes a Deployment of `aesp runtime mcp`.
+# Each becomes a Deployment of `aesp runtime mcp`, which runs the servers that `aesp server add` gives the Host.
 bridges: []
 # - name: tools               # also the Runtime's id
-#   servers:                  # the members of mcpServers in a client's file (docs/guides/bridge.md)
+#   allowPrograms: false      # whoever may add a server can then run code in its pods
+#   args: []                  # further flags, such as --private-network=10.0.0.0/8 or --secret=NAME=env:VARIABLE
+#   servers:                  # optional, beside the Host's: the members of mcpServers in a client's file (docs/guides/bridge.md)
 #     wiki: {url: "https://wiki.example/mcp"}
 #   replicas: 2
 #   image: ""                 # one with the servers' programs and /usr/local/bin/aesp; empty for the Host's

@@ -35,9 +35,7 @@ config:
 
 bridges:
   - name: wiki
-    servers:
-      wiki:
-        url: https://wiki.example.com/mcp
-        headers: {Authorization: "Bearer ${WIKI_TOKEN}"}
+    # For: aesp server add wiki https://wiki.example.com/mcp --label site=wiki --secret-ref Authorization=wiki
+    args: ["--private-network=10.0.0.0/8", "--secret=wiki=env:WIKI_AUTHORIZATION"]
     env:
-      - {name: WIKI_TOKEN, valueFrom: {secretKeyRef: {name: wiki, key: token}}}
+      - {name: WIKI_AUTHORIZATION, valueFrom: {secretKeyRef: {name: wiki, key: authorization}}}

@@ -7,17 +7,18 @@ use std::{
     time::Duration,
 };
 
-use aesp_bridge::{Bridge, Network};
+use aesp_bridge::{Bridge, HostServers, Network};
 use aesp_node_config as config;
 use aesp_node_ops::{init, logs};
 use aesp_node_servers::Scope;
-use aesp_proto::{Entropy, Error, SystemClock};
+use aesp_proto::{Entropy, Error, SystemClock, v1};
 use aesp_sdk::{Client, Credentials, Runtime, RuntimeHandle, Tls};
+use aesp_trace::Tracer;
 use clap::Args;
 use serde_json::json;
 use tokio::{
     signal::unix::{Signal, SignalKind, signal},
-    time::timeout,
+    time::{sleep, timeout},
 };
 use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 
@@ -33,10 +34,12 @@ use super::{
 };
 use crate::{Addresses, Bound};
 
-/// The Runtime that runs the MCP servers of `--servers`.
+/// The Runtime that runs the MCP servers of `--servers`, and the programs that are added later.
 const BRIDGE: &str = "dev-mcp";
 /// How long it may take to connect, and to let its servers end.
 const BRIDGE_TIMEOUT: Duration = Duration::from_secs(20);
+/// How long its servers may take to start.
+const START_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Serve a Host for development until Ctrl-C: everything is temporary, a tenant in DEVELOPMENT mode is ready.
 ///
@@ -48,6 +51,9 @@ pub(crate) struct Dev {
     /// A client's mcpServers file. Imports, activates and runs its servers, and prints the configuration for the client.
     #[arg(long, value_name = "FILE")]
     servers: Option<PathBuf>,
+    /// Run the programs that are added with aesp server add. Whoever may add a server can then run code as you.
+    #[arg(long)]
+    allow_programs: bool,
     /// Also write the environment variables to this file when the Host is ready, for `source FILE`. The file is removed on exit.
     #[arg(long, value_name = "FILE")]
     env: Option<PathBuf>,
@@ -56,46 +62,67 @@ pub(crate) struct Dev {
     log: String,
 }
 
-/// The MCP servers of `--servers`, running.
+/// What is made once the node serves.
+struct Prepared {
+    ground: Ground,
+    onboarded: Option<Onboarded>,
+    bridged: Option<Bridged>,
+}
+
+/// The bridge, running.
 struct Bridged {
-    onboarded: Onboarded,
     handle: RuntimeHandle,
     task: AbortOnDropHandle<Result<(), aesp_bridge::Error>>,
 }
 
 impl Bridged {
-    /// Puts the servers' tools into service, and waits until the Host has answered the offer of each.
+    /// Starts the bridge, and waits until the Host has answered the offer of each tool.
     #[expect(clippy::disallowed_methods, reason = "the task ends with the command")]
     async fn start(
-        ctx: &Context,
-        administrator: &Client,
+        scope: &Scope<'_>,
         pki: &Path,
         endpoint: &str,
         servers: Servers,
+        allow_programs: bool,
     ) -> Result<Self, Failure> {
-        let scope = Scope { ctx, client: administrator.clone(), tenant: tenant::TENANT.to_owned() };
-        let onboarded = setup::onboard(&scope, &servers, setup::AGENT).await?;
         let registration = setup::bridge_registration(BRIDGE, tenant::TENANT);
-        let issued = tenant::runtime(administrator, pki, registration, BRIDGE).await?;
+        let issued = tenant::runtime(&scope.client, pki, registration, BRIDGE).await?;
         let tls = Tls::from_files(pki.join("ca.pem"), Some((issued.certificate, issued.key)))?;
         let runtime = Runtime::builder(BRIDGE, tls).endpoint(endpoint.parse()?);
-        let options = servers.usable.into_iter().map(|server| server.options);
-        let bridge = Bridge::start(options, runtime).await.map_err(Error::from)?;
+        let mut rules = HostServers::default();
+        rules.allow_programs = allow_programs;
+        rules.destinations.private_networks = Network::LOOPBACK.to_vec();
+        let bridge = Bridge::open(servers.into_file_servers(), rules, runtime, Tracer::default());
+        let bridge = bridge.map_err(Error::from)?;
         let handle = bridge.handle();
-        let offered = handle.offered().len();
-        let mut status = handle.status();
         let task = AbortOnDropHandle::new(tokio::spawn(Box::pin(bridge.run())));
-        let answered = status.wait_for(|status| status.fulfilled.len() + status.rejected.len() >= offered);
-        if !timeout(BRIDGE_TIMEOUT, answered).await.is_ok_and(|answered| answered.is_ok()) {
-            return Err(Failure::local("the bridge did not connect to the Host", "see why with --log info"));
-        }
-        Ok(Self { onboarded, handle, task })
+        let late =
+            |_| Failure::local("the bridge or one of its servers did not start", "see why with --log info");
+        timeout(START_TIMEOUT, Box::pin(until_served(scope, &handle))).await.map_err(late)??;
+        Ok(Self { handle, task })
     }
 
     async fn stop(self) {
         self.handle.drain("the Host stops");
         // What is left of the servers then is killed with the task.
         drop(timeout(BRIDGE_TIMEOUT, self.task).await);
+    }
+}
+
+/// Waits until the bridge is connected, and each server with active tools is served or has failed.
+async fn until_served(scope: &Scope<'_>, bridge: &RuntimeHandle) -> Result<(), Failure> {
+    let is_settled = |server: &v1::Server| {
+        server.active_tools == 0
+            || matches!(server.state(), v1::ServerState::Serving | v1::ServerState::Failing)
+    };
+    loop {
+        let has_started = scope.servers().await?.iter().all(is_settled);
+        let status = bridge.status().borrow().clone();
+        let answered = status.fulfilled.len() + status.rejected.len();
+        if has_started && !status.connection_id.is_empty() && answered >= bridge.offered().len() {
+            return Ok(());
+        }
+        sleep(Duration::from_millis(100)).await;
     }
 }
 
@@ -175,19 +202,23 @@ impl Dev {
             let preparing = async {
                 let ground = tenant::prepare(&administrator, &pki).await?;
                 let endpoint = url(addresses.grpc.port());
-                let bridged = match servers {
-                    Some(servers) => {
-                        Some(Box::pin(Bridged::start(ctx, &administrator, &pki, &endpoint, servers)).await?)
-                    }
-                    None => None,
-                };
-                Ok::<_, Failure>((ground, bridged))
+                let scope = Scope { ctx, client: administrator.clone(), tenant: tenant::TENANT.to_owned() };
+                let mut prepared = Prepared { ground, onboarded: None, bridged: None };
+                if let Some(servers) = &servers {
+                    prepared.onboarded = Some(Box::pin(setup::onboard(&scope, servers, setup::AGENT)).await?);
+                }
+                if servers.is_some() || self.allow_programs {
+                    let servers = servers.unwrap_or_default();
+                    let starting = Bridged::start(&scope, &pki, &endpoint, servers, self.allow_programs);
+                    prepared.bridged = Some(Box::pin(starting).await?);
+                }
+                Ok::<_, Failure>(prepared)
             };
-            let Some((ground, bridged)) = stop.run_until_cancelled(preparing).await.transpose()? else {
+            let Some(prepared) = stop.run_until_cancelled(preparing).await.transpose()? else {
                 return Ok(());
             };
-            let onboarded = bridged.as_ref().map(|bridged| &bridged.onboarded);
-            self.announce(ctx, &addresses, &made.ca, &made.api_key, &ground, onboarded)?;
+            let Prepared { ground, onboarded, bridged } = prepared;
+            self.announce(ctx, &addresses, &made.ca, &made.api_key, &ground, onboarded.as_ref())?;
             stop.cancelled().await;
             if let Some(bridged) = bridged {
                 bridged.stop().await;
@@ -265,7 +296,7 @@ impl Dev {
             return ctx.console.note("\nNext:  aesp tool list\n       aesp audit search");
         }
         ctx.console.note(
-            "Next:  start a Runtime that registers its tools: docs/getting-started/tutorial.md\n       \
+            "Next:  aesp server add URL --activate, or start a Runtime that registers its tools: docs/getting-started/tutorial.md\n       \
              aesp tool try TOOL --args '{}'\n       \
              aesp runtime logs --follow",
         )

@@ -3,6 +3,12 @@
 {{- $labels := dict "app.kubernetes.io/name" "aesp-bridge" "app.kubernetes.io/instance" $.Release.Name "app.kubernetes.io/component" .name }}
 {{- $servers := dict "mcpServers" .servers | toJson }}
 {{- $endpoint := printf "https://%s:9443" (include "aesp.service" $) }}
+{{- $command := list "/usr/local/bin/aesp" "runtime" "mcp" "--runtime-id" .name }}
+{{- if .allowPrograms }}
+{{- $command = append $command "--allow-programs" }}
+{{- end }}
+{{- if .servers }}
+{{- $command = concat $command (list "--file" "/etc/aesp/servers/mcp.json") }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -11,6 +17,7 @@ metadata:
   labels: {{ toJson $labels }}
 data:
   mcp.json: {{ quote $servers }}
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -37,7 +44,7 @@ spec:
         - name: bridge
           image: {{ .image | default (include "aesp.image" $) | quote }}
           {{- include "aesp.container" $ | nindent 10 }}
-          command: [/usr/local/bin/aesp, runtime, mcp, --runtime-id, {{ quote .name }}, --file, /etc/aesp/servers/mcp.json]
+          command: {{ concat $command (.args | default list) | toJson }}
           resources: {{ .resources | default dict | toJson }}
           env:
             # Twice: only a Runtime with a further endpoint connects to another node before it leaves one that stops.
@@ -50,14 +57,18 @@ spec:
             - {{ toJson . }}
             {{- end }}
           volumeMounts:
+            {{- if .servers }}
             - {name: servers, mountPath: /etc/aesp/servers}
+            {{- end }}
             - {name: tls, mountPath: /etc/aesp/tls}
             - {name: tmp, mountPath: /tmp}
             {{- range .volumeMounts }}
             - {{ toJson . }}
             {{- end }}
       volumes:
+        {{- if .servers }}
         - {name: servers, configMap: {name: {{ $name }}}}
+        {{- end }}
         - {name: tls, secret: {secretName: {{ $name }}, defaultMode: 288}} # 0440
         - {name: tmp, emptyDir: {}}
         {{- range .volumes }}
