@@ -10,6 +10,7 @@ use std::{
 use aesp_bridge::{Bridge, HostServers, Network};
 use aesp_node_config as config;
 use aesp_node_ops::{init, logs};
+use aesp_node_server_file::Servers;
 use aesp_node_servers::Scope;
 use aesp_proto::{Entropy, Error, SystemClock, v1};
 use aesp_sdk::{Client, Credentials, Runtime, RuntimeHandle, Tls};
@@ -29,7 +30,6 @@ use super::{
     failure::Failure,
     import,
     listeners::Listeners,
-    servers::Servers,
     setup::{self, Onboarded},
 };
 use crate::{Addresses, Bound};

@@ -7,6 +7,7 @@ use std::{collections::HashSet, path::PathBuf};
 
 use aesp_bridge::list_tools_json;
 use aesp_mcp::{Listed, listed, split, upstream::well_formed};
+use aesp_node_server_file::{Server, ServerFlags, Servers, lenient_json};
 use aesp_node_servers::Scope;
 use aesp_proto::{Error, v1};
 use aesp_sdk::Client;
@@ -15,16 +16,8 @@ use futures::{StreamExt as _, stream};
 use serde_json::{Value, json};
 
 use super::{
-    activate::activate,
-    client_file::lenient_json,
-    cluster::seconds,
-    console::Format,
-    context::Context,
-    failure::Failure,
-    file,
-    server_entries::create_isolated,
-    servers::{Server, ServerFlags, Servers},
-    tool::COLUMNS,
+    activate::activate, cluster::seconds, console::Format, context::Context, failure::Failure, file,
+    server_entries::create_isolated, tool::COLUMNS,
 };
 
 /// The most entries and bytes of one request.

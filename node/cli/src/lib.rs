@@ -9,9 +9,7 @@ mod approval;
 mod audit;
 mod audit_sink;
 mod backup;
-mod bridge;
 mod call;
-mod client_file;
 mod cluster;
 mod compliance;
 mod config;
@@ -50,7 +48,6 @@ mod restore;
 mod role;
 mod runtime;
 mod server_entries;
-mod servers;
 mod session;
 mod setup;
 mod store;
@@ -72,9 +69,9 @@ use aesp_node_command::{
     cell, console, context, document, failure, file, named, names, page, profile, progress, remembered,
     render, when,
 };
+pub use aesp_node_server_file::{remote_servers, reread_remote_servers};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
 
-pub use self::servers::{remote_servers, reread_remote_servers};
 use self::{
     context::{Context, Global},
     failure::Failure,

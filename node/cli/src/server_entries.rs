@@ -6,15 +6,12 @@ use std::{
 };
 
 use aesp_bridge::{Late, McpCommand, McpEndpoint, Upstream};
+use aesp_node_server_file::{Purpose, Server, Servers};
 use aesp_node_servers::{Entries, Entry, Scope, isolation_name, isolation_of};
 use aesp_proto::{Error, ErrorCode, v1};
 use secrecy::ExposeSecret as _;
 
-use super::{
-    failure::Failure,
-    file,
-    servers::{Purpose, Server, Servers},
-};
+use super::{failure::Failure, file};
 
 /// Reads a file for `aesp server add`. Variables and referenced files are read on this machine.
 pub(crate) async fn read(path: &Path) -> Result<Entries, Failure> {

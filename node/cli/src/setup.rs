@@ -8,6 +8,7 @@ mod tools;
 
 use std::path::{Path, PathBuf};
 
+use aesp_node_server_file::Servers;
 use aesp_node_servers::{DEFAULT_TENANT, Scope, registration, stored_registration};
 use aesp_proto::v1;
 use aesp_sdk::{Client, Enrolment};
@@ -15,7 +16,7 @@ use clap::Args;
 use serde_json::{Value, json};
 
 use self::{access::Access, renamed::Renamed, rows::Rows, tools::History};
-use super::{console::Format, context::Context, failure::Failure, import, servers::Servers};
+use super::{console::Format, context::Context, failure::Failure, import};
 
 /// The account that `aesp setup` and `aesp dev` make for the client.
 pub(super) const AGENT: &str = "assistant";

@@ -6,19 +6,14 @@ use aesp_bridge::{Bridge, FileServers, HostPattern, HostServers, Network};
 use aesp_keys::SecretRef;
 use aesp_node_config::{Log, LogFormat};
 use aesp_node_ops::{logs, traces::Exporter};
+use aesp_node_server_file::{ServerFlags, Servers, late};
 use aesp_proto::Error;
 use aesp_sdk::{RuntimeBuilder, RuntimeHandle};
 use aesp_trace::Tracer;
 use clap::Args;
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::{
-    bridge::late,
-    context::Context,
-    enrol::JoinFlags,
-    failure::Failure,
-    servers::{ServerFlags, Servers},
-};
+use crate::{context::Context, enrol::JoinFlags, failure::Failure};
 
 const ONE_SERVER_CONCURRENCY: u32 = 64;
 /// High enough that the calls of a server that hangs leave room for the others'.

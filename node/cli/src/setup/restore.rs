@@ -1,13 +1,13 @@
 //! Adds a file's server again that `aesp server remove` has removed.
 
 use aesp_bridge::list_tools_json;
+use aesp_node_server_file::Servers;
 use aesp_node_servers::Scope;
 use aesp_proto::{Error, v1};
 
 use crate::{
     failure::Failure,
     server_entries::{in_file, isolation_in},
-    servers::Servers,
 };
 
 /// Stores the server, and activates new versions of its tools. Returns the changes that are not in effect, each with its reason.

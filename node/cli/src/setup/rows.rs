@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use aesp_node_server_file::Servers;
 use aesp_node_servers::{Scope, is_managed};
 use aesp_proto::v1;
 
@@ -9,7 +10,6 @@ use super::tools::{History, is_of_server};
 use crate::{
     failure::Failure,
     server_entries::{in_file, isolation_advice, isolation_in},
-    servers::Servers,
 };
 
 /// The tenant's servers before the command ran.

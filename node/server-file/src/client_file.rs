@@ -58,7 +58,7 @@ impl Source<'_> {
 }
 
 /// Reads JSON that may have comments and trailing commas.
-pub(super) fn lenient_json(text: &str) -> Result<Value, String> {
+pub fn lenient_json(text: &str) -> Result<Value, String> {
     // With these, `C:\Users` would lose its backslash and `NaN` would become `null`, without a word.
     let options = ParseOptions {
         allow_extended_string_escapes: false,

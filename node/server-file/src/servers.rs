@@ -26,31 +26,33 @@ use super::{
 /// Begins the name of a credential that the Host issues for each call.
 const AUDIENCE: &str = "audience:";
 
+/// One server of a file or of the flags.
 #[derive(Clone, Debug)]
-pub(crate) struct Server {
+pub struct Server {
     /// Its contracts get the tag `server:NAME`.
-    pub(crate) name: Option<String>,
-    pub(crate) options: BridgeOptions,
+    pub name: Option<String>,
+    /// How it is reached, and which of its tools are offered.
+    pub options: BridgeOptions,
     /// Tools that are not imported.
-    pub(crate) exclude: Vec<String>,
+    pub exclude: Vec<String>,
     /// The caller's credential that its contracts name.
-    pub(crate) credential: Option<String>,
+    pub credential: Option<String>,
     /// Unspecified if the file doesn't say.
-    pub(crate) isolation: v1::ServerIsolation,
+    pub isolation: v1::ServerIsolation,
     /// Whether each instance of a program gets a folder of its own.
-    pub(crate) private_folder: bool,
+    pub private_folder: bool,
     /// The hosts that a program may reach, if it has a list that is not empty. Its confinement then has `no_network` too.
-    pub(crate) hosts: Option<AllowedHosts>,
+    pub hosts: Option<AllowedHosts>,
     /// The timeout of a call; 0 if the file doesn't say.
-    pub(crate) timeout_ms: u32,
+    pub timeout_ms: u32,
     /// The values that a client's file took from the environment or from other files, by the variable's name. Any of them may be a
     /// secret, wherever it was put.
-    pub(crate) variables: Late,
+    pub variables: Late,
 }
 
 /// What a file's servers are read for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Purpose {
+pub enum Purpose {
     /// To run them from here.
     Bridge,
     /// To change what a bridge runs. The file may then name no server.
@@ -96,7 +98,8 @@ impl Server {
         }
     }
 
-    pub(crate) fn into_named(self) -> NamedServer {
+    /// Returns it as a bridge runs it.
+    pub fn into_named(self) -> NamedServer {
         let mut named = NamedServer::new(self.name.unwrap_or_default(), self.options);
         named.exclude = self.exclude;
         named.credential = self.credential;
@@ -176,7 +179,7 @@ impl Server {
     }
 
     /// Returns what is left to do before a server that takes its callers' credentials can be called.
-    pub(crate) fn credential_note(&self) -> Option<String> {
+    pub fn credential_note(&self) -> Option<String> {
         self.options.shown_in.as_ref()?;
         let server = self.name.as_deref().unwrap_or("a server");
         match self.credential.as_deref() {
@@ -199,26 +202,30 @@ fn is_in_credential_name(c: char) -> bool {
     matches!(c, 'a'..='z' | '0'..='9' | '-' | '_')
 }
 
+/// The servers of a file.
 #[derive(Debug, Default)]
-pub(crate) struct Servers {
-    pub(crate) usable: Vec<Server>,
+pub struct Servers {
+    /// Those that can be used, in the file's order.
+    pub usable: Vec<Server>,
     /// Entries of a client's file that can't be used. Each loses only itself.
-    pub(crate) refused: Vec<v1::ImportRefusal>,
+    pub refused: Vec<v1::ImportRefusal>,
     /// What the file says that has no effect here.
-    pub(crate) notes: Vec<String>,
+    pub notes: Vec<String>,
 }
 
 impl Servers {
-    pub(crate) fn read(path: &Path) -> Result<Self, Failure> {
+    /// Reads a file, to run its servers from here.
+    pub fn read(path: &Path) -> Result<Self, Failure> {
         Self::parse(&file::text(path)?, path)
     }
 
     /// Reads the file of a bridge that runs.
-    pub(crate) fn reread(path: &Path) -> Result<Self, Failure> {
+    pub fn reread(path: &Path) -> Result<Self, Failure> {
         Self::parse_for(Purpose::Reread, &file::text(path)?, path)
     }
 
-    pub(crate) fn into_file_servers(self) -> FileServers {
+    /// Returns them as a bridge runs them.
+    pub fn into_file_servers(self) -> FileServers {
         let mut refused = self.refused;
         for entry in &mut refused {
             entry.name = client_file::server_name(&entry.name);
@@ -231,11 +238,12 @@ impl Servers {
     }
 
     /// Reads a client's file, or the bridge's own TOML, to run its servers from here.
-    pub(crate) fn parse(text: &str, path: &Path) -> Result<Self, Failure> {
+    pub fn parse(text: &str, path: &Path) -> Result<Self, Failure> {
         Self::parse_for(Purpose::Bridge, text, path)
     }
 
-    pub(crate) fn parse_for(purpose: Purpose, text: &str, path: &Path) -> Result<Self, Failure> {
+    /// Reads the text of the file at `path`.
+    pub fn parse_for(purpose: Purpose, text: &str, path: &Path) -> Result<Self, Failure> {
         let current = std::env::current_dir().unwrap_or_default();
         Self::parse_from(
             text,
@@ -301,7 +309,7 @@ fn without_programs(servers: Servers) -> FileServers {
 
 /// How a server is started or reached.
 #[derive(Args, Clone, Debug, Default)]
-pub(crate) struct ServerFlags {
+pub struct ServerFlags {
     /// The server's URL: streamable HTTP, or the older HTTP+SSE.
     #[arg(long, conflicts_with_all = ["file", "command", "inherit", "env"])]
     pub(crate) url: Option<String>,
@@ -319,10 +327,10 @@ pub(crate) struct ServerFlags {
     env: Vec<(String, String)>,
     /// A prefix for each tool's name, for example `git_`.
     #[arg(long, default_value = "")]
-    pub(crate) prefix: String,
+    pub prefix: String,
     /// Only this tool of the server; may be repeated.
     #[arg(long, value_name = "TOOL")]
-    pub(crate) include: Vec<String>,
+    pub include: Vec<String>,
     /// A kind of request that the server may send to its callers; may be repeated. The server may then offer more tools.
     #[arg(long, conflicts_with = "file")]
     may_ask: Vec<Asking>,
@@ -333,17 +341,17 @@ pub(crate) struct ServerFlags {
 
 impl ServerFlags {
     /// Returns whether a flag is given that only a running server has use for.
-    pub(crate) fn has_environment(&self) -> bool {
+    pub fn has_environment(&self) -> bool {
         !self.inherit.is_empty() || !self.env.is_empty()
     }
 
     /// Returns whether the flags name a server.
-    pub(crate) fn names_server(&self) -> bool {
+    pub fn names_server(&self) -> bool {
         self.url.is_some() || !self.command.is_empty()
     }
 
     /// Refuses flags that would have no effect, since there is neither a file nor a server on the command line.
-    pub(crate) fn check_unused(&self) -> Result<(), Failure> {
+    pub fn check_unused(&self) -> Result<(), Failure> {
         if self.has_environment()
             || !self.prefix.is_empty()
             || !self.include.is_empty()
@@ -358,7 +366,7 @@ impl ServerFlags {
     }
 
     /// Returns the servers of a file, or else the one that the flags name. `--inherit` and `--env` hold for every program.
-    pub(crate) fn apply(self, of_file: Option<Servers>) -> Result<Servers, Failure> {
+    pub fn apply(self, of_file: Option<Servers>) -> Result<Servers, Failure> {
         let mut servers = match of_file {
             Some(_) if !self.prefix.is_empty() || !self.include.is_empty() => {
                 let next = "set `prefix` and `include` for each server in the file";

@@ -202,7 +202,7 @@ impl Server {
 }
 
 /// Reads secrets of this machine when a server is started, and adds those that are `known`.
-pub(super) fn late(references: BTreeMap<String, SecretRef>, known: BTreeMap<String, String>) -> Late {
+pub fn late(references: BTreeMap<String, SecretRef>, known: BTreeMap<String, String>) -> Late {
     if references.is_empty() && known.is_empty() {
         return Late::default();
     }
