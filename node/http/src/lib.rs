@@ -61,6 +61,8 @@ pub struct Handles {
     pub authenticator: Authenticator,
     /// Finds which of their tools changed.
     pub calls: Calls,
+    /// Keeps their tasks.
+    pub sessions: aesp_session::Sessions,
     /// Says whether this node may act.
     pub ownership: Ownership,
     /// Relays what MCP clients send to the node that has their stream.

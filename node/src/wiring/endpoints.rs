@@ -41,6 +41,7 @@ pub(super) fn build(
         views: base.views.clone(),
         authenticator: base.authenticator.clone(),
         calls: calls.calls.clone(),
+        sessions: calls.sessions.clone(),
         ownership: node.cluster.ownership(),
         others: node.others.clone(),
         clock: Arc::clone(&node.clock),
