@@ -1,13 +1,11 @@
-//! A program with a list of hosts. All servers are the test's own, on loopback.
+//! A program with a list of hosts, and a bridge behind a proxy. All servers are the test's own, on loopback.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
-
-use std::process::Command;
 
 use aesp_sdk::v1;
 use aesp_tests::{Process, World, command::json_of, until};
 use anyhow::ensure;
-use axum::{Router, routing::get};
-use tokio::net::TcpListener;
+use axum::{Router, http::StatusCode, routing::get};
+use tokio::{net::TcpListener, process::Command};
 
 use crate::support::aesp_for;
 
@@ -44,15 +42,18 @@ async fn bridge(world: &World) -> Command {
 async fn web_server() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
-    tokio::spawn(axum::serve(listener, Router::new().route("/", get(async || "hello"))).into_future());
+    let routes = Router::new()
+        .route("/", get(async || "hello"))
+        .fallback(async || (StatusCode::UNAUTHORIZED, "the proxy got it"));
+    tokio::spawn(axum::serve(listener, routes).into_future());
     port.to_string()
 }
 
-/// Waits until `aesp server logs` shows all of these.
-async fn logged(world: &World, server: &str, lines: &[&str]) {
-    let shown = until("the log shows it", async || {
-        let log = json_of(aesp_for(world, &["server", "logs", server])).await?.to_string();
-        ensure!(lines.iter().all(|line| log.contains(line)), "{log}");
+/// Waits until `aesp server VERB` shows all of these.
+async fn shows(world: &World, verb: &str, server: &str, texts: &[&str]) {
+    let shown = until("it is shown", async || {
+        let output = json_of(aesp_for(world, &["server", verb, server])).await?.to_string();
+        ensure!(texts.iter().all(|text| output.contains(text)), "{output}");
         Ok(())
     });
     shown.await.unwrap();
@@ -73,7 +74,7 @@ async fn a_program_reaches_its_listed_host_and_its_log_names_the_other() {
     let _bridge = Process::start(command, &world.host.folder().join("bridge.log")).unwrap();
     add_fetcher(&world, &port).await;
     let refusal = format!("refused a connection to 127.0.0.1:{port}");
-    logged(&world, "fetcher", &["localhost says hello", "127.0.0.1 is out of reach", &refusal]).await;
+    shows(&world, "logs", "fetcher", &["localhost says hello", "127.0.0.1 is out of reach", &refusal]).await;
 }
 
 #[tokio::test]
@@ -82,6 +83,25 @@ async fn a_tenants_list_does_not_open_the_bridges_own_network() {
     let port = web_server().await;
     let _bridge = Process::start(bridge(&world).await, &world.host.folder().join("bridge.log")).unwrap();
     add_fetcher(&world, &port).await;
-    logged(&world, "fetcher", &["localhost is out of reach", "start the bridge with --private-network"])
-        .await;
+    shows(
+        &world,
+        "logs",
+        "fetcher",
+        &["localhost is out of reach", "start the bridge with --private-network"],
+    )
+    .await;
+}
+
+#[tokio::test]
+async fn the_environments_proxy_gets_only_the_names_that_the_operator_lists() {
+    let world = World::new().await.unwrap();
+    let mut command = bridge(&world).await;
+    command.env("HTTP_PROXY", format!("http://127.0.0.1:{}", web_server().await));
+    command.args(["--plain-http-host", "*.invalid", "--proxied-host", "listed.invalid"]);
+    let _bridge = Process::start(command, &world.host.folder().join("bridge.log")).unwrap();
+    for (name, cause) in [("listed", "the proxy got it"), ("other", "--proxied-host other.invalid:80")] {
+        let url = format!("http://{name}.invalid/mcp");
+        json_of(aesp_for(&world, &["server", "add", name, &url, "--no-wait"])).await.unwrap();
+        shows(&world, "show", name, &[cause]).await;
+    }
 }
