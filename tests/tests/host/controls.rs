@@ -12,7 +12,7 @@ mod control;
 mod coverage;
 mod rows;
 mod run;
-mod server;
+pub(crate) mod server;
 
 use aesp_tests::Trio;
 use futures::{StreamExt, future::try_join_all, stream};

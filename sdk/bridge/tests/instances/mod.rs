@@ -43,7 +43,7 @@ impl Callers {
     }
 
     async fn pid(&mut self, user: &str, key: &str) -> String {
-        self.call(user, key).await.unwrap()["pid"].to_string()
+        self.call(user, key).await.expect("the call succeeds")["pid"].to_string()
     }
 }
 
@@ -53,7 +53,7 @@ async fn gone(pid: &str) {
         Ok(_) => Err(std::io::Error::other("it runs").into()),
         Err(_) => Ok(()),
     });
-    ended.await.unwrap();
+    ended.await.expect("it ends");
 }
 
 #[tokio::test]

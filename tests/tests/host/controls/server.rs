@@ -32,15 +32,15 @@ pub(super) struct Received {
 }
 
 /// Keeps its records by the calls' `customer`.
-pub(super) struct Server {
+pub(crate) struct Server {
     folder: TempDir,
     /// Where it also answers over HTTP.
-    pub(super) url: String,
+    pub(crate) url: String,
     _remote: Process,
 }
 
 impl Server {
-    pub(super) async fn new() -> anyhow::Result<Self> {
+    pub(crate) async fn new() -> anyhow::Result<Self> {
         let folder = tempfile::tempdir()?;
         let mut command = Command::new("python3");
         command.arg(PROGRAM).arg(folder.path()).args(["tools", "prompts", "resources", "--http"]);

@@ -5,15 +5,19 @@ use std::{collections::BTreeSet, path::Path};
 
 use aesp_sdk::{CallContext, ErrorCode, Session, ToolFailure, v1};
 use aesp_tests::{
-    Account, Contract, HOUR, Host, McpClient, Process, Tenant, Trio, Worker, World, command::json_of, peers,
-    platform, until,
+    Account, Contract, HOUR, Host, HostOptions, McpClient, Process, Tenant, Trio, Worker, World,
+    command::json_of, peers, platform, until,
 };
 use anyhow::ensure;
 use axum::{Router, extract, response::Html, routing::get};
+use futures::future::join_all;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::support::{aesp, refused};
+use crate::{
+    controls::server::Server as Recorder,
+    support::{aesp, refused},
+};
 
 const NOTES: &str = concat!(env!("AESP_REPOSITORY"), "/tests/peers/mcp_notes.py");
 const URI: &str = "notes://current";
@@ -82,6 +86,17 @@ async fn gone(path: &str) {
     removed.await.unwrap();
 }
 
+async fn reports_instances(node: &Host, officer: &Account, server: &str, expected: u32) {
+    let mut servers = officer.client(node).unwrap().servers();
+    let counted = until("the bridges report their instances", async || {
+        let request = v1::GetServerRequest { name: server.into(), ..Default::default() };
+        let statuses = servers.get_server(request).await?.into_inner().statuses;
+        ensure!(statuses.iter().map(|status| status.instances).sum::<u32>() == expected, "{statuses:?}");
+        Ok(())
+    });
+    counted.await.unwrap();
+}
+
 /// Asserts that the resource, the prompt and its completion come from the instance that has this note.
 async fn every_feature_has(client: &McpClient, note: &str) {
     let read = client.ask("resources/read", json!({ "uri": URI })).await.unwrap();
@@ -127,15 +142,7 @@ async fn accounts_keep_their_own_state_through_three_nodes_and_two_bridges() {
             Box::pin(every_feature_has(&session, &account.principal.name)).await;
         }
     }
-    let mut servers = officer.client(&trio.nodes[1]).unwrap().servers();
-    let counted = until("the bridges report their instances", async || {
-        let request = v1::GetServerRequest { name: "notes".into(), ..Default::default() };
-        let statuses = servers.get_server(request).await?.into_inner().statuses;
-        let instances: u32 = statuses.iter().map(|status| status.instances).sum();
-        ensure!(instances as usize == accounts.len(), "{statuses:?}");
-        Ok(())
-    });
-    counted.await.unwrap();
+    reports_instances(&trio.nodes[1], &officer, "notes", accounts.len().try_into().unwrap()).await;
 
     // The first bridge moves to another node, with its instances.
     trio.nodes[2].process().stop().await.unwrap();
@@ -192,6 +199,49 @@ async fn each_session_has_a_process_and_a_folder_that_end_with_it() {
     gone(&format!("/proc/{}", other["pid"])).await;
     gone(other["folders"][0].as_str().unwrap()).await;
     assert_eq!(note(&stateless).await, "nothing");
+
+    // Without the server's tag a call has no key, as one from a node of an earlier release. It must not reach a shared instance.
+    world
+        .acme
+        .offer(Contract(v1::ContractDraft { version: "2.0.0".into(), ..Contract::new("notes_get").0 }))
+        .await
+        .unwrap();
+    let keyless = until("the call is refused", async || {
+        let result = stateless.call("notes_get", json!({}), json!({})).await?;
+        ensure!(result.to_string().contains("names no instance"), "{result}");
+        Ok(())
+    });
+    keyless.await.unwrap();
+}
+
+#[tokio::test]
+async fn a_remote_server_has_a_thousand_sessions_at_once() {
+    const USERS: u32 = 16;
+    const SESSIONS: u32 = 64;
+    let settings =
+        [r#"bridge.private_networks=["127.0.0.1/32"]"#, r#"bridge.plain_http_hosts=["127.0.0.1"]"#];
+    let options = HostOptions { set: settings.map(str::to_owned).to_vec(), ..HostOptions::default() };
+    let world = World::with(options).await.unwrap();
+    let recorder = Recorder::new().await.unwrap();
+    let officer = world.acme.account("officer", &["tenant-admin"]).await.unwrap();
+    let add = ["server", "add", "shop", &recorder.url, "--isolation", "session", "--activate"];
+    json_of(aesp(&world.host, &officer, &add)).await.unwrap();
+
+    let arguments = json!({ "customer": "any", "text": "plain" });
+    let user = async |number: u32| {
+        let account = world.acme.account(&format!("user-{number}"), &["caller"]).await.unwrap();
+        let client = account.client(&world.host).unwrap();
+        let look_up = async || {
+            client.session(HOUR).await.unwrap().call("shop_lookup", arguments.clone()).await?.into_content()
+        };
+        for _ in 0..SESSIONS {
+            look_up().await.unwrap();
+        }
+        let refusal = look_up().await.unwrap_err();
+        assert!(refusal.to_string().contains("64 instances"), "{refusal}");
+    };
+    join_all((0..USERS).map(user)).await;
+    reports_instances(&world.host, &officer, "shop", USERS * SESSIONS).await;
 }
 
 #[tokio::test]
