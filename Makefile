@@ -9,12 +9,15 @@ export PATH := $(AESP_TOOLS)/bin:$(HOME)/.cargo/bin:$(PATH)
 # Where demo, bench and chaos leave their figures.
 export OUT ?= target/out
 
+# The Cargo profile of optimised builds. `dist` has link-time optimisation: `make bench PROFILE=dist` measures what is shipped.
+PROFILE = $(if $(filter dist test-install,$(MAKECMDGOALS)),dist,release)
+
 # What is shipped or measured has all of aws-lc's sources of entropy; .cargo/config.toml takes one from other builds.
 # RUSTFLAGS, even if empty, replaces that file's flags, so a release build needs no mold.
-RELEASE_BUILD = RUSTFLAGS="$${RUSTFLAGS:-}" AWS_LC_SYS_NO_JITTER_ENTROPY=0 cargo build --release --locked
-# Each benchmark adds the programs that it runs: link-time optimisation takes minutes for each.
+RELEASE_BUILD = RUSTFLAGS="$${RUSTFLAGS:-}" AWS_LC_SYS_NO_JITTER_ENTROPY=0 cargo build --profile $(PROFILE) --locked
+# Each benchmark adds the programs that it runs.
 BENCH_BUILD = $(RELEASE_BUILD) --workspace --bin aesp
-EXAMPLES = $(CARGO_TARGET_DIR)/release/examples
+EXAMPLES = $(CARGO_TARGET_DIR)/$(PROFILE)/examples
 PARTS = policy_cost validation_cost verify append_rate seal_rate
 
 # How long `make fuzz` runs each target.
@@ -51,17 +54,17 @@ build: ## Builds the binary, and the program that reads SAML for it.
 
 # BINARIES names a folder with a prebuilt aesp and aesp-saml. `sudo make install` builds nothing as root: it takes its caller's `make build`.
 ifeq ($(MAKECMDGOALS) $(shell id -u) $(if $(filter-out root,$(SUDO_USER)),sudo),install 0 sudo)
-BINARIES ?= $(if $(filter file,$(origin CARGO_TARGET_DIR)),$(shell echo ~$(SUDO_USER))/.cache/aesp/target,$(CARGO_TARGET_DIR))/release
+BINARIES ?= $(if $(filter file,$(origin CARGO_TARGET_DIR)),$(shell echo ~$(SUDO_USER))/.cache/aesp/target,$(CARGO_TARGET_DIR))/$(PROFILE)
 endif
 PREFIX ?= /usr/local
 .PHONY: install dist test-install
 
 install: $(if $(BINARIES),,build) ## Installs both programs, completions and man pages. PREFIX=/usr/local, DESTDIR for staging.
-	scripts/install "$(or $(BINARIES),$(CARGO_TARGET_DIR)/release)" "$(DESTDIR)$(patsubst ~/%,$(HOME)/%,$(PREFIX))"
+	scripts/install "$(or $(BINARIES),$(CARGO_TARGET_DIR)/$(PROFILE))" "$(DESTDIR)$(patsubst ~/%,$(HOME)/%,$(PREFIX))"
 
 dist: $(if $(BINARIES),,build) ## Writes a tarball, a Debian package, an SBOM and checksums to target/out/dist.
 	@scripts/setup dist
-	scripts/dist "$(or $(BINARIES),$(CARGO_TARGET_DIR)/release)" "$(OUT)/dist"
+	scripts/dist "$(or $(BINARIES),$(CARGO_TARGET_DIR)/$(PROFILE))" "$(OUT)/dist"
 
 test-install: dist ## Boots a bare Debian 12 with the package, and calls a tool there with each packaged SDK. Needs root.
 	@scripts/setup test-install
@@ -70,7 +73,7 @@ test-install: dist ## Boots a bare Debian 12 with the package, and calls a tool 
 
 .PHONY: test-kubernetes
 test-kubernetes: $(if $(BINARIES),,build) ## Builds the image, installs the Helm chart on a local Kubernetes, and rolls it under load. Needs root.
-	tests/kubernetes/run "$(or $(BINARIES),$(CARGO_TARGET_DIR)/release)"
+	tests/kubernetes/run "$(or $(BINARIES),$(CARGO_TARGET_DIR)/$(PROFILE))"
 
 demo: setup ## Shows one governed tool call and its refusals on real tools. ONCE=1 stops at the end.
 	@scripts/install-peers demo
@@ -142,33 +145,33 @@ test-mcp-servers: ## Imports a dozen popular MCP servers, and compares their too
 bench: setup ## Measures a bare relay and the governed path in one run.
 	$(BENCH_BUILD) --bin aesp-bench $(addprefix --example ,$(PARTS) fdb_rate)
 	@mkdir -p $(OUT)
-	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT)
+	$(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench --out $(OUT)
 	for part in $(PARTS); do $(EXAMPLES)/$$part; done | tee $(OUT)/parts.txt
 	@[ -n "$${AESP_TEST_FDB_CLUSTER:-}" ] || echo "SKIPPED: the store on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/operations/foundationdb.md)"
 	@[ -z "$${AESP_TEST_FDB_CLUSTER:-}" ] || $(EXAMPLES)/fdb_rate "$$AESP_TEST_FDB_CLUSTER" "$${AESP_TEST_FDB_LIBRARY:-}" $(OUT)/fdb.json
 
 bench-backup: setup ## Measures the RPO, what snapshots cost running calls, and a restore, on lmdb and FoundationDB.
 	$(BENCH_BUILD) --bin aesp-bench
-	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) backup
+	$(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench --out $(OUT) backup
 	@[ -n "$${AESP_TEST_FDB_BIN:-}" ] || echo "SKIPPED: FoundationDB's backup; AESP_TEST_FDB_BIN names no folder with the server's programs (docs/operations/foundationdb.md)"
-	@[ -z "$${AESP_TEST_FDB_BIN:-}" ] || $(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) backup --fdb
+	@[ -z "$${AESP_TEST_FDB_BIN:-}" ] || $(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench --out $(OUT) backup --fdb
 
 bench-console: build peers ## Measures the console's pages with 10,000 tools and a million events.
-	AESP_BINARY=$(CARGO_TARGET_DIR)/release/aesp node node/console/tools/bench.js
+	AESP_BINARY=$(CARGO_TARGET_DIR)/$(PROFILE)/aesp node node/console/tools/bench.js
 
 bench-catalog: setup ## Measures import, activation and listing with 1,000 and 10,000 tools.
 	$(BENCH_BUILD) --bin aesp-bench
-	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) catalog
+	$(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench --out $(OUT) catalog
 
 bench-large: setup ## Measures 100,000 principals with 10,000 policies, searches in 10 million events, and writes behind 100 million.
 	$(BENCH_BUILD) --bin aesp-bench --example search_rate --example year_of_log
-	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) rights
+	$(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench --out $(OUT) rights
 	$(EXAMPLES)/search_rate 10000000
 	EVENTS=100000000 $(EXAMPLES)/year_of_log
 
 bench-directory: peers ## Measures logins at OpenLDAP, and how fast a node follows 100,000 users there.
 	$(BENCH_BUILD) --bin aesp-bench-directory
-	$(CARGO_TARGET_DIR)/release/aesp-bench-directory --out $(OUT)
+	$(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench-directory --out $(OUT)
 
 bench-privacy: ## Measures how well and how fast personal data is found. DATA=folder names the labelled data.
 	$(RELEASE_BUILD) -p aesp-detect --example detection
@@ -178,7 +181,7 @@ bench-mcp: peers ## Measures MCP calls through the Host beside the same server a
 	@[ -n "$(PEER)" ] || scripts/install-mcp-proxy
 	$(BENCH_BUILD) --bin aesp-bench-$(if $(PEER),gateway,mcp)
 	@mkdir -p $(OUT)
-	$(CARGO_TARGET_DIR)/release/aesp-bench-$(if $(PEER),gateway "$(PEER)",mcp) --out $(OUT)
+	$(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench-$(if $(PEER),gateway "$(PEER)",mcp) --out $(OUT)
 
 .PHONY: bench-servers
 bench-servers: setup ## Measures 200 servers and 200 users on one bridge: one change, and the memory of an idle session.
@@ -188,7 +191,7 @@ bench-servers: setup ## Measures 200 servers and 200 users on one bridge: one ch
 .PHONY: bench-cost
 bench-cost: setup ## Measures calls with a hard budget beside calls without, and with DATA=folder the forecast on M4 Hourly.
 	$(BENCH_BUILD) --bin aesp-bench --example forecast_m4
-	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) cost
+	$(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench --out $(OUT) cost
 	[ -z "$(DATA)" ] || $(EXAMPLES)/forecast_m4 "$(DATA)"
 
 .PHONY: bench-threat
@@ -196,8 +199,8 @@ bench-threat: setup ## Replays ordinary and hijacked sessions, and measures call
 	$(BENCH_BUILD) --bin aesp-bench --example scenarios --example indicators
 	$(EXAMPLES)/scenarios
 	$(EXAMPLES)/indicators
-	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) threat
-	$(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) controls
+	$(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench --out $(OUT) threat
+	$(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench --out $(OUT) controls
 
 .PHONY: bench-names
 bench-names: ## Measures how well and how fast deploy/names finds persons in DATA/sentences.jsonl. MODEL chooses another model.
@@ -223,7 +226,7 @@ MINUTES ?= 30
 
 soak: setup ## Runs three nodes at half of their capacity, with a kill or a roll each minute. MINUTES=30.
 	$(BENCH_BUILD) --bin aesp-chaos --bin aesp-chaos-runtime --bin aesp-faulty
-	$(CARGO_TARGET_DIR)/release/aesp-chaos soak --minutes $(MINUTES) --out $(OUT)/soak
+	$(CARGO_TARGET_DIR)/$(PROFILE)/aesp-chaos soak --minutes $(MINUTES) --out $(OUT)/soak
 
 test-upgrade: setup debug ## Rolls three nodes from release 3109fc28 to this build and back, under load. No call may fail.
 	old=$$(scripts/build-released 3109fc28); $(CARGO_TARGET_DIR)/debug/aesp-chaos upgrade --from "$$old" --out $(OUT)/upgrade
