@@ -30,8 +30,8 @@ jobs:
         with:
           name: binaries
           path: |
-            target/release/aesp
-            target/release/aesp-saml
+            target/dist/aesp
+            target/dist/aesp-saml
           if-no-files-found: error
 
   release:
