@@ -6,12 +6,12 @@ use std::{
 use aesp_proto::{Incarnation, Revision};
 
 use crate::{
-    book::Book,
     bucket::Bucket,
     ceilings::{Ceiling, Ceilings},
     counts::{Counts, Each, Limit},
     holder::CHUNK,
     message::{Collect, Grant, Message, Newest, Report, Term, Verdict},
+    node_credits::NodeCredits,
     recall::{Recall, Recalls},
     stored::Stored,
 };
@@ -35,7 +35,7 @@ pub(crate) enum Effect {
     Count,
 }
 
-/// The books of one tenant: who holds what of its limits. Without I/O and clock.
+/// The nodes of one tenant: who holds what of its limits. Without I/O and clock.
 ///
 /// INVARIANT Q1: what all nodes hold, with the sessions that are stored, is never more than `total` says, and nothing is
 /// granted beyond the quota.
@@ -44,7 +44,7 @@ pub(crate) struct Allocator {
     term: Term,
     /// The newest quotas that any node knows.
     newest: Option<Newest>,
-    books: BTreeMap<Incarnation, Book>,
+    nodes: BTreeMap<Incarnation, NodeCredits>,
     /// What the store has.
     kept: Ceilings,
     /// What is on its way there.
@@ -62,22 +62,22 @@ pub(crate) struct Allocator {
 }
 
 impl Allocator {
-    /// Begins with what the store says that nodes may hold, and asks the living for what they do hold.
+    /// Begins with what the store says that nodes may hold, and asks the live nodes what they do hold.
     pub(crate) fn new(
         term: Term,
         kept: Ceilings,
         living: &BTreeSet<Incarnation>,
         now: Duration,
     ) -> (Self, Vec<Effect>) {
-        let book = |(node, ceiling): (&Incarnation, &Ceiling)| {
-            (*node, Book::of(*ceiling, living.contains(node), now))
+        let credits = |(node, ceiling): (&Incarnation, &Ceiling)| {
+            (*node, NodeCredits::of(*ceiling, living.contains(node), now))
         };
-        let books = kept.iter().map(book).collect();
+        let nodes = kept.iter().map(credits).collect();
         let fresh = kept.is_empty();
         let allocator = Self {
             term,
             newest: None,
-            books,
+            nodes,
             kept,
             writing: None,
             written_at: now,
@@ -96,16 +96,16 @@ impl Allocator {
         self.term
     }
 
-    /// Returns how many places dead nodes' calls keep.
+    /// Returns how many slots dead nodes' calls keep.
     pub(crate) fn reserved_calls(&self) -> u32 {
-        let gone = self.books.values().filter(|book| book.gone.is_some());
-        gone.map(|book| book.held[Limit::Calls]).fold(0, u32::saturating_add)
+        let gone = self.nodes.values().filter(|credits| credits.gone.is_some());
+        gone.map(|credits| credits.held[Limit::Calls]).fold(0, u32::saturating_add)
     }
 
     /// Returns whether nothing is lost when this allocator is forgotten.
     pub(crate) fn is_idle(&self) -> bool {
-        let idle = |book: &Book| !book.waits() && book.ceiling().is_zero();
-        self.books.values().all(idle)
+        let idle = |credits: &NodeCredits| !credits.waits() && credits.ceiling().is_zero();
+        self.nodes.values().all(idle)
             && self.kept.is_empty()
             && self.writing.is_none()
             && !self.stored.is_counting()
@@ -117,23 +117,23 @@ impl Allocator {
             // A newer allocator is on its way here, or elsewhere.
             return Vec::new();
         }
-        let book = self.books.entry(from).or_default();
-        if book.gone.is_some() {
+        let credits = self.nodes.entry(from).or_default();
+        if credits.gone.is_some() {
             return Vec::new();
         }
         if report.term < self.term {
             return vec![self.collect(from, Each::default(), 0)];
         }
-        if book.heard.is_some_and(|heard| heard >= report.number) {
+        if credits.last_report.is_some_and(|last| last >= report.number) {
             return Vec::new();
         }
-        match book.heard {
-            Some(_) => self.stored.more(report.stored.saturating_sub(book.stored)),
+        match credits.last_report {
+            Some(_) => self.stored.more(report.stored.saturating_sub(credits.stored)),
             // What it stored before is in no count that began before, and what it held is no more.
-            None if book.held[Limit::Sessions] > 0 => self.stored.doubt(),
+            None if credits.held[Limit::Sessions] > 0 => self.stored.doubt(),
             None => {}
         }
-        book.hear(report, now);
+        credits.apply_report(report, now);
         self.learn(report.quotas, now);
         let rate = self.quota(Limit::Starts);
         self.bucket.give(rate, report.returned);
@@ -160,8 +160,8 @@ impl Allocator {
     /// Hears how many sessions there are; none if they could not be counted.
     pub(crate) fn counted(&mut self, count: Option<u64>, now: Duration) -> Vec<Effect> {
         for node in self.stored.counted(count, now) {
-            if let Some(book) = self.books.get_mut(&node) {
-                book.held[Limit::Sessions] = 0;
+            if let Some(credits) = self.nodes.get_mut(&node) {
+                credits.held[Limit::Sessions] = 0;
             }
         }
         self.settle(now)
@@ -169,28 +169,28 @@ impl Allocator {
 
     /// Lets time pass; to be called several times a second.
     pub(crate) fn tick(&mut self, living: &BTreeSet<Incarnation>, now: Duration) -> Vec<Effect> {
-        for (node, book) in &mut self.books {
+        for (node, credits) in &mut self.nodes {
             if living.contains(node) {
-                book.seen = true;
+                credits.seen = true;
                 continue;
             }
             // One that is newer than all that are known may have joined a moment ago.
-            let joins = !book.seen
+            let joins = !credits.seen
                 && living.last().is_none_or(|last| last < node)
-                && now < book.heard_at.saturating_add(JOINING);
-            if book.gone.is_none() && !joins {
-                book.die(now);
+                && now < credits.reported_at.saturating_add(JOINING);
+            if credits.gone.is_none() && !joins {
+                credits.mark_dead(now);
                 self.recalls.lost(*node, now);
             }
-            book.end_calls(now);
+            credits.end_calls(now);
         }
-        // The books of the dead stay, so that what they sent before is known for what it is.
+        // The nodes of the dead stay, so that what they sent before is known for what it is.
         let mut effects = self.introduce();
         for (node, recalled, round) in self.recalls.tick(now) {
             effects.push(self.collect(node, recalled, round));
         }
-        let uncounted = self.books.values().filter(|book| book.held[Limit::Sessions] > 0);
-        if let Some(gone) = uncounted.filter_map(|book| book.gone).max() {
+        let uncounted = self.nodes.values().filter(|credits| credits.held[Limit::Sessions] > 0);
+        if let Some(gone) = uncounted.filter_map(|credits| credits.gone).max() {
             self.stored.want(gone);
         }
         effects.extend(self.settle(now));
@@ -200,10 +200,9 @@ impl Allocator {
 
     /// Lowers the ceilings to what is held now, before the node leaves.
     pub(crate) fn settle_up(&mut self) -> Vec<Effect> {
-        let settled = self
-            .kept
-            .iter()
-            .all(|(node, kept)| self.books.get(node).is_some_and(|book| book.ceiling().held == kept.held));
+        let settled = self.kept.iter().all(|(node, kept)| {
+            self.nodes.get(node).is_some_and(|credits| credits.ceiling().held == kept.held)
+        });
         if settled || self.writing.is_some() { Vec::new() } else { vec![self.write(&Ceilings::new())] }
     }
 
@@ -214,7 +213,8 @@ impl Allocator {
 
     /// Asks the living that have not reported yet.
     fn introduce(&self) -> Vec<Effect> {
-        let unheard = self.books.iter().filter(|(_, book)| book.heard.is_none() && book.gone.is_none());
+        let unheard =
+            self.nodes.iter().filter(|(_, credits)| credits.last_report.is_none() && credits.gone.is_none());
         let unheard: Vec<_> = unheard.map(|(node, _)| *node).collect();
         unheard.into_iter().map(|node| self.collect(node, Each::default(), 0)).collect()
     }
@@ -242,22 +242,22 @@ impl Allocator {
     /// Returns the most that is in use or held anywhere; none if that is not known.
     fn total(&self, limit: Limit) -> Option<u64> {
         let stored = if limit == Limit::Sessions { self.stored.most()? } else { 0 };
-        Some(self.books.values().map(|book| u64::from(book.held[limit])).sum::<u64>() + stored)
+        Some(self.nodes.values().map(|credits| u64::from(credits.held[limit])).sum::<u64>() + stored)
     }
 
     /// Answers whoever can be answered, and begins whatever the others wait for.
     fn settle(&mut self, now: Duration) -> Vec<Effect> {
         let mut effects = Vec::new();
         let mut wishes = Ceilings::new();
-        let waiting = self.books.iter().filter(|(_, book)| book.waits());
-        let mut waiting: Vec<_> = waiting.map(|(node, book)| (book.since(), *node)).collect();
+        let waiting = self.nodes.iter().filter(|(_, credits)| credits.waits());
+        let mut waiting: Vec<_> = waiting.map(|(node, credits)| (credits.waiting_since(), *node)).collect();
         // Who came first is served first.
         waiting.sort();
         for (_, node) in waiting {
             let mut decision = Decision { node, now, effects: &mut effects, wishes: &mut wishes };
             let mut grant = self.grant_to(node, now);
             for limit in Limit::ALL {
-                if self.books[&node].asked_at[limit].is_none() {
+                if self.nodes[&node].asked_at[limit].is_none() {
                     continue;
                 }
                 if let Some((raised, verdict)) = self.decide(limit, &mut decision) {
@@ -272,8 +272,8 @@ impl Allocator {
         if !wishes.is_empty() && self.writing.is_none() {
             effects.push(self.write(&wishes));
         }
-        let owned = |book: &Book| book.gone.is_some() && book.held[Limit::Sessions] > 0;
-        let gone = self.books.iter().filter(|(_, book)| owned(book)).map(|(node, _)| *node);
+        let owned = |credits: &NodeCredits| credits.gone.is_some() && credits.held[Limit::Sessions] > 0;
+        let gone = self.nodes.iter().filter(|(_, credits)| owned(credits)).map(|(node, _)| *node);
         if self.stored.begin(gone, now) {
             effects.push(Effect::Count);
         }
@@ -281,12 +281,12 @@ impl Allocator {
     }
 
     fn grant_to(&self, node: Incarnation, now: Duration) -> Grant {
-        let book = &self.books[&node];
+        let credits = &self.nodes[&node];
         Grant {
             term: self.term,
-            number: book.heard.unwrap_or_default(),
+            number: credits.last_report.unwrap_or_default(),
             raised: Counts::default(),
-            longest: book.longest,
+            longest: credits.longest,
             verdicts: Each::default(),
             retry_after: self.bucket.wait(self.quota(Limit::Starts), now),
         }
@@ -294,19 +294,19 @@ impl Allocator {
 
     /// Closes the report and writes down what it is answered with.
     fn answer(&mut self, node: Incarnation, mut grant: Grant) -> Effect {
-        let book = self.books.get_mut(&node).expect("it waits, so it has a book");
-        book.open = false;
+        let credits = self.nodes.get_mut(&node).expect("it waits, so it has a credits");
+        credits.open = false;
         for limit in Limit::ALL.into_iter().filter(|limit| grant.verdicts[*limit] != Verdict::Open) {
-            book.asked_at[limit] = None;
+            credits.asked_at[limit] = None;
             if limit != Limit::Starts {
-                let level = &mut book.levels[limit];
+                let level = &mut credits.levels[limit];
                 level.limit = level.limit.saturating_add(grant.raised[limit]);
-                book.held[limit] = level.held();
+                credits.held[limit] = level.held();
             }
         }
         if grant.verdicts[Limit::Calls] == Verdict::Granted {
-            book.longest = book.longest.max(book.wanted_longest);
-            grant.longest = book.longest;
+            credits.longest = credits.longest.max(credits.wanted_longest);
+            grant.longest = credits.longest;
         }
         Effect::Send(node, Message::Grant(grant))
     }
@@ -317,10 +317,10 @@ impl Allocator {
         if limit == Limit::Starts {
             return self.decide_starts(decision);
         }
-        let book = &self.books[&decision.node];
-        let level = book.levels[limit];
-        let have = book.held[limit];
-        let target = level.used.saturating_add(book.wanted[limit]);
+        let credits = &self.nodes[&decision.node];
+        let level = credits.levels[limit];
+        let have = credits.held[limit];
+        let target = level.used.saturating_add(credits.wanted[limit]);
         let need = target.saturating_sub(have);
         let Some(total) = self.total(limit) else {
             self.stored.want(Duration::ZERO);
@@ -331,7 +331,7 @@ impl Allocator {
             (need, need + self.spare(limit, free - need, target, decision), Verdict::Granted)
         } else {
             let recall = self.recalled(limit, decision)?;
-            let asked = self.books[&decision.node].asked_at[limit]?.max(recall.done_at());
+            let asked = self.nodes[&decision.node].asked_at[limit]?.max(recall.done_at());
             if limit == Limit::Sessions && !self.stored.is_since(asked) {
                 self.stored.want(asked);
                 return None;
@@ -350,11 +350,11 @@ impl Allocator {
 
     /// Returns how much more than it needs a node is given, so that it need not ask soon.
     fn spare(&self, limit: Limit, free: u32, target: u32, decision: &Decision<'_>) -> u32 {
-        let others = || self.books.iter().filter(|(node, _)| **node != decision.node);
-        if others().any(|(_, book)| book.asked_at[limit].is_some()) {
+        let others = || self.nodes.iter().filter(|(node, _)| **node != decision.node);
+        if others().any(|(_, credits)| credits.asked_at[limit].is_some()) {
             return 0;
         }
-        let alone = !others().any(|(_, book)| book.may_idle(limit, decision.now));
+        let alone = !others().any(|(_, credits)| credits.may_idle(limit, decision.now));
         let share = if alone { free } else { free / 2 };
         share.min(target.max(CHUNK))
     }
@@ -370,12 +370,12 @@ impl Allocator {
         verdict: Verdict,
         decision: &mut Decision<'_>,
     ) -> Option<u32> {
-        let book = &self.books[&decision.node];
+        let credits = &self.nodes[&decision.node];
         let mut wish = self.ceiling(decision.node).unwrap_or_default();
         let known = wish;
         wish.held[limit] = wish.held[limit].max(have + most);
         if limit == Limit::Calls && verdict == Verdict::Granted {
-            wish.longest = wish.longest.max(book.longest).max(book.wanted_longest);
+            wish.longest = wish.longest.max(credits.longest).max(credits.wanted_longest);
         }
         if known.longest >= wish.longest && known.held[limit] >= have + least {
             return Some(most.min(known.held[limit] - have));
@@ -395,14 +395,15 @@ impl Allocator {
             self.recalled(Limit::Starts, decision)?;
             return Some((0, Verdict::AtLimit));
         }
-        let others = self.books.iter().filter(|(node, _)| **node != decision.node);
-        let alone = !others.map(|(_, book)| book).any(|book| book.may_idle(Limit::Starts, decision.now));
+        let others = self.nodes.iter().filter(|(node, _)| **node != decision.node);
+        let alone =
+            !others.map(|(_, credits)| credits).any(|credits| credits.may_idle(Limit::Starts, decision.now));
         let share = if alone { available } else { available / 2 };
-        let book = self.books.get_mut(&decision.node)?;
+        let credits = self.nodes.get_mut(&decision.node)?;
         // Enough for a tenth of a second.
-        let count = available.min(share.min(rate / 10).max(book.wanted[Limit::Starts]));
+        let count = available.min(share.min(rate / 10).max(credits.wanted[Limit::Starts]));
         self.bucket.take(rate, count, decision.now);
-        book.starts_at = Some(decision.now);
+        credits.starts_at = Some(decision.now);
         self.started_at = Some(decision.now);
         self.recalls.forget(Limit::Starts);
         Some((count, Verdict::Granted))
@@ -410,12 +411,12 @@ impl Allocator {
 
     /// Returns the recall of what the others do not use, if it has ended; begins one otherwise.
     fn recalled(&mut self, limit: Limit, decision: &mut Decision<'_>) -> Option<Recall> {
-        let asked = self.books[&decision.node].asked_at[limit]?;
+        let asked = self.nodes[&decision.node].asked_at[limit]?;
         if let Some(recall) = self.recalls.since(limit, asked) {
             return recall.is_done().then(|| recall.clone());
         }
-        let others = self.books.iter().filter(|(node, _)| **node != decision.node);
-        let idle = others.filter(|(_, book)| book.may_idle(limit, decision.now)).map(|(node, _)| *node);
+        let others = self.nodes.iter().filter(|(node, _)| **node != decision.node);
+        let idle = others.filter(|(_, credits)| credits.may_idle(limit, decision.now)).map(|(node, _)| *node);
         let idle: BTreeSet<_> = idle.collect();
         self.round += 1;
         let recall = self.recalls.begin(limit, idle, self.round, decision.now).clone();
@@ -436,9 +437,9 @@ impl Allocator {
 
     fn write(&mut self, wishes: &Ceilings) -> Effect {
         let mut ceilings = Ceilings::new();
-        for (node, book) in &self.books {
+        for (node, credits) in &self.nodes {
             let wish = wishes.get(node).copied().unwrap_or_default();
-            let ceiling = book.ceiling().max(wish);
+            let ceiling = credits.ceiling().max(wish);
             if !ceiling.is_zero() {
                 ceilings.insert(*node, ceiling);
             }
@@ -453,10 +454,10 @@ impl Allocator {
         if self.writing.is_some() || now < changed + TIDY {
             return None;
         }
-        let too_high = |(node, kept): (&Incarnation, &Ceiling)| match self.books.get(node) {
+        let too_high = |(node, kept): (&Incarnation, &Ceiling)| match self.nodes.get(node) {
             None => true,
-            Some(book) => Limit::LEVELS.iter().any(|limit| {
-                let held = book.held[*limit];
+            Some(credits) => Limit::LEVELS.iter().any(|limit| {
+                let held = credits.held[*limit];
                 (held == 0 && kept.held[*limit] > 0) || kept.held[*limit] / 4 > held.max(CHUNK)
             }),
         };

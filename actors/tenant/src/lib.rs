@@ -35,7 +35,6 @@
 //! A single node runs the same protocol with itself, without messages.
 
 mod allocator;
-mod book;
 mod bucket;
 mod capture;
 mod ceilings;
@@ -55,6 +54,7 @@ mod meter;
 mod metrics;
 #[cfg(test)]
 mod model;
+mod node_credits;
 mod quotas;
 mod recall;
 mod rows;

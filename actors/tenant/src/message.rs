@@ -40,7 +40,7 @@ pub(crate) struct Report {
     pub(crate) levels: Each<Level>,
     /// How many wait.
     pub(crate) wanted: Counts,
-    /// Which wishes these are: another number for those who wait after nobody did.
+    /// Numbers the requests: it changes when a call starts to wait after none did.
     pub(crate) wishes: Counts,
     /// Starts that the node no longer has.
     pub(crate) returned: u32,

@@ -8,29 +8,32 @@ use crate::{
     starts::LIFE,
 };
 
-/// What an allocator knows of one node.
+/// The credits that one node holds and asks for, as the allocator knows them.
 #[derive(Debug, Default)]
-pub(crate) struct Book {
+pub(crate) struct NodeCredits {
     /// The number of the last report; none before the first one under this term.
-    pub(crate) heard: Option<u64>,
-    /// When that was.
-    pub(crate) heard_at: Duration,
+    pub(crate) last_report: Option<u64>,
+    /// When the last report arrived.
+    pub(crate) reported_at: Duration,
     /// Whether that report may still be answered.
     pub(crate) open: bool,
-    /// As last reported.
+    /// The node's use of each limit, as last reported.
     pub(crate) levels: Each<Level>,
     /// The most that the node holds now.
     pub(crate) held: Counts,
     /// The longest call that may start there.
     pub(crate) longest: Duration,
+    /// How many more credits it asks for.
     pub(crate) wanted: Counts,
+    /// Changes with each new request, so that a repeated report keeps its place in the queue.
     wishes: Counts,
+    /// The longest call that it asks to start.
     pub(crate) wanted_longest: Duration,
-    /// Since when it waits for what.
+    /// Since when it has waited, for each limit.
     pub(crate) asked_at: Each<Option<Duration>>,
     /// Sessions that it has stored.
     pub(crate) stored: u64,
-    /// When it was last given starts.
+    /// When it last got credits of the rate limit.
     pub(crate) starts_at: Option<Duration>,
     /// Whether it was seen alive.
     pub(crate) seen: bool,
@@ -38,20 +41,21 @@ pub(crate) struct Book {
     pub(crate) gone: Option<Duration>,
 }
 
-impl Book {
-    /// Opens the book of a node that an earlier allocator gave something to.
+impl NodeCredits {
+    /// Starts from what an earlier allocator may have granted the node.
     pub(crate) fn of(ceiling: Ceiling, lives: bool, now: Duration) -> Self {
-        let mut book = Self { held: ceiling.held, longest: ceiling.longest, seen: true, ..Self::default() };
+        let mut credits =
+            Self { held: ceiling.held, longest: ceiling.longest, seen: true, ..Self::default() };
         if !lives {
-            book.die(now);
+            credits.mark_dead(now);
         }
-        book
+        credits
     }
 
-    /// Writes down what the node reports.
-    pub(crate) fn hear(&mut self, report: &Report, now: Duration) {
-        self.heard = Some(report.number);
-        self.heard_at = now;
+    /// Applies the node's report.
+    pub(crate) fn apply_report(&mut self, report: &Report, now: Duration) {
+        self.last_report = Some(report.number);
+        self.reported_at = now;
         self.open = true;
         self.levels = report.levels;
         self.held = Each::new(|limit| report.levels[limit].held());
@@ -66,13 +70,13 @@ impl Book {
         self.wishes = report.wishes;
     }
 
-    /// Returns whether the node is to be answered.
+    /// Returns whether the node waits for an answer.
     pub(crate) fn waits(&self) -> bool {
-        self.open && self.since().is_some()
+        self.open && self.waiting_since().is_some()
     }
 
     /// Returns since when the node waits.
-    pub(crate) fn since(&self) -> Option<Duration> {
+    pub(crate) fn waiting_since(&self) -> Option<Duration> {
         Limit::ALL.into_iter().filter_map(|limit| self.asked_at[limit]).min()
     }
 
@@ -85,8 +89,8 @@ impl Book {
         holds && self.gone.is_none()
     }
 
-    /// The node is dead. Its Runtimes are gone with it; its calls may still run, and its last sessions are not counted yet.
-    pub(crate) fn die(&mut self, now: Duration) {
+    /// Marks the node as dead. Its Runtimes are gone with it; its calls may still run, and its last sessions are not counted yet.
+    pub(crate) fn mark_dead(&mut self, now: Duration) {
         self.gone = Some(now);
         self.open = false;
         self.held[Limit::Runtimes] = 0;
@@ -94,7 +98,7 @@ impl Book {
         self.starts_at = None;
     }
 
-    /// Frees the places of a dead node's calls once they must have ended.
+    /// Frees the slots of a dead node's calls once they must have ended.
     pub(crate) fn end_calls(&mut self, now: Duration) -> bool {
         let ended = self.gone.is_some_and(|gone| now >= gone + self.longest) && self.held[Limit::Calls] > 0;
         if ended {

@@ -5,7 +5,9 @@ use prometheus::{Histogram, IntCounter, IntCounterVec, IntGauge, Registry, expon
 
 use crate::Error;
 
-/// What the audit writer counts. Has no label for tenants: they are unbounded.
+/// The audit writer's metrics. A unit is one change with its events, which commits or fails as a whole.
+///
+/// Has no label for tenants: they are unbounded.
 #[derive(Clone, Debug)]
 pub struct Metrics {
     pub(crate) events: IntCounter,

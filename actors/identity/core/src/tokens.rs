@@ -24,18 +24,18 @@ pub(crate) const MAX_ACCESS_LIFETIME: Duration = Duration::from_secs(3600);
 
 const MAX_TOKEN_BYTES: usize = 8 * 1024;
 
-/// What a Host's access tokens say of it, and how many of them a node remembers.
+/// The issuer, audience and lifetimes of a Host's tokens, and the size of a node's cache of verified ones.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TokenOptions {
-    /// Who issues (`iss`), the same on all nodes of the cluster.
+    /// The issuer (`iss`), the same on all nodes of the cluster.
     pub issuer: String,
-    /// An issuer that the Host was before, whose access tokens are still accepted.
+    /// The Host's previous issuer, whose access tokens are still accepted.
     pub former_issuer: Option<String>,
-    /// Whom the tokens are for (`aud`).
+    /// The audience (`aud`).
     pub audience: String,
     /// How long a token lives, in whole seconds, at most an hour.
     pub lifetime: Duration,
-    /// How long a refresh token may wait for its use.
+    /// How long an unused refresh token stays valid.
     pub refresh_lifetime: Duration,
     /// How many verified tokens are kept, at about 250 bytes each.
     pub remembered: usize,
@@ -54,12 +54,12 @@ impl Default for TokenOptions {
     }
 }
 
-/// How a tenant wants its access tokens.
+/// A tenant's settings for its access tokens.
 #[derive(Clone, Debug, Default)]
 pub struct TokenStyle {
-    /// How long one lives, at most an hour; absent for as long as [`TokenOptions`] say.
+    /// How long one lives, at most an hour; absent for the lifetime in [`TokenOptions`].
     pub lifetime: Option<Duration>,
-    /// A bound on that.
+    /// An upper bound on the lifetime.
     pub longest: Option<Duration>,
     /// Whether they are from an issuer of the tenant's own, see [`issuer_of`].
     pub own_issuer: bool,
@@ -67,7 +67,7 @@ pub struct TokenStyle {
     pub claims: Map<String, Value>,
 }
 
-/// What goes into a token.
+/// A token's payload: the Host's claims and the tenant's extra ones.
 #[derive(Serialize)]
 struct Styled<'a> {
     #[serde(flatten)]
@@ -79,7 +79,7 @@ struct Styled<'a> {
 /// A fresh access token.
 #[derive(Clone)]
 pub struct AccessToken {
-    /// What it says.
+    /// Its claims.
     pub claims: Arc<Claims>,
     text: Zeroizing<String>,
 }
@@ -110,12 +110,12 @@ impl fmt::Debug for AccessToken {
 pub struct Tokens {
     options: TokenOptions,
     keys: ArcSwap<KeySet>,
-    /// Held while the keys are loaded and put there, or an older load could take the place of a newer one.
+    /// Held during a reload, so that an older load can't overwrite a newer one.
     reloading: Mutex<()>,
     verified: Cache<[u8; 32], Verified>,
 }
 
-/// A token that was verified, with the keys that it was verified with: others forget it.
+/// A cached verification. It is valid only while `keys` is the current key set.
 #[derive(Clone)]
 struct Verified {
     claims: Arc<Claims>,
@@ -126,7 +126,7 @@ impl Tokens {
     /// Loads the signing keys.
     ///
     /// # Errors
-    /// [`Error::Cryptography`] if a key in the store is none; the store's.
+    /// [`Error::Cryptography`] if a stored key is malformed, or the store's error.
     pub async fn load(tx: &Transaction, options: TokenOptions) -> Result<Self, Error> {
         let keys = KeySet::new(keys::load(tx).await?)?;
         Ok(Self {
@@ -137,7 +137,7 @@ impl Tokens {
         })
     }
 
-    /// Takes keys that no store holds.
+    /// Uses the given keys instead of the store's.
     #[cfg(any(test, fuzzing))]
     pub(crate) fn with_keys(keys: KeySet, options: TokenOptions) -> Self {
         let verified = Cache::new(options.remembered);
@@ -157,7 +157,7 @@ impl Tokens {
         Ok(())
     }
 
-    /// Returns whether a token names a key that signs by now and that this node has not loaded yet.
+    /// Returns whether a token names a current signing key that this node has not loaded yet.
     ///
     /// # Errors
     /// The store's.
@@ -309,7 +309,7 @@ impl Tokens {
     /// Issues a token that identifies the caller to another authorization server, for ten minutes at most.
     ///
     /// # Errors
-    /// [`Error::Token`] if the audience is none, or that of access tokens; as [`Tokens::issue`].
+    /// [`Error::Token`] if the audience is empty, or that of access tokens; as [`Tokens::issue`].
     pub fn issue_subject(
         &self,
         subject: Subject,
@@ -353,7 +353,7 @@ impl Tokens {
         read.map_err(Error::Token)
     }
 
-    /// Returns what its tokens say that they are from: the address of the Host's HTTPS listeners.
+    /// Returns the tokens' issuer: the address of the Host's HTTPS listeners.
     #[must_use]
     pub fn issuer(&self) -> &str {
         &self.options.issuer

@@ -8,7 +8,7 @@ use crate::{
     text::{Token, tokens},
 };
 
-/// Filters within filters beyond that are refused.
+/// The deepest nesting of filters.
 const DEPTH: usize = 16;
 
 /// Finds resources, or values of an attribute.
@@ -41,7 +41,7 @@ enum Operator {
     LessOrEqual,
 }
 
-/// What names in a filter are names of.
+/// Where a filter's attribute names are looked up.
 #[derive(Clone, Copy)]
 enum Names<'a> {
     Resource(&'a Schema),
@@ -69,7 +69,7 @@ impl Filter {
     fn read(names: Names<'_>, tokens: &[Token]) -> Result<Self, String> {
         let mut reader = Reader { names, tokens, depth: 0 };
         let node = reader.any()?;
-        if reader.tokens.is_empty() { Ok(Self(node)) } else { Err("something follows its end".into()) }
+        if reader.tokens.is_empty() { Ok(Self(node)) } else { Err("there is text after its end".into()) }
     }
 
     /// Returns whether a resource, or a value, matches.
@@ -92,7 +92,7 @@ impl Filter {
         }
     }
 
-    /// Returns what a value must have that the filter matches, if it only says what is equal.
+    /// Returns a value that the filter matches, if the filter consists only of `eq` comparisons.
     pub(crate) fn example(&self) -> Option<Value> {
         let all = match &self.0 {
             Node::All(all) => all.as_slice(),
@@ -154,7 +154,7 @@ impl Reader<'_> {
     fn one(&mut self) -> Result<Node, String> {
         if self.takes("not") {
             if self.tokens.first() != Some(&Token::Open) {
-                return Err("behind `not` stands a parenthesis".into());
+                return Err("`not` must be followed by a parenthesis".into());
             }
             return Ok(Node::Not(Box::new(self.one()?)));
         }
@@ -168,16 +168,18 @@ impl Reader<'_> {
             }
             Some(Token::Word(name)) => {
                 let name = name.clone();
-                self.about(&name)
+                self.comparison(&name)
             }
             _ => Err("the name of an attribute is missing".into()),
         }
     }
 
-    fn about(&mut self, name: &str) -> Result<Node, String> {
+    fn comparison(&mut self, name: &str) -> Result<Node, String> {
         let unknown = || format!("there is no attribute `{name}`");
         let target = match self.names {
-            Names::Resource(schema) => schema.find(name).or_else(|| kept(name)).ok_or_else(unknown)?,
+            Names::Resource(schema) => {
+                schema.find(name).or_else(|| common_attribute(name)).ok_or_else(unknown)?
+            }
             Names::Values(attribute) => {
                 let part = named(attribute.parts(), name).ok_or_else(unknown)?;
                 Target { extension: None, attribute: Some(part), part: None }
@@ -201,7 +203,7 @@ impl Reader<'_> {
                 return Ok(Node::Has(target, Box::new(node)));
             };
             within.tokens = rest;
-            let both = Node::All(vec![node, within.about(part)?]);
+            let both = Node::All(vec![node, within.comparison(part)?]);
             self.tokens = within.tokens;
             return Ok(Node::Has(target, Box::new(both)));
         }
@@ -220,7 +222,7 @@ impl Reader<'_> {
             ("le", Operator::LessOrEqual),
         ];
         let operator = operators.into_iter().find(|(word, _)| self.takes(word));
-        let (_, operator) = operator.ok_or_else(|| format!("behind `{name}` stands an operator"))?;
+        let (_, operator) = operator.ok_or_else(|| format!("`{name}` must be followed by an operator"))?;
         let value = match self.next() {
             Some(Token::Value(value)) => value.clone(),
             Some(Token::Word(word)) => match word.to_ascii_lowercase().as_str() {
@@ -236,8 +238,8 @@ impl Reader<'_> {
     }
 }
 
-/// What every resource has beside the attributes of its schema.
-fn kept(name: &str) -> Option<Target> {
+/// Finds `id` and `meta`, which every resource has beside the attributes of its schema (RFC 7643 §3.1).
+fn common_attribute(name: &str) -> Option<Target> {
     const ID: Attribute = Attribute {
         name: "id",
         description: "",
@@ -293,7 +295,7 @@ fn each(value: Option<&Value>) -> impl Iterator<Item = &Value> {
     all.iter()
 }
 
-/// Returns the values that are meant: of an attribute with parts that is named alone, their `value`.
+/// Returns the target's values. A complex attribute that is named without a part stands for its part `value`.
 fn found<'v>(target: &Target, value: &'v Value) -> impl Iterator<Item = &'v Value> {
     let part = target.part.map(|part| part.name);
     let whole = target.attribute.is_some_and(|attribute| attribute.parts().is_empty());
@@ -307,9 +309,9 @@ fn found<'v>(target: &Target, value: &'v Value) -> impl Iterator<Item = &'v Valu
 fn compares(target: &Target, value: &Value, operator: Operator, wanted: &Value) -> bool {
     let exact = target.part.or(target.attribute).is_some_and(|attribute| attribute.exact);
     match (value, wanted) {
-        (Value::String(value), Value::String(wanted)) if exact => of_text(value, operator, wanted),
+        (Value::String(value), Value::String(wanted)) if exact => compares_text(value, operator, wanted),
         (Value::String(value), Value::String(wanted)) => {
-            of_text(&value.to_lowercase(), operator, &wanted.to_lowercase())
+            compares_text(&value.to_lowercase(), operator, &wanted.to_lowercase())
         }
         // As some clients write it.
         (Value::Bool(value), Value::String(wanted)) if operator == Operator::Equal => {
@@ -319,7 +321,7 @@ fn compares(target: &Target, value: &Value, operator: Operator, wanted: &Value) 
     }
 }
 
-fn of_text(value: &str, operator: Operator, wanted: &str) -> bool {
+fn compares_text(value: &str, operator: Operator, wanted: &str) -> bool {
     match operator {
         Operator::Equal => value == wanted,
         Operator::NotEqual => value != wanted,

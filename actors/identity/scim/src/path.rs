@@ -90,7 +90,7 @@ impl Path {
             [Token::Dot, Token::Word(part)] => {
                 Some(named(attribute.parts(), part).ok_or_else(|| unknown(part))?)
             }
-            _ => return Err("behind the filter stands a dot and the name of a part".into()),
+            _ => return Err("the filter must be followed by a dot and the name of a part".into()),
         };
         Ok(Self { target, filter: Some(filter) })
     }

@@ -111,9 +111,9 @@ impl RemoteCall {
                 }
                 Part::Chunk(chunk) => Update::Chunk(chunk),
                 Part::Result(result) => Update::Result(result),
-                Part::Failed(failed) => Update::Failed(wire::failure(&failed)),
+                Part::Failed(failed) => Update::Failed(wire::failure_from_wire(&failed)),
                 Part::Lost(lost) => {
-                    let lost = wire::lost(&lost);
+                    let lost = wire::lost_from_wire(&lost);
                     // One that has newer permissions takes the call when it is permitted again.
                     let is_at_fault =
                         !matches!(lost.reason, LostReason::DeadlineExceeded | LostReason::Stale);

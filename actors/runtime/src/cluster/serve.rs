@@ -52,7 +52,7 @@ impl Served {
     /// Encodes an update for the peer. A result is kept before it leaves, so that its acknowledgement finds it.
     fn pass(&self, update: Update) -> Bytes {
         let is_result = matches!(update, Update::Result(_));
-        let part = wire::encode(wire::part(update));
+        let part = wire::encode(wire::update_to_wire(update));
         if is_result
             && let Some(attempt) = &self.attempt
             && let Some(link) = attempt.link()
@@ -91,7 +91,7 @@ fn dispatch(shared: &Arc<Shared>, from: Incarnation, message: RemoteDispatch) ->
         Err(reason) => {
             served.with_label_values(&["refused"]).inc();
             let lost = Update::Lost(Lost { sent: false, reason, retry_after: None });
-            once(async move { Ok(wire::encode(wire::part(lost))) })
+            once(async move { Ok(wire::encode(wire::update_to_wire(lost))) })
         }
     }
 }

@@ -46,7 +46,7 @@ pub(super) fn to_wire(dispatch: &Dispatch, now: Instant) -> RemoteDispatch {
 /// Reads a dispatch.
 ///
 /// # Errors
-/// What is malformed in it; nothing was done then.
+/// If one of its ids is malformed.
 pub(super) fn from_wire(message: RemoteDispatch, now: Instant) -> Result<Dispatch, Error> {
     let malformed = |error| Error::invalid("a peer's dispatch has an invalid id").because(error);
     let priority = match message.priority() {
@@ -54,7 +54,7 @@ pub(super) fn from_wire(message: RemoteDispatch, now: Instant) -> Result<Dispatc
         DispatchPriority::Normal => Priority::Normal,
         DispatchPriority::Low => Priority::Low,
     };
-    // A deadline beyond all calendars is one of a month.
+    // Capped at a month, so that adding it to `now` can't overflow.
     let left = Duration::from_millis(message.deadline_ms).min(Duration::from_secs(30 * 24 * 3600));
     Ok(Dispatch {
         id: DispatchId::from_slice(&message.dispatch_id).map_err(malformed)?,
@@ -82,14 +82,14 @@ pub(super) fn encode(part: Part) -> Bytes {
     RemoteDispatchPart { part: Some(part) }.encode_to_vec().into()
 }
 
-pub(super) fn part(update: Update) -> Part {
+pub(super) fn update_to_wire(update: Update) -> Part {
     match update {
         Update::Chunk(chunk) => Part::Chunk(chunk),
         Update::Result(result) => Part::Result(result),
-        Update::Failed(failure) => Part::Failed(failed(failure)),
+        Update::Failed(failure) => Part::Failed(failure_to_wire(failure)),
         Update::Lost(lost) => Part::Lost(DispatchLost {
             sent: lost.sent,
-            reason: loss(lost.reason).into(),
+            reason: reason_to_wire(lost.reason).into(),
             retry_after_ms: lost
                 .retry_after
                 .map_or(0, |after| u64::try_from(after.as_millis()).unwrap_or(u64::MAX)),
@@ -97,7 +97,7 @@ pub(super) fn part(update: Update) -> Part {
     }
 }
 
-fn failed(failure: Failure) -> DispatchFailed {
+fn failure_to_wire(failure: Failure) -> DispatchFailed {
     let (failure, expected, got) = match failure {
         Failure::TooLarge { limit_bytes } => (DispatchFailure::TooLarge, limit_bytes as u64, 0),
         Failure::Malformed => (DispatchFailure::Malformed, 0, 0),
@@ -108,7 +108,7 @@ fn failed(failure: Failure) -> DispatchFailed {
     DispatchFailed { failure: failure.into(), expected, got }
 }
 
-pub(super) fn failure(failed: &DispatchFailed) -> Failure {
+pub(super) fn failure_from_wire(failed: &DispatchFailed) -> Failure {
     match failed.failure() {
         DispatchFailure::TooLarge => {
             Failure::TooLarge { limit_bytes: usize::try_from(failed.expected).unwrap_or(usize::MAX) }
@@ -120,7 +120,7 @@ pub(super) fn failure(failed: &DispatchFailed) -> Failure {
     }
 }
 
-fn loss(reason: LostReason) -> DispatchLoss {
+fn reason_to_wire(reason: LostReason) -> DispatchLoss {
     match reason {
         LostReason::Disconnected => DispatchLoss::Disconnected,
         LostReason::Draining => DispatchLoss::Draining,
@@ -133,7 +133,7 @@ fn loss(reason: LostReason) -> DispatchLoss {
     }
 }
 
-pub(super) fn lost(lost: &DispatchLost) -> Lost {
+pub(super) fn lost_from_wire(lost: &DispatchLost) -> Lost {
     let reason = match lost.reason() {
         DispatchLoss::Draining => LostReason::Draining,
         DispatchLoss::Overloaded => LostReason::Overloaded,

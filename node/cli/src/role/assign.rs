@@ -31,8 +31,10 @@ struct Receiver {
     group: Option<String>,
 }
 
+/// The expiry and condition of an assignment.
 #[derive(Default)]
 struct Terms {
+    /// 0 for never.
     expires_at_ms: i64,
     condition: String,
 }

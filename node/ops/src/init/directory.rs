@@ -15,7 +15,7 @@ use crate::cluster;
 const NODE_LIFE: Duration = Duration::from_secs(397 * 86_400);
 pub(super) const SECRET_FILE: &str = "cluster.secret";
 
-/// What a data directory is made for.
+/// The options of a new data directory.
 #[derive(Clone, Debug)]
 pub struct Wanted {
     /// Must not exist, or be empty.
@@ -26,9 +26,9 @@ pub struct Wanted {
     pub names: Vec<String>,
     /// Where it listens for gRPC, if not at the default.
     pub grpc: Option<SocketAddr>,
-    /// The same for HTTPS.
+    /// Where it listens for HTTPS, if not at the default.
     pub https: Option<SocketAddr>,
-    /// The same for metrics.
+    /// Where it serves metrics, if not at the default.
     pub metrics: Option<SocketAddr>,
     /// Where other nodes reach it; makes it the first node of a cluster.
     pub peers: Option<SocketAddr>,
@@ -49,7 +49,7 @@ pub struct Made {
 /// Makes a data directory, wholly or not at all.
 ///
 /// # Errors
-/// When there is something in its place, or a part can't be made.
+/// If the directory exists and is not empty, or a file can't be written.
 pub async fn make(wanted: &Wanted, clock: &dyn Clock, entropy: &Entropy) -> anyhow::Result<Made> {
     ensure_free(&wanted.data_dir)?;
     let parent = wanted.data_dir.parent().filter(|p| !p.as_os_str().is_empty()).unwrap_or(Path::new("."));
@@ -77,8 +77,10 @@ pub async fn make(wanted: &Wanted, clock: &dyn Clock, entropy: &Entropy) -> anyh
     }
 }
 
+/// Checks that the directory is missing or empty.
+///
 /// # Errors
-/// When there is anything at the place.
+/// If it is neither.
 pub fn ensure_free(data_dir: &Path) -> anyhow::Result<()> {
     let free = match fs::read_dir(data_dir) {
         Ok(mut entries) => entries.next().is_none(),
@@ -110,7 +112,7 @@ async fn fill(
     for (key, value) in &wanted.set {
         assign(&mut table, key, value)?;
     }
-    // Nodes that join take the issuer over, so a cluster's is written down. What is wrong with the table is reported when it is loaded.
+    // Joining nodes copy the issuer, so a cluster's is written explicitly. An invalid table is reported when it is loaded.
     if let Ok(set) = table.clone().try_into::<Config>()
         && set.cluster.is_some()
         && set.tokens.issuer.is_empty()
