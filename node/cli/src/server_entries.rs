@@ -137,7 +137,7 @@ pub(crate) fn isolation_advice(
 ) -> Option<String> {
     let name = &stored.name;
     let actual = isolation_name(isolation_of(stored));
-    let set = scope.command(&format!("server set {name} --isolation {}", isolation_name(wanted)));
+    let set = scope.command(&format!("aesp server set {name} --isolation {}", isolation_name(wanted)));
     let advice = format!("the isolation of {name} is {actual}, whatever the file says; to change it: {set}");
     (isolation_of(stored) != wanted).then_some(advice)
 }

@@ -248,7 +248,7 @@ fn warn_of_shared_credentials(
     let personal = servers.usable.iter().filter(|server| server.credential.is_some());
     let names = personal.filter_map(|server| server.name.as_deref());
     for name in names.filter(|name| history.uses_shared_credential(name)) {
-        let upgrade = scope.command(&format!("server upgrade {name}"));
+        let upgrade = scope.command(&format!("aesp server upgrade {name}"));
         scope.ctx.console.note(&format!(
             "warning: {name} was imported without credential_in, so the bridge refuses its calls until you run: {upgrade}"
         ))?;

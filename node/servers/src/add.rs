@@ -173,7 +173,7 @@ impl Add {
         let name = added.server.name.clone();
         scope.ctx.console.note(&format!("waiting for the tools of {name} …"))?;
         wait::until_ready(scope, &added.server, began, START_TIMEOUT).await.map_err(|failure| {
-            let activate = scope.command(&format!("server upgrade {name}"));
+            let activate = scope.command(&format!("aesp server upgrade {name}"));
             let next = failure.next().unwrap_or_default();
             let next = format!(
                 "{next}\n       The server is stored. Once it serves, activate its tools: {activate}"
@@ -215,12 +215,12 @@ impl Add {
         for Added { server, .. } in all {
             let name = &server.name;
             if self.no_wait {
-                steps.push(format!("see its state: {}", scope.command(&format!("server show {name}"))));
+                steps.push(format!("see its state: {}", scope.command(&format!("aesp server show {name}"))));
             } else if server.state() == v1::ServerState::Serving && server.active_tools == 0 {
-                let upgrade = scope.command(&format!("server upgrade {name}"));
+                let upgrade = scope.command(&format!("aesp server upgrade {name}"));
                 steps.push(format!(
                     "review the drafts ({}), then activate them: {upgrade}",
-                    scope.command("tool show NAME")
+                    scope.command("aesp tool show NAME")
                 ));
             }
             steps.extend(show::credential_step(server));
@@ -229,11 +229,11 @@ impl Add {
         for role in &roles {
             steps.push(format!(
                 "grant the tools: {}",
-                scope.command(&format!("role assign {role} --to ACCOUNT"))
+                scope.command(&format!("aesp role assign {role} --to ACCOUNT"))
             ));
         }
         if !roles.is_empty() {
-            let create = format!("account create NAME --role agent --role {}", roles.join(" --role "));
+            let create = format!("aesp account create NAME --role agent --role {}", roles.join(" --role "));
             steps.push(format!("or make an agent that has them: {}", scope.command(&create)));
         }
         if steps.is_empty() {
@@ -309,7 +309,8 @@ fn report(scope: &Scope<'_>, refused: &[v1::ImportRefusal]) -> Result<(), Failur
     if refused.is_empty() {
         return Ok(());
     }
-    let next = format!("follow what each refusal says; the rest is stored: {}", scope.command("server list"));
+    let next =
+        format!("follow what each refusal says; the rest is stored: {}", scope.command("aesp server list"));
     Err(Failure::local(format!("{} refused", refused.len()), next))
 }
 

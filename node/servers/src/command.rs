@@ -81,7 +81,7 @@ async fn remove(scope: &Scope<'_>, name: String) -> Result<(), Failure> {
     let request = v1::DeleteServerRequest { tenant_id: scope.tenant.clone(), name };
     let answer = scope.client.servers().delete_server(request).await?;
     scope.ctx.show("DeleteServerResponse", answer)?;
-    let delete = scope.command(&format!("role delete {role}"));
+    let delete = scope.command(&format!("aesp role delete {role}"));
     scope
         .ctx
         .console

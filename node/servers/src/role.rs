@@ -29,7 +29,7 @@ pub(crate) async fn ensure(scope: &Scope<'_>, server: &str) -> Option<String> {
     let wanted = role_for(server);
     let name = wanted.name.clone();
     let Err(failure) = create(scope, wanted).await else { return Some(name) };
-    let grant = scope.command(&format!("role create NAME --grant tool.invoke=tag:server:{server}"));
+    let grant = scope.command(&format!("aesp role create NAME --grant tool.invoke=tag:server:{server}"));
     scope.ctx.warnings.show(&format!("{server} gets no role: {}; to make one: {grant}", failure.message()));
     None
 }

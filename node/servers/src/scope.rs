@@ -74,14 +74,10 @@ impl<'a> Scope<'a> {
         Ok(())
     }
 
-    /// Returns a command line for this tenant, to be shown as a next step.
+    /// Adds this tenant to a command line that is shown as a next step.
     #[must_use]
-    pub fn command(&self, words: &str) -> String {
-        let program = "aesp";
-        match self.tenant.as_str() {
-            "" => format!("{program} {words}"),
-            tenant => format!("{program} {words} -t {tenant}"),
-        }
+    pub fn command(&self, line: &str) -> String {
+        if self.tenant.is_empty() { line.to_owned() } else { format!("{line} -t {}", self.tenant) }
     }
 
     /// Reads one server.

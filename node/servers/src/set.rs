@@ -63,7 +63,7 @@ impl Set {
         let is_dropped =
             |name: &&String| !stored.secret_names.contains(name) && !remove_secrets.contains(name);
         for name in before.secret_names.iter().filter(is_dropped) {
-            let again = scope.command(&format!("server set {} --secret {name}=…", self.name));
+            let again = scope.command(&format!("aesp server set {} --secret {name}=…", self.name));
             scope
                 .ctx
                 .warnings

@@ -136,7 +136,7 @@ fn suggest_upgrade(scope: &Scope<'_>, server: &v1::Server) -> Result<(), Failure
     if server.changed_tools == 0 {
         return Ok(());
     }
-    let upgrade = scope.command(&format!("server upgrade {}", server.name));
+    let upgrade = scope.command(&format!("aesp server upgrade {}", server.name));
     scope.ctx.console.note(&format!("\nThe tools of {} have changed. Next:  {upgrade}", server.name))
 }
 
@@ -174,7 +174,7 @@ fn prune(value: &mut Value) {
     match value {
         Value::Array(items) => items.iter_mut().for_each(prune),
         Value::Object(fields) => {
-            // An empty prefix and an empty list of files are settings.
+            // An empty prefix is a setting.
             fields.retain(|name, field| !is_default(field) || (name == "prefix" && field.is_string()));
             fields.values_mut().for_each(prune);
         }

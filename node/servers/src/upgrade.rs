@@ -49,8 +49,8 @@ impl Upgrade {
             console.one("UpgradeServerResponse", &answer)?;
         }
         if self.drafts {
-            let show = scope.command("tool show NAME VERSION");
-            let upgrade = scope.command(&format!("server upgrade {name}"));
+            let show = scope.command("aesp tool show NAME VERSION");
+            let upgrade = scope.command(&format!("aesp server upgrade {name}"));
             console.note(&format!("\nNext:  review the drafts ({show}), then activate them: {upgrade}"))?;
             return fail_for(&answer.refused);
         }
@@ -70,7 +70,7 @@ impl Upgrade {
         if plan.changes.is_empty() {
             return Ok(());
         }
-        let upgrade = format!("server upgrade {} --digest {}", self.name, plan.tools_digest);
+        let upgrade = format!("aesp server upgrade {} --digest {}", self.name, plan.tools_digest);
         console.note(&format!("\nNothing was changed. Next:  {}", scope.command(&upgrade)))
     }
 }
@@ -85,7 +85,8 @@ impl Scope<'_> {
         let name = entry.name.clone();
         let stored = self.servers().await?.into_iter().find(|server| server.name == name).unwrap_or_default();
         if stored.active_tools > 0 {
-            let next = format!("to change its tools: {}", self.command(&format!("server upgrade {name}")));
+            let next =
+                format!("to change its tools: {}", self.command(&format!("aesp server upgrade {name}")));
             return Err(Failure::usage(format!("the server {name} is in service"), next));
         }
         if stored.definition.is_none() {

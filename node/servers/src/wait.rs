@@ -53,7 +53,7 @@ pub(crate) async fn until_ready(
             }
             Progress::Starting if began.elapsed() >= timeout => {
                 let message = format!("{name} has not listed its tools after {}", format_duration(timeout));
-                let next = scope.command(&format!("server show {name}"));
+                let next = scope.command(&format!("aesp server show {name}"));
                 return Err(Failure::local(
                     with_last_lines(message, &scope.with_log_lines(server).await),
                     next,
@@ -88,7 +88,7 @@ fn is_for_nodes(server: &v1::Server) -> bool {
 
 fn no_bridge(scope: &Scope<'_>, server: &v1::Server) -> Failure {
     let definition = server.definition.clone().unwrap_or_default();
-    let mut words = vec!["server bridge NAME".to_owned()];
+    let mut words = vec!["aesp server bridge NAME".to_owned()];
     words.extend(definition.labels.iter().map(|(key, value)| format!("--label {key}={value}")));
     if definition.program.is_some() {
         words.push("--allow-programs".to_owned());
@@ -103,7 +103,7 @@ fn failing(scope: &Scope<'_>, server: &v1::Server) -> Failure {
     let message = format!("{name} fails: {}", printable_line(&server.cause));
     let next = format!(
         "remove the cause, or correct the server: {}",
-        scope.command(&format!("server set {name} …"))
+        scope.command(&format!("aesp server set {name} …"))
     );
     Failure::local(with_last_lines(message, server), next)
 }

@@ -75,7 +75,7 @@ impl<'a> Rows<'a> {
             if !servers.usable.iter().any(|server| server.name.as_ref() == Some(name)) {
                 let is_refused = servers.refused.iter().any(|refusal| refusal.name == *name);
                 if !is_refused && !is_managed(stored) && self.deployed.contains(name.as_str()) {
-                    let remove = command(format!("server remove {name}"));
+                    let remove = command(format!("aesp server remove {name}"));
                     advice.push(format!("the server {name} is not in the file, and its tools are still listed; to retire them: {remove}"));
                 }
                 continue;
@@ -86,7 +86,7 @@ impl<'a> Rows<'a> {
             if stored.changed_tools > 0
                 || imported.refused.iter().any(|one| self.history.is_changed(one, name))
             {
-                let upgrade = command(format!("server upgrade {name}"));
+                let upgrade = command(format!("aesp server upgrade {name}"));
                 advice.push(format!("the tools of {name} have changed; with the bridge running: {upgrade}"));
             }
             let is_settled = stored.definition.is_some() || self.deployed.contains(name.as_str());
