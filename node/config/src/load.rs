@@ -12,7 +12,7 @@ use figment::{
 };
 
 use super::{
-    Audit, AuditArchive, Backup, Cluster, Config, Error, Keys, Telemetry,
+    Audit, AuditArchive, Backup, Bridge, Cluster, Config, Error, Keys, Telemetry,
     origin::{Origin, line_at, line_of},
     validate::validate,
 };
@@ -138,13 +138,15 @@ pub fn typed(key: &str, text: &str) -> Value {
     let pki = aesp_pki::Config { vault, ..Default::default() };
     let cluster = Some(Cluster::default());
     let telemetry = Telemetry { sample_ratio: Some(0.0), ..Telemetry::default() };
-    let full = Config { cluster, backup, keys, audit, pki, telemetry, ..Config::default() };
+    let bridge = Some(Bridge { tenant_servers: Some(true), ..Bridge::default() });
+    let full = Config { bridge, cluster, backup, keys, audit, pki, telemetry, ..Config::default() };
     let template = Figment::from(Serialized::defaults(full));
     match template.find_value(key) {
         Ok(Value::Num(_, figment::value::Num::F64(_))) => {
             text.trim().parse::<f64>().map_or_else(|_| text.into(), Value::from)
         }
         Ok(Value::Num(..)) => text.trim().parse::<i64>().map_or_else(|_| text.into(), Value::from),
+        Ok(Value::Bool(..)) => text.trim().parse::<bool>().map_or_else(|_| text.into(), Value::from),
         Ok(Value::Array(..)) => {
             text.split(',').map(str::trim).filter(|item| !item.is_empty()).collect::<Vec<_>>().into()
         }

@@ -48,9 +48,7 @@ async fn alerts(host: &Host, count: usize) -> String {
     let listed = until("the alerts are up to date", async || {
         let listed = aesp(host, &["alert", "list"]).await;
         let all = listed["alerts"].as_array().into_iter().flatten();
-        let is_firing = |alert: &&Value| {
-            alert["rule"] == "server-failing" && alert["status"].to_string().contains("FIRING")
-        };
+        let is_firing = |alert: &&Value| alert["rule"] == "server-failing" && alert["status"] == "firing";
         let firing: Vec<_> = all.filter(is_firing).collect();
         ensure!(firing.len() == count, "{listed}");
         Ok(json!(firing).to_string())
@@ -120,6 +118,7 @@ async fn a_server_is_added_broken_mended_upgraded_given_a_new_secret_and_removed
     environment().await.expect("the other server is not affected");
 
     aesp(two, &["server", "set", "time", "--", time, "--local-timezone", "UTC"]).await;
+    reaches(&administrator, "time", v1::ServerState::Serving, 2).await;
     now(three).await.unwrap();
     alerts(three, 0).await;
 
@@ -136,6 +135,7 @@ async fn a_server_is_added_broken_mended_upgraded_given_a_new_secret_and_removed
     now(one).await.unwrap();
 
     aesp(one, &["server", "set", "all", "--secret", "TASTE=pistachio"]).await;
+    reaches(&administrator, "all", v1::ServerState::Serving, 1).await;
     let variables = environment().await.unwrap();
     assert!(variables.contains("pistachio") && !variables.contains("vanilla"));
 
@@ -161,7 +161,7 @@ async fn a_node_serves_a_remote_server_by_itself_unless_it_is_told_not_to() {
     let Ok(mut everything) = peers::mcp_js("mcp-server-everything", None) else {
         return peers::skip(NO_SERVERS);
     };
-    let set = ["bridge.private_networks=[\"127.0.0.1\"]", "bridge.plain_http_hosts=[\"127.0.0.1\"]"];
+    let set = ["bridge.private_networks=127.0.0.1", "bridge.plain_http_hosts=127.0.0.1"];
     let options = HostOptions { set: set.map(str::to_owned).to_vec(), ..HostOptions::default() };
     let World { mut host, administrator, agent, .. } = World::with(options).await.unwrap();
     let port = reserve_port().unwrap();
