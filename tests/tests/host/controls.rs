@@ -25,8 +25,7 @@ use self::{
 
 #[tokio::test]
 async fn every_control_holds_on_every_path() {
-    let settings =
-        [r#"bridge.private_networks=["127.0.0.1/32"]"#, r#"bridge.plain_http_hosts=["127.0.0.1"]"#];
+    let settings = ["bridge.private_networks=127.0.0.1", "bridge.plain_http_hosts=127.0.0.1"];
     let cluster = Trio::with(settings.map(str::to_owned).to_vec()).await.unwrap();
     let server = Server::new().await.unwrap();
     let mut runs = Vec::new();

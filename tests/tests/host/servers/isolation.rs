@@ -218,8 +218,7 @@ async fn each_session_has_a_process_and_a_folder_that_end_with_it() {
 async fn a_remote_server_has_a_thousand_sessions_at_once() {
     const USERS: u32 = 16;
     const SESSIONS: u32 = 64;
-    let settings =
-        [r#"bridge.private_networks=["127.0.0.1/32"]"#, r#"bridge.plain_http_hosts=["127.0.0.1"]"#];
+    let settings = ["bridge.private_networks=127.0.0.1", "bridge.plain_http_hosts=127.0.0.1"];
     let options = HostOptions { set: settings.map(str::to_owned).to_vec(), ..HostOptions::default() };
     let world = World::with(options).await.unwrap();
     let recorder = Recorder::new().await.unwrap();
