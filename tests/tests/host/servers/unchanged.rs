@@ -297,7 +297,7 @@ async fn a_linked_resource_is_read_by_its_caller_from_any_node() {
     assert_eq!(read(&narrow, &format!("aesp://via/b_linked_resources/{README}")).await, "TOOL_NOT_FOUND");
     let ungranted = person(&trio.nodes[0], &trio.acme, "ungranted", &["tool:b_link"]).await;
     let refused = read(&ungranted, &link(&ungranted, "b", "report://2").await).await;
-    assert_eq!(refused, "AUTHORIZATION_DENIED");
+    assert_eq!(refused, "INSUFFICIENT_PERMISSIONS");
 }
 
 #[tokio::test]
@@ -329,7 +329,7 @@ async fn two_servers_have_the_same_uris() {
     assert_eq!(tool(&only_a, "a_chart").await["_meta"]["ui"]["resourceUri"], VIEW);
     assert_eq!(call(&only_a, "refresh", json!({})).await["content"][0]["text"], "refresh of a");
     let only_b = person(&world.host, &world.acme, "grace", &["tag:server:b"]).await;
-    assert_eq!(read(&only_b, of_a).await, "AUTHORIZATION_DENIED");
+    assert_eq!(read(&only_b, of_a).await, "INSUFFICIENT_PERMISSIONS");
 }
 
 #[tokio::test]

@@ -268,18 +268,19 @@ async fn server_everything_answers_the_same_through_the_host() {
     // Without a prefix, in a tenant that has no other tools.
     let tenant = aesp_tests::platform::create_tenant(&world.administrator, "globex").await.unwrap();
     let drafts = import(&world.administrator, &tenant, "everything", &options).await;
-    let said =
-        drafts.iter().find(|draft| draft.name.starts_with("instructions_")).unwrap().description.clone();
+    let said = drafts
+        .iter()
+        .find(|draft| draft.description.starts_with("# Everything Server"))
+        .unwrap()
+        .description
+        .clone();
     activate(&world.administrator, &tenant, drafts).await;
     let certificate = aesp_tests::platform::register(&world.host, "bridge", &[&tenant]).await.unwrap();
     let runtime = aesp_tests::Worker::builder(&world.host, "bridge", &certificate).unwrap();
     tokio::spawn(Bridge::start([options], runtime).await.unwrap().run());
 
     let client = person(&world.host, &tenant, "ada", &["tag:server:everything"]).await;
-    assert!(
-        said.starts_with("# Everything Server") && instructions(&client).await.ends_with(&said),
-        "{said}"
-    );
+    assert!(instructions(&client).await.ends_with(&said), "{said}");
     let as_tasks =
         json!({ "requests": { "sampling": { "createMessage": {} }, "elicitation": { "create": {} } } });
     let declared =

@@ -73,7 +73,7 @@ async fn a_task_of_2025_11_25_is_followed_and_cancelled_at_any_node() {
     assert_eq!(grace.ask("tasks/result", task.clone()).await["error"]["code"], -32_602);
     let denied = grace.result("tools/call", json!({ "name": "old_research", "task": {} })).await;
     let denied = grace.result("tasks/result", json!({ "taskId": denied["task"]["taskId"] })).await;
-    assert_eq!(denied["_meta"]["aesp/error"]["code"], "AUTHORIZATION_DENIED", "{denied}");
+    assert_eq!(denied["_meta"]["aesp/error"]["code"], "INSUFFICIENT_PERMISSIONS", "{denied}");
     trio.acme.revoke_role(&trio.agent.principal.principal_id, "caller").await.unwrap();
     assert_eq!(peer.ask("tasks/result", task).await["error"]["data"]["code"], "AUTHORIZATION_DENIED");
 }
