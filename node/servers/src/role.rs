@@ -51,7 +51,14 @@ async fn create(scope: &Scope<'_>, wanted: v1::Role) -> Result<(), Failure> {
         Some(_) => return Err(Failure::local(format!("the role {name} exists with other grants"), "")),
         None => {
             let request = v1::CreateRoleRequest { tenant_id: scope.tenant.clone(), role: Some(wanted) };
-            scope.client.authorization().create_role(request).await?;
+            let warnings = scope.ctx.warnings.clone();
+            // That no contract has the tag yet is expected.
+            let client = scope.client.clone().on_warning(move |warning| {
+                if !warning.contains("names the tag") {
+                    warnings.show(warning);
+                }
+            });
+            client.authorization().create_role(request).await?;
         }
     }
     Ok(())

@@ -98,11 +98,11 @@ impl Set {
         Ok(entry)
     }
 
-    /// Returns the stored secrets that are unset, or are replaced by a reference or by another spelling of their name.
+    /// Returns the stored secrets that are unset, or are replaced by a reference.
     fn removed_secrets(&self, before: &v1::Server, entry: &Entry) -> Vec<String> {
         let is_removed = |secret: &&String| {
-            let mut named = self.unset.iter().chain(entry.names());
-            !entry.secrets.contains_key(*secret) && named.any(|name| entry.is_same_name(name, secret))
+            let is_it = |name: &String| entry.is_same_name(name, secret);
+            !entry.secrets.keys().any(is_it) && self.unset.iter().chain(entry.names()).any(is_it)
         };
         before.secret_names.iter().filter(is_removed).cloned().collect()
     }

@@ -61,7 +61,9 @@ fn is_troubled(status: &v1::ServerStatus) -> bool {
 pub fn last_lines(server: &v1::Server) -> Vec<String> {
     let troubled = server.statuses.iter().filter(|status| is_troubled(status));
     let lines = troubled.map(|status| status.log_lines.as_slice()).find(|lines| !lines.is_empty());
-    let lines = lines.unwrap_or_default();
+    let mut lines = lines.unwrap_or_default().to_vec();
+    // A server that keeps failing writes the same at each start.
+    lines.dedup();
     lines[lines.len().saturating_sub(LAST_LINES)..].iter().map(|line| printable_line(line)).collect()
 }
 

@@ -266,7 +266,7 @@ async fn a_changed_or_absent_server_gets_its_command_and_a_removed_one_stays_rem
     shop.run("server remove gone").await;
     let again = shop.set_up(&["docs", "gone"], "bridge").await;
     assert_left(&again, &["gone_run 1.0.0 is retired"]);
-    assert_eq!(again["advice"], json!([]));
+    assert!(again["advice"][0].as_str().unwrap().contains("--restore gone"), "{again}");
     assert_eq!(shop.run("server list").await["servers"].as_array().unwrap().len(), 1);
 }
 

@@ -20,7 +20,7 @@ struct Administrator {
 
 impl Administrator {
     async fn new() -> Self {
-        let set = vec![r#"bridge.private_networks=["127.0.0.1"]"#.to_owned()];
+        let set = vec!["bridge.private_networks=127.0.0.1".to_owned()];
         Self { host: Host::with(HostOptions { set, ..HostOptions::default() }).await.unwrap() }
     }
 
@@ -86,6 +86,7 @@ async fn a_url_is_all_that_a_new_host_needs_and_its_secrets_are_never_shown() {
         &said,
         &["localhost_whoami", "ACTIVE", "aesp role assign mcp-localhost --to ACCOUNT -t default"],
     );
+    assert!(!said.contains("warning"), "{said}");
     let agent = admin.agent("ann", "localhost").await;
     assert_eq!(calls(&agent, "localhost_whoami", json!({})).await["content"][0]["text"], "canary-2");
 
@@ -211,12 +212,13 @@ async fn a_bridges_registration_is_neither_changed_nor_restored_by_the_way() {
 #[tokio::test]
 async fn a_mistyped_command_is_refused_without_its_secret() {
     let admin = Administrator::new().await;
+    let origin = mcp_mock::start().await;
     for line in [
         "server add docs",
         "server add docs localhost/mcp?key=canary",
         "server add docs --secret canary -- program",
         "server add docs --header Authorization:canary -- program",
-        "server add docs http://127.0.0.1/mcp --env TOKEN=canary",
+        &format!("server add docs {origin}/mcp --env TOKEN=canary"),
         "server add docs --secret TOKEN=env:AESP_SURELY_UNSET -- program",
     ] {
         let (code, said) = admin.sees(line, "").await;
