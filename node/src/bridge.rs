@@ -3,7 +3,7 @@
 mod file;
 mod tenants;
 
-use aesp_bridge::{Bridge, FileServers, HostServers};
+use aesp_bridge::{Bridge, BridgeHealth, FileServers, HostServers};
 use aesp_call::Views;
 use aesp_cluster::Lease;
 use aesp_node_api::services::Components;
@@ -85,6 +85,7 @@ impl Node {
 /// A bridge, which ends when this is dropped.
 struct Running {
     handle: RuntimeHandle,
+    health: BridgeHealth,
     task: AbortOnDropHandle<Result<(), aesp_bridge::Error>>,
 }
 
@@ -92,7 +93,8 @@ impl Running {
     #[expect(clippy::disallowed_methods, reason = "the task ends with the job that holds it")]
     fn start(bridge: Bridge) -> Self {
         let handle = bridge.handle();
-        Self { handle, task: AbortOnDropHandle::new(tokio::spawn(Box::pin(bridge.run()))) }
+        let health = bridge.health();
+        Self { handle, health, task: AbortOnDropHandle::new(tokio::spawn(Box::pin(bridge.run()))) }
     }
 
     fn has_ended(&self) -> bool {

@@ -53,7 +53,8 @@ impl Job for Keeper {
         }
         self.check_registration()?;
         if let Some(running) = &self.running {
-            return running.check();
+            running.check()?;
+            return running.health.outage().map_or(Ok(()), |cause| Err(cause.into()));
         }
         let bridge = self.node.open(&self.config.runtime_id, self.config.identity(), self.servers.clone())?;
         let bridge = bridge.watch_file(self.config.file.clone(), aesp_node_cli::reread_remote_servers);

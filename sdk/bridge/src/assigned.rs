@@ -39,6 +39,11 @@ impl HostServers {
     /// Returns the server, or why it is refused and what to do.
     pub(crate) async fn admit(&self, assignment: &v1::ServerAssignment) -> Result<NamedServer, String> {
         let definition = assignment.definition.clone().unwrap_or_default();
+        if definition.program.is_some() && !self.allow_programs {
+            return Err(
+                "this bridge runs no programs for the Host; start it with --allow-programs".to_owned()
+            );
+        }
         let may_ask = Abilities::from_text(&definition.may_ask.join(" "));
         let mut secrets = self.secrets_of(&definition, &assignment.secrets).await?;
         let upstream = match (&definition.remote, &definition.program) {
@@ -115,11 +120,6 @@ impl HostServers {
     }
 
     fn command(&self, program: &v1::ProgramServer, secrets: &mut Secrets) -> Result<McpCommand, String> {
-        if !self.allow_programs {
-            return Err(
-                "this bridge runs no programs for the Host; start it with --allow-programs".to_owned()
-            );
-        }
         let mut command = McpCommand::new(&program.command).map_err(|error| error.to_string())?;
         for argument in &mut command.args {
             *argument = secrets.insert_into(argument, str::to_owned);

@@ -18,6 +18,7 @@ use tracing::{Instrument as _, warn};
 use crate::{
     Error, Exchange, FileServers, HostServers, NamedServer, Upstream,
     file_watch::{self, Contents},
+    names::Names,
     report::Report,
     selection::Selection,
     server::Server,
@@ -75,6 +76,27 @@ pub struct Bridge {
 impl std::fmt::Debug for Bridge {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Bridge").field("servers", &self.servers.names()).finish_non_exhaustive()
+    }
+}
+
+/// Reads the state of a running bridge's servers, also of those that have no name and so are not reported.
+#[derive(Clone)]
+pub struct BridgeHealth(pub(crate) Names);
+
+impl std::fmt::Debug for BridgeHealth {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("BridgeHealth").finish_non_exhaustive()
+    }
+}
+
+impl BridgeHealth {
+    /// Returns one server's cause, if all of them fail.
+    #[must_use]
+    pub fn outage(&self) -> Option<String> {
+        let mut causes = Vec::new();
+        let all_fail =
+            self.0.reports().iter().all(|report| report.state(&mut causes) == v1::ServerState::Failing);
+        if all_fail { causes.into_iter().min() } else { None }
     }
 }
 
@@ -178,6 +200,12 @@ impl Bridge {
     #[must_use]
     pub fn handle(&self) -> RuntimeHandle {
         self.runtime.handle()
+    }
+
+    /// Returns what reads its servers' state while it runs.
+    #[must_use]
+    pub fn health(&self) -> BridgeHealth {
+        self.servers.health()
     }
 
     /// Serves until the Runtime is drained, then stops the servers. One that ends is started again.

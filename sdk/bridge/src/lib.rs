@@ -43,7 +43,7 @@ mod workload;
 pub use aesp_egress::{AllowedHosts, Destinations, HostPattern, Network};
 pub use aesp_mcp::Abilities;
 pub use assigned::HostServers;
-pub use bridge::{Bridge, BridgeOptions};
+pub use bridge::{Bridge, BridgeHealth, BridgeOptions};
 pub use command::{Limits, McpCommand};
 pub use confine::{Confinement, Files};
 pub use error::Error;

@@ -13,7 +13,7 @@ use tracing::warn;
 
 pub(crate) use self::claims::Rank;
 use self::claims::{Changes, Claims};
-use crate::{line::Line, pass::tool, selection::Offered};
+use crate::{line::Line, pass::tool, report::Report, selection::Offered};
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -51,6 +51,11 @@ impl Names {
         table.lines.remove(&server);
         let changes = table.claims.claim(server, BTreeMap::new());
         table.apply(changes, "the MCP server was removed or redefined");
+    }
+
+    /// Returns the reports of all servers.
+    pub(crate) fn reports(&self) -> Vec<Report> {
+        self.table().lines.values().map(|line| line.report.clone()).collect()
     }
 
     fn table(&self) -> MutexGuard<'_, Table> {

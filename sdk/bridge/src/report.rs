@@ -143,7 +143,7 @@ impl Report {
     }
 
     /// Returns the state, and adds what is wrong to `causes`.
-    fn state(&self, causes: &mut Vec<String>) -> ServerState {
+    pub(crate) fn state(&self, causes: &mut Vec<String>) -> ServerState {
         let health = self.health();
         let now = Instant::now();
         causes.extend(health.causes(now).into_iter().map(str::to_owned));

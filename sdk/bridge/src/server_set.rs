@@ -12,7 +12,7 @@ use serde_json::Value;
 use tracing::{info, warn};
 
 use crate::{
-    FileServers, HostServers, NamedServer,
+    BridgeHealth, FileServers, HostServers, NamedServer,
     assigned::is_defined,
     names::Rank,
     report::{Report, Status, Subject},
@@ -96,6 +96,10 @@ impl ServerSet {
     pub(crate) fn names(&self) -> Vec<&str> {
         let running = self.slots.values().flat_map(|slot| &slot.running);
         running.map(|running| running.server.options.upstream.name()).collect()
+    }
+
+    pub(crate) fn health(&self) -> BridgeHealth {
+        BridgeHealth(self.supervisors.names.clone())
     }
 
     /// Adds a server without a name that was started already, or has failed to.
@@ -242,11 +246,7 @@ impl ServerSet {
     }
 }
 
-/// A restart is a new revision that changes nothing else. It may also be among revisions that the bridge has missed.
+/// A restart is a new revision that changes nothing else.
 fn asks_for_restart(before: &v1::ServerAssignment, now: &v1::ServerAssignment) -> bool {
-    if now.revision == before.revision {
-        return false;
-    }
-    let is_next = now.revision.checked_sub(before.revision) == Some(1);
-    !is_next || (now.definition == before.definition && now.secrets == before.secrets)
+    now.revision != before.revision && now.definition == before.definition && now.secrets == before.secrets
 }

@@ -45,7 +45,7 @@ pub(crate) enum Start {
 /// Dropping it stops the servers without waiting.
 pub(crate) struct Supervisors {
     pub(crate) server_names: ServerNames,
-    names: Names,
+    pub(crate) names: Names,
     tracer: Tracer,
     tasks: JoinSet<()>,
     stop: CancellationToken,
