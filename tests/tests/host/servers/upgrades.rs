@@ -250,8 +250,15 @@ async fn a_removed_server_works_again_without_the_tool_that_was_retired_singly()
     refused(wiki.remove(&wiki.0.administrator, "wiki").await, &[ErrorCode::NotFound]);
 
     wiki.add().await;
-    refused(wiki.upgrade_as(&wiki.0.administrator).await, &[ErrorCode::StateConflict]);
-    wiki.report(&bridge, &[tools[0].clone(), tools[1].clone(), tool("read", "New.", &[])]).await;
+    let drafted = until("the bridge has reported its list again", async || {
+        let server = wiki.get("wiki").await?;
+        ensure!(
+            server.draft_tools == 2 && server.statuses.iter().all(|one| one.tools_reported),
+            "{server:?}"
+        );
+        Ok(())
+    });
+    drafted.await.unwrap();
     assert_eq!(wiki.upgrade().await.retired, ["w_delete"]);
     assert_eq!(wiki.versions("active").await, ["w_edit@1.1.0", "w_read@1.1.0"]);
     assert!(wiki.versions("draft").await.is_empty());
