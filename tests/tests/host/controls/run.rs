@@ -88,9 +88,11 @@ impl<'a> Run<'a> {
             catalog.list_contracts(v1::ListContractsRequest::default()).await?.into_inner().contracts;
         for stored in drafts {
             let mut draft = draft_of(stored);
-            let is_resource = draft.name.starts_with(Target::Resource.name());
+            let schema: serde_json::Value = serde_json::from_slice(&draft.parameters_json)?;
+            let subject = ["customer", "uri"].into_iter().find(|name| schema["properties"][name].is_object());
+            let Some(subject) = subject else { continue };
             draft.tags.push(format!("data-purpose:{}", consent::PURPOSE));
-            draft.tags.push(format!("data-subject:{}", if is_resource { "/uri" } else { "/customer" }));
+            draft.tags.push(format!("data-subject:/{subject}"));
             let request =
                 v1::CreateContractRequest { draft: Some(draft), replace_draft: true, ..Default::default() };
             catalog.create_contract(request).await?;
