@@ -14,7 +14,7 @@ use tracing::{Span, error_span, warn};
 
 use self::health::{Event, Health};
 pub(crate) use self::status::{Status, Subject};
-use crate::{NamedServer, fault::Fault};
+use crate::{NamedServer, Upstream, fault::Fault};
 
 /// How many lines of standard error the Host gets.
 const LAST_LINES: usize = 50;
@@ -28,6 +28,7 @@ struct Shared {
     span: Option<Span>,
     /// Whether its instances run with their callers' credentials, whose refusal says nothing about the server.
     takes_credentials: bool,
+    is_program: bool,
     health: Mutex<Health>,
     /// The list that the Host has yet to get.
     tools: Mutex<Option<Vec<u8>>>,
@@ -53,6 +54,7 @@ impl Report {
             // At this level no filter drops the name.
             span: Some(error_span!(parent: None, "server", server = name)),
             takes_credentials: server.options.shown_in.is_some(),
+            is_program: matches!(server.options.upstream, Upstream::Command(_)),
             journal: status.map(Status::journal).unwrap_or_default(),
             ..Shared::default()
         }))
@@ -111,6 +113,8 @@ impl Report {
             Some(Fault::Status { status, .. }) => {
                 Event::Incident(format!("it answered a call with HTTP {status}"))
             }
+            // The end of its process is reported, with the exit status.
+            Some(Fault::Broken(_)) if self.0.is_program => return,
             Some(Fault::Broken(cause)) => Event::Incident(format!("a call failed: {cause}")),
             // It is sent again on a new connection, whose failure would be reported.
             Some(Fault::NotRun(_)) => return,
