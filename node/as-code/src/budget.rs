@@ -27,7 +27,8 @@ pub struct Terms {
     #[arg(long, allow_hyphen_values = true)]
     #[serde(deserialize_with = "text")]
     pub amount: Option<String>,
-    /// tenant, or one of cost-center, principal, tool and session: with :NAME for that one, alone for each [default: tenant].
+    /// What the budget covers: tenant, cost-center, principal, tool or session. `tool:search` covers that tool only, and `tool` gives
+    /// each tool the whole amount [default: tenant].
     #[arg(long = "for", value_name = "SCOPE")]
     #[serde(rename = "for")]
     pub scope: Option<String>,
@@ -49,11 +50,11 @@ pub struct Terms {
     /// The IANA time zone of its periods [default: the tenant's].
     #[arg(long)]
     time_zone: Option<String>,
-    /// From when it holds.
+    /// When the budget starts to apply.
     #[arg(long, value_name = "TIME")]
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "text")]
     start: Option<String>,
-    /// Until before when it holds.
+    /// When the budget stops applying.
     #[arg(long, value_name = "TIME")]
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "text")]
     end: Option<String>,

@@ -31,7 +31,7 @@ pub(crate) enum Account {
         /// The account's owner, by name or id [default: you].
         #[arg(long, default_value = "")]
         owner: String,
-        /// When the account expires: a date, a time, or a duration from now such as 90d; 0 for never.
+        /// When the account expires: a date, a time, or a duration from now such as 90d [default: never].
         #[arg(long, visible_alias = "expires-at", value_parser = crate::when::future, value_name = "TIME", default_value_t = 0)]
         expires_at_ms: i64,
     },
@@ -54,7 +54,6 @@ pub(crate) enum Account {
         account: String,
     },
     /// Revoke an account: its keys, tokens and sessions stop working.
-    #[command(visible_alias = "delete")]
     Revoke {
         /// The account, by name or id.
         account: String,
@@ -63,7 +62,7 @@ pub(crate) enum Account {
     RotateKey {
         /// The account, by name or id.
         account: String,
-        /// How long the old key stays valid, such as 1h, so that clients can switch to the new one.
+        /// How long the old key stays valid, such as 1h, so that clients can switch to the new one [default: it ends at once].
         #[arg(long, default_value_t = 0, value_parser = crate::when::seconds, value_name = "DURATION")]
         overlap: u32,
     },

@@ -110,7 +110,7 @@ pub(crate) enum Rules {
     Show {
         /// The rule's name [default: the whole rule file].
         name: Option<String>,
-        /// The version of the rule file to show.
+        /// The version of the rule file to show [default: the latest].
         #[arg(long, default_value_t = 0)]
         version: u32,
     },

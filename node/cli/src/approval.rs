@@ -85,7 +85,7 @@ pub(crate) enum Workflow {
     /// List the active workflows.
     List,
     /// Create or update a workflow from a file.
-    #[command(visible_alias = "create", visible_alias = "set")]
+    #[command(visible_alias = "set")]
     Apply {
         /// TOML or JSON; `-` for standard input. See docs/guides/governance.md for an example.
         #[arg(long, short)]

@@ -23,7 +23,7 @@ use super::{
 #[derive(Subcommand, Debug)]
 pub(crate) enum Audit {
     /// Search events, or follow them as they happen.
-    #[command(visible_alias = "query")]
+    #[command(visible_alias = "query", visible_alias = "list")]
     Search(Box<search::Search>),
     /// Count events.
     Stats(Box<stats::Stats>),

@@ -33,7 +33,7 @@ pub(super) fn seconds(text: &str) -> Result<u32, String> {
 #[derive(Subcommand, Debug)]
 pub(crate) enum Cluster {
     /// Show each node's shards, lease age, load and failing background jobs.
-    #[command(visible_alias = "show")]
+    #[command(visible_alias = "show", visible_alias = "list")]
     Status {
         /// List every background job of every node, not only the failing ones.
         #[arg(long)]
@@ -66,7 +66,6 @@ pub(crate) enum Cluster {
         token_id: String,
     },
     /// Declare a node dead if it has stopped renewing its lease. A live node is drained instead.
-    #[command(visible_alias = "delete")]
     Remove {
         /// The node's name or incarnation.
         node: String,

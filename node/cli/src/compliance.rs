@@ -16,13 +16,13 @@ pub(crate) enum Compliance {
     /// Evaluate the checks now, and show what fails and how to mend it.
     #[command(visible_alias = "show")]
     Status(Status),
-    /// As status, and record the results in the audit log now. A job does that daily and after changes.
+    /// Evaluate the checks, and record the results in the audit log. The Host also does this daily and after changes.
     Check(Status),
     /// Report how a framework's controls operated over a period.
     Report(report::Report),
     /// Verify an evidence bundle, offline.
     Verify(report::Verify),
-    /// Set what a framework needs.
+    /// Manage profiles, which apply and protect the settings that a framework requires.
     #[command(subcommand)]
     Profile(Profile),
     /// Accept a failing check for a time.
@@ -49,7 +49,8 @@ pub(crate) struct Status {
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Profile {
-    /// Show the changes, and make them. Afterwards a change that weakens the profile needs an approval.
+    /// Show and apply the settings of a profile. Afterwards, weakening them needs an approval.
+    #[command(visible_alias = "set")]
     Apply {
         /// soc2, gdpr, hipaa, pci or fedramp.
         name: String,
@@ -68,11 +69,11 @@ pub(crate) enum Profile {
 #[derive(Subcommand, Debug)]
 pub(crate) enum Exception {
     /// Add or replace the exception of a check.
-    #[command(visible_alias = "create")]
+    #[command(visible_alias = "set")]
     Add {
         /// The check's id, from aesp compliance status.
         check: String,
-        /// The principal who answers for it.
+        /// The principal who is responsible for the exception.
         #[arg(long)]
         owner: String,
         /// Why the check may fail. Reports show it.
@@ -94,8 +95,8 @@ pub(crate) enum Exception {
 pub(crate) enum Framework {
     /// List the frameworks.
     List,
-    /// Add or replace a framework. Every tenant has the platform's.
-    #[command(visible_alias = "create")]
+    /// Add or replace a framework. Those of the platform are available to every tenant.
+    #[command(visible_alias = "set")]
     Add {
         /// Its TOML file.
         file: PathBuf,

@@ -11,14 +11,13 @@ const COLUMNS: &[&str] = &["name", "stored_at_ms", "expires_at_ms"];
 #[derive(Subcommand, Debug)]
 pub(crate) enum Credential {
     /// Store a credential, replacing any with the same name. It can't be read back.
-    #[command(visible_alias = "create")]
     Set {
         /// The credential's name, as used in tool contracts.
         name: String,
         /// The file that contains the secret; `-` for standard input. Surrounding whitespace is trimmed.
         #[arg(long, short, default_value = "-")]
         file: PathBuf,
-        /// When the credential expires: a date, a time, or a duration from now such as 90d; 0 if unknown.
+        /// When the credential expires: a date, a time, or a duration from now such as 90d [default: unknown].
         #[arg(long, visible_alias = "expires-at", value_parser = crate::when::future, value_name = "TIME", default_value_t = 0)]
         expires_at_ms: i64,
     },

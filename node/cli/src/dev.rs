@@ -40,6 +40,8 @@ const BRIDGE: &str = "dev-mcp";
 const BRIDGE_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long its servers may take to start.
 const START_TIMEOUT: Duration = Duration::from_secs(90);
+/// The default of `--log`. A bridge offers a new server's tools before they are active, and its connection would warn of each.
+const LOG_FILTER: &str = "warn,aesp_sdk::runtime::link=error";
 
 /// Serve a Host for development until Ctrl-C: everything is temporary, a tenant in DEVELOPMENT mode is ready.
 ///
@@ -54,12 +56,12 @@ pub(crate) struct Dev {
     /// Run the programs that are added with aesp server add. Whoever may add a server can then run code as you.
     #[arg(long)]
     allow_programs: bool,
-    /// Also write the environment variables to this file when the Host is ready, for `source FILE`. The file is removed on exit.
+    /// Also write the environment variables to this file when the Host is ready, for `source FILE`. It is removed on exit, unless another Host has replaced it.
     #[arg(long, value_name = "FILE")]
     env: Option<PathBuf>,
-    /// The filter for the node's log on standard error, such as warn, info or info,aesp_runtime=debug.
-    #[arg(long, default_value = "warn", value_name = "FILTER")]
-    log: String,
+    /// The filter for the node's log on standard error, such as warn, info or info,aesp_runtime=debug [default: warnings and errors].
+    #[arg(long, value_name = "FILTER")]
+    log: Option<String>,
 }
 
 /// What is made once the node serves.
@@ -144,8 +146,10 @@ impl Dev {
             }
         };
         drop(serving);
-        if let Some(env) = &self.env {
-            // It may not have been written yet.
+        if let Some(env) = &self.env
+            && is_environment_of(env, folder.path())
+        {
+            // Someone else may have just removed it.
             drop(fs::remove_file(env));
         }
         folder.close()?;
@@ -157,7 +161,7 @@ impl Dev {
         let set = [
             ("limits.drain_seconds", "2"),
             ("store.map_size_gib", "4"),
-            ("log.level", &self.log),
+            ("log.level", self.log.as_deref().unwrap_or(LOG_FILTER)),
             ("log.format", "text"),
         ];
         let wanted = init::Wanted {
@@ -301,6 +305,12 @@ impl Dev {
              aesp runtime logs --follow",
         )
     }
+}
+
+/// Returns whether the file has the variables of the Host in `folder`. A Host that started later may have replaced them.
+fn is_environment_of(file: &Path, folder: &Path) -> bool {
+    let name = folder.file_name().unwrap_or_default().to_string_lossy();
+    fs::read_to_string(file).is_ok_and(|text| text.contains(&*name))
 }
 
 fn url(port: u16) -> String {

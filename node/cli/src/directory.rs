@@ -12,7 +12,7 @@ const COLUMNS: &[&str] =
 #[derive(Subcommand, Debug)]
 pub(crate) enum Directory {
     /// Add a directory, or replace its settings with those of the file. Its CA certificates stay unless others are named.
-    #[command(visible_alias = "create", visible_alias = "set")]
+    #[command(visible_alias = "set")]
     Add {
         /// The directory's name. Roles and policies refer to its groups as NAME:GROUP.
         name: String,

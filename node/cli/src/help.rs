@@ -1,4 +1,4 @@
-//! The layout of `--help`: the top-level commands in groups, and no empty default values.
+//! The layout of `--help`: the top-level commands in groups, and no default values that say nothing.
 
 use clap::{Arg, Command};
 
@@ -47,10 +47,13 @@ pub(crate) fn group_commands(root: Command) -> Command {
     root.help_template(lines.join("\n"))
 }
 
-/// Omits `[default: ""]` from the help of a command and of all commands below it.
-pub(crate) fn hide_empty_defaults(command: Command) -> Command {
-    let is_empty = |arg: &Arg| arg.get_default_values().iter().any(|value| value.is_empty());
+/// Omits `[default: ""]` and `[default: 0]` from the help of a command and of all commands below it.
+///
+/// Both stand for "not given", and the argument's own help says what happens then.
+pub(crate) fn hide_placeholder_defaults(command: Command) -> Command {
+    let is_placeholder =
+        |arg: &Arg| arg.get_default_values().iter().any(|value| value.is_empty() || value == "0");
     command
-        .mut_args(|arg| if is_empty(&arg) { arg.hide_default_value(true) } else { arg })
-        .mut_subcommands(hide_empty_defaults)
+        .mut_args(|arg| if is_placeholder(&arg) { arg.hide_default_value(true) } else { arg })
+        .mut_subcommands(hide_placeholder_defaults)
 }

@@ -29,7 +29,7 @@ pub(crate) enum Identity {
 #[derive(Subcommand, Debug)]
 pub(crate) enum Provider {
     /// Add a provider whose users and programs can log in to the tenant, or change its settings. Omitted options stay unchanged.
-    #[command(visible_alias = "create", visible_alias = "set")]
+    #[command(visible_alias = "set")]
     Add(Box<Add>),
     /// List the tenant's providers.
     List,

@@ -22,7 +22,6 @@ pub(crate) enum Key {
     /// Rewrap every tenant's keys under the latest version of the master key.
     Rewrap,
     /// Destroy a tenant's keys, which deletes the tenant. Data encrypted with them becomes unreadable, here and in every backup.
-    #[command(visible_alias = "delete")]
     Destroy {
         /// The tenant whose keys to destroy.
         #[arg(long)]

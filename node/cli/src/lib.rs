@@ -57,6 +57,7 @@ mod threat;
 mod tool;
 mod tool_page;
 mod update;
+mod verbs;
 mod verify;
 mod version;
 mod whoami;
@@ -230,7 +231,7 @@ enum Command {
 /// Returns the definition of all commands.
 fn command() -> clap::Command {
     let command = any_case(Cli::command());
-    help::group_commands(help::hide_empty_defaults(command))
+    help::group_commands(help::hide_placeholder_defaults(command))
 }
 
 /// Accepts every enumerated value in any letter case, since tables print them in capitals.
@@ -245,7 +246,9 @@ fn any_case(command: clap::Command) -> clap::Command {
 /// Runs the command that the process was started with, as this build does.
 #[must_use]
 pub fn main(server: Box<dyn Server>) -> ExitCode {
-    let matches = command().version(server.version()).try_get_matches();
+    let words: Vec<_> = std::env::args_os().collect();
+    let matches = command().version(server.version()).try_get_matches_from(&words);
+    let matches = matches.map_err(|error| verbs::explain(error, &words));
     let (cli, matches) = match matches.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches))) {
         Ok(parsed) => parsed,
         Err(error) => {
@@ -277,7 +280,7 @@ async fn run(mut cli: Cli, server: Box<dyn Server>) -> Result<(), Failure> {
         command.claim_token(&mut cli.global);
     }
     let ctx = Context::new(cli.global, server)?;
-    match cli.command {
+    let outcome = match cli.command {
         Command::Node(command) => command.run(&ctx).await,
         Command::Init(command) => command.run(&ctx).await,
         Command::Dev(command) => Box::pin(command.run(&ctx)).await,
@@ -325,7 +328,8 @@ async fn run(mut cli: Cli, server: Box<dyn Server>) -> Result<(), Failure> {
         Command::Version => version::run(&ctx),
         Command::Completions { shell } => manual::completions(&ctx, shell),
         Command::Man { dir } => manual::pages(&ctx, dir.as_deref()),
-    }
+    };
+    outcome.map_err(|failure| ctx.explain(failure))
 }
 
 #[cfg(test)]

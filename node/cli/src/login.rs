@@ -40,7 +40,7 @@ pub(crate) struct Login {
     /// Show a code to enter on another device. Use this on a machine without a browser.
     #[arg(long)]
     device: bool,
-    /// The local port for the browser redirect, if the provider requires a fixed one.
+    /// The local port for the browser redirect, if the provider requires a fixed one [default: any free port].
     #[arg(long, default_value_t = 0, value_name = "PORT")]
     port: u16,
     /// The code that the Host showed after a login that started at the provider (IdP-initiated).

@@ -44,6 +44,7 @@ impl Mcp {
 }
 
 fn endpoint(ctx: &Context, url: Url) -> Result<Endpoint, Failure> {
+    ctx.warn_of_other_host();
     let profile = &ctx.profile;
     let login = match (&profile.token, &profile.login, &ctx.profile_path) {
         (Some(token), ..) => Login::Given(token.trim().into()),

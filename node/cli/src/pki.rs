@@ -14,7 +14,7 @@ use super::{config, context::Context, failure::Failure, keep::Keep};
 #[derive(Subcommand, Debug)]
 pub(crate) enum Pki {
     /// Show the certificates and revocation lists of all nodes and Runtimes, with their expiry, renewal source and errors.
-    #[command(visible_alias = "show")]
+    #[command(visible_alias = "show", visible_alias = "list")]
     Status,
     /// Renew node certificates now, with new keys, on nodes that have automatic renewal.
     Renew {

@@ -56,7 +56,7 @@ impl Trusted {
 /// Prove that a checkpoint of the tenant's log is in the platform log.
 #[derive(Args, Debug)]
 pub(crate) struct HeadProof {
-    /// Prove the head with exactly this many events; 0 for the latest head in the platform log.
+    /// Prove the head with exactly this many events [default: the latest head in the platform log].
     #[arg(long, default_value_t = 0)]
     size: u64,
     /// A saved checkpoint of the log, which the proof must match.

@@ -24,7 +24,7 @@ pub(crate) struct Prove {
     /// The event's leaf index in the log, counted from 0, instead of --event.
     #[arg(long, value_name = "LEAF")]
     index: Option<u64>,
-    /// The tree size for the proof; 0 for the latest.
+    /// The tree size for the proof [default: the latest].
     #[arg(long, default_value_t = 0)]
     size: u64,
     #[command(flatten)]
@@ -36,7 +36,7 @@ pub(crate) struct Consistency {
     /// The smaller tree size.
     #[arg(long, value_name = "SIZE")]
     from: u64,
-    /// The larger tree size; 0 for the latest.
+    /// The larger tree size [default: the latest].
     #[arg(long, default_value_t = 0, value_name = "SIZE")]
     to: u64,
     #[command(flatten)]
@@ -47,7 +47,7 @@ pub(crate) struct Consistency {
 #[derive(Subcommand, Debug)]
 pub(crate) enum LogKey {
     /// Show the public log keys, oldest first. The last one is the current signing key.
-    #[command(visible_alias = "show")]
+    #[command(visible_alias = "show", visible_alias = "list")]
     Status,
     /// Create the next log key for all tenants. The previous key signs only the hand-over to it.
     Rotate,

@@ -27,7 +27,6 @@ pub(crate) enum Runtime {
     /// Register a Runtime: which certificate may serve which tenants and contracts. Also lifts a quarantine.
     ///
     /// For a Runtime that is registered and not revoked, omitted options stay unchanged.
-    #[command(visible_alias = "create")]
     Register(register::Register),
     /// Create a token that one machine can exchange for the certificate of a registered Runtime.
     JoinToken {
@@ -51,7 +50,6 @@ pub(crate) enum Runtime {
     /// List registered Runtimes.
     Registrations(Page),
     /// Revoke a registration and close its connections.
-    #[command(visible_alias = "delete")]
     Revoke {
         /// The Runtime's id.
         runtime_id: String,

@@ -6,6 +6,8 @@ use super::{context::Context, failure::Failure, page::Page};
 const COLUMNS: &[&str] =
     &["session_id", "principal_id", "status", "calls_in_flight", "created_at_ms", "expires_at_ms"];
 const TOOL_COLUMNS: &[&str] = &["name", "version", "effects", "risk", "available", "description"];
+/// How long a temporary session lasts if it can't be ended.
+const TEMPORARY_SECONDS: u32 = 60;
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Session {
@@ -24,8 +26,8 @@ pub(crate) enum Session {
     },
     /// List the tools that a session may call now.
     Tools {
-        /// The session id.
-        session: String,
+        /// The session id [default: a temporary session of your own].
+        session: Option<String>,
         #[command(flatten)]
         page: Page,
     },
@@ -69,7 +71,18 @@ impl Session {
                 let answer = agent.list_sessions(request).await?;
                 return ctx.show_list("ListSessionsResponse", answer, "sessions", COLUMNS);
             }
-            Self::Tools { session: session_id, page } => {
+            Self::Tools { session: None, page } => {
+                let request =
+                    v1::CreateSessionRequest { ttl_seconds: TEMPORARY_SECONDS, ..Default::default() };
+                let session_id = agent.create_session(request).await?.into_inner().session_id;
+                let request =
+                    v1::ListToolsRequest { session_id: session_id.clone(), page: page.into(), kind: 0 };
+                let answer = agent.list_tools(request).await;
+                // If this fails, the session expires.
+                drop(agent.destroy_session(v1::DestroySessionRequest { session_id, force: false }).await);
+                return ctx.show_list("ListToolsResponse", answer?, "tools", TOOL_COLUMNS);
+            }
+            Self::Tools { session: Some(session_id), page } => {
                 let answer =
                     agent.list_tools(v1::ListToolsRequest { session_id, page: page.into(), kind: 0 }).await?;
                 return ctx.show_list("ListToolsResponse", answer, "tools", TOOL_COLUMNS);

@@ -21,8 +21,8 @@ pub(crate) enum TenantConfig {
         key: String,
         /// The new value.
         value: String,
-        /// Change the value only if this is its current version; 0 for any version.
-        #[arg(long, default_value_t = 0, hide_default_value = true)]
+        /// Change the value only if this is its current version [default: any version].
+        #[arg(long, default_value_t = 0)]
         expected_version: u32,
         /// A comment to store in the history.
         #[arg(long, default_value = "")]

@@ -74,25 +74,25 @@ fn every_argument_has_help() {
 }
 
 #[test]
-fn help_shows_no_empty_default() {
+fn help_shows_one_default_that_says_something() {
     let mut root = command();
     root.build();
     for (path, mut command) in all_commands("aesp", &root) {
         let text = command.render_help().to_string();
         assert!(!text.contains("[default: \"\"]") && !text.contains("[default: ]"), "{path}: {text}");
+        assert!(!text.contains("[default: 0]"), "{path}: {text}");
+        for arg in command.get_arguments() {
+            let is_described = arg.get_help().is_some_and(|help| help.to_string().contains("[default:"));
+            let is_appended = !arg.get_default_values().is_empty() && !arg.is_hide_default_value_set();
+            let has_two = is_described && is_appended && arg.get_action().takes_values();
+            assert!(!has_two, "{path}: {} has two defaults", arg.get_id());
+        }
     }
 }
 
 #[test]
 fn a_synonym_of_a_standard_verb_has_that_verb_beside_it() {
-    let synonyms = [
-        ("add", "create"),
-        ("get", "show"),
-        ("status", "show"),
-        ("update", "set"),
-        ("remove", "delete"),
-        ("destroy", "delete"),
-    ];
+    let synonyms = [("get", "show"), ("status", "show"), ("update", "set")];
     for (path, command) in all_commands("aesp", &command()) {
         for (synonym, verb) in synonyms {
             if command.find_subcommand(synonym).is_some() {
@@ -105,8 +105,8 @@ fn a_synonym_of_a_standard_verb_has_that_verb_beside_it() {
 /// The confirmation prompt finds its commands by these names.
 #[test]
 fn an_alias_is_parsed_as_the_name_of_its_command() {
-    let matches = command().try_get_matches_from(["aesp", "account", "delete", "bot"]).unwrap();
-    assert_eq!(matches.subcommand_matches("account").unwrap().subcommand_name(), Some("revoke"));
+    let matches = command().try_get_matches_from(["aesp", "directory", "delete", "corp"]).unwrap();
+    assert_eq!(matches.subcommand_matches("directory").unwrap().subcommand_name(), Some("remove"));
 }
 
 const USUAL_LINES: &[&str] = &[

@@ -17,7 +17,7 @@ pub(crate) enum Threat {
     /// Show risky principals, the actions in force, and the intelligence feeds.
     #[command(visible_alias = "show")]
     Status,
-    /// Take an action against a threat. It holds on every node when this returns.
+    /// Take an action against a threat. It is in force on every node when the command returns.
     Contain {
         /// end-session, revoke-tokens, suspend, throttle, require-approval, quarantine-tool, quarantine-runtime, block-address, capture,
         /// legal-hold or webhook.
@@ -27,13 +27,13 @@ pub(crate) enum Threat {
         /// How long it lasts, such as 30m or 7d [default: 1h].
         #[arg(long = "for", value_name = "TIME")]
         lasts: Option<Wait>,
-        /// The limit of throttle.
-        #[arg(long, default_value_t = 0, hide_default_value = true)]
+        /// For the action throttle: how many calls a minute the target may still make.
+        #[arg(long, default_value_t = 0)]
         calls_per_minute: u32,
-        /// The incident on whose timeline it goes.
+        /// Add the action to this incident's timeline.
         #[arg(long, value_name = "ID")]
         incident: Option<String>,
-        /// Check and record it, and do nothing.
+        /// Check and record the action, but don't take it.
         #[arg(long)]
         dry_run: bool,
     },

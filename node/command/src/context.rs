@@ -15,6 +15,7 @@ use super::{
     console::{Console, Format},
     failure::Failure,
     names,
+    other_host::OtherHost,
     ports::Ports,
     profile::Profile,
     remembered::Remembered,
@@ -46,7 +47,7 @@ pub struct Global {
     /// The nodes to connect to, separated by commas [default: localhost, at the port that aesp init configured, or 9443].
     #[arg(long, global = true, env = "AESP_ENDPOINT", value_name = "URL", help_heading = "Connection")]
     endpoint: Option<String>,
-    /// The CA certificate for verifying the nodes, PEM [default: aesp-data/pki/ca.pem].
+    /// The CA certificate for verifying the nodes, PEM [default: pki/ca.pem beside the file of --config, or aesp-data/pki/ca.pem].
     #[arg(long, global = true, env = "AESP_CA", value_name = "FILE", help_heading = "Connection")]
     ca: Option<PathBuf>,
     /// An API key or access token. Prefer the environment variable or aesp login: other users may see the command line.
@@ -84,6 +85,10 @@ pub struct Context {
     pub profile: Profile,
     /// The command's first client, which has logged in by the time an answer is shown.
     first_client: OnceLock<Client>,
+    /// Set if the saved login hides the Host of the working directory or of `--config`.
+    other_host: Option<OtherHost>,
+    /// Whether the credentials are the saved ones.
+    has_saved_credentials: bool,
 }
 
 impl Global {
@@ -110,9 +115,18 @@ impl Context {
         let profile_path = global.profile.or_else(Profile::place);
         let remembered = profile_path.as_deref().map(Profile::read).transpose()?.unwrap_or_default();
         let named_tenant = global.tenant.clone();
+        let configured_ca = global.config.as_deref().map(|file| file.with_file_name("pki").join("ca.pem"));
+        let configured_ca = configured_ca.filter(|ca| ca.exists());
+        let other_host = if global.ca.is_none() && global.endpoint.is_none() {
+            OtherHost::find(&remembered, configured_ca.as_deref().unwrap_or(USUAL_CA.as_ref()))
+        } else {
+            None
+        };
+        let has_saved_credentials =
+            global.token.is_none() && (remembered.token.is_some() || remembered.login.is_some());
         let profile = Profile {
             endpoint: global.endpoint.or(remembered.endpoint),
-            ca: global.ca.or(remembered.ca),
+            ca: global.ca.or(remembered.ca).or(configured_ca),
             // `$(cat key.txt)` keeps a byte order mark and a carriage return.
             token: global
                 .token
@@ -133,7 +147,30 @@ impl Context {
             named_tenant,
             profile,
             first_client: OnceLock::new(),
+            other_host,
+            has_saved_credentials,
         })
+    }
+
+    /// Warns, once, if the saved login is for another Host than the data directory at hand.
+    pub fn warn_of_other_host(&self) {
+        if let Some(OtherHost { conflict, remedy }) = &self.other_host {
+            self.warnings.show(&format!("{conflict}; {remedy}"));
+        }
+    }
+
+    /// Names the saved login in a failure to connect or to authenticate that it may have caused.
+    pub fn explain(&self, failure: Failure) -> Failure {
+        if !failure.is_refused_or_unavailable() || failure.is_denial() {
+            return failure;
+        }
+        match (&self.other_host, &self.profile_path) {
+            (Some(other), _) => failure.because(&other.conflict).with_next(&other.remedy),
+            (None, Some(path)) if self.has_saved_credentials && failure.is_unauthenticated() => {
+                failure.because(&format!("aesp login saved these credentials in {}", path.display()))
+            }
+            _ => failure,
+        }
     }
 
     /// Returns the tenant that was named, or nothing for the caller's own.
@@ -220,6 +257,7 @@ impl Context {
 
     /// Returns a client with these credentials.
     pub fn client_as(&self, credentials: Credentials) -> Result<Client, Failure> {
+        self.warn_of_other_host();
         let builder = Client::builder(self.tls()?).endpoints(self.endpoints()?).credentials(credentials);
         let warnings = self.warnings.clone();
         Ok(builder.build()?.on_warning(move |text| warnings.show(text)))

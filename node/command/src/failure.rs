@@ -59,6 +59,21 @@ impl Failure {
         Self { message: format!("{subject}: {}", self.message), ..self }
     }
 
+    /// Adds a likely cause to the message.
+    pub(crate) fn because(self, cause: &str) -> Self {
+        Self { message: format!("{}; {cause}", self.message), ..self }
+    }
+
+    /// Replaces what to do about it.
+    pub(crate) fn with_next(self, next: &str) -> Self {
+        Self { next: Some(next.to_owned()), ..self }
+    }
+
+    /// Returns whether the Host did not accept the credentials.
+    pub(crate) fn is_unauthenticated(&self) -> bool {
+        self.exit == PERMISSION && !self.is_denial()
+    }
+
     /// Returns whether the Host refused with this code.
     pub fn has_code(&self, code: aesp_proto::ErrorCode) -> bool {
         self.code == code.as_str_name()

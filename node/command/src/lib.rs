@@ -9,6 +9,7 @@ pub mod failure;
 pub mod file;
 pub mod named;
 pub mod names;
+mod other_host;
 pub mod page;
 mod ports;
 pub mod profile;

@@ -17,6 +17,7 @@ mod canary;
 mod certificates;
 mod changes;
 mod cluster;
+mod command_line;
 mod compliance;
 mod configuration;
 mod conformance;

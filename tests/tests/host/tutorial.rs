@@ -13,6 +13,8 @@ use tokio::process::Command;
 const TUTORIAL: &str = include_str!("../../../docs/getting-started/tutorial.md");
 const FIRST_STEPS: &str = include_str!("../../../docs/getting-started/first-steps.md");
 const README: &str = include_str!("../../../README.md");
+/// Leaves the file of an earlier Host, which fails the script that sources it.
+const STALE_ENVIRONMENT: &str = "```file dev.env\nexit 1\n```\n";
 /// Separates what the blocks print.
 const MARK: &str = "==== next block ====";
 
@@ -55,9 +57,24 @@ fn script(page: &str, folder: &Path) -> (String, Vec<Vec<String>>) {
 /// One after the other: both take the usual ports if these are free.
 #[tokio::test]
 async fn the_readme_and_the_tutorial_do_what_they_say() {
-    let (_, quick_start) = README.split_once("## Put your MCP servers behind it").unwrap();
-    run(quick_start.split_once("\n## ").unwrap().0, 2).await;
-    run(TUTORIAL, 9).await;
+    run(&format!("{STALE_ENVIRONMENT}{}", quick_start()), 2).await;
+    run(&format!("{STALE_ENVIRONMENT}{TUTORIAL}"), 9).await;
+}
+
+#[tokio::test]
+async fn the_readme_ends_if_the_host_does_not_start() {
+    let folder = tempfile::tempdir().unwrap();
+    let commands = blocks(quick_start()).into_iter().filter(|block| block.info == "sh");
+    let commands: String = commands.map(|block| block.text).collect();
+    let script = format!("aesp() {{ return 69; }}\n{commands}");
+    let mut bash = Command::new("timeout");
+    bash.args(["60", "bash", "-c", &script]).current_dir(folder.path());
+    assert_eq!(bash.output().await.unwrap().status.code(), Some(69));
+}
+
+fn quick_start() -> &'static str {
+    let (_, rest) = README.split_once("## Put your MCP servers behind it").unwrap();
+    rest.split_once("\n## ").unwrap().0
 }
 
 #[tokio::test]
@@ -106,6 +123,9 @@ async fn run(page: &str, least_blocks: usize) {
     let output = bash.output().await.unwrap();
     let said = String::from_utf8_lossy(&output.stdout).into_owned();
     assert!(output.status.success(), "{}: {said}", output.status);
+    if page.contains(quick_start()) {
+        assert!(!said.contains("warning:") && !said.contains("WARN"), "{said}");
+    }
     for (printed, expected) in said.split(MARK).zip(&expected) {
         for line in expected {
             assert!(printed.contains(line.as_str()), "`{line}` is not in what was printed:\n{printed}");

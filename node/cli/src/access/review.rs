@@ -36,7 +36,7 @@ pub(crate) enum Review {
         /// Report unconfirmed access instead of revoking it.
         #[arg(long)]
         report_only: bool,
-        /// Start the next review this many days after this one.
+        /// Start the next review this many days after this one [default: no repetition].
         #[arg(long, default_value_t = 0, value_name = "DAYS")]
         repeat: u32,
         /// What the review is for.

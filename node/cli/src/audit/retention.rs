@@ -16,8 +16,8 @@ const ACCESS: &[&str] = &["tool", "principal_name", "principal_id", "could", "su
 pub(crate) enum Retention {
     /// Show the current retention rules, or an earlier version.
     Show {
-        /// The version of the rules; 0 for the latest.
-        #[arg(long, default_value_t = 0, hide_default_value = true)]
+        /// The version of the rules [default: the latest].
+        #[arg(long, default_value_t = 0)]
         version: u64,
     },
     /// Change the retention rules, or the days of other events. What is omitted stays unchanged.
@@ -35,8 +35,8 @@ pub(crate) struct Set {
     /// Days to keep events that match no rule; 0 for forever.
     #[arg(long, value_name = "DAYS")]
     standard_days: Option<u32>,
-    /// Fail unless this is the current version of the rules; 0 for any version.
-    #[arg(long, default_value_t = 0, hide_default_value = true, value_name = "VERSION")]
+    /// Fail unless this is the current version of the rules [default: any version].
+    #[arg(long, default_value_t = 0, value_name = "VERSION")]
     expect: u64,
     /// Reset what is omitted: no rules, and the platform's days.
     #[arg(long)]
@@ -132,7 +132,6 @@ pub(crate) enum Hold {
         reason: String,
     },
     /// Release a hold.
-    #[command(visible_alias = "delete")]
     Release {
         /// The hold id, from aesp audit hold list.
         hold_id: String,

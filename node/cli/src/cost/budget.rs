@@ -14,8 +14,7 @@ use crate::{context::Context, failure::Failure, page::Page};
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Budget {
-    /// Create a budget, or change what is given of one. It holds on every node when this returns.
-    #[command(visible_alias = "create")]
+    /// Create or change a budget. Omitted options stay unchanged. It is in force on every node when the command returns.
     Set {
         /// Its name.
         name: String,

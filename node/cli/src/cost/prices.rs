@@ -21,10 +21,10 @@ pub(crate) enum Card {
     Add {
         /// The file; `-` for standard input.
         file: PathBuf,
-        /// From when it holds. A date is in the tenant's time zone [default: now].
+        /// When the prices start to apply. A date is in the tenant's time zone [default: now].
         #[arg(long, value_name = "TIME")]
         start: Option<String>,
-        /// Until before when it holds [default: the start of the next card].
+        /// When the prices stop applying [default: the start of the next card].
         #[arg(long, value_name = "TIME")]
         end: Option<String>,
     },

@@ -15,7 +15,7 @@ struct Range {
     /// From this date, time, or duration ago. Dates are in the tenant's time zone [default: the start of this month].
     #[arg(long, value_name = "TIME")]
     start: Option<String>,
-    /// Until before this [default: now].
+    /// The end of the period, which is not included [default: now].
     #[arg(long, value_name = "TIME")]
     end: Option<String>,
     /// A whole month, such as 2026-11.

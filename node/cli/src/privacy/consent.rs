@@ -19,7 +19,6 @@ const COLUMNS: [&str; 7] =
 #[derive(Subcommand, Debug)]
 pub(crate) enum Consent {
     /// Record a legal basis for a purpose. This ends a withdrawal. If a valid record exists, omitted options stay unchanged.
-    #[command(visible_alias = "create", visible_alias = "set")]
     Give(Give),
     /// Withdraw consent. No node starts or answers a call on it once this returns.
     Withdraw {
