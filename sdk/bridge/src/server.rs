@@ -103,7 +103,7 @@ impl End {
         let parts = context.streaming.then(|| client.inbox.listeners.listen(level));
         request.listener = parts.as_ref().map(|parts| parts.token);
         let method = request.method;
-        let takes_meta = mcp.is_some();
+        let takes_meta = mcp.is_some() && method != "completion/complete";
         let opens_urls = mcp.is_some_and(|mcp| mcp.url_elicitation);
         let outcome = async move {
             // The server is at it also while it waits for its caller's answer.

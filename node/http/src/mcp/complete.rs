@@ -1,7 +1,7 @@
 use aesp_mcp::{Completing, Reference, Refusal, Sought, completed, proposed};
 use aesp_proto::{
     RequestId,
-    v1::{ContractKind, FunctionCall, InvokeRequest, ToolSummary},
+    v1::{ContractKind, FunctionCall, InvokeRequest, McpOptions, ToolSummary},
 };
 use axum::response::Response;
 use serde_json::{Value, json};
@@ -50,6 +50,7 @@ impl Endpoint {
                 invocation_id: RequestId::random(&self.front.handles.entropy).to_string(),
                 call: Some(call.clone()),
                 unnamed: true,
+                mcp: Some(McpOptions::default()),
                 ..InvokeRequest::default()
             };
             let mut agent = agent(&mcp_request.client);

@@ -3,7 +3,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use aesp_mcp::{Refusal, Sought, empty};
 use aesp_proto::{
     Error, ErrorCode, RequestId,
-    v1::{ContractKind, InvokeRequest, mcp_session_ask::Said},
+    v1::{ContractKind, InvokeRequest, McpOptions, mcp_session_ask::Said},
 };
 use axum::response::Response;
 use quick_cache::sync::Cache;
@@ -194,6 +194,7 @@ async fn listen(
                 invocation_id: RequestId::random(&endpoint.front.handles.entropy).to_string(),
                 call: Some(call.clone()),
                 unnamed: true,
+                mcp: Some(McpOptions::default()),
                 ..InvokeRequest::default()
             };
             let mut agent = agent(&client);

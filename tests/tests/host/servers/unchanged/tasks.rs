@@ -74,7 +74,8 @@ async fn a_task_of_2025_11_25_is_followed_and_cancelled_at_any_node() {
     let denied = grace.result("tools/call", json!({ "name": "old_research", "task": {} })).await;
     let denied = grace.result("tasks/result", json!({ "taskId": denied["task"]["taskId"] })).await;
     assert_eq!(denied["_meta"]["aesp/error"]["code"], "INSUFFICIENT_PERMISSIONS", "{denied}");
-    trio.acme.revoke_role(&trio.agent.principal.principal_id, "caller").await.unwrap();
+    let forbidden = r#"forbid (principal, action == AESP::Action::"tool.invoke", resource);"#;
+    trio.acme.policy("no-calls", forbidden).await.unwrap();
     assert_eq!(peer.ask("tasks/result", task).await["error"]["data"]["code"], "AUTHORIZATION_DENIED");
 }
 
