@@ -32,7 +32,7 @@ pub(crate) enum Compliance {
     Limit {
         /// The check's id, from aesp compliance status.
         check: String,
-        /// A number, or a duration such as 90d. Without it, the default holds again.
+        /// A number, or a duration such as 90d. Without it, the default applies again.
         limit: Option<String>,
     },
     /// List frameworks, and add your own.
@@ -98,13 +98,13 @@ pub(crate) enum Framework {
     /// Add or replace a framework. Those of the platform are available to every tenant.
     #[command(visible_alias = "set")]
     Add {
-        /// Its TOML file.
+        /// The framework's TOML file.
         file: PathBuf,
     },
     /// Remove a framework that was added.
     #[command(visible_alias = "delete")]
     Remove {
-        /// Its id.
+        /// The framework's id.
         id: String,
     },
 }

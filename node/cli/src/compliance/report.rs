@@ -33,7 +33,7 @@ pub(crate) struct Report {
     /// The start of the period [default: the first recorded results].
     #[arg(long, value_name = "TIME", value_parser = when::past)]
     since: Option<i64>,
-    /// Its end, exclusive [default: now].
+    /// The end of the period, which is not included [default: now].
     #[arg(long, value_name = "TIME", value_parser = when::past)]
     until: Option<i64>,
     /// oscal is the assessment results. A bundle is a folder with all formats and their evidence [default: by the file's ending].

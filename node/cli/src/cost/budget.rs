@@ -16,7 +16,7 @@ use crate::{context::Context, failure::Failure, page::Page};
 pub(crate) enum Budget {
     /// Create or change a budget. Omitted options stay unchanged. It is in force on every node when the command returns.
     Set {
-        /// Its name.
+        /// The budget's name.
         name: String,
         #[command(flatten)]
         terms: Terms,
@@ -33,7 +33,7 @@ pub(crate) enum Budget {
     },
     /// Delete a budget.
     Delete {
-        /// Its name.
+        /// The budget's name.
         name: String,
     },
 }

@@ -32,7 +32,7 @@ pub(crate) enum Card {
     List,
     /// Show a version's rates.
     Show {
-        /// The version [default: the one that holds now].
+        /// The version [default: the one that applies now].
         version: Option<u32>,
     },
     /// Delete a version that has not started.
