@@ -186,7 +186,7 @@ bench-mcp: peers ## Measures MCP calls through the Host beside the same server a
 .PHONY: bench-servers
 bench-servers: setup ## Measures 200 servers and 200 users on one bridge: one change, and the memory of an idle session.
 	$(BENCH_BUILD) --bin aesp-bench
-	ulimit -n hard; $(CARGO_TARGET_DIR)/release/aesp-bench --out $(OUT) servers
+	ulimit -n hard; $(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench --out $(OUT) servers
 
 .PHONY: bench-cost
 bench-cost: setup ## Measures calls with a hard budget beside calls without, and with DATA=folder the forecast on M4 Hourly.
