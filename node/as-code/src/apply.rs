@@ -41,6 +41,7 @@ impl Apply {
         for kind in kinds().into_iter().filter(|kind| folder.has(kind.entries())) {
             changes.extend(kind.plan(&tenant, &folder).await?);
         }
+        tenant.warnings.take().iter().for_each(|warning| ctx.warnings.show(warning));
         let defined: Vec<_> = changes.iter().flat_map(|change| change.defines.clone()).collect();
         let (mut removals, mut changes): (Vec<_>, Vec<_>) =
             changes.into_iter().partition(|change| change.action == Action::Remove);

@@ -14,7 +14,7 @@ pub(crate) struct Tenant {
     pub(crate) client: Client,
     pub(crate) id: String,
     pub(crate) quotas: v1::Quotas,
-    /// Side effects of the changes that were made.
+    /// Side effects of the changes that are planned or were made.
     pub(crate) warnings: RefCell<Vec<String>>,
     principals: OnceCell<Vec<v1::Principal>>,
     contracts: OnceCell<Vec<v1::EnterpriseToolContract>>,

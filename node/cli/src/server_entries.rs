@@ -74,6 +74,11 @@ async fn managed(server: &Server) -> Result<Entry, Failure> {
     for (variable, value) in values(&server.variables).await? {
         entry.hide_variable(&variable, &value);
     }
+    if let Upstream::Command(command) = &options.upstream {
+        for variable in &command.inherit {
+            entry.hide_variable(variable, &std::env::var(variable).unwrap_or_default());
+        }
+    }
     Ok(entry)
 }
 

@@ -6,6 +6,7 @@ use aesp_node_command::{console::Format, context::Context, failure::Failure, pag
 use aesp_node_tls::ca::TRUST_DOMAIN;
 use aesp_proto::v1;
 use aesp_sdk::Client;
+use aesp_servers::quoted;
 use clap::Args;
 use serde_json::json;
 
@@ -126,12 +127,4 @@ pub fn label(text: &str) -> Result<(String, String), &'static str> {
         Some((key, value)) if !key.is_empty() => Ok((key.to_owned(), value.to_owned())),
         _ => Err("write it as KEY=VALUE"),
     }
-}
-
-/// Quotes a word for a shell, if it needs that.
-fn quoted(word: &str) -> String {
-    if word.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_.,:/=".contains(letter)) {
-        return word.to_owned();
-    }
-    format!("'{}'", word.replace('\'', r"'\''"))
 }

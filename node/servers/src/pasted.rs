@@ -2,7 +2,7 @@
 //!
 //! A definition can be read back, so the Host refuses one with an evident secret. This also takes likely ones: a value that is wrongly taken for a secret still reaches the server.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, path::Path};
 
 use aesp_proto::v1;
 use aesp_servers::{is_secret, is_secret_name};
@@ -36,19 +36,20 @@ pub(crate) fn extract(entry: &mut Entry, stored: Option<&v1::ServerDefinition>) 
 }
 
 impl Entry {
-    /// Makes a secret of a variable's value that a file has put somewhere into the definition, if it looks like one.
+    /// Makes a secret of a value that a file has taken from elsewhere. In a URL it must also look like one.
     pub fn hide_variable(&mut self, variable: &str, value: &str) {
-        let is_place = value.starts_with('/') || is_url(value);
-        if value.len() < SHORTEST_VARIABLE || is_place || !(is_secret(variable, value) || is_generated(value))
-        {
+        if value.is_empty() || (value.starts_with('/') && Path::new(value).exists()) {
             return;
         }
+        let is_long = value.len() >= SHORTEST_VARIABLE;
         let is_remote = self.definition.remote.is_some();
         let secrets = &mut self.secrets;
         let mut texts = Vec::new();
         let mut named = Vec::new();
         if let Some(remote) = &mut self.definition.remote {
-            texts.push(&mut remote.url);
+            if is_secret(variable, value) || is_generated(value) {
+                texts.push(&mut remote.url);
+            }
             named.push(&mut remote.headers);
         }
         if let Some(program) = &mut self.definition.program {
@@ -56,7 +57,14 @@ impl Entry {
             named.push(&mut program.env);
         }
         for plain in named {
-            secrets.extend(plain.extract_if(|_, text| text.contains(value)));
+            // A short value that is passed on under its own name is in the others only by chance.
+            let is_sought = is_long || plain.get(variable).is_none_or(|own| own != value);
+            secrets.extend(
+                plain.extract_if(|name, text| text.contains(value) && (is_sought || name == variable)),
+            );
+        }
+        if !is_long || value.starts_with('/') || is_url(value) {
+            return;
         }
         let mut found = Found { is_remote, secrets };
         for text in texts.into_iter().filter(|text| text.contains(value)) {
@@ -328,6 +336,24 @@ mod tests {
         assert_eq!(url, "https://bob:${URL_PASSWORD}@tools.example/mcp?key=${URL_KEY}&id=${FILE_ID}");
         assert_eq!(entry.secrets["URL_PASSWORD"], "p@ss");
         assert_eq!(entry.secrets["URL_KEY"], "a+b=");
+    }
+
+    #[test]
+    fn what_a_file_takes_from_elsewhere_is_a_secret_under_any_name() {
+        let env =
+            [("SIGNING_SALT", "saltsalt"), ("PIN", "1"), ("LOUD", "1"), ("ROOT", "/"), ("PAIR", "a:xy")];
+        let env = env.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+        let command = vec!["serve".to_owned(), "--salt=saltsalt".to_owned()];
+        let mut entry = Entry::default();
+        entry.definition.program = Some(v1::ProgramServer { command, env, ..Default::default() });
+        for (variable, value) in [("SIGNING_SALT", "saltsalt"), ("PIN", "1"), ("ROOT", "/"), ("PART", "xy")] {
+            entry.hide_variable(variable, value);
+        }
+        assert_eq!(
+            entry.secrets.keys().collect::<Vec<_>>(),
+            ["FILE_SIGNING_SALT", "PAIR", "PIN", "SIGNING_SALT"]
+        );
+        assert_eq!(entry.definition.program.unwrap().command[1], "--salt=${FILE_SIGNING_SALT}");
     }
 
     #[test]

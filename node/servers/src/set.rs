@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use aesp_node_command::failure::Failure;
-use aesp_proto::v1;
+use aesp_proto::{ErrorCode, v1};
 use clap::{Args, ValueEnum};
 use tokio::time::Instant;
 
-use crate::{Entry, Scope, is_managed, pasted, settings::Settings, show, wait};
+use crate::{Entry, Scope, is_managed, pasted, settings::Settings, show, upgrade, wait};
 
 /// How long the command waits to say what came of a change.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(15);
@@ -69,7 +69,12 @@ impl Set {
                 .warnings
                 .show(&format!("the change dropped the secret {name}; to give it again: {again}"));
         }
-        Box::pin(show_outcome(scope, &before, stored)).await
+        let excludes_tools = stored.definition.as_ref().is_some_and(|one| !one.exclude.is_empty());
+        Box::pin(show_outcome(scope, &before, stored)).await?;
+        if excludes_tools {
+            Box::pin(warn_of_unknown_exclusion(scope, &self.name)).await;
+        }
+        Ok(())
     }
 
     /// Returns the stored definition with the options applied, and the new secrets.
@@ -132,6 +137,17 @@ impl Resettable {
     }
 }
 
+/// Warns if the Host would refuse the next upgrade for an exclusion that matches no tool.
+async fn warn_of_unknown_exclusion(scope: &Scope<'_>, name: &str) {
+    let request = v1::UpgradeServerRequest { dry_run: true, ..upgrade::request(scope, name) };
+    let answer = scope.client.servers().upgrade_server(request).await.map_err(Failure::from);
+    if let Err(failure) = answer
+        && failure.has_code(ErrorCode::InvalidRequest)
+    {
+        scope.ctx.warnings.show(failure.message());
+    }
+}
+
 pub(crate) async fn restart(scope: &Scope<'_>, name: String) -> Result<(), Failure> {
     let before = scope.server(&name).await?;
     let request = v1::RestartServerRequest { tenant_id: scope.tenant.clone(), name };
@@ -145,7 +161,7 @@ async fn show_outcome(scope: &Scope<'_>, before: &v1::Server, stored: v1::Server
         scope.ctx.console.note("nothing has changed")?;
         return show::print(scope, before);
     }
-    if before.statuses.is_empty() || !is_managed(&stored) {
+    if !is_managed(&stored) {
         return show::print(scope, &stored);
     }
     match wait::until_ready(scope, &stored, Instant::now(), RESTART_TIMEOUT).await {

@@ -33,7 +33,7 @@ pub(crate) struct Settings {
     /// Only this tool of the server; may be repeated.
     #[arg(long, value_name = "TOOL")]
     include: Vec<String>,
-    /// A tool to leave out; may be repeated.
+    /// A tool to leave out, by its name without the prefix; may be repeated.
     #[arg(long, value_name = "TOOL")]
     exclude: Vec<String>,
     /// A kind of request that the server may send to its callers; may be repeated.

@@ -88,12 +88,8 @@ fn is_for_nodes(server: &v1::Server) -> bool {
 
 fn no_bridge(scope: &Scope<'_>, server: &v1::Server) -> Failure {
     let definition = server.definition.clone().unwrap_or_default();
-    let mut words = vec!["aesp server bridge NAME".to_owned()];
-    words.extend(definition.labels.iter().map(|(key, value)| format!("--label {key}={value}")));
-    if definition.program.is_some() {
-        words.push("--allow-programs".to_owned());
-    }
-    let next = format!("start a bridge for it: {}", scope.command(&words.join(" ")));
+    let bridge = aesp_servers::bridge_command(&server.name, &definition);
+    let next = format!("start a bridge for it: {}", scope.command(&bridge));
     let cause = if server.cause.is_empty() { "no connected bridge can run it" } else { &server.cause };
     Failure::local(format!("{} is not served: {}", server.name, printable_line(cause)), next)
 }

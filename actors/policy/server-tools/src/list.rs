@@ -46,6 +46,20 @@ impl ToolList {
         &self.digest
     }
 
+    /// Refuses an exclusion that matches nothing: the tool that was meant would be activated. Not for an async thread.
+    pub(crate) fn check_excluded(&self, name: &str, prefix: &str, exclude: &[String]) -> Result<(), Error> {
+        let all = listed(&self.json, prefix);
+        let known: HashSet<_> = all.iter().map(|one| one.original).collect();
+        let Some(unknown) = exclude.iter().find(|tool| !known.contains(tool.as_str())) else { return Ok(()) };
+        let mut message = format!("{name} excludes {unknown:?}, but lists no such tool");
+        if let Some(meant) = all.iter().find(|one| one.name == *unknown) {
+            message = format!("{message}; its own name for it is {:?}", meant.original);
+        }
+        Err(Error::invalid(message).remedy(format!(
+            "give the whole list, without the prefix: aesp server set {name} --exclude TOOL (or --reset exclude); then aesp server upgrade {name}"
+        )))
+    }
+
     /// Drafts the entries that the server's definition selects, and says why it refuses others. Not for an async thread.
     pub(crate) fn drafted(
         mut self,
@@ -186,6 +200,15 @@ mod tests {
         let mut other = first.json.clone();
         other["callerCredential"] = "wiki".into();
         assert_ne!(parse(&other).digest(), first.digest());
+    }
+
+    #[test]
+    fn an_exclusion_that_matches_nothing_is_refused_with_the_right_name() {
+        let list = parse(&json!({"tools": [tool("who", "")]}));
+        let check = |excluded: &str| list.check_excluded("x", "x_", &[excluded.to_owned()]);
+        check("who").unwrap();
+        assert!(check("x_who").unwrap_err().message().ends_with(r#"its own name for it is "who""#));
+        assert!(check("woh").unwrap_err().message().ends_with("lists no such tool"));
     }
 
     #[test]

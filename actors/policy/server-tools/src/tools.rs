@@ -88,7 +88,8 @@ impl ServerTools {
     /// Plans the upgrade that a request asks for, and returns the digest of the list that it used. `statuses` are the server's.
     ///
     /// # Errors
-    /// `NOT_FOUND`; `STATE_CONFLICT` if there is no current list, or it is not the one that the request names.
+    /// `NOT_FOUND`; `STATE_CONFLICT` if there is no current list, or it is not the one that the request names;
+    /// `INVALID_REQUEST` if the server excludes a tool that it doesn't list.
     pub async fn plan_upgrade(
         &self,
         tenant: TenantId,
@@ -113,6 +114,7 @@ impl ServerTools {
                 Error::new(ErrorCode::StateConflict, format!("the tools of {name} have changed again"));
             return Err(error.remedy(format!("review them again: aesp server upgrade {name} --dry-run")));
         }
+        let list = with_known_exclusions(list, server.as_ref()).await?;
         Ok((self.plan(tenant, name, server, list).await?, digest))
     }
 
@@ -184,6 +186,22 @@ impl ServerTools {
     async fn list(&self, tenant: TenantId, name: &str, digest: &str) -> Result<Option<ToolList>, Error> {
         self.store.run_borrowing(|tx| Box::pin(rows::get(tx, tenant, name, digest))).await
     }
+}
+
+/// Returns the list if it has every tool that the server excludes.
+async fn with_known_exclusions(list: ToolList, server: Option<&Server>) -> Result<ToolList, Error> {
+    let Some(server) = server else { return Ok(list) };
+    let exclude = server.definition().exclude;
+    if exclude.is_empty() {
+        return Ok(list);
+    }
+    let name = server.name.clone();
+    let prefix = server.prefix();
+    compute(move || {
+        list.check_excluded(&name, &prefix, &exclude)?;
+        Ok(list)
+    })
+    .await
 }
 
 /// Runs `work` off the threads that serve calls.

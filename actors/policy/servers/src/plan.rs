@@ -115,7 +115,8 @@ fn without_removed(
 /// Returns whether the new definition could send the secrets somewhere that the old one could not.
 ///
 /// INVARIANT: whoever may update a server can't read its stored secrets by pointing it at something of their own.
-fn moves(old: &v1::ServerDefinition, new: &v1::ServerDefinition) -> bool {
+#[must_use]
+pub fn moves(old: &v1::ServerDefinition, new: &v1::ServerDefinition) -> bool {
     let reaches_more_bridges = old.labels.iter().any(|(name, value)| new.labels.get(name) != Some(value));
     if reaches_more_bridges {
         return true;

@@ -1,6 +1,9 @@
 //! Sums up what a server's bridges report of it.
 
-use aesp_proto::v1::{ServerState, ServerStatus};
+use aesp_proto::{
+    TenantId,
+    v1::{ServerDefinition, ServerState, ServerStatus},
+};
 
 use crate::Server;
 
@@ -15,7 +18,12 @@ pub struct Condition {
 
 /// Returns the state of the server `name`, which has no row if it is known only by its tag.
 #[must_use]
-pub fn condition(name: &str, server: Option<&Server>, statuses: &[ServerStatus]) -> Condition {
+pub fn condition(
+    tenant: TenantId,
+    name: &str,
+    server: Option<&Server>,
+    statuses: &[ServerStatus],
+) -> Condition {
     let revision = server.map_or(0, |server| server.revision);
     // What a bridge says of an earlier definition says nothing of this one.
     let is_current = |status: &&ServerStatus| status.revision == 0 || status.revision >= revision;
@@ -31,7 +39,7 @@ pub fn condition(name: &str, server: Option<&Server>, statuses: &[ServerStatus])
     }
     match failing {
         Some(failing) => Condition { state: ServerState::Failing, cause: failing.cause.clone() },
-        None => Condition { state: ServerState::NoBridge, cause: no_bridge(name, server) },
+        None => Condition { state: ServerState::NoBridge, cause: no_bridge(tenant, name, server) },
     }
 }
 
@@ -39,7 +47,7 @@ fn fails_at(status: &ServerStatus) -> String {
     format!("it fails at the bridge {}: {}", status.runtime_id, status.cause)
 }
 
-fn no_bridge(name: &str, server: Option<&Server>) -> String {
+fn no_bridge(tenant: TenantId, name: &str, server: Option<&Server>) -> String {
     let Some(server) = server.filter(|server| !server.is_in_file()) else {
         return "no connected bridge has it in its file; start that bridge: aesp runtime mcp --file FILE"
             .to_owned();
@@ -53,5 +61,24 @@ fn no_bridge(name: &str, server: Option<&Server>) -> String {
     } else {
         "no bridge has taken it up yet".to_owned()
     };
-    format!("{why}; aesp server bridge {name} prints the command that starts one")
+    format!("{why}; to start one: {} -t {tenant}", bridge_command(name, &server.definition))
+}
+
+/// Returns the command line, without its tenant, that registers a bridge which can run the server.
+#[must_use]
+pub fn bridge_command(name: &str, definition: &ServerDefinition) -> String {
+    let label = |(key, value): (&String, &String)| format!(" --label {}", quoted(&format!("{key}={value}")));
+    let mut labels: Vec<String> = definition.labels.iter().map(label).collect();
+    labels.sort();
+    let programs = if definition.program.is_some() { " --allow-programs" } else { "" };
+    format!("aesp server bridge {name}{}{programs}", labels.concat())
+}
+
+/// Quotes a word for a shell, if it needs that.
+#[must_use]
+pub fn quoted(word: &str) -> String {
+    if word.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_.,:/=".contains(letter)) {
+        return word.to_owned();
+    }
+    format!("'{}'", word.replace('\'', r"'\''"))
 }

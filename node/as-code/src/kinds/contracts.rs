@@ -167,7 +167,20 @@ impl Kind for Contracts {
         self.is_managed(held) && wanted.has_content_of(held)
     }
 
-    async fn check(&self, _: &Tenant, _: &Version, held: Option<&Version>) -> Result<(), Failure> {
+    async fn check(&self, tenant: &Tenant, wanted: &Version, held: Option<&Version>) -> Result<(), Failure> {
+        if held.is_some_and(|held| held.status == ContractStatus::Retired)
+            && let Some(server) = aesp_servers::names_in(wanted.contract.tags()).next()
+        {
+            let next = format!(
+                "remove the files of the server's retired contracts and apply again; store any secrets with aesp server set; \
+                 make new versions with aesp server upgrade {server} -t {}; then export again",
+                tenant.id
+            );
+            return Err(Failure::usage(
+                format!("this version is retired, and belongs to the server {server}"),
+                next,
+            ));
+        }
         let message = match held.map(|held| held.status) {
             None | Some(ContractStatus::Draft) => return Ok(()),
             Some(ContractStatus::Retired) => "this version is retired",

@@ -138,6 +138,27 @@ impl Kind for Servers {
         vec![(FILE.to_owned(), texts.join("\n"))]
     }
 
+    async fn check(
+        &self,
+        tenant: &Tenant,
+        wanted: &v1::Server,
+        held: Option<&v1::Server>,
+    ) -> Result<(), Failure> {
+        if let Some(held) = held
+            && let Some(old) = &held.definition
+            && let Some(new) = &wanted.definition
+            && !held.secret_names.is_empty()
+            && aesp_servers::moves(old, new)
+        {
+            tenant.warnings.borrow_mut().push(format!(
+                "the change of the server {} will drop its secrets {}",
+                held.name,
+                held.secret_names.join(", ")
+            ));
+        }
+        Ok(())
+    }
+
     async fn put(
         &self,
         tenant: &Tenant,

@@ -48,6 +48,8 @@ async fn servers_are_applied_before_their_contracts_and_their_secrets_stay_in_th
     assert_eq!(changes(&run(&apply).await), ["update server shop"]);
     assert_eq!(run("server show shop").await["secret_names"], json!(["Authorization"]));
     write(&written, "servers.toml", &SERVERS.replace("/mcp", "/other"));
+    let planned = command(&format!("{apply} --dry-run")).output().await.unwrap().stderr;
+    assert!(String::from_utf8_lossy(&planned).contains("will drop its secrets Authorization"));
     let said = command(&apply).output().await.unwrap().stderr;
     assert!(String::from_utf8_lossy(&said).contains("dropped its secrets Authorization"));
 
@@ -57,4 +59,6 @@ async fn servers_are_applied_before_their_contracts_and_their_secrets_stay_in_th
     fs::remove_file(written.join("contracts/pay.json")).unwrap();
     assert_eq!(changes(&run(&prune).await)[..2], ["remove server shop", "remove server local"]);
     assert_eq!(run("server list").await["servers"], json!([]));
+    let refused = fails(command(&format!("apply -d {}", exported.display()))).await;
+    assert!(refused.contains("aesp server upgrade shop -t "), "{refused}");
 }

@@ -104,6 +104,28 @@ async fn a_url_is_all_that_a_new_host_needs_and_its_secrets_are_never_shown() {
 }
 
 #[tokio::test]
+async fn an_exclusion_that_matches_no_tool_stops_the_activation() {
+    let admin = Administrator::new().await;
+    let origin = mcp_mock::start().await;
+    let (code, said) =
+        admin.sees(&format!("server add x {origin}/mcp --activate --exclude x_whoami"), "").await;
+    assert_ne!(code, Some(0), "{said}");
+    assert_has(&said, &["its own name for it is"]);
+    assert_has(&admin.sees("server set x --exclude typo", "").await.1, &["lists no such tool"]);
+    assert_has(&admin.sees("server upgrade x", "").await.1, &["lists no such tool"]);
+    assert_eq!(admin.run("tool list -t default --status active").await["contracts"], json!([]));
+    assert!(!admin.sees("server set x --exclude whoami", "").await.1.contains("lists no such tool"));
+}
+
+#[tokio::test]
+async fn a_change_that_gives_a_server_its_first_bridge_is_awaited() {
+    let admin = Administrator::new().await;
+    let origin = mcp_mock::start().await;
+    admin.run(&format!("server add x {origin}/gone --label zone=nowhere --no-wait")).await;
+    assert_has(&admin.sees("server set x --reset labels", "").await.1, &["warning: x fails", "404"]);
+}
+
+#[tokio::test]
 async fn a_program_that_can_not_run_stays_and_says_why() {
     let admin = Administrator::new().await;
     let program = admin.stub("docs", &json!({ "lists": lists(&["read"]), "needs": "DOCS_TOKEN" }));

@@ -61,6 +61,7 @@ async fn a_secret_is_never_read_back_and_a_new_url_drops_it() {
     assert_eq!(created.secret_names, ["Authorization"]);
     assert_eq!(created.state(), v1::ServerState::NoBridge);
     assert!(created.cause.contains("zone=nowhere") && created.cause.contains("aesp server bridge wiki"));
+    assert!(created.cause.ends_with(&format!("--label zone=nowhere -t {tenant}")), "{}", created.cause);
     assert_eq!(answer(servers.update_server(rotation(tenant, SECRET)).await).unwrap(), created);
 
     let written_out = Some(remote(&format!("mcp?token={SECRET}")));

@@ -96,7 +96,7 @@ impl Servers {
                 v1::Server { name: name.to_owned(), tenant_id: tenant.to_string(), ..v1::Server::default() }
             }
         };
-        let condition = aesp_servers::condition(name, server, &statuses);
+        let condition = aesp_servers::condition(tenant, name, server, &statuses);
         described.set_state(condition.state);
         described.cause = condition.cause;
         let counts = Box::pin(self.base.server_tools.counts(tenant, name, server, &statuses)).await?;
