@@ -129,7 +129,7 @@ groups:
           summary: "The job {{ $labels.name }} on {{ $labels.instance }} keeps failing."
           runbook: docs/operations/runbook.md#aespjobfailing
       - alert: AespServerDown
-        expr: sum by (namespace, job, tenant, server) (aesp_servers{state=~"failing|no_bridge"}) > 0
+        expr: sum by (namespace, job, tenant, server) (aesp_servers{state=~"failing|no_bridge"}) > 0 unless on (namespace, job, tenant, server) aesp_servers{state="serving", server!="other"}
         for: 5m
         labels: { severity: ticket }
         annotations:

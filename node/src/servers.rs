@@ -1,17 +1,19 @@
-//! Connects tenants' MCP servers to the Runtime connections, and publishes their states as a metric.
+//! Connects tenants' MCP servers to the Runtime connections, and publishes their states and outages.
 
 mod metric;
+mod outages;
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
+use aesp_call::View;
 use aesp_node_api::services::{Base, Components};
 use aesp_proto::{Error, Result, TenantId, v1::ServerAssignment};
-use aesp_runtime::{ServerKind, ServerOutline, ServerStore, ToolList};
+use aesp_runtime::{Runtimes, ServerKind, ServerOutline, ServerStore, ToolList};
 use aesp_server_tools::Report;
-use aesp_servers::Server;
+use aesp_servers::{Isolation, Server};
 use async_trait::async_trait;
 
-pub(crate) use self::metric::start as start_metric;
+pub(crate) use self::{metric::start as start_metric, outages::start as watch_outages};
 
 /// Lets the connections of bridges read definitions and store lists of tools.
 pub(crate) fn connect(components: &Components) {
@@ -27,7 +29,19 @@ pub(crate) fn outline(server: &Server) -> ServerOutline {
         ServerKind::File
     };
     let labels = server.labels().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-    ServerOutline { name: server.name.clone(), revision: server.revision, kind, labels }
+    let is_isolated = server.isolation != Isolation::Shared;
+    ServerOutline { name: server.name.clone(), revision: server.revision, kind, labels, is_isolated }
+}
+
+/// Returns the servers with a tool that a Runtime offers. A bridge of an earlier release, or of several tenants, serves without reporting.
+fn offered(runtimes: &Runtimes, view: &View) -> BTreeSet<String> {
+    let fulfilled = runtimes.fulfilled(view.tenant.id());
+    let mut servers = BTreeSet::new();
+    for (name, version) in fulfilled.iter().filter_map(|tool| tool.split_once('@')) {
+        let Some(found) = view.catalog.find(name, Some(version)) else { continue };
+        servers.extend(aesp_servers::names_in(found.contract().tags()).map(str::to_owned));
+    }
+    servers
 }
 
 struct StoredServers(Base);
@@ -52,6 +66,15 @@ impl ServerStore for StoredServers {
     async fn store_tools(&self, tenant: TenantId, runtime_id: &str, list: ToolList) -> Result<String> {
         let ToolList { server, revision, bytes } = list;
         let report = Report { tenant, server, runtime_id: runtime_id.to_owned(), revision };
-        self.0.store_server_tools(report, bytes).await
+        let unknown = Error::from(aesp_servers::Error::NotFound(report.server.clone())).code();
+        self.0.store_server_tools(report, bytes).await.map_err(|error| {
+            if error.code() != unknown {
+                return error;
+            }
+            Error::new(
+                unknown,
+                format!("{}; run aesp setup (or aesp import mcp) with the bridge's file", error.message()),
+            )
+        })
     }
 }

@@ -99,6 +99,7 @@ async fn start(
     };
     jobs::start(&node.jobs, &components.base);
     servers::connect(&components);
+    servers::watch_outages(&components, &node.jobs);
     servers::start_metric(&components, &node.registry, config.telemetry.tool_labels as usize, &node.jobs)?;
     let endpoints = endpoints::build(&node, config, &components)?;
     let membership = membership::serve(&node, config, &components, prepared.member, endpoints.owner).await?;

@@ -135,7 +135,14 @@ fn server_health(shared: &Shared, link: &Link, health: &Health) {
             entry.reason = &outage.cause;
         }
         Health::Recovered(_) => entry.reason = "it serves again",
-        Health::Gone(_) => entry.reason = "this connection of the bridge no longer runs it",
+        Health::Gone(_) => {
+            info!(
+                server = outage.server,
+                runtime = link.runtime_id(),
+                "failing mcp server left the connection"
+            );
+            return;
+        }
     }
     entry.append(shared, link);
 }

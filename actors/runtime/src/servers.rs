@@ -31,6 +31,8 @@ pub struct ServerOutline {
     pub kind: ServerKind,
     /// The labels that a bridge must have.
     pub labels: BTreeMap<String, String>,
+    /// Whether its calls name an instance.
+    pub is_isolated: bool,
 }
 
 /// How a server is reached.

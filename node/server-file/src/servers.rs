@@ -105,6 +105,7 @@ impl Server {
         named.credential = self.credential;
         named.hosts = self.hosts;
         named.private_folder = self.private_folder;
+        named.isolated = matches!(self.isolation, v1::ServerIsolation::User | v1::ServerIsolation::Session);
         named
     }
 

@@ -78,9 +78,17 @@ impl Command {
 
 async fn remove(scope: &Scope<'_>, name: String) -> Result<(), Failure> {
     let role = role_for(&name).name;
-    let request = v1::DeleteServerRequest { tenant_id: scope.tenant.clone(), name };
+    // The removal doesn't take the permission to read.
+    let statuses = scope.server(&name).await.map(|server| server.statuses).unwrap_or_default();
+    let request = v1::DeleteServerRequest { tenant_id: scope.tenant.clone(), name: name.clone() };
     let answer = scope.client.servers().delete_server(request).await?;
     scope.ctx.show("DeleteServerResponse", answer)?;
+    for status in statuses.iter().filter(|status| status.revision == 0) {
+        let bridge = &status.runtime_id;
+        scope.ctx.warnings.show(&format!(
+            "the bridge {bridge} runs {name} until you take its entry out of that bridge's file"
+        ));
+    }
     let delete = scope.command(&format!("aesp role delete {role}"));
     scope
         .ctx

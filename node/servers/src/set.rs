@@ -47,6 +47,9 @@ impl Set {
         let before = scope.server(&self.name).await?;
         let entry = self.changed(&before)?;
         let remove_secrets = self.removed_secrets(&before, &entry);
+        let restarts = !entry.secrets.is_empty()
+            || !remove_secrets.is_empty()
+            || before.definition.as_ref().is_some_and(|earlier| runs_differently(earlier, &entry.definition));
         let stored = if before.definition.is_none() {
             scope.create(entry).await?
         } else {
@@ -60,6 +63,12 @@ impl Set {
             };
             scope.client.servers().update_server(request).await?.into_inner()
         };
+        if restarts && stored.revision != before.revision && !before.statuses.is_empty() {
+            let name = &self.name;
+            scope.ctx.warnings.show(&format!(
+                "the change restarts {name}, which ends its instances and deletes their private folders"
+            ));
+        }
         let is_dropped =
             |name: &&String| !stored.secret_names.contains(name) && !remove_secrets.contains(name);
         for name in before.secret_names.iter().filter(is_dropped) {
@@ -111,6 +120,15 @@ impl Set {
         };
         before.secret_names.iter().filter(is_removed).cloned().collect()
     }
+}
+
+/// Returns whether the definitions differ in more than what a running server is indifferent to.
+fn runs_differently(earlier: &v1::ServerDefinition, later: &v1::ServerDefinition) -> bool {
+    let mut later = later.clone();
+    later.labels.clone_from(&earlier.labels);
+    later.isolation = earlier.isolation;
+    later.timeout_ms = earlier.timeout_ms;
+    later != *earlier
 }
 
 impl Resettable {
@@ -170,5 +188,18 @@ async fn show_outcome(scope: &Scope<'_>, before: &v1::Server, stored: v1::Server
             scope.ctx.warnings.show(failure.message());
             show::print(scope, &scope.server(&stored.name).await?)
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_excluded_tool_restarts_a_server_and_a_timeout_does_not() {
+        let earlier = v1::ServerDefinition::default();
+        let excluding = v1::ServerDefinition { exclude: vec!["old".into()], ..Default::default() };
+        assert!(runs_differently(&earlier, &excluding));
+        assert!(!runs_differently(&earlier, &v1::ServerDefinition { timeout_ms: 1, ..Default::default() }));
     }
 }

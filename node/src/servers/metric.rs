@@ -87,13 +87,9 @@ impl Counter {
         for status in self.runtimes.server_states(tenant).await {
             missing.remove(status.name.as_str());
         }
-        // A bridge of an earlier release, or of several tenants, serves without reporting.
-        let fulfilled = if missing.is_empty() { Vec::new() } else { self.runtimes.fulfilled(tenant) };
-        for (name, version) in fulfilled.iter().filter_map(|tool| tool.split_once('@')) {
-            let Some(found) = view.catalog.find(name, Some(version)) else { continue };
-            for server in aesp_servers::names_in(found.contract().tags()) {
-                missing.remove(server);
-            }
+        if !missing.is_empty() {
+            let offered = super::offered(&self.runtimes, view);
+            missing.retain(|name| !offered.contains(*name));
         }
         missing.into_iter().map(|name| Sample::new(tenant, name.to_owned(), ServerState::NoBridge)).collect()
     }

@@ -14,12 +14,20 @@ use crate::{NamedServer, instances::Instances, report::Report, server::End};
 const NO_KEY: &str = "the MCP server keeps its callers apart, but this call names no instance; the tool did not run. An administrator \
     must upgrade all nodes, and check that the contract has the server's tag";
 
-/// The names of a bridge's servers, each with whether the Host has said that it is isolated. Cheap to clone.
+/// Returns the cause for a server whose entry asks for an isolation that the Host doesn't give it.
+pub(crate) fn not_isolated(name: &str) -> String {
+    format!(
+        "the bridge's file isolates {name} but the Host shares it, so its calls are refused; run aesp server set {name} --isolation user \
+        (or session), or change the entry"
+    )
+}
+
+/// The names of a bridge's servers, each with whether it is isolated, if the Host has said. Cheap to clone.
 #[derive(Clone, Default)]
-pub(crate) struct ServerNames(Arc<RwLock<HashMap<String, bool>>>);
+pub(crate) struct ServerNames(Arc<RwLock<HashMap<String, Option<bool>>>>);
 
 impl ServerNames {
-    pub(crate) fn insert(&self, name: &str, is_isolated: bool) {
+    pub(crate) fn insert(&self, name: &str, is_isolated: Option<bool>) {
         self.0.write().unwrap_or_else(PoisonError::into_inner).insert(name.to_owned(), is_isolated);
     }
 
@@ -32,7 +40,11 @@ impl ServerNames {
     }
 
     fn is_isolated(&self, name: &str) -> bool {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).get(name) == Some(&true)
+        self.0.read().unwrap_or_else(PoisonError::into_inner).get(name) == Some(&Some(true))
+    }
+
+    fn is_shared(&self, name: &str) -> bool {
+        self.0.read().unwrap_or_else(PoisonError::into_inner).get(name) == Some(&Some(false))
     }
 }
 
@@ -50,6 +62,8 @@ pub(crate) struct Line {
     pub(crate) report: Report,
     pub(crate) tracer: Tracer,
     server_names: ServerNames,
+    /// Whether its entry forbids calls without an instance key.
+    needs_key: bool,
 }
 
 impl Line {
@@ -68,6 +82,7 @@ impl Line {
             report: report.clone(),
             tracer,
             server_names,
+            needs_key: server.isolated,
         }
     }
 
@@ -81,6 +96,14 @@ impl Line {
             return Err(ToolFailure::new(NO_KEY));
         }
         if context.server == *self.server || !self.server_names.contains(&context.server) {
+            if self.needs_key && context.instance_key.is_none() {
+                let cause = not_isolated(&self.server);
+                // A server with a row at the Host shows this already.
+                if !self.server_names.is_shared(&self.server) {
+                    self.report.incident(cause.clone());
+                }
+                return Err(ToolFailure::new(cause));
+            }
             return Ok(());
         }
         let message = format!(

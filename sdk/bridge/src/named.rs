@@ -25,6 +25,8 @@ pub struct NamedServer {
     pub hosts: Option<AllowedHosts>,
     /// Whether each process of a program gets an empty folder as `HOME`, `TMPDIR` and default working directory, deleted when it ends.
     pub private_folder: bool,
+    /// Whether its entry says that callers are kept apart. A call that names no instance is then refused.
+    pub isolated: bool,
     /// Whether the Host defined it, and so knows which of its tools are wanted.
     pub(crate) is_assigned: bool,
 }
@@ -57,6 +59,7 @@ impl NamedServer {
             credential: None,
             hosts: None,
             private_folder: false,
+            isolated: false,
             is_assigned: false,
         }
     }
@@ -125,6 +128,7 @@ impl NamedServer {
             && self.is_assigned == other.is_assigned
             && self.credential == other.credential
             && self.private_folder == other.private_folder
+            && self.isolated == other.isolated
             && self.hosts.as_ref().map(AllowedHosts::patterns)
                 == other.hosts.as_ref().map(AllowedHosts::patterns)
             && self.options.upstream == other.options.upstream

@@ -14,6 +14,7 @@ use tracing::{info, warn};
 use crate::{
     BridgeHealth, FileServers, HostServers, NamedServer,
     assigned::is_defined,
+    line::not_isolated,
     names::Rank,
     report::{Report, Status, Subject},
     server::Server,
@@ -58,17 +59,22 @@ struct Plan {
 }
 
 impl Slot {
-    fn is_isolated(&self) -> bool {
-        let definition = self.assigned.as_ref().and_then(|assigned| assigned.assignment.definition.as_ref());
-        definition.is_some_and(|definition| {
-            matches!(definition.isolation(), v1::ServerIsolation::User | v1::ServerIsolation::Session)
-        })
+    /// Returns nothing unless the Host has said.
+    fn is_isolated(&self) -> Option<bool> {
+        let definition = self.assigned.as_ref()?.assignment.definition.as_ref()?;
+        Some(matches!(definition.isolation(), v1::ServerIsolation::User | v1::ServerIsolation::Session))
+    }
+
+    /// Returns the fault of an entry that asks for isolation while the Host shares the server.
+    fn isolation_fault(&self) -> Option<String> {
+        let entry = self.in_file.iter().find(|entry| entry.server.isolated)?;
+        (self.is_isolated() == Some(false)).then(|| not_isolated(&entry.server.name))
     }
 
     fn plan(&self) -> Plan {
         let of_file = |fault| Plan { servers: self.in_file.clone(), revision: 0, fault };
         let Some(Assigned { assignment, admitted: Some(admitted) }) = &self.assigned else {
-            return of_file(self.file_fault.clone());
+            return of_file(self.file_fault.clone().or_else(|| self.isolation_fault()));
         };
         if !self.in_file.is_empty() {
             return of_file(Some(SHADOWED.to_owned()));

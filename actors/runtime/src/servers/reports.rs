@@ -26,7 +26,7 @@ const MAX_WAITING_BYTES: usize = 128 << 20;
 const EVENT_PACE: Duration = Duration::from_secs(30);
 const EVENT_BURST: u32 = 10;
 
-/// A failure as it was recorded. The event that ends it repeats these values, which identify its alert.
+/// A failure as it was recorded. The event that ends it repeats these values.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Outage {
     pub(crate) server: String,

@@ -10,7 +10,7 @@ use aesp_proto::{
     Error, ErrorCode, TenantId,
     v1::{
         FulfillStatus, FulfillToolsResponse, ServerAssignment, ServerAssignments, ServerDefinition,
-        ServerReport, ServerState, ServerStatus, host_frame::Frame as HostFrame,
+        ServerIsolation, ServerReport, ServerState, ServerStatus, host_frame::Frame as HostFrame,
     },
 };
 use tokio::time::Instant;
@@ -168,7 +168,12 @@ impl<R> State<R> {
         let mut changed = Vec::new();
         for name in names {
             if let Some(revision) = self.servers.assignments.take_unread(&name) {
-                let definition = Some(ServerDefinition::default());
+                let mut definition = ServerDefinition::default();
+                if self.servers.outlines.get(&name).is_some_and(|server| server.is_isolated) {
+                    // A bridge treats the instances of users and of sessions alike.
+                    definition.set_isolation(ServerIsolation::User);
+                }
+                let definition = Some(definition);
                 changed.push(ServerAssignment { name, revision, definition, secrets: HashMap::new() });
             }
         }
@@ -191,7 +196,7 @@ impl<R> State<R> {
         }
     }
 
-    /// Ends the failures that were recorded of the connection's servers.
+    /// Forgets the connection's servers.
     pub(super) fn forget_servers(&mut self) {
         let names: Vec<_> = self.servers.reports.names().cloned().collect();
         for name in names {

@@ -77,7 +77,7 @@ fn state(server: &v1::Server, tenant: &str) -> Check {
             let finding = format!("tools that have changed: {}", server.changed_tools);
             Check::new(&row, Status::Warning, finding, &format!("aesp server upgrade {name} -t {tenant}"))
         }
-        v1::ServerState::Serving if !server.cause.is_empty() => {
+        v1::ServerState::Serving if server.statuses.iter().any(serves_with_fault) => {
             Check::new(&row, Status::Warning, trouble, &show)
         }
         v1::ServerState::Serving => {
@@ -87,6 +87,11 @@ fn state(server: &v1::Server, tenant: &str) -> Check {
         _ if server.active_tools == 0 => Check::new(&row, Status::Warning, trouble, &show),
         _ => Check::new(&row, Status::Failed, trouble, &show),
     }
+}
+
+/// A failure at one bridge is no fault while another serves.
+fn serves_with_fault(status: &v1::ServerStatus) -> bool {
+    status.state() == v1::ServerState::Serving && !status.cause.is_empty()
 }
 
 fn shared(name: &str, tenant: &str, callers: usize) -> Check {

@@ -341,3 +341,30 @@ async fn one_command_enrols_and_serves_also_when_its_token_is_used_up() {
     assert!(refusal.contains("the join token was for west"), "{refusal}");
     assert!(certificate() == certificates[2], "another Runtime's key is kept");
 }
+
+#[tokio::test]
+async fn a_file_that_disagrees_with_the_host_is_shown_with_the_remedy() {
+    let stage = Stage::new().await;
+    let entry =
+        |isolation: &str| json!({ "command": "python3", "args": [UNRULY, "1"], "isolation": isolation });
+    let file = stage.import(&json!({ "cart": entry("shared") })).await;
+    let _bridge = stage.bridge(&["--file", &file]);
+    stage.pid("cart_pid").await;
+
+    stage.write(&json!({ "cart": entry("user"), "new": entry("user") }));
+    stage.reports("new", ServerState::Serving, "run aesp setup").await;
+    let remedy = "aesp server set cart --isolation user";
+    let refused = until("the call is refused", async || {
+        let answer = format!("{:?}", stage.agent.call("cart_pid", json!({}), json!({})).await);
+        ensure!(answer.contains(remedy), "{answer}");
+        Ok(())
+    });
+    refused.await.unwrap();
+    stage.reports("cart", ServerState::Serving, remedy).await;
+    stage.aesp(&["server", "set", "cart", "--isolation", "user"]).await;
+    stage.pid("cart_pid").await;
+
+    stage.aesp(&["server", "remove", "cart", "--yes"]).await;
+    let shown = stage.aesp(&["server", "show", "cart"]).await;
+    assert!(shown["cause"].as_str().unwrap().contains("take its entry out of that file"), "{shown}");
+}

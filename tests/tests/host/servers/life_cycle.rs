@@ -110,7 +110,7 @@ async fn a_server_is_added_broken_mended_upgraded_given_a_new_secret_and_removed
     aesp(three, &["server", "set", "time", "--", time, "--local-timezone", "Nowhere/Land"]).await;
     reaches(&administrator, "time", v1::ServerState::Failing, 2).await;
     assert!(aesp(three, &["server", "logs", "time"]).await.to_string().contains("Nowhere/Land"));
-    let shown = alerts(three, 2).await;
+    let shown = alerts(three, 1).await;
     assert!(shown.contains("server:time") && shown.contains("Nowhere/Land"), "{shown}");
     let refusal = now(three).await.unwrap_err().to_string();
     assert!(refusal.contains("aesp server show time"), "{refusal}");

@@ -103,6 +103,9 @@ impl Servers {
         described.active_tools = counts.active;
         described.draft_tools = counts.draft;
         described.changed_tools = counts.changed;
+        if server.is_none() && !statuses.is_empty() && !self.is_tagged(tenant, name).await? {
+            described.cause = only_in_file(&described, &statuses);
+        }
         described.statuses = statuses;
         Ok(described)
     }
@@ -129,4 +132,14 @@ impl Servers {
         }
         Ok(())
     }
+}
+
+/// Returns the cause for a server that was removed or never added, and that bridges run from their files.
+fn only_in_file(server: &v1::Server, statuses: &[ServerStatus]) -> String {
+    let bridges: BTreeSet<&str> = statuses.iter().map(|status| status.runtime_id.as_str()).collect();
+    let advice = format!(
+        "it is only in the file of the bridge {}; to add it, run aesp setup (or aesp import mcp); to stop it, take its entry out of that file",
+        Vec::from_iter(bridges).join(", ")
+    );
+    if server.state() == ServerState::Failing { format!("{}; {advice}", server.cause) } else { advice }
 }

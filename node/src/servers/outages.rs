@@ -1,0 +1,274 @@
+//! Records when no bridge serves a server, and when that ends. The alert `server-failing` follows these events.
+//!
+//! A tenant's owner node judges. A new owner takes the outages that last from the firing alerts.
+
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap},
+    time::Duration,
+};
+
+use aesp_audit::Event;
+use aesp_call::View;
+use aesp_cluster::Ownership;
+use aesp_node_api::services::{Base, Components};
+use aesp_proto::{
+    Error, TenantId, actions,
+    v1::{EventType, Outcome, ServerState, ServerStatus},
+};
+use aesp_runtime::Runtimes;
+use aesp_supervision::{Job, JobError, Jobs, Schedule};
+use async_trait::async_trait;
+use tokio::time::Instant;
+
+const SCHEDULE: Schedule = Schedule::new("server-outages", Duration::from_secs(3)).optional();
+const RULE: &str = "server-failing";
+/// How long a bridge may take to restart or to reach another node.
+const RECONNECT: Duration = Duration::from_secs(10);
+/// A failure counts when the next round sees it too.
+const CONFIRM: Duration = Duration::from_secs(2);
+/// How often the bridges of a tenant without known servers are asked.
+const IDLE: Duration = Duration::from_secs(30);
+/// Of a cause and of the last lines. An alert's labels hold that much unchanged.
+const TEXT_BYTES: usize = 190;
+const ALERTS_PAGE: usize = 500;
+
+pub(crate) fn start(components: &Components, jobs: &Jobs) {
+    let judge = Judge {
+        base: components.base.clone(),
+        runtimes: components.calls.runtimes.clone(),
+        ownership: components.node.cluster.ownership(),
+    };
+    jobs.start(SCHEDULE, move || OutageJob { judge: judge.clone(), tenants: HashMap::new() });
+}
+
+/// The values that identify an outage's alert. The event that ends it repeats them.
+#[derive(Clone, Debug, Default)]
+struct Outage {
+    cause: String,
+    last_lines: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Finding {
+    Serving,
+    /// It starts, or has neither a bridge nor a tool that anybody could miss.
+    Undecided,
+    Failing,
+    NoBridge,
+    Removed,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Turn {
+    Failed,
+    Recovered,
+    Removed,
+}
+
+/// What is remembered of one server.
+#[derive(Debug, Default)]
+struct Watched {
+    down_since: Option<Instant>,
+    outage: Option<Outage>,
+}
+
+impl Watched {
+    /// Returns what is to be recorded.
+    fn step(&mut self, now: Instant, finding: Finding) -> Option<Turn> {
+        let grace = if finding == Finding::Failing { CONFIRM } else { RECONNECT };
+        if matches!(finding, Finding::Failing | Finding::NoBridge) {
+            let since = *self.down_since.get_or_insert(now);
+            return (self.outage.is_none() && now >= since + grace).then_some(Turn::Failed);
+        }
+        self.down_since = None;
+        match finding {
+            Finding::Serving if self.outage.is_some() => Some(Turn::Recovered),
+            Finding::Removed if self.outage.is_some() => Some(Turn::Removed),
+            _ => None,
+        }
+    }
+}
+
+struct Watch {
+    servers: BTreeMap<String, Watched>,
+    /// When the firing alerts are read, before which nothing is recorded: the last owner's events have reached them by then.
+    adopt_at: Option<Instant>,
+    idle_until: Instant,
+}
+
+#[derive(Clone)]
+struct Judge {
+    base: Base,
+    runtimes: Runtimes,
+    ownership: Ownership,
+}
+
+impl Judge {
+    async fn look(&self, view: &View, watch: &mut Watch) -> Result<(), Error> {
+        let tenant = view.tenant.id();
+        let now = Instant::now();
+        if watch.adopt_at.is_some_and(|at| at <= now) {
+            self.adopt(tenant, watch).await?;
+        }
+        if view.servers.is_empty() && watch.servers.is_empty() && now < watch.idle_until {
+            return Ok(());
+        }
+        watch.idle_until = now + IDLE;
+        let mut reported = BTreeMap::<String, Vec<ServerStatus>>::new();
+        for status in self.runtimes.server_states(tenant).await {
+            reported.entry(status.name.clone()).or_default().push(status);
+        }
+        let mut names: BTreeSet<String> = view.servers.iter().map(|server| server.name.clone()).collect();
+        names.extend(reported.keys().chain(watch.servers.keys()).cloned());
+        let is_unreported = names.len() > reported.len();
+        let offered = if is_unreported { super::offered(&self.runtimes, view) } else { BTreeSet::new() };
+        for name in names {
+            let statuses = reported.remove(&name).unwrap_or_default();
+            let server = view.servers.get(&name).map(|server| &**server);
+            let condition = aesp_servers::condition(&name, server, &statuses);
+            let is_silent = statuses.is_empty() && offered.contains(&name);
+            let state = if is_silent { ServerState::Serving } else { condition.state };
+            let finding = self.finding(view, &name, state).await?;
+            let watched = watch.servers.entry(name.clone()).or_default();
+            let turn = watched.step(now, finding);
+            if watch.adopt_at.is_some() {
+                continue;
+            }
+            if let Some(turn) = turn {
+                let outage = match &watched.outage {
+                    Some(outage) => outage.clone(),
+                    None => self.describe(tenant, &name, &condition.cause).await,
+                };
+                self.base.recorder.append(vec![self.event(tenant, &name, turn, &outage)]).await?;
+                watched.outage = (turn == Turn::Failed).then_some(outage);
+            }
+            if finding == Finding::Removed {
+                watch.servers.remove(&name);
+            }
+        }
+        Ok(())
+    }
+
+    async fn finding(&self, view: &View, name: &str, state: ServerState) -> Result<Finding, Error> {
+        if state == ServerState::Serving {
+            return Ok(Finding::Serving);
+        }
+        let tenant = view.tenant.id();
+        let tools = &self.base.server_tools;
+        let server = view.servers.get(name).map(|server| &**server);
+        if server.is_none() && tools.contracts(tenant, name).await?.is_empty() {
+            return Ok(Finding::Removed);
+        }
+        if state == ServerState::NoBridge {
+            let counts = Box::pin(tools.counts(tenant, name, server, &[])).await?;
+            return Ok(if counts.active > 0 { Finding::NoBridge } else { Finding::Undecided });
+        }
+        Ok(if state == ServerState::Failing { Finding::Failing } else { Finding::Undecided })
+    }
+
+    async fn adopt(&self, tenant: TenantId, watch: &mut Watch) -> Result<(), Error> {
+        let now = self.base.clock.now();
+        let mut before = None;
+        loop {
+            let page = self.base.store.run(move |tx| {
+                Box::pin(async move {
+                    let firing = aesp_alerts::Status::Firing;
+                    Ok::<_, Error>(
+                        aesp_alerts::list_alerts(tx, tenant, firing, before, ALERTS_PAGE, now).await?,
+                    )
+                })
+            });
+            let (alerts, next) = page.await?;
+            for listed in alerts.iter().filter(|listed| listed.alert.rule == RULE) {
+                let label = |name: &str| listed.alert.labels.get(name).cloned().unwrap_or_default();
+                let resource = label("resource");
+                let Some(name) = resource.strip_prefix(aesp_servers::TAG_PREFIX) else { continue };
+                let outage = Outage { cause: label("cause"), last_lines: label("last_lines") };
+                watch.servers.entry(name.to_owned()).or_default().outage = Some(outage);
+            }
+            before = next;
+            if before.is_none() {
+                watch.adopt_at = None;
+                return Ok(());
+            }
+        }
+    }
+
+    async fn describe(&self, tenant: TenantId, name: &str, cause: &str) -> Outage {
+        let statuses = self.runtimes.statuses_of_server(tenant, name).await;
+        let written = statuses.iter().find(|status| !status.log_lines.is_empty());
+        let lines = written.map(|status| status.log_lines.join(" | ")).unwrap_or_default();
+        Outage {
+            cause: cause[..cause.floor_char_boundary(TEXT_BYTES)].to_owned(),
+            last_lines: lines[lines.ceil_char_boundary(lines.len().saturating_sub(TEXT_BYTES))..].to_owned(),
+        }
+    }
+
+    fn event(&self, tenant: TenantId, name: &str, turn: Turn, outage: &Outage) -> Event {
+        let (action, outcome, reason) = match turn {
+            Turn::Failed => (actions::SERVER_FAILED.as_str(), Outcome::Failure, outage.cause.as_str()),
+            Turn::Recovered => (actions::SERVER_RECOVERED.as_str(), Outcome::Success, "it serves again"),
+            Turn::Removed => ("server.delete", Outcome::Success, "its removal has ended its outage"),
+        };
+        let mut event = Event::new(&self.base.entropy, tenant, EventType::SystemEvent, action, outcome);
+        event.details.resource = aesp_servers::tag(name);
+        event.details.reason = reason.to_owned();
+        event.details.fields = vec![
+            ("scope".to_owned(), "server".to_owned()),
+            ("cause".to_owned(), outage.cause.clone()),
+            ("last_lines".to_owned(), outage.last_lines.clone()),
+        ];
+        event
+    }
+}
+
+struct OutageJob {
+    judge: Judge,
+    tenants: HashMap<TenantId, Watch>,
+}
+
+#[async_trait]
+impl Job for OutageJob {
+    async fn run(&mut self) -> Result<(), JobError> {
+        let mut earlier = std::mem::take(&mut self.tenants);
+        let mut failure = None;
+        for view in self.judge.base.views.loaded() {
+            let tenant = view.tenant.id();
+            if self.judge.ownership.fence(tenant.as_bytes()).is_err() || view.tenant.refuses_calls().is_some()
+            {
+                continue;
+            }
+            let now = Instant::now();
+            let new = || Watch { servers: BTreeMap::new(), adopt_at: Some(now + RECONNECT), idle_until: now };
+            let mut watch = earlier.remove(&tenant).unwrap_or_else(new);
+            if let Err(error) = Box::pin(self.judge.look(&view, &mut watch)).await {
+                failure = Some(error);
+            }
+            self.tenants.insert(tenant, watch);
+        }
+        failure.map_or(Ok(()), |error| Err(error.into()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_quick_restart_is_no_outage_and_only_serving_or_removal_ends_one() {
+        let began = Instant::now();
+        let at = |seconds| began + Duration::from_secs(seconds);
+        let mut watched = Watched::default();
+        assert_eq!(watched.step(at(0), Finding::NoBridge), None);
+        assert_eq!(watched.step(at(9), Finding::NoBridge), None);
+        assert_eq!(watched.step(at(12), Finding::Serving), None);
+        assert_eq!(watched.step(at(15), Finding::NoBridge), None);
+        assert_eq!(watched.step(at(25), Finding::NoBridge), Some(Turn::Failed));
+        watched.outage = Some(Outage::default());
+        for finding in [Finding::NoBridge, Finding::Undecided, Finding::Failing] {
+            assert_eq!(watched.step(at(60), finding), None);
+        }
+        assert_eq!(watched.step(at(63), Finding::Serving), Some(Turn::Recovered));
+        assert_eq!(watched.step(at(63), Finding::Removed), Some(Turn::Removed));
+    }
+}
