@@ -125,7 +125,7 @@ impl Judge {
         for name in names {
             let statuses = reported.remove(&name).unwrap_or_default();
             let server = view.servers.get(&name).map(|server| &**server);
-            let condition = aesp_servers::condition(&name, server, &statuses);
+            let condition = aesp_servers::condition(tenant, &name, server, &statuses);
             let is_silent = statuses.is_empty() && offered.contains(&name);
             let state = if is_silent { ServerState::Serving } else { condition.state };
             let finding = self.finding(view, &name, state).await?;

@@ -333,7 +333,7 @@ async fn the_state_is_the_best_that_a_bridge_reports_of_the_current_revision() {
         (vec![status(Failing, now)], Failing, "it exits"),
         (vec![status(Failing, now), status(Serving, now)], Serving, "b1: it exits"),
     ] {
-        let found = condition(aesp_proto::TenantId::PLATFORM, "git", Some(&server), &statuses);
+        let found = condition(TenantId::PLATFORM, "git", Some(&server), &statuses);
         assert_eq!(found.state, state);
         assert!(found.cause.contains(cause) && found.cause.is_empty() == cause.is_empty(), "{found:?}");
     }
