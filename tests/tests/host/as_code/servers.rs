@@ -59,6 +59,13 @@ async fn servers_are_applied_before_their_contracts_and_their_secrets_stay_in_th
     fs::remove_file(written.join("contracts/pay.json")).unwrap();
     assert_eq!(changes(&run(&prune).await)[..2], ["remove server shop", "remove server local"]);
     assert_eq!(run("server list").await["servers"], json!([]));
+    // The pruning has also retired the tenant's other contracts, which belong to no server.
+    for entry in fs::read_dir(exported.join("contracts")).unwrap() {
+        let entry = entry.unwrap();
+        if !entry.file_name().to_string_lossy().starts_with("pay") {
+            fs::remove_file(entry.path()).unwrap();
+        }
+    }
     let refused = fails(command(&format!("apply -d {}", exported.display()))).await;
     assert!(refused.contains("aesp server upgrade shop -t "), "{refused}");
 }
