@@ -131,7 +131,9 @@ async fn content_of(path: PathBuf) -> String {
 async fn the_time_server_answers_and_fails_through_the_host() {
     let Some(time) = peers::server("mcp-server-time") else { return };
     let mut bridge = Running::start(options(&[time.to_str().unwrap()])).await;
-    assert_eq!(bridge.offered, ["convert_time", "get_current_time"]);
+    // The server declares resources, so its results may link to some.
+    assert_eq!(bridge.offered[..2], ["convert_time", "get_current_time"]);
+    assert!(matches!(&bridge.offered[2..], [links] if links.starts_with("linked_resources_")));
     let now = bridge.call(1, "get_current_time", json!({"timezone": "Europe/Paris"})).await.unwrap();
     assert!(text(&now).contains("Europe/Paris"), "{now}");
     let failed = bridge.call(2, "get_current_time", json!({"timezone": "Nowhere/Never"})).await.unwrap_err();
@@ -152,7 +154,7 @@ async fn the_git_server_reads_a_repository_under_a_prefix() {
     options.selection =
         Selection { prefix: "vcs_".to_owned(), include: vec!["git_log".to_owned(), "git_status".to_owned()] };
     let mut bridge = Running::start(options).await;
-    assert_eq!(bridge.offered, ["vcs_git_log", "vcs_git_status"]);
+    assert_eq!(bridge.offered, ["vcs_git_log", "vcs_git_status", "vcs_linked_resources"]);
     let log = bridge.call(1, "vcs_git_log", json!({"repo_path": repository, "max_count": 5})).await.unwrap();
     assert!(text(&log).contains("the first commit"), "{log}");
     bridge.drain().await;
@@ -367,7 +369,7 @@ async fn tools_that_are_gone_after_a_restart_are_withdrawn() {
     let mut options = options(&["sh", &line]);
     options.selection.prefix = "x_".to_owned();
     let mut bridge = Running::start(options).await;
-    assert_eq!(bridge.offered, ["x_convert_time", "x_get_current_time"]);
+    assert_eq!(bridge.offered, ["x_convert_time", "x_get_current_time", "x_linked_resources"]);
     kill(&content_of(pid).await);
     let Some(runtime_frame::Frame::CapabilityUpdate(update)) = bridge.host.next().await else {
         panic!("no update")

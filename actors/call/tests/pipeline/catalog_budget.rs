@@ -151,5 +151,5 @@ async fn a_listener_looks_at_changed_contracts_only_unless_permissions_changed()
     assert_eq!(changes(), Some(vec![]), "the caller may not know of it");
     offer(&pipeline, [draft("more")]).await;
     retire(&pipeline, "read").await;
-    assert_eq!(changes(), Some(vec!["more".into(), "read".into()]));
+    assert_eq!(changes(), Some(vec!["read".into(), "more".into()]), "what left, then what joined");
 }
