@@ -304,7 +304,7 @@ mod tests {
             let command = extracted(line).join(" ");
             assert!(!command.contains("canary"), "{command}");
         }
-        assert_eq!(extracted(&["https://a.example/?key=1&x=2"]), ["https://a.example/?key=${URL_KEY}&x=2"]);
+        assert_eq!(extracted(&["https://a.example/?key=k&x=2"]), ["https://a.example/?key=${URL_KEY}&x=2"]);
     }
 
     #[test]

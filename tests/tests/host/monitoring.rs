@@ -189,7 +189,10 @@ async fn a_loaded_cluster_has_data_for_every_dashboard_query_and_rule() {
     }
     let words =
         queries.iter().flat_map(|query| query.split(|c: char| !c.is_alphanumeric() && !"_:".contains(c)));
-    for metric in words.filter(|word| word.contains("aesp_")).collect::<BTreeSet<_>>() {
+    let mut metrics: BTreeSet<_> = words.filter(|word| word.contains("aesp_")).collect();
+    // It has a series for each MCP server, and this cluster has none. servers/life_cycle.rs reads it.
+    metrics.remove("aesp_servers");
+    for metric in metrics {
         prometheus.has_data(metric).await;
     }
 
