@@ -86,7 +86,7 @@ impl Redactor {
         if secret.contains("://") {
             self.add_url(secret);
         } else if let Some((_, token)) = secret.split_once(' ') {
-            self.insert(token);
+            self.insert(token.trim());
         }
     }
 
