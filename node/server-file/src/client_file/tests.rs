@@ -9,7 +9,7 @@ fn environment(name: &str) -> Option<String> {
 }
 
 fn source(path: &Path) -> Source<'_> {
-    Source { path, purpose: Purpose::Bridge, current: Path::new("/work/app/src"), environment: &environment }
+    Source { path, purpose: Purpose::Bridge, current: Path::new("/code/app/src"), environment: &environment }
 }
 
 fn read(text: &str, path: &Path) -> Servers {
@@ -118,12 +118,12 @@ async fn codex_expands_nothing_and_names_its_variables() {
         url = "https://tools.example/mcp"
         bearer_token_env_var = "UNSET"
     "#;
-    let servers = read(text, Path::new("/work/app/.codex/config.toml"));
+    let servers = read(text, Path::new("/code/app/.codex/config.toml"));
     let [local, remote] = &servers.usable[..] else { panic!("{servers:?}") };
     assert_eq!(command(local).args, ["${HOME}"]);
     assert_eq!(command(local).env["A"], "$HOME");
     assert_eq!(command(local).inherit, ["ONE", "TWO"]);
-    assert_eq!(command(local).folder.as_deref(), Some(Path::new("/work/app/tools")));
+    assert_eq!(command(local).folder.as_deref(), Some(Path::new("/code/app/tools")));
     assert_eq!(local.options.selection.include, ["a", "b"]);
     assert_eq!(local.exclude, ["b"]);
     assert_eq!(local.timeout_ms, 1_500);
@@ -191,9 +191,9 @@ fn a_sandbox_of_vs_code_is_enforced_or_refused() {
         "a": {"command": "x", "sandboxEnabled": true,
             "sandbox": {"filesystem": {"allowWrite": ["${workspaceFolder}"]}, "network": {"allowedDomains": ["*.example.com"]}}},
         "b": {"command": "x", "sandboxEnabled": true, "sandbox": {"filesystem": {"denyRead": ["/home"]}}}}}"#;
-    let servers = read(text, Path::new("/work/app/.vscode/mcp.json"));
+    let servers = read(text, Path::new("/code/app/.vscode/mcp.json"));
     let [server] = &servers.usable[..] else { panic!("{servers:?}") };
-    assert_eq!(command(server).confinement.files.as_ref().unwrap().write, [Path::new("/work/app")]);
+    assert_eq!(command(server).confinement.files.as_ref().unwrap().write, [Path::new("/code/app")]);
     assert_eq!(server.hosts.as_ref().unwrap().patterns()[0].to_string(), "*.example.com");
     assert!(servers.refused[0].reason.contains("filesystem.denyRead"));
 }
@@ -202,7 +202,7 @@ fn a_sandbox_of_vs_code_is_enforced_or_refused() {
 fn claude_code_adds_the_servers_of_the_current_project() {
     let text = r#"{"mcpServers": {"both": {"command": "user"}, "off": {"command": "user"}, "user": {"command": "user"}},
         "projects": {
-            "/work/app": {"mcpServers": {"both": {"command": "local"}}, "disabledMcpServers": ["off"]},
+            "/code/app": {"mcpServers": {"both": {"command": "local"}}, "disabledMcpServers": ["off"]},
             "/work/other": {"mcpServers": {"other": {"command": "other"}}}}}"#;
     let servers = read(text, Path::new("/home/ann/.claude.json"));
     assert_eq!(names(&servers), ["user", "both"]);
