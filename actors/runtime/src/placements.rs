@@ -90,7 +90,7 @@ pub(crate) struct Request<'a> {
 pub(crate) enum Choice {
     /// To a process that the peers know of.
     Known(Process),
-    /// To the process of a placement that the peers must be told.
+    /// To the process of a placement that must be announced to the peers.
     Announce(Placement),
     /// Nowhere yet: its process may be reconnecting.
     Wait,

@@ -62,7 +62,7 @@ impl Pinned {
         outcome
     }
 
-    /// Returns what the server has told models about itself.
+    /// Returns the server's instructions for models.
     fn instructions(&self) -> Box<RawValue> {
         let entry: Value = serde_json::from_str(&self.behind.definition).unwrap_or_default();
         to_raw_value(&json!({ "instructions": entry["description"] })).expect("JSON serialises")

@@ -145,7 +145,7 @@ impl Supervisor {
     /// Attends to a server until it has ended, or is of no use any more.
     async fn attend(&self, server: &Server) {
         loop {
-            // What a caller's own session is told may hold for this one, too.
+            // What the server answers in a caller's own session may hold for this one, too.
             let doubted = async {
                 sleep(CHECK_PAUSE).await;
                 self.way.report.doubted().await;

@@ -23,7 +23,7 @@ struct Claimant {
     is_down: bool,
 }
 
-/// What the Host must be told, the withdrawals first.
+/// The changes to send to the Host, the withdrawals first.
 #[derive(Default)]
 pub(super) struct Changes {
     pub(super) withdrawn: Vec<String>,
@@ -147,14 +147,14 @@ mod tests {
     }
 
     #[test]
-    fn the_host_is_told_exactly_what_the_first_claimants_have() {
+    fn the_host_gets_exactly_what_the_first_claimants_have() {
         const NAMES: [&str; 4] = ["a", "b", "c", "d"];
         for seed in 0..100 {
             let entropy = Entropy::from_seed(seed);
             let mut claims = Claims::default();
             let mut wanted = BTreeMap::new();
             let mut down = BTreeSet::new();
-            let mut told = BTreeMap::new();
+            let mut at_host = BTreeMap::new();
             for _ in 0..100 {
                 let server = entropy.below(4);
                 let changes = if entropy.below(4) == 0 {
@@ -166,14 +166,14 @@ mod tests {
                     wanted.insert(server, tools(&names, entropy.below(2)));
                     claims.claim(server, wanted[&server].clone())
                 };
-                told.retain(|name, _| !changes.withdrawn.contains(name));
-                told.extend(changes.offered);
+                at_host.retain(|name, _| !changes.withdrawn.contains(name));
+                at_host.extend(changes.offered);
                 for name in NAMES {
                     let first = wanted.iter().find(|(_, tools)| tools.contains_key(name));
                     let serving = first.filter(|(server, _)| !down.contains(*server));
                     let due = serving
                         .map(|(server, tools)| Offer { server: *server, behind: tools[name].clone().into() });
-                    assert_eq!(told.get(name), due.as_ref(), "seed {seed}");
+                    assert_eq!(at_host.get(name), due.as_ref(), "seed {seed}");
                 }
             }
         }
