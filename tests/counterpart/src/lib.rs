@@ -9,6 +9,7 @@ pub mod ldap;
 pub mod oidc;
 pub mod pebble;
 mod ports;
+pub mod postgres;
 mod process;
 pub mod saml;
 mod seaweed;
@@ -16,6 +17,7 @@ mod wait;
 
 pub use installed::{program, skip};
 pub use ports::{reserve_address, reserve_port};
+pub use postgres::Postgres;
 pub use process::Process;
 pub use seaweed::Seaweed;
 pub use wait::{DEADLINE, soon, until};

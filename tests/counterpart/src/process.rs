@@ -10,7 +10,10 @@ use std::{
 };
 
 use anyhow::{Context, anyhow};
-use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, waitid};
+use rustix::{
+    io::retry_on_intr,
+    process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, waitid},
+};
 use tokio::{
     net::TcpStream,
     process::{Child, Command},
@@ -204,8 +207,23 @@ impl Process {
     /// # Errors
     /// When it does not end within the deadline.
     pub async fn kill(&mut self) -> anyhow::Result<ExitStatus> {
-        self.signal(Signal::KILL);
+        self.end_with(Signal::KILL).await
+    }
+
+    /// Sends its group a signal that ends it, and waits until it has.
+    pub(crate) async fn end_with(&mut self, signal: Signal) -> anyhow::Result<ExitStatus> {
+        self.signal(signal);
         Ok(soon("the process is gone", self.child.wait()).await??)
+    }
+
+    /// Sends its group SIGQUIT, and blocks until it has ended.
+    pub(crate) fn quit(&mut self) {
+        if !self.has_ended() {
+            self.signal(Signal::QUIT);
+            let wait = || waitid(WaitId::Pid(self.pid), WaitIdOptions::EXITED | WaitIdOptions::NOWAIT);
+            // An error means that it was reaped already.
+            let _ended = retry_on_intr(wait);
+        }
     }
 }
 
