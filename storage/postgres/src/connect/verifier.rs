@@ -1,0 +1,149 @@
+//! Verifies a server's certificate as libpq's `sslmode` does.
+//!
+//! PostgreSQL's manual ("Creating Certificates") yields certificates that rustls alone refuses: self-signed ones that are also
+//! authorities, ones of X.509 version 1, and ones that name their host only in the common name. They are accepted if they are in
+//! `sslrootcert`, or were issued directly by a certificate there.
+
+use rustls::{
+    CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
+    client::{
+        danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
+        verify_server_cert_signed_by_trust_anchor, verify_server_name,
+    },
+    crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature_with_raw_key},
+    pki_types::{CertificateDer, ServerName, SubjectPublicKeyInfoDer, UnixTime},
+    server::ParsedCertificate,
+};
+use x509_parser::{certificate::X509Certificate, parse_x509_certificate, x509::X509Version};
+
+#[derive(Debug)]
+pub(super) struct Verifier {
+    /// Without them, any certificate is accepted whose key the server has.
+    pub(super) authorities: Option<Authorities>,
+    pub(super) algorithms: WebPkiSupportedAlgorithms,
+}
+
+/// The certificates in `sslrootcert`.
+#[derive(Debug)]
+pub(super) struct Authorities {
+    certificates: Vec<CertificateDer<'static>>,
+    roots: RootCertStore,
+    checks_name: bool,
+}
+
+impl Authorities {
+    pub(super) fn new(certificates: Vec<CertificateDer<'static>>, checks_name: bool) -> Self {
+        let mut roots = RootCertStore::empty();
+        roots.add_parsable_certificates(certificates.iter().cloned());
+        Self { certificates, roots, checks_name }
+    }
+
+    fn contain(&self, certificate: &CertificateDer<'_>) -> bool {
+        self.certificates.iter().any(|one| one[..] == certificate[..])
+    }
+
+    /// An authority with name constraints doesn't count, since only rustls would enforce them.
+    fn issued_directly(&self, leaf: &X509Certificate<'_>) -> bool {
+        self.certificates.iter().filter_map(|one| parse(one).ok()).any(|authority| {
+            authority.subject().as_raw() == leaf.issuer().as_raw()
+                && matches!(authority.name_constraints(), Ok(None))
+                && leaf.verify_signature(Some(authority.public_key())).is_ok()
+        })
+    }
+
+    fn check_name(&self, certificate: &CertificateDer<'_>, name: &ServerName<'_>) -> Result<(), Error> {
+        let leaf = parse(certificate)?;
+        if !matches!(leaf.subject_alternative_name(), Ok(None)) {
+            return verify_server_name(&ParsedCertificate::try_from(certificate)?, name);
+        }
+        let common_name = leaf.subject().iter_common_name().next().and_then(|name| name.as_str().ok());
+        let is_named = common_name.is_some_and(|pattern| names(pattern, name));
+        if is_named && (self.contain(certificate) || self.issued_directly(&leaf)) {
+            return Ok(());
+        }
+        Err(CertificateError::NotValidForName.into())
+    }
+}
+
+impl ServerCertVerifier for Verifier {
+    fn verify_server_cert(
+        &self,
+        end_entity: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        server_name: &ServerName<'_>,
+        _ocsp_response: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        let Some(authorities) = &self.authorities else { return Ok(ServerCertVerified::assertion()) };
+        let leaf = parse(end_entity)?;
+        let is_version_1 = leaf.version() == X509Version::V1;
+        if authorities.contain(end_entity) || (is_version_1 && authorities.issued_directly(&leaf)) {
+            check_validity(&leaf, now)?;
+        } else {
+            let parsed = ParsedCertificate::try_from(end_entity)?;
+            let roots = &authorities.roots;
+            verify_server_cert_signed_by_trust_anchor(
+                &parsed,
+                roots,
+                intermediates,
+                now,
+                self.algorithms.all,
+            )?;
+        }
+        if authorities.checks_name {
+            authorities.check_name(end_entity, server_name)?;
+        }
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        verify_tls12_signature(message, certificate, signed, &self.algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        let leaf = parse(certificate)?;
+        let key = SubjectPublicKeyInfoDer::from(leaf.public_key().raw);
+        verify_tls13_signature_with_raw_key(message, &key, signed, &self.algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.algorithms.supported_schemes()
+    }
+}
+
+fn parse(der: &[u8]) -> Result<X509Certificate<'_>, Error> {
+    let (_, certificate) = parse_x509_certificate(der).map_err(|_| CertificateError::BadEncoding)?;
+    Ok(certificate)
+}
+
+fn check_validity(leaf: &X509Certificate<'_>, now: UnixTime) -> Result<(), CertificateError> {
+    let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
+    if now < leaf.validity().not_before.timestamp() {
+        return Err(CertificateError::NotValidYet);
+    }
+    if now > leaf.validity().not_after.timestamp() {
+        return Err(CertificateError::Expired);
+    }
+    Ok(())
+}
+
+/// Returns whether a common name stands for the host. A leading `*` matches one label of a DNS name.
+fn names(pattern: &str, host: &ServerName<'_>) -> bool {
+    let text = host.to_str();
+    match (pattern.strip_prefix("*."), host) {
+        (Some(domain), ServerName::DnsName(_)) => {
+            text.split_once('.').is_some_and(|(_, rest)| rest.eq_ignore_ascii_case(domain))
+        }
+        _ => pattern.eq_ignore_ascii_case(&text),
+    }
+}

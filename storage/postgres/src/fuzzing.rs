@@ -1,0 +1,19 @@
+//! What the fuzz target `postgres_url` and the property tests assert of any text.
+
+use crate::PostgresUrl;
+
+/// Reads a URL.
+///
+/// # Panics
+/// If what is written of it has a password, or reads as other settings.
+pub fn url(text: &str) {
+    let Ok(url) = text.parse::<PostgresUrl>() else { return };
+    let written = url.to_string();
+    let again: PostgresUrl = written.parse().expect("what was written can be read");
+    assert!(again.password().is_none(), "{written} has a password");
+    assert!(written.bytes().all(|byte| byte.is_ascii_graphic()), "{written:?} is not encoded");
+    assert_eq!(again.hosts, url.hosts);
+    assert_eq!(again.tls, url.tls);
+    assert_eq!(again.driver, url.driver);
+    assert_eq!(again.to_string(), written);
+}
