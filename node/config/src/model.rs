@@ -6,11 +6,13 @@ use std::{
 
 use aesp_cluster::Locality;
 use aesp_pki::WhenUnknown;
+use aesp_postgres::PostgresUrl;
 use aesp_storage::LmdbOptions;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Approvals, Audit, Backup, Bridge, Cluster, DecisionPoint, Fdb, Keys, Mcp, Privacy, Telemetry, Threat,
+    Approvals, Audit, Backup, Bridge, Cluster, DecisionPoint, Fdb, Keys, Mcp, Postgres, Privacy, Telemetry,
+    Threat,
 };
 use crate::NamedBy;
 
@@ -119,7 +121,7 @@ impl Default for Node {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Store {
-    /// `lmdb:PATH`, `fdb:CLUSTER_FILE` or `memory`.
+    /// `lmdb:PATH`, `postgres://…`, `fdb:CLUSTER_FILE` or `memory`. Once validated, it has no password.
     pub path: String,
     /// The size of the memory map, which is the largest that the store can grow to. Fixed when it is created; lmdb only.
     pub map_size_gib: u32,
@@ -128,11 +130,20 @@ pub struct Store {
     pub pack_audit: bool,
     /// How FoundationDB is reached; fdb only.
     pub fdb: Fdb,
+    /// The schema and the password; PostgreSQL only.
+    #[serde(skip_serializing_if = "Postgres::is_default")]
+    pub postgres: Postgres,
 }
 
 impl Default for Store {
     fn default() -> Self {
-        Self { path: "lmdb:aesp-data/store".into(), map_size_gib: 64, pack_audit: false, fdb: Fdb::default() }
+        Self {
+            path: "lmdb:aesp-data/store".into(),
+            map_size_gib: 64,
+            pack_audit: false,
+            fdb: Fdb::default(),
+            postgres: Postgres::default(),
+        }
     }
 }
 
@@ -141,6 +152,8 @@ impl Default for Store {
 pub enum Engine {
     /// Files of this folder.
     Lmdb(PathBuf),
+    /// The database that [`Config::postgres_options`] describes.
+    Postgres,
     /// The FoundationDB cluster of this cluster file.
     Fdb(PathBuf),
     /// Gone when the process ends. For trials.
@@ -158,6 +171,7 @@ impl Store {
     #[must_use]
     pub fn engine(&self) -> Option<Engine> {
         match self.path.split_once(':') {
+            _ if PostgresUrl::has_scheme(&self.path) => Some(Engine::Postgres),
             None if self.path == "memory" => Some(Engine::Memory),
             Some(("lmdb", path)) if !path.is_empty() => Some(Engine::Lmdb(Path::new(path).into())),
             Some(("fdb", path)) if !path.is_empty() => Some(Engine::Fdb(Path::new(path).into())),

@@ -260,10 +260,7 @@ fn what_no_cluster_can_be_made_of_is_refused() {
     refused("[cluster]\nadvertise = \"a:0\"\n", "`cluster.advertise` is \"a:0\"");
     refused("[cluster]\n[listen]\npeers = \"0.0.0.0:9444\"\n", "because listen.peers names no host");
     refused("[cluster]\ncertificate = \"a\"\n", "given together with cluster.key");
-    refused(
-        "[cluster]\n[store]\npath = \"memory\"\n",
-        "`lmdb:PATH` or `fdb:CLUSTER_FILE` where there is a [cluster]",
-    );
+    refused("[cluster]\n[store]\npath = \"memory\"\n", "`fdb:CLUSTER_FILE` where there is a [cluster]");
 }
 
 #[test]
@@ -280,6 +277,65 @@ fn foundationdb_is_named_by_its_cluster_file() {
     assert_eq!((options.prefix.as_str(), options.datacenter.as_deref()), ("aesp", Some("dc1")));
     assert_eq!(options.library.unwrap(), Path::new("libfdb_c.so"), "for the system to find");
     assert_eq!(options.tls.unwrap().key, folder.path().join("a.key"));
+}
+
+#[test]
+fn the_password_in_a_url_is_used_and_never_shown() {
+    for url in ["postgresql://aesp:hunter2@db/aesp", "postgres://aesp@db/aesp?password=hunter2"] {
+        let config = load_text("[cluster]\n", &[("AESP_STORE__PATH", url)]).unwrap();
+        assert_eq!(config.store.engine(), Some(Engine::Postgres));
+        assert_eq!(config.store.path, "postgres://aesp@db:5432/aesp");
+        let options = config.postgres_options().unwrap();
+        assert_eq!(options.url.password().unwrap().expose(), "hunter2");
+        let shared = toml::to_string(&config.store.postgres.shared().unwrap()).unwrap();
+        let shown = format!("{config:?} {options:?} {} {shared}", toml::to_string(&config).unwrap());
+        assert!(!shown.contains("hunter2"), "{shown}");
+    }
+    for path in [
+        "postgres://aesp:hunter2@db/aesp?sslmode=on",
+        "postgres://hunter2:1/x@db/aesp",
+        "jdbc:postgresql://db/aesp?password=hunter2",
+        "postgress://aesp:hunter2@db/aesp",
+        "aesp:hunter2@db/aesp",
+        "host=db password=hunter2",
+    ] {
+        let error = load_text("", &[("AESP_STORE__PATH", path)]).unwrap_err();
+        assert!(error.starts_with("environment variable AESP_STORE__PATH: `store.path` is "), "{error}");
+        assert!(!error.contains("hunter2"), "{error}");
+    }
+}
+
+#[test]
+fn the_files_of_postgresql_lie_beside_the_configuration() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("aesp.toml");
+    let text = "[store]\npath = 'postgres://aesp@db/aesp?sslmode=verify-full&sslrootcert=ca.pem'\n\
+                [store.postgres]\nschema = 'host_2'\npassword = 'file:password'\n";
+    std::fs::write(&file, text).unwrap();
+    let config = load(&Sources { file: Some(file), ..Default::default() }).unwrap();
+    let options = config.postgres_options().unwrap();
+    assert_eq!(options.url.files(), [folder.path().join("ca.pem")]);
+    assert_eq!(options.schema, "host_2");
+    let password = aesp_keys::SecretRef::File(folder.path().join("password"));
+    assert_eq!(config.store.postgres.password, Some(password));
+}
+
+#[test]
+fn a_shared_schema_and_a_second_or_literal_password_are_refused() {
+    let text = "[store]\npath = 'postgres://aesp:hunter2@db/aesp'\n";
+    for schema in ["public", "pg_temp", "Aesp", "a;b", ""] {
+        let error = load_text(text, &[("AESP_STORE__POSTGRES__SCHEMA", schema)]).unwrap_err();
+        assert!(error.contains("`store.postgres.schema`") && error.contains("of the store's own"), "{error}");
+    }
+    let error = load_text(text, &[("AESP_STORE__POSTGRES__PASSWORD", "env:PASSWORD")]).unwrap_err();
+    assert!(error.contains("left out where the URL"), "{error}");
+    let error = load_text(text, &[("AESP_STORE__POSTGRES__PASSWORD", "hunter2")]).unwrap_err();
+    assert!(error.contains("a reference to a secret") && !error.contains("hunter2"), "{error}");
+}
+
+#[test]
+fn a_configuration_without_postgresql_is_written_as_older_releases_read_it() {
+    assert!(!toml::to_string(&Config::default()).unwrap().contains("postgres"));
 }
 
 #[test]

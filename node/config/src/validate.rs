@@ -4,7 +4,7 @@ use aesp_cluster::peer::spoken_protocols;
 use tracing_subscriber::EnvFilter;
 
 use super::{
-    Backup, Cluster, Config, Engine, Error, Fdb,
+    Backup, Cluster, Config, Engine, Error, Fdb, Store,
     backup_fdb::check_target,
     load::Loaded,
     origin::{Origin, beside},
@@ -45,15 +45,7 @@ pub(super) fn validate(mut config: Config, loaded: &Loaded) -> Result<Config, Er
         );
     }
 
-    config.store.path = match config.store.engine() {
-        Some(Engine::Memory) => config.store.path,
-        Some(Engine::Lmdb(path)) => format!("lmdb:{}", check.beside("store.path", path).display()),
-        Some(Engine::Fdb(path)) => format!("fdb:{}", check.beside("store.path", path).display()),
-        None => {
-            let expected = "`lmdb:PATH`, `fdb:CLUSTER_FILE` or `memory`";
-            return check.invalid("store.path", &config.store.path, expected);
-        }
-    };
+    config.store = check.store(config.store)?;
     config.store.fdb = check.fdb(config.store.fdb)?;
     config.store.fdb.datacenter = config.store.fdb.datacenter.or_else(|| config.node.datacenter.clone());
     config.node.data_dir = check.beside("node.data_dir", config.node.data_dir);
@@ -97,13 +89,14 @@ impl Check<'_> {
         found: impl Display,
         expected: impl Into<String>,
     ) -> Result<T, Error> {
+        let found = format!("\"{}\"", without_secrets(key, found.to_string()));
+        Err(self.refusal(key, &found, expected.into()))
+    }
+
+    /// As [`invalid`](Self::invalid), with a description in place of the value.
+    pub(super) fn refusal(&self, key: &str, found: &str, expected: String) -> Error {
         let origin = self.loaded.origin(&split(key));
-        Err(Error::Invalid {
-            origin,
-            key: key.into(),
-            found: format!("\"{}\"", without_secrets(key, found.to_string())),
-            expected: expected.into(),
-        })
+        Error::Invalid { origin, key: key.into(), found: found.into(), expected }
     }
 
     pub(super) fn range(&self, key: &str, value: u32, allowed: RangeInclusive<u32>) -> Result<(), Error> {
@@ -115,6 +108,28 @@ impl Check<'_> {
 
     fn filled(&self, key: &str, value: &str) -> Result<(), Error> {
         if value.trim().is_empty() { self.invalid(key, value, "not empty") } else { Ok(()) }
+    }
+
+    fn store(&self, mut store: Store) -> Result<Store, Error> {
+        store.path = match store.engine() {
+            Some(Engine::Memory) => store.path,
+            Some(Engine::Lmdb(path)) => format!("lmdb:{}", self.beside("store.path", path).display()),
+            Some(Engine::Fdb(path)) => format!("fdb:{}", self.beside("store.path", path).display()),
+            Some(Engine::Postgres) => return self.postgres(store),
+            None => {
+                let expected = "`lmdb:PATH`, `postgres://USER@HOST/DATABASE`, `fdb:CLUSTER_FILE` or `memory`";
+                // A connection string of another form may have a password.
+                if store.path.contains(['=', '@']) || store.path.contains("://") {
+                    return Err(self.refusal(
+                        "store.path",
+                        "a connection string of another form",
+                        expected.into(),
+                    ));
+                }
+                return self.invalid("store.path", &store.path, expected);
+            }
+        };
+        Ok(store)
     }
 
     fn cluster(&self, config: &Config, mut cluster: Cluster) -> Result<Cluster, Error> {
@@ -129,7 +144,7 @@ impl Check<'_> {
             return self.invalid(
                 "store.path",
                 &config.store.path,
-                "`lmdb:PATH` or `fdb:CLUSTER_FILE` where there is a [cluster]",
+                "`lmdb:PATH`, `postgres://…` or `fdb:CLUSTER_FILE` where there is a [cluster]",
             );
         }
         for seed in &cluster.seeds {
