@@ -10,7 +10,7 @@ use std::{
 
 use aesp_proto::Entropy;
 use aesp_sdk::Endpoint;
-use aesp_tests::{Certificate, aesp_binary};
+use aesp_tests::{Certificate, StoreKind, aesp_binary};
 use anyhow::{Context, bail, ensure};
 use clap::{Args, Parser, Subcommand};
 use tokio::signal::{
@@ -83,7 +83,7 @@ enum Command {
 struct Run {
     /// Scenarios to run. Defaults to all that support the number of nodes.
     scenarios: Vec<String>,
-    /// Run only the short set that every change must pass.
+    /// Run only the short set that every change must pass. Its three nodes share PostgreSQL, unless AESP_TEST_STORE asks for another store.
     #[arg(long, conflicts_with = "scenarios")]
     short: bool,
     /// Number of nodes: 1, 3 (sharing a store), or `1,3` for both.
@@ -203,11 +203,12 @@ fn show(text: &str) {
 }
 
 fn list(nodes: usize) -> anyhow::Result<ExitCode> {
+    let asked = StoreKind::asked()?;
     for scenario in &ALL {
         let needs = if scenario.nodes == Nodes::Three { "3 nodes" } else { "1 or 3" };
         let short = if scenario.short { "short" } else { "" };
         show(&format!("{:<20} {needs:<8} {short:<6} {}\n", scenario.name, scenario.about));
-        if let Some(why) = scenario.unmet(nodes) {
+        if let Some(why) = scenario.unmet(nodes, asked.unwrap_or(scenario.store(nodes, false))) {
             show(&format!("{:<36} (not here: {why})\n", ""));
         }
     }
@@ -219,9 +220,7 @@ fn chosen(run: &Run) -> anyhow::Result<Vec<(&'static Scenario, usize)>> {
     let mut chosen = Vec::new();
     for &nodes in &run.nodes {
         if run.scenarios.is_empty() {
-            let fits = |scenario: &&Scenario| {
-                (nodes == 3 || scenario.nodes == Nodes::Any) && (!run.short || scenario.short)
-            };
+            let fits = |scenario: &&Scenario| scenario.is_chosen(nodes, run.short);
             chosen.extend(ALL.iter().filter(fits).map(|scenario| (scenario, nodes)));
         }
         for name in &run.scenarios {
@@ -246,10 +245,12 @@ async fn play(run: Run) -> anyhow::Result<ExitCode> {
         }
         (None, None) => Duration::from_secs(15),
     };
+    let asked = StoreKind::asked()?;
     let mut rows = Vec::new();
     for (n, (scenario, nodes)) in chosen.iter().enumerate() {
+        let store = asked.unwrap_or(scenario.store(*nodes, run.short));
         say(&format!(
-            "{} of {}: {} on {nodes} node(s), {} s, seed {seed}",
+            "{} of {}: {} on {nodes} node(s) and {store}, {} s, seed {seed}",
             n + 1,
             chosen.len(),
             scenario.name,
@@ -259,6 +260,7 @@ async fn play(run: Run) -> anyhow::Result<ExitCode> {
             binary: aesp_binary()?,
             release: None,
             nodes: *nodes,
+            store,
             seed,
             length,
             storm: run.runtimes,
@@ -281,13 +283,14 @@ async fn play_one(
 ) -> anyhow::Result<ExitCode> {
     let binary = single.binary.map_or_else(aesp_binary, Ok)?;
     let seed = single.seed.unwrap_or_else(fresh_seed);
+    let store = StoreKind::asked()?.unwrap_or(StoreKind::Lmdb);
     say(&format!(
-        "{} of {} on 3 nodes, {} s, seed {seed}",
+        "{} of {} on 3 nodes and {store}, {} s, seed {seed}",
         scenario.name,
         binary.display(),
         length.as_secs()
     ));
-    let plan = Plan { binary, release, nodes: 3, seed, length, storm: 0, keep: single.keep };
+    let plan = Plan { binary, release, nodes: 3, store, seed, length, storm: 0, keep: single.keep };
     let rows = [Box::pin(run::scenario(scenario, &plan)).await];
     print_summary(&rows[0]);
     report::write(&single.out, &rows)?;

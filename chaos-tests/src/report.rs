@@ -17,6 +17,9 @@ use crate::{check::Violation, scenario::Fault};
 pub(crate) struct Row {
     pub(crate) scenario: String,
     pub(crate) nodes: usize,
+    /// The kind of store; empty for a cluster that others started.
+    #[serde(default)]
+    pub(crate) store: String,
     pub(crate) seed: u64,
     pub(crate) seconds: u64,
     /// Calls of the sessions that count: each one id, however often it was asked for.
@@ -112,16 +115,17 @@ pub(crate) fn write(folder: &Path, rows: &[Row]) -> anyhow::Result<()> {
 pub(crate) fn markdown(rows: &[Row]) -> String {
     let mut out = String::from(
         "# Chaos\n\n\
-         | scenario | nodes | seed | s | calls | succeeded | longest pause | median | faults | invariants |\n\
-         |---|--:|--:|--:|--:|--:|--:|--:|--:|---|\n",
+         | scenario | nodes | store | seed | s | calls | succeeded | longest pause | median | faults | invariants |\n\
+         |---|--:|---|--:|--:|--:|--:|--:|--:|--:|---|\n",
     );
     for row in rows {
         line(
             &mut out,
             format_args!(
-                "| {} | {} | {} | {} | {} | {:.2} % | {} ms | {} ms | {} | {} |",
+                "| {} | {} | {} | {} | {} | {} | {:.2} % | {} ms | {} ms | {} | {} |",
                 row.scenario,
                 row.nodes,
+                row.store,
                 row.seed,
                 row.seconds,
                 row.calls,

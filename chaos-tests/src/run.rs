@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
 use aesp_proto::Entropy;
-use aesp_tests::Certificate;
+use aesp_tests::{Certificate, StoreKind};
 use anyhow::Context;
 use tokio::time::{Instant, sleep};
 
@@ -15,7 +15,7 @@ use crate::{
     pauses::Service,
     progress::{Progress, say},
     report::Row,
-    scenario::{Field, Kind, Scenario, play},
+    scenario::{Field, Kind, Scenario, lost_commits, play},
     topology::{self, Shape, Topology},
     workload::{Ground, Load, Spending, Workload},
 };
@@ -32,6 +32,7 @@ pub(crate) struct Plan {
     /// That of the release to start from, if another.
     pub(crate) release: Option<PathBuf>,
     pub(crate) nodes: usize,
+    pub(crate) store: StoreKind,
     pub(crate) seed: u64,
     pub(crate) length: Duration,
     /// How many Runtimes reconnect at once in the scenario that has them do so.
@@ -45,11 +46,12 @@ pub(crate) async fn scenario(scenario: &Scenario, plan: &Plan) -> Row {
     let mut row = Row {
         scenario: scenario.name.into(),
         nodes: plan.nodes,
+        store: plan.store.to_string(),
         seed: plan.seed,
         seconds: plan.length.as_secs(),
         ..Row::default()
     };
-    if let Some(why) = scenario.unmet(plan.nodes) {
+    if let Some(why) = scenario.unmet(plan.nodes, plan.store) {
         row.skipped = Some(why);
         return row;
     }
@@ -60,7 +62,7 @@ pub(crate) async fn scenario(scenario: &Scenario, plan: &Plan) -> Row {
 }
 
 async fn on_a_fresh_topology(scenario: &Scenario, plan: &Plan, row: &mut Row) -> anyhow::Result<()> {
-    let shape = Shape { release: plan.release.clone(), ..scenario.shape(plan.nodes, plan.storm) };
+    let shape = Shape { release: plan.release.clone(), ..scenario.shape(plan.nodes, plan.store, plan.storm) };
     let mut topology =
         Box::pin(Topology::start(shape, plan.binary.clone())).await.context("the cluster does not start")?;
     let played = Box::pin(on(&mut topology, scenario, plan, row)).await;
@@ -81,7 +83,6 @@ async fn on(topology: &mut Topology, scenario: &Scenario, plan: &Plan, row: &mut
     let workload = Workload::start(&access, &ground, &scenario.load(plan.nodes), plan.seed).await?;
     all_answered(workload.recorder(), 0).await.context("before the first fault")?;
 
-    let progress = Progress::start(scenario.name, plan.length, workload.recorder().clone());
     let mut field = Field {
         topology,
         ground: &ground,
@@ -95,27 +96,49 @@ async fn on(topology: &mut Topology, scenario: &Scenario, plan: &Plan, row: &mut
         tally: None,
         minutes: Vec::new(),
     };
-    let played = Box::pin(play(scenario.kind, &mut field)).await;
-    drop(progress);
+    let played = Box::pin(play_and_heal(scenario, &mut field, workload)).await;
     row.faults = field.faults;
     row.measures = field.measures;
     row.minutes = field.minutes;
     let seen = field.violations;
     let tally = field.tally;
-    played.context("the scenario could not be played")?;
-    let healed = topology.heal().await;
-    let recovered = recover(&workload, healed).await;
+    let stopped = played.context("the scenario could not be played")?;
 
-    let finished =
-        finish(&access, &ground, workload, spending, &Traces::in_folder(topology.folder(), plan.seed), row)
-            .await;
+    let traces = Traces::in_folder(topology.folder(), plan.seed);
+    let finished = finish(&access, &ground, stopped, spending, &traces, row).await;
     if let Some(tally) = tally {
         row.calls = tally.calls;
         row.availability = tally.availability();
         row.ends = tally.ends;
     }
-    row.violations.extend(seen.into_iter().chain(recovered));
+    row.violations.extend(seen);
     finished
+}
+
+/// A workload that has ended.
+struct Stopped {
+    recorder: Recorder,
+    /// When it was told to.
+    end_ms: u64,
+}
+
+async fn stop(workload: Workload) -> Stopped {
+    let end_ms = workload.recorder().now_ms();
+    Stopped { recorder: workload.stop().await, end_ms }
+}
+
+/// Injects the faults, undoes them, and ends the workload once it is served again.
+async fn play_and_heal(scenario: &Scenario, field: &mut Field<'_>, workload: Workload) -> anyhow::Result<Stopped> {
+    let progress = Progress::start(scenario.name, field.length, workload.recorder().clone());
+    Box::pin(play(scenario.kind, field)).await?;
+    drop(progress);
+    let healed = field.topology.heal().await;
+    field.violations.extend(recover(&workload, healed).await);
+    let stopped = stop(workload).await;
+    if scenario.kind == Kind::PromoteAsynchronous {
+        Box::pin(lost_commits::play(field)).await?;
+    }
+    Ok(stopped)
 }
 
 /// Waits until every session is served again; returns those that are not.
@@ -146,17 +169,16 @@ async fn all_answered(recorder: &Recorder, since_ms: u64) -> anyhow::Result<()> 
     }
 }
 
-/// Ends the workload, gathers the evidence and checks it.
+/// Gathers the evidence and checks it.
 async fn finish(
     access: &Access,
     ground: &Ground,
-    workload: Workload,
+    stopped: Stopped,
     spending: Option<Spending<'_>>,
     traces: &Traces,
     row: &mut Row,
 ) -> anyhow::Result<()> {
-    let end_ms = workload.recorder().now_ms();
-    let recorder = workload.stop().await;
+    let Stopped { recorder, end_ms } = stopped;
     let refused = match &spending {
         Some(spending) => Box::pin(spending.drain(&recorder)).await.context("the budget can't be used up")?,
         None => Vec::new(),
@@ -242,7 +264,8 @@ async fn attach(
     sleep(length).await;
     drop(progress);
     let recovered = recover(&workload, Ok(())).await;
-    finish(access, &ground, workload, None, &Traces::in_folder(folder.path(), seed), row).await?;
+    let stopped = stop(workload).await;
+    finish(access, &ground, stopped, None, &Traces::in_folder(folder.path(), seed), row).await?;
     drop(runtime);
     row.violations.extend(recovered);
     Ok(())

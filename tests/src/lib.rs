@@ -21,6 +21,7 @@ mod runtime;
 mod scrape;
 mod site;
 mod socket;
+mod store;
 mod tenant;
 mod trio;
 mod world;
@@ -31,6 +32,7 @@ pub use aesp_counterpart::{
     bao::{self, Bao},
     ldap, oidc,
     pebble::{self, Pebble},
+    postgres::{self, Postgres},
     reserve_address, reserve_port, saml, soon, until,
 };
 pub use balancer::Balancer;
@@ -43,7 +45,8 @@ pub use mcp::McpClient;
 pub use rest::{Answer, Rest};
 pub use runtime::Worker;
 pub use scrape::scrape;
-pub use site::{SHARDS, Site, balanced, nodes, on_foundationdb, store_flags};
+pub use site::{SHARDS, Site, balanced, nodes};
+pub use store::{StoreKind, foundationdb_flags, on_foundationdb, on_lmdb, on_postgres};
 pub use tenant::{Account, Tenant};
 pub use trio::Trio;
 pub use world::{HOUR, World};

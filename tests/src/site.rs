@@ -1,12 +1,8 @@
 use std::{
     path::{Path, PathBuf},
-    sync::{
-        Arc,
-        atomic::{AtomicUsize, Ordering},
-    },
+    sync::Arc,
 };
 
-use aesp_proto::{Clock, SystemClock};
 use aesp_sdk::{
     Client, Credentials, Error, Tls,
     v1::{ClusterNode, GetClusterStatusRequest},
@@ -16,9 +12,9 @@ use tempfile::TempDir;
 use tokio::process::Command;
 
 use crate::{
-    Certificate, Host, aesp_binary,
+    Certificate, Host, Postgres, StoreKind, aesp_binary,
     command::{issued, json_of, text},
-    until,
+    foundationdb_flags, on_foundationdb, until,
 };
 
 /// How many shards a store has.
@@ -35,6 +31,7 @@ struct Inner {
     key: String,
     /// Settings of every node, as `SECTION.KEY=VALUE`.
     settings: Vec<String>,
+    database: Option<Postgres>,
 }
 
 impl Site {
@@ -44,7 +41,7 @@ impl Site {
     /// When a step fails, with what the command said.
     pub async fn alone(settings: &[String]) -> anyhow::Result<Self> {
         let flags: Vec<_> = settings.iter().flat_map(|setting| ["--set", setting]).collect();
-        Self::init(&flags, Vec::new()).await
+        Self::init(StoreKind::Lmdb, &flags, Vec::new()).await
     }
 
     /// Makes a site for the nodes of a cluster, which [`Site::node`] starts.
@@ -52,7 +49,15 @@ impl Site {
     /// # Errors
     /// When a step fails, with what the command said.
     pub async fn cluster(settings: Vec<String>) -> anyhow::Result<Self> {
-        Self::init(&["--listen-peers", "127.0.0.1:0"], settings).await
+        Self::cluster_on(StoreKind::Lmdb, settings).await
+    }
+
+    /// As [`Site::cluster`], on this kind of store unless `AESP_TEST_STORE` asks for another.
+    ///
+    /// # Errors
+    /// When a step fails, with what the command said.
+    pub async fn cluster_on(store: StoreKind, settings: Vec<String>) -> anyhow::Result<Self> {
+        Self::init(store, &["--listen-peers", "127.0.0.1:0"], settings).await
     }
 
     /// As [`Site::cluster`], with settings that `aesp init` gets, such as the store.
@@ -62,10 +67,10 @@ impl Site {
     pub async fn cluster_from(init: &[String], settings: Vec<String>) -> anyhow::Result<Self> {
         let mut flags: Vec<_> = init.iter().flat_map(|setting| ["--set", setting]).collect();
         flags.extend(["--listen-peers", "127.0.0.1:0"]);
-        Self::init(&flags, settings).await
+        Self::init(StoreKind::Lmdb, &flags, settings).await
     }
 
-    async fn init(flags: &[&str], settings: Vec<String>) -> anyhow::Result<Self> {
+    async fn init(usual: StoreKind, flags: &[&str], settings: Vec<String>) -> anyhow::Result<Self> {
         crate::cryptography::settle();
         let binary = aesp_binary()?;
         let folder = tempfile::Builder::new().prefix("aesp-host-").tempdir()?;
@@ -75,12 +80,23 @@ impl Site {
             init.args([listener, "127.0.0.1:0"]);
         }
         init.args(flags);
+        let mut database = None;
         if !flags.iter().any(|flag| flag.starts_with("store.path=")) {
-            init.args(store_flags());
+            match StoreKind::asked()?.unwrap_or(usual) {
+                StoreKind::Lmdb => {}
+                StoreKind::Postgres => {
+                    let server = Box::pin(Postgres::start()).await?;
+                    init.args(["--store", &server.url()]);
+                    database = Some(server);
+                }
+                StoreKind::FoundationDb => {
+                    init.args(foundationdb_flags());
+                }
+            }
         }
         let made = json_of(init).await?;
         let key = text(&made, "administrator_api_key")?;
-        Ok(Self(Arc::new(Inner { folder, binary, key, settings })))
+        Ok(Self(Arc::new(Inner { folder, binary, key, settings, database })))
     }
 
     /// Starts a node of the cluster under a name that no living one has.
@@ -125,6 +141,12 @@ impl Site {
     #[must_use]
     pub fn folder(&self) -> &Path {
         self.0.folder.path()
+    }
+
+    /// Returns the PostgreSQL server that it started for its store, if any.
+    #[must_use]
+    pub fn database(&self) -> Option<&Postgres> {
+        self.0.database.as_ref()
     }
 
     /// Returns the configuration that its nodes share.
@@ -216,30 +238,4 @@ pub async fn balanced(administrator: &Client, count: usize) -> anyhow::Result<Ve
         Ok(nodes)
     })
     .await
-}
-
-/// Returns whether `AESP_TEST_STORE` puts stores onto a FoundationDB cluster.
-#[must_use]
-pub fn on_foundationdb() -> bool {
-    std::env::var("AESP_TEST_STORE").is_ok_and(|store| store.starts_with("fdb:"))
-}
-
-/// Returns the flags of `aesp init` that put a store onto the FoundationDB cluster that `AESP_TEST_STORE` names, as `fdb:CLUSTER_FILE`, under
-/// a prefix of its own; none without it.
-#[must_use]
-pub fn store_flags() -> Vec<String> {
-    static SITES: AtomicUsize = AtomicUsize::new(0);
-    let Some(store) = std::env::var("AESP_TEST_STORE").ok().filter(|store| store.starts_with("fdb:")) else {
-        return Vec::new();
-    };
-    let site = SITES.fetch_add(1, Ordering::SeqCst);
-    let began = SystemClock.now().0;
-    let mut flags = vec!["--store".to_owned(), store];
-    let mut set =
-        |key: &str, value: String| flags.extend(["--set".to_owned(), format!("store.fdb.{key}={value}")]);
-    set("prefix", format!("site-{began:x}-{}-{site}", std::process::id()));
-    if let Ok(library) = std::env::var("AESP_TEST_FDB_LIBRARY") {
-        set("library", library);
-    }
-    flags
 }

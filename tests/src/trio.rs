@@ -1,7 +1,7 @@
 use aesp_sdk::{Client, Credentials, RuntimeBuilder, Session, v1::GetTenantUsageRequest};
 use anyhow::Context;
 
-use crate::{Account, Contract, HOUR, Host, Site, Tenant, Worker, balanced, echo, platform, until};
+use crate::{Account, Contract, HOUR, Host, Site, StoreKind, Tenant, Worker, balanced, echo, platform, until};
 
 /// A stall of the machine for a few seconds costs no node its lease.
 const LONG_LEASE: &str = "cluster.lease_ms=6000";
@@ -34,7 +34,16 @@ impl Trio {
     /// # Errors
     /// When a step fails.
     pub async fn with(settings: Vec<String>) -> anyhow::Result<Self> {
-        Self::for_failover([LONG_LEASE.to_owned()].into_iter().chain(settings).collect()).await
+        Self::with_store(StoreKind::Lmdb, settings).await
+    }
+
+    /// As [`Trio::with`], on this kind of store unless `AESP_TEST_STORE` asks for another.
+    ///
+    /// # Errors
+    /// When a step fails.
+    pub async fn with_store(store: StoreKind, settings: Vec<String>) -> anyhow::Result<Self> {
+        let settings = [LONG_LEASE.to_owned()].into_iter().chain(settings).collect();
+        Self::on(Site::cluster_on(store, settings).await?).await
     }
 
     /// As [`Trio::with`], under the default lease: for tests that kill or freeze a node, and wait for the others to take over.

@@ -37,9 +37,28 @@ pub(crate) enum Kind {
     ClockSkew,
     Spike,
     Budget,
+    KillDatabase,
+    PauseDatabase,
+    PartitionDatabase,
+    PromoteSynchronous,
+    PromoteAsynchronous,
     Mixture,
     Soak,
     Upgrade,
+}
+
+impl Kind {
+    /// Returns whether it breaks PostgreSQL, or the way to it.
+    pub(crate) fn breaks_database(self) -> bool {
+        matches!(
+            self,
+            Self::KillDatabase
+                | Self::PauseDatabase
+                | Self::PartitionDatabase
+                | Self::PromoteSynchronous
+                | Self::PromoteAsynchronous
+        )
+    }
 }
 
 /// A scenario as people choose it.
@@ -64,7 +83,7 @@ const fn scenario(
 }
 
 /// All of them, in the order in which they are played.
-pub(crate) const ALL: [Scenario; 28] = [
+pub(crate) const ALL: [Scenario; 33] = [
     scenario("kill-node", "kill -9 of a node under load, and its restart", Kind::KillNode, Nodes::Any, true),
     scenario(
         "kill-runtime",
@@ -218,6 +237,11 @@ pub(crate) const ALL: [Scenario; 28] = [
         Nodes::Three,
         false,
     ),
+    scenario("kill-database", "kill -9 of PostgreSQL under load, and its recovery", Kind::KillDatabase, Nodes::Any, true),
+    scenario("pause-database", "PostgreSQL is restarted in order, then stopped (SIGSTOP) and continued", Kind::PauseDatabase, Nodes::Any, false),
+    scenario("partition-database", "one node can't reach PostgreSQL, then one is stopped (SIGSTOP): the others go on", Kind::PartitionDatabase, Nodes::Three, false),
+    scenario("promote-synchronous", "kill -9 of PostgreSQL, and its synchronous standby is promoted: nothing acknowledged is lost", Kind::PromoteSynchronous, Nodes::Any, false),
+    scenario("promote-asynchronous", "a standby that lacks acknowledged commits is promoted: the nodes refuse it until it is adopted", Kind::PromoteAsynchronous, Nodes::Any, false),
     scenario("mixture", "anything at any time, several faults at once", Kind::Mixture, Nodes::Any, true),
 ];
 

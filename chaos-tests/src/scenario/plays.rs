@@ -3,11 +3,12 @@
 
 use std::time::Duration;
 
+use aesp_tests::StoreKind;
 use anyhow::Context;
 use tokio::{task::block_in_place, time::Instant};
 
 use super::{
-    Kind, LEASE, audit, budget, field::Field, inside, long_calls, overlap::Overlap, soak, spike, upgrade,
+    Kind, LEASE, audit, budget, database, field::Field, inside, long_calls, overlap::Overlap, soak, spike, upgrade,
 };
 use crate::{
     check::{Invariant, Violation},
@@ -75,6 +76,15 @@ async fn once(kind: Kind, field: &mut Field<'_>, round: usize) -> anyhow::Result
         Kind::BadLinks => worsen_links(field).await,
         Kind::Spike => Box::pin(spike::play(field)).await,
         Kind::Budget => Box::pin(budget::play(field)).await,
+        Kind::KillDatabase => Box::pin(database::kill(field)).await,
+        Kind::PauseDatabase => Box::pin(database::pause(field)).await,
+        Kind::PartitionDatabase => Box::pin(database::partition(field)).await,
+        Kind::PromoteSynchronous => Box::pin(database::promote_synchronous(field)).await,
+        Kind::PromoteAsynchronous => {
+            // Commits are lost only after the workload: see `lost_commits`.
+            field.pause(500, 1_000).await;
+            Ok(())
+        }
         Kind::Mixture => mix(field).await,
         Kind::Soak => Box::pin(soak::play(field)).await,
         Kind::Upgrade => Box::pin(upgrade::play(field)).await,
@@ -311,6 +321,9 @@ async fn mix(field: &mut Field<'_>) -> anyhow::Result<()> {
     }
     if shape.failing_syncs {
         choices.push(Kind::DiskErrors);
+    }
+    if shape.store == StoreKind::Postgres {
+        choices.push(Kind::KillDatabase);
     }
     if field.topology.nodes.len() > 2 {
         choices.push(Kind::KillTwo);

@@ -1,6 +1,7 @@
-//! Real processes: one node, or three on one lmdb environment or FoundationDB cluster, and Runtimes.
+//! Real processes: one node, or three on one store, and Runtimes.
 
 mod config;
+mod database;
 mod disk;
 mod network;
 mod node;
@@ -18,23 +19,25 @@ use aesp_sdk::{
     Endpoint,
     v1::{RegisterRuntimeRequest, RuntimeRegistration},
 };
-use aesp_tests::{Certificate, on_foundationdb, program_beside};
+use aesp_tests::{Certificate, StoreKind, program_beside};
 use anyhow::{Context, ensure};
 use futures::{StreamExt, TryStreamExt, stream};
 use tempfile::TempDir;
 use tokio::{
+    process::Command,
     task::block_in_place,
     time::{Instant, sleep},
 };
 
 use self::{disk::Disk, network::Network, preload::FakeClock};
 pub(crate) use self::{
+    database::{Database, Replication, no_postgres},
     network::{Weather, no_filters, no_namespaces},
     node::Node,
     sink::Sink,
     worker::Worker,
 };
-use crate::{access::Access, evidence::Traces, workload::Ground};
+use crate::{access::Access, evidence::Traces, progress::say, workload::Ground};
 
 const PAUSE: Duration = Duration::from_millis(50);
 /// How long Runtimes may take to be served again when nothing is broken any more.
@@ -45,6 +48,9 @@ const REGISTER_AT_ONCE: usize = 32;
 #[derive(Clone, Debug)]
 pub(crate) struct Shape {
     pub(crate) nodes: usize,
+    pub(crate) store: StoreKind,
+    /// How a standby follows PostgreSQL, if there is one.
+    pub(crate) standby: Option<Replication>,
     /// The node that each Runtime connects to first.
     pub(crate) workers: Vec<usize>,
     /// So many further Runtimes, in one process.
@@ -79,6 +85,7 @@ pub(crate) struct Topology {
     pub(crate) workers: Vec<Worker>,
     pub(crate) sinks: Vec<Sink>,
     pub(crate) clocks: Vec<FakeClock>,
+    database: Option<Database>,
     pub(crate) network: Option<Network>,
     pub(crate) disk: Option<Disk>,
     access: Access,
@@ -104,13 +111,19 @@ impl Topology {
             true => Some(block_in_place(|| Network::up(shape.nodes))?),
             false => None,
         };
-        let made = setup::initialise(first, folder.path(), &shape, network.as_ref()).await?;
+        let mut database = None;
+        if shape.store == StoreKind::Postgres {
+            let host = network.as_ref().map(Network::database_address);
+            database = Some(Box::pin(Database::start(host, shape.standby)).await?);
+        }
+        let made = setup::initialise(first, folder.path(), &shape, network.as_ref(), database.as_ref()).await?;
         let access = Access { endpoints: Vec::new(), ca: made.ca, api_key: made.api_key, binary };
         let mut topology = Self {
             nodes: made.nodes,
             workers: Vec::new(),
             sinks: made.sinks,
             clocks: made.clocks,
+            database,
             network,
             disk: made.disk,
             access,
@@ -140,6 +153,21 @@ impl Topology {
         &self.access
     }
 
+    /// Returns the nodes' PostgreSQL.
+    ///
+    /// # Errors
+    /// When they have another store.
+    pub(crate) fn database(&mut self) -> anyhow::Result<&mut Database> {
+        self.database.as_mut().context("the store is not on PostgreSQL")
+    }
+
+    /// Returns the command `aesp` with the first node's configuration and JSON output, for work on the store itself.
+    pub(crate) fn offline_command(&self) -> Command {
+        let mut command = setup::aesp(&self.access.binary, self.folder());
+        command.env("AESP_CONFIG", &self.nodes[0].config);
+        command
+    }
+
     /// Returns the folder with everything that was stored and logged.
     pub(crate) fn folder(&self) -> &Path {
         self.folder.path()
@@ -153,7 +181,7 @@ impl Topology {
         self.nodes.iter().map(Node::memory_mib).collect()
     }
 
-    /// Returns the length of the store's file; none on FoundationDB.
+    /// Returns the length of the store's file; none unless it is on LMDB.
     pub(crate) fn store_bytes(&self) -> Option<u64> {
         Some(self.folder().join("data/store/data.mdb").metadata().ok()?.len())
     }
@@ -161,6 +189,11 @@ impl Topology {
     /// Keeps the folder when everything else is gone.
     pub(crate) fn keep(&mut self) -> PathBuf {
         self.folder.disable_cleanup(true);
+        if let Some(database) = &mut self.database
+            && let Err(error) = database.keep(self.folder.path())
+        {
+            say(&format!("  PostgreSQL's data can't be linked: {error}"));
+        }
         self.folder.path().to_owned()
     }
 
@@ -339,14 +372,6 @@ async fn register(
 /// Returns whether this process is root, which mounts and namespaces need.
 pub(crate) fn is_root() -> bool {
     rustix::process::geteuid().is_root()
-}
-
-/// Returns why what is done to the store's disk, or to the network around it, can't be done, if so.
-pub(crate) fn no_own_store() -> Option<String> {
-    on_foundationdb().then(|| {
-        "AESP_TEST_STORE puts the store onto FoundationDB's servers, which this neither breaks nor moves"
-            .to_owned()
-    })
 }
 
 /// Returns why there can be no disk for the store alone, if so.

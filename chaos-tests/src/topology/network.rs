@@ -1,4 +1,4 @@
-//! Nodes in network namespaces of their own, on one bridge, so that links between them can be cut.
+//! Nodes in network namespaces of their own, on one bridge, so that links between them, and to the database, can be cut.
 
 use std::{
     env::current_exe,
@@ -24,8 +24,8 @@ pub(crate) struct Network {
     bridge: String,
     subnet: u8,
     namespaces: Vec<String>,
-    /// The links that are cut.
-    cut: Vec<(usize, usize)>,
+    /// The links that are cut: the node that sends, and the address that it doesn't reach.
+    cut: Vec<(usize, IpAddr)>,
     /// What delays packets, one in each namespace, while links are bad.
     delayers: Vec<Process>,
 }
@@ -49,6 +49,7 @@ impl Network {
         let bridge = network.bridge.clone();
         ip(&["link", "add", &bridge, "type", "bridge"])?;
         ip(&["addr", "add", &format!("{}/24", network.address(None)), "dev", &bridge])?;
+        ip(&["addr", "add", &format!("{}/24", network.database_address()), "dev", &bridge])?;
         ip(&["link", "set", &bridge, "up"])?;
         for node in 0..nodes {
             let namespace = format!("chaos{tag}n{node}");
@@ -73,6 +74,11 @@ impl Network {
         Ipv4Addr::new(10, 77, self.subnet, host).into()
     }
 
+    /// Returns the database's address. It is not that of the clients, so that a node can lose the one and keep the other.
+    pub(crate) fn database_address(&self) -> IpAddr {
+        Ipv4Addr::new(10, 77, self.subnet, 2).into()
+    }
+
     /// Returns what a command is put behind to run in the namespace of a node.
     pub(crate) fn prefix(&self, node: usize) -> Vec<String> {
         ["ip", "netns", "exec", self.namespaces[node].as_str()].map(str::to_owned).into()
@@ -83,7 +89,19 @@ impl Network {
     /// # Errors
     /// When the system refuses.
     pub(crate) fn cut(&mut self, from: usize, to: usize) -> anyhow::Result<()> {
-        let address = self.address(Some(to)).to_string();
+        self.cut_address(from, self.address(Some(to)))
+    }
+
+    /// Lets nothing that a node sends arrive at the database, silently.
+    ///
+    /// # Errors
+    /// When the system refuses.
+    pub(crate) fn cut_database(&mut self, from: usize) -> anyhow::Result<()> {
+        self.cut_address(from, self.database_address())
+    }
+
+    fn cut_address(&mut self, from: usize, to: IpAddr) -> anyhow::Result<()> {
+        let address = to.to_string();
         let namespace = &self.namespaces[from];
         ip(&[
             "-n",
@@ -108,7 +126,7 @@ impl Network {
     /// When the system refuses.
     pub(crate) fn mend(&mut self) -> anyhow::Result<()> {
         while let Some((from, to)) = self.cut.pop() {
-            let address = self.address(Some(to)).to_string();
+            let address = to.to_string();
             ip(&["-n", &self.namespaces[from], "neigh", "del", &address, "dev", DEVICE])?;
         }
         Ok(())

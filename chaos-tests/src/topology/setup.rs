@@ -6,15 +6,15 @@ use std::{
 };
 
 use aesp_tests::{
-    Certificate,
+    Certificate, StoreKind,
     command::{issued, json_of, text},
-    store_flags,
+    foundationdb_flags,
 };
 use anyhow::{Context, ensure};
 use tokio::{process::Command, task::block_in_place};
 
 use super::{
-    Shape, Sink, clock_library,
+    Database, Shape, Sink, clock_library,
     config::{Base, Listens, Membership},
     disk::Disk,
     network::Network,
@@ -43,6 +43,7 @@ pub(super) async fn initialise(
     folder: &Path,
     shape: &Shape,
     network: Option<&Network>,
+    database: Option<&Database>,
 ) -> anyhow::Result<Made> {
     let data = folder.join("data");
     let mut init = Command::new(binary);
@@ -55,7 +56,12 @@ pub(super) async fn initialise(
     {
         init.args(["--host", &node.to_string()]);
     }
-    init.args(store_flags());
+    if let Some(database) = database {
+        init.args(["--store", &database.url()]);
+    }
+    if shape.store == StoreKind::FoundationDb {
+        init.args(foundationdb_flags());
+    }
     let made = json_of(init).await?;
 
     let mut base = Base::read(&data)?;
@@ -181,7 +187,7 @@ pub(super) async fn issue(binary: &Path, folder: &Path, runtime_id: &str) -> any
     issued(issue).await
 }
 
-fn aesp(binary: &Path, folder: &Path) -> Command {
+pub(super) fn aesp(binary: &Path, folder: &Path) -> Command {
     let mut command = Command::new(binary);
     command
         .env("AESP_CONFIG", folder.join("data/aesp.toml"))

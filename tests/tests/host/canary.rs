@@ -79,5 +79,9 @@ async fn neither_store_nor_logs_have_secrets_or_personal_data() {
     ];
     let mut searched = 0;
     search(world.host.folder(), &secrets, &mut searched);
+    if let Some(database) = world.host.site().database() {
+        // Every row that was ever committed is in the WAL.
+        search(&database.data().join("pg_wal"), &secrets, &mut searched);
+    }
     assert!(searched > 10_000, "only {searched} bytes were there to search");
 }

@@ -2,7 +2,7 @@
 //!
 //! A row is a [`Control`]. A [`Column`] is an endpoint, a kind of contract and a node. Each row runs four times, each time in a tenant of
 //! its own: on an imported server with only its control turned on, then with all of them, with all of them on a server from
-//! `aesp server add`, and on one that uses OAuth. The rows share one cluster and one MCP server, and run side by side.
+//! `aesp server add`, and on one that uses OAuth. The rows share one cluster on PostgreSQL and one MCP server, and run side by side.
 
 mod answer;
 mod cell;
@@ -14,7 +14,7 @@ mod rows;
 mod run;
 pub(crate) mod server;
 
-use aesp_tests::Trio;
+use aesp_tests::{StoreKind, Trio};
 use futures::{StreamExt, future::try_join_all, stream};
 
 use self::{
@@ -26,7 +26,7 @@ use self::{
 #[tokio::test]
 async fn every_control_holds_on_every_path() {
     let settings = ["bridge.private_networks=127.0.0.1", "bridge.plain_http_hosts=127.0.0.1"];
-    let cluster = Trio::with(settings.map(str::to_owned).to_vec()).await.unwrap();
+    let cluster = Trio::with_store(StoreKind::Postgres, settings.map(str::to_owned).to_vec()).await.unwrap();
     let server = Server::new().await.unwrap();
     let mut runs = Vec::new();
     for control in Control::ALL {

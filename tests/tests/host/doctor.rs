@@ -2,7 +2,7 @@
 
 use std::{fs, io::Write, net::TcpListener};
 
-use aesp_tests::{Host, HostOptions, Trio, World, command::json_of, soon, until};
+use aesp_tests::{Host, HostOptions, Trio, World, command::json_of, on_postgres, soon, until};
 use anyhow::{Context, ensure};
 use serde_json::Value;
 use tokio::process::Command;
@@ -52,11 +52,13 @@ async fn finds(host: &Host, name: &str, status: &str, finding: &str) -> Report {
 #[tokio::test]
 async fn a_healthy_host_passes() {
     let archive = tempfile::tempdir().unwrap();
-    let set = vec![format!("backup.target=file://{}", archive.path().display())];
+    let set = if on_postgres() { Vec::new() } else { vec![format!("backup.target=file://{}", archive.path().display())] };
     let host = Host::with(HostOptions { set, ..HostOptions::default() }).await.unwrap();
-    json_of(aesp(&host, "backup now --wait 30s")).await.unwrap();
-    // The backup is a warning until the first drill, which the node runs by itself.
-    finds(&host, "backup", "ok", "restores to").await;
+    if !on_postgres() {
+        json_of(aesp(&host, "backup now --wait 30s")).await.unwrap();
+        // The backup is a warning until the first drill, which the node runs by itself.
+        finds(&host, "backup", "ok", "restores to").await;
+    }
     let report = finds(&host, "certificates in use", "ok", "expires in 396 days").await;
     assert_eq!(report.exit, Some(0), "{report:?}");
     for name in [
@@ -154,7 +156,7 @@ async fn every_broken_part_is_reported_in_one_run() {
     report.has("store", "skipped", "master key").unwrap();
     report.has("identity provider acme/sso", "failed", "").unwrap();
     report.has("directory acme/corp", "failed", &dead.to_string()).unwrap();
-    report.has("backup", "warning", "no [backup] section").unwrap();
+    report.has("backup", "warning", if on_postgres() { "" } else { "no [backup] section" }).unwrap();
     report.has("certificate files", "ok", "396 days").unwrap();
     if host.folder().join("data/store").exists() {
         fs::write(&key, [7; 32]).unwrap();

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use aesp_proto::{Clock, SystemClock};
 use aesp_sdk::v1;
-use aesp_tests::{HOUR, Host, Trio, balanced, on_foundationdb, scrape, until};
+use aesp_tests::{HOUR, Host, Trio, balanced, on_lmdb, scrape, until};
 use anyhow::ensure;
 use tokio::{io::AsyncWriteExt, net::TcpStream};
 
@@ -34,7 +34,7 @@ async fn wait_for_event(host: &Host, action: &str) {
 async fn a_rolling_restart_scaling_health_checks_and_an_idle_hour_raise_no_alert() {
     let began = SystemClock.now();
     let archive = tempfile::tempdir().unwrap();
-    let settings = if on_foundationdb() { Vec::new() } else { backup::settings(archive.path()) };
+    let settings = if on_lmdb() { backup::settings(archive.path()) } else { Vec::new() };
     let mut trio = Trio::with(settings).await.unwrap();
     let _workers = trio.workers(|runtime| runtime.tool("echo", async |_, args| Ok(args))).await.unwrap();
     for node in &mut trio.nodes {

@@ -1,13 +1,15 @@
 //! Processes that are no nodes of the cluster, or not the ones that they say: nothing has two owners, and it is noticed.
 
-use std::{path::Path, process::Command as Plain, sync::Arc};
+use std::{fs, path::Path, process::Command as Plain};
 
 use aesp_proto::{Incarnation, TenantId};
 use aesp_sdk::{Client, v1};
-use aesp_storage::{FileKeyProvider, Kind, LmdbOptions, Store, row_key};
-use aesp_tests::{Host, Process, SHARDS, Site, balanced, nodes, scrape, until};
+use aesp_storage::{Kind, row_key};
+use aesp_tests::{Host, Postgres, Process, SHARDS, Site, balanced, nodes, scrape, until};
 use anyhow::ensure;
 use tokio::{io::AsyncReadExt, process::Command};
+
+use crate::support::{copy_of, open_store};
 
 async fn recorded(administrator: &Client, action: &str, reason: &str) -> v1::AuditEvent {
     until(&format!("{action} {reason} is recorded"), async || {
@@ -89,6 +91,15 @@ fn start_with(site: &Site, config: &Path, name: &str, log: &str, variables: &[(&
     Process::start(command, &site.folder().join(log)).unwrap()
 }
 
+/// Copies the site's PostgreSQL server, if it has one, and points a configuration file at the copy.
+async fn copy_database(site: &Site, config: &Path) -> Option<Postgres> {
+    let original = site.database()?;
+    let copy = copy_of(original).await;
+    let text = fs::read_to_string(config).unwrap();
+    fs::write(config, text.replace(&original.address().to_string(), &copy.address().to_string())).unwrap();
+    Some(copy)
+}
+
 #[tokio::test]
 async fn a_node_on_a_copy_of_the_store_is_found_out_though_it_has_everything_else() {
     // Long enough for the clone to call before the first node counts as dead on the copy.
@@ -101,6 +112,7 @@ async fn a_node_on_a_copy_of_the_store_is_found_out_though_it_has_everything_els
     let data = site.folder().join("data");
     let copy = site.folder().join("copy");
     assert!(Plain::new("cp").arg("-a").arg(&data).arg(&copy).status().unwrap().success());
+    let _database = copy_database(&site, &copy.join("aesp.toml")).await;
     let mut cloned = start(&site, &copy.join("aesp.toml"), "n2", "clone.log");
     let second = site.node("n2").await.unwrap();
     let nodes = balanced(&administrator, 2).await.unwrap();
@@ -129,8 +141,9 @@ async fn a_node_of_another_cluster_on_the_same_store_is_refused_and_with_the_sec
     balanced(&administrator, 1).await.unwrap();
     // Its authority and its secret are others; by mistake its store is this one.
     let data = site.folder().join("data");
+    let files = format!("lmdb:{}", data.join("store").display());
     let mut mistaken = vec![
-        format!("store.path=lmdb:{}", data.join("store").display()),
+        format!("store.path={}", site.database().map_or(files, Postgres::url)),
         format!("keys.master_key_file={}", data.join("master.key").display()),
     ];
     let error = other.node_with("n2", &mistaken).await.err().expect("two clusters share a store");
@@ -173,8 +186,7 @@ async fn a_damaged_lease_gives_nothing_to_anybody_before_its_time() {
     let administrator = first.administrator().unwrap();
     let before = balanced(&administrator, 2).await.unwrap();
     let dead = before.iter().find(|node| node.name == "n2").unwrap().incarnation;
-    let key = Arc::new(FileKeyProvider::open(&site.folder().join("data/master.key")).unwrap());
-    let store = Store::lmdb(&site.folder().join("data/store"), LmdbOptions::default(), key).await.unwrap();
+    let store = open_store(&site).await;
     let row = row_key(TenantId::PLATFORM, Kind::NODE, &Incarnation(dead).0.to_be_bytes());
     let damage = || {
         let row = row.clone();

@@ -1,7 +1,7 @@
 use aesp_proto::Access;
 use aesp_sdk::{ErrorCode, Session, v1};
 use aesp_tests::{
-    Certificate, Contract, HOUR, HttpsClient, Tenant, Worker, World, descriptors::every_rpc, platform,
+    Certificate, Contract, HOUR, HttpsClient, Tenant, Worker, World, descriptors::every_rpc, on_postgres, platform,
 };
 use prost::Message;
 use prost_reflect::ReflectMessage;
@@ -125,6 +125,11 @@ async fn what_is_refused_to_another_tenant_succeeds_for_its_owner_and_is_recorde
             "/RevokeRuntimeToken",
         ];
         if others.iter().any(|rpc_of| rpc.path.ends_with(rpc_of)) {
+            continue;
+        }
+        // PostgreSQL takes its own backups.
+        let backups = ["/StartBackup", "/ListBackups", "/VerifyBackup"];
+        if on_postgres() && backups.iter().any(|rpc_of| rpc.path.ends_with(rpc_of)) {
             continue;
         }
         let (owner, principal) = owned.performer(&rpc.path).await;

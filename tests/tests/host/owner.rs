@@ -1,7 +1,7 @@
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
 use aesp_sdk::{Client, Error, v1};
-use aesp_tests::{Account, Contract, HOUR, HostOptions, Tenant, Worker, World, platform, until};
+use aesp_tests::{Account, Contract, HOUR, HostOptions, Tenant, Worker, World, on_postgres, platform, until};
 use anyhow::{Context, ensure};
 use prost::Message;
 use serde_json::json;
@@ -192,11 +192,7 @@ fn provider(name: &str) -> v1::IdentityProvider {
 impl Owned {
     pub(crate) async fn new() -> Self {
         let archive = tempfile::tempdir().unwrap();
-        let set = vec![
-            format!("backup.target=file://{}", archive.path().display()),
-            "backup.segment_seconds=1".into(),
-            "backup.drill_hours=0".into(),
-        ];
+        let set = if on_postgres() { Vec::new() } else { crate::backup::settings(archive.path()) };
         let mut world = World::with(HostOptions { set, ..HostOptions::default() }).await.unwrap();
         // A sink is one of a list, which stands in the file only; so is a witness, here one that is unavailable.
         let witness = aesp_merkle::Cosigner::new("w", [7; 32]).unwrap();
@@ -223,13 +219,14 @@ impl Owned {
         std::fs::write(&config, text).unwrap();
         world.host.process().stop().await.unwrap();
         world.host.restart().await.unwrap();
-        until("there is a backup", async || {
-            let listed = world.administrator.backup().list_backups(v1::ListBackupsRequest {}).await?;
-            ensure!(!listed.into_inner().backups.is_empty());
-            Ok(())
-        })
-        .await
-        .unwrap();
+        if !on_postgres() {
+            let backed_up = until("there is a backup", async || {
+                let listed = world.administrator.backup().list_backups(v1::ListBackupsRequest {}).await?;
+                ensure!(!listed.into_inner().backups.is_empty());
+                Ok(())
+            });
+            backed_up.await.unwrap();
+        }
         let runtime = world.runtime().unwrap().tool("echo", async |_, args| Ok(args));
         let worker = Worker::start(runtime).await.unwrap();
         let roles = ["tenant-admin", "agent", "operator", "auditor", "emergency", "caller"];

@@ -1,16 +1,15 @@
 //! Policies see the arguments that they read, or it is reported that they can't.
 
-use std::{fs, sync::Arc};
+use std::fs;
 
 use aesp_policy::StoredPolicy;
 use aesp_proto::TenantId;
 use aesp_sdk::{ErrorCode, v1};
-use aesp_storage::{FileKeyProvider, LmdbOptions, Store};
 use aesp_tests::{Contract, Worker, World, command::json_of, echo, object, until};
 use anyhow::Context as _;
 use serde_json::{Value, json};
 
-use crate::support::{aesp_for, fails, refused};
+use crate::support::{aesp_for, fails, open_store, refused};
 
 fn forbid_x(tool: &str) -> String {
     format!(
@@ -224,9 +223,7 @@ async fn a_blind_policy_of_an_earlier_release_raises_an_alert_and_refuses_nothin
     let mut world = World::new().await.unwrap();
     world.acme.policy("no-x", &forbid_x("later")).await.unwrap();
     world.host.process().stop().await.unwrap();
-    let data = world.host.site().folder().join("data");
-    let key = Arc::new(FileKeyProvider::open(&data.join("master.key")).unwrap());
-    let store = Store::lmdb(&data.join("store"), LmdbOptions::default(), key).await.unwrap();
+    let store = open_store(world.host.site()).await;
     let tenant: TenantId = world.acme.id().parse().unwrap();
     let aged = store.run::<_, aesp_storage::Error, _>(move |tx| {
         Box::pin(async move {

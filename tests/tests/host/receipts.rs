@@ -1,12 +1,14 @@
-use std::{fs, path::Path, sync::Arc};
+use std::{fs, path::Path};
 
 use aesp_merkle::leaf_hash;
 use aesp_sdk::{Client, Credentials, PublicKey, Receipt, v1};
-use aesp_storage::{FileKeyProvider, Kind, LmdbOptions, Range, Store, row_key};
-use aesp_tests::{Tenant, Trio, World, on_foundationdb, soon};
+use aesp_storage::{Kind, Range, row_key};
+use aesp_tests::{Tenant, Trio, World, soon};
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
 use tokio::process::Command;
+
+use crate::support::open_store;
 
 /// Returns the first log key and the keys that sign batches.
 async fn keys(tenant: &Tenant, administrator: &Client) -> (String, Vec<PublicKey>) {
@@ -129,10 +131,6 @@ async fn receipts_are_kept_and_checked_on_the_command_line() {
 
 #[tokio::test]
 async fn what_was_taken_from_the_store_before_it_was_sealed_is_named() {
-    if on_foundationdb() {
-        eprintln!("skipped: the hand on the store is one on LMDB's files");
-        return;
-    }
     // Nothing is sealed before the node is killed: else the checkpoint would show it.
     let mut world = World::new().await.unwrap();
     let _worker = world.echo().await.unwrap();
@@ -143,9 +141,7 @@ async fn what_was_taken_from_the_store_before_it_was_sealed_is_named() {
 
     let hash = leaf_hash(receipt.leaf());
     let (tenant, _) = receipt.told().unwrap();
-    let data = world.host.folder().join("data");
-    let key = Arc::new(FileKeyProvider::open(&data.join("master.key")).unwrap());
-    let store = Store::lmdb(&data.join("store"), LmdbOptions::default(), key).await.unwrap();
+    let store = open_store(world.host.site()).await;
     store.initialise().await.unwrap();
     let cut = store.run(move |tx| {
         Box::pin(async move {

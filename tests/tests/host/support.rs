@@ -1,7 +1,8 @@
 use std::sync::Arc;
 
 use aesp_sdk::{Error, ErrorCode, RuntimeBuilder};
-use aesp_tests::{Account, Host, World, on_foundationdb, until};
+use aesp_storage::{FileKeyProvider, Store};
+use aesp_tests::{Account, Host, Postgres, Site, World, until};
 use anyhow::ensure;
 use tokio::{
     process::Command,
@@ -98,14 +99,31 @@ impl Gate {
     }
 }
 
+/// Opens the site's store as its nodes do.
+pub(crate) async fn open_store(site: &Site) -> Store {
+    let sources = aesp_node_config::Sources { file: Some(site.config()), ..Default::default() };
+    let config = aesp_node_config::load(&sources).unwrap();
+    let key = Arc::new(FileKeyProvider::open(&site.folder().join("data/master.key")).unwrap());
+    Box::pin(aesp_node_ops::open_store(&config, key)).await.unwrap()
+}
+
+/// Starts a second server on a base backup of the first.
+pub(crate) async fn copy_of(database: &Postgres) -> Postgres {
+    let mut copy = Postgres::without_data(database.address().ip()).unwrap();
+    copy.load_backup(database).await.unwrap();
+    copy.restart().await.unwrap();
+    copy
+}
+
 /// Stops a node between two commits. Stopped within one, it would keep LMDB's write lock, and the other nodes would lose their leases.
 #[expect(unsafe_code, reason = "takes the store's write lock, as a node does")]
 pub(crate) async fn freeze(node: &mut Host) {
-    let store = (!on_foundationdb()).then(|| {
+    let folder = node.site().folder().join("data/store");
+    let store = folder.join("data.mdb").exists().then(|| {
         let mut options = heed::EnvOpenOptions::new();
         options.map_size(1 << 30);
         // SAFETY: only LMDB changes the file.
-        unsafe { options.open(node.site().folder().join("data/store")).unwrap() }
+        unsafe { options.open(&folder).unwrap() }
     });
     let _lock = store.as_ref().map(|store| store.write_txn().unwrap());
     node.process().freeze();

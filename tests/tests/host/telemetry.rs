@@ -60,7 +60,7 @@ async fn calls_are_counted_by_outcome_within_the_bounds_on_labels() {
     ] {
         assert!(value(metric).await >= 3.0, "{metric}");
     }
-    if !aesp_tests::on_foundationdb() {
+    if aesp_tests::on_lmdb() {
         assert!((1.0..value("aesp_store_limit_bytes").await).contains(&value("aesp_store_size_bytes").await));
     }
 }

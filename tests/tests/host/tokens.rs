@@ -5,11 +5,11 @@ use std::{sync::Arc, time::Duration};
 use aesp_identity::{Principal, TokenOptions, Tokens};
 use aesp_proto::{Clock, Entropy, SystemClock, TenantId, Timestamp};
 use aesp_sdk::{Credentials, Error, ErrorCode, Session, v1};
-use aesp_storage::{FileKeyProvider, LmdbOptions, MemoryOptions, Store};
+use aesp_storage::{FileKeyProvider, MemoryOptions, Store};
 use aesp_tests::{HOUR, HostOptions, World, platform};
 use serde_json::json;
 
-use crate::support::refused;
+use crate::support::{open_store, refused};
 
 const REFUSALS: [ErrorCode; 2] = [ErrorCode::AuthenticationFailed, ErrorCode::InvalidCredentials];
 
@@ -25,9 +25,7 @@ fn options() -> TokenOptions {
 
 /// Opens the running node's store beside it.
 async fn store_of(world: &World) -> Store {
-    let data = world.host.folder().join("data");
-    let key = Arc::new(FileKeyProvider::open(&data.join("master.key")).unwrap());
-    let store = Store::lmdb(&data.join("store"), LmdbOptions::default(), key).await.unwrap();
+    let store = open_store(world.host.site()).await;
     store.initialise().await.unwrap();
     store
 }

@@ -15,6 +15,8 @@ use data_encoding::HEXLOWER;
 use serde_json::Value;
 use tokio::process::Command;
 
+use crate::support::copy_of;
+
 /// A witness with a folder of its own.
 pub(crate) struct Witness {
     name: String,
@@ -289,15 +291,23 @@ async fn a_store_that_was_rolled_back_is_refused_by_the_witness_and_the_record_s
     host.process().stop().await.unwrap();
     let store = host.folder().join("data/store");
     let copy = host.folder().join("copy");
-    copy_folder(&store, &copy);
+    let mut older_database = None;
+    match host.site().database() {
+        Some(database) => older_database = Some(copy_of(database).await),
+        None => copy_folder(&store, &copy),
+    }
     host.restart().await.unwrap();
     cosigned_beyond(&client, before + 5).await;
     let remembered = witness.memory(&log.origin);
 
     // Whoever owns the machine and every key puts the older store back.
     host.process().stop().await.unwrap();
-    fs::remove_dir_all(&store).unwrap();
-    copy_folder(&copy, &store);
+    if let Some(older) = &older_database {
+        host.set(format!("store.path={}", older.url()));
+    } else {
+        fs::remove_dir_all(&store).unwrap();
+        copy_folder(&copy, &store);
+    }
     host.restart().await.unwrap();
     let why = until("the witness contradicts", async || {
         report(&client).await;

@@ -14,5 +14,6 @@ mod tests;
 mod tls;
 
 pub use pgbouncer::{PgBouncer, PoolMode};
+pub use programs::program_folder;
 pub use server::{DATABASE, PASSWORD, Postgres, Setup, USER, url_of};
 pub use tls::{Authority, ClientCertificate};

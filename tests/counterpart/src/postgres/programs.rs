@@ -17,7 +17,10 @@ use crate::soon;
 const NOBODY: u32 = 65_534;
 
 /// Returns the folder that `AESP_POSTGRES_BIN` names, or that of Debian's newest server.
-pub(super) fn find() -> anyhow::Result<PathBuf> {
+///
+/// # Errors
+/// When there is none.
+pub fn program_folder() -> anyhow::Result<PathBuf> {
     if let Some(named) = env::var_os("AESP_POSTGRES_BIN") {
         return Ok(named.into());
     }

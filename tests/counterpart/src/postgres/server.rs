@@ -89,7 +89,7 @@ impl Postgres {
         let folder = tempfile::Builder::new().prefix("aesp-postgres-").permissions(private).tempdir()?;
         programs::give(folder.path())?;
         let address = SocketAddr::new(host, reserve_port()?);
-        Ok(Self { process: None, programs: programs::find()?, address, folder })
+        Ok(Self { process: None, programs: programs::program_folder()?, address, folder })
     }
 
     /// Returns `postgres://USER:PASSWORD@HOST:PORT/DATABASE`, with no parameters.
