@@ -37,7 +37,7 @@ SLOW_TESTS = binary_id(aesp-tests::host) & ( \
 	| test(witnesses::two_witnesses_see_one_history) | test(limits::changed::) | test(directory::calls_go_on_beside_a_storm) \
 	| test(keys::without_the_key_manager_calls_go_on) | test(keys::a_key_manager_that_hangs))
 
-.PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-console bench-large bench-directory bench-mcp bench-privacy fuzz coverage chaos chaos-short simulate advisories clean sdks console compatible test-mcp-servers test-all test-slow test-rest rustdoc
+.PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-console bench-large bench-directory bench-mcp bench-privacy fuzz coverage chaos chaos-short simulate advisories clean sdks console compatible test-mcp-servers test-all test-slow test-postgres chaos-postgres test-rest rustdoc
 
 help: ## Lists the commands.
 	@scripts/make-help $(MAKEFILE_LIST)
@@ -90,7 +90,7 @@ demo: setup ## Shows one governed tool call and its refusals on real tools. ONCE
 
 # Clippy is the compiler, so the code is compiled once for lints and tests. All these goals share that one incremental build. It has
 # no debug information: a panic names its line, a backtrace only functions.
-CHECKED = test test-all test-slow check debug unit sdks console compatible chaos chaos-short simulate soak-mcp test-upgrade test-rest test-mcp-servers
+CHECKED = test test-all test-slow test-postgres chaos-postgres check debug unit sdks console compatible chaos chaos-short simulate soak-mcp test-upgrade test-rest test-mcp-servers
 $(CHECKED): export RUSTC_WORKSPACE_WRAPPER = clippy-driver
 $(CHECKED): export CLIPPY_ARGS = -Dwarnings
 $(CHECKED): export CARGO_INCREMENTAL = 1
@@ -103,8 +103,12 @@ test: ## Lint, unit, integration and real-counterpart tests and three minutes of
 	@scripts/beside sdks compatible chaos-short
 	$(MAKE) console
 
-test-all: test ## Also the slow suites: slow tests, rustdoc, REST fuzzing, popular MCP servers, an upgrade, long chaos and simulation.
-	$(MAKE) test-slow rustdoc test-rest test-mcp-servers test-upgrade chaos simulate
+test-all: test ## Also the slow suites: slow tests, rustdoc, REST fuzzing, popular MCP servers, an upgrade, the system on PostgreSQL, long chaos and simulation.
+	$(MAKE) test-slow rustdoc test-rest test-mcp-servers test-upgrade test-postgres chaos chaos-postgres simulate
+	AESP_TEST_STORE=lmdb cargo nextest run --workspace --tests --locked -E 'test(controls::every_control_holds_on_every_path)'
+
+test-postgres: debug counterparts ## The system tests, slow ones included, each on a PostgreSQL server of its own.
+	AESP_TEST_STORE=postgres cargo nextest run --workspace --tests --locked --profile postgres
 
 test-slow: debug counterparts ## The system tests of scale and of long waits, and OAuth connections in Chromium.
 	cargo nextest run --workspace --tests --locked -E '$(SLOW_TESTS)'
@@ -194,6 +198,12 @@ bench-mcp: peers ## Measures MCP calls through the Host beside the same server a
 	@mkdir -p $(OUT)
 	$(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench-$(if $(PEER),gateway "$(PEER)",mcp) --out $(OUT)
 
+.PHONY: bench-postgres
+bench-postgres: MINUTES = 20
+bench-postgres: peers ## Measures 64 MCP clients on PostgreSQL beside LMDB, then its rate and dead rows under load. MINUTES=20; 0 only compares.
+	$(BENCH_BUILD) --bin aesp-bench-postgres
+	$(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench-postgres $(addprefix --minutes ,$(filter-out 0,$(MINUTES))) --out $(OUT)
+
 .PHONY: bench-servers
 bench-servers: setup ## Measures 200 servers and 200 users on one bridge: one change, and the memory of an idle session.
 	$(BENCH_BUILD) --bin aesp-bench
@@ -224,7 +234,11 @@ chaos: ## Breaks real nodes and Runtimes and checks the invariants. DURATION=540
 	$(MAKE) debug
 	$(CARGO_TARGET_DIR)/debug/aesp-chaos run --nodes $(NODES) --within $(DURATION) --out $(OUT)
 
-chaos-short: debug ## Three minutes of `make chaos`.
+chaos-postgres: NODES = 3
+chaos-postgres: ## `make chaos` on three nodes that share PostgreSQL; as root, each has a network namespace of its own.
+	AESP_TEST_STORE=postgres $(MAKE) chaos NODES=$(NODES) OUT=$(OUT)/postgres
+
+chaos-short: debug ## Three minutes of `make chaos`: one node on LMDB, and three on PostgreSQL.
 	$(CARGO_TARGET_DIR)/debug/aesp-chaos run --short --nodes $(NODES) --within 150 --out $(OUT)
 ifeq ($(AESP_TEST_FDB_CLUSTER),)
 	@[ -n "$${AESP_TEST_STORE:-}" ] || echo "SKIPPED: chaos on FoundationDB; AESP_TEST_FDB_CLUSTER names no cluster file (docs/operations/foundationdb.md)"

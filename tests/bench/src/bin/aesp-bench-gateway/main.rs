@@ -1,20 +1,18 @@
 //! MCP calls through the Host and through another gateway, in one run, to the same upstream server.
 
-mod client;
 mod sides;
-mod upstream;
 
 use std::{
-    io::Write,
     path::{Path, PathBuf},
     time::Duration,
 };
 
-use aesp_tests::{load, on_foundationdb, procfs};
+use aesp_bench::{Spread, Upstream, say};
+use aesp_tests::{load, on_lmdb, procfs};
 use anyhow::Context;
 use clap::Parser;
 use serde_json::{Value, json};
-use tokio::{net::TcpListener, task::JoinSet, time::sleep};
+use tokio::time::sleep;
 
 use crate::sides::{Side, Sides};
 
@@ -46,12 +44,9 @@ async fn main() -> anyhow::Result<()> {
     let arguments = Arguments::parse();
     // Fails only when one is installed, which is then this one.
     drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
-    let listener = TcpListener::bind("127.0.0.1:0").await?;
-    let url = format!("http://{}/mcp", listener.local_addr()?);
-    let mut serving = JoinSet::new();
-    serving.spawn(upstream::serve(listener));
-    let sides = Box::pin(Sides::start(&arguments.peer, &url)).await?;
-    let store = if on_foundationdb() { Value::Null } else { growth(&sides.all[1], &sides.store).await? };
+    let upstream = Upstream::start().await?;
+    let sides = Box::pin(Sides::start(&arguments.peer, &upstream)).await?;
+    let store = if on_lmdb() { growth(&sides.all[1], &sides.store).await? } else { Value::Null };
     let mut rows = Vec::new();
     say("clients   bytes  side                 calls/s  of the peer's (range)   p50 ms  CPU µs a call");
     for (clients, bytes) in LOADS {
@@ -102,12 +97,12 @@ async fn compare(
         }
     }
     let row = |(side, rounds): (&Side, &Vec<load::Figures>)| {
-        let of = |figure: fn(&load::Figures) -> f64| spread(rounds.iter().map(figure))[1];
+        let of = |figure: fn(&load::Figures) -> f64| Spread::of(rounds.iter().map(figure)).median;
         let rate = of(|one| one.per_second);
         let p50 = of(|one| one.p50);
         let cpu = of(|one| one.cpu_us as f64);
         let ratios = rounds.iter().zip(&seen[0]).map(|(own, peer)| own.per_second / peer.per_second);
-        let [least, ratio, most] = spread(ratios);
+        let Spread { least, median: ratio, most } = Spread::of(ratios);
         let name = side.name;
         say(&format!(
             "{clients:7} {bytes:7}  {name:18} {rate:9.0} {ratio:10.2} ({least:.2}–{most:.2}) {p50:8.2} {cpu:14.0}"
@@ -118,17 +113,4 @@ async fn compare(
         })
     };
     Ok(sides.all.iter().zip(&seen).map(row).collect())
-}
-
-/// Returns the least, the median and the most.
-fn spread(values: impl Iterator<Item = f64>) -> [f64; 3] {
-    let mut values = Vec::from_iter(values);
-    values.sort_by(f64::total_cmp);
-    let last = values.len() - 1;
-    [values[0], f64::midpoint(values[last / 2], values[last.div_ceil(2)]), values[last]]
-}
-
-fn say(line: &str) {
-    // With nobody looking, the file has it.
-    drop(writeln!(std::io::stdout().lock(), "{line}"));
 }

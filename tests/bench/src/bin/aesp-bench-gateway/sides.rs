@@ -6,18 +6,12 @@ use std::{
     process::Stdio,
 };
 
-use aesp_sdk::{
-    Credentials,
-    v1::{AuthenticateServiceAccountRequest, RegisterRuntimeRequest},
-};
-use aesp_tests::{HostOptions, McpClient, Process, World, command::json_of, reserve_port, until};
+use aesp_bench::{Bridged, Target, Upstream};
+use aesp_tests::{McpClient, Process, World, reserve_port, until};
 use anyhow::Context;
 use data_encoding::BASE64URL_NOPAD;
 use serde_json::Value;
-use tempfile::NamedTempFile;
 use tokio::process::{Child, Command};
-
-use crate::client::{Target, trusting};
 
 const PEER_CONFIG: &str = include_str!("../../../agentgateway.yaml");
 
@@ -34,66 +28,31 @@ pub(crate) struct Sides {
     pub(crate) all: [Side; 3],
     /// LMDB's file.
     pub(crate) store: PathBuf,
-    _running: (Child, Process, World, NamedTempFile),
+    _running: (Child, Process, Bridged),
 }
 
 impl Sides {
-    pub(crate) async fn start(peer: &Path, upstream: &str) -> anyhow::Result<Self> {
-        let servers = NamedTempFile::new()?;
-        fs::write(&servers, format!("[[servers]]\nurl = {upstream:?}\nprefix = \"in_\"\n"))?;
-        let set = vec![
-            "bridge.runtime_id=inside".to_owned(),
-            format!("bridge.file={}", servers.path().display()),
-            "tokens.access_ttl_seconds=3600".to_owned(),
-        ];
-        let mut world = World::with(HostOptions { set, ..HostOptions::default() }).await?;
-        for prefix in ["in_", "by_"] {
-            let mut import = world.host.command();
-            import.env("AESP_API_KEY", world.host.administrator_key());
-            import.args([
-                "import",
-                "mcp",
-                "--tenant",
-                "acme",
-                "--activate",
-                "--url",
-                upstream,
-                "--prefix",
-                prefix,
-            ]);
-            json_of(import).await?;
-        }
-        let registration = RegisterRuntimeRequest {
-            runtime_id: "inside".into(),
-            certificate_identity: "node:inside".into(),
-            tenant_ids: vec![world.acme.id().into()],
-            contracts: vec!["*".into()],
-            ..Default::default()
-        };
-        world.administrator.runtimes().register_runtime(registration).await?;
+    pub(crate) async fn start(peer: &Path, upstream: &Upstream) -> anyhow::Result<Self> {
+        let mut bridged = Bridged::start(upstream, Vec::new()).await?;
+        bridged.import("by_").await?;
+        let inside = bridged.target().await?;
+        let upstream = upstream.url();
+        let world = &mut bridged.world;
         let mut bridge = world.host.command();
         let own = &world.certificate;
         bridge.env("AESP_CLIENT_CERT", &own.certificate).env("AESP_CLIENT_KEY", &own.key);
         bridge.args(["runtime", "mcp", "--runtime-id", "worker", "--url", upstream, "--prefix", "by_"]);
         let bridge = Process::start(bridge, &world.host.folder().join("bridge.log"))?;
 
-        let login = AuthenticateServiceAccountRequest { api_key: world.agent.api_key.clone() };
-        let mut logins = world.host.client(Credentials::Anonymous)?.authentication();
-        let token = logins.authenticate_service_account(login).await?.into_inner().access_token;
         let port = reserve_port()?;
-        let tls = trusting(&world.host.ca())?;
-        let peer = start_peer(peer, &world, port, upstream, &token).await?;
-        let side = |name, port, tool, pids| Side {
-            name,
-            target: Target { port, tool, token: token.clone(), tls: tls.clone() },
-            pids,
-        };
+        let peer = start_peer(peer, world, port, upstream, &inside.token).await?;
         let node = world.host.process().id();
-        let https = world.host.https().port();
+        let at_peer = Target { port, tool: "echo", ..inside.clone() };
+        let separate = Target { tool: "by_echo", ..inside.clone() };
         let all = [
-            side("peer", port, "echo", Vec::from_iter(peer.id())),
-            side("bridge in the node", https, "in_echo", vec![node]),
-            side("separate bridge", https, "by_echo", vec![node, bridge.id()]),
+            Side { name: "peer", target: at_peer, pids: Vec::from_iter(peer.id()) },
+            Side { name: "bridge in the node", target: inside, pids: vec![node] },
+            Side { name: "separate bridge", target: separate, pids: vec![node, bridge.id()] },
         ];
         for side in &all {
             let answers = until(side.name, async || side.target.clients(1, 100).await?().await).await;
@@ -102,7 +61,7 @@ impl Sides {
             })?;
         }
         let store = world.host.folder().join("data/store/data.mdb");
-        Ok(Self { all, store, _running: (peer, bridge, world, servers) })
+        Ok(Self { all, store, _running: (peer, bridge, bridged) })
     }
 }
 

@@ -33,8 +33,33 @@ struct Arguments<'a> {
     message: &'a RawValue,
 }
 
-/// Serves until it is dropped.
-pub(crate) async fn serve(listener: TcpListener) -> std::io::Result<Infallible> {
+/// The server, on loopback. It serves until it is dropped.
+pub struct Upstream {
+    url: String,
+    _serving: JoinSet<std::io::Result<Infallible>>,
+}
+
+impl Upstream {
+    /// Starts it.
+    ///
+    /// # Errors
+    /// When it can't listen.
+    pub async fn start() -> std::io::Result<Self> {
+        let listener = TcpListener::bind("127.0.0.1:0").await?;
+        let url = format!("http://{}/mcp", listener.local_addr()?);
+        let mut serving = JoinSet::new();
+        serving.spawn(serve(listener));
+        Ok(Self { url, _serving: serving })
+    }
+
+    /// Returns its MCP endpoint.
+    #[must_use]
+    pub fn url(&self) -> &str {
+        &self.url
+    }
+}
+
+async fn serve(listener: TcpListener) -> std::io::Result<Infallible> {
     let mut connections = JoinSet::new();
     loop {
         let (stream, _) = listener.accept().await?;

@@ -27,11 +27,16 @@ pub(crate) const REVISION: &str = "2025-11-25";
 const WORDS: &str = "Step 12 of 40 went well. ";
 
 /// A gateway's MCP endpoint, and a tool there that echoes.
-pub(crate) struct Target {
-    pub(crate) port: u16,
-    pub(crate) tool: &'static str,
-    pub(crate) token: String,
-    pub(crate) tls: TlsConnector,
+#[derive(Clone)]
+pub struct Target {
+    /// The endpoint's port on loopback.
+    pub port: u16,
+    /// The tool's name there.
+    pub tool: &'static str,
+    /// The bearer token.
+    pub token: String,
+    /// What trusts the endpoint's certificate.
+    pub tls: TlsConnector,
 }
 
 pub(crate) fn trusting(ca: &Path) -> anyhow::Result<TlsConnector> {
@@ -48,7 +53,10 @@ struct Client {
 
 impl Target {
     /// Connects so many clients. Each call is made by an idle one, with a message of `bytes`.
-    pub(crate) async fn clients(&self, count: usize, bytes: usize) -> anyhow::Result<Call> {
+    ///
+    /// # Errors
+    /// When a client can't open its session.
+    pub async fn clients(&self, count: usize, bytes: usize) -> anyhow::Result<Call> {
         let mut idle = Vec::new();
         for _ in 0..count {
             idle.push(self.connect().await?);
