@@ -128,7 +128,11 @@ async fn stop(workload: Workload) -> Stopped {
 }
 
 /// Injects the faults, undoes them, and ends the workload once it is served again.
-async fn play_and_heal(scenario: &Scenario, field: &mut Field<'_>, workload: Workload) -> anyhow::Result<Stopped> {
+async fn play_and_heal(
+    scenario: &Scenario,
+    field: &mut Field<'_>,
+    workload: Workload,
+) -> anyhow::Result<Stopped> {
     let progress = Progress::start(scenario.name, field.length, workload.recorder().clone());
     Box::pin(play(scenario.kind, field)).await?;
     drop(progress);

@@ -1,7 +1,9 @@
 use aesp_sdk::{Client, Credentials, RuntimeBuilder, Session, v1::GetTenantUsageRequest};
 use anyhow::Context;
 
-use crate::{Account, Contract, HOUR, Host, Site, StoreKind, Tenant, Worker, balanced, echo, platform, until};
+use crate::{
+    Account, Contract, HOUR, Host, Site, StoreKind, Tenant, Worker, balanced, echo, platform, until,
+};
 
 /// A stall of the machine for a few seconds costs no node its lease.
 const LONG_LEASE: &str = "cluster.lease_ms=6000";

@@ -53,7 +53,11 @@ impl Scenario {
 
     /// Returns the store that it is played on, unless `AESP_TEST_STORE` asks for another.
     pub(crate) fn store(&self, nodes: usize, only_short: bool) -> StoreKind {
-        if self.kind.breaks_database() || (only_short && nodes == 3) { StoreKind::Postgres } else { StoreKind::Lmdb }
+        if self.kind.breaks_database() || (only_short && nodes == 3) {
+            StoreKind::Postgres
+        } else {
+            StoreKind::Lmdb
+        }
     }
 
     /// Returns why it can't be played here, if so.

@@ -8,7 +8,8 @@ use anyhow::Context;
 use tokio::{task::block_in_place, time::Instant};
 
 use super::{
-    Kind, LEASE, audit, budget, database, field::Field, inside, long_calls, overlap::Overlap, soak, spike, upgrade,
+    Kind, LEASE, audit, budget, database, field::Field, inside, long_calls, overlap::Overlap, soak, spike,
+    upgrade,
 };
 use crate::{
     check::{Invariant, Violation},

@@ -24,7 +24,10 @@ impl Database {
     ///
     /// # Errors
     /// When one does not come up.
-    pub(super) async fn start(host: Option<IpAddr>, replication: Option<Replication>) -> anyhow::Result<Self> {
+    pub(super) async fn start(
+        host: Option<IpAddr>,
+        replication: Option<Replication>,
+    ) -> anyhow::Result<Self> {
         let primary = Postgres::with(Setup { host, ..Setup::default() }).await?;
         let standby = match replication {
             Some(Replication::Synchronous) => Some(primary.synchronous_standby().await?),

@@ -29,7 +29,6 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-use self::{disk::Disk, network::Network, preload::FakeClock};
 pub(crate) use self::{
     database::{Database, Replication, no_postgres},
     network::{Weather, no_filters, no_namespaces},
@@ -37,6 +36,7 @@ pub(crate) use self::{
     sink::Sink,
     worker::Worker,
 };
+use self::{disk::Disk, network::Network, preload::FakeClock};
 use crate::{access::Access, evidence::Traces, progress::say, workload::Ground};
 
 const PAUSE: Duration = Duration::from_millis(50);
@@ -116,7 +116,8 @@ impl Topology {
             let host = network.as_ref().map(Network::database_address);
             database = Some(Box::pin(Database::start(host, shape.standby)).await?);
         }
-        let made = setup::initialise(first, folder.path(), &shape, network.as_ref(), database.as_ref()).await?;
+        let made =
+            setup::initialise(first, folder.path(), &shape, network.as_ref(), database.as_ref()).await?;
         let access = Access { endpoints: Vec::new(), ca: made.ca, api_key: made.api_key, binary };
         let mut topology = Self {
             nodes: made.nodes,

@@ -3,8 +3,17 @@ mod urls;
 use std::{fs, path::Path};
 
 use aesp_sdk::{Credentials, v1};
-use aesp_tests::{Contract, HOUR, Worker, World};
+use aesp_tests::{Contract, HOUR, Site, Worker, World};
 use serde_json::json;
+
+/// Asserts that neither the site's files nor its database have any of the secrets, in plain bytes.
+pub(crate) fn search_site(site: &Site, secrets: &[(&str, String)], searched: &mut u64) {
+    search(site.folder(), secrets, searched);
+    if let Some(database) = site.database() {
+        // Every row that was committed since the last checkpoint is in the WAL.
+        search(&database.data().join("pg_wal"), secrets, searched);
+    }
+}
 
 /// Asserts that no file below `folder` has any of the secrets, in plain bytes.
 pub(crate) fn search(folder: &Path, secrets: &[(&str, String)], searched: &mut u64) {
@@ -78,10 +87,6 @@ async fn neither_store_nor_logs_have_secrets_or_personal_data() {
         ("a tenant's display name", "acme Ltd".to_owned()),
     ];
     let mut searched = 0;
-    search(world.host.folder(), &secrets, &mut searched);
-    if let Some(database) = world.host.site().database() {
-        // Every row that was ever committed is in the WAL.
-        search(&database.data().join("pg_wal"), &secrets, &mut searched);
-    }
+    search_site(world.host.site(), &secrets, &mut searched);
     assert!(searched > 10_000, "only {searched} bytes were there to search");
 }

@@ -52,7 +52,11 @@ async fn finds(host: &Host, name: &str, status: &str, finding: &str) -> Report {
 #[tokio::test]
 async fn a_healthy_host_passes() {
     let archive = tempfile::tempdir().unwrap();
-    let set = if on_postgres() { Vec::new() } else { vec![format!("backup.target=file://{}", archive.path().display())] };
+    let set = if on_postgres() {
+        Vec::new()
+    } else {
+        vec![format!("backup.target=file://{}", archive.path().display())]
+    };
     let host = Host::with(HostOptions { set, ..HostOptions::default() }).await.unwrap();
     if !on_postgres() {
         json_of(aesp(&host, "backup now --wait 30s")).await.unwrap();

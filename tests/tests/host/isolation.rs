@@ -1,7 +1,8 @@
 use aesp_proto::Access;
 use aesp_sdk::{ErrorCode, Session, v1};
 use aesp_tests::{
-    Certificate, Contract, HOUR, HttpsClient, Tenant, Worker, World, descriptors::every_rpc, on_postgres, platform,
+    Certificate, Contract, HOUR, HttpsClient, Tenant, Worker, World, descriptors::every_rpc, on_postgres,
+    platform,
 };
 use prost::Message;
 use prost_reflect::ReflectMessage;

@@ -7,7 +7,7 @@ use std::{
 };
 
 use aesp_sdk::{Client, Credentials, Error, ErrorCode, v1};
-use aesp_tests::{Host, Site, Trio, balanced, scrape, soon, until};
+use aesp_tests::{Host, Site, Trio, balanced, postgres, scrape, soon, until};
 use anyhow::ensure;
 use rcgen::{CertificateParams, KeyPair};
 use serde_json::Value;
@@ -92,7 +92,18 @@ async fn a_cluster_grows_by_a_node_that_joined_with_a_token() {
     let said = join(host, "n4", token, fingerprint, &place).await;
     assert_eq!(said.code, Some(0), "{}", said.error);
     assert_eq!(text(&said.shown, "identity"), "spiffe://aesp.local/node/n4");
-    assert_eq!(said.shown["missing"], Value::Array(vec![]), "it is on the machine of the others");
+    if trio.site.database().is_some() {
+        let password = place.join("postgres.password");
+        let missing = said.shown["missing"].as_array().unwrap();
+        assert!(
+            missing.len() == 1 && missing[0].to_string().contains(password.to_str().unwrap()),
+            "{missing:?}"
+        );
+        assert!(!fs::read_to_string(place.join("aesp.toml")).unwrap().contains(postgres::PASSWORD));
+        fs::write(&password, postgres::PASSWORD).unwrap();
+    } else {
+        assert_eq!(said.shown["missing"], Value::Array(vec![]), "it is on the machine of the others");
+    }
     let mode = |name: &str| fs::metadata(place.join(name)).unwrap().permissions().mode() & 0o777;
     assert_eq!((mode(""), mode("aesp.toml"), mode("pki/node.key")), (0o700, 0o600, 0o600));
     let config: PathBuf = text(&said.shown, "config").into();

@@ -118,6 +118,9 @@ async fn keys_are_rotated_while_calls_run_and_none_fails() {
     world.host.process().stop().await.unwrap();
     for canary in ["canary-rotated-6f2", "acme Ltd"] {
         assert!(!stands_in(&world.host.folder().join("data"), canary), "{canary} is in the clear");
+        if let Some(database) = world.host.site().database() {
+            assert!(!stands_in(&database.data().join("pg_wal"), canary), "{canary} is in the WAL");
+        }
     }
 }
 

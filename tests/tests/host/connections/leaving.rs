@@ -18,7 +18,7 @@ use reqwest::Url;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
-use crate::{canary::search, support::aesp_for};
+use crate::{canary::search_site, support::aesp_for};
 
 const NAME: &str = "notes";
 /// Every token, code and client secret here begins with it.
@@ -51,7 +51,11 @@ async fn whoever_leaves_has_their_tokens_revoked_and_none_is_written_anywhere() 
 
     office.world.host.process().stop().await.unwrap();
     let mut searched = 0;
-    search(office.world.host.folder(), &[("a token or a client's secret", CANARY.to_owned())], &mut searched);
+    search_site(
+        office.world.host.site(),
+        &[("a token or a client's secret", CANARY.to_owned())],
+        &mut searched,
+    );
     assert!(searched > 10_000, "only {searched} bytes were there to search");
 }
 

@@ -14,7 +14,7 @@ use tokio::net::TcpListener;
 
 use super::{CARD, Officer, Shop, assert_masked, call};
 use crate::{
-    canary::search,
+    canary::search_site,
     support::{Gate, fails, refused},
 };
 
@@ -262,6 +262,6 @@ async fn no_planted_value_is_in_the_store_logs_metrics_traces_or_sinks() {
     let planted = ["Lovelace", "Babbage", "ada@example.org", "charles@example.org", CARD]
         .map(|value| (value, value.to_owned()));
     let mut searched = 0;
-    search(world.host.folder(), &planted, &mut searched);
+    search_site(world.host.site(), &planted, &mut searched);
     assert!(searched > 100_000, "only {searched} bytes were there to search");
 }

@@ -58,7 +58,10 @@ async fn main() -> anyhow::Result<ExitCode> {
         report["sustained"] = json!(run);
         let aged = Box::pin(sides.compare(arguments.rounds, length)).await?;
         if aged.ratio < LEAST_RATIO {
-            unmet.push(format!("after the load it makes {:.2} of LMDB's calls, not {LEAST_RATIO}", aged.ratio));
+            unmet.push(format!(
+                "after the load it makes {:.2} of LMDB's calls, not {LEAST_RATIO}",
+                aged.ratio
+            ));
         }
         report["aged"] = json!(aged);
     }

@@ -103,12 +103,16 @@ impl Run {
         let first = median_rate(&self.minutes[..count / 4]);
         let last = median_rate(&self.minutes[count - count / 4..]);
         if last < first * LEAST_KEPT {
-            unmet.push(format!("the rate fell from {first:.0} calls/s in the first quarter to {last:.0} in the last"));
+            unmet.push(format!(
+                "the rate fell from {first:.0} calls/s in the first quarter to {last:.0} in the last"
+            ));
         }
         let earlier = most_dead_rows(&self.minutes[..count / 2]);
         let later = most_dead_rows(&self.minutes[count / 2..]);
         if later > earlier * MOST_GROWTH + SLACK_ROWS {
-            unmet.push(format!("dead rows rose from at most {earlier:.0} in the first half to {later:.0} in the second"));
+            unmet.push(format!(
+                "dead rows rose from at most {earlier:.0} in the first half to {later:.0} in the second"
+            ));
         }
         unmet
     }
