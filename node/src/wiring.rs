@@ -18,7 +18,7 @@ use aesp_audit::Refused;
 use aesp_keys::Measured;
 use aesp_node_api::services::Components;
 use aesp_node_config::Config;
-use aesp_node_ops::{keys, open_store, pki::Pki, startup::retry_at_startup};
+use aesp_node_ops::{keys, open_measured_store, pki::Pki, startup::retry_at_startup};
 use aesp_outbound::ServiceHealth;
 use aesp_proto::{Clock, Entropy, SystemClock};
 use aesp_storage::{KeyProvider, Store};
@@ -38,7 +38,7 @@ pub async fn build(config: &Config, build: &Build) -> anyhow::Result<Host> {
     let provider = Box::pin(retry_at_startup(async || keys::open(&config.keys).await)).await?;
     let provider = Measured::new(provider, prepared.key_metrics.provider());
     let key: Arc<dyn KeyProvider> = Arc::new(provider);
-    let store = open_store(config, Arc::clone(&key)).await?;
+    let store = Box::pin(open_measured_store(config, Arc::clone(&key), &prepared.registry)).await?;
     prepared.master_key = Some(key);
     Ok(Box::pin(start(build.store(store), config, build, prepared)).await?.0)
 }

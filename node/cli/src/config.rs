@@ -1,9 +1,9 @@
 use std::{path::PathBuf, sync::Arc};
 
 use aesp_node_config::{self as config, DEFAULT_FILE, Sources};
-use aesp_node_ops::cluster::check_files;
+use aesp_node_ops::{cluster::check_files, postgres};
 use aesp_node_tls::Material;
-use aesp_proto::{SystemClock, TenantId};
+use aesp_proto::SystemClock;
 use aesp_storage::KeyProvider;
 use clap::Subcommand;
 use serde_json::json;
@@ -42,7 +42,7 @@ impl Config {
                 Material::load(&config.tls, &clock)?;
                 let cluster =
                     if check_files(&config, &clock)? { "usable" } else { "none: the node is alone" };
-                let store = check_store(&config).await?;
+                let store = Box::pin(check_store(&config)).await?;
                 ctx.console.value(&json!({
                     "configuration": "valid",
                     "tls": "usable",
@@ -55,20 +55,28 @@ impl Config {
     }
 }
 
-/// Opens the master key and, with LMDB, reads the store with it. Returns what was found of the store.
-async fn check_store(config: &config::Config) -> anyhow::Result<&'static str> {
+/// Opens the master key and, with LMDB and PostgreSQL, reads the store with it. Returns what was found of the store.
+async fn check_store(config: &config::Config) -> anyhow::Result<String> {
     let key = aesp_node_ops::keys::open(&config.keys).await?;
-    if !matches!(config.store.engine(), Some(config::Engine::Lmdb(_))) {
-        return Ok("not checked: the node opens it when it starts");
+    let findings = match config.store.engine() {
+        Some(config::Engine::Lmdb(_)) => {
+            read_store(config, key).await?;
+            Vec::new()
+        }
+        Some(config::Engine::Postgres) => postgres::inspect(config.postgres_options()?, key).await?.findings,
+        _ => return Ok("not checked: the node opens it when it starts".into()),
+    };
+    if findings.is_empty() {
+        return Ok("usable".into());
     }
-    read_store(config, key).await?;
-    Ok("usable")
+    let warnings: Vec<_> = findings.iter().map(|one| format!("{} ({})", one.problem, one.remedy)).collect();
+    Ok(format!("usable, but {}", warnings.join("; ")))
 }
 
 /// Opens the store, and decrypts the platform's keys with the master key.
 pub(crate) async fn read_store(config: &config::Config, key: Arc<dyn KeyProvider>) -> anyhow::Result<()> {
     let store = aesp_node_ops::open_store(config, key).await?;
-    Ok(store.run(|tx| Box::pin(async move { tx.tenant_keys(TenantId::PLATFORM).await.map(drop) })).await?)
+    Ok(aesp_node_ops::read_platform_keys(&store).await?)
 }
 
 /// Returns the configuration file of this machine's node: the named one, or a usual one that exists.

@@ -1,6 +1,7 @@
 use std::path::PathBuf;
 
 use aesp_node_ops::init;
+use aesp_postgres::PostgresUrl;
 use aesp_proto::{Entropy, SystemClock};
 use clap::Args;
 use serde_json::json;
@@ -21,7 +22,7 @@ pub(crate) struct Init {
     hosts: Vec<String>,
     #[command(flatten)]
     listen: Listeners,
-    /// The store: `lmdb:PATH` or `fdb:CLUSTER_FILE` [default: LMDB in the data directory].
+    /// The store: `lmdb:PATH`, `postgres://USER@HOST/DATABASE` or `fdb:CLUSTER_FILE` [default: LMDB in the data directory].
     #[arg(long)]
     store: Option<String>,
     /// Set any other configuration key, as SECTION.KEY=VALUE; may be repeated. Paths are relative to the data directory.
@@ -66,9 +67,22 @@ impl Init {
 
 /// A path on the command line is seen from the working directory, one in the file from the file.
 fn from_here(store: &str) -> String {
-    let Some((engine, path)) = store.split_once(':') else { return store.to_owned() };
+    if PostgresUrl::has_scheme(store) {
+        // An invalid URL is reported when the configuration is loaded.
+        return url_from_here(store).unwrap_or_else(|| store.to_owned());
+    }
+    let Some((engine @ ("lmdb" | "fdb"), path)) = store.split_once(':') else { return store.to_owned() };
     let path = std::path::absolute(path).unwrap_or_else(|_| path.into());
     format!("{engine}:{}", path.display())
+}
+
+fn url_from_here(text: &str) -> Option<String> {
+    let url = text.parse::<PostgresUrl>().ok()?;
+    if url.files().iter().all(|path| path.is_absolute()) {
+        return None;
+    }
+    let moved = url.with_files(|path| std::path::absolute(path)).ok()?;
+    Some(moved.to_secret_text().expose().to_owned())
 }
 
 #[cfg(test)]
@@ -80,5 +94,9 @@ mod tests {
         assert_eq!(from_here("fdb:/etc/foundationdb/fdb.cluster"), "fdb:/etc/foundationdb/fdb.cluster");
         assert!(from_here("fdb:fdb.cluster").starts_with("fdb:/"));
         assert_eq!(from_here("memory"), "memory");
+        assert_eq!(from_here("postgresql://u:pw@db/x"), "postgresql://u:pw@db/x");
+        let url: PostgresUrl = from_here("postgres://u:pw@db/x?sslrootcert=ca.pem").parse().unwrap();
+        assert_eq!(url.files(), [std::path::absolute("ca.pem").unwrap()]);
+        assert_eq!(url.password().unwrap().expose(), "pw");
     }
 }

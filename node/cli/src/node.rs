@@ -42,7 +42,7 @@ struct Serve {
     /// The address to listen on for other nodes of the cluster.
     #[arg(long, value_name = "ADDRESS")]
     listen_peers: Option<String>,
-    /// The store: `lmdb:PATH`, `fdb:CLUSTER_FILE` or `memory`.
+    /// The store: `lmdb:PATH`, `postgres://USER@HOST/DATABASE`, `fdb:CLUSTER_FILE` or `memory`.
     #[arg(long)]
     store: Option<String>,
     /// Set any other configuration key, as SECTION.KEY=VALUE; may be repeated.

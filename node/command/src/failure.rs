@@ -351,6 +351,9 @@ fn store_remedy(error: &aesp_storage::Error) -> String {
         Store::Unavailable(reason) if reason.contains("FoundationDB") => {
             "do what the message says; docs/operations/foundationdb.md explains each setting of store.fdb".into()
         }
+        Store::Unavailable(reason) if reason.contains("PostgreSQL") => {
+            "do what the message says; docs/operations/postgresql.md explains the URL and the server's settings".into()
+        }
         _ => "check store.path, and that nothing else holds the store: aesp config show".into(),
     }
 }

@@ -47,7 +47,7 @@ impl Postgres {
 }
 
 impl Config {
-    /// Returns how the database in `store.path` is reached.
+    /// Returns how the database in `store.path` is reached. A URL that was put there after validation may have its own password.
     ///
     /// # Errors
     /// If `store.path` is no PostgreSQL URL, or a file of the key manager that has the password can't be used.
@@ -55,15 +55,17 @@ impl Config {
         let section = &self.store.postgres;
         let url = self.store.path.parse::<PostgresUrl>();
         let mut url = url.map_err(|why| aesp_storage::Error::unavailable(format!("store.path: {why}")))?;
-        if section.url_password.is_some() {
-            url = url.with_password(section.url_password.clone());
-        }
         let mut password = None;
-        if let Some(reference) = &section.password {
-            let secrets = if reference.is_here() { Secrets::new(Vec::new()) } else { self.keys.secrets()? };
-            password = Some(Password::new(reference.clone(), secrets));
+        if url.password().is_none() {
+            url = url.with_password(section.url_password.clone());
+            password = section.password.as_ref().map(|reference| self.password(reference)).transpose()?;
         }
         Ok(PostgresOptions { url, password, schema: section.schema.clone() })
+    }
+
+    fn password(&self, reference: &SecretRef) -> Result<Password, aesp_storage::Error> {
+        let secrets = if reference.is_here() { Secrets::new(Vec::new()) } else { self.keys.secrets()? };
+        Ok(Password::new(reference.clone(), secrets))
     }
 }
 

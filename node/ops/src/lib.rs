@@ -8,10 +8,11 @@ pub mod joining;
 pub mod keys;
 pub mod logs;
 pub mod pki;
+pub mod postgres;
 pub mod startup;
 mod store;
 pub mod traces;
 pub mod witness_server;
 
 pub use instance::Instance;
-pub use store::{ensure_store, open_store};
+pub use store::{ensure_store, open_measured_store, open_store, read_platform_keys};

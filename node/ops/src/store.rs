@@ -1,8 +1,11 @@
 use std::{fs, io, path::Path, sync::Arc};
 
 use aesp_node_config::{Config, Engine};
-use aesp_proto::{Error, ErrorCode};
+use aesp_proto::{Error, ErrorCode, TenantId};
 use aesp_storage::{KeyProvider, MemoryOptions, Store};
+use prometheus::Registry;
+
+use crate::postgres;
 
 /// Checks that `store.path` doesn't name an LMDB store that isn't there: opening it would create an empty one.
 ///
@@ -28,6 +31,23 @@ pub fn ensure_store(config: &Config) -> Result<(), Error> {
 /// # Errors
 /// If it is missing or can't be opened, or `store.path` names no engine.
 pub async fn open_store(config: &Config, key: Arc<dyn KeyProvider>) -> anyhow::Result<Store> {
+    open_measured_store(config, key, &Registry::new()).await
+}
+
+/// As [`open_store`], and registers the engine's metrics if it has any.
+///
+/// # Errors
+/// As [`open_store`].
+pub async fn open_measured_store(
+    config: &Config,
+    key: Arc<dyn KeyProvider>,
+    registry: &Registry,
+) -> anyhow::Result<Store> {
+    if config.store.engine() == Some(Engine::Postgres) {
+        let engine = Box::pin(postgres::open(config.postgres_options()?)).await?;
+        engine.register_metrics(registry)?;
+        return Ok(postgres::store_on(engine, key));
+    }
     ensure_store(config)?;
     create_store(config, key).await
 }
@@ -38,6 +58,10 @@ pub(crate) async fn create_store(config: &Config, key: Arc<dyn KeyProvider>) -> 
         Some(Engine::Lmdb(path)) => {
             Store::lmdb(&path, config.store.lmdb_options(), key).await.map_err(|error| explain(error, &path))
         }
+        Some(Engine::Postgres) => {
+            let engine = Box::pin(postgres::create(config.postgres_options()?)).await?;
+            Ok(postgres::store_on(engine, key))
+        }
         Some(Engine::Fdb(path)) => {
             if let Some(directory) = &config.store.fdb.external_client_directory {
                 ensure_client_libraries(directory)?;
@@ -46,9 +70,17 @@ pub(crate) async fn create_store(config: &Config, key: Arc<dyn KeyProvider>) -> 
         }
         Some(Engine::Memory) => Ok(Store::memory(MemoryOptions::default(), key)),
         None => {
-            anyhow::bail!("store.path names no engine: use lmdb:/path, fdb:/path/of/fdb.cluster or memory")
+            anyhow::bail!("store.path names no engine: use lmdb:PATH, postgres://…, fdb:CLUSTER_FILE or memory")
         }
     }
+}
+
+/// Decrypts the platform's keys, which shows that the store can be read with its master key.
+///
+/// # Errors
+/// If it can't.
+pub async fn read_platform_keys(store: &Store) -> Result<(), aesp_storage::Error> {
+    store.run(|tx| Box::pin(async move { tx.tenant_keys(TenantId::PLATFORM).await.map(drop) })).await
 }
 
 /// FoundationDB ignores a missing directory and files with other names, which would show only when the servers are upgraded.
@@ -74,7 +106,7 @@ fn explain(error: aesp_storage::Error, path: &Path) -> anyhow::Error {
     }
     let message = format!("another container has the LMDB store at {} open", path.display());
     Error::new(ErrorCode::StateConflict, message)
-        .remedy("run one container or pod on an LMDB store; several need FoundationDB: docs/operations/kubernetes.md")
+        .remedy("run one container or pod on an LMDB store; several need PostgreSQL or FoundationDB: docs/operations/kubernetes.md")
         .into()
 }
 

@@ -5,6 +5,7 @@ mod command_line;
 mod documented;
 mod forwarding;
 mod jobs;
+mod postgres;
 mod reload;
 mod services;
 mod world;

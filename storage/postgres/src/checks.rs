@@ -1,5 +1,8 @@
 //! Checks of the server that run before a store is opened: what would break a guarantee, with the remedy.
 
+#[cfg(test)]
+mod tests;
+
 use std::{collections::BTreeSet, time::Duration};
 
 use tokio_postgres::{Client, SimpleQueryRow};
@@ -18,8 +21,13 @@ const PRIVILEGES: &str = "
         has_database_privilege(current_database(), 'CREATE'),
         has_schema_privilege(n.oid, 'USAGE') AND has_schema_privilege(n.oid, 'CREATE'),
         (SELECT min(relname::text) FROM pg_class
-            WHERE relnamespace = n.oid AND relkind = 'r' AND NOT pg_has_role(relowner, 'USAGE'))
+            WHERE relnamespace = n.oid AND relkind = 'r' AND starts_with(relname::text, 'aesp_') AND NOT pg_has_role(relowner, 'USAGE'))
     FROM (SELECT to_regnamespace(current_setting('search_path'))::oid) AS n (oid)";
+
+/// Whether the schema has the engine's first table, and one of its tables of any name.
+const TABLES: &str = "
+    SELECT bool_or(relname = 'aesp_state'), min(relname::text) FROM pg_class
+    WHERE relnamespace = to_regnamespace(current_setting('search_path')) AND relkind IN ('r', 'p')";
 
 /// Neon turns `fsync` off on its computes, whose WAL is made durable by its storage service.
 const DURABILITY: &str = "
@@ -50,11 +58,13 @@ impl Finding {
 /// Checks that a database can hold the store, and returns the warnings. It writes nothing.
 ///
 /// # Errors
-/// As [`connect`]; also for a pooler in transaction mode and for missing privileges.
+/// As [`connect`]; also for a pooler in transaction mode, missing privileges, and a schema that something else uses.
 pub async fn check(options: &PostgresOptions) -> Result<Vec<Finding>, ConnectError> {
     Box::pin(check_pooler(options)).await?;
     let connection = Box::pin(connect(options)).await?;
     let limit = options.url.connect_timeout;
+    let tables = first_row(&connection.client, TABLES, limit).await?;
+    check_own_schema(&tables, options)?;
     let privileges = first_row(&connection.client, PRIVILEGES, limit).await?;
     check_privileges(&privileges, options)?;
     let mut findings = durability(&connection.client, limit).await?;
@@ -66,6 +76,16 @@ pub async fn check(options: &PostgresOptions) -> Result<Vec<Finding>, ConnectErr
         ));
     }
     Ok(findings)
+}
+
+/// Returns whether the store's tables exist. Opening the engine would create them.
+///
+/// # Errors
+/// As [`connect`].
+pub async fn has_store(options: &PostgresOptions) -> Result<bool, ConnectError> {
+    let connection = Box::pin(connect(options)).await?;
+    let tables = first_row(&connection.client, TABLES, options.url.connect_timeout).await?;
+    Ok(tables.try_get(0)? == Some("t"))
 }
 
 /// In a session of its own, a connection keeps one server process and shares it with nobody. A pooler that reuses the most recent
@@ -84,6 +104,18 @@ async fn check_pooler(options: &PostgresOptions) -> Result<(), ConnectError> {
     Err(ConnectError::lasting(
         "PostgreSQL is behind a pooler in transaction or statement mode, which loses LISTEN and the session's settings",
         "put the server's direct address into store.path, or use the pooler's session mode",
+    ))
+}
+
+/// Judges the answer to [`TABLES`].
+fn check_own_schema(row: &SimpleQueryRow, options: &PostgresOptions) -> Result<(), ConnectError> {
+    if row.try_get(0)? != Some("f") {
+        return Ok(());
+    }
+    let table = quoted(row.try_get(1)?.unwrap_or_default());
+    Err(ConnectError::lasting(
+        format!("the PostgreSQL schema {} holds no store, but other tables, such as {table}", options.quoted_schema()),
+        "name a new or empty schema in store.postgres.schema",
     ))
 }
 

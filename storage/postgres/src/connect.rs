@@ -1,6 +1,8 @@
 //! Finds the primary among a URL's hosts, and sets up a session on it.
 
 mod error;
+#[cfg(test)]
+mod tests;
 mod tls;
 mod verifier;
 
@@ -240,16 +242,3 @@ fn check_version(number: &str) -> Result<(), ConnectError> {
     Err(ConnectError::lasting(format!("it is version {}", number / 10_000), "use PostgreSQL 14 or later"))
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn versions_before_14_are_refused() {
-        let refusal = check_version("130016").unwrap_err();
-        assert_eq!(refusal.to_string(), "it is version 13; use PostgreSQL 14 or later");
-        assert!(!refusal.is_transient);
-        check_version("140000").unwrap();
-        check_version("180001").unwrap();
-    }
-}

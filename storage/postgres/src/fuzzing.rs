@@ -16,4 +16,23 @@ pub fn url(text: &str) {
     assert_eq!(again.tls, url.tls);
     assert_eq!(again.driver, url.driver);
     assert_eq!(again.to_string(), written);
+    let whole: PostgresUrl = url.to_secret_text().expose().parse().expect("what was written can be read");
+    assert_eq!(whole.password(), url.password());
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn the_corpus_is_read() {
+        let folder = format!("{}/tests/fuzz/corpus/postgres_url", env!("AESP_REPOSITORY"));
+        let files: Vec<_> = fs::read_dir(folder).unwrap().collect();
+        assert!(!files.is_empty());
+        for file in files {
+            url(&fs::read_to_string(file.unwrap().path()).unwrap());
+        }
+    }
 }

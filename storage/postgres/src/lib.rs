@@ -7,7 +7,7 @@ pub mod fuzzing;
 mod options;
 mod url;
 
-pub use checks::{Finding, check};
+pub use checks::{Finding, check, has_store};
 pub use connect::{ConnectError, Connection, connect};
 pub use options::{DEFAULT_SCHEMA, Password, PostgresOptions};
 pub use url::{InvalidUrl, PostgresUrl};

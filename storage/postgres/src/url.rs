@@ -75,6 +75,18 @@ impl PostgresUrl {
         Self { password, ..self }
     }
 
+    /// Returns the URL's text with its password, for a file that only its owner can read.
+    #[must_use]
+    pub fn to_secret_text(&self) -> SecretText {
+        let mut parameters = self.parameters.clone();
+        if let Some(password) = &self.password {
+            parameters.set("password", password.expose().to_owned());
+        }
+        let mut text = String::new();
+        syntax::write(&mut text, &parameters, &self.hosts).expect("writing into a string does not fail");
+        SecretText::new(text)
+    }
+
     /// Returns whether every connection either stays on this machine or verifies the server's certificate.
     #[must_use]
     pub fn is_protected(&self) -> bool {

@@ -7,10 +7,11 @@ use std::{
 };
 
 use aesp_node_config::{Config, Engine};
-use aesp_node_ops::{cluster::check_files, keys};
+use aesp_node_ops::{cluster::check_files, keys, postgres};
 use aesp_node_tls::Material;
 use aesp_pki::{Certificate, CertificateState};
 use aesp_proto::{Clock, SystemClock, Timestamp};
+use aesp_storage::KeyProvider;
 use indicatif::HumanBytes;
 
 use super::check::{Check, Status, expiry};
@@ -68,20 +69,40 @@ async fn key_and_store(config: &Config) -> (Check, Check) {
         Err(error) => return (failed(MASTER_KEY, error), needs(STORE, MASTER_KEY)),
     };
     let opens = format!("the {} provider opens it", config.keys.provider.name());
-    let Some(Engine::Lmdb(folder)) = config.store.engine() else {
-        let finding = "not checked: only an LMDB store is opened from here";
-        let store = Check::new(STORE, Status::Skipped, finding, "ask a running node: aesp cluster status");
-        return (Check::ok(MASTER_KEY, opens), store);
-    };
-    match config::read_store(config, key).await {
-        Ok(()) => {
-            (Check::ok(MASTER_KEY, format!("{opens}, and it decrypts the store")), size(config, &folder))
+    let read = match config.store.engine() {
+        Some(Engine::Lmdb(folder)) => config::read_store(config, key).await.map(|()| size(config, &folder)),
+        Some(Engine::Postgres) => Box::pin(database(config, key)).await,
+        _ => {
+            let finding = "not checked: only a store on LMDB or PostgreSQL is opened from here";
+            let store = Check::new(STORE, Status::Skipped, finding, "ask a running node: aesp cluster status");
+            return (Check::ok(MASTER_KEY, opens), store);
         }
+    };
+    match read {
+        Ok(store) => (Check::ok(MASTER_KEY, format!("{opens}, and it decrypts the store")), store),
         Err(error) if matches!(error.downcast_ref(), Some(aesp_storage::Error::WrongMasterKey)) => {
             (failed(MASTER_KEY, error), needs(STORE, MASTER_KEY))
         }
         Err(error) => (Check::ok(MASTER_KEY, opens), failed(STORE, error)),
     }
+}
+
+async fn database(config: &Config, key: Arc<dyn KeyProvider>) -> anyhow::Result<Check> {
+    let status = postgres::inspect(config.postgres_options()?, key).await?;
+    let summary = format!(
+        "opens on PostgreSQL {}; its tables take {}, with about {} live and {} dead rows",
+        status.server_version,
+        HumanBytes(status.size_bytes()),
+        status.live_rows(),
+        status.dead_rows()
+    );
+    if status.findings.is_empty() {
+        return Ok(Check::ok(STORE, summary));
+    }
+    let problems: Vec<_> = status.findings.iter().map(|finding| finding.problem.as_str()).collect();
+    let remedies: Vec<_> = status.findings.iter().map(|finding| finding.remedy.as_str()).collect();
+    let finding = format!("{summary}; {}", problems.join("; "));
+    Ok(Check::new(STORE, Status::Warning, finding, &format!("{}; then: aesp doctor", remedies.join("; "))))
 }
 
 /// Compares the data file with the map. The file includes free pages, so this is an upper bound.

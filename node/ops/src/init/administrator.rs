@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use aesp_identity::{CertificateIdentity, PrincipalName};
-use aesp_node_config::Config;
+use aesp_node_config::{Config, Engine};
 use aesp_policy::Terms;
-use aesp_proto::{Clock as _, Entropy, SystemClock, TenantId, v1::PrincipalType};
+use aesp_proto::{Clock as _, Entropy, ErrorCode, SystemClock, TenantId, v1::PrincipalType};
 use aesp_storage::Store;
 
 use crate::{keys, store::create_store};
@@ -16,7 +16,14 @@ use crate::{keys, store::create_store};
 /// When the store can't be created or has an administrator already.
 pub(crate) async fn first_administrator(config: &Config) -> anyhow::Result<String> {
     let store = create_store(config, keys::create(&config.keys).await?).await?;
-    store.initialise().await?;
+    match store.initialise().await {
+        Err(aesp_storage::Error::WrongMasterKey) if config.store.engine() == Some(Engine::Postgres) => {
+            let message = format!("the schema {} of {} has a store already", config.store.postgres.schema, config.store.path);
+            let remedy = "name another schema in store.postgres.schema, or add a node to that store's cluster: aesp node join";
+            return Err(aesp_proto::Error::new(ErrorCode::StateConflict, message).remedy(remedy).into());
+        }
+        initialised => initialised?,
+    }
     make_administrator(&store).await
 }
 

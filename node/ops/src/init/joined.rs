@@ -5,7 +5,9 @@ use std::{
     sync::Arc,
 };
 
+use aesp_keys::SecretRef;
 use aesp_node_config::{self as config, Config};
+use aesp_postgres::PostgresUrl;
 use aesp_proto::{
     Clock, Entropy,
     v1::{JoinClusterResponse, SharedFile, SharedSettings},
@@ -112,7 +114,9 @@ impl Draft {
         // An empty folder may be there; anything else makes this fail.
         fs::rename(&self.folder, &self.place)
             .with_context(|| format!("can't make {}", self.place.display()))?;
-        Ok(Joined { config: self.place.join("aesp.toml"), shared, missing: missing(&settings) })
+        let mut missing = missing(&settings);
+        missing.extend(missing_password(&config.store.postgres, &self.place));
+        Ok(Joined { config: self.place.join("aesp.toml"), shared, missing })
     }
 
     fn fill(
@@ -144,6 +148,8 @@ impl Draft {
         config.store.path.clone_from(&settings.store_path);
         config.store.map_size_gib = settings.map_size_gib;
         config.store.fdb.prefix.clone_from(&settings.store_prefix);
+        config.store.postgres = toml::from_str(&settings.store_postgres)
+            .context("the node that answers has a [store.postgres] section that this release does not know")?;
         config.keys = keys(settings)?;
         // One certificate for clients and for the links to other nodes.
         let certificate = "pki/node.pem".into();
@@ -213,6 +219,15 @@ impl Drop for Draft {
 fn missing(settings: &SharedSettings) -> Vec<String> {
     let mut missing = Vec::new();
     match settings.store_path.split_once(':') {
+        Some(("postgres", _)) => {
+            let files = settings.store_path.parse::<PostgresUrl>().map(|url| url.files()).unwrap_or_default();
+            for path in files.iter().filter(|path| !path.exists()) {
+                missing.push(format!(
+                    "{}, which TLS to the database needs, is not on this machine: copy it here, or set store.path",
+                    path.display()
+                ));
+            }
+        }
         Some(("lmdb", path)) if !Path::new(path).is_dir() => missing.push(format!(
             "the store {path} is not on this machine: nodes on the embedded engine all run on one"
         )),
@@ -230,6 +245,18 @@ fn missing(settings: &SharedSettings) -> Vec<String> {
         }
     }
     missing
+}
+
+/// Says where the database's password must be put, if it is not there. A relative path is seen from `folder`.
+fn missing_password(section: &config::Postgres, folder: &Path) -> Option<String> {
+    let reference = match section.password.clone()? {
+        SecretRef::File(path) => SecretRef::File(folder.join(path)),
+        other => other,
+    };
+    if !reference.is_here() || reference.read_here().is_ok() {
+        return None;
+    }
+    Some(format!("the database's password is never sent: put it into {reference}, or set store.postgres.password"))
 }
 
 /// Returns where the master key is; a node of the release before knows files only.
@@ -324,6 +351,31 @@ mod tests {
         assert_eq!(config.limits.message_bytes, 1 << 20);
         assert_eq!(config.mcp.hosts, ["localhost", "127.0.0.1", "[::1]", "aesp.example"]);
         assert_eq!(config.store.fdb.prefix, "acme-aesp");
+    }
+
+    #[test]
+    fn a_node_on_postgresql_gets_the_url_and_the_schema_and_is_asked_for_the_rest() {
+        let folder = tempfile::tempdir().unwrap();
+        let place = folder.path().join("here");
+        let key = NodeKey::generate().unwrap();
+        let mut answer = answer(folder.path(), &key, "n4");
+        let settings = answer.settings.as_mut().unwrap();
+        let url = "postgres://aesp@db:5432/aesp?sslmode=verify-full&sslrootcert=/nowhere/ca.pem";
+        settings.store_path = url.into();
+        settings.store_postgres = "schema = 'acme'\npassword = 'file:postgres.password'\n".into();
+        let draft = Draft::begin(&place, &Entropy::from_system()).unwrap();
+        let clock: Arc<dyn Clock> = Arc::new(SystemClock);
+        let joined = draft.finish(&wanted(), &key, answer, &clock).unwrap();
+
+        let password = SecretRef::File(place.join("postgres.password"));
+        let [authority, _master_key, secret] = &joined.missing[..] else { panic!("{:?}", joined.missing) };
+        assert!(authority.starts_with("/nowhere/ca.pem"), "{authority}");
+        assert!(secret.contains(&password.to_string()), "{secret}");
+        let sources = config::Sources { file: Some(joined.config), ..Default::default() };
+        let store = config::load(&sources).unwrap().store;
+        assert_eq!(store.path, url);
+        assert_eq!(store.postgres.schema, "acme");
+        assert_eq!(store.postgres.password, Some(password));
     }
 
     #[test]

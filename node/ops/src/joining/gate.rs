@@ -8,6 +8,7 @@ use std::{
 
 use aesp_metrics::Register;
 use aesp_node_config::{self as config, Config};
+use aesp_postgres::PostgresUrl;
 use aesp_proto::{
     Clock, Entropy, Error, ErrorCode, Timestamp,
     v1::{JoinClusterResponse, SharedFile, SharedSettings},
@@ -144,7 +145,14 @@ impl JoinGate {
 impl Shares {
     fn of(config: &Config, section: &config::Cluster) -> std::io::Result<Self> {
         let text = |path: &Path| Ok::<_, std::io::Error>(absolute(path)?.display().to_string());
+        let mut store_postgres = String::new();
         let store_path = match config.store.path.split_once(':') {
+            _ if config.store.engine() == Some(config::Engine::Postgres) => {
+                let section = config.store.postgres.shared()?;
+                store_postgres = toml::to_string(&section).map_err(std::io::Error::other)?;
+                let url = config.store.path.parse::<PostgresUrl>().map_err(std::io::Error::other)?;
+                url.with_files(|path| absolute(path))?.to_string()
+            }
             Some((engine, path)) => format!("{engine}:{}", text(Path::new(path))?),
             None => config.store.path.clone(),
         };
@@ -167,6 +175,7 @@ impl Shares {
                 access_ttl_seconds: config.tokens.access_ttl_seconds,
                 refresh_ttl_seconds: config.tokens.refresh_ttl_seconds,
                 message_bytes: config.limits.message_bytes,
+                store_postgres,
                 store_prefix: config.store.fdb.prefix.clone(),
                 keys: toml::to_string(&config.keys.clone().absolute()?).map_err(std::io::Error::other)?,
             },

@@ -39,7 +39,8 @@ impl Rotation {
     /// Prepares the job; [`start`](Self::start) starts it.
     pub fn new(config: &Config) -> Self {
         let file = config.keys.provider == KeysProvider::File;
-        Self { wake: Arc::default(), apart: file && matches!(config.store.engine(), Some(Engine::Fdb(_))) }
+        let is_remote = matches!(config.store.engine(), Some(Engine::Fdb(_) | Engine::Postgres));
+        Self { wake: Arc::default(), apart: file && is_remote }
     }
 
     /// Returns whether each node may have a master key file of its own: only the nodes of an embedded store are on one machine.

@@ -147,3 +147,62 @@ fn names(pattern: &str, host: &ServerName<'_>) -> bool {
         _ => pattern.eq_ignore_ascii_case(&text),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, date_time_ymd};
+    use rustls::crypto::aws_lc_rs;
+
+    use super::*;
+
+    fn params(common_name: &str, is_ca: bool) -> CertificateParams {
+        let mut params = CertificateParams::default();
+        params.distinguished_name.push(DnType::CommonName, common_name);
+        params.is_ca = if is_ca { IsCa::Ca(BasicConstraints::Unconstrained) } else { IsCa::ExplicitNoCa };
+        params.not_before = date_time_ymd(2030, 1, 1);
+        params.not_after = date_time_ymd(2032, 1, 1);
+        params
+    }
+
+    /// Verifies a chain for `db.example` in the middle of a year.
+    fn verify(chain: &[CertificateDer<'static>], root: &CertificateDer<'static>, year: i32) -> Result<(), Error> {
+        let algorithms = aws_lc_rs::default_provider().signature_verification_algorithms;
+        let verifier = Verifier { authorities: Some(Authorities::new(vec![root.clone()], true)), algorithms };
+        let seconds = date_time_ymd(year, 6, 1).unix_timestamp().cast_unsigned();
+        let now = UnixTime::since_unix_epoch(Duration::from_secs(seconds));
+        let name = ServerName::try_from("db.example").unwrap();
+        verifier.verify_server_cert(&chain[0], &chain[1..], &name, &[], now).map(drop)
+    }
+
+    #[test]
+    fn a_certificate_that_is_its_own_authority_still_expires() {
+        let own = params("db.example", true).self_signed(&KeyPair::generate().unwrap()).unwrap();
+        let chain = [own.der().clone()];
+        assert_eq!(verify(&chain, own.der(), 2029), Err(CertificateError::NotValidYet.into()));
+        assert_eq!(verify(&chain, own.der(), 2031), Ok(()));
+        assert_eq!(verify(&chain, own.der(), 2032), Err(CertificateError::Expired.into()));
+    }
+
+    #[test]
+    fn the_common_name_counts_only_without_other_names_and_directly_below_the_authority() {
+        let root_key = KeyPair::generate().unwrap();
+        let root = params("root", true).self_signed(&root_key).unwrap();
+        let by_root = Issuer::new(params("root", true), root_key);
+        let middle_key = KeyPair::generate().unwrap();
+        let middle = params("middle", true).signed_by(&middle_key, &by_root).unwrap();
+        let by_middle = Issuer::new(params("middle", true), middle_key);
+        let check = |issuer: &Issuer<'_, KeyPair>, names: &[&str]| {
+            let mut leaf = params("db.example", false);
+            let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
+            leaf.subject_alt_names = CertificateParams::new(names).unwrap().subject_alt_names;
+            let leaf = leaf.signed_by(&KeyPair::generate().unwrap(), issuer).unwrap();
+            verify(&[leaf.der().clone(), middle.der().clone()], root.der(), 2031)
+        };
+        assert_eq!(check(&by_root, &[]), Ok(()));
+        assert_eq!(check(&by_middle, &["db.example"]), Ok(()));
+        assert_eq!(check(&by_middle, &[]), Err(CertificateError::NotValidForName.into()));
+        check(&by_root, &["other.example"]).unwrap_err();
+    }
+}

@@ -50,6 +50,7 @@ pub(super) fn refusal(name: &str, may_repeat: bool) -> InvalidUrl {
         "schema" | "search_path" | "currentSchema" => SET_SCHEMA,
         "passfile" => "name the password's file in store.postgres.password",
         "service" => "put the service's settings into the URL",
+        "sslcrl" | "sslcrldir" => "the server's certificate is not checked for revocation, so remove it",
         "sslpassword" => "use a key file that is not encrypted",
         "require_auth" => "channel_binding=require demands SCRAM",
         _ if !may_repeat => {

@@ -102,7 +102,7 @@ fn decode(text: &str) -> Result<String, InvalidUrl> {
 }
 
 /// Writes a URL that reads as the same parameters and hosts.
-pub(super) fn write(f: &mut fmt::Formatter<'_>, parameters: &Parameters, hosts: &[Host]) -> fmt::Result {
+pub(super) fn write(f: &mut impl fmt::Write, parameters: &Parameters, hosts: &[Host]) -> fmt::Result {
     f.write_str("postgres://")?;
     if let Some(user) = parameters.get("user") {
         write!(f, "{}@", utf8_percent_encode(user, IN_NAMES))?;
