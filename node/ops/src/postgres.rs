@@ -70,6 +70,7 @@ async fn ensure_store(options: &PostgresOptions) -> Result<(), Error> {
         return Ok(());
     }
     let message = format!("there is no store in the schema {} of {}", options.schema, options.url);
-    Err(Error::new(ErrorCode::ConfigurationError, message)
-        .remedy("correct store.path or store.postgres.schema; aesp init and aesp store import create a store"))
+    Err(Error::new(ErrorCode::ConfigurationError, message).remedy(
+        "correct store.path or store.postgres.schema; aesp init and aesp store import create a store",
+    ))
 }

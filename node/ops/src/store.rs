@@ -70,7 +70,9 @@ pub(crate) async fn create_store(config: &Config, key: Arc<dyn KeyProvider>) -> 
         }
         Some(Engine::Memory) => Ok(Store::memory(MemoryOptions::default(), key)),
         None => {
-            anyhow::bail!("store.path names no engine: use lmdb:PATH, postgres://…, fdb:CLUSTER_FILE or memory")
+            anyhow::bail!(
+                "store.path names no engine: use lmdb:PATH, postgres://…, fdb:CLUSTER_FILE or memory"
+            )
         }
     }
 }

@@ -49,7 +49,8 @@ async fn a_store_is_made_and_checked_and_its_password_is_never_shown() {
     assert_eq!(server.sql("SELECT to_regnamespace('mistyped') IS NULL").await.unwrap(), "t");
 
     let url = server.url_without_password();
-    let by_reference = [("AESP_STORE__PATH", url.as_str()), ("AESP_STORE__POSTGRES__PASSWORD", "file:password")];
+    let by_reference =
+        [("AESP_STORE__PATH", url.as_str()), ("AESP_STORE__POSTGRES__PASSWORD", "file:password")];
     fs::write(folder.join("password"), "wrong").unwrap();
     let (code, said) = run(folder, "config check", &by_reference);
     assert!(code == Some(64) && said.contains("password authentication failed"), "{said}");

@@ -114,7 +114,10 @@ fn check_own_schema(row: &SimpleQueryRow, options: &PostgresOptions) -> Result<(
     }
     let table = quoted(row.try_get(1)?.unwrap_or_default());
     Err(ConnectError::lasting(
-        format!("the PostgreSQL schema {} holds no store, but other tables, such as {table}", options.quoted_schema()),
+        format!(
+            "the PostgreSQL schema {} holds no store, but other tables, such as {table}",
+            options.quoted_schema()
+        ),
         "name a new or empty schema in store.postgres.schema",
     ))
 }

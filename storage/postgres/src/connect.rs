@@ -241,4 +241,3 @@ fn check_version(number: &str) -> Result<(), ConnectError> {
     }
     Err(ConnectError::lasting(format!("it is version {}", number / 10_000), "use PostgreSQL 14 or later"))
 }
-

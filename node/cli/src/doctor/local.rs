@@ -74,7 +74,8 @@ async fn key_and_store(config: &Config) -> (Check, Check) {
         Some(Engine::Postgres) => Box::pin(database(config, key)).await,
         _ => {
             let finding = "not checked: only a store on LMDB or PostgreSQL is opened from here";
-            let store = Check::new(STORE, Status::Skipped, finding, "ask a running node: aesp cluster status");
+            let store =
+                Check::new(STORE, Status::Skipped, finding, "ask a running node: aesp cluster status");
             return (Check::ok(MASTER_KEY, opens), store);
         }
     };

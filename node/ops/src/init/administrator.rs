@@ -18,7 +18,10 @@ pub(crate) async fn first_administrator(config: &Config) -> anyhow::Result<Strin
     let store = create_store(config, keys::create(&config.keys).await?).await?;
     match store.initialise().await {
         Err(aesp_storage::Error::WrongMasterKey) if config.store.engine() == Some(Engine::Postgres) => {
-            let message = format!("the schema {} of {} has a store already", config.store.postgres.schema, config.store.path);
+            let message = format!(
+                "the schema {} of {} has a store already",
+                config.store.postgres.schema, config.store.path
+            );
             let remedy = "name another schema in store.postgres.schema, or add a node to that store's cluster: aesp node join";
             return Err(aesp_proto::Error::new(ErrorCode::StateConflict, message).remedy(remedy).into());
         }

@@ -148,8 +148,9 @@ impl Draft {
         config.store.path.clone_from(&settings.store_path);
         config.store.map_size_gib = settings.map_size_gib;
         config.store.fdb.prefix.clone_from(&settings.store_prefix);
-        config.store.postgres = toml::from_str(&settings.store_postgres)
-            .context("the node that answers has a [store.postgres] section that this release does not know")?;
+        config.store.postgres = toml::from_str(&settings.store_postgres).context(
+            "the node that answers has a [store.postgres] section that this release does not know",
+        )?;
         config.keys = keys(settings)?;
         // One certificate for clients and for the links to other nodes.
         let certificate = "pki/node.pem".into();
@@ -256,7 +257,9 @@ fn missing_password(section: &config::Postgres, folder: &Path) -> Option<String>
     if !reference.is_here() || reference.read_here().is_ok() {
         return None;
     }
-    Some(format!("the database's password is never sent: put it into {reference}, or set store.postgres.password"))
+    Some(format!(
+        "the database's password is never sent: put it into {reference}, or set store.postgres.password"
+    ))
 }
 
 /// Returns where the master key is; a node of the release before knows files only.

@@ -41,7 +41,11 @@ async fn only_a_pooler_in_session_mode_is_accepted() {
         let options: PostgresOptions = pooler.url().parse().unwrap();
         let next = find_primary(&options).await.unwrap();
         let path = first_row(&next.client, "SHOW search_path", aesp_counterpart::DEADLINE).await.unwrap();
-        assert_eq!(path.get(0), Some("\"$user\", public"), "the pooler's other clients find no setting of ours");
+        assert_eq!(
+            path.get(0),
+            Some("\"$user\", public"),
+            "the pooler's other clients find no setting of ours"
+        );
     }
     let pooler = server.pgbouncer(PoolMode::Session).await.unwrap();
     assert!(warnings(&pooler.url()).await.unwrap().is_empty());
@@ -73,7 +77,10 @@ async fn a_schema_that_something_else_uses_is_refused() {
     let mut options: PostgresOptions = server.url().parse().unwrap();
     server.sql("CREATE SCHEMA aesp AUTHORIZATION aesp CREATE TABLE orders ()").await.unwrap();
     let error = check(&options).await.unwrap_err();
-    assert!(error.problem.contains("\"orders\"") && error.remedy.contains("store.postgres.schema"), "{error}");
+    assert!(
+        error.problem.contains("\"orders\"") && error.remedy.contains("store.postgres.schema"),
+        "{error}"
+    );
 
     // A key word, which SQL takes only in quotes.
     options.schema = "user".into();

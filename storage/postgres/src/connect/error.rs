@@ -2,7 +2,7 @@ use std::{error::Error as StdError, fmt::Display, io, time::Duration};
 
 use aesp_keys::Unresolved;
 use aesp_proto::{ErrorCode, chain, printable_line};
-use rustls::CertificateError;
+use rustls::{AlertDescription, CertificateError};
 use tokio_postgres::error::{DbError, SqlState};
 
 use crate::url::Host;
@@ -92,6 +92,10 @@ impl ConnectError {
             ) => "renew the server's certificate, or correct this machine's clock",
             rustls::Error::InvalidCertificate(_) => {
                 "put the authority that issued the server's certificate into the file that sslrootcert names"
+            }
+            rustls::Error::AlertReceived(AlertDescription::ProtocolVersion)
+            | rustls::Error::PeerIncompatible(_) => {
+                "turn TLS 1.3 on at the server, or add ssl_min_protocol_version=TLSv1.2 to the URL"
             }
             _ => "check sslcert and ssl_min_protocol_version in store.path, and see the server's log",
         };

@@ -55,7 +55,8 @@ async fn a_session_overrides_the_defaults_that_would_break_the_store() {
     let source = "SELECT source FROM pg_settings WHERE name = 'synchronous_commit'";
     assert_eq!(ask(&server.url(), source).await.unwrap(), "session", "a reload can't lower it");
 
-    let socket = format!("{}?host={}&sslmode=require", server.url_without_password(), server.folder().display());
+    let socket =
+        format!("{}?host={}&sslmode=require", server.url_without_password(), server.folder().display());
     assert_eq!(ask(&socket, "SELECT inet_client_addr() IS NULL").await.unwrap(), "t");
 }
 
@@ -145,7 +146,8 @@ async fn each_sslmode_protects_as_much_as_it_says() {
     refused(&named(&server, "other.example", &format!("sslmode=verify-full&{own}")), &["by a name"]).await;
     refused(&named(&server, "db.example", "sslmode=verify-full"), &["sslrootcert"]).await;
     let other = server.folder().join("other.pem");
-    fs::write(&other, rcgen::generate_simple_self_signed(["db.example".to_owned()]).unwrap().cert.pem()).unwrap();
+    fs::write(&other, rcgen::generate_simple_self_signed(["db.example".to_owned()]).unwrap().cert.pem())
+        .unwrap();
     for mode in ["prefer", "require", "verify-ca", "verify-full"] {
         let query = format!("sslmode={mode}&sslrootcert={}", other.display());
         refused(&named(&server, "db.example", &query), &["invalid peer certificate", "sslrootcert"]).await;
@@ -158,8 +160,9 @@ async fn each_sslmode_protects_as_much_as_it_says() {
     assert_eq!(ask(&format!("{}?sslmode=allow", server.url()), IS_ENCRYPTED).await.unwrap(), "t");
 
     server.set("ssl_max_protocol_version", "TLSv1.2").await.unwrap();
-    assert_eq!(ask(&server.url(), IS_ENCRYPTED).await.unwrap(), "t");
-    refused(&format!("{}?ssl_min_protocol_version=TLSv1.3", server.url()), &["ssl_min_protocol_version"]).await;
+    refused(&server.url(), &["ssl_min_protocol_version"]).await;
+    let older = format!("{}?ssl_min_protocol_version=TLSv1.2", server.url());
+    assert_eq!(ask(&older, IS_ENCRYPTED).await.unwrap(), "t");
 }
 
 fn openssl(folder: &Path, line: &str) {
@@ -170,7 +173,9 @@ fn openssl(folder: &Path, line: &str) {
 /// Makes `NAME.crt` and `NAME.key`, with no name but the common name. Before OpenSSL 3.2, an issued one has X.509 version 1.
 fn make_certificate(folder: &Path, name: &str, common_name: &str, issuer: Option<&str>) {
     let request = format!("req -new -nodes -newkey rsa:2048 -keyout {name}.key -subj /CN={common_name}");
-    let Some(issuer) = issuer else { return openssl(folder, &format!("{request} -x509 -text -out {name}.crt")) };
+    let Some(issuer) = issuer else {
+        return openssl(folder, &format!("{request} -x509 -text -out {name}.crt"));
+    };
     openssl(folder, &format!("{request} -out {name}.csr"));
     let signer = format!("-CA {issuer}.crt -CAkey {issuer}.key -CAcreateserial");
     openssl(folder, &format!("x509 -req -in {name}.csr {signer} -out {name}.crt"));

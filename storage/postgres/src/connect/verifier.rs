@@ -167,7 +167,11 @@ mod tests {
     }
 
     /// Verifies a chain for `db.example` in the middle of a year.
-    fn verify(chain: &[CertificateDer<'static>], root: &CertificateDer<'static>, year: i32) -> Result<(), Error> {
+    fn verify(
+        chain: &[CertificateDer<'static>],
+        root: &CertificateDer<'static>,
+        year: i32,
+    ) -> Result<(), Error> {
         let algorithms = aws_lc_rs::default_provider().signature_verification_algorithms;
         let verifier = Verifier { authorities: Some(Authorities::new(vec![root.clone()], true)), algorithms };
         let seconds = date_time_ymd(year, 6, 1).unix_timestamp().cast_unsigned();

@@ -43,6 +43,7 @@ pub(crate) struct Tls {
     pub(crate) mode: TlsMode,
     pub(crate) trust: Trust,
     pub(crate) identity: Option<Identity>,
+    /// Unlike in libpq, only on request, as for all outbound connections.
     pub(crate) allows_tls12: bool,
     pub(crate) sends_name: bool,
     pub(crate) negotiation: SslNegotiation,
@@ -53,6 +54,7 @@ impl Tls {
     pub(super) fn read(parameters: &Parameters, hosts: &[Host]) -> Result<Self, InvalidUrl> {
         let sslmode = sslmode(parameters)?;
         let versions = ["TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"];
+        let oldest_version = parameters.choice("ssl_min_protocol_version", &versions)?;
         parameters.choice("sslcompression", &["0"])?;
         let tls = Self {
             mode: match sslmode {
@@ -63,7 +65,7 @@ impl Tls {
             },
             trust: trust(parameters, sslmode)?,
             identity: identity(parameters)?,
-            allows_tls12: parameters.choice("ssl_min_protocol_version", &versions)? != Some("TLSv1.3"),
+            allows_tls12: oldest_version.is_some_and(|version| version != "TLSv1.3"),
             sends_name: parameters.choice("sslsni", &["1", "0"])? != Some("0"),
             negotiation: match parameters.choice("sslnegotiation", &["postgres", "direct"])? {
                 Some("direct") => SslNegotiation::Direct,
