@@ -76,7 +76,7 @@ class Release:
 
     def deploy(self, values: dict[str, Any], *, overlay: bool = False) -> str:
         """Installs or upgrades, and returns the notes."""
-        extra = ["--post-renderer", "overlay", "--post-renderer-args", str(self.store)] if overlay else []
+        extra = ["--post-renderer", "overlay"] if overlay else []
         return self.helm("upgrade", "--install", "aesp", CHART, "--values", "-", *extra, given=json.dumps(values))
 
     def restrict(self) -> None:
@@ -93,6 +93,10 @@ class Release:
     def secret(self, name: str) -> dict[str, str]:
         """Returns the files of a Secret."""
         return {key: base64.b64decode(value).decode() for key, value in self.get("secret", name)["data"].items()}
+
+    def create_url_secret(self, name: str, url: str) -> None:
+        """Creates a Secret with the URL of a database."""
+        self.kubectl("create", "secret", "generic", name, "--from-file", "uri=/dev/stdin", given=url)
 
     def write_secret(self, name: str, files: dict[str, str]) -> None:
         """Replaces files of a Secret."""
@@ -125,12 +129,12 @@ class Release:
         flags = [f"{flag}={self.folder / name}" for flag, name in files.items()]
         return json.loads(run("aesp", "--endpoint", self.endpoint, "--output", "json", *flags, *arguments) or "null")
 
-    def onboard(self, values: dict[str, Any], *, overlay: bool = False) -> None:
+    def onboard(self, values: dict[str, Any]) -> None:
         """Adds the bridge as the manual says, and an agent that may call its tool."""
         self.admin("tenant", "create", "acme")
         identity = f"tools.bridge.aesp.{self.namespace}.aesp.internal"
         self.admin("runtime", "register", "tools", "--identity", identity, "--serves", "acme", "--bridge")
-        self.deploy({**values, "bridges": [BRIDGE]}, overlay=overlay)
+        self.deploy({**values, "bridges": [BRIDGE]})
         until("a bridge connects", lambda: self.admin("runtime", "list", "-t", "acme")["runtimes"])
         # Shared, so that the one agent's calls reach both bridges.
         self.admin("server", "add", "slow", "-t", "acme", "--isolation", "shared", "--activate", "--", "python3", "/server.py")

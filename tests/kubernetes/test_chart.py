@@ -12,6 +12,9 @@ from commands import CHART, CLUSTER_FILE, CUSTOM, DEPLOY, CommandError, run
 
 EXAMPLES = DEPLOY / "helm/examples"
 CLUSTERED = f"foundationdb.clusterFile={CLUSTER_FILE}"
+POSTGRESQL = "postgresql.urlSecret.name=database"
+ADOPT = f"{POSTGRESQL},restore.adopt=true"
+URL = "postgres://aesp@db.example/aesp"
 BACKUP = "config.backup.target=file:///b,config.backup.drill_hours=0"
 RESTORE = "restore.at=latest,restore.into=second"
 SIDECAR = "sidecars[0].name=proxy,sidecars[0].image=proxy"
@@ -19,6 +22,9 @@ VARIANTS = {
     "default": [],
     "development": ["--values", str(EXAMPLES / "development.yaml")],
     "production": ["--values", str(EXAMPLES / "production.yaml")],
+    "postgresql": ["--values", str(EXAMPLES / "postgresql.yaml")],
+    "postgresql-without-secret": ["--set", f"replicas=2,config.store.path={URL}"],
+    "adopt": ["--set", f"{ADOPT},restore.laterSecret.name=old"],
     "ingress": ["--set", f"{CLUSTERED},replicas=3,ingress.host=a.example,{BACKUP}"],
     "neighbours": [
         "--set",
@@ -58,7 +64,9 @@ def test_kubernetes_and_the_host_accept_what_is_rendered(variant: str, tmp_path:
             assert mounted <= {volume["name"] for volume in pod["volumes"]}
     [text] = [one["data"]["aesp.toml"] for one in objects if "aesp.toml" in one.get("data", {})]
     (tmp_path / "aesp.toml").write_text(text)
-    run("env", "AESP_LISTEN__PEERS=127.0.0.1:9444", "aesp", "config", "show", "--config", tmp_path / "aesp.toml")
+    [node] = pod_of("StatefulSet", objects)["containers"]
+    secret = [f"AESP_STORE__PATH={URL}" for one in node["env"] if one["name"] == "AESP_STORE__PATH"]
+    run("env", "AESP_LISTEN__PEERS=127.0.0.1:9444", *secret, "aesp", "config", "show", "--config", tmp_path / "aesp.toml")
 
 
 def test_production_has_every_part_and_no_generated_key() -> None:
@@ -169,6 +177,42 @@ def test_an_upgrade_does_not_restore_into_the_first_store() -> None:
         render("--is-upgrade", "--set", f"{BACKUP},restore.at=latest,restore.into=store")
 
 
+def test_replicas_on_postgresql_take_the_url_from_a_secret_and_need_no_volume() -> None:
+    objects = render("--set", f"{POSTGRESQL},postgresql.urlSecret.key=url,replicas=3")
+    pod = pod_of("StatefulSet", objects)
+    url = {"name": "AESP_STORE__PATH", "valueFrom": {"secretKeyRef": {"name": "database", "key": "url"}}}
+    containers = pod["initContainers"] + pod["containers"]
+    assert [(one["name"], url in one["env"]) for one in containers] == [("store", True), ("aesp", True)]
+    assert {"name": "peers", "containerPort": 9444} in pod["containers"][0]["ports"]
+    assert "cluster" in config_of(objects)
+    assert "store" not in config_of(objects)
+    kinds = {one["kind"] for one in objects}
+    assert "PodDisruptionBudget" in kinds
+    assert "PersistentVolumeClaim" not in kinds
+
+
+@pytest.mark.parametrize(
+    ("values", "arguments", "secrets"),
+    [
+        (ADOPT, "store adopt", ["database"]),
+        (
+            f"{ADOPT},restore.laterSecret.name=old,restore.noVerify=true",
+            "store adopt --later=env:LATER_URL --no-verify",
+            ["database", "old"],
+        ),
+        (f"{POSTGRESQL},restore.file=/all.export", "store import --file /all.export", ["database"]),
+    ],
+)
+def test_a_database_is_prepared_while_the_nodes_are_stopped(values: str, arguments: str, secrets: list[str]) -> None:
+    objects = render("--set", values)
+    [container] = pod_of("Job", objects)["containers"]
+    assert container["args"] == arguments.split()
+    urls = [one for one in container["env"] if one["name"].startswith(("AESP_STORE", "LATER_URL"))]
+    assert [one["valueFrom"]["secretKeyRef"]["name"] for one in urls] == secrets
+    assert [one["spec"]["replicas"] for one in objects if one["kind"] == "StatefulSet"] == [0]
+    assert "aesp-master-key" not in [one["metadata"]["name"] for one in objects]
+
+
 def test_a_restored_store_is_served_and_never_created() -> None:
     objects = render(*VARIANTS["restored"])
     assert config_of(objects)["store"]["path"] == "lmdb:/var/lib/aesp-store/second"
@@ -183,6 +227,18 @@ def test_a_restored_store_is_served_and_never_created() -> None:
         ("autoscaling.enabled=true", "LMDB serves one replica"),
         (f"{CLUSTERED},autoscaling.enabled=true,autoscaling.maxReplicas=2", "above maxReplicas"),
         (f"{CLUSTERED},foundationdb.clusterFileConfigMap=x", "only one of"),
+        (f"{CLUSTERED},{POSTGRESQL}", "only one of"),
+        (f"{POSTGRESQL},config.store.path={URL}", "only one of"),
+        ("config.store.path=postgres://aesp:secret@db.example/aesp", "into a Secret"),
+        (f"config.store.path={URL}?password=secret", "into a Secret"),
+        (f"postgresql.urlSecret.name={URL}", "urlSecret"),
+        (f"{POSTGRESQL},foundationdb.externalClientImages[0]=new", "has no effect"),
+        (f"{POSTGRESQL},storeName=second", "has no effect"),
+        (f"{POSTGRESQL},restore.at=latest", "restore.adopt"),
+        (f"{POSTGRESQL},restore.laterSecret.name=old", "without restore.adopt"),
+        (f"{ADOPT},restore.into=second", "has no effect"),
+        (f"{ADOPT},restore.file=/all.export", "only one of"),
+        ("restore.adopt=true", "is for PostgreSQL"),
         ("gateway.grpcHost=a.example", "parentRefs"),
         ("foundationdb.externalClientImages[0]=new", "has no effect"),
         ("names.image=names,config.privacy.names_endpoint=https://a.example", "only one of"),
@@ -207,10 +263,13 @@ def test_wrong_values_are_refused(values: str, said: str) -> None:
     assert said in str(refusal.value).partition("\n")[2]
 
 
-def test_the_compose_file_is_valid_and_its_init_works(tmp_path: Path) -> None:
-    services = json.loads(run("docker-compose", "-f", DEPLOY / "compose.yaml", "--profile", "init", "config", "--format", "json"))[
-        "services"
-    ]
+@pytest.mark.parametrize(("file", "store"), [("compose.yaml", None), ("compose.postgresql.yaml", URL)])
+def test_a_compose_file_is_valid_and_its_init_works(file: str, store: str | None, tmp_path: Path) -> None:
+    (tmp_path / "secret").write_text(f"POSTGRES_URL='{URL}'\n")
+    compose = ["docker-compose", "-f", DEPLOY / file, "--env-file", tmp_path / "secret", "--profile", "init"]
+    services = json.loads(run(*compose, "config", "--format", "json"))["services"]
+    assert {services[name]["environment"].get("AESP_STORE__PATH") for name in ("n1", "n2", "n3")} == {store}
+    assert (f"--store={URL}" in services["init"]["command"]) == bool(store)
     init = [part for part in services["init"]["command"] if not part.startswith("--store=")]
     run("aesp", *init, "--data-dir", tmp_path / "data")
     for name in ("n1", "n2", "n3"):

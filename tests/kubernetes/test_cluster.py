@@ -8,16 +8,24 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from commands import CHART, CLUSTER_FILE, CUSTOM, DEPLOY, CommandError, run
+from commands import CHART, CUSTOM, DEPLOY, CommandError, run
+from postgres import Postgres
 from release import BRIDGE, LONG_CALLS, SHORT_CALLS, Release, Tally, until
 
 THREE: dict[str, Any] = {
     "replicas": 3,
-    "foundationdb": {"clusterFile": CLUSTER_FILE, "image": "localhost/tools:1", "externalClientImages": ["localhost/tools:1"]},
+    "postgresql": {"urlSecret": {"name": "database"}},
     "config": {"limits": {"drain_seconds": 90}},
     "resources": {"requests": {"cpu": "50m"}},
     "bridges": [BRIDGE],
 }
+
+
+@pytest.fixture(scope="session")
+def postgres() -> Iterator[Postgres]:
+    server = Postgres()
+    yield server
+    server.stop()
 
 
 @pytest.fixture
@@ -78,7 +86,7 @@ def test_an_install_without_values_serves_and_keeps_its_keys(release: Release) -
     assert release.audited()
 
 
-@pytest.mark.parametrize("example", ["development", "production"])
+@pytest.mark.parametrize("example", ["development", "postgresql", "production"])
 def test_the_examples_pass_pod_security_restricted(release: Release, example: str) -> None:
     release.kubectl("label", "namespace", release.namespace, "pod-security.kubernetes.io/warn=restricted")
     values = DEPLOY / f"helm/examples/{example}.yaml"
@@ -165,16 +173,43 @@ def test_neighbours_in_plain_http_and_a_restore_under_another_user_id(release: R
     assert "store.restored" in (release.folder / "export.jsonl").read_text()
 
 
-def start_three(release: Release, values: dict[str, Any]) -> None:
-    release.deploy({**values, "bridges": []}, overlay=True)
-    release.settle(3)
+def start_on(postgres: Postgres, release: Release, values: dict[str, Any]) -> None:
+    release.restrict()
+    release.create_url_secret("database", postgres.create(release.namespace))
+    change(release, {**values, "bridges": []})
     release.log_in(release.secret("aesp-admin"))
-    release.onboard(values, overlay=True)
+    until("the administrator logs in", lambda: release.admin("whoami"))
+    release.onboard(values)
 
 
 def change(release: Release, values: dict[str, Any]) -> None:
-    release.deploy(values, overlay=True)
+    release.deploy(values)
     release.settle(values["replicas"])
+
+
+def test_a_restored_database_is_drilled_and_adopted(release: Release, postgres: Postgres) -> None:
+    values = {**THREE, "replicas": 1, "preStopSeconds": 0}
+    start_on(postgres, release, values)
+    erased = release.admin("tenant", "create", "erased")["tenant_id"]
+    copy = postgres.copy(release.namespace, f"{release.namespace}-copy")
+    release.admin("key", "destroy", "--tenant", "erased", "--confirm", "erased")
+    release.kubectl("exec", "aesp-0", "--", "aesp", "drill", "--restored", copy)
+    assert release.admin("backup", "status")["last_drill"]["passed"]
+
+    release.create_url_secret("restored", copy)
+    values["postgresql"] = {"urlSecret": {"name": "restored"}}
+    notes = release.deploy({**values, "restore": {"adopt": True, "laterSecret": {"name": "database"}}})
+    commands = [line for line in notes.splitlines() if line.startswith("  kubectl")]
+    output = run("bash", "-ec", "\n".join(commands))
+    assert erased in output
+    assert postgres.password not in output
+    assert not release.pods()
+    change(release, values)
+    until("the old agent's call succeeds", lambda: "restored" in release.call("restored"))
+    export = release.folder / "acme.jsonl"
+    release.admin("audit", "export", "-f", export, "-t", "acme")
+    run("aesp", "audit", "verify", export)
+    assert "store.restored" in export.read_text()
 
 
 def roll(release: Release, values: dict[str, Any]) -> None:
@@ -197,8 +232,8 @@ def under_load(release: Release, name: str, step: Callable[[], object]) -> Tally
     return tally
 
 
-def test_no_call_fails_in_planned_steps(release: Release) -> None:
-    start_three(release, THREE)
+def test_no_call_fails_in_planned_steps(release: Release, postgres: Postgres) -> None:
+    start_on(postgres, release, THREE)
     rolled = {**THREE, "podAnnotations": {"rolled": "yes"}}
 
     def rotate_cluster_secret() -> None:
@@ -242,9 +277,9 @@ def test_no_call_fails_in_planned_steps(release: Release) -> None:
     assert not any(restarts for _, restarts in release.pods().values())
 
 
-def test_control_a_roll_without_prestop_and_drain_loses_calls(release: Release) -> None:
+def test_control_a_roll_without_prestop_and_drain_loses_calls(release: Release, postgres: Postgres) -> None:
     abrupt = {**THREE, "preStopSeconds": 0, "config": {"limits": {"drain_seconds": 0}}}
-    start_three(release, abrupt)
+    start_on(postgres, release, abrupt)
     tally = under_load(release, "roll 3 replicas without preStop and drain", lambda: roll(release, abrupt))
     assert tally.failures
     assert set(tally.events) <= release.audited()

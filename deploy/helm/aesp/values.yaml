@@ -7,7 +7,7 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# More than one needs FoundationDB. Ignored while autoscaling is enabled.
+# More than one needs PostgreSQL or FoundationDB. Ignored while autoscaling is enabled.
 replicas: 1
 
 # Any keys of aesp.toml (docs/reference/configuration.md), merged over the chart's own. A change rolls the pods.
@@ -23,6 +23,11 @@ persistence:
   storageClass: ""
   existingClaim: ""
 
+# Set urlSecret.name to use PostgreSQL instead of LMDB.
+postgresql:
+  # A Secret with the URL of the database, such as postgres://USER:PASSWORD@HOST/DATABASE. A pod reads it when it starts.
+  urlSecret: {name: "", key: uri}
+
 # Set clusterFile or clusterFileConfigMap to use FoundationDB instead of LMDB.
 foundationdb:
   # The content of the cluster file.
@@ -34,14 +39,20 @@ foundationdb:
   # For an upgrade of the servers: images of other minor releases, whose client libraries are loaded too.
   externalClientImages: []
 
-# With `at` or `file`, the nodes stop and a Job makes a new store.
+# With `at`, `file` or `adopt`, the nodes stop and a Job prepares the store.
 restore:
   # The point of the backup: latest, a time, or a version in quotes.
   at: ""
   # Or an export to import, in one of `volumeMounts`.
   file: ""
-  # The name of the new store: a folder on the volume, or a prefix in FoundationDB.
+  # The name of the new store: a folder on the volume, or a prefix in FoundationDB. Empty on PostgreSQL.
   into: ""
+  # On PostgreSQL, instead of `at`: take the database into use, after PostgreSQL's tools have restored it.
+  adopt: false
+  # With `adopt`: the URL of a later state, such as the old database, so that the keys destroyed since stay destroyed.
+  laterSecret: {name: "", key: uri}
+  # With `adopt`: don't verify the audit logs.
+  noVerify: false
 # After a restore: its `into`, from then on. Empty for the store that the chart created.
 storeName: ""
 
@@ -95,7 +106,7 @@ serviceMonitor:
   enabled: false
   labels: {}
 
-# Needs FoundationDB, and an adapter that serves aesp_calls_in_flight as a custom metric of pods.
+# Needs PostgreSQL or FoundationDB, and an adapter that serves aesp_calls_in_flight as a custom metric of pods.
 autoscaling:
   enabled: false
   minReplicas: 3

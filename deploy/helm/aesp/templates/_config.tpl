@@ -3,13 +3,15 @@
 {{- $config := include "aesp.ownConfig" . | fromYaml }}
 {{- $config = mergeOverwrite $config (deepCopy .Values.config) }}
 {{- with .Values.storeName }}
-  {{- if include "aesp.clustered" $ }}
+  {{- if include "aesp.postgresql" $ }}
+    {{- fail "storeName has no effect on PostgreSQL, where the URL names the store" }}
+  {{- else if include "aesp.foundationdb" $ }}
     {{- $_ := set $config.store.fdb "prefix" . }}
   {{- else }}
     {{- $_ := set $config.store "path" (printf "lmdb:/var/lib/aesp-store/%s" .) }}
   {{- end }}
 {{- end }}
-{{- if and (include "aesp.clustered" .) $config.backup }}
+{{- if and (include "aesp.foundationdb" .) $config.backup }}
   {{- if and (not (dig "fdb" "drill_cluster" "" $config.backup)) (ne (dig "drill_hours" "" $config.backup | toString) "0") }}
     {{- fail "drills on FoundationDB need a scratch cluster: set config.backup.fdb.drill_cluster to its cluster file in volumeMounts, or config.backup.drill_hours to 0" }}
   {{- end }}
@@ -35,6 +37,9 @@ tls: {client_ca: /etc/aesp/ca/ca.pem}
 pki: {issuer: authority, authority_dir: /etc/aesp/ca, names: {{ toJson $hosts }}}
 {{- end }}
 {{- if include "aesp.clustered" . }}
+cluster: {secret_file: /etc/aesp/cluster/cluster.secret}
+{{- end }}
+{{- if include "aesp.foundationdb" . }}
 store:
   path: fdb:/var/lib/foundationdb/fdb.cluster
   fdb:
@@ -42,12 +47,11 @@ store:
     {{- if .Values.foundationdb.externalClientImages }}
     external_client_directory: /var/lib/external-clients
     {{- end }}
-cluster: {secret_file: /etc/aesp/cluster/cluster.secret}
 {{- if .Values.config.backup }}
 backup:
   fdb: {programs: /var/lib/foundationdb, agent: /var/lib/foundationdb/backup_agent}
 {{- end }}
-{{- else }}
+{{- else if not (include "aesp.postgresql" .) }}
 store: {path: "lmdb:/var/lib/aesp-store/store"}
 {{- if .Values.config.backup }}
 backup: {scratch_dir: /var/lib/aesp/drill}

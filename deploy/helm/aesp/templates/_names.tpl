@@ -36,8 +36,23 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
 {{/* Not empty if the store is FoundationDB. */}}
-{{- define "aesp.clustered" -}}
+{{- define "aesp.foundationdb" -}}
 {{ if or .Values.foundationdb.clusterFile .Values.foundationdb.clusterFileConfigMap }}true{{ end }}
+{{- end }}
+
+{{/* Not empty if the store is PostgreSQL. */}}
+{{- define "aesp.postgresql" -}}
+{{ if or ((.Values.postgresql).urlSecret).name (regexMatch "^postgres(ql)?://" (dig "store" "path" "" .Values.config)) }}true{{ end }}
+{{- end }}
+
+{{/* Not empty if the store can serve several replicas. */}}
+{{- define "aesp.clustered" -}}
+{{ or (include "aesp.postgresql" .) (include "aesp.foundationdb" .) }}
+{{- end }}
+
+{{/* Takes the name and key of a Secret with a URL, and gives a variable's valueFrom. */}}
+{{- define "aesp.urlFrom" -}}
+{secretKeyRef: {name: {{ quote .name }}, key: {{ .key | default "uri" | quote }}}}
 {{- end }}
 
 {{/* Not empty if the master key is a file. */}}
@@ -47,5 +62,5 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 
 {{/* Not empty while the nodes are stopped for a restore. */}}
 {{- define "aesp.restoring" -}}
-{{ if or (.Values.restore).at (.Values.restore).file }}true{{ end }}
+{{ if or (.Values.restore).at (.Values.restore).file (.Values.restore).adopt }}true{{ end }}
 {{- end }}

@@ -10,8 +10,14 @@ env:
   - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
   - {name: AESP_LISTEN__PEERS, value: "$(POD_IP):9444"}
   {{- end }}
-  {{- if (.Values.restore).file }}
-  {{- if include "aesp.clustered" . }}
+  {{- if ((.Values.postgresql).urlSecret).name }}
+  - {name: AESP_STORE__PATH, valueFrom: {{ include "aesp.urlFrom" .Values.postgresql.urlSecret }}}
+  {{- end }}
+  {{- if ((.Values.restore).laterSecret).name }}
+  - {name: LATER_URL, valueFrom: {{ include "aesp.urlFrom" .Values.restore.laterSecret }}}
+  {{- end }}
+  {{- if and (.Values.restore).file (not (include "aesp.postgresql" .)) }}
+  {{- if include "aesp.foundationdb" . }}
   - {name: AESP_STORE__FDB__PREFIX, value: {{ quote .Values.restore.into }}}
   {{- else }}
   - {name: AESP_STORE__PATH, value: "lmdb:/var/lib/aesp-store/{{ .Values.restore.into }}"}
@@ -30,12 +36,14 @@ volumeMounts:
   {{- end }}
   {{- if include "aesp.clustered" . }}
   - {name: cluster, mountPath: /etc/aesp/cluster}
+  {{- else }}
+  - {name: store, mountPath: /var/lib/aesp-store}
+  {{- end }}
+  {{- if include "aesp.foundationdb" . }}
   - {name: foundationdb, mountPath: /var/lib/foundationdb}
   {{- if .Values.foundationdb.externalClientImages }}
   - {name: external-clients, mountPath: /var/lib/external-clients}
   {{- end }}
-  {{- else }}
-  - {name: store, mountPath: /var/lib/aesp-store}
   {{- end }}
   {{- range .Values.volumeMounts }}
   - {{ toJson . }}
@@ -44,7 +52,7 @@ volumeMounts:
 
 {{/* What must run before such a container. */}}
 {{- define "aesp.initContainers" -}}
-{{- if include "aesp.clustered" . }}
+{{- if include "aesp.foundationdb" . }}
 # The library rewrites the cluster file when coordinators change, so it gets a copy.
 - name: foundationdb
   image: {{ quote .Values.foundationdb.image }}
@@ -146,6 +154,11 @@ volumeMounts:
 {{- end }}
 {{- if include "aesp.clustered" . }}
 - {name: cluster, secret: {secretName: {{ $name }}-cluster, defaultMode: 288}}
+{{- else }}
+# One claim instead of one for each pod: a second pod must fail, and not become another Host behind the same Service.
+- {name: store, persistentVolumeClaim: {claimName: {{ .Values.persistence.existingClaim | default $name }}}}
+{{- end }}
+{{- if include "aesp.foundationdb" . }}
 - {name: foundationdb, emptyDir: {}}
 {{- if .Values.foundationdb.externalClientImages }}
 - {name: external-clients, emptyDir: {}}
@@ -154,9 +167,6 @@ volumeMounts:
   configMap:
     name: {{ .Values.foundationdb.clusterFileConfigMap | default $name }}
     items: [{key: cluster-file, path: fdb.cluster}]
-{{- else }}
-# One claim instead of one for each pod: a second pod must fail, and not become another Host behind the same Service.
-- {name: store, persistentVolumeClaim: {claimName: {{ .Values.persistence.existingClaim | default $name }}}}
 {{- end }}
 {{- range .Values.volumes }}
 - {{ toJson . }}

@@ -29,7 +29,17 @@ spec:
     - name: restore
       {{- if $restore.file }}
       args: [store, import, --file, {{ quote $restore.file }}]
-      {{- else if include "aesp.clustered" . }}
+      {{- else if $restore.adopt }}
+      args:
+        - store
+        - adopt
+        {{- if ($restore.laterSecret).name }}
+        - --later=env:LATER_URL
+        {{- end }}
+        {{- if $restore.noVerify }}
+        - --no-verify
+        {{- end }}
+      {{- else if include "aesp.foundationdb" . }}
       args: [restore, --at, {{ quote $restore.at }}, --prefix, {{ quote $restore.into }}]
       {{- else }}
       args: [restore, --at, {{ quote $restore.at }}, --into, /var/lib/aesp-store/{{ $restore.into }}]
@@ -38,16 +48,27 @@ spec:
   volumes: {{- include "aesp.volumes" . | nindent 4 }}
 {{- end }}
 
-{{- if include "aesp.restoring" . }}
-{{- if and .Values.restore.at .Values.restore.file }}{{ fail "set only one of restore.at and restore.file" }}{{ end }}
-{{- if not .Values.restore.into }}{{ fail "a restore needs restore.into, the name of the new store" }}{{ end }}
-{{- if and .Values.restore.at (not (.Values.config.backup).target) }}
-  {{- fail "restore.at needs config.backup.target, the backup to restore from" }}
+{{- if and (or ((.Values.restore).laterSecret).name (.Values.restore).noVerify) (not .Values.restore.adopt) }}
+  {{- fail "restore.laterSecret and restore.noVerify have no effect without restore.adopt" }}
 {{- end }}
-{{- $first := empty (include "aesp.clustered" .) | ternary "store" (dig "store" "fdb" "prefix" "aesp" .Values.config) }}
-{{- $current := .Values.storeName | default (ternary $first "" .Release.IsUpgrade) }}
-{{- if eq .Values.restore.into $current }}
-  {{- fail (printf "restore.into must name a new store, but %s is the one in use (storeName): choose another name" $current) }}
+{{- if include "aesp.restoring" . }}
+{{- if gt (list .Values.restore.at .Values.restore.file .Values.restore.adopt | compact | len) 1 }}
+  {{- fail "set only one of restore.at, restore.file and restore.adopt" }}
+{{- end }}
+{{- if include "aesp.postgresql" . }}
+  {{- if .Values.restore.at }}{{ fail "restore the database with PostgreSQL's tools, and set restore.adopt instead of restore.at" }}{{ end }}
+  {{- if .Values.restore.into }}{{ fail "restore.into has no effect on PostgreSQL, where the URL names the store" }}{{ end }}
+{{- else }}
+  {{- if .Values.restore.adopt }}{{ fail "restore.adopt is for PostgreSQL: set postgresql.urlSecret.name, or use restore.at" }}{{ end }}
+  {{- if not .Values.restore.into }}{{ fail "a restore needs restore.into, the name of the new store" }}{{ end }}
+  {{- if and .Values.restore.at (not (.Values.config.backup).target) }}
+    {{- fail "restore.at needs config.backup.target, the backup to restore from" }}
+  {{- end }}
+  {{- $first := empty (include "aesp.foundationdb" .) | ternary "store" (dig "store" "fdb" "prefix" "aesp" .Values.config) }}
+  {{- $current := .Values.storeName | default (ternary $first "" .Release.IsUpgrade) }}
+  {{- if eq .Values.restore.into $current }}
+    {{- fail (printf "restore.into must name a new store, but %s is the one in use (storeName): choose another name" $current) }}
+  {{- end }}
 {{- end }}
 {{- $pod := include "aesp.restorePod" . }}
 apiVersion: batch/v1

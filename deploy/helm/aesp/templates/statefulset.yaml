@@ -1,12 +1,21 @@
 {{- $name := include "aesp.name" . }}
 {{- $clustered := include "aesp.clustered" . }}
 {{- if and (not $clustered) (or (gt (int .Values.replicas) 1) .Values.autoscaling.enabled) }}
-  {{- fail "LMDB serves one replica: for more, or for autoscaling, set foundationdb.clusterFile" }}
+  {{- fail "LMDB serves one replica: for more, or for autoscaling, set postgresql.urlSecret.name or foundationdb.clusterFile" }}
+{{- end }}
+{{- if and (include "aesp.postgresql" .) (include "aesp.foundationdb" .) }}
+  {{- fail "set only one of postgresql and foundationdb" }}
+{{- end }}
+{{- if and ((.Values.postgresql).urlSecret).name (dig "store" "path" "" .Values.config) }}
+  {{- fail "set only one of postgresql.urlSecret and config.store.path" }}
+{{- end }}
+{{- if regexMatch "^postgres(ql)?://([^/@]*:[^/@]*@|.*[?&]password=)" (dig "store" "path" "" .Values.config) }}
+  {{- fail "config.store.path goes into a ConfigMap: put a URL with a password into a Secret, and set postgresql.urlSecret.name" }}
 {{- end }}
 {{- if and .Values.foundationdb.clusterFile .Values.foundationdb.clusterFileConfigMap }}
   {{- fail "set only one of foundationdb.clusterFile and foundationdb.clusterFileConfigMap" }}
 {{- end }}
-{{- if and .Values.foundationdb.externalClientImages (not $clustered) }}
+{{- if and .Values.foundationdb.externalClientImages (not (include "aesp.foundationdb" .)) }}
   {{- fail "foundationdb.externalClientImages has no effect without foundationdb.clusterFile" }}
 {{- end }}
 {{- if and (.Values.names).image (dig "privacy" "names_endpoint" "" .Values.config) }}
