@@ -66,7 +66,7 @@ pub use metrics::Metrics;
 pub use notice::{Notice, ObserveNotices};
 pub use ownership::{Held, Ownership, Shard};
 pub use refusal::{ObserveRefusals, Refusal, Surface};
-pub use rows::{is_living, stored_id};
+pub use rows::{is_living, last_renewal, stored_id};
 pub use state::{Load, MemberState};
 pub use status::NodeStatus;
 pub use steady::Steady;

@@ -100,6 +100,15 @@ pub async fn is_living(tx: &Transaction, node: Incarnation) -> Result<bool, Erro
     Ok(!tx.range_raw(Range::prefix(&key).snapshot(true)).await?.is_empty())
 }
 
+/// Returns when a node last renewed its lease, by its own clock; nothing if all nodes have left.
+///
+/// # Errors
+/// The store's.
+pub async fn last_renewal(tx: &Transaction) -> Result<Option<Timestamp>, Error> {
+    let nodes = tx.find_all::<NodeRow>(TenantId::PLATFORM).await?;
+    Ok(nodes.into_iter().filter_map(|(_, found)| found.row.ok()).map(|row| row.wall).max())
+}
+
 /// Names the order that a node is to drain.
 pub(crate) fn drain_order(node: Incarnation) -> String {
     format!("drain-{node}")

@@ -331,6 +331,38 @@ tests:
       - *quiet
       - { expr: *firing, eval_time: 70m, exp_samples: [{ labels: '{alertname="AespBackupBehind"}', value: 1 }] }
 
+  - name: PostgreSQL archives every five minutes and reports no snapshots, and then stops archiving
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'aesp_backup_external{job="aesp",instance="n1"}', values: 1x120 }
+      - { series: 'aesp_backup_leader{job="aesp",instance="n1"}', values: 1x120 }
+      - { series: 'aesp_backup_last_snapshot_timestamp_seconds{job="aesp",instance="n1"}', values: -1000000x120 }
+      - { series: 'aesp_backup_restorable_to_age_seconds{job="aesp",instance="n1"}', values: 300x60 360+60x60 }
+    promql_expr_test:
+      - *quiet
+      - { expr: *firing, eval_time: 80m, exp_samples: [{ labels: '{alertname="AespBackupBehind"}', value: 1 }] }
+
+  - name: a standby that lacks commits is promoted
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'aesp_postgres_lost_commits{job="aesp",instance="n1"}', values: 0x60 1x60 }
+      - { series: 'aesp_postgres_lost_commits{job="aesp",instance="n2"}', values: 0x120 }
+    promql_expr_test:
+      - *quiet
+      - { expr: *firing, eval_time: 61m, exp_samples: [{ labels: '{alertname="AespPostgresLostCommits"}', value: 1 }] }
+
+  - name: dead rows pile up once and are vacuumed, and later stay
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'aesp_postgres_live_rows{job="aesp",instance="n1"}', values: 20000000x120 }
+      - { series: 'aesp_postgres_dead_rows{job="aesp",instance="n1"}', values: 2000000x40 5000000x20 100000x5 5000000x60 }
+    promql_expr_test:
+      - *quiet
+      - { expr: *firing, eval_time: 100m, exp_samples: [{ labels: '{alertname="AespPostgresDeadRows"}', value: 1 }] }
+
   - name: shipping fails once, and later again and again
     interval: 1m
     input_series:

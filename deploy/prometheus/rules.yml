@@ -206,7 +206,7 @@ groups:
         annotations:
           summary: "An alert rule names a receiver that doesn't exist or that its tenant may not use."
           runbook: docs/operations/runbook.md#aespalertswithoutreceiver
-  # Only the backup leader reports these gauges; other nodes report 0. Without [backup] there are none.
+  # Only the backup leader reports these gauges; other nodes report 0. Without [backup] there are none, except on PostgreSQL.
   - name: aesp-backup
     rules:
       - alert: AespBackupNoLeader
@@ -216,8 +216,11 @@ groups:
         annotations:
           summary: "No node takes backups."
           runbook: docs/operations/runbook.md#aespbackupnoleader
+      # PostgreSQL archives whole segments, minutes apart.
       - alert: AespBackupBehind
-        expr: max by (namespace, job) (aesp_backup_restorable_to_age_seconds) > 60
+        expr: |
+          max by (namespace, job) (aesp_backup_restorable_to_age_seconds unless aesp_backup_external == 1) > 60
+          or max by (namespace, job) (aesp_backup_restorable_to_age_seconds) > 900
         for: 5m
         labels: { severity: page }
         annotations:
@@ -231,7 +234,10 @@ groups:
           summary: "The backup step {{ $labels.what }} keeps failing."
           runbook: docs/operations/runbook.md#aespbackupfailing
       - alert: AespBackupSnapshotOld
-        expr: max by (namespace, job) (time() - aesp_backup_last_snapshot_timestamp_seconds and aesp_backup_leader == 1) > 2 * 86400
+        expr: |
+          max by (namespace, job) (
+            time() - aesp_backup_last_snapshot_timestamp_seconds and aesp_backup_leader == 1 unless aesp_backup_external == 1
+          ) > 2 * 86400
         for: 1h
         labels: { severity: ticket }
         annotations:
@@ -244,6 +250,21 @@ groups:
         annotations:
           summary: "The last restore drill failed, or the next is overdue."
           runbook: docs/operations/runbook.md#aespbackupdrilloverdue
+  - name: aesp-postgresql
+    rules:
+      - alert: AespPostgresLostCommits
+        expr: max by (namespace, job) (aesp_postgres_lost_commits) == 1
+        labels: { severity: page }
+        annotations:
+          summary: "PostgreSQL has lost acknowledged commits, so the nodes refuse to serve."
+          runbook: docs/operations/runbook.md#aesppostgreslostcommits
+      - alert: AespPostgresDeadRows
+        expr: max by (namespace, job) (aesp_postgres_dead_rows > 1e6 + aesp_postgres_live_rows / 10)
+        for: 30m
+        labels: { severity: ticket }
+        annotations:
+          summary: "Vacuum is behind: the store's tables have {{ $value | humanize }} dead rows."
+          runbook: docs/operations/runbook.md#aesppostgresdeadrows
   - name: aesp-certificates-and-store
     rules:
       - alert: AespCertificateExpiresSoon

@@ -3,13 +3,17 @@
 use std::collections::BTreeSet;
 
 use aesp_audit::{Filter, Query};
+use aesp_backup::ops::WAL_ARCHIVE;
 use aesp_compliance::{
     Fact::{self, Is, Measures},
     Facts,
 };
 use aesp_node_api::services::Backup;
 use aesp_node_config::Config;
-use aesp_proto::{Error, TenantId, Timestamp, actions, chain, v1::Outcome};
+use aesp_proto::{
+    Error, TenantId, Timestamp, actions, chain,
+    v1::{BackupStatus, Outcome},
+};
 use aesp_storage::Store;
 use aesp_transparency::LogKeys;
 use async_trait::async_trait;
@@ -54,6 +58,24 @@ fn or_fails(mut facts: Vec<Fact>, none: &str) -> Vec<Fact> {
         facts.push(Is(false, none.into()));
     }
     facts
+}
+
+fn at(ms: i64) -> Option<Timestamp> {
+    (ms > 0).then_some(Timestamp(ms))
+}
+
+/// Of PostgreSQL's backups the Host sees only the WAL archive. Without one, a drill is the only evidence.
+fn restorable(status: &BackupStatus, now: Timestamp) -> Fact {
+    if status.target != WAL_ARCHIVE || status.restorable_to_ms > 0 {
+        return Fact::age("newest restorable moment", at(status.restorable_to_ms), now);
+    }
+    match &status.last_drill {
+        Some(drill) if drill.passed => {
+            let restored = drill.at_ms.saturating_sub_unsigned(drill.rpo_ms);
+            Fact::age("moment that the last drill restored", at(restored), now)
+        }
+        _ => Is(false, "PostgreSQL reports no archived WAL, and no drill has passed".into()),
+    }
 }
 
 impl Platform {
@@ -120,14 +142,13 @@ impl Platform {
     }
 
     async fn backups(&self, now: Timestamp) -> Facts {
-        let at = |ms: i64| (ms > 0).then_some(Timestamp(ms));
         let failing = |why: String| (Is(false, why.clone()), Is(false, why));
         let (backup, drill) = match &self.backup {
             None => failing("no backup is configured".into()),
             Some(backup) => match backup.status().await {
                 Err(error) => failing(chain(&error)),
                 Ok(status) => (
-                    Fact::age("newest restorable moment", at(status.restorable_to_ms), now),
+                    restorable(&status, now),
                     match status.last_drill {
                         Some(drill) if !drill.passed => {
                             Is(false, format!("the last drill failed: {}", drill.reason))

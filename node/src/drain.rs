@@ -151,7 +151,7 @@ impl Drain for NodeDrain {
     }
 
     async fn flush_backup(&self, deadline: Instant) -> anyhow::Result<()> {
-        if matches!(self.backups, Backups::Unconfigured) {
+        if self.backups.ensure_taken().is_err() {
             return Ok(());
         }
         let flushed = Box::pin(self.flush(deadline)).await;

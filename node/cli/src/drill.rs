@@ -1,14 +1,14 @@
 use std::{path::PathBuf, sync::Arc};
 
-use aesp_backup::ops::{Drilled, Location, drill, drill_fdb};
+use aesp_backup::ops::{Drilled, Location, PostgresDrill, drill, drill_fdb, drill_postgres};
 use aesp_node_config::{Config, Engine};
-use aesp_node_ops::open_store;
-use aesp_proto::{Clock, Entropy, SystemClock};
+use aesp_node_ops::{open_store, postgres};
+use aesp_proto::{Clock, Entropy, SystemClock, Timestamp};
 use aesp_storage::KeyProvider;
 use clap::Args;
 use serde_json::json;
 
-use super::{config, context::Context, failure::Failure, progress};
+use super::{config, context::Context, failure::Failure, progress, restored};
 
 /// Restore the latest backup into a scratch folder or cluster, check everything, and record how long it took and what would be
 /// lost.
@@ -21,11 +21,23 @@ pub(crate) struct Drill {
     /// Don't record the drill. Use this on a machine that has the archive and the keys, but not the store.
     #[arg(long)]
     no_record: bool,
+    /// PostgreSQL only: the copy that you have restored with its tools. A URL, or a reference to one such as env:NAME.
+    #[arg(long, value_name = "URL", conflicts_with = "scratch")]
+    restored: Option<String>,
+    /// When the restore of that copy began, such as 2026-11-26T14:00:00Z or 20m (ago). RPO and RTO count from then [default: now].
+    #[arg(long, value_name = "TIME", value_parser = crate::when::past, requires = "restored")]
+    started: Option<i64>,
 }
 
 impl Drill {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let mut config = config::load(ctx, Vec::new())?;
+        if config.store.engine() == Some(Engine::Postgres) {
+            return Box::pin(self.run_postgres(ctx, &config)).await;
+        }
+        if self.restored.is_some() {
+            return Err(Failure::usage("--restored is for a store on PostgreSQL", "leave it out"));
+        }
         let key = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
         let fdb = matches!(config.store.engine(), Some(Engine::Fdb(_)));
         let settings = config.backup_settings().map_err(anyhow::Error::from)?;
@@ -58,6 +70,41 @@ impl Drill {
         bar.finish();
         if let Some(store) = store {
             record(&drilled, store, clock, &entropy).await?;
+        }
+        show(ctx, drilled, !self.no_record)
+    }
+
+    async fn run_postgres(self, ctx: &Context, config: &Config) -> Result<(), Failure> {
+        let Some(url) = &self.restored else {
+            let next = "restore a backup into a scratch server, then: aesp drill --restored URL";
+            return Err(Failure::usage("on PostgreSQL, a drill checks a copy that you have restored", next));
+        };
+        let now = SystemClock.now();
+        let began = self.started.map_or(now, Timestamp);
+        if began > now {
+            return Err(Failure::usage(
+                "--started is in the future",
+                "give the time at which the restore began",
+            ));
+        }
+        let key = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
+        let copy = Box::pin(restored::open(config, "--restored", url, &key)).await?;
+        let mut live = None;
+        if !self.no_record {
+            let options = config.postgres_options().map_err(anyhow::Error::from)?;
+            let engine = Box::pin(postgres::open(options.clone())).await?;
+            live = Some(restored::database(config, &options.url, engine, &key)?);
+        }
+        let watch_for = restored::watch_time(config);
+        let wanted = PostgresDrill { restored: &copy, live: live.as_ref(), began, watch_for };
+        let mut bar = progress::Steps::default();
+        let entropy = Entropy::from_system();
+        let drilled =
+            Box::pin(drill_postgres(wanted, &SystemClock, &entropy, &mut |step| bar.show(step))).await;
+        bar.finish();
+        let drilled = drilled?;
+        if let Some(live) = live {
+            record(&drilled, live.store, Arc::new(SystemClock), &entropy).await?;
         }
         show(ctx, drilled, !self.no_record)
     }

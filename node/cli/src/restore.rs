@@ -50,6 +50,11 @@ impl Restore {
             })?),
         };
         let config = config::load(ctx, Vec::new())?;
+        if config.store.engine() == Some(Engine::Postgres) {
+            let next =
+                "restore the database with PostgreSQL's tools, name it in store.path, then: aesp store adopt";
+            return Err(Failure::usage("the Host takes no backups of a store on PostgreSQL", next));
+        }
         if let Some(Engine::Fdb(cluster_file)) = config.store.engine() {
             return self.run_fdb(ctx, &config, scope, cluster_file).await;
         }
@@ -155,15 +160,20 @@ fn name_of(scope: Scope) -> String {
 
 /// Says what to do with the store that these settings name.
 fn advise(ctx: &Context, scope: Scope, store: &str, unread: bool) -> Result<(), Failure> {
-    if unread {
-        ctx.console.note("\nKeys that were destroyed after that moment may be back (unread_after): delete and erase again.")?;
-    }
     let next = match scope {
         Scope::Everything => format!("set {store}, start the nodes, then aesp backup now"),
         Scope::Tenant(tenant) => {
             format!("with {store}: aesp store export --tenant {tenant}; see docs/operations/backup.md")
         }
     };
+    advise_of(ctx, &next, unread)
+}
+
+/// Says what a restore has undone, and what to do next.
+pub(super) fn advise_of(ctx: &Context, next: &str, unread: bool) -> Result<(), Failure> {
+    if unread {
+        ctx.console.note("\nKeys that were destroyed after that moment may be back (unread_after): delete and erase again.")?;
+    }
     ctx.console.note(&format!(
         "\nAll users must log in again. API keys and passwords are as they were at that moment: revoke again what was revoked since.\n\
          Next:  {next}",

@@ -12,7 +12,8 @@ use aesp_backup::{
     ops::{attach_cold_archive, audit_archive, flush_offline},
 };
 use aesp_node_config::Config;
-use aesp_node_ops::init::administrator::ensure_administrator;
+use aesp_node_ops::{init::administrator::ensure_administrator, postgres};
+use aesp_postgres::SNAPSHOT_LIFE;
 use aesp_proto::{
     Clock, Entropy, SystemClock, TenantId,
     v1::{EventType, Outcome},
@@ -22,12 +23,10 @@ use clap::Subcommand;
 use data_encoding::BASE64;
 use serde_json::json;
 
-use super::{config, context::Context, failure::Failure, progress};
+use super::{adopt::Adopt, config, context::Context, failure::Failure, progress, restored};
 
 /// For how long a snapshot of FoundationDB is read, which keeps it for 5 s.
 const FDB_KEEPS: Duration = Duration::from_secs(3);
-/// How long the rows of nodes are watched before a tenant is imported beside others: longer than any lease is renewed.
-const NODE_WATCH_TIME: Duration = Duration::from_secs(3);
 
 /// The store as a whole or one tenant of it, offline: which one and under which key, the node's configuration says.
 #[derive(Subcommand, Debug)]
@@ -47,7 +46,7 @@ pub(crate) enum Store {
         #[arg(long, value_name = "FILE")]
         for_key: Option<PathBuf>,
     },
-    /// Import an export into an empty LMDB or FoundationDB store, under the configured master key. To import one tenant into another
+    /// Import an export into an empty store of any engine, under the configured master key. To import one tenant into another
     /// cluster's store, stop that cluster's nodes and give the tenant's id with --tenant.
     Import {
         /// The export file.
@@ -60,6 +59,8 @@ pub(crate) enum Store {
         #[arg(long, value_name = "NAME")]
         rename: Option<String>,
     },
+    /// Take a PostgreSQL database into use that was restored, or promoted after it lost commits. Stop all nodes first.
+    Adopt(Adopt),
 }
 
 impl Store {
@@ -70,6 +71,7 @@ impl Store {
                 let created = Box::pin(ensure_administrator(&config, &admin_identity)).await?;
                 ctx.console.value(&json!({ "created": created }))
             }
+            Self::Adopt(adopt) => Box::pin(adopt.run(ctx, &config)).await,
             Self::Export { file, for_key } => export(ctx, &config, &file, for_key.as_deref()).await,
             Self::Import { file, check: true, .. } => check(ctx, &config, &file).await,
             Self::Import { file, check: false, rename } => match &ctx.named_tenant {
@@ -90,8 +92,15 @@ impl Store {
     }
 }
 
+/// What a command expects at `store.path`.
+#[derive(Clone, Copy)]
+enum Expected {
+    Store,
+    Nothing,
+}
+
 /// Opens the engine, and returns for how long it keeps a snapshot.
-async fn engine(config: &Config) -> Result<(Arc<dyn Engine>, Option<Duration>), Failure> {
+async fn engine(config: &Config, expected: Expected) -> Result<(Arc<dyn Engine>, Option<Duration>), Failure> {
     use aesp_node_config::Engine as Configured;
     let failed = |error: aesp_storage::Error| Failure::from(anyhow::Error::from(error));
     match config.store.engine() {
@@ -102,11 +111,19 @@ async fn engine(config: &Config) -> Result<(Arc<dyn Engine>, Option<Duration>), 
             let opened = FdbEngine::open(config.store.fdb.options(&path)).await.map_err(failed)?;
             Ok((Arc::new(opened), Some(FDB_KEEPS)))
         }
+        Some(Configured::Postgres) => {
+            let options = config.postgres_options().map_err(failed)?;
+            let opened = match expected {
+                Expected::Store => Box::pin(postgres::open(options)).await?,
+                Expected::Nothing => Box::pin(postgres::create(options)).await?,
+            };
+            Ok((Arc::new(opened), Some(SNAPSHOT_LIFE / 2)))
+        }
         _ => Err(Failure::usage("a store in memory has nothing to export", "name another in store.path")),
     }
 }
 
-fn store_on(engine: &Arc<dyn Engine>, key: &Arc<dyn KeyProvider>) -> aesp_storage::Store {
+pub(super) fn store_on(engine: &Arc<dyn Engine>, key: &Arc<dyn KeyProvider>) -> aesp_storage::Store {
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     aesp_storage::Store::new(Arc::clone(engine), Arc::clone(key), clock, Entropy::from_system())
 }
@@ -126,7 +143,7 @@ async fn export(ctx: &Context, config: &Config, file: &Path, for_key: Option<&Pa
         None => None,
     };
     let wrapping = Wrapping { source: Arc::clone(&key), target, source_description: key.describe() };
-    let (engine, kept) = engine(config).await?;
+    let (engine, kept) = engine(config, Expected::Store).await?;
     let store = store_on(&engine, &key);
     store.initialise().await.map_err(anyhow::Error::from)?;
     let cluster = store.run(|tx| Box::pin(aesp_cluster::stored_id(tx))).await.map_err(anyhow::Error::from)?;
@@ -235,7 +252,7 @@ async fn check(ctx: &Context, config: &Config, file: &Path) -> Result<(), Failur
 async fn import(ctx: &Context, config: &Config, file: &Path) -> Result<(), Failure> {
     let mut input = open(file)?;
     let key = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
-    let (engine, _) = engine(config).await?;
+    let (engine, _) = engine(config, Expected::Nothing).await?;
     let store = store_on(&engine, &key);
     attach_cold_archive(
         &store,
@@ -267,7 +284,7 @@ async fn import_tenant(
         let next = format!("name it: --tenant {}", held.id);
         return Err(Failure::usage(format!("{} holds another tenant", file.display()), next));
     }
-    let (engine, _) = engine(config).await?;
+    let (engine, _) = engine(config, Expected::Store).await?;
     let store = store_on(&engine, &key);
     attach_cold_archive(
         &store,
@@ -285,7 +302,12 @@ async fn import_tenant(
     };
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     let entropy = Entropy::from_system();
-    let target = logical::TenantTarget { store: &store, provider: &*key, watch_for: NODE_WATCH_TIME, adopt };
+    let target = logical::TenantTarget {
+        store: &store,
+        provider: &*key,
+        watch_for: restored::watch_time(config),
+        adopt,
+    };
     let imported = logical::import_tenant(&mut input, target, clock, &entropy, on_progress).await;
     bar.finish_and_clear();
     let (exported, arrived) = imported?;

@@ -219,6 +219,8 @@ const USUAL_LINES: &[&str] = &[
     "aesp restore --at 2026-11-26T14:03:05.250Z --into d --output json",
     "aesp restore --at latest --into d -t ten_1",
     "aesp drill --scratch d --no-record",
+    "aesp drill --restored postgres://aesp@scratch/aesp --started 20m",
+    "aesp store adopt --later env:OLD --later postgres://aesp@older/aesp --no-verify",
     "aesp store export -f all.export --for-key other.key",
     "aesp store import --file all.export --check",
 ];

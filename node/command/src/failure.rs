@@ -292,7 +292,7 @@ impl From<aesp_backup::logical::Error> for Failure {
             Export::RestoreEpoch(aesp_backup::restore_epoch::Error::Arriving { tenant }) => {
                 format!("aesp store import --tenant {tenant} -f the same file")
             }
-            Export::Changed => "stop the nodes, or export a store that aesp restore made".into(),
+            Export::Changed => "stop the nodes, or export a restored copy".into(),
             Export::RestoreEpoch(_) => "remove the store and import again".into(),
             _ => "copy the file again, or export again".into(),
         };

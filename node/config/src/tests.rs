@@ -385,6 +385,23 @@ fn backups_go_somewhere() {
 }
 
 #[test]
+fn on_postgresql_a_backup_section_only_expects_drills() {
+    let good = "[store]\npath = 'postgres://aesp@db/aesp'\n[backup]\ndrill_hours = 720\n";
+    let settings = load_text(good, &[]).unwrap().backup_settings().unwrap();
+    assert!(settings.postgres.is_some() && settings.backup.unwrap().drill_hours == 720);
+    for (line, key) in [
+        ("target = 's3://key:canary7z@b/p'", "backup.target"),
+        ("credentials = 'env:C'", "backup.credentials"),
+        ("keep_days = 7", "backup.keep_days"),
+        ("scratch_dir = 'd'", "backup.scratch_dir"),
+        ("[backup.fdb]\nagents = 2", "backup.fdb"),
+    ] {
+        let error = load_text(&format!("{good}{line}\n"), &[]).unwrap_err();
+        assert!(error.contains(&format!("`{key}` is set")) && !error.contains("canary7z"), "{key}: {error}");
+    }
+}
+
+#[test]
 fn backups_of_foundationdb_have_settings_of_their_own() {
     let good = "[store]\npath = \"fdb:f\"\n[backup]\ntarget = \"file:///var/b\"\ndrill_hours = 0\n";
     let backup = load_text(good, &[("AESP_BACKUP__FDB__AGENTS", "3")]).unwrap().backup.unwrap();

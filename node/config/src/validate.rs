@@ -183,8 +183,9 @@ impl Check<'_> {
         match config.store.engine() {
             Some(Engine::Lmdb(_)) => self.backup_lmdb(backup),
             Some(Engine::Fdb(_)) => self.backup_fdb(backup),
+            Some(Engine::Postgres) => self.backup_postgres(backup),
             _ => {
-                let expected = "`lmdb:PATH` or `fdb:CLUSTER_FILE` where there is a [backup]; nothing of `memory` can be restored";
+                let expected = "`lmdb:PATH`, `postgres://…` or `fdb:CLUSTER_FILE` where there is a [backup]; nothing of `memory` can be restored";
                 self.invalid("store.path", &config.store.path, expected)
             }
         }

@@ -22,7 +22,7 @@ pub(super) fn start(
         store: node.store.clone(),
         index: audit.index.clone(),
         cluster: node.cluster.clone(),
-        backup: config.backup.is_some().then(|| Backup::new(base, operations)),
+        backup: operations.backups.watched().is_ok().then(|| Backup::new(base, operations)),
         sinks: audit.sinks.clone(),
         witnessing: audit.witnessing.clone(),
         intel: calls.calls.intel().clone(),

@@ -192,6 +192,8 @@ async fn a_loaded_cluster_has_data_for_every_dashboard_query_and_rule() {
     let mut metrics: BTreeSet<_> = words.filter(|word| word.contains("aesp_")).collect();
     // It has a series for each MCP server, and this cluster has none. servers/life_cycle.rs reads it.
     metrics.remove("aesp_servers");
+    // This cluster is on LMDB. backup/postgres.rs reads them.
+    metrics.retain(|metric| !metric.starts_with("aesp_postgres_"));
     for metric in metrics {
         prometheus.has_data(metric).await;
     }

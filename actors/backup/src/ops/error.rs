@@ -144,6 +144,28 @@ pub enum Error {
     /// Name one.
     #[error("the configuration names no FoundationDB cluster for drills")]
     NoDrillCluster,
+    /// Use PostgreSQL's tools.
+    #[error("the Host takes no backups of a store on PostgreSQL")]
+    PostgresOwn,
+    /// Name another database.
+    #[error("{0} holds no store that a node has served on")]
+    NoStore(String),
+    /// Name another database.
+    #[error("{name} holds the store of the cluster {found}, not of {wanted}")]
+    OtherCluster {
+        /// The database.
+        name: String,
+        /// Whose store it holds.
+        found: String,
+        /// Whose it should.
+        wanted: String,
+    },
+    /// Name another database.
+    #[error("{0} is the database that store.path names")]
+    SameDatabase(String),
+    /// Stop them, or name another database.
+    #[error("nodes serve on {0}")]
+    InUse(String),
     /// Keep the store, and start a node on it.
     #[error("the last commits are not in the backup: {0}")]
     Unshipped(String),
@@ -204,11 +226,17 @@ impl Error {
             | Self::NotRunning
             | Self::NotContinued
             | Self::Elsewhere { .. }
+            | Self::PostgresOwn
+            | Self::OtherCluster { .. }
+            | Self::SameDatabase(_)
+            | Self::InUse(_)
             | Self::PrefixInUse { .. } => ErrorCode::StateConflict,
             Self::Credentials { .. } | Self::Program { .. } | Self::NoDrillCluster => {
                 ErrorCode::ConfigurationError
             }
-            Self::NoBackup(_) | Self::Beyond { .. } | Self::BeforeMarks(_) => ErrorCode::NotFound,
+            Self::NoBackup(_) | Self::NoStore(_) | Self::Beyond { .. } | Self::BeforeMarks(_) => {
+                ErrorCode::NotFound
+            }
             Self::Tool { .. }
             | Self::Silent { .. }
             | Self::Answer { .. }
@@ -272,9 +300,15 @@ impl Error {
                 "keep the store: a node that runs on it backs them up, as aesp backup status shows"
             }
             Self::ForeignArchive(_) => OWN_ARCHIVE,
+            Self::PostgresOwn => "use PostgreSQL's own tools: docs/operations/postgresql.md#backups",
+            Self::NoStore(_) | Self::OtherCluster { .. } | Self::SameDatabase(_) => {
+                "check the server and the database in the URL: docs/operations/postgresql.md#backups"
+            }
+            Self::InUse(_) => "stop every node before an adoption; a drill needs a copy that no node uses",
             Self::NoDrillCluster => "set backup.fdb.drill_cluster: docs/operations/backup.md",
             Self::RestoreEpoch(crate::restore_epoch::Error::Serving) => "stop every node that uses the store",
-            Self::RestoreEpoch(_) => "restore again, into an empty folder",
+            Self::RestoreEpoch(crate::restore_epoch::Error::Unadopted) => "run it again: aesp store adopt",
+            Self::RestoreEpoch(_) => "restore or import again, into an empty store",
             Self::Archive(error) => match error {
                 Archive::Target(_) => "correct backup.target or the credentials: docs/operations/backup.md",
                 Archive::NoArchive(_) => {

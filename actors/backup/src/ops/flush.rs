@@ -44,7 +44,7 @@ impl Backups {
     /// Retries without end, and keeps the cause of the last failure.
     async fn keep_flushing(&self, successor: Successor<'_>, cause: &mut Error) -> Result<(), Error> {
         match (self, successor) {
-            (Self::Unconfigured, _) | (Self::Fdb(_), Successor::Node) => {}
+            (Self::Unconfigured | Self::Postgres(_), _) | (Self::Fdb(_), Successor::Node) => {}
             (Self::Fdb(live), Successor::Nobody { .. }) => {
                 // Agents that this node doesn't run outlive it.
                 if live.watched.section.fdb.agents > 0 {

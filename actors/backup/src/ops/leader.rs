@@ -164,21 +164,14 @@ impl Leader {
         ready: impl Fn() -> bool,
         drill: impl Fn() -> BoxFuture<'static, Drilled>,
     ) {
-        let metrics = &self.watched.metrics;
-        if let Some(row) = &last {
-            metrics.drill_passed.set(row.passed.into());
-            metrics.drill_timestamp_seconds.set(row.at.0 as f64 / 1_000.0);
-            metrics.drill_rpo_seconds.set(row.rpo_ms as f64 / 1_000.0);
-            metrics.drill_rto_seconds.set(row.rto_ms as f64 / 1_000.0);
-        }
         let due = drill_due(last.as_ref(), self.watched.section.drill(), self.wiring.clock.now());
-        self.watched.note(|seen| seen.drill = last);
+        self.watched.saw_drill(last);
         if !due || !ready() {
             return;
         }
         let drilled = drill().await;
         if !drilled.row.passed {
-            metrics.failures.with_label_values(&["drill"]).inc();
+            self.watched.metrics.failures.with_label_values(&["drill"]).inc();
             warn!(reason = %drilled.row.reason, "the recovery drill failed");
         }
         if let Err(error) = drilled.record(&self.wiring.recorder, &self.wiring.entropy).await {
@@ -192,7 +185,7 @@ impl Leader {
         self.troubled(what, text).await;
     }
 
-    async fn troubled(&self, what: &'static str, text: String) {
+    pub(super) async fn troubled(&self, what: &'static str, text: String) {
         self.watched.metrics.failures.with_label_values(&[what]).inc();
         let mut new = false;
         self.watched.note(|seen| new = seen.trouble.insert(what, text.clone()).is_none());

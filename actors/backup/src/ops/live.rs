@@ -4,7 +4,7 @@ use aesp_storage::{KeyProvider, LmdbEngine};
 use aesp_supervision::Jobs;
 use tokio::sync::OnceCell;
 
-use super::{Error, FdbLive, Location, Metrics, Watched, Wiring, fdb, job};
+use super::{Error, FdbLive, Location, Metrics, PostgresLive, Watched, Wiring, fdb, job, postgres};
 use crate::{Archive, ClusterId, Writer, ops::Settings};
 
 /// How this node stands to backups. Cheap to clone.
@@ -16,6 +16,8 @@ pub enum Backups {
     Live(Arc<Live>),
     /// It has FoundationDB take them when it is its turn.
     Fdb(Arc<FdbLive>),
+    /// It watches PostgreSQL's when it is its turn.
+    Postgres(Arc<PostgresLive>),
 }
 
 /// The backups of an lmdb store.
@@ -38,6 +40,10 @@ impl Backups {
         provider: Arc<dyn KeyProvider>,
         registry: &prometheus::Registry,
     ) -> anyhow::Result<Self> {
+        if let Some(options) = settings.postgres.clone() {
+            let live = PostgresLive::new(options, settings.backup.clone(), Metrics::register(registry)?);
+            return Ok(Self::Postgres(Arc::new(live)));
+        }
         let Some(section) = settings.backup.clone() else { return Ok(Self::Unconfigured) };
         if settings.fdb.is_some() {
             let live = FdbLive::new(settings, section, provider, Metrics::register(registry)?);
@@ -62,6 +68,7 @@ impl Backups {
             Self::Unconfigured => {}
             Self::Live(live) => job::start(jobs, live, wiring),
             Self::Fdb(live) => fdb::start(jobs, live, wiring),
+            Self::Postgres(live) => postgres::start(jobs, live, wiring),
         }
     }
 
@@ -74,6 +81,19 @@ impl Backups {
             Self::Unconfigured => Err(Error::Unconfigured),
             Self::Live(live) => Ok(&live.watched),
             Self::Fdb(live) => Ok(&live.watched),
+            Self::Postgres(live) => Ok(&live.watched),
+        }
+    }
+
+    /// Makes sure that the Host takes the backups, or has them taken.
+    ///
+    /// # Errors
+    /// [`Error::Unconfigured`] or [`Error::PostgresOwn`].
+    pub fn ensure_taken(&self) -> Result<(), Error> {
+        match self {
+            Self::Unconfigured => Err(Error::Unconfigured),
+            Self::Postgres(_) => Err(Error::PostgresOwn),
+            Self::Live(_) | Self::Fdb(_) => Ok(()),
         }
     }
 
@@ -83,6 +103,7 @@ impl Backups {
             Self::Unconfigured => String::new(),
             Self::Live(live) => live.place.target.to_string(),
             Self::Fdb(live) => live.location.target.clone(),
+            Self::Postgres(_) => postgres::WAL_ARCHIVE.to_owned(),
         }
     }
 

@@ -1,11 +1,13 @@
 use aesp_metrics::Register;
 use prometheus::{Gauge, IntCounter, IntCounterVec, IntGauge, Registry};
 
-/// What backups count. All but `leader` say something on the node that takes the backups only, and are 0 elsewhere.
+/// What backups count. All but `leader` and `external` say something on the node that takes the backups only, and are 0 elsewhere.
 #[derive(Clone, Debug)]
 pub(crate) struct Metrics {
     /// 1 on the node that takes the backups.
     pub(super) leader: IntGauge,
+    /// 1 on every node whose database takes the backups.
+    pub(super) external: IntGauge,
     pub(super) age_seconds: Gauge,
     pub(super) snapshot_timestamp_seconds: Gauge,
     pub(super) snapshot_bytes: IntGauge,
@@ -29,6 +31,8 @@ impl Metrics {
     pub(crate) fn register(registry: &Registry) -> Result<Self, prometheus::Error> {
         Ok(Self {
             leader: registry.gauge("aesp_backup_leader", "1 on the node that takes the backups.")?,
+            external: registry
+                .gauge("aesp_backup_external", "1 on PostgreSQL, whose backups the Host only watches.")?,
             age_seconds: registry.float_gauge(
                 "aesp_backup_restorable_to_age_seconds",
                 "Age of the latest point to which the store can be restored.",

@@ -1,6 +1,7 @@
 //! Backup operations: the backup job on the owner of the platform's shard, recovery drills, and offline restores.
 
 mod archive;
+mod census;
 mod drill;
 mod due;
 mod error;
@@ -11,9 +12,11 @@ mod leader;
 mod live;
 mod logs;
 mod metrics;
+mod postgres;
 mod restore;
 mod rows;
 mod settings;
+mod shredded;
 mod watched;
 
 use self::metrics::Metrics;
@@ -26,6 +29,10 @@ pub use self::{
     leader::Wiring,
     live::Backups,
     logs::attach_cold_archive,
+    postgres::{
+        Adopted, Adoption, Database, PostgresDrill, PostgresLive, WAL_ARCHIVE, WAL_LATE, adopt,
+        drill as drill_postgres,
+    },
     restore::{Step, Wanted, restore},
     rows::{DrillRow, last_drill, order_snapshot},
     settings::{AuditArchive, Backup, BackupFdb, Settings},

@@ -1,6 +1,7 @@
 use std::{path::PathBuf, time::Duration};
 
 use aesp_keys::{SecretRef, Secrets};
+use aesp_postgres::PostgresOptions;
 use aesp_storage::{FdbOptions, LmdbOptions};
 use serde::{Deserialize, Serialize};
 
@@ -17,11 +18,13 @@ pub struct Settings {
     pub lmdb: LmdbOptions,
     /// The store's cluster, if it is on FoundationDB.
     pub fdb: Option<FdbOptions>,
+    /// The store's database, if it is on PostgreSQL.
+    pub postgres: Option<PostgresOptions>,
     /// Resolves references to credentials.
     pub secrets: Secrets,
 }
 
-/// Continuous backups of a store. Without this section there are none.
+/// Continuous backups of a store. Without this section there are none. On PostgreSQL it has only `drill_hours`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Backup {

@@ -77,6 +77,17 @@ impl Watched {
         self.note(|seen| seen.snapshot = Some(snapshot));
     }
 
+    /// Notes the last drill that anybody recorded.
+    pub(super) fn saw_drill(&self, last: Option<DrillRow>) {
+        if let Some(row) = &last {
+            self.metrics.drill_passed.set(row.passed.into());
+            self.metrics.drill_timestamp_seconds.set(row.at.0 as f64 / 1_000.0);
+            self.metrics.drill_rpo_seconds.set(row.rpo_ms as f64 / 1_000.0);
+            self.metrics.drill_rto_seconds.set(row.rto_ms as f64 / 1_000.0);
+        }
+        self.note(|seen| seen.drill = last);
+    }
+
     /// Returns whether backups do what they should, as far as this node takes them.
     pub(super) fn state(&self) -> Result<(), String> {
         let seen = self.seen.borrow();

@@ -20,6 +20,8 @@ pub use self::{epoch::key, error::Error};
 /// More than anybody can have counted in what is lost after the restored point: revisions, permission changes, epochs of shards,
 /// nodes. So nobody has to know what was.
 pub(crate) const GAP: u64 = 1 << 32;
+/// Begins the id of an adoption. Unlike a restore or an import, one that was cut off has all its rows.
+pub(crate) const ADOPTION: &str = "adoption";
 /// Tenants that are changed in one transaction.
 const TENANTS_AT_ONCE: usize = 256;
 
@@ -101,14 +103,14 @@ pub async fn begin_epoch(
 /// Makes sure that neither the start of a restore epoch nor the import of a tenant was cut off.
 ///
 /// # Errors
-/// [`Error::Unfinished`] or [`Error::Arriving`] if one was; the store's.
+/// [`Error::Unfinished`], [`Error::Unadopted`] or [`Error::Arriving`] if one was; the store's.
 pub async fn check(store: &Store) -> Result<(), Error> {
     store.run(|tx| Box::pin(check_in(tx))).await
 }
 
 pub(crate) async fn check_in(tx: &Transaction) -> Result<(), Error> {
-    if let Some(RestoreEpoch { stage: Stage::Begun, .. }) = RestoreEpoch::load(tx).await? {
-        return Err(Error::Unfinished);
+    if let Some(RestoreEpoch { stage: Stage::Begun, descent, .. }) = RestoreEpoch::load(tx).await? {
+        return Err(if descent.starts_with(ADOPTION) { Error::Unadopted } else { Error::Unfinished });
     }
     match Arrival::load(tx).await? {
         Some(Arrival { tenant, .. }) => Err(Error::Arriving { tenant }),

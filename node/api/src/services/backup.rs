@@ -36,22 +36,30 @@ impl Backup {
         self.base.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await
     }
 
-    /// Returns what the archive shows to a node that does not take the backups: until when the store can be restored, and the last
-    /// snapshot.
-    async fn look(&self) -> Result<(Option<RestorableEnd>, Option<Taken>), Error> {
+    /// Returns what the node that takes the backups knows. Any other node reads from the archive until when the store can be restored,
+    /// and the last snapshot.
+    async fn look(&self) -> Result<Seen, Error> {
+        let now = self.base.clock.now();
+        let mut seen = self.backups.watched()?.seen.borrow().clone();
         match &self.backups {
-            Backups::Unconfigured => Err(backup::Error::Unconfigured.into()),
-            Backups::Fdb(live) => Ok(live.restorable(self.base.clock.now()).await?),
-            Backups::Live(live) => {
+            Backups::Postgres(live) => return Ok(live.look(now).await?),
+            Backups::Fdb(live) if !seen.leads => {
+                (seen.restorable_to, seen.snapshot) = live.restorable(now).await?
+            }
+            Backups::Live(live) if !seen.leads => {
                 let archive = live.archive(self.cluster.id()).await?;
                 let info = archive.info().await.map_err(backup::Error::from)?;
-                let snapshot = info.snapshots.into_iter().rfind(|snapshot| snapshot.restorable);
-                let end =
+                seen.snapshot =
+                    info.snapshots.into_iter().rfind(|snapshot| snapshot.restorable).map(Taken::from);
+                seen.restorable_to =
                     info.lines.last().map(|line| RestorableEnd { time: line.to_time, version: line.to.0 });
-                let end = if snapshot.is_some() { end } else { None };
-                Ok((end, snapshot.map(Taken::from)))
             }
+            _ => {}
         }
+        // Nothing can be restored before a snapshot is complete and the journal reaches its end.
+        let first = seen.snapshot.as_ref().map(|snapshot| snapshot.from);
+        seen.restorable_to = seen.restorable_to.filter(|end| first.is_some_and(|first| first <= end.version));
+        Ok(seen)
     }
 
     /// Returns what this node knows, or what the archive shows.
@@ -71,10 +79,7 @@ impl Backup {
                 })
             })
             .await?;
-        let mut seen = watched.seen.borrow().clone();
-        if !seen.leads {
-            (seen.restorable_to, seen.snapshot) = self.look().await?;
-        }
+        let seen = self.look().await?;
         let mut status = wire(&seen, drill, watched, self.base.clock.now());
         status.target = self.backups.target();
         status.taken_by = owner.map_or(0, |owner| owner.0);
@@ -85,6 +90,7 @@ impl Backup {
     async fn list(&self) -> Result<Vec<v1::Backup>, Error> {
         match &self.backups {
             Backups::Unconfigured => Err(backup::Error::Unconfigured.into()),
+            Backups::Postgres(_) => Err(backup::Error::PostgresOwn.into()),
             Backups::Fdb(live) => {
                 let listed = |taken: Taken| v1::Backup {
                     backup_id: taken.id,
@@ -106,6 +112,7 @@ impl Backup {
     async fn verify(&self, named: &str) -> Result<VerifyBackupResponse, Error> {
         let live = match &self.backups {
             Backups::Unconfigured => return Err(backup::Error::Unconfigured.into()),
+            Backups::Postgres(_) => return Err(backup::Error::PostgresOwn.into()),
             Backups::Live(live) => live,
             Backups::Fdb(live) => {
                 let verified = live.verify(named, self.base.clock.now()).await?;
@@ -147,8 +154,7 @@ fn wire(seen: &Seen, drill: Option<DrillRow>, watched: &Watched, now: Timestamp)
     };
     let drill_due = drill.as_ref().map_or(watched.section.drill().is_some(), late);
     let snapshot = seen.snapshot.as_ref();
-    // Nothing can be restored before a snapshot is complete and the journal reaches its end.
-    let end = seen.restorable_to.filter(|end| snapshot.is_some_and(|snapshot| snapshot.from <= end.version));
+    let end = seen.restorable_to;
     BackupStatus {
         target: String::new(),
         taken_by: 0,
@@ -198,7 +204,7 @@ impl backup_service_server::BackupService for Backup {
         request: Request<StartBackupRequest>,
     ) -> Result<Response<BackupStatus>, Status> {
         let granted = self.grant(&enter(request)?).await?;
-        self.base.checked(&granted, RESOURCE, self.backups.watched().map(drop).map_err(Error::from)).await?;
+        self.base.checked(&granted, RESOURCE, self.backups.ensure_taken().map_err(Error::from)).await?;
         let now = self.base.clock.now();
         let ordered = self.base.commit(&granted, RESOURCE.into(), move |tx| {
             Box::pin(async move { Ok(backup::order_snapshot(tx, now).await?) })

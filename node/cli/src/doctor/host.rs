@@ -2,6 +2,7 @@
 
 use std::{net::SocketAddr, time::Duration};
 
+use aesp_backup::ops::{WAL_ARCHIVE, WAL_LATE};
 use aesp_proto::{Clock, Error, ErrorCode, SystemClock, Timestamp, v1};
 use aesp_sdk::{Client, Credentials};
 use tonic::Response;
@@ -224,6 +225,7 @@ fn sink(sink: &v1::AuditSink) -> Check {
 
 async fn backup(client: &Client) -> Check {
     match ask(client.backup().get_backup_status(v1::GetBackupStatusRequest {})).await {
+        Ok(status) if status.target == WAL_ARCHIVE => on_postgres(&status, SystemClock.now()),
         Ok(status) => restorable(&status, SystemClock.now()),
         Err(failure) => without_backup_status(&failure),
     }
@@ -259,6 +261,43 @@ fn restorable(status: &v1::BackupStatus, now: Timestamp) -> Check {
     }
 }
 
+/// Only a drill shows that PostgreSQL's backups can be restored, with a WAL archive or without.
+fn on_postgres(status: &v1::BackupStatus, now: Timestamp) -> Check {
+    let age = now.since(Timestamp(status.restorable_to_ms));
+    let is_archived = status.restorable_to_ms > 0;
+    let archive = if is_archived {
+        format!("PostgreSQL archived WAL {} ago", roughly(age))
+    } else {
+        "PostgreSQL reports no archived WAL".to_owned()
+    };
+    if !status.trouble.is_empty() {
+        return Check::new(
+            BACKUP,
+            Status::Failed,
+            status.trouble.clone(),
+            "check the server's archive_command",
+        );
+    }
+    if is_archived && age > WAL_LATE {
+        return Check::new(
+            BACKUP,
+            Status::Warning,
+            archive,
+            "set the server's archive_timeout to 5min or less",
+        );
+    }
+    match &status.last_drill {
+        Some(drill) if !status.drill_due => {
+            let drilled = roughly(now.since(Timestamp(drill.at_ms)));
+            Check::ok(BACKUP, format!("{archive}; a drill passed {drilled} ago"))
+        }
+        _ => {
+            let next = "restore a backup into a scratch server, then: aesp drill --restored URL";
+            Check::new(BACKUP, Status::Warning, format!("{archive}; no recent drill has passed"), next)
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -272,6 +311,19 @@ mod tests {
             let check = without_backup_status(&Failure::from(error));
             assert!(check.status == Status::Failed && check.remedy.contains("bucket"), "{check:?}");
         }
+    }
+
+    #[test]
+    fn on_postgresql_only_a_drill_makes_backups_good() {
+        let now = Timestamp(1_800_000_000_000);
+        let drill = v1::Drill { at_ms: now.0 - 60_000, passed: true, ..Default::default() };
+        let status = |restorable_to_ms, last_drill| {
+            on_postgres(&v1::BackupStatus { restorable_to_ms, last_drill, ..Default::default() }, now).status
+        };
+        assert_eq!(status(now.0 - 400_000, None), Status::Warning);
+        assert_eq!(status(now.0 - 400_000, Some(drill.clone())), Status::Ok);
+        assert_eq!(status(0, Some(drill.clone())), Status::Ok);
+        assert_eq!(status(now.0 - 7_200_000, Some(drill)), Status::Warning);
     }
 
     #[test]

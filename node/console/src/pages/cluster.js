@@ -96,8 +96,15 @@ const sinks = ({ sinks }) =>
     "No sinks. Add one to the nodes' configuration to send audit events to your SIEM.",
   );
 
-/** @param {[Api.BackupStatus, Api.ListBackupsResponse]} both */
-function backups([status, { backups }]) {
+/** The Host neither lists nor takes PostgreSQL's backups. */
+async function readBackups() {
+  const status = await host("GET /v1/backups/status");
+  const listed = status.target === "PostgreSQL's WAL archive" ? undefined : await host("GET /v1/backups");
+  return { status, snapshots: listed?.backups };
+}
+
+/** @param {Awaited<ReturnType<typeof readBackups>>} read */
+function backups({ status, snapshots }) {
   const drill = status.last_drill;
   const about = facts([
     ["Archive", status.target],
@@ -105,8 +112,9 @@ function backups([status, { backups }]) {
     ["Restorable to", time(status.restorable_to_ms, "nothing yet")],
     ["Last drill", drill ? html`${badge(drill.passed ? "pass" : "fail")} ${time(drill.at_ms)}` : "never"],
   ]);
+  if (!snapshots) return card("Backups", about);
   const rows = table(
-    backups,
+    snapshots,
     [
       ["Taken", (one) => time(one.taken_at_ms)],
       ["Rows", (one) => one.rows, "number"],
@@ -151,7 +159,7 @@ export const cluster = {
     backups: {
       label: "Backups",
       needs: "backup.read",
-      show: () => load(() => Promise.all([host("GET /v1/backups/status"), host("GET /v1/backups")]), backups, LIVE),
+      show: () => load(readBackups, backups, LIVE),
     },
   },
 };

@@ -1,7 +1,6 @@
 //! Drives FoundationDB's own continuous backup through `fdbbackup` and `fdbrestore`; backup agents do the work.
 
 mod agents;
-mod census;
 mod credentials;
 mod fdbrestore;
 mod job;
@@ -9,7 +8,6 @@ mod live;
 mod location;
 mod report;
 mod restore;
-mod shredded;
 mod times;
 mod tools;
 

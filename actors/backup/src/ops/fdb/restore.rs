@@ -2,23 +2,22 @@ use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use aesp_proto::{Clock, Entropy, TenantId, Timestamp, chain};
 use aesp_storage::{
-    Commit, Engine, FdbEngine, FdbOptions, KeyProvider, Kind, MAX_KEY_BYTES, Mutation, Range, Store,
-    Transaction, row_key,
+    Commit, Engine, FdbEngine, FdbOptions, KeyProvider, Kind, Mutation, Range, Store, Transaction, row_key,
 };
 use tokio::time::Instant;
 
 use super::{
     super::{
         Drilled, Error,
+        census::{Census, everything},
         drill::{Found, Reached},
         logs::{self, Logs},
         restore::Step,
+        shredded::Shredded,
     },
     agents::Agents,
-    census::Census,
     fdbrestore::{abort, restore_ranges},
     location::{Container, FdbLocation},
-    shredded::Shredded,
     times::{self, Times},
 };
 use crate::{
@@ -241,10 +240,6 @@ async fn engine(fdb: &FdbOptions, to: &Destination) -> Result<FdbEngine, Error> 
 
 fn in_use(to: &Destination) -> Error {
     Error::PrefixInUse { cluster_file: to.cluster_file.clone(), prefix: to.prefix.clone() }
-}
-
-pub(super) fn everything() -> Range {
-    Range::new(Vec::new(), vec![u8::MAX; MAX_KEY_BYTES + 1])
 }
 
 /// Removes what lies between two keys, and leaves no name of a transaction as a store would.

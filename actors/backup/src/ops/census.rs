@@ -1,10 +1,12 @@
-//! Checks every restored row, because FoundationDB's backup has no digests of its own.
+//! Checks every restored row, for backups that have no digests of ours.
 
-use aesp_storage::{Error, Range, Store, Transaction};
-
-use super::restore::everything;
+use aesp_storage::{Error, MAX_KEY_BYTES, Range, Store, Transaction};
 
 const ROWS_AT_ONCE: usize = 1_000;
+
+pub(super) fn everything() -> Range {
+    Range::new(Vec::new(), vec![u8::MAX; MAX_KEY_BYTES + 1])
+}
 
 /// What a store holds.
 #[derive(Clone, Copy, Default)]

@@ -1,5 +1,5 @@
-//! Keeps destroyed keys destroyed across a restore. FoundationDB's log can't be read like LMDB's journal, so a later state of the store
-//! is used to identify them.
+//! Keeps destroyed keys destroyed across a restore. The logs of FoundationDB and PostgreSQL can't be read like LMDB's journal, so a later
+//! state of the store is used to identify them.
 
 use std::collections::BTreeSet;
 

@@ -1,0 +1,68 @@
+use std::sync::Arc;
+
+use aesp_backup::ops::{Adopted, Adoption, adopt};
+use aesp_node_config::{Config, Engine};
+use aesp_proto::{Entropy, SystemClock};
+use clap::Args;
+use serde_json::json;
+
+use super::{context::Context, failure::Failure, progress, restored};
+
+const NO_LATER: &str = "no later state was given with --later";
+
+#[derive(Args, Debug)]
+pub(crate) struct Adopt {
+    /// A later state of the store, such as the old database, so that the keys destroyed since stay destroyed. A URL, or a reference to
+    /// one such as env:NAME; may be repeated.
+    #[arg(long, value_name = "URL")]
+    later: Vec<String>,
+    /// Don't verify the audit logs, which reads every event.
+    #[arg(long)]
+    no_verify: bool,
+}
+
+impl Adopt {
+    pub(crate) async fn run(self, ctx: &Context, config: &Config) -> Result<(), Failure> {
+        if config.store.engine() != Some(Engine::Postgres) {
+            let next =
+                "name the restored database in store.path; other stores are restored with: aesp restore";
+            return Err(Failure::usage("only a store on PostgreSQL is adopted", next));
+        }
+        if ctx.named_tenant.is_some() {
+            return Err(Failure::usage("a database is adopted with all its tenants", "leave --tenant out"));
+        }
+        let key = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
+        let options = config.postgres_options().map_err(anyhow::Error::from)?;
+        let engine = Box::pin(restored::engine(&options)).await?;
+        let database = restored::database(config, &options.url, engine.clone(), &key)?;
+        let mut later = Vec::new();
+        for url in &self.later {
+            later.push(Box::pin(restored::open(config, "--later", url, &key)).await?);
+        }
+        let watch_for = restored::watch_time(config);
+        let adoption = Adoption { restored: &database, later: &later, verify: !self.no_verify, watch_for };
+        let mut bar = progress::Steps::default();
+        let entropy = Entropy::from_system();
+        let adopted =
+            Box::pin(adopt(adoption, Arc::new(SystemClock), &entropy, &mut |step| bar.show(step))).await;
+        bar.finish();
+        let adopted = adopted?;
+        engine.accept_history().await.map_err(anyhow::Error::from)?;
+        self.show(ctx, &database.name, &adopted)
+    }
+
+    fn show(&self, ctx: &Context, database: &str, adopted: &Adopted) -> Result<(), Failure> {
+        ctx.console.value(&json!({
+            "adopted": database,
+            "cluster_id": adopted.cluster,
+            "version": adopted.version,
+            "restored_to_ms": adopted.time.0,
+            "keys_destroyed_since": adopted.destroyed.iter().map(ToString::to_string).collect::<Vec<_>>(),
+            "unread_after": self.later.is_empty().then_some(NO_LATER),
+            "log_epoch": adopted.new_epoch.log_epoch,
+            "tenants": adopted.new_epoch.tenants,
+            "events_verified": adopted.logs.events,
+        }))?;
+        super::restore::advise_of(ctx, "start the nodes, then take a base backup", self.later.is_empty())
+    }
+}

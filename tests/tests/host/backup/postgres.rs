@@ -1,0 +1,161 @@
+//! A store on PostgreSQL is restored with PostgreSQL's tools, and moved to and from LMDB.
+
+use std::net::Ipv4Addr;
+
+use aesp_counterpart::{Postgres, postgres::Setup};
+use aesp_tests::{Host, Site, command::json_of, scrape, soon, until};
+use anyhow::ensure;
+use serde_json::{Value, json};
+use tokio::process::Command;
+
+/// Runs the command line with the site's own store, or with another.
+fn aesp(host: &Host, store: Option<&str>, line: &str) -> Command {
+    let mut command = host.command();
+    command.current_dir(host.folder()).env("AESP_API_KEY", host.administrator_key()).args(line.split(' '));
+    if let Some(store) = store {
+        command.env("AESP_STORE__PATH", store);
+    }
+    command
+}
+
+async fn run(host: &Host, line: &str) -> Value {
+    json_of(aesp(host, None, line)).await.unwrap()
+}
+
+/// Returns what a command that must fail wrote to standard error.
+async fn refusal(mut command: Command) -> String {
+    let output = soon("the command ends", command.output()).await.unwrap().unwrap();
+    assert!(!output.status.success(), "{output:?}");
+    String::from_utf8(output.stderr).unwrap()
+}
+
+async fn node_on(store: &str) -> Host {
+    let site = Site::cluster_from(&[format!("store.path={store}")], Vec::new()).await.unwrap();
+    site.node("n1").await.unwrap()
+}
+
+async fn restart_on(host: &mut Host, store: &str) {
+    host.set(format!("store.path={store}"));
+    host.restart().await.unwrap();
+}
+
+async fn has_tenant(host: &Host, name: &str) -> bool {
+    run(host, "tenant list").await["tenants"].as_array().unwrap().iter().any(|tenant| tenant["name"] == name)
+}
+
+/// Verifies the platform's log, and returns how many restore epochs it has.
+async fn epochs(host: &Host) -> usize {
+    run(host, "audit export -f platform.jsonl").await;
+    assert_eq!(run(host, "audit verify platform.jsonl").await["verified"], true);
+    let log = std::fs::read_to_string(host.folder().join("platform.jsonl")).unwrap();
+    log.matches("\"action\":\"store.restored\"").count()
+}
+
+async fn archive_everything(server: &Postgres) {
+    let segment = server.sql("SELECT pg_walfile_name(pg_switch_wal())").await.unwrap();
+    let archived = format!("SELECT last_archived_wal >= '{segment}' COLLATE \"C\" FROM pg_stat_archiver");
+    server.wait_until(&archived).await.unwrap();
+}
+
+async fn recover(copy: &mut Postgres, archive_of: &Postgres, time: &str) {
+    let archive = archive_of.folder().display();
+    copy.configure(&format!("restore_command = 'cp {archive}/wal-%f %p'")).unwrap();
+    copy.configure(&format!("recovery_target_time = '{time}'")).unwrap();
+    copy.configure("recovery_target_action = promote\narchive_mode = off").unwrap();
+    copy.write("recovery.signal", "").unwrap();
+    copy.restart().await.unwrap();
+    copy.wait_until("SELECT NOT pg_is_in_recovery()").await.unwrap();
+}
+
+async fn assert_the_rules_have_their_metrics(host: &Host) {
+    let rules = include_str!(concat!(env!("AESP_REPOSITORY"), "/deploy/prometheus/rules.yml"));
+    let client = reqwest::Client::builder().no_proxy().build().unwrap();
+    let answer = client.get(format!("http://{}/metrics", host.metrics())).send().await.unwrap();
+    let metrics = answer.text().await.unwrap();
+    let words = rules.split(|c: char| !c.is_alphanumeric() && c != '_');
+    for metric in words.filter(|word| word.starts_with("aesp_postgres_")) {
+        assert!(metrics.contains(&format!("\n{metric} ")), "{metric}");
+    }
+}
+
+async fn passes(host: &Host, id: &str) {
+    let passed = until(id, async || {
+        let status = json_of(aesp(host, None, "compliance status")).await?;
+        let check = status["checks"].as_array().unwrap().iter().find(|check| check["id"] == id);
+        ensure!(check.is_some_and(|check| check["status"] == "pass"), "{check:?}");
+        Ok(())
+    });
+    passed.await.unwrap();
+}
+
+#[tokio::test]
+async fn a_point_in_time_is_drilled_and_adopted_without_the_keys_destroyed_since() {
+    let settings = vec!["archive_mode = on".into(), "archive_command = 'cp %p ../wal-%f'".into()];
+    let primary = Postgres::with(Setup { settings, ..Setup::default() }).await.unwrap();
+    let mut host = node_on(&primary.url()).await;
+    let mut copy = Postgres::without_data(Ipv4Addr::LOCALHOST.into()).unwrap();
+    copy.load_backup(&primary).await.unwrap();
+    run(&host, "tenant create before").await;
+    let erased = run(&host, "tenant create erased").await["tenant_id"].clone();
+    let point = primary.sql("SELECT clock_timestamp()").await.unwrap();
+    run(&host, "tenant create after").await;
+    run(&host, "key destroy --tenant erased --confirm erased").await;
+    archive_everything(&primary).await;
+    recover(&mut copy, &primary, &point).await;
+
+    for line in ["backup now", "backup list", "backup verify", "restore --at latest", "drill"] {
+        let said = refusal(aesp(&host, None, line)).await;
+        assert!(said.contains("PostgreSQL"), "{line}: {said}");
+    }
+    let said = refusal(aesp(&host, None, &format!("drill --restored {}", primary.url()))).await;
+    assert!(said.contains("store.path names"), "{said}");
+    let drilled = run(&host, &format!("drill --restored {}", copy.url_without_password())).await;
+    assert!(drilled["passed"] == true && drilled["events_verified"].as_u64() > Some(0), "{drilled}");
+    let status = super::status(&host).await.unwrap();
+    assert!(status.restorable_to_ms > 0 && status.trouble.is_empty(), "{status:?}");
+    assert!(status.last_drill.is_some_and(|drill| drill.passed));
+    assert_eq!(scrape(&host, "aesp_backup_external").await.unwrap(), 1.0);
+    assert_the_rules_have_their_metrics(&host).await;
+    passes(&host, "backup-age").await;
+    passes(&host, "restore-drill").await;
+
+    host.process().stop().await.unwrap();
+    let mut adopt = aesp(&host, Some(&copy.url()), "store adopt --later env:OLD_DATABASE");
+    adopt.env("OLD_DATABASE", primary.url());
+    let adopted = json_of(adopt).await.unwrap();
+    assert_eq!(
+        (&adopted["keys_destroyed_since"], &adopted["unread_after"]),
+        (&json!([erased]), &Value::Null)
+    );
+    assert_eq!(adopted["adopted"], copy.url_without_password());
+    restart_on(&mut host, &copy.url()).await;
+    assert!(has_tenant(&host, "before").await && !has_tenant(&host, "after").await);
+    assert_eq!(epochs(&host).await, 1);
+}
+
+#[tokio::test]
+async fn a_host_moves_from_lmdb_to_postgresql_and_back() {
+    let server = Postgres::start().await.unwrap();
+    let database = server.url();
+    let mut host = node_on("lmdb:store").await;
+    run(&host, "tenant create first").await;
+    host.process().stop().await.unwrap();
+    let said = refusal(aesp(&host, Some(&database), "store export -f nothing.export")).await;
+    assert!(said.contains("there is no store"), "{said}");
+
+    run(&host, "store export -f lmdb.export").await;
+    let imported = json_of(aesp(&host, Some(&database), "store import -f lmdb.export")).await.unwrap();
+    assert_eq!(imported["imported_into"], server.url_without_password());
+    let said = refusal(aesp(&host, Some(&database), "store import -f lmdb.export")).await;
+    assert!(said.contains("not empty"), "{said}");
+    restart_on(&mut host, &database).await;
+    run(&host, "tenant create second").await;
+    host.process().stop().await.unwrap();
+
+    let back = format!("lmdb:{}", host.folder().join("back").display());
+    json_of(aesp(&host, Some(&database), "store export -f postgres.export")).await.unwrap();
+    json_of(aesp(&host, Some(&back), "store import -f postgres.export")).await.unwrap();
+    restart_on(&mut host, &back).await;
+    assert!(has_tenant(&host, "first").await && has_tenant(&host, "second").await);
+    assert_eq!(epochs(&host).await, 2);
+}
