@@ -7,6 +7,7 @@
 //! * **LMDB** is embedded. One writer validates read sets inside its group commit. A version is LMDB's transaction number plus a base that
 //!   a restore raises. An eighth of the map, and up to 16 MiB of disk, is reserved so that deletions and revocations work on a full disk.
 //! * **FoundationDB**'s client library is loaded only for an `fdb:` store, so one binary supports both engines.
+//! * **PostgreSQL**'s engine is the crate `aesp-postgres`.
 //! * The **memory** engine behaves like FoundationDB.
 //!
 //! # Encryption

@@ -9,7 +9,9 @@ use std::{
     time::Duration,
 };
 
-use aesp_proto::TenantId;
+use aesp_counterpart::Postgres;
+use aesp_postgres::{PostgresEngine, PostgresOptions};
+use aesp_proto::{Entropy, SystemClock, TenantId};
 use aesp_storage::{
     Error, FdbOptions, FileKeyProvider, Kind, LmdbOptions, MAX_KEY_BYTES, MemoryOptions, Range, Store,
     row_key,
@@ -64,11 +66,22 @@ pub(crate) async fn lmdb_of(options: LmdbOptions) -> Fixture {
     ready(store, folder).await
 }
 
+/// A store in a new schema of the server.
+pub(crate) async fn postgres(server: &Postgres) -> Fixture {
+    static NUMBER: AtomicUsize = AtomicUsize::new(0);
+    let mut options: PostgresOptions = server.url().parse().unwrap();
+    options.schema = format!("store_{}", NUMBER.fetch_add(1, Ordering::SeqCst));
+    let engine = Arc::new(PostgresEngine::open(options).await.unwrap());
+    let folder = tempfile::tempdir().unwrap();
+    let store = Store::new(engine, provider(folder.path()), Arc::new(SystemClock), Entropy::from_system());
+    ready(store, folder).await
+}
+
 /// The FoundationDB cluster of the tests, under a prefix that nothing else uses.
 pub(crate) fn fdb_options() -> FdbOptions {
     static NUMBER: AtomicUsize = AtomicUsize::new(0);
     let number = NUMBER.fetch_add(1, Ordering::SeqCst);
-    let began = aesp_proto::Clock::now(&aesp_proto::SystemClock).0;
+    let began = aesp_proto::Clock::now(&SystemClock).0;
     let cluster_file =
         std::env::var_os("AESP_TEST_FDB_CLUSTER").expect("AESP_TEST_FDB_CLUSTER names a cluster file");
     FdbOptions {

@@ -1,6 +1,7 @@
 //! What every engine of the store must do. The same tests run on memory, on memory that behaves like a store across a
-//! network, on LMDB, and on the FoundationDB cluster whose cluster file `AESP_TEST_FDB_CLUSTER` names; without one they are
-//! reported as skipped. What only LMDB or only FoundationDB can show has its own modules.
+//! network, on LMDB, on PostgreSQL, and on the FoundationDB cluster whose cluster file `AESP_TEST_FDB_CLUSTER` names; without
+//! one they are reported as skipped. What only LMDB or only FoundationDB can show has its own modules, and PostgreSQL's own
+//! tests are in its crate.
 
 #![expect(clippy::unwrap_used, reason = "a test that can not go on fails")]
 #![expect(clippy::print_stdout, reason = "seeds are printed")]
@@ -46,6 +47,20 @@ macro_rules! on_every_engine {
                 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
                 async fn $name() { crate::$module::$name(crate::fixture::lmdb().await).await; }
             )* })*
+        }
+        // A module's tests share a server, each in a schema of its own.
+        mod postgres {
+            $(
+                #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+                async fn $module() {
+                    let server = Box::pin(aesp_counterpart::Postgres::start()).await.unwrap();
+                    $(
+                        println!("{}", stringify!($name));
+                        let store = Box::pin(crate::fixture::postgres(&server)).await;
+                        Box::pin(crate::$module::$name(store)).await;
+                    )*
+                }
+            )*
         }
         mod fdb {
             $(mod $module { $(

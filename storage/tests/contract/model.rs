@@ -1,9 +1,10 @@
 use std::collections::BTreeMap;
 
+use aesp_counterpart::Postgres;
 use aesp_storage::{AtomicOp, Error, Range, Transaction};
-use proptest::{collection::vec, prelude::*};
+use proptest::{collection::vec, prelude::*, test_runner::TestRunner};
 
-use crate::fixture::{Fixture, clear, fdb, lmdb, memory, memory_like_fdb, raw};
+use crate::fixture::{Fixture, clear, fdb, lmdb, memory, memory_like_fdb, postgres, raw};
 
 /// One step of a transaction, on keys of one letter.
 #[derive(Clone, Debug)]
@@ -169,4 +170,17 @@ proptest! {
             clear(&store).await;
         });
     }
+}
+
+/// The cases share a server.
+#[test]
+fn postgres_agrees_with_a_map() {
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let server = runtime.block_on(Postgres::start()).unwrap();
+    let config = ProptestConfig { source_file: Some(file!()), ..ProptestConfig::with_cases(12) };
+    let ran = TestRunner::new(config).run(&transactions(), |transactions| {
+        runtime.block_on(async { agrees(&postgres(&server).await, &transactions).await });
+        Ok(())
+    });
+    ran.unwrap();
 }
