@@ -10,9 +10,7 @@ use tracing_subscriber::{EnvFilter, fmt, layer::SubscriberExt, util::SubscriberI
 
 /// Sends the process's log to standard error, a JSON object a line or text, and panics with it.
 pub fn start(log: &Log) {
-    // Validated with the configuration; a filter that is wrong nevertheless must not silence the node.
-    let filter = EnvFilter::try_new(&log.level).unwrap_or_else(|_| EnvFilter::new("info"));
-    let registry = tracing_subscriber::registry().with(filter);
+    let registry = tracing_subscriber::registry().with(filter(&log.level));
     let started = match log.format {
         LogFormat::Json => {
             let layer = fmt::layer()
@@ -35,6 +33,13 @@ pub fn start(log: &Log) {
     }
 }
 
+fn filter(level: &str) -> EnvFilter {
+    // Validated with the configuration; a filter that is wrong nevertheless must not silence the node.
+    let filter = EnvFilter::try_new(level).unwrap_or_else(|_| EnvFilter::new("info"));
+    // At `debug`, PostgreSQL's driver logs each statement's parameters, which are the store's rows.
+    filter.add_directive("tokio_postgres::query=off".parse().expect("it is a valid directive"))
+}
+
 /// Escapes the control characters of a record, which arrives in one write. Others' text can't forge a line or steer a terminal.
 struct Escaped<W>(W);
 
@@ -53,6 +58,14 @@ impl<W: Write> Write for Escaped<W> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_parameters_of_statements_are_never_logged() {
+        tracing::subscriber::with_default(tracing_subscriber::registry().with(filter("trace")), || {
+            assert!(tracing::enabled!(target: "tokio_postgres::connection", tracing::Level::DEBUG));
+            assert!(!tracing::enabled!(target: "tokio_postgres::query", tracing::Level::DEBUG));
+        });
+    }
 
     #[test]
     fn a_record_is_one_line_without_control_characters() {
