@@ -96,7 +96,9 @@ fn poll_store(jobs: &Jobs, store: Store) -> Arc<ArcSwapOption<String>> {
             let read = pin!(store.run(|tx| Box::pin(tx.peek_permissions_position())));
             let seen = match stall::timeout(STORE_TIMEOUT, read).await {
                 Ok(read) => read.err().map(|error| error.to_string()),
-                Err(_) => Some(format!("no answer within {} s", STORE_TIMEOUT.as_secs())),
+                Err(_) => {
+                    store.outage().or_else(|| Some(format!("no answer within {} s", STORE_TIMEOUT.as_secs())))
+                }
             };
             trouble.store(seen.map(Arc::new));
             Ok::<_, Infallible>(())

@@ -113,6 +113,12 @@ impl Store {
         self.shared.engine.watch(key)
     }
 
+    /// Returns why requests are waiting, if the engine knows.
+    #[must_use]
+    pub fn outage(&self) -> Option<String> {
+        self.shared.engine.outage()
+    }
+
     pub(crate) fn begin(&self) -> Transaction {
         Transaction::new(Arc::clone(&self.shared))
     }

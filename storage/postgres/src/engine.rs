@@ -139,6 +139,10 @@ impl Engine for PostgresEngine {
     fn is_remote(&self) -> bool {
         true
     }
+
+    fn outage(&self) -> Option<String> {
+        self.0.database.cause()
+    }
 }
 
 impl std::fmt::Debug for PostgresEngine {

@@ -182,6 +182,10 @@ impl Engine for FaultEngine {
         self.inner.is_remote()
     }
 
+    fn outage(&self) -> Option<String> {
+        self.inner.outage()
+    }
+
     fn watch(&self, key: &[u8]) -> Watch {
         self.inner.watch(key)
     }

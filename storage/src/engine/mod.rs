@@ -50,6 +50,11 @@ pub trait Engine: Send + Sync + 'static {
     fn is_remote(&self) -> bool {
         false
     }
+
+    /// Returns why requests are waiting, if the engine knows. It is for health checks, which give up before a request does.
+    fn outage(&self) -> Option<String> {
+        None
+    }
 }
 
 /// A state of the store that stands still. An engine that finds its own in a commit may know more of it than its version.

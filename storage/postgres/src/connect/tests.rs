@@ -5,9 +5,10 @@ use aesp_counterpart::{
     postgres::{PASSWORD, url_of},
 };
 use aesp_keys::{SecretRef, Secrets};
+use aesp_storage::Engine;
 
 use super::*;
-use crate::Password;
+use crate::{Password, PostgresEngine};
 
 const IS_ENCRYPTED: &str = "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()";
 
@@ -102,6 +103,21 @@ async fn a_password_is_read_again_for_each_connection_and_outlives_its_source() 
     fs::remove_file(&file).unwrap();
     connect(&options).await.unwrap();
     assert!(!format!("{options:?}").contains("rotated"));
+}
+
+#[tokio::test]
+async fn an_engine_that_cannot_reconnect_says_why_until_it_can() {
+    let mut server = Postgres::start().await.unwrap();
+    let engine = PostgresEngine::open(server.url().parse().unwrap()).await.unwrap();
+    server.sql("ALTER ROLE aesp PASSWORD 'rotated'").await.unwrap();
+    server.restart().await.unwrap();
+    assert!(engine.snapshot().await.is_err());
+    let why = engine.outage().unwrap();
+    assert!(why.contains("password authentication failed") && !why.contains(PASSWORD), "{why}");
+
+    server.sql(&format!("ALTER ROLE aesp PASSWORD '{PASSWORD}'")).await.unwrap();
+    engine.snapshot().await.unwrap();
+    assert_eq!(engine.outage(), None);
 }
 
 #[tokio::test]

@@ -294,6 +294,11 @@ impl Database {
         self.loss.get().map(|loss| loss.to_error())
     }
 
+    /// Returns why the last statement failed, if it did.
+    pub(super) fn cause(&self) -> Option<String> {
+        lock(&self.cause).clone()
+    }
+
     /// Returns the error of a request that got no answer and wrote nothing.
     pub(super) fn unanswered(&self) -> Error {
         self.refusal()
