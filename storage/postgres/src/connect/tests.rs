@@ -181,7 +181,7 @@ async fn each_sslmode_protects_as_much_as_it_says() {
     assert_eq!(ask(&older, IS_ENCRYPTED).await.unwrap(), "t");
 }
 
-fn openssl(folder: &Path, line: &str) {
+pub(super) fn openssl(folder: &Path, line: &str) {
     let output = Command::new("openssl").current_dir(folder).args(line.split(' ')).output().unwrap();
     assert!(output.status.success(), "{line}: {}", String::from_utf8_lossy(&output.stderr));
 }

@@ -27,15 +27,18 @@ pub(super) struct Verifier {
 #[derive(Debug)]
 pub(super) struct Authorities {
     certificates: Vec<CertificateDer<'static>>,
+    /// Those that may issue others.
+    issuers: Vec<CertificateDer<'static>>,
     roots: RootCertStore,
     checks_name: bool,
 }
 
 impl Authorities {
     pub(super) fn new(certificates: Vec<CertificateDer<'static>>, checks_name: bool) -> Self {
+        let issuers: Vec<_> = certificates.iter().filter(|one| may_issue(one)).cloned().collect();
         let mut roots = RootCertStore::empty();
-        roots.add_parsable_certificates(certificates.iter().cloned());
-        Self { certificates, roots, checks_name }
+        roots.add_parsable_certificates(issuers.iter().cloned());
+        Self { certificates, issuers, roots, checks_name }
     }
 
     fn contain(&self, certificate: &CertificateDer<'_>) -> bool {
@@ -43,22 +46,27 @@ impl Authorities {
     }
 
     /// An authority with name constraints doesn't count, since only rustls would enforce them.
-    fn issued_directly(&self, leaf: &X509Certificate<'_>) -> bool {
-        self.certificates.iter().filter_map(|one| parse(one).ok()).any(|authority| {
+    fn issued_directly(&self, leaf: &X509Certificate<'_>, algorithms: &WebPkiSupportedAlgorithms) -> bool {
+        self.issuers.iter().filter_map(|one| parse(one).ok()).any(|authority| {
             authority.subject().as_raw() == leaf.issuer().as_raw()
                 && matches!(authority.name_constraints(), Ok(None))
-                && leaf.verify_signature(Some(authority.public_key())).is_ok()
+                && has_signed(&authority, leaf, algorithms)
         })
     }
 
-    fn check_name(&self, certificate: &CertificateDer<'_>, name: &ServerName<'_>) -> Result<(), Error> {
+    fn check_name(
+        &self,
+        certificate: &CertificateDer<'_>,
+        name: &ServerName<'_>,
+        algorithms: &WebPkiSupportedAlgorithms,
+    ) -> Result<(), Error> {
         let leaf = parse(certificate)?;
         if !matches!(leaf.subject_alternative_name(), Ok(None)) {
             return verify_server_name(&ParsedCertificate::try_from(certificate)?, name);
         }
         let common_name = leaf.subject().iter_common_name().next().and_then(|name| name.as_str().ok());
         let is_named = common_name.is_some_and(|pattern| names(pattern, name));
-        if is_named && (self.contain(certificate) || self.issued_directly(&leaf)) {
+        if is_named && (self.contain(certificate) || self.issued_directly(&leaf, algorithms)) {
             return Ok(());
         }
         Err(CertificateError::NotValidForName.into())
@@ -77,7 +85,9 @@ impl ServerCertVerifier for Verifier {
         let Some(authorities) = &self.authorities else { return Ok(ServerCertVerified::assertion()) };
         let leaf = parse(end_entity)?;
         let is_version_1 = leaf.version() == X509Version::V1;
-        if authorities.contain(end_entity) || (is_version_1 && authorities.issued_directly(&leaf)) {
+        if authorities.contain(end_entity)
+            || (is_version_1 && authorities.issued_directly(&leaf, &self.algorithms))
+        {
             check_validity(&leaf, now)?;
         } else {
             let parsed = ParsedCertificate::try_from(end_entity)?;
@@ -91,7 +101,7 @@ impl ServerCertVerifier for Verifier {
             )?;
         }
         if authorities.checks_name {
-            authorities.check_name(end_entity, server_name)?;
+            authorities.check_name(end_entity, server_name, &self.algorithms)?;
         }
         Ok(ServerCertVerified::assertion())
     }
@@ -126,6 +136,24 @@ fn parse(der: &[u8]) -> Result<X509Certificate<'_>, Error> {
     Ok(certificate)
 }
 
+/// A server's own certificate in `sslrootcert` may say that it is no authority. rustls would let it issue others.
+fn may_issue(der: &[u8]) -> bool {
+    let Ok(certificate) = parse(der) else { return false };
+    certificate.basic_constraints().is_ok_and(|found| found.is_none_or(|constraints| constraints.value.ca))
+}
+
+/// Uses rustls's algorithms, because x509-parser's own check also accepts SHA-1 and RSA keys of 1024 bits.
+fn has_signed(
+    authority: &X509Certificate<'_>,
+    leaf: &X509Certificate<'_>,
+    algorithms: &WebPkiSupportedAlgorithms,
+) -> bool {
+    let key: &[u8] = &authority.public_key().subject_public_key.data;
+    let message: &[u8] = leaf.tbs_certificate.as_ref();
+    let signature: &[u8] = &leaf.signature_value.data;
+    algorithms.all.iter().any(|algorithm| algorithm.verify_signature(key, message, signature).is_ok())
+}
+
 fn check_validity(leaf: &X509Certificate<'_>, now: UnixTime) -> Result<(), CertificateError> {
     let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
     if now < leaf.validity().not_before.timestamp() {
@@ -150,12 +178,13 @@ fn names(pattern: &str, host: &ServerName<'_>) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
+    use std::{fs, time::Duration};
 
     use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, date_time_ymd};
     use rustls::crypto::aws_lc_rs;
 
     use super::*;
+    use crate::connect::tests::openssl;
 
     fn params(common_name: &str, is_ca: bool) -> CertificateParams {
         let mut params = CertificateParams::default();
@@ -187,6 +216,32 @@ mod tests {
         assert_eq!(verify(&chain, own.der(), 2029), Err(CertificateError::NotValidYet.into()));
         assert_eq!(verify(&chain, own.der(), 2031), Ok(()));
         assert_eq!(verify(&chain, own.der(), 2032), Err(CertificateError::Expired.into()));
+    }
+
+    #[test]
+    fn a_certificate_that_is_no_authority_vouches_only_for_itself() {
+        let key = KeyPair::generate().unwrap();
+        let own = params("db.example", false).self_signed(&key).unwrap();
+        let chain = [own.der().clone()];
+        assert_eq!(verify(&chain, own.der(), 2031), Ok(()));
+        let by_own = Issuer::new(params("db.example", false), key);
+        let other = params("db.example", false).signed_by(&KeyPair::generate().unwrap(), &by_own).unwrap();
+        let chain = [other.der().clone()];
+        assert_eq!(verify(&chain, own.der(), 2031), Err(CertificateError::UnknownIssuer.into()));
+    }
+
+    #[test]
+    fn a_signature_with_sha_1_is_refused() {
+        let folder = tempfile::tempdir().unwrap();
+        let algorithms = aws_lc_rs::default_provider().signature_verification_algorithms;
+        let request =
+            "req -new -x509 -nodes -newkey rsa:2048 -keyout own.key -subj /CN=db -outform DER -out own.der";
+        for (digest, is_accepted) in [("sha256", true), ("sha1", false)] {
+            openssl(folder.path(), &format!("{request} -{digest}"));
+            let der = fs::read(folder.path().join("own.der")).unwrap();
+            let own = parse(&der).unwrap();
+            assert_eq!(has_signed(&own, &own, &algorithms), is_accepted, "{digest}");
+        }
     }
 
     #[test]
