@@ -28,9 +28,9 @@ services:
   init:
     <<: *aesp
     profiles: [init]
+    environment: *store
     command:
       - init
-      - --store=${POSTGRES_URL}
       - --listen-grpc=0.0.0.0:9443
       - --listen-https=0.0.0.0:8443
       - --listen-metrics=0.0.0.0:9100

@@ -269,7 +269,8 @@ def test_a_compose_file_is_valid_and_its_init_works(file: str, store: str | None
     compose = ["docker-compose", "-f", DEPLOY / file, "--env-file", tmp_path / "secret", "--profile", "init"]
     services = json.loads(run(*compose, "config", "--format", "json"))["services"]
     assert {services[name]["environment"].get("AESP_STORE__PATH") for name in ("n1", "n2", "n3")} == {store}
-    assert (f"--store={URL}" in services["init"]["command"]) == bool(store)
+    assert services["init"].get("environment", {}).get("AESP_STORE__PATH") == store
+    assert URL not in " ".join(services["init"]["command"])
     init = [part for part in services["init"]["command"] if not part.startswith("--store=")]
     run("aesp", *init, "--data-dir", tmp_path / "data")
     for name in ("n1", "n2", "n3"):

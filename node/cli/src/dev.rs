@@ -173,6 +173,7 @@ impl Dev {
             metrics: self.listen.metrics,
             peers: self.listen.peers,
             store: None,
+            database: None,
             set: set.map(|(key, value)| (key.to_owned(), value.to_owned())).to_vec(),
         };
         let made = Box::pin(init::make(&wanted, &SystemClock, &Entropy::from_system())).await?;

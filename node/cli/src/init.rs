@@ -1,4 +1,4 @@
-use std::path::PathBuf;
+use std::{env, path::PathBuf};
 
 use aesp_node_ops::init;
 use aesp_postgres::PostgresUrl;
@@ -22,7 +22,8 @@ pub(crate) struct Init {
     hosts: Vec<String>,
     #[command(flatten)]
     listen: Listeners,
-    /// The store: `lmdb:PATH`, `postgres://USER@HOST/DATABASE` or `fdb:CLUSTER_FILE` [default: LMDB in the data directory].
+    /// The store: `lmdb:PATH`, `postgres://USER@HOST/DATABASE` or `fdb:CLUSTER_FILE` [default: a PostgreSQL URL in
+    /// AESP_STORE__PATH, whose password is not written to the configuration; otherwise LMDB in the data directory].
     #[arg(long)]
     store: Option<String>,
     /// Set any other configuration key, as SECTION.KEY=VALUE; may be repeated. Paths are relative to the data directory.
@@ -36,6 +37,7 @@ impl Init {
             let next = "use it with aesp node, or choose another directory with --data-dir";
             return Err(Failure::local(error.to_string(), next));
         }
+        let database = self.database()?;
         let wanted = init::Wanted {
             data_dir: self.data_dir.clone(),
             node_name: self.name,
@@ -45,6 +47,7 @@ impl Init {
             metrics: self.listen.metrics,
             peers: self.listen.peers,
             store: self.store.as_deref().map(from_here),
+            database,
             set: self.set,
         };
         let made = init::make(&wanted, &SystemClock, &Entropy::from_system()).await?;
@@ -62,6 +65,20 @@ impl Init {
             config = made.config.display(),
             ca = made.ca.display(),
         ))
+    }
+
+    /// Returns the PostgreSQL URL in the environment, unless a flag names the store.
+    fn database(&self) -> Result<Option<PostgresUrl>, Failure> {
+        let is_named = self.store.is_some() || self.set.iter().any(|(key, _)| key == "store.path");
+        let text = env::var(init::STORE_VARIABLE).unwrap_or_default();
+        if is_named || !PostgresUrl::has_scheme(&text) {
+            return Ok(None);
+        }
+        let url = from_here(&text).parse::<PostgresUrl>().map_err(|why| {
+            let message = format!("{} is no usable URL: {why}", init::STORE_VARIABLE);
+            Failure::usage(message, "write postgres://USER:PASSWORD@HOST/DATABASE")
+        })?;
+        Ok(Some(url))
     }
 }
 

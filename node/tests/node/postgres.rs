@@ -67,3 +67,18 @@ async fn a_store_is_made_and_checked_and_its_password_is_never_shown() {
     let store = doctor(folder);
     assert!(store["status"] == "failed" && store["remedy"].to_string().contains("server runs"), "{store}");
 }
+
+#[tokio::test]
+async fn a_password_from_the_environment_is_not_written_to_the_configuration() {
+    let server = Postgres::start().await.unwrap();
+    let home = tempfile::tempdir().unwrap();
+    let folder = home.path();
+    let url = server.url();
+    let variables = [("AESP_STORE__PATH", url.as_str())];
+    for line in ["init", "config check"] {
+        let (code, said) = run(folder, line, &variables);
+        assert_eq!(code, Some(0), "{said}");
+    }
+    let written = fs::read_to_string(folder.join("aesp-data/aesp.toml")).unwrap();
+    assert!(written.contains(&server.url_without_password()) && !written.contains(PASSWORD), "{written}");
+}

@@ -6,6 +6,7 @@ use std::{
 };
 
 use aesp_node_config::{self as config, Config};
+use aesp_postgres::PostgresUrl;
 use aesp_proto::{Clock, Entropy};
 use anyhow::Context;
 
@@ -13,6 +14,8 @@ use super::{Authority, Subject, administrator::first_administrator, files};
 use crate::cluster;
 
 const NODE_LIFE: Duration = Duration::from_secs(397 * 86_400);
+/// Names the store of a node, over its configuration file.
+pub const STORE_VARIABLE: &str = "AESP_STORE__PATH";
 pub(super) const SECRET_FILE: &str = "cluster.secret";
 
 /// The options of a new data directory.
@@ -34,6 +37,8 @@ pub struct Wanted {
     pub peers: Option<SocketAddr>,
     /// Where the store is, as `store.path` says it; absent for LMDB in the data directory.
     pub store: Option<String>,
+    /// The URL in [`STORE_VARIABLE`], which takes the place of `store`. Its password is not written: nodes get the variable too.
+    pub database: Option<PostgresUrl>,
     /// Further keys of the configuration, as `SECTION.KEY` and value.
     pub set: Vec<(String, String)>,
 }
@@ -125,7 +130,10 @@ async fn fill(
         &file,
         format!("# Made by aesp init. `aesp config default` explains every key.\n\n{text}"),
     )?;
-    let sources = config::Sources { file: Some(file), ..Default::default() };
+    let mut sources = config::Sources { file: Some(file), ..Default::default() };
+    if let Some(url) = &wanted.database {
+        sources.environment.insert(STORE_VARIABLE.into(), url.to_secret_text().expose().to_owned());
+    }
     Box::pin(first_administrator(&config::load(&sources)?)).await
 }
 
@@ -147,7 +155,10 @@ fn assign(table: &mut toml::Table, key: &str, value: &str) -> anyhow::Result<()>
 fn configuration(wanted: &Wanted) -> Config {
     let mut config = Config::default();
     config.node.data_dir = ".".into();
-    config.store.path = wanted.store.clone().unwrap_or_else(|| "lmdb:store".into());
+    config.store.path = match &wanted.database {
+        Some(url) => url.to_string(),
+        None => wanted.store.clone().unwrap_or_else(|| "lmdb:store".into()),
+    };
     // No older release will have to read a new store.
     let set = wanted.set.iter().rfind(|(key, _)| key == "store.path");
     config.store.pack_audit = set.map_or(&config.store.path, |(_, path)| path).starts_with("lmdb:");
