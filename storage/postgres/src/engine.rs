@@ -13,13 +13,13 @@ mod session;
 mod snapshot;
 mod status;
 mod watches;
+mod workers;
 
 use std::{sync::Arc, time::Duration};
 
 use aesp_storage::{Commit, Engine, Error, Snapshot, Versionstamp, Watch};
 use async_trait::async_trait;
 use prometheus::Registry;
-use tokio::task::JoinSet;
 
 pub use self::status::{Status, TableStatus};
 use self::{
@@ -29,6 +29,7 @@ use self::{
     reads::Reads,
     snapshot::PostgresSnapshot,
     watches::Watches,
+    workers::Workers,
 };
 use crate::PostgresOptions;
 
@@ -48,8 +49,7 @@ struct Inner {
     ranges: Ranges,
     commits: Commits,
     watches: Watches,
-    /// Dropping it ends the workers, and with them the connections.
-    _workers: JoinSet<()>,
+    _workers: Workers,
 }
 
 impl PostgresEngine {
@@ -76,12 +76,13 @@ impl PostgresEngine {
     async fn start(options: PostgresOptions, purpose: Purpose) -> Result<Self, Error> {
         let opened = Database::open(&options, purpose).await;
         let database = Arc::new(opened.map_err(|failure| failure.to_error())?);
-        let mut workers = JoinSet::new();
+        let mut workers = Workers::new(database.metrics.failures.clone());
         let reads = Reads::start(&database, &mut workers);
         let ranges = Ranges::start(&database, &mut workers);
         let commits = Commits::start(&database, &mut workers);
         let watches = Watches::start(&database, &mut workers);
-        workers.spawn(maintenance::run(Arc::clone(&database)));
+        let maintained = Arc::clone(&database);
+        workers.start("maintenance", move || maintenance::run(Arc::clone(&maintained)));
         Ok(Self(Arc::new(Inner { database, reads, ranges, commits, watches, _workers: workers })))
     }
 

@@ -5,6 +5,8 @@
 //!
 //! * **Commits.** One statement validates and applies a batch of transactions under a lock that all nodes share. It releases the lock,
 //!   waits for the disk and any synchronous standby, and only then is the batch visible to snapshots.
+//! * **Large removals.** A commit removes only the first rows of a range under the lock. The others are hidden at once and removed later,
+//!   and until then a transaction that touches them conflicts.
 //! * **Frozen nodes.** Reads and writes are procedures that commit before they answer, so the server never waits for a node while it
 //!   holds a lock or a snapshot for it.
 //! * **Lost commits.** Each statement names the latest commit that its node has seen. If the database lacks it, the node refuses for good

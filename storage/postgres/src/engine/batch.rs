@@ -5,8 +5,8 @@
 //! | step | kind | key | value | number |
 //! |---|---|---|---|---|
 //! | `check_keys` | | the key | | 1 if it had a value |
-//! | `check_ranges` | | the start | the end | how many rows it had |
-//! | `clear_ranges` | | the start | the end | |
+//! | `check_ranges` | `range` | the start | the end | how many rows it had |
+//! | `clear_ranges` | `range` | the start | the end | |
 //! | `write` | `set`, `clear` | the key | the value | |
 //! | `write` | `add`, `max` | the key | the operand | |
 //! | `write` | `stamp_key`, `stamp_value` | the key | the value | where the version goes |
@@ -95,7 +95,7 @@ impl Batch {
                 self.push(
                     place,
                     CHECK_RANGES,
-                    Operation { number: rows.len(), ..Operation::new("", start, end) },
+                    Operation { number: rows.len(), ..Operation::new("range", start, end) },
                 );
             }
         }
@@ -105,7 +105,7 @@ impl Batch {
         let stamped = |prefix: &[u8], suffix: &[u8]| [prefix, &versionstamp(0, place)[..], suffix].concat();
         let step = if matches!(mutation, Mutation::ClearRange { .. }) { CLEAR_RANGES } else { WRITE };
         let operation = match mutation {
-            Mutation::ClearRange { start, end } => Operation::new("", start, end),
+            Mutation::ClearRange { start, end } => Operation::new("range", start, end),
             Mutation::Set { key, value } => Operation::new("set", key, value),
             Mutation::Clear { key } => Operation::new("clear", key, Bytes::new()),
             Mutation::Atomic { key, op: AtomicOp::Add(delta) } => {

@@ -9,13 +9,14 @@ use std::{
 };
 
 use aesp_storage::{Commit, Error, Mutation, Observed, TRANSACTION_TIME, Versionstamp};
-use tokio::{sync::oneshot, task::JoinSet};
+use tokio::sync::oneshot;
 
 use super::{
     batch::{Batch, versionstamp},
     database::Database,
     queue::{Inbox, Queue, queue},
     session::Session,
+    workers::Workers,
 };
 
 /// One applies its batch while the other waits for the disk.
@@ -48,10 +49,12 @@ impl Claim {
 }
 
 impl Commits {
-    pub(super) fn start(database: &Arc<Database>, workers: &mut JoinSet<()>) -> Self {
+    pub(super) fn start(database: &Arc<Database>, workers: &mut Workers) -> Self {
         let (queue, inbox) = queue();
         for _ in 0..WORKERS {
-            workers.spawn(serve(Arc::clone(database), Arc::clone(&inbox)));
+            let database = Arc::clone(database);
+            let inbox = Arc::clone(&inbox);
+            workers.start("commits", move || serve(Arc::clone(&database), Arc::clone(&inbox)));
         }
         Self { database: Arc::clone(database), queue }
     }

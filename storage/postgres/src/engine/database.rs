@@ -245,11 +245,13 @@ impl Database {
         ];
         let answer = self.call_verified(session, Procedure::Commit, &arguments).await?;
         session.ensure_replicated()?;
-        let version = self.remember(&answer)?;
         let is_confirmed: bool = answer.row.try_get(3)?;
         if !is_confirmed {
-            self.call(session, Procedure::Confirm, &[&version]).await?;
+            let applied: i64 = answer.row.try_get(0)?;
+            self.call(session, Procedure::Confirm, &[&applied]).await?;
         }
+        // Only now: a watch starts after the remembered version, and would miss a change that snapshots don't show yet.
+        let version = self.remember(&answer)?;
         Ok(Committed { version, refused: answer.row.try_get(2)? })
     }
 

@@ -1,4 +1,4 @@
-//! Prunes old values and refreshes the gauges. Every engine does it; of those that prune at once, one does the work.
+//! Prunes old values, sweeps cleared ranges and refreshes the gauges. Every engine does it; of those that prune at once, one does the work.
 
 use std::{sync::Arc, time::Duration};
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use aesp_storage::{Error, Range};
 use bytes::Bytes;
-use tokio::{sync::oneshot, task::JoinSet};
+use tokio::sync::oneshot;
 use tokio_postgres::Row;
 
 use super::{
@@ -12,6 +12,7 @@ use super::{
     failure::Failure,
     queue::{Inbox, Queue, READ_TIME, queue},
     session::{Argument, Procedure},
+    workers::Workers,
 };
 
 const WORKERS: usize = 3;
@@ -37,17 +38,19 @@ struct Page {
 }
 
 impl Ranges {
-    pub(super) fn start(database: &Arc<Database>, workers: &mut JoinSet<()>) -> Self {
+    pub(super) fn start(database: &Arc<Database>, workers: &mut Workers) -> Self {
         let (queue, inbox) = queue();
         for _ in 0..WORKERS {
-            workers.spawn(serve(Arc::clone(database), Arc::clone(&inbox)));
+            let database = Arc::clone(database);
+            let inbox = Arc::clone(&inbox);
+            workers.start("ranges", move || serve(Arc::clone(&database), Arc::clone(&inbox)));
         }
         Self { database: Arc::clone(database), queue }
     }
 
     pub(super) async fn read(&self, range: &Range, version: i64) -> Result<Vec<(Bytes, Bytes)>, Error> {
         let mut left = range.clone();
-        let mut rows = Vec::new();
+        let mut rows: Vec<(Bytes, Bytes)> = Vec::new();
         while left.start < left.end && left.limit > 0 {
             let page = self.page(left.clone(), version).await?;
             left.limit = left.limit.saturating_sub(page.rows.len());

@@ -4,13 +4,14 @@ use std::{collections::HashMap, sync::Arc};
 
 use aesp_storage::Error;
 use bytes::Bytes;
-use tokio::{sync::oneshot, task::JoinSet};
+use tokio::sync::oneshot;
 
 use super::{
     database::{Answer, Database},
     failure::Failure,
     queue::{Inbox, Queue, READ_TIME, queue},
     session::{Argument, Procedure},
+    workers::Workers,
 };
 
 const WORKERS: usize = 2;
@@ -34,10 +35,12 @@ struct Point {
 }
 
 impl Reads {
-    pub(super) fn start(database: &Arc<Database>, workers: &mut JoinSet<()>) -> Self {
+    pub(super) fn start(database: &Arc<Database>, workers: &mut Workers) -> Self {
         let (queue, inbox) = queue();
         for _ in 0..WORKERS {
-            workers.spawn(serve(Arc::clone(database), Arc::clone(&inbox)));
+            let database = Arc::clone(database);
+            let inbox = Arc::clone(&inbox);
+            workers.start("reads", move || serve(Arc::clone(&database), Arc::clone(&inbox)));
         }
         Self { database: Arc::clone(database), queue }
     }

@@ -18,6 +18,7 @@ const CREATION_TIME: Duration = Duration::from_secs(30);
 const DEFINITIONS: &str = concat!(
     include_str!("sql/tables.sql"),
     include_str!("sql/history.sql"),
+    include_str!("sql/clearing.sql"),
     include_str!("sql/reads.sql"),
     include_str!("sql/commits.sql"),
 );

@@ -9,8 +9,7 @@ use std::{
 
 use aesp_storage::{Error, Watch};
 use tokio::{
-    sync::{mpsc, oneshot},
-    task::JoinSet,
+    sync::{Mutex, mpsc, oneshot},
     time::sleep,
 };
 
@@ -18,6 +17,7 @@ use super::{
     database::{Answer, Database},
     failure::Failure,
     session::{Argument, Procedure, Session},
+    workers::Workers,
 };
 
 const POLL_EVERY: Duration = Duration::from_secs(1);
@@ -48,10 +48,11 @@ enum Stage {
 }
 
 impl Watches {
-    pub(super) fn start(database: &Arc<Database>, workers: &mut JoinSet<()>) -> Self {
+    pub(super) fn start(database: &Arc<Database>, workers: &mut Workers) -> Self {
         let (sender, arrivals) = mpsc::unbounded_channel();
         let listener = Listener { database: Arc::clone(database), arrivals, watchers: Vec::new() };
-        workers.spawn(listener.run());
+        let listener = Arc::new(Mutex::new(listener));
+        workers.start("watches", move || listen(Arc::clone(&listener)));
         Self { database: Arc::clone(database), arrivals: sender }
     }
 
@@ -77,11 +78,19 @@ struct Listener {
     watchers: Vec<Watcher>,
 }
 
+/// The listener is shared only so that it outlives a panic.
+async fn listen(listener: Arc<Mutex<Listener>>) {
+    let mut listener = listener.lock().await;
+    listener.run().await;
+}
+
 impl Listener {
     /// Runs from the first watch until the database is refused.
-    async fn run(mut self) {
-        let Some(first) = self.arrivals.recv().await else { return };
-        self.watchers.push(first);
+    async fn run(&mut self) {
+        if self.watchers.is_empty() {
+            let Some(first) = self.arrivals.recv().await else { return };
+            self.watchers.push(first);
+        }
         let database = Arc::clone(&self.database);
         while let Some(session) = database.session_while(|| true).await {
             let Err(failure) = Box::pin(self.follow(session)).await;

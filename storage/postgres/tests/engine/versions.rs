@@ -56,6 +56,40 @@ async fn a_snapshot_stands_still_across_pages_until_it_is_pruned() {
 }
 
 #[tokio::test]
+async fn a_large_range_is_cleared_at_once_and_its_rows_are_removed_without_the_lock() {
+    const ROWS: &str = "SELECT count(*) FROM aesp_entries WHERE key >= 'k' AND key < 'l'";
+    let server = server().await;
+    let engine = open(&server.url()).await;
+    let keys =
+        "SELECT convert_to('k' || number, 'UTF8'), 1, 'old' FROM generate_series(10000, 36999) AS number";
+    sql(&server, &format!("INSERT INTO aesp_entries {keys}")).await;
+    let options = server.url().parse().unwrap();
+    let no_sweep = Box::pin(connect(&options)).await.unwrap();
+    let lock = "SELECT pg_advisory_lock('pg_class'::regclass::integer, 'aesp_history'::regclass::integer)";
+    no_sweep.client.batch_execute(lock).await.unwrap();
+
+    let before = engine.snapshot().await.unwrap();
+    let watch = engine.watch(b"k36999");
+    engine.commit(blind(vec![clear_range("k", "l"), set("a", "1"), set("z", "1")])).await.unwrap();
+    assert_eq!(sql(&server, ROWS).await, "7000");
+    soon(watch).await.unwrap();
+    assert_eq!(before.get(b"k36999").await.unwrap().unwrap(), "old");
+    assert_eq!(read(&engine, "k36999").await, None);
+    let after = engine.snapshot().await.unwrap();
+    for (reverse, expected) in [(false, ["a", "z"]), (true, ["z", "a"])] {
+        let rows = after.range(&Range::new("a", "zz").reverse(reverse)).await.unwrap();
+        assert_eq!(Vec::from_iter(rows.into_iter().map(|(key, _)| key)), expected);
+    }
+    assert!(matches!(engine.commit(blind(vec![set("k36999", "new")])).await, Err(Error::Conflict)));
+    engine.commit(blind(vec![set("l", "beside")])).await.unwrap();
+
+    drop(no_sweep);
+    server.wait_until("SELECT count(*) = 0 FROM aesp.aesp_clearing").await.unwrap();
+    engine.commit(blind(vec![set("k36999", "new")])).await.unwrap();
+    assert_eq!(sql(&server, ROWS).await, "1");
+}
+
+#[tokio::test]
 async fn a_batch_keeps_the_order_of_its_transactions_and_their_mutations() {
     let server = server().await;
     let engine = open(&server.url()).await;

@@ -23,6 +23,14 @@ BEGIN
     RETURN _word;
 END $$;
 
+-- Returns the number of a transaction's last operation.
+CREATE FUNCTION aesp_final(_place integer, _step_places integer[], _step_ends integer[]) RETURNS integer LANGUAGE plpgsql IMMUTABLE AS $$
+DECLARE
+    _steps integer[] := array_positions(_step_places, _place);
+BEGIN
+    RETURN _step_ends[_steps[cardinality(_steps)]];
+END $$;
+
 -- Validates and applies a batch, and returns the places of the transactions that conflict. batch.rs describes the arrays.
 --
 -- What a transaction has read is unchanged if it has as many rows as before, and none is newer than the snapshot.
@@ -31,12 +39,15 @@ CREATE FUNCTION aesp_apply(
     _kinds text[], _keys bytea[], _values bytea[], _numbers integer[]
 ) RETURNS integer[] LANGUAGE plpgsql AS $$
 DECLARE
+    _removed_at_once CONSTANT integer := 20000;
+    _is_clearing boolean := EXISTS (SELECT FROM aesp_clearing);
     _refused integer[] := '{}';
     _last_refused integer := -1;
     _place integer;
     _snapshot bigint;
     _first integer;
     _last integer := 0;
+    _final integer;
     _conflicts boolean;
 BEGIN
     FOR _step IN 1..cardinality(_step_kinds) LOOP
@@ -46,8 +57,16 @@ BEGIN
         _last := _step_ends[_step];
         _conflicts := false;
         CONTINUE WHEN _place = _last_refused;
-        CASE _step_kinds[_step]
-        WHEN 'check_keys' THEN
+        IF _is_clearing AND _place IS DISTINCT FROM _step_places[_step - 1] THEN
+            _final := aesp_final(_place, _step_places, _step_ends);
+            _conflicts := EXISTS (
+                SELECT FROM aesp_clearing
+                WHERE aesp_touches(first_key, end_key, _version, _first, _final, _kinds, _keys, _values, _numbers)
+            );
+        END IF;
+        CASE WHEN _conflicts THEN
+            NULL;
+        WHEN _step_kinds[_step] = 'check_keys' THEN
             _conflicts := EXISTS (
                 SELECT FROM generate_series(_first, _last) AS at
                 LEFT JOIN LATERAL (
@@ -55,7 +74,7 @@ BEGIN
                 ) AS newest ON true
                 WHERE newest.version > _snapshot OR (newest.version IS NOT NULL)::integer <> _numbers[at]
             );
-        WHEN 'check_ranges' THEN
+        WHEN _step_kinds[_step] = 'check_ranges' THEN
             _conflicts := EXISTS (
                 SELECT FROM generate_series(_first, _last) AS at
                 WHERE (
@@ -64,19 +83,13 @@ BEGIN
                     ) AS present
                 )
             );
-        WHEN 'clear_ranges' THEN
-            WITH removed AS (
-                DELETE FROM aesp_entries WHERE ctid = ANY (ARRAY(
-                    SELECT inside.ctid FROM generate_series(_first, _last) AS at,
-                    LATERAL (SELECT ctid FROM aesp_entries WHERE key >= _keys[at] AND key < _values[at] OFFSET 0) AS inside
-                ))
-                RETURNING key, version, value
-            ), kept AS (
-                INSERT INTO aesp_history SELECT key, version, _version, value FROM removed WHERE version < _version
-            )
-            INSERT INTO aesp_changes SELECT _version, key FROM removed
-            WHERE (SELECT true FROM aesp_watched WHERE key = removed.key) ON CONFLICT DO NOTHING;
-        WHEN 'write' THEN
+        WHEN _step_kinds[_step] = 'clear_ranges' THEN
+            IF aesp_remove(_version, _first, _last, _keys, _values, _removed_at_once) >= _removed_at_once THEN
+                _final := aesp_final(_place, _step_places, _step_ends);
+                PERFORM aesp_defer(_version, _first, _last, _final, _kinds, _keys, _values, _numbers);
+                _is_clearing := true;
+            END IF;
+        WHEN _step_kinds[_step] = 'write' THEN
             WITH resolved AS MATERIALIZED (
                 SELECT written.key, newest.ctid AS old_row, newest.version AS old_version, newest.value AS old_value,
                     CASE _kinds[at]

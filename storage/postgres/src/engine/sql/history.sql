@@ -48,16 +48,23 @@ BEGIN
     COMMIT;
 END $$;
 
+-- Takes the lock of pruning until the transaction ends, unless another session has it.
+CREATE FUNCTION aesp_may_prune() RETURNS boolean LANGUAGE sql AS $$
+    SELECT pg_try_advisory_xact_lock('pg_class'::regclass::integer, 'aesp_history'::regclass::integer)
+$$;
+
 -- Removes what only snapshots older than `_seconds` could read. Each DELETE starts where the last one ended, so it passes no dead rows.
+-- Then it sweeps cleared ranges for a while.
 CREATE PROCEDURE aesp_prune(_seconds integer) LANGUAGE plpgsql AS $$
 DECLARE
     _before timestamptz := clock_timestamp() - make_interval(secs => _seconds);
+    _sweep_until timestamptz := clock_timestamp() + interval '10 seconds';
     _from bigint;
     _to bigint;
     _kind text;
 BEGIN
     SET LOCAL synchronous_commit = off;
-    IF pg_try_advisory_xact_lock('pg_class'::regclass::integer, 'aesp_history'::regclass::integer) THEN
+    IF aesp_may_prune() THEN
         _from := aesp_latest('pruned');
         SELECT version INTO _to FROM aesp_marks
         WHERE kind = 'confirmed' AND version > _from AND written_at <= _before ORDER BY version DESC LIMIT 1;
@@ -70,5 +77,11 @@ BEGIN
             DELETE FROM aesp_marks WHERE kind = _kind COLLATE "C" AND version >= _from AND version < _to;
         END LOOP;
     END IF;
+    WHILE aesp_may_prune() LOOP
+        EXIT WHEN NOT aesp_sweep();
+        EXIT WHEN clock_timestamp() > _sweep_until;
+        COMMIT;
+        SET LOCAL synchronous_commit = off;
+    END LOOP;
     COMMIT;
 END $$;

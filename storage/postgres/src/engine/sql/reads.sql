@@ -1,12 +1,20 @@
 -- Reads at a version. Each returns `pruned` as it is afterwards: what was read at an earlier version is not to be used.
 
+-- Returns the version that has cleared a key, while its range is in aesp_clearing.
+CREATE FUNCTION aesp_cleared_by(_key bytea) RETURNS bigint LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN (SELECT version FROM aesp_clearing WHERE first_key <= _key AND end_key > _key);
+END $$;
+
 -- It is STABLE, so it sees all tables at one moment.
 CREATE FUNCTION aesp_values(_keys bytea[], _at bigint[]) RETURNS bytea[] LANGUAGE plpgsql STABLE AS $$
 DECLARE
     _applied bigint := aesp_latest('applied');
+    _is_clearing boolean := EXISTS (SELECT FROM aesp_clearing);
 BEGIN
     RETURN ARRAY(
         SELECT CASE
+            WHEN _is_clearing AND aesp_cleared_by(wanted.key) <= wanted.version THEN NULL
             WHEN newest.version <= wanted.version THEN newest.value
             WHEN wanted.version < _applied THEN (
                 SELECT CASE WHEN until > wanted.version THEN value END FROM aesp_history
@@ -39,13 +47,16 @@ BEGIN
     COMMIT;
 END $$;
 
--- Returns up to `_limit` rows at a version, and stops early after `_max_bytes`.
+-- Returns up to `_limit` rows at a version, and stops early after `_max_bytes`. It reads the parts between cleared ranges in turn.
 CREATE PROCEDURE aesp_range(
     _versions bigint[], _terms bigint[], _is_serving boolean,
     _start bytea, _end bytea, _at bigint, _is_reverse boolean, _limit integer, _max_bytes integer,
     OUT pruned bigint, OUT found_keys bytea[], OUT found_values bytea[], OUT is_cut boolean
 ) LANGUAGE plpgsql AS $$
 DECLARE
+    _cleared aesp_clearing;
+    _from bytea;
+    _to bytea;
     _key bytea;
     _value bytea;
     _bytes bigint := 0;
@@ -54,25 +65,38 @@ BEGIN
     found_keys := '{}';
     found_values := '{}';
     is_cut := false;
-    FOR _key, _value IN
-        SELECT key, value FROM (
-            (SELECT key, value FROM aesp_entries
-             WHERE NOT _is_reverse AND key >= _start AND key < _end AND version <= _at ORDER BY key LIMIT _limit)
-            UNION ALL
-            (SELECT key, value FROM aesp_entries
-             WHERE _is_reverse AND key >= _start AND key < _end AND version <= _at ORDER BY key DESC LIMIT _limit)
-            UNION ALL
-            -- OFFSET keeps it on the index of `until`: it passes the changes since the snapshot, and no dead rows.
-            (SELECT key, value FROM (SELECT key, version, value FROM aesp_history WHERE until > _at OFFSET 0) AS replaced
-             WHERE key >= _start AND key < _end AND version <= _at)
-        ) AS visible
-        ORDER BY CASE WHEN NOT _is_reverse THEN key END, key DESC LIMIT _limit
     LOOP
-        found_keys := found_keys || _key;
-        found_values := found_values || _value;
-        _bytes := _bytes + octet_length(_value);
-        is_cut := _bytes >= _max_bytes;
-        EXIT WHEN is_cut;
+        SELECT * INTO _cleared FROM aesp_clearing WHERE first_key < _end AND end_key > _start AND version <= _at
+        ORDER BY CASE WHEN NOT _is_reverse THEN first_key END, first_key DESC LIMIT 1;
+        _from := coalesce(CASE WHEN _is_reverse THEN _cleared.end_key END, _start);
+        _to := coalesce(CASE WHEN NOT _is_reverse THEN _cleared.first_key END, _end);
+        FOR _key, _value IN
+            SELECT key, value FROM (
+                (SELECT key, value FROM aesp_entries
+                 WHERE NOT _is_reverse AND key >= _from AND key < _to AND version <= _at ORDER BY key LIMIT _limit)
+                UNION ALL
+                (SELECT key, value FROM aesp_entries
+                 WHERE _is_reverse AND key >= _from AND key < _to AND version <= _at ORDER BY key DESC LIMIT _limit)
+                UNION ALL
+                -- OFFSET keeps it on the index of `until`: it passes the changes since the snapshot, and no dead rows.
+                (SELECT key, value FROM (SELECT key, version, value FROM aesp_history WHERE until > _at OFFSET 0) AS replaced
+                 WHERE key >= _from AND key < _to AND version <= _at)
+            ) AS visible
+            ORDER BY CASE WHEN NOT _is_reverse THEN key END, key DESC LIMIT _limit
+        LOOP
+            found_keys := found_keys || _key;
+            found_values := found_values || _value;
+            _limit := _limit - 1;
+            _bytes := _bytes + octet_length(_value);
+            is_cut := _bytes >= _max_bytes;
+            EXIT WHEN is_cut;
+        END LOOP;
+        EXIT WHEN _cleared.version IS NULL OR is_cut OR _limit = 0;
+        IF _is_reverse THEN
+            _end := _cleared.first_key;
+        ELSE
+            _start := _cleared.end_key;
+        END IF;
     END LOOP;
     pruned := aesp_latest('pruned');
     COMMIT;
@@ -94,6 +118,7 @@ BEGIN
         INSERT INTO aesp_changes
         SELECT version, key FROM (
             SELECT wanted.key, coalesce(
+                (SELECT version FROM aesp_clearing WHERE first_key <= wanted.key AND end_key > wanted.key),
                 (SELECT version FROM aesp_entries WHERE key = wanted.key ORDER BY version DESC LIMIT 1),
                 (SELECT until FROM aesp_history WHERE key = wanted.key ORDER BY version DESC LIMIT 1)
             ) AS version

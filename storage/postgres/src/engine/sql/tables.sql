@@ -45,6 +45,13 @@ CREATE TABLE aesp_history (
 );
 CREATE INDEX aesp_history_until ON aesp_history (until);
 
+-- Ranges that `version` has cleared, and whose rows are still in aesp_entries: see clearing.sql. They never overlap. Usually empty.
+CREATE TABLE aesp_clearing (
+    first_key bytea PRIMARY KEY,
+    end_key bytea NOT NULL,
+    version bigint NOT NULL
+) WITH (vacuum_truncate = false);
+
 -- Values are encrypted, so they don't compress.
 ALTER TABLE aesp_entries ALTER value SET STORAGE EXTERNAL;
 ALTER TABLE aesp_history ALTER value SET STORAGE EXTERNAL;
