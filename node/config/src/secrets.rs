@@ -22,6 +22,7 @@ impl Config {
         for (name, feed) in &self.threat.feeds {
             add(&format!("threat.feeds.{name}.secret"), &feed.secret);
         }
+        add("store.postgres.password", &self.store.postgres.password);
         add("telemetry.otlp_secret", &self.telemetry.otlp_secret);
         if let Some(anchor) = &self.audit.anchor {
             add("audit.anchor.secret", &anchor.secret);
