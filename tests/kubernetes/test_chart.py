@@ -233,6 +233,7 @@ def test_a_restored_store_is_served_and_never_created() -> None:
         (f"config.store.path={URL}?password=secret", "into a Secret"),
         (f"postgresql.urlSecret.name={URL}", "urlSecret"),
         (f"{POSTGRESQL},foundationdb.externalClientImages[0]=new", "has no effect"),
+        (f"{POSTGRESQL},{BACKUP}", "only drill_hours"),
         (f"{POSTGRESQL},storeName=second", "has no effect"),
         (f"{POSTGRESQL},restore.at=latest", "restore.adopt"),
         (f"{POSTGRESQL},restore.laterSecret.name=old", "without restore.adopt"),

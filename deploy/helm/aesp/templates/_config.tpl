@@ -16,6 +16,9 @@
     {{- fail "drills on FoundationDB need a scratch cluster: set config.backup.fdb.drill_cluster to its cluster file in volumeMounts, or config.backup.drill_hours to 0" }}
   {{- end }}
 {{- end }}
+{{- if and (include "aesp.postgresql" .) (omit ($config.backup | default dict) "drill_hours") }}
+  {{- fail "config.backup takes only drill_hours on PostgreSQL, whose own tools back it up" }}
+{{- end }}
 {{- include "aesp.integers" $config }}
 {{- toToml $config }}
 {{- end }}
