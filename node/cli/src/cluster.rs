@@ -98,7 +98,7 @@ impl Cluster {
                     "\nThe token is not shown again, and is valid for one node.\n\
                      Next, on the new machine:  aesp node join --name {name} --endpoint {endpoint} \\\n  \
                      --ca-fingerprint {fingerprint} --token-file FILE",
-                    endpoint = ctx.endpoint_or("HOST"),
+                    endpoint = ctx.endpoint_or("HOST")?,
                 ))
             }
             Self::JoinTokens => {

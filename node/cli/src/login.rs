@@ -76,7 +76,7 @@ impl Login {
                 _ => Ok(()),
             };
         }
-        let mut profile = ctx.profile_to_save();
+        let mut profile = ctx.profile_to_save()?;
         // Seen from anywhere later on.
         for file in [&mut profile.ca, &mut profile.client_cert, &mut profile.client_key].into_iter().flatten()
         {

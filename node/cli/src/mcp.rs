@@ -32,7 +32,10 @@ impl Mcp {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let Self::Stdio(Stdio { url }) = self;
         let rest = std::env::var("AESP_REST").ok().filter(|rest| !rest.is_empty());
-        let rest = rest.unwrap_or_else(|| format!("https://localhost:{}", ctx.https_port()));
+        let rest = match rest {
+            None if url.is_none() => format!("https://localhost:{}", ctx.https_port()?),
+            rest => rest.unwrap_or_default(),
+        };
         let url = aesp_node_stdio::address(url, &rest).ok_or_else(|| {
             Failure::usage(
                 "--url or AESP_REST is not an https address without user and password",

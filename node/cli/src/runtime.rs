@@ -114,7 +114,7 @@ impl Runtime {
                     "\nThe token is not shown again, and is valid for one certificate.\n\
                      Next, on the Runtime's machine:  aesp runtime enrol --dir DIR --endpoint {endpoint} \\\n  \
                      --ca-fingerprint {fingerprint} --token-file FILE",
-                    endpoint = ctx.endpoint_or("HOST"),
+                    endpoint = ctx.endpoint_or("HOST")?,
                 ))
             }
             Self::JoinTokens => {

@@ -82,7 +82,7 @@ impl Setup {
             let endpoint =
                 ctx.endpoints().ok().and_then(|all| all.first().map(ToString::to_string)).unwrap_or_default();
             let host = endpoint.rsplit_once(':').map_or("https://localhost", |(host, _)| host);
-            format!("{host}:{}", ctx.https_port())
+            format!("{host}:{}", ctx.https_port_to_show())
         });
         let snippet = snippet(&rest, &ctx.ca(), api_key.as_deref().unwrap_or("THE AGENT'S API KEY"))?;
         if ctx.console.format == Format::Json {

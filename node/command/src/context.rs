@@ -246,37 +246,53 @@ impl Context {
 
     /// Returns the nodes to connect to.
     pub fn endpoints(&self) -> Result<Vec<Endpoint>, Failure> {
-        let text = self.endpoint_or("localhost");
+        let text = self.endpoint_or("localhost")?;
         Ok(text.split(',').map(|one| one.trim().parse()).collect::<Result<_, _>>()?)
     }
 
     /// Returns the nodes that were named, or else `host` with the gRPC port of the node on this machine.
-    pub fn endpoint_or(&self, host: &str) -> String {
-        self.profile.endpoint.clone().unwrap_or_else(|| format!("https://{host}:{}", self.local_ports().grpc))
+    pub fn endpoint_or(&self, host: &str) -> Result<String, Failure> {
+        match &self.profile.endpoint {
+            Some(endpoint) => Ok(endpoint.clone()),
+            None => Ok(format!("https://{host}:{}", self.local_ports()?.grpc)),
+        }
     }
 
     /// Returns the HTTPS port of the first node: the configured one if it is the node on this machine, or else the default.
-    pub fn https_port(&self) -> u16 {
-        let local = self.local_ports();
+    pub fn https_port(&self) -> Result<u16, Failure> {
+        let local = self.local_ports()?;
         let first = self.endpoints().ok().and_then(|all| all.first().map(ToString::to_string));
         let is_local = ["localhost", "127.0.0.1", "[::1]"]
             .iter()
             .any(|host| first == Some(format!("https://{host}:{}", local.grpc)));
-        if is_local { local.https } else { Ports::default().https }
+        Ok(if is_local { local.https } else { Ports::default().https })
+    }
+
+    /// As [`Context::https_port`], for an address that is only printed: an invalid file gives a warning and the default.
+    pub fn https_port_to_show(&self) -> u16 {
+        self.https_port().unwrap_or_else(|failure| {
+            let port = Ports::default().https;
+            self.warnings.show(&format!("{}; assuming the HTTPS port {port}", failure.message()));
+            port
+        })
     }
 
     /// Returns the settings with which commands reach this Host from any folder, once their paths are absolute.
-    pub fn profile_to_save(&self) -> Profile {
+    pub fn profile_to_save(&self) -> Result<Profile, Failure> {
         let ca = self.ca();
-        // A port that the CA's data directory gives is not saved, so that commands follow a change of it.
-        let is_port_found = Ports::find(None, &ca).grpc == self.local_ports().grpc;
-        let endpoint =
-            if is_port_found { self.profile.endpoint.clone() } else { Some(self.endpoint_or("localhost")) };
-        Profile { endpoint, ca: Some(ca), ..self.profile.clone() }
+        let mut endpoint = self.profile.endpoint.clone();
+        if endpoint.is_none() {
+            let port = self.local_ports()?.grpc;
+            // A port that the CA's data directory gives is not saved, so that commands follow a change of it.
+            if !Ports::find(None, &ca).is_ok_and(|found| found.grpc == port) {
+                endpoint = Some(self.endpoint_or("localhost")?);
+            }
+        }
+        Ok(Profile { endpoint, ca: Some(ca), ..self.profile.clone() })
     }
 
-    fn local_ports(&self) -> Ports {
-        Ports::find(self.config.as_deref(), &self.ca())
+    fn local_ports(&self) -> Result<Ports, Failure> {
+        Ok(Ports::find(self.config.as_deref(), &self.ca())?)
     }
 
     /// Returns the file of the nodes' authority.
@@ -377,5 +393,67 @@ impl Context {
             names::insert(client, self.profile.tenant.as_deref().unwrap_or_default(), &mut answer);
         }
         answer
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use aesp_node_config::Config;
+    use async_trait::async_trait;
+    use tokio_util::sync::CancellationToken;
+
+    use super::*;
+    use crate::server::Bound;
+
+    struct NoServer;
+
+    #[async_trait(?Send)]
+    impl Server for NoServer {
+        fn version(&self) -> &'static str {
+            "0"
+        }
+
+        async fn serve(&self, _: Config) -> anyhow::Result<()> {
+            anyhow::bail!("no node runs in this test")
+        }
+
+        async fn bind(&self, _: Config, _: CancellationToken) -> anyhow::Result<Bound> {
+            anyhow::bail!("no node runs in this test")
+        }
+    }
+
+    fn context(config: PathBuf, endpoint: Option<&str>) -> Context {
+        let global = Global {
+            output: Format::Json,
+            config: Some(config),
+            endpoint: endpoint.map(str::to_owned),
+            ca: None,
+            token: None,
+            client_cert: None,
+            client_key: None,
+            tenant: None,
+            profile: None,
+        };
+        Context::with_profile(global, Profile::default(), Box::new(NoServer))
+    }
+
+    #[test]
+    fn an_invalid_file_gives_no_address_and_spoils_no_given_one() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("aesp.toml");
+        std::fs::write(&file, "[lisen]\n").unwrap();
+
+        let ctx = context(file.clone(), None);
+        for failure in [ctx.endpoints().err(), ctx.https_port().err(), ctx.profile_to_save().err()] {
+            let failure = failure.unwrap();
+            assert_eq!(failure.exit_code(), 64);
+            assert!(failure.message().contains("aesp.toml:1: unknown key `lisen`"), "{failure:?}");
+        }
+
+        let given = "https://aesp.example:1";
+        let ctx = context(file, Some(given));
+        assert_eq!(ctx.endpoint_or("localhost").unwrap(), given);
+        assert_eq!(ctx.profile_to_save().unwrap().endpoint.as_deref(), Some(given));
+        assert_eq!(ctx.https_port_to_show(), 8443);
     }
 }

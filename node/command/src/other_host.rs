@@ -24,7 +24,9 @@ impl OtherHost {
         }
         let mut flags = format!("--ca {}", local_ca.display());
         if saved.endpoint.is_some() {
-            flags = format!("{flags} --endpoint https://localhost:{}", Ports::find(None, local_ca).grpc);
+            let port = Ports::find(None, local_ca)
+                .map_or_else(|_| "PORT".to_owned(), |ports| ports.grpc.to_string());
+            flags = format!("{flags} --endpoint https://localhost:{port}");
         }
         let data_dir = local_ca.parent()?.parent()?;
         let data_dir = if data_dir.as_os_str().is_empty() { Path::new(".") } else { data_dir }.display();

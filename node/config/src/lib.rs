@@ -43,7 +43,7 @@ pub use error::Error;
 pub use fdb::Fdb;
 pub use keys::{Keys, KeysProvider};
 pub use load::typed;
-pub use load::{Sources, load};
+pub use load::{Sources, load, load_listen};
 pub use mcp::Mcp;
 pub use model::{Config, Engine, Limits, Listen, Log, LogFormat, Node, Store, Tls, Tokens};
 pub use named_by::NamedBy;

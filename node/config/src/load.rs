@@ -12,7 +12,7 @@ use figment::{
 };
 
 use super::{
-    Audit, AuditArchive, Backup, Bridge, Cluster, Config, Error, Keys, Telemetry,
+    Audit, AuditArchive, Backup, Bridge, Cluster, Config, Error, Keys, Listen, Telemetry,
     origin::{Origin, line_at, line_of},
     validate::validate,
 };
@@ -34,13 +34,16 @@ pub struct Sources {
 /// [`Error`], which names the place and what would be right there.
 pub fn load(sources: &Sources) -> Result<Config, Error> {
     let loaded = Loaded::read(sources)?;
-    let mut figment = Figment::new().merge(Toml::string(&loaded.text));
-    for (path, _, text) in &loaded.overrides {
-        let key = path.join(".");
-        figment = figment.merge(Serialized::default(&key, typed(&key, text)));
-    }
-    let config: Config = figment.extract().map_err(|error| loaded.explain(&error, &figment))?;
-    validate(config, &loaded)
+    validate(loaded.parse()?, &loaded)
+}
+
+/// Reads the listeners of a file. Values aren't validated, because the node may get further ones from variables and flags.
+///
+/// # Errors
+/// [`Error`], also for an unknown key or a wrong type outside `[listen]`.
+pub fn load_listen(file: &Path) -> Result<Listen, Error> {
+    let sources = Sources { file: Some(file.to_owned()), ..Sources::default() };
+    Ok(Loaded::read(&sources)?.parse()?.listen)
 }
 
 /// The sources in a form that records where a key was set last.
@@ -66,6 +69,15 @@ impl Loaded {
         });
         let overrides = variables.chain(flags).collect();
         Ok(Self { file: sources.file.clone(), text, overrides })
+    }
+
+    fn parse(&self) -> Result<Config, Error> {
+        let mut figment = Figment::new().merge(Toml::string(&self.text));
+        for (path, _, text) in &self.overrides {
+            let key = path.join(".");
+            figment = figment.merge(Serialized::default(&key, typed(&key, text)));
+        }
+        figment.extract().map_err(|error| self.explain(&error, &figment))
     }
 
     /// Returns where the key was set last.

@@ -34,7 +34,7 @@ impl Bridge {
         let request =
             v1::CreateRuntimeTokenRequest { runtime_id: self.name.clone(), ttl_seconds: TOKEN_MINUTES * 60 };
         let token = scope.client.pki().create_runtime_token(request).await?.into_inner();
-        let command = self.command(ctx, &token);
+        let command = self.command(ctx, &token)?;
         if ctx.console.format == Format::Json {
             let expires_at_ms = token.token.map(|token| token.expires_at_ms);
             let shown =
@@ -79,10 +79,10 @@ impl Bridge {
         ))
     }
 
-    fn command(&self, ctx: &Context, token: &v1::CreateRuntimeTokenResponse) -> Vec<String> {
+    fn command(&self, ctx: &Context, token: &v1::CreateRuntimeTokenResponse) -> Result<Vec<String>, Failure> {
         let mut command = Vec::from(["aesp", "runtime", "mcp"].map(str::to_owned));
         for (flag, value) in [
-            ("--endpoint", ctx.endpoint_or("localhost")),
+            ("--endpoint", ctx.endpoint_or("localhost")?),
             ("--enrolled", format!("aesp-bridge-{}", self.name)),
             ("--ca-fingerprint", token.ca_fingerprint.clone()),
             ("--token", token.join_token.clone()),
@@ -96,7 +96,7 @@ impl Bridge {
         if self.allow_programs {
             command.push("--allow-programs".to_owned());
         }
-        command
+        Ok(command)
     }
 }
 

@@ -17,6 +17,7 @@ struct Initialised {
     _node: Process,
     folder: TempDir,
     administrator_key: String,
+    grpc_port: u16,
     https_port: u16,
 }
 
@@ -41,12 +42,12 @@ async fn run(command: &mut Command) -> Value {
 impl Initialised {
     async fn start() -> Self {
         let folder = tempfile::tempdir().unwrap();
+        let grpc = reserve_address().unwrap();
         let https = reserve_address().unwrap();
         let mut init = aesp(folder.path());
         init.args(["init", "--listen-https"]).arg(https.to_string());
-        for flag in ["--listen-grpc", "--listen-metrics"] {
-            init.arg(flag).arg(reserve_address().unwrap().to_string());
-        }
+        init.arg("--listen-grpc").arg(grpc.to_string());
+        init.arg("--listen-metrics").arg(reserve_address().unwrap().to_string());
         let made = run(&mut init).await;
         let administrator_key = made["administrator_api_key"].as_str().unwrap().to_owned();
 
@@ -54,7 +55,7 @@ impl Initialised {
         command.arg("node");
         let mut node = Process::start(command, &folder.path().join("node.log")).unwrap();
         node.line("the node listens", |line| line.contains("\"grpc\":").then_some(())).await.unwrap();
-        Self { _node: node, folder, administrator_key, https_port: https.port() }
+        Self { _node: node, folder, administrator_key, grpc_port: grpc.port(), https_port: https.port() }
     }
 
     fn administrator(&self) -> Command {
@@ -75,6 +76,19 @@ async fn commands_find_the_grpc_port_in_the_folder_and_anywhere_after_a_login() 
     let mut command = aesp(host.folder.path());
     command.current_dir(elsewhere.path()).args(["tenant", "list"]);
     assert_eq!(run(&mut command).await["tenants"][0]["name"], "platform");
+}
+
+#[tokio::test]
+async fn a_command_that_is_given_its_address_ignores_an_invalid_file() {
+    let host = Initialised::start().await;
+    let file = host.folder.path().join("aesp-data/aesp.toml");
+    let text = fs::read_to_string(&file).unwrap();
+    fs::write(&file, format!("{text}\n[lisen]\n")).unwrap();
+
+    let endpoint = format!("https://localhost:{}", host.grpc_port);
+    for line in ["tenant list", "login"] {
+        run(host.administrator().env("AESP_ENDPOINT", &endpoint).args(line.split(' '))).await;
+    }
 }
 
 #[tokio::test]
