@@ -192,7 +192,15 @@ pub enum Error {
     Transparency(#[from] aesp_transparency::Error),
 }
 
-const OWN_ARCHIVE: &str = "name a new, empty location in backup.target to keep this store; or, after a restore, set store.path to the restored store";
+const OWN_ARCHIVE: &str = "to keep this store, name its own archive or a new, empty location in backup.target; \
+                           or, after a restore, set store.path to the restored store; and start the node again";
+
+/// Returns the remedy if a node's report of failing backups says that the archive is another store's. The report is only text.
+#[must_use]
+pub fn foreign_archive_remedy(trouble: &str) -> Option<&'static str> {
+    let causes = ["the archive belongs to cluster ", "it did not come from this archive"];
+    causes.iter().any(|cause| trouble.contains(cause)).then_some(OWN_ARCHIVE)
+}
 
 fn ranges(held: &[(u64, u64)]) -> String {
     held.iter().map(|(from, to)| format!("{from} to {to}")).collect::<Vec<_>>().join(", ")
@@ -314,7 +322,7 @@ impl Error {
                 Archive::NoArchive(_) => {
                     "check backup.target; the archive begins with the first backup of a node"
                 }
-                Archive::OtherCluster { .. } => "point backup.target at this cluster's own archive",
+                Archive::OtherCluster { .. } | Archive::StoreBehind { .. } => OWN_ARCHIVE,
                 Archive::NewerFormat { .. } => "use the release that wrote the archive, or a newer one",
                 Archive::BackupKey { .. } => "configure the key provider that the message names",
                 Archive::Damaged { .. } | Archive::Missing { .. } => {
@@ -325,7 +333,6 @@ impl Error {
                 }
                 Archive::NoSnapshot => "wait for the first snapshot: aesp backup now",
                 Archive::NotEmpty => "name a folder that is not there yet, or is empty, with --into",
-                Archive::StoreBehind { .. } => OWN_ARCHIVE,
                 Archive::Full => "make room in the object store",
                 Archive::Refused(_) => "check the credentials and the bucket's permissions",
                 Archive::Unavailable(_) => {

@@ -23,7 +23,7 @@ use self::metrics::Metrics;
 pub use self::{
     archive::{Location, audit_archive},
     drill::{Drilled, drill},
-    error::Error,
+    error::{Error, foreign_archive_remedy},
     fdb::{Destination, FdbLive, FdbWanted, drill as drill_fdb, restore as restore_fdb},
     flush::{FLUSH_TIMEOUT, Successor, flush_offline},
     leader::Wiring,

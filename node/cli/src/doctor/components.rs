@@ -5,6 +5,7 @@ use std::{
     time::Duration,
 };
 
+use aesp_backup::ops::foreign_archive_remedy;
 use aesp_outbound::{Endpoint, Http};
 use aesp_proto::v1;
 use aesp_sdk::Client;
@@ -112,6 +113,9 @@ async fn status(client: &Client, component: &str) -> Option<ServingStatus> {
 fn failed(component: &str, finding: String) -> Check {
     if component == "backup" && finding.ends_with("aesp drill") {
         return Check::new(NAME, Status::Failed, finding, "aesp drill");
+    }
+    if let Some(remedy) = foreign_archive_remedy(&finding) {
+        return Check::new(NAME, Status::Failed, finding, remedy);
     }
     let known = COMPONENTS.iter().find(|(name, _)| *name == component);
     Check::new(NAME, Status::Failed, finding, known.map_or("aesp cluster status", |(_, remedy)| *remedy))

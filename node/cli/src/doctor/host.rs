@@ -2,7 +2,7 @@
 
 use std::{net::SocketAddr, time::Duration};
 
-use aesp_backup::ops::{WAL_ARCHIVE, WAL_LATE};
+use aesp_backup::ops::{WAL_ARCHIVE, WAL_LATE, foreign_archive_remedy};
 use aesp_proto::{Clock, Error, ErrorCode, SystemClock, Timestamp, v1};
 use aesp_sdk::{Client, Credentials};
 use tonic::Response;
@@ -245,6 +245,10 @@ fn without_backup_status(failure: &Failure) -> Check {
 }
 
 fn restorable(status: &v1::BackupStatus, now: Timestamp) -> Check {
+    // The archive's restore point is then another store's, and isn't shown.
+    if let Some(remedy) = foreign_archive_remedy(&status.trouble) {
+        return Check::new(BACKUP, Status::Failed, status.trouble.clone(), remedy);
+    }
     let age = now.since(Timestamp(status.restorable_to_ms));
     let point = match status.restorable_to_ms {
         0 => format!("nothing can be restored from {} yet", status.target),
@@ -310,6 +314,28 @@ mod tests {
             let error = Error::from(aesp_backup::ops::Error::Archive(cause));
             let check = without_backup_status(&Failure::from(error));
             assert!(check.status == Status::Failed && check.remedy.contains("bucket"), "{check:?}");
+        }
+    }
+
+    #[test]
+    fn doctor_says_how_a_replaced_store_gets_an_archive() {
+        use aesp_backup::{ClusterId, Error as Archive, Version};
+        let older = Archive::StoreBehind { archive: Version(9), store: Version(1) };
+        let new = Archive::OtherCluster { expected: ClusterId("a".into()), found: ClusterId("b".into()) };
+        for cause in [older, new] {
+            let error = aesp_backup::ops::Error::Archive(cause);
+            let trouble = aesp_proto::chain(&error);
+            let component = v1::ComponentStatus { name: "backup".into(), error: trouble.clone() };
+            let node = v1::ClusterNode { components: vec![component], ..Default::default() };
+            for check in [
+                components::of_cluster(&[node]).unwrap(),
+                restorable(&v1::BackupStatus { trouble, ..Default::default() }, Timestamp(0)),
+                without_backup_status(&Failure::from(Error::from(error))),
+            ] {
+                assert_eq!(check.status, Status::Failed);
+                assert!(check.remedy.contains("empty location in backup.target"), "{check:?}");
+                assert!(check.remedy.contains("store.path"), "{check:?}");
+            }
         }
     }
 
