@@ -7,6 +7,7 @@ use aesp_proto::{
     Clock, Entropy, Error, ErrorCode, PrincipalId, SessionId, TenantId, actions,
     v1::{EventType, Outcome},
 };
+use aesp_session::Origin;
 use aesp_threat::Attempt;
 use futures::FutureExt as _;
 
@@ -61,6 +62,27 @@ impl Granted {
     #[must_use]
     pub fn action(&self) -> &str {
         &self.action
+    }
+
+    /// Returns the view that it was decided by.
+    pub(crate) fn view(&self) -> &View {
+        &self.view
+    }
+
+    /// Returns what the records of changes to sessions say about this grant.
+    #[must_use]
+    pub fn origin(&self) -> Origin {
+        let source = self.caller.source();
+        Origin {
+            principal: Some(self.caller.principal_id()),
+            decision: Some(self.permit.decision()),
+            revision: self.permit.revision(),
+            policies: self.permit.policies().to_vec(),
+            source_ip: source.ip.map(|ip| ip.to_string()).unwrap_or_default(),
+            user_agent: source.user_agent.clone(),
+            correlation_id: source.correlation_id.clone(),
+            trace: source.trace.map(|trace| trace.id),
+        }
     }
 
     /// Has every record under this grant say more, whatever comes of it.
@@ -199,6 +221,21 @@ impl Access {
         }
         .boxed()
         .await
+    }
+
+    /// Decides again by the store's current revision, which this node may not have applied yet.
+    ///
+    /// # Errors
+    /// The refusal, after its record is durable.
+    pub(crate) async fn renew(&self, granted: &Granted) -> Result<Granted, Error> {
+        let Granted { caller, action, tenant, resource, .. } = granted;
+        self.views.refresh(caller.tenant()).await?;
+        let renewed = self.permit(caller, action, *tenant, resource.clone()).await?;
+        // INVARIANT R1: after the decision, so that the credentials are checked at its revision or a later one.
+        match self.authenticator.recheck(caller).await {
+            Ok(()) => Ok(renewed.noting(granted.fields.clone())),
+            Err(refusal) => Err(self.record_refusal(caller, action, name_of(resource), refusal).await),
+        }
     }
 
     /// Permits `action` on the tenant as a whole.

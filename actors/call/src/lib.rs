@@ -75,6 +75,7 @@ mod local;
 mod measured;
 mod metrics;
 mod names;
+mod new_session;
 mod outcomes;
 mod outer;
 mod past;

@@ -8,6 +8,7 @@ mod charges;
 mod harness;
 mod last_hop;
 mod local_permits;
+mod new_sessions;
 mod order;
 mod past;
 mod store_budget;

@@ -19,7 +19,7 @@ use aesp_session::{NewSession, SessionInfo, Sessions};
 use futures::{Stream, StreamExt};
 use tonic::{Request, Response, Status};
 
-use super::{Base, Entry, enter, origin};
+use super::{Base, Entry, enter};
 
 /// Sessions, the catalogue as the caller may see it, and calls.
 pub struct Agent {
@@ -138,7 +138,6 @@ impl agent_service_server::AgentService for Agent {
         };
         let kind = EventType::SessionCreated;
         let suggested = self.base.settled(&granted, kind, "session", suggested).await?;
-        let view = self.base.views.get(granted.tenant()).await.map_err(Error::from)?;
         let new = NewSession {
             principal,
             on_behalf_of,
@@ -146,11 +145,7 @@ impl agent_service_server::AgentService for Agent {
             metadata: asked.metadata.into_iter().collect(),
             ttl: (asked.ttl_seconds > 0).then(|| Duration::from_secs(asked.ttl_seconds.into())),
         };
-        let created = if asked.standing {
-            self.sessions.create_standing(&view.tenant, new, origin(&granted)).await
-        } else {
-            self.sessions.create(&view.tenant, new, origin(&granted)).await
-        };
+        let created = Box::pin(self.calls.create_session(&granted, new, asked.standing)).await;
         Ok(Response::new(self.base.settled(&granted, kind, "session", created).await?.into()))
     }
 
@@ -194,7 +189,7 @@ impl agent_service_server::AgentService for Agent {
     ) -> Result<Response<Session>, Status> {
         let entry = enter(request)?;
         let (granted, info) = self.session(&entry, &entry.message.session_id).await?;
-        let renewed = self.sessions.renew(info.tenant, info.id, origin(&granted)).await;
+        let renewed = self.sessions.renew(info.tenant, info.id, granted.origin()).await;
         let resource = format!("session:{}", info.id);
         let renewed = self.base.settled(&granted, EventType::SystemEvent, &resource, renewed).await?;
         Ok(Response::new(renewed.into()))
@@ -207,7 +202,7 @@ impl agent_service_server::AgentService for Agent {
         let entry = enter(request)?;
         let (granted, info) = self.session(&entry, &entry.message.session_id).await?;
         let force = entry.message.force;
-        let ended = self.sessions.destroy(info.tenant, info.id, force, origin(&granted)).await;
+        let ended = self.sessions.destroy(info.tenant, info.id, force, granted.origin()).await;
         let resource = format!("session:{}", info.id);
         let ended = self.base.settled(&granted, EventType::SessionDestroyed, &resource, ended).await?;
         self.calls.end_instances(info.tenant, info.id);

@@ -9,7 +9,6 @@ use aesp_proto::{
     Clock, Entropy, Error, ErrorCode, Operation, TenantId,
     v1::{EventType, GetUserPermissionsRequest, GetUserPermissionsResponse, Outcome},
 };
-use aesp_session::Origin;
 use aesp_storage::{Store, Transaction};
 use futures::{FutureExt as _, future::BoxFuture};
 use tonic::{Request, Status};
@@ -71,21 +70,6 @@ pub(crate) fn enter<T>(request: Request<T>) -> Result<Entry<T>, Status> {
 /// Takes the source of a request that needs no authentication.
 pub(crate) fn source<T>(request: &Request<T>) -> Source {
     request.extensions().get::<Source>().cloned().unwrap_or_default()
-}
-
-/// Says in the record who asked.
-pub(crate) fn origin(granted: &Granted) -> Origin {
-    let caller = granted.caller();
-    Origin {
-        principal: Some(caller.principal_id()),
-        decision: Some(granted.permit().decision()),
-        revision: granted.permit().revision(),
-        policies: granted.permit().policies().to_vec(),
-        source_ip: caller.source().ip.map(|ip| ip.to_string()).unwrap_or_default(),
-        user_agent: caller.source().user_agent.clone(),
-        correlation_id: caller.source().correlation_id.clone(),
-        trace: caller.source().trace.map(|trace| trace.id),
-    }
 }
 
 impl Base {

@@ -18,7 +18,7 @@ use aesp_sdk::ToolFailure;
 use aesp_session::NewSession;
 use serde_json::Value;
 
-use super::{Entry, catalog::Catalog, origin};
+use super::{Entry, catalog::Catalog};
 
 /// How long the tests of one tool may take.
 const SESSION: Duration = Duration::from_secs(600);
@@ -153,7 +153,7 @@ impl Catalog {
             metadata: BTreeMap::new(),
             ttl: Some(SESSION),
         };
-        let created = self.sessions.create(&view.tenant, new, origin(&session)).await?;
+        let created = Box::pin(self.calls.create_session(&session, new, false)).await?;
         let call = FunctionCall {
             name: asked.name.clone(),
             version: asked.version.clone(),
@@ -166,7 +166,7 @@ impl Catalog {
         let report =
             Box::pin(aesp_screening::run(&tested, &sandbox, &scanners(), &self.security_tests, &examples))
                 .await;
-        self.sessions.destroy(sandbox_tenant, created.id, true, origin(&session)).await?;
+        self.sessions.destroy(sandbox_tenant, created.id, true, session.origin()).await?;
         Ok(report)
     }
 }

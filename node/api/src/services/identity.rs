@@ -198,11 +198,8 @@ impl enterprise_identity_service_server::EnterpriseIdentityService for Identity 
         let principal = revoked.await?;
         let applied = self.base.propagation.apply(tenant).await;
         let scope = aesp_session::Scope::Principal(tenant, principal.id);
-        let ended = self
-            .base
-            .propagation
-            .end_sessions(scope, "the account was revoked", super::origin(&granted))
-            .await;
+        let ended =
+            self.base.propagation.end_sessions(scope, "the account was revoked", granted.origin()).await;
         self.base.pass_on(tenant, principal.id).await;
         applied.and(ended)?;
         Ok(Response::new((&principal).into()))

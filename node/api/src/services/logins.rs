@@ -77,7 +77,7 @@ impl Base {
             let step = step.await?;
             if step.changed {
                 changed = true;
-                self.settle_people(tenant, &step.lost_access, why, super::origin(granted)).await?;
+                self.settle_people(tenant, &step.lost_access, why, granted.origin()).await?;
             }
             cursor = step.next_cursor;
             // Until a pass finds nobody: a login that was on its way may have come in behind the cursor.

@@ -99,7 +99,7 @@ use tonic::{codec::CompressionEncoding, service::Routes};
 
 pub use backup::Backup;
 pub use base::Base;
-pub(crate) use base::{Entry, enter, origin};
+pub(crate) use base::{Entry, enter};
 pub use components::{AuditHandles, CallHandles, Components, IdentityHandles, NodeHandles, PolicyHandles};
 pub use damage::Damage;
 pub use logins::callback;

@@ -103,7 +103,7 @@ impl scim_service_server::ScimService for Scim {
             Ok(written) => {
                 // INVARIANT R1: who was removed is out everywhere once the identity provider hears that it is.
                 let why = "its identity provider does not let it in any more";
-                let origin = super::origin(&granted);
+                let origin = granted.origin();
                 self.base.settle_people(tenant, &written.lost_access, why, origin).await?;
                 Ok(Response::new(wire(written.answer)))
             }

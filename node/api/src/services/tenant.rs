@@ -147,7 +147,7 @@ impl tenant_service_server::TenantService for Tenants {
         let view = self.base.checked(&granted, &resource, self.base.views.get(tenant).await).await?;
         if view.tenant.row().name == confirmed {
             let scope = aesp_session::Scope::Tenant(tenant);
-            let who = super::origin(&granted);
+            let who = granted.origin();
             let ended = self.base.propagation.end_sessions(scope, "the tenant is deleted", who).await;
             self.base.checked(&granted, &resource, ended).await?;
             let ended = aesp_connections::end_all(&self.base.store, tenant, now).await;
