@@ -1,6 +1,7 @@
 use std::sync::Arc;
 
 use aesp_audit::{Event, Recorder};
+use aesp_cluster::Lease;
 use aesp_identity::Principal;
 use aesp_policy::{Authentication, Context, Decision, Permit, Request, Resource};
 use aesp_proto::{
@@ -22,6 +23,7 @@ pub struct Access {
     pub(crate) recorder: Recorder,
     pub(crate) entropy: Entropy,
     pub(crate) clock: Arc<dyn Clock>,
+    lease: Lease,
 }
 
 /// Proof that `caller` may perform `action` on something of `tenant`.
@@ -138,8 +140,9 @@ impl Access {
         recorder: Recorder,
         entropy: Entropy,
         clock: Arc<dyn Clock>,
+        lease: Lease,
     ) -> Self {
-        Self { views, authenticator, recorder, entropy, clock }
+        Self { views, authenticator, recorder, entropy, clock, lease }
     }
 
     /// Permits `action` on `resource`, which belongs to `tenant`.
@@ -193,8 +196,10 @@ impl Access {
     /// INVARIANT R1: called when the answer is ready and its record durable; nothing waits between this and the answer.
     ///
     /// # Errors
-    /// The refusal, after its record is durable.
+    /// The refusal, after its record is durable; or that of [`Lease::admit`].
     pub async fn still(&self, granted: &Granted) -> Result<(), Error> {
+        // The guard would wait for a lapsed lease too, but can't decide again on what has changed by then.
+        self.lease.admit().await?;
         let caller = &granted.caller;
         let decided = match self.views.get(caller.tenant()).await {
             Ok(view) if view.same_revisions(&granted.view) => return Ok(()),

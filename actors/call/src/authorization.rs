@@ -148,13 +148,6 @@ impl Calls {
         Box::pin(self.check_any_connection(&view, contract.contract(), caller)).await?;
         standing.check_data(self, &view).await?;
         match standing.decide(self, &view, standing.before.as_deref()).await {
-            // INVARIANT R1: a decision point may have taken its time.
-            Ok(_)
-                if view.policy.asks_others()
-                    && !self.views().get(caller.tenant()).await?.same_revisions(&view) =>
-            {
-                Err(permissions_changed())
-            }
             Ok(_) => Ok(()),
             // What was approved of it, the other node knows.
             Err(Refused::Pending(_)) => Err(permissions_changed()),

@@ -69,6 +69,7 @@ pub(super) async fn start(node: &Foundation, config: &Config, intel: Intel) -> a
         recorder.clone(),
         entropy.clone(),
         Arc::clone(clock),
+        node.cluster.lease(),
     );
     let (tracer, traces) = tracing(node, config)?;
     let telemetry = &config.telemetry;

@@ -165,8 +165,14 @@ impl Pipeline {
             recorder.clone(),
             clock.clone(),
         );
-        let access =
-            Access::new(views.clone(), authenticator.clone(), recorder.clone(), entropy, clock.clone());
+        let access = Access::new(
+            views.clone(),
+            authenticator.clone(),
+            recorder.clone(),
+            entropy,
+            clock.clone(),
+            aesp_cluster::Lease::endless(),
+        );
         let parts = CallParts {
             access: access.clone(),
             tenants,
