@@ -98,6 +98,23 @@ async fn a_gateway_asks_again_under_new_permissions_cancels_and_admits_what_it_d
         "it went out by the old permissions"
     );
 
+    // It keeps no outcome, so a repeat would stop at the gate for good.
+    let call = v1::FunctionCall { name: "echo".into(), args_json: r#"{"text":"a"}"#.into(), ..Default::default() };
+    let unnamed = v1::InvokeRequest {
+        session_id: own.id().into(),
+        invocation_id: "unnamed".into(),
+        call: Some(call),
+        unnamed: true,
+        ..Default::default()
+    };
+    let mut agent = session.client().agent();
+    let running = tokio::spawn(async move { agent.invoke(unnamed).await });
+    gate.arrival().await;
+    trio.acme.role("a-third", &["*"]).await.unwrap();
+    gate.open();
+    let answer = soon("the tool runs once", running).await.unwrap().unwrap().unwrap().into_inner();
+    assert_eq!(answer.result.unwrap().status(), v1::ResultStatus::Success);
+
     let running = begin("cancelled");
     gate.arrival().await;
     assert!(trio.through(2, &own).await.unwrap().cancel("cancelled").await.unwrap(), "it was not found");

@@ -1,4 +1,4 @@
-use aesp_proto::SessionId;
+use aesp_proto::{SessionId, v1::InvokeRequest};
 use bytes::{Buf, Bytes};
 use prost::Message;
 
@@ -65,6 +65,11 @@ pub(super) fn about(method: Method, body: &Bytes) -> About {
     let Some(message) = message(body) else { return About::Nothing };
     let named = Named::decode(message).ok().and_then(|named| named.session_id.parse().ok());
     named.map_or(About::Nothing, About::Session)
+}
+
+/// Reads the request of a tool call.
+pub(super) fn call(body: &Bytes) -> Option<InvokeRequest> {
+    InvokeRequest::decode(message(body)?).ok()
 }
 
 /// Returns the flag and the length before a message.

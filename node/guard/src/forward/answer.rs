@@ -4,7 +4,7 @@ use aesp_call::{Caller, Tracked, View};
 use aesp_cluster::peer::{Answer, PeerError};
 use aesp_proto::{
     Error, ErrorCode, SessionId, actions,
-    v1::{ForwardedHead, InvokeRequest, forwarded_part::Part},
+    v1::{ForwardedHead, forwarded_part::Part},
 };
 use axum::{body::Body, response::Response};
 use bytes::Bytes;
@@ -15,10 +15,9 @@ use futures::{
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use http_body::Frame;
 use http_body_util::{BodyStream, StreamBody};
-use prost::Message;
 use tonic::Status;
 
-use super::{REPEATED_HEADER, about::message, gateway::Gateway, wire};
+use super::{REPEATED_HEADER, about::call, gateway::Gateway, wire};
 
 /// The whole answer of another node to a request that has one message as its answer.
 pub(super) struct Gathered {
@@ -147,8 +146,7 @@ impl Passing {
                 return Ok(());
             }
             let now = handles.views.peek(self.caller.tenant());
-            let request = message(&self.body).and_then(|message| InvokeRequest::decode(message).ok());
-            let request = request.ok_or_else(|| Error::invalid("the request can't be read"))?;
+            let request = call(&self.body).ok_or_else(|| Error::invalid("the request can't be read"))?;
             match handles.calls.may_pass_on(&self.caller, request, self.checked_view.as_deref()).await {
                 Ok(()) => self.checked_view = now,
                 Err(error) => break error,

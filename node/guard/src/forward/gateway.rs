@@ -31,7 +31,7 @@ use tower::{Service, ServiceExt};
 
 use super::{
     Forwarded, Metrics, REPEATED_HEADER,
-    about::{About, Method, PREFIX_BYTES, about, method},
+    about::{About, Method, PREFIX_BYTES, about, call, method},
     answer::{Gathered, Passing, continuation},
     encoding::plain,
     route::{Ground, Route, route},
@@ -298,9 +298,10 @@ where
         // An unknown outcome discloses nothing, and a refusal in its place would say that the tool didn't run.
         if self.gateway.changed(&self.caller, checked_view.as_ref()) && !gathered.is_outcome_unknown() {
             if self.method.repeatable {
-                return Err(Again::because("rights"));
-            }
-            if let Err(error) = self.gateway.handles.authenticator.recheck(&self.caller).await {
+                if !Box::pin(self.permits_unnamed_call(checked_view)).await {
+                    return Err(Again::because("rights"));
+                }
+            } else if let Err(error) = self.gateway.handles.authenticator.recheck(&self.caller).await {
                 self.count("withheld");
                 return Ok(self.refusal(self.gateway.withhold(&self.caller, &self.action(), error).await));
             }
@@ -309,6 +310,24 @@ where
         self.gateway.metrics.added_seconds.observe(added.as_secs_f64());
         self.count("answered");
         Ok(gathered.response())
+    }
+
+    /// Returns whether the request is an unnamed call that the current permissions allow. The owner may have kept no outcome of it, so
+    /// asking again would run the tool again.
+    async fn permits_unnamed_call(&self, mut checked_view: Option<Arc<View>>) -> bool {
+        if !self.method.is_call {
+            return false;
+        }
+        let Some(request) = call(&self.body).filter(|request| request.unnamed) else { return false };
+        let calls = &self.gateway.handles.calls;
+        while self.gateway.changed(&self.caller, checked_view.as_ref()) {
+            let now = self.current_view();
+            if calls.may_pass_on(&self.caller, request.clone(), checked_view.as_deref()).await.is_err() {
+                return false;
+            }
+            checked_view = now;
+        }
+        true
     }
 
     async fn part(&self, parts: &mut Answer) -> Result<Option<Part>, PeerError> {
