@@ -99,7 +99,8 @@ async fn a_gateway_asks_again_under_new_permissions_cancels_and_admits_what_it_d
     );
 
     // It keeps no outcome, so a repeat would stop at the gate for good.
-    let call = v1::FunctionCall { name: "echo".into(), args_json: r#"{"text":"a"}"#.into(), ..Default::default() };
+    let call =
+        v1::FunctionCall { name: "echo".into(), args_json: r#"{"text":"a"}"#.into(), ..Default::default() };
     let unnamed = v1::InvokeRequest {
         session_id: own.id().into(),
         invocation_id: "unnamed".into(),
