@@ -21,8 +21,9 @@ use crate::{
     ticker,
 };
 
-/// How long an admission waits for the tenant's allocator.
-const ADMISSION_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long an admission waits for the tenant's allocator. When several nodes stop together, the tenant can move more than once, and
+/// each new allocator reads the store and asks every node before it grants.
+const ADMISSION_TIMEOUT: Duration = Duration::from_secs(5);
 /// How soon a place may be free again: calls end quickly, sessions and Runtimes don't.
 const CALL_RETRY: Duration = Duration::from_millis(100);
 const LONG_RETRY: Duration = Duration::from_secs(5);
@@ -76,7 +77,7 @@ impl Tenants {
     }
 
     /// Admits a call that takes at most so long, by the quotas of this snapshot or of a newer one that was seen. Waits only when
-    /// this node holds no credits: two seconds at most, for the tenant's allocator.
+    /// this node holds no credits: five seconds at most, for the tenant's allocator.
     ///
     /// # Errors
     /// [`Error::Suspended`], [`Error::Deleted`], [`Error::QuotaExceeded`], [`Error::RateLimited`], or [`Error::LimitUnknown`].
