@@ -13,9 +13,12 @@ const NO_LATER: &str = "no later state was given with --later";
 #[derive(Args, Debug)]
 pub(crate) struct Adopt {
     /// A later state of the store, such as the old database, so that the keys destroyed since stay destroyed. A URL, or a reference to
-    /// one such as env:NAME; may be repeated.
+    /// one such as env:NAME; may be repeated. Each is marked as replaced, so that no node serves on it.
     #[arg(long, value_name = "URL")]
     later: Vec<String>,
+    /// Don't mark the databases of --later as replaced. Use it to adopt a scratch copy, on which no node will serve.
+    #[arg(long, requires = "later")]
+    keep_later: bool,
     /// Don't verify the audit logs, which reads every event.
     #[arg(long)]
     no_verify: bool,
@@ -33,11 +36,16 @@ impl Adopt {
         }
         let key = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
         let options = config.postgres_options().map_err(anyhow::Error::from)?;
-        let engine = Box::pin(restored::engine(&options)).await?;
+        let engine = Box::pin(restored::engine(&options, "store.path")).await?;
+        engine.ensure_commits().await.map_err(anyhow::Error::from)?;
         let database = restored::database(config, &options.url, engine.clone(), &key)?;
         let mut later = Vec::new();
+        let mut later_engines = Vec::new();
         for url in &self.later {
-            later.push(Box::pin(restored::open(config, "--later", url, &key)).await?);
+            let options = Box::pin(restored::options(config, "--later", url)).await?;
+            let engine = Box::pin(restored::engine(&options, "--later")).await?;
+            later.push(restored::database(config, &options.url, engine.clone(), &key)?);
+            later_engines.push(engine);
         }
         let watch_for = restored::watch_time(config);
         let adoption = Adoption { restored: &database, later: &later, verify: !self.no_verify, watch_for };
@@ -47,13 +55,28 @@ impl Adopt {
             Box::pin(adopt(adoption, Arc::new(SystemClock), &entropy, &mut |step| bar.show(step))).await;
         bar.finish();
         let adopted = adopted?;
+        // Only now: after a refusal or a failure, the nodes can go on with the old database.
+        let mut replaced = Vec::new();
+        if !self.keep_later {
+            for (old, old_engine) in later.iter().zip(&later_engines) {
+                old_engine.mark_replaced(&database.name).await.map_err(anyhow::Error::from)?;
+                replaced.push(old.name.clone());
+            }
+        }
         engine.accept_history().await.map_err(anyhow::Error::from)?;
-        self.show(ctx, &database.name, &adopted)
+        self.show(ctx, &database.name, &replaced, &adopted)
     }
 
-    fn show(&self, ctx: &Context, database: &str, adopted: &Adopted) -> Result<(), Failure> {
+    fn show(
+        &self,
+        ctx: &Context,
+        database: &str,
+        replaced: &[String],
+        adopted: &Adopted,
+    ) -> Result<(), Failure> {
         ctx.console.value(&json!({
             "adopted": database,
+            "replaced": replaced,
             "cluster_id": adopted.cluster,
             "version": adopted.version,
             "restored_to_ms": adopted.time.0,

@@ -3,6 +3,7 @@ use std::{path::PathBuf, sync::Arc};
 use aesp_backup::ops::{Drilled, Location, PostgresDrill, drill, drill_fdb, drill_postgres};
 use aesp_node_config::{Config, Engine};
 use aesp_node_ops::{open_store, postgres};
+use aesp_postgres::PostgresEngine;
 use aesp_proto::{Clock, Entropy, SystemClock, Timestamp};
 use aesp_storage::KeyProvider;
 use clap::Args;
@@ -88,21 +89,28 @@ impl Drill {
             ));
         }
         let key = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
-        let copy = Box::pin(restored::open(config, "--restored", url, &key)).await?;
+        let copy = Box::pin(restored::options(config, "--restored", url)).await?;
+        let damage = Box::pin(restored::damage(&copy, "--restored")).await?;
         let mut live = None;
         if !self.no_record {
             let options = config.postgres_options().map_err(anyhow::Error::from)?;
             let engine = Box::pin(postgres::open(options.clone())).await?;
             live = Some(restored::database(config, &options.url, engine, &key)?);
         }
-        let watch_for = restored::watch_time(config);
-        let wanted = PostgresDrill { restored: &copy, live: live.as_ref(), began, watch_for };
-        let mut bar = progress::Steps::default();
         let entropy = Entropy::from_system();
-        let drilled =
-            Box::pin(drill_postgres(wanted, &SystemClock, &entropy, &mut |step| bar.show(step))).await;
-        bar.finish();
-        let drilled = drilled?;
+        let drilled = if let Some(error) = damage {
+            Drilled::failed(began, error)
+        } else {
+            let engine = PostgresEngine::open_restored(copy.clone()).await.map_err(anyhow::Error::from)?;
+            let copy = restored::database(config, &copy.url, engine, &key)?;
+            let watch_for = restored::watch_time(config);
+            let wanted = PostgresDrill { restored: &copy, live: live.as_ref(), began, watch_for };
+            let mut bar = progress::Steps::default();
+            let drilled =
+                Box::pin(drill_postgres(wanted, &SystemClock, &entropy, &mut |step| bar.show(step))).await;
+            bar.finish();
+            drilled?
+        };
         if let Some(live) = live {
             record(&drilled, live.store, Arc::new(SystemClock), &entropy).await?;
         }

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use aesp_backup::ops::{self, Database, attach_cold_archive, audit_archive};
 use aesp_keys::{SecretRef, Secrets};
 use aesp_node_config::Config;
-use aesp_postgres::{PostgresEngine, PostgresOptions, PostgresUrl, has_store};
+use aesp_postgres::{Contents, PostgresEngine, PostgresOptions, PostgresUrl, check_restored};
 use aesp_storage::{Engine, KeyProvider};
 
 use super::{failure::Failure, store::store_on};
@@ -19,7 +19,7 @@ pub(super) fn watch_time(config: &Config) -> Duration {
 }
 
 /// Reads the value of a flag: a URL, or a reference to a secret with one. The schema, and a missing password, are those of `[store]`.
-async fn options(config: &Config, flag: &str, value: &str) -> Result<PostgresOptions, Failure> {
+pub(super) async fn options(config: &Config, flag: &str, value: &str) -> Result<PostgresOptions, Failure> {
     let mut other = config.clone();
     other.store.path = match value.parse::<SecretRef>() {
         Ok(reference) => read(config, &reference).await?,
@@ -43,10 +43,21 @@ async fn read(config: &Config, reference: &SecretRef) -> Result<String, Failure>
     Ok(secret.expose().trim().to_owned())
 }
 
-/// Opens the engine, also on a database that has lost commits. It creates no tables.
-pub(super) async fn engine(options: &PostgresOptions) -> Result<PostgresEngine, Failure> {
-    if !Box::pin(has_store(options)).await.map_err(aesp_proto::Error::from)? {
-        return Err(ops::Error::NoStore(options.url.to_string()).into());
+/// Checks the database whose URL is in `source`, a flag or a key. Returns the fault of a restore that left its store incomplete.
+pub(super) async fn damage(options: &PostgresOptions, source: &str) -> Result<Option<ops::Error>, Failure> {
+    let name = options.url.to_string();
+    match Box::pin(check_restored(options)).await {
+        Ok(Contents::Store) => Ok(None),
+        Ok(Contents::Incomplete(faults)) => Ok(Some(ops::Error::Incomplete { name, faults })),
+        Ok(Contents::Nothing) => Err(ops::Error::NoStore(name).into()),
+        Err(error) => Err(aesp_proto::Error::from(error.of_flag(source)).into()),
+    }
+}
+
+/// Opens the engine, also on a database that has lost commits or was replaced. It creates no tables.
+pub(super) async fn engine(options: &PostgresOptions, source: &str) -> Result<PostgresEngine, Failure> {
+    if let Some(error) = damage(options, source).await? {
+        return Err(error.into());
     }
     Ok(PostgresEngine::open_restored(options.clone()).await.map_err(anyhow::Error::from)?)
 }
@@ -63,16 +74,4 @@ pub(super) fn database(
     let settings = config.backup_settings().map_err(anyhow::Error::from)?;
     attach_cold_archive(&store, audit_archive(&settings)?.as_ref());
     Ok(Database { name: url.to_string(), engine, store })
-}
-
-/// Opens the database that a flag names.
-pub(super) async fn open(
-    config: &Config,
-    flag: &str,
-    value: &str,
-    key: &Arc<dyn KeyProvider>,
-) -> Result<Database, Failure> {
-    let options = Box::pin(options(config, flag, value)).await?;
-    let engine = Box::pin(engine(&options)).await?;
-    database(config, &options.url, engine, key)
 }

@@ -221,6 +221,7 @@ const USUAL_LINES: &[&str] = &[
     "aesp drill --scratch d --no-record",
     "aesp drill --restored postgres://aesp@scratch/aesp --started 20m",
     "aesp store adopt --later env:OLD --later postgres://aesp@older/aesp --no-verify",
+    "aesp store adopt --later env:ORIGINAL --keep-later",
     "aesp store export -f all.export --for-key other.key",
     "aesp store import --file all.export --check",
 ];

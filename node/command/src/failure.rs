@@ -347,6 +347,9 @@ fn store_remedy(error: &aesp_storage::Error) -> String {
                 .into()
         }
         Store::Full => "make room on the store's disk, or raise store.map_size_gib".into(),
+        Store::CommitUnknown => {
+            "check the store's server, and on PostgreSQL its synchronous standbys; the change may have been made".into()
+        }
         // The text of what can't be reached ends with what to do.
         Store::Unavailable(reason) if reason.contains("FoundationDB") => {
             "do what the message says; docs/operations/foundationdb.md explains each setting of store.fdb".into()

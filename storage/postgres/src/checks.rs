@@ -1,33 +1,21 @@
 //! Checks of the server that run before a store is opened: what would break a guarantee, with the remedy.
 
+mod contents;
+mod privileges;
 #[cfg(test)]
 mod tests;
 
 use std::{collections::BTreeSet, time::Duration};
 
-use tokio_postgres::{Client, SimpleQueryRow};
+use tokio_postgres::Client;
 
+pub use self::contents::Contents;
 use crate::{
-    ConnectError, PostgresOptions,
-    connect::{connect, find_primary, first_row},
-    options::quoted,
+    ConnectError, Connection, PostgresOptions,
+    connect::{Purpose, connect, connect_for, find_primary, first_row},
 };
 
 const BACKEND: &str = "SELECT pg_backend_pid()";
-
-const PRIVILEGES: &str = "
-    SELECT current_user, current_database(),
-        EXISTS (SELECT FROM pg_language WHERE lanname = 'plpgsql' AND has_language_privilege(oid, 'USAGE')),
-        has_database_privilege(current_database(), 'CREATE'),
-        has_schema_privilege(n.oid, 'USAGE') AND has_schema_privilege(n.oid, 'CREATE'),
-        (SELECT min(relname::text) FROM pg_class
-            WHERE relnamespace = n.oid AND relkind = 'r' AND starts_with(relname::text, 'aesp_') AND NOT pg_has_role(relowner, 'USAGE'))
-    FROM (SELECT to_regnamespace(current_setting('search_path'))::oid) AS n (oid)";
-
-/// Whether the schema has the engine's first table, and one of its tables of any name.
-const TABLES: &str = "
-    SELECT bool_or(relname = 'aesp_state'), min(relname::text) FROM pg_class
-    WHERE relnamespace = to_regnamespace(current_setting('search_path')) AND relkind IN ('r', 'p')";
 
 /// Neon turns `fsync` off on its computes, whose WAL is made durable by its storage service.
 const DURABILITY: &str = "
@@ -58,16 +46,17 @@ impl Finding {
 /// Checks that a database can hold the store, and returns the warnings. It writes nothing.
 ///
 /// # Errors
-/// As [`connect`]; also for a pooler in transaction mode, missing privileges, and a schema that something else uses.
+/// As [`connect`]; also for a pooler in transaction mode, missing privileges, a schema that something else uses, and a store that
+/// is incomplete.
 pub async fn check(options: &PostgresOptions) -> Result<Vec<Finding>, ConnectError> {
-    Box::pin(check_pooler(options)).await?;
-    let connection = Box::pin(connect(options)).await?;
-    let limit = options.url.connect_timeout;
-    let tables = first_row(&connection.client, TABLES, limit).await?;
-    check_own_schema(&tables, options)?;
-    let privileges = first_row(&connection.client, PRIVILEGES, limit).await?;
-    check_privileges(&privileges, options)?;
-    let mut findings = durability(&connection.client, limit).await?;
+    let connection = Box::pin(check_access(options, Purpose::Serve)).await?;
+    if let Contents::Incomplete(faults) = contents::read(&connection.client, options).await? {
+        return Err(ConnectError::lasting(
+            format!("the store in the PostgreSQL schema {} is incomplete: {faults}", options.quoted_schema()),
+            "restore all of a backup into an empty database, and check that the restore reports no error",
+        ));
+    }
+    let mut findings = durability(&connection.client, options.url.connect_timeout).await?;
     if !options.url.is_protected() {
         findings.push(Finding::new(
             "sslmode",
@@ -78,20 +67,37 @@ pub async fn check(options: &PostgresOptions) -> Result<Vec<Finding>, ConnectErr
     Ok(findings)
 }
 
+/// Returns what a restored or promoted database holds. It writes nothing, and doesn't judge the server's durability.
+///
+/// # Errors
+/// As [`check`], except for an incomplete store, and for a replaced one that the URL names alone.
+pub async fn check_restored(options: &PostgresOptions) -> Result<Contents, ConnectError> {
+    let connection = Box::pin(check_access(options, Purpose::Restore)).await?;
+    contents::read(&connection.client, options).await
+}
+
 /// Returns whether the store's tables exist. Opening the engine would create them.
 ///
 /// # Errors
 /// As [`connect`].
 pub async fn has_store(options: &PostgresOptions) -> Result<bool, ConnectError> {
     let connection = Box::pin(connect(options)).await?;
-    let tables = first_row(&connection.client, TABLES, options.url.connect_timeout).await?;
-    Ok(tables.try_get(0)? == Some("t"))
+    contents::has_parts(&connection.client, options).await
+}
+
+/// Returns a session of its own, whose user may do all that the engine does.
+async fn check_access(options: &PostgresOptions, purpose: Purpose) -> Result<Connection, ConnectError> {
+    Box::pin(check_pooler(options, purpose)).await?;
+    let connection = Box::pin(connect_for(options, purpose)).await?;
+    contents::check_own_schema(&connection.client, options).await?;
+    privileges::check(&connection.client, options).await?;
+    Ok(connection)
 }
 
 /// In a session of its own, a connection keeps one server process and shares it with nobody. A pooler that reuses the most recent
 /// process shows the same one to both connections, and a pooler that rotates shows several to each.
-async fn check_pooler(options: &PostgresOptions) -> Result<(), ConnectError> {
-    let connections = [find_primary(options).await?, find_primary(options).await?];
+async fn check_pooler(options: &PostgresOptions, purpose: Purpose) -> Result<(), ConnectError> {
+    let connections = [find_primary(options, purpose).await?, find_primary(options, purpose).await?];
     let mut processes = [BTreeSet::new(), BTreeSet::new()];
     for which in [0, 0, 1, 1, 0, 1, 0] {
         let row = first_row(&connections[which].client, BACKEND, options.url.connect_timeout).await?;
@@ -105,55 +111,6 @@ async fn check_pooler(options: &PostgresOptions) -> Result<(), ConnectError> {
         "PostgreSQL is behind a pooler in transaction or statement mode, which loses LISTEN and the session's settings",
         "put the server's direct address into store.path, or use the pooler's session mode",
     ))
-}
-
-/// Judges the answer to [`TABLES`].
-fn check_own_schema(row: &SimpleQueryRow, options: &PostgresOptions) -> Result<(), ConnectError> {
-    if row.try_get(0)? != Some("f") {
-        return Ok(());
-    }
-    let table = quoted(row.try_get(1)?.unwrap_or_default());
-    Err(ConnectError::lasting(
-        format!(
-            "the PostgreSQL schema {} holds no store, but other tables, such as {table}",
-            options.quoted_schema()
-        ),
-        "name a new or empty schema in store.postgres.schema",
-    ))
-}
-
-/// Judges the answer to [`PRIVILEGES`].
-fn check_privileges(row: &SimpleQueryRow, options: &PostgresOptions) -> Result<(), ConnectError> {
-    let user = quoted(row.try_get(0)?.unwrap_or_default());
-    let database = quoted(row.try_get(1)?.unwrap_or_default());
-    let schema = options.quoted_schema();
-    let may_use_language = row.try_get(2)? == Some("t");
-    let may_create_schema = row.try_get(3)? == Some("t");
-    let may_use_schema = row.try_get(4)?.map(|answer| answer == "t");
-    let table_of_another = row.try_get(5)?;
-    let refuse = |lack: String, statement: String| {
-        let problem = format!("the PostgreSQL user {user} {lack}");
-        Err(ConnectError::lasting(problem, format!("as an administrator of {database}, run: {statement}")))
-    };
-    if !may_use_language {
-        return refuse("may not use PL/pgSQL".into(), format!("GRANT USAGE ON LANGUAGE plpgsql TO {user}"));
-    }
-    if may_use_schema.is_none() && !may_create_schema {
-        let statement = format!("CREATE SCHEMA {schema} AUTHORIZATION {user}");
-        return refuse(format!("may not create the schema {schema}"), statement);
-    }
-    if may_use_schema == Some(false) {
-        let statement = format!("GRANT USAGE, CREATE ON SCHEMA {schema} TO {user}");
-        return refuse(format!("may not create tables in the schema {schema}"), statement);
-    }
-    if let Some(table) = table_of_another {
-        let table = format!("{schema}.{}", quoted(table));
-        return refuse(
-            format!("does not own the table {table}"),
-            format!("ALTER TABLE {table} OWNER TO {user}"),
-        );
-    }
-    Ok(())
 }
 
 async fn durability(client: &Client, limit: Duration) -> Result<Vec<Finding>, ConnectError> {

@@ -14,7 +14,7 @@ use tokio::{net::lookup_host, sync::mpsc, time::timeout};
 use tokio_postgres::{
     AsyncMessage, Client, SimpleQueryMessage, SimpleQueryRow,
     config::{SslMode, SslNegotiation},
-    error::SqlState,
+    error::{DbError, SqlState},
 };
 use tokio_postgres_rustls::MakeRustlsConnect;
 use tokio_util::task::AbortOnDropHandle;
@@ -28,6 +28,8 @@ use crate::{
 /// How long a server has to itself before the next is tried beside it, so that a dead first host doesn't prolong a failover.
 const HEAD_START: Duration = Duration::from_millis(500);
 const OLDEST_VERSION: u32 = 140_000;
+/// The class of SQLSTATE for undefined objects and missing privileges.
+const ACCESS_RULES: &str = "42";
 
 const ROLE: &str = "SELECT current_setting('server_version_num'), pg_is_in_recovery(), current_setting('transaction_read_only')";
 /// Overrides the defaults of the server, database and role. `synchronous_commit` is always set, so that a reload can't lower it.
@@ -36,6 +38,14 @@ const SESSION: &str = "
     SET idle_session_timeout = 0;
     SELECT set_config('synchronous_commit', CASE WHEN level IN ('off', 'local') THEN 'on' ELSE level END, false)
     FROM current_setting('synchronous_commit') AS level";
+
+/// What a database is opened for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Serve,
+    /// A recorded loss of commits is no reason to refuse, nor is a replacement if the URL has one host.
+    Restore,
+}
 
 /// A session on the primary.
 #[derive(Debug)]
@@ -49,27 +59,40 @@ pub struct Connection {
     pub driver: AbortOnDropHandle<()>,
 }
 
-/// Connects to the first host that is a writable primary of PostgreSQL 14 or later. The password and the TLS files are read each time.
+/// Connects to the first host that is a writable primary of PostgreSQL 14 or later, and whose store is not marked as replaced. The
+/// password and the TLS files are read each time.
 ///
 /// The session has the store's schema as its `search_path`, runs at `READ COMMITTED`, and commits synchronously.
 ///
 /// # Errors
 /// What each host answered, and the remedy.
 pub async fn connect(options: &PostgresOptions) -> Result<Connection, ConnectError> {
-    let connection = find_primary(options).await?;
+    connect_for(options, Purpose::Serve).await
+}
+
+/// As [`connect`], for either purpose.
+pub(crate) async fn connect_for(
+    options: &PostgresOptions,
+    purpose: Purpose,
+) -> Result<Connection, ConnectError> {
+    let connection = find_primary(options, purpose).await?;
     let statements = format!("SET search_path = {}; {SESSION}", options.quoted_schema());
     first_row(&connection.client, &statements, options.url.connect_timeout).await?;
     Ok(connection)
 }
 
 /// As [`connect`], but changes no setting: behind a pooler, the session may be somebody else's too.
-pub(crate) async fn find_primary(options: &PostgresOptions) -> Result<Connection, ConnectError> {
+pub(crate) async fn find_primary(
+    options: &PostgresOptions,
+    purpose: Purpose,
+) -> Result<Connection, ConnectError> {
     let url = &options.url;
     let password = match &options.password {
         Some(password) => Some(password.read().await?),
         None => url.password().cloned(),
     };
-    let dialer = Dialer { url, password, tls: MakeRustlsConnect::new(tls::client_config(&url.tls)?) };
+    let tls = MakeRustlsConnect::new(tls::client_config(&url.tls)?);
+    let dialer = Dialer { url, schema: options.quoted_schema(), purpose, password, tls };
     let mut attempts = Vec::new();
     for host in &url.hosts {
         attempts.push(dialer.host(host).boxed());
@@ -83,10 +106,27 @@ pub(crate) async fn first_row(
     statements: &str,
     limit: Duration,
 ) -> Result<SimpleQueryRow, ConnectError> {
+    let answer = ask_store(client, statements, limit).await?;
+    answer.map_err(|refusal| ConnectError::of_server(&refusal))
+}
+
+/// As [`first_row`], for objects that may be missing or another user's. The inner error says that they are.
+pub(crate) async fn ask_store(
+    client: &Client,
+    statements: &str,
+    limit: Duration,
+) -> Result<Result<SimpleQueryRow, Box<DbError>>, ConnectError> {
     let answer = timeout(limit, client.simple_query(statements)).await;
-    for message in answer.map_err(|_| ConnectError::silent(limit))?? {
+    let answer = answer.map_err(|_| ConnectError::silent(limit))?;
+    if let Err(error) = &answer
+        && let Some(refusal) = error.as_db_error()
+        && refusal.code().code().starts_with(ACCESS_RULES)
+    {
+        return Ok(Err(Box::new(refusal.clone())));
+    }
+    for message in answer? {
         if let SimpleQueryMessage::Row(row) = message {
-            return Ok(row);
+            return Ok(Ok(row));
         }
     }
     Err(ConnectError::lasting("the server answered a query without a row", "use PostgreSQL 14 or later"))
@@ -114,6 +154,9 @@ async fn first_success(attempts: Vec<Attempt<'_>>) -> Result<Connection, Connect
 
 struct Dialer<'a> {
     url: &'a PostgresUrl,
+    /// Quoted.
+    schema: String,
+    purpose: Purpose,
     password: Option<SecretText>,
     tls: MakeRustlsConnect,
 }
@@ -144,8 +187,28 @@ impl Dialer<'_> {
         let logged_in = timeout(limit, Box::pin(self.log_in(host, address))).await;
         let connection = logged_in.map_err(|_| ConnectError::silent(limit))??;
         let role = first_row(&connection.client, ROLE, limit).await?;
-        check_role(&role)?;
+        check_role(&role, self.purpose)?;
+        self.check_replacement(&connection.client).await?;
         Ok(connection)
+    }
+
+    /// Refuses a database in whose place another was adopted. Only a URL that names it alone can adopt it again.
+    async fn check_replacement(&self, client: &Client) -> Result<(), ConnectError> {
+        let has_other_hosts = self.url.hosts.len() > 1;
+        let remedy = match self.purpose {
+            Purpose::Serve => {
+                "name the adopted database in store.path; to go back to the replaced one, stop all nodes, name it alone there, \
+                 and run `aesp store adopt`"
+            }
+            Purpose::Restore if has_other_hosts => "name only the server that you mean in store.path",
+            Purpose::Restore => return Ok(()),
+        };
+        let query = format!("SELECT max(replaced_by) FROM {}.aesp_state", self.schema);
+        // A store that is absent or can't be read is reported by the checks that follow.
+        let Ok(row) = ask_store(client, &query, self.url.connect_timeout).await? else { return Ok(()) };
+        let Some(successor) = row.try_get(0)? else { return Ok(()) };
+        let problem = format!("it was replaced when {successor} was adopted");
+        Err(ConnectError { is_transient: has_other_hosts, ..ConnectError::lasting(problem, remedy) })
     }
 
     /// With `allow` and `prefer`, tries the other way if `pg_hba.conf` refuses the first.
@@ -217,13 +280,19 @@ fn is_not_admitted(error: &tokio_postgres::Error) -> bool {
 }
 
 /// Judges the answer to [`ROLE`].
-fn check_role(row: &SimpleQueryRow) -> Result<(), ConnectError> {
+fn check_role(row: &SimpleQueryRow, purpose: Purpose) -> Result<(), ConnectError> {
     check_version(row.try_get(0)?.unwrap_or_default())?;
     if row.try_get(1)? != Some("f") {
-        return Err(ConnectError::passing(
-            "it is a standby, or still recovering",
-            "name the primary in store.path, or all servers: postgres://HOST1,HOST2/DATABASE",
-        ));
+        let remedy = match purpose {
+            Purpose::Serve => {
+                "name the primary in store.path, or all servers: postgres://HOST1,HOST2/DATABASE"
+            }
+            Purpose::Restore => {
+                "if it is your restored copy, let it reach its recovery target, then run on it: SELECT pg_promote(); \
+                 otherwise correct store.path"
+            }
+        };
+        return Err(ConnectError::passing("it is a standby, or still recovering", remedy));
     }
     if row.try_get(2)? != Some("off") {
         return Err(ConnectError::passing(

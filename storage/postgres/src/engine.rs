@@ -23,15 +23,10 @@ use prometheus::Registry;
 
 pub use self::status::{Status, TableStatus};
 use self::{
-    commits::Commits,
-    database::{Database, Purpose},
-    ranges::Ranges,
-    reads::Reads,
-    snapshot::PostgresSnapshot,
-    watches::Watches,
-    workers::Workers,
+    commits::Commits, database::Database, ranges::Ranges, reads::Reads, snapshot::PostgresSnapshot,
+    watches::Watches, workers::Workers,
 };
-use crate::PostgresOptions;
+use crate::{PostgresOptions, connect::Purpose};
 
 /// How long a snapshot can be read at least. A later read may end with [`Error::Conflict`].
 pub const SNAPSHOT_LIFE: Duration = Duration::from_secs(10);
@@ -55,7 +50,7 @@ struct Inner {
 impl PostgresEngine {
     /// Connects, and creates the tables if there are none. The engine's tasks run on the caller's runtime.
     ///
-    /// Call [`check`](crate::check) first: it finds a pooler or a setting that would break a guarantee.
+    /// Call [`check`](crate::check) first: it finds an incomplete store, and a pooler or a setting that would break a guarantee.
     ///
     /// # Errors
     /// [`Error::Unavailable`] if the database can't be used, [`Error::Damaged`] if a node has found that it lost commits. Both say what
@@ -64,8 +59,9 @@ impl PostgresEngine {
         Box::pin(Self::start(options, Purpose::Serve)).await
     }
 
-    /// As [`open`](Self::open), also for a database in which a node has recorded lost commits. It is for inspecting a restored or
-    /// promoted database, and for beginning its restore epoch; then call [`accept_history`](Self::accept_history).
+    /// As [`open`](Self::open), also for a database that has lost commits, was replaced, or lacks its synchronous standbys. It is for
+    /// inspecting a restored or promoted database, and for beginning its restore epoch; then call
+    /// [`accept_history`](Self::accept_history). Call [`check_restored`](crate::check_restored) first.
     ///
     /// # Errors
     /// [`Error::Unavailable`] if the database can't be used.
@@ -86,8 +82,25 @@ impl PostgresEngine {
         Ok(Self(Arc::new(Inner { database, reads, ranges, commits, watches, _workers: workers })))
     }
 
-    /// Lets nodes open the database again after it has lost commits. Call it once the restore epoch has begun, also if no loss is
-    /// recorded: afterwards a node from before the restore still refuses, but can no longer stop the others.
+    /// Checks that commits don't wait for a synchronous standby that is absent. [`open`](Self::open) does that itself.
+    ///
+    /// # Errors
+    /// [`Error::Unavailable`], with the remedy.
+    pub async fn ensure_commits(&self) -> Result<(), Error> {
+        Box::pin(self.0.database.ensure_commits()).await.map_err(|failure| failure.to_error())
+    }
+
+    /// Makes all nodes refuse this database until [`accept_history`](Self::accept_history), also those that have it open. `successor`
+    /// is the URL that their errors name, without its password.
+    ///
+    /// # Errors
+    /// [`Error::Unavailable`]; it can be repeated.
+    pub async fn mark_replaced(&self, successor: &str) -> Result<(), Error> {
+        Box::pin(self.0.database.mark_replaced(successor)).await.map_err(|failure| failure.to_error())
+    }
+
+    /// Lets nodes open the database again after it has lost commits or was replaced. Call it once the restore epoch has begun, also if
+    /// no loss is recorded: afterwards a node from before the restore still refuses, but can no longer stop the others.
     ///
     /// # Errors
     /// [`Error::Unavailable`]; it can be repeated.

@@ -11,6 +11,7 @@
 //!   holds a lock or a snapshot for it.
 //! * **Lost commits.** Each statement names the latest commit that its node has seen. If the database lacks it, the node refuses for good
 //!   and records that, which stops the other nodes too until [`PostgresEngine::accept_history`].
+//! * **Replaced databases.** After [`PostgresEngine::mark_replaced`], nodes refuse a database and go on to their URL's next host.
 //!
 //! The tables and procedures are in `src/engine/sql`.
 
@@ -24,7 +25,7 @@ mod options;
 mod url;
 
 pub use archiver::{Archiver, archiver};
-pub use checks::{Finding, check, has_store};
+pub use checks::{Contents, Finding, check, check_restored, has_store};
 pub use connect::{ConnectError, Connection, connect};
 pub use engine::{PostgresEngine, SNAPSHOT_LIFE, Status, TableStatus};
 pub use options::{DEFAULT_SCHEMA, Password, PostgresOptions};

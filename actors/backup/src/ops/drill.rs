@@ -81,6 +81,12 @@ pub(super) struct Reached {
 }
 
 impl Drilled {
+    /// Returns a drill that began at this time, and whose copy can't be opened.
+    #[must_use]
+    pub fn failed(at: Timestamp, error: Error) -> Self {
+        Self::ended(at, Instant::now(), Reached::default(), Err(error))
+    }
+
     /// Judges a drill that began at these times and ends now.
     pub(super) fn ended(
         at: Timestamp,

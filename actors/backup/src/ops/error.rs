@@ -150,6 +150,14 @@ pub enum Error {
     /// Name another database.
     #[error("{0} holds no store that a node has served on")]
     NoStore(String),
+    /// Restore it again.
+    #[error("the store in {name} is incomplete: {faults}")]
+    Incomplete {
+        /// The database.
+        name: String,
+        /// The parts that are missing or changed.
+        faults: String,
+    },
     /// Name another database.
     #[error("{name} holds the store of the cluster {found}, not of {wanted}")]
     OtherCluster {
@@ -235,6 +243,7 @@ impl Error {
             | Self::NotContinued
             | Self::Elsewhere { .. }
             | Self::PostgresOwn
+            | Self::Incomplete { .. }
             | Self::OtherCluster { .. }
             | Self::SameDatabase(_)
             | Self::InUse(_)
@@ -312,7 +321,12 @@ impl Error {
             Self::NoStore(_) | Self::OtherCluster { .. } | Self::SameDatabase(_) => {
                 "check the server and the database in the URL: docs/operations/postgresql.md#backups"
             }
-            Self::InUse(_) => "stop every node before an adoption; a drill needs a copy that no node uses",
+            Self::Incomplete { .. } => {
+                "restore all of the backup into an empty database, and check that the restore reports no error"
+            }
+            Self::InUse(_) => {
+                "stop every node before an adoption, or leave --later out to adopt a scratch copy; a drill needs a copy that no node uses"
+            }
             Self::NoDrillCluster => "set backup.fdb.drill_cluster: docs/operations/backup.md",
             Self::RestoreEpoch(crate::restore_epoch::Error::Serving) => "stop every node that uses the store",
             Self::RestoreEpoch(crate::restore_epoch::Error::Unadopted) => "run it again: aesp store adopt",

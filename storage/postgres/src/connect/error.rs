@@ -23,6 +23,12 @@ pub struct ConnectError {
 }
 
 impl ConnectError {
+    /// Returns the same error for a URL that came from a flag, and not from `store.path`.
+    #[must_use]
+    pub fn of_flag(self, flag: &str) -> Self {
+        Self { remedy: self.remedy.replace("store.path", flag), ..self }
+    }
+
     pub(crate) fn lasting(problem: impl Into<String>, remedy: impl Into<String>) -> Self {
         let problem = printable_line(&problem.into());
         let remedy = printable_line(&remedy.into());
@@ -55,7 +61,7 @@ impl ConnectError {
         Self { problem: problems.join("; "), ..main.clone() }
     }
 
-    fn of_server(error: &DbError) -> Self {
+    pub(crate) fn of_server(error: &DbError) -> Self {
         let problem = error.message();
         let code = error.code();
         let remedy = if *code == SqlState::INVALID_PASSWORD {

@@ -19,7 +19,7 @@ use super::{
     schema::{self, State},
     session::{Argument, Procedure, Session},
 };
-use crate::PostgresOptions;
+use crate::{PostgresOptions, connect::Purpose};
 
 const BACKOFF: Backoff = Backoff::new(Duration::from_millis(25), Duration::from_millis(500));
 /// A session that is not ready by then is of no use to its callers.
@@ -27,14 +27,6 @@ const SETTLE_TIME: Duration = Duration::from_secs(4);
 const OPEN_ATTEMPTS: u32 = 3;
 const NO_ANSWER: &str =
     "PostgreSQL did not answer in time; check its load, the network to it, and its synchronous standbys";
-
-/// What a database is opened for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Purpose {
-    Serve,
-    /// A recorded loss of commits is no reason to refuse.
-    Restore,
-}
 
 pub(super) struct Database {
     options: PostgresOptions,
@@ -66,7 +58,7 @@ pub(super) struct Committed {
 }
 
 impl Database {
-    /// A statement's time limits are short, so a slow disk gets further attempts.
+    /// A statement's time limits are short, so a slow disk or standby gets further attempts.
     pub(super) async fn open(options: &PostgresOptions, purpose: Purpose) -> Result<Self, Failure> {
         let mut attempts = 1;
         loop {
@@ -79,7 +71,7 @@ impl Database {
 
     async fn open_once(options: PostgresOptions, purpose: Purpose) -> Result<Self, Failure> {
         let generation = CancellationToken::new();
-        let mut session = Session::open(&options, generation.clone()).await?;
+        let mut session = Session::open(&options, purpose, generation.clone()).await?;
         let state = schema::read_or_create(&session, &options).await?;
         let database = Self {
             options,
@@ -92,6 +84,9 @@ impl Database {
             history: History::default(),
             metrics: Metrics::new(),
         };
+        if purpose == Purpose::Serve {
+            database.probe(&mut session).await?;
+        }
         database.settle(&mut session).await?;
         database.release(session);
         Ok(database)
@@ -145,7 +140,7 @@ impl Database {
     }
 
     async fn connect(&self, generation: CancellationToken) -> Result<Session, Failure> {
-        let mut session = Session::open(&self.options, generation).await?;
+        let mut session = Session::open(&self.options, self.purpose, generation).await?;
         let state = schema::read(&session).await?;
         if state.is_none_or(|state| state.store_id != self.state.store_id) {
             return Err(Failure::Lost(Loss::OtherStore));
@@ -162,6 +157,17 @@ impl Database {
         settled.map_err(|_| Failure::Silent(SETTLE_TIME))??;
         self.metrics.connections_opened.inc();
         session.allow_long_statements().await
+    }
+
+    /// Fails if commits would wait for an absent standby. The session must be new: its short time limit ends the wait.
+    async fn probe(&self, session: &mut Session) -> Result<(), Failure> {
+        self.call(session, Procedure::Probe, &[]).await?;
+        session.ensure_replicated()
+    }
+
+    pub(super) async fn ensure_commits(&self) -> Result<(), Failure> {
+        let mut session = Session::open(&self.options, self.purpose, CancellationToken::new()).await?;
+        self.probe(&mut session).await
     }
 
     /// Calls a procedure.
@@ -267,6 +273,13 @@ impl Database {
         let mut session = self.session().await?;
         self.call(&mut session, Procedure::Accept, &[]).await?;
         session.ensure_replicated()?;
+        self.release(session);
+        Ok(())
+    }
+
+    pub(super) async fn mark_replaced(&self, successor: &str) -> Result<(), Failure> {
+        let mut session = self.session().await?;
+        self.call(&mut session, Procedure::Replace, &[&successor]).await?;
         self.release(session);
         Ok(())
     }

@@ -9,6 +9,7 @@ use crate::ConnectError;
 /// The codes that `aesp_verify` raises.
 const MISSED: &str = "AE001";
 const RECORDED: &str = "AE002";
+const REPLACED: &str = "AE003";
 /// The function of `commits.sql` that runs before a batch's first `COMMIT`.
 const WRITING: &str = "aesp_write_batch";
 
@@ -29,9 +30,12 @@ pub(super) enum Failure {
     #[error("PostgreSQL refused a statement: {} (SQLSTATE {})", printable_line(.0.message()), .0.code().code())]
     Statement(Box<DbError>),
     #[error(
-        "no synchronous standby has confirmed PostgreSQL's last commit; start one, or change synchronous_standby_names"
+        "no synchronous standby has confirmed PostgreSQL's last commit; start one, or clear synchronous_standby_names, \
+         which a restored server inherits"
     )]
     Unreplicated,
+    #[error("another PostgreSQL database was adopted in this one's place; name it in store.path")]
+    Replaced,
     #[error(
         "the store's tables in PostgreSQL have layout {0}, which this release doesn't know; upgrade this node"
     )]
@@ -74,7 +78,7 @@ impl Failure {
     /// Returns its label in the metrics.
     pub(super) fn reason(&self) -> &'static str {
         match self {
-            Self::Connect(_) | Self::NewerLayout(_) => "connect",
+            Self::Connect(_) | Self::Replaced | Self::NewerLayout(_) => "connect",
             Self::Broken(_) | Self::Retired => "closed",
             Self::Silent(_) => "timeout",
             Self::Statement(_) => "statement",
@@ -85,7 +89,7 @@ impl Failure {
 
     pub(super) fn is_timeout(&self) -> bool {
         match self {
-            Self::Silent(_) => true,
+            Self::Silent(_) | Self::Unreplicated => true,
             Self::Statement(error) => {
                 [SqlState::QUERY_CANCELED, SqlState::LOCK_NOT_AVAILABLE].contains(error.code())
             }
@@ -104,7 +108,7 @@ impl Failure {
     /// Returns the error of a batch that was sent. What is not known to be rolled back may have been written.
     pub(super) fn to_commit_error(&self) -> Error {
         match self {
-            Self::Lost(loss) => loss.to_error(),
+            Self::Lost(_) | Self::Replaced => self.to_error(),
             Self::Statement(error) if error.where_().is_some_and(|calls| calls.contains(WRITING)) => {
                 if *error.code() == SqlState::DISK_FULL {
                     Error::Full
@@ -127,6 +131,7 @@ impl From<tokio_postgres::Error> for Failure {
         match refusal.code().code() {
             MISSED => Self::Lost(Loss::Missed(version)),
             RECORDED => Self::Lost(Loss::Recorded(version)),
+            REPLACED => Self::Replaced,
             _ => Self::Statement(Box::new(refusal.clone())),
         }
     }

@@ -1,6 +1,7 @@
 //! Creates the tables and procedures, and checks their layout.
 //!
 //! A release that changes them raises `layout` in one transaction, and `oldest_layout` too if earlier releases can't use the result.
+//! It also writes `parts` again.
 
 use std::time::Duration;
 
@@ -21,6 +22,7 @@ const DEFINITIONS: &str = concat!(
     include_str!("sql/clearing.sql"),
     include_str!("sql/reads.sql"),
     include_str!("sql/commits.sql"),
+    include_str!("sql/parts.sql"),
 );
 
 /// The row of `aesp_state`.

@@ -7,7 +7,10 @@ use tokio_postgres::{AsyncMessage, Client, Row, Statement, types::ToSql};
 use tokio_util::sync::CancellationToken;
 
 use super::failure::Failure;
-use crate::{Connection, PostgresOptions, connect};
+use crate::{
+    Connection, PostgresOptions,
+    connect::{Purpose, connect_for},
+};
 
 /// How long a short statement may take. It is more than the server's limits in `session.sql`.
 const ANSWER_TIME: Duration = Duration::from_secs(3);
@@ -30,6 +33,8 @@ pub(super) enum Procedure {
     Prune,
     RecordLoss,
     Accept,
+    Replace,
+    Probe,
 }
 
 impl Procedure {
@@ -44,6 +49,8 @@ impl Procedure {
             Self::Prune => "prune",
             Self::RecordLoss => "record_loss",
             Self::Accept => "accept",
+            Self::Replace => "replace",
+            Self::Probe => "probe",
         }
     }
 
@@ -60,6 +67,8 @@ impl Procedure {
             Self::Prune => "CALL aesp_prune($1)",
             Self::RecordLoss => "CALL aesp_record_loss($1, $2, $3)",
             Self::Accept => "CALL aesp_accept()",
+            Self::Replace => "CALL aesp_replace($1)",
+            Self::Probe => "CALL aesp_probe()",
         }
     }
 
@@ -71,7 +80,8 @@ impl Procedure {
 pub(super) struct Session {
     connection: Connection,
     prepared: HashMap<Procedure, Statement>,
-    /// Shared by the sessions of one server. When one breaks or falls silent, all are given up, so a failover costs one timeout.
+    /// Shared by the sessions of one server. When one breaks, falls silent or finds the database replaced, all are given up, so a
+    /// failover costs one timeout.
     generation: CancellationToken,
 }
 
@@ -79,9 +89,10 @@ impl Session {
     /// Connects. Statements have a short time limit until [`allow_long_statements`](Self::allow_long_statements).
     pub(super) async fn open(
         options: &PostgresOptions,
+        purpose: Purpose,
         generation: CancellationToken,
     ) -> Result<Self, Failure> {
-        let connection = Box::pin(connect(options)).await.map_err(Failure::Connect)?;
+        let connection = Box::pin(connect_for(options, purpose)).await.map_err(Failure::Connect)?;
         let session = Self { connection, prepared: HashMap::new(), generation };
         session.execute(include_str!("sql/session.sql")).await?;
         Ok(session)
@@ -161,7 +172,7 @@ impl Session {
             },
             () = self.generation.cancelled() => Failure::Retired,
         };
-        if matches!(failure, Failure::Broken(_) | Failure::Silent(_)) {
+        if matches!(failure, Failure::Broken(_) | Failure::Silent(_) | Failure::Replaced) {
             self.generation.cancel();
         }
         Err(failure)

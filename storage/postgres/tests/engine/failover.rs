@@ -135,3 +135,45 @@ async fn a_node_from_before_an_accepted_restore_stops_only_itself() {
     assert_lost(try_read(&engine, "a").await);
     assert_eq!(read(&open(&server.url()).await, "a").await.unwrap(), "kept");
 }
+
+#[tokio::test]
+async fn nodes_leave_a_replaced_database_until_it_is_accepted_again() {
+    let old = server().await;
+    open(&old.url()).await;
+    let mut new = Postgres::without_data(old.address().ip()).unwrap();
+    Box::pin(new.load_backup(&old)).await.unwrap();
+    let both = url_of(&[old.address(), new.address()]);
+    let running = open(&both).await;
+    new.restart().await.unwrap();
+    write(&open(&new.url()).await, "a", "new").await;
+
+    let replaced = PostgresEngine::open_restored(old.url().parse().unwrap()).await.unwrap();
+    replaced.mark_replaced("the-successor").await.unwrap();
+    assert_eq!(read(&running, "a").await.unwrap(), "new");
+    assert_eq!(read(&open(&both).await, "a").await.unwrap(), "new");
+    let adopting = PostgresEngine::open_restored(both.parse().unwrap()).await.unwrap();
+    assert_eq!(read(&adopting, "a").await.unwrap(), "new", "a later adoption must not go back by chance");
+    let refusal = PostgresEngine::open(old.url().parse().unwrap()).await.unwrap_err().to_string();
+    assert!(refusal.contains("the-successor") && refusal.contains("aesp store adopt"), "{refusal}");
+
+    let again = PostgresEngine::open_restored(old.url().parse().unwrap()).await.unwrap();
+    again.accept_history().await.unwrap();
+    assert_eq!(read(&open(&old.url()).await, "a").await, None);
+}
+
+#[tokio::test]
+async fn a_server_without_its_synchronous_standby_is_refused_before_a_commit_waits() {
+    let server = server().await;
+    write(&open(&server.url()).await, "a", "1").await;
+    server.set("synchronous_standby_names", "absent").await.unwrap();
+    server.sql("CHECKPOINT").await.unwrap();
+
+    let restored = PostgresEngine::open_restored(server.url().parse().unwrap()).await.unwrap();
+    assert_eq!(read(&restored, "a").await.unwrap(), "1");
+    let (serving, adopting) =
+        tokio::join!(PostgresEngine::open(server.url().parse().unwrap()), restored.ensure_commits());
+    for refusal in [serving.unwrap_err(), adopting.unwrap_err()] {
+        assert!(refusal.to_string().contains("clear synchronous_standby_names"), "{refusal}");
+    }
+    restored.mark_replaced("its standby").await.unwrap();
+}

@@ -2,7 +2,10 @@
 
 use std::net::Ipv4Addr;
 
-use aesp_counterpart::{Postgres, postgres::Setup};
+use aesp_counterpart::{
+    Postgres,
+    postgres::{Setup, url_of},
+};
 use aesp_tests::{Host, Site, command::json_of, scrape, soon, until};
 use anyhow::ensure;
 use serde_json::{Value, json};
@@ -119,6 +122,11 @@ async fn a_point_in_time_is_drilled_and_adopted_without_the_keys_destroyed_since
     passes(&host, "backup-age").await;
     passes(&host, "restore-drill").await;
 
+    let with_original = format!("store adopt --later {}", primary.url_without_password());
+    let said = refusal(aesp(&host, Some(&copy.url()), &with_original)).await;
+    assert!(said.contains("nodes serve"), "{said}");
+    assert!(has_tenant(&host, "after").await, "the original goes on");
+
     host.process().stop().await.unwrap();
     let mut adopt = aesp(&host, Some(&copy.url()), "store adopt --later env:OLD_DATABASE");
     adopt.env("OLD_DATABASE", primary.url());
@@ -128,9 +136,34 @@ async fn a_point_in_time_is_drilled_and_adopted_without_the_keys_destroyed_since
         (&json!([erased]), &Value::Null)
     );
     assert_eq!(adopted["adopted"], copy.url_without_password());
-    restart_on(&mut host, &copy.url()).await;
+    assert_eq!(adopted["replaced"], json!([primary.url_without_password()]));
+    let said = refusal(aesp(&host, Some(&primary.url()), "config check")).await;
+    assert!(said.contains("was replaced"), "{said}");
+    restart_on(&mut host, &url_of(&[primary.address(), copy.address()])).await;
     assert!(has_tenant(&host, "before").await && !has_tenant(&host, "after").await);
     assert_eq!(epochs(&host).await, 1);
+}
+
+#[tokio::test]
+async fn an_incomplete_copy_fails_its_drill_and_a_scratch_copy_replaces_nothing() {
+    let primary = Postgres::start().await.unwrap();
+    let mut host = node_on(&primary.url()).await;
+    let mut copy = Postgres::without_data(Ipv4Addr::LOCALHOST.into()).unwrap();
+    copy.load_backup(&primary).await.unwrap();
+    copy.restart().await.unwrap();
+    copy.sql("DROP INDEX aesp.aesp_history_until").await.unwrap();
+    for line in [format!("drill --restored {}", copy.url()), format!("store adopt --later {}", copy.url())] {
+        let said = refusal(aesp(&host, None, &line)).await;
+        assert!(said.contains("the index of aesp_history (until) is missing"), "{said}");
+    }
+    assert!(super::status(&host).await.unwrap().last_drill.is_some_and(|drill| !drill.passed));
+
+    copy.sql("CREATE INDEX ON aesp.aesp_history (until)").await.unwrap();
+    host.process().stop().await.unwrap();
+    let line = format!("store adopt --keep-later --later {}", primary.url());
+    let adopted = json_of(aesp(&host, Some(&copy.url()), &line)).await.unwrap();
+    assert_eq!(adopted["replaced"], json!([]));
+    run(&host, "config check").await;
 }
 
 #[tokio::test]

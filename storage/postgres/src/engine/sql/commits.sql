@@ -184,6 +184,15 @@ BEGIN
     COMMIT;
 END $$;
 
+-- Waits for the synchronous standbys, if there are any.
+CREATE PROCEDURE aesp_probe() LANGUAGE plpgsql AS $$
+BEGIN
+    IF current_setting('synchronous_standby_names') <> '' THEN
+        INSERT INTO aesp_marks (kind, version) VALUES ('barrier', aesp_latest('confirmed'));
+    END IF;
+    COMMIT;
+END $$;
+
 -- The mark need not be durable: a crash or a failover ends all sessions, and each new one begins with aesp_commit.
 CREATE PROCEDURE aesp_confirm(_version bigint) LANGUAGE plpgsql AS $$
 DECLARE

@@ -13,18 +13,22 @@ BEGIN
     RETURN (SELECT id FROM aesp_terms WHERE first_version <= _version ORDER BY first_version DESC LIMIT 1);
 END $$;
 
--- Fails unless the database has every commit that the node remembers, and no other node has missed one. The detail is the version.
+-- Fails if the database is replaced, lacks a commit that the node remembers, or another node has missed one. The detail is the version.
 CREATE FUNCTION aesp_verify(_versions bigint[], _terms bigint[], _is_serving boolean) RETURNS void LANGUAGE plpgsql STABLE AS $$
 DECLARE
     _applied bigint := aesp_latest('applied');
     _lost bigint;
+    _is_replaced boolean;
 BEGIN
+    SELECT lost_version, replaced_by IS NOT NULL INTO _lost, _is_replaced FROM aesp_state WHERE is_the_row;
+    IF _is_serving AND _is_replaced THEN
+        RAISE 'the database was replaced' USING ERRCODE = 'AE003';
+    END IF;
     FOR _at IN 1..cardinality(_versions) LOOP
         IF _versions[_at] > _applied OR aesp_term(_versions[_at]) IS DISTINCT FROM _terms[_at] THEN
             RAISE 'the database lacks a commit that this node has seen' USING ERRCODE = 'AE001', DETAIL = _versions[_at];
         END IF;
     END LOOP;
-    SELECT lost_version INTO _lost FROM aesp_state WHERE is_the_row;
     IF _is_serving AND _lost IS NOT NULL THEN
         RAISE 'the database lacks a commit that a node has seen' USING ERRCODE = 'AE002', DETAIL = _lost;
     END IF;
@@ -43,8 +47,17 @@ END $$;
 CREATE PROCEDURE aesp_accept() LANGUAGE plpgsql AS $$
 BEGIN
     UPDATE aesp_state
-    SET lost_version = NULL, accepted_at = greatest(accepted_at + 1, (extract(epoch FROM clock_timestamp()) * 1000000)::bigint)
+    SET lost_version = NULL, replaced_by = NULL,
+        accepted_at = greatest(accepted_at + 1, (extract(epoch FROM clock_timestamp()) * 1000000)::bigint)
     WHERE is_the_row;
+    COMMIT;
+END $$;
+
+CREATE PROCEDURE aesp_replace(_by text) LANGUAGE plpgsql AS $$
+BEGIN
+    -- Its synchronous standby may be what replaces it.
+    SET LOCAL synchronous_commit = local;
+    UPDATE aesp_state SET replaced_by = _by WHERE is_the_row;
     COMMIT;
 END $$;
 

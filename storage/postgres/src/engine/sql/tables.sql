@@ -11,7 +11,11 @@ CREATE TABLE aesp_state (
     -- The version that a node has missed. No node serves while it is set.
     lost_version bigint,
     -- When an operator last accepted the database's history, in microseconds.
-    accepted_at bigint NOT NULL DEFAULT 0
+    accepted_at bigint NOT NULL DEFAULT 0,
+    -- The URL of the database that was adopted in this one's place. No node serves while it is set.
+    replaced_by text,
+    -- What aesp_parts returned when the layout was made.
+    parts jsonb NOT NULL
 );
 
 -- Stays empty. Its lock orders the commits, and conflicts with neither pg_dump nor the vacuum of another table.
@@ -92,7 +96,3 @@ CREATE TABLE aesp_changes (
 CREATE FUNCTION aesp_random_id() RETURNS bigint LANGUAGE sql AS $$
     SELECT ('x' || left(encode(sha256(uuid_send(gen_random_uuid())), 'hex'), 16))::bit(64)::bigint
 $$;
-
-INSERT INTO aesp_state (layout, oldest_layout, store_id) VALUES (1, 1, aesp_random_id());
-INSERT INTO aesp_terms VALUES (1, aesp_random_id());
-INSERT INTO aesp_marks (kind, version) VALUES ('applied', 1), ('confirmed', 0), ('pruned', 0);
