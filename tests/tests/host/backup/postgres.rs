@@ -137,7 +137,7 @@ async fn a_point_in_time_is_drilled_and_adopted_without_the_keys_destroyed_since
     );
     assert_eq!(adopted["adopted"], copy.url_without_password());
     assert_eq!(adopted["replaced"], json!([primary.url_without_password()]));
-    let said = refusal(aesp(&host, Some(&primary.url()), "config check")).await;
+    let said = refusal(aesp(&host, Some(&primary.url()), "store export -f original.export")).await;
     assert!(said.contains("was replaced"), "{said}");
     restart_on(&mut host, &url_of(&[primary.address(), copy.address()])).await;
     assert!(has_tenant(&host, "before").await && !has_tenant(&host, "after").await);
@@ -163,7 +163,7 @@ async fn an_incomplete_copy_fails_its_drill_and_a_scratch_copy_replaces_nothing(
     let line = format!("store adopt --keep-later --later {}", primary.url());
     let adopted = json_of(aesp(&host, Some(&copy.url()), &line)).await.unwrap();
     assert_eq!(adopted["replaced"], json!([]));
-    run(&host, "config check").await;
+    run(&host, "store export -f original.export").await;
 }
 
 #[tokio::test]
