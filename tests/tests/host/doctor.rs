@@ -113,7 +113,7 @@ async fn a_check_that_can_not_be_made_is_skipped() {
 }
 
 #[tokio::test]
-async fn a_killed_node_is_named_until_it_is_back() {
+async fn a_killed_node_is_named_until_it_is_back_or_removed() {
     let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     finds(&trio.nodes[0], "peers", "ok", "n1, n2, n3").await;
     finds(&trio.nodes[0], "clock", "ok", "median").await;
@@ -122,6 +122,12 @@ async fn a_killed_node_is_named_until_it_is_back() {
     finds(&trio.nodes[0], "peers", "warning", "n3 died").await;
     trio.nodes[2].restart().await.unwrap();
     finds(&trio.nodes[0], "peers", "ok", "n3").await;
+
+    trio.nodes[2].process().kill().await.unwrap();
+    finds(&trio.nodes[0], "peers", "warning", "n3 died").await;
+    json_of(aesp(&trio.nodes[0], "cluster remove n3 -y")).await.unwrap();
+    finds(&trio.nodes[0], "peers", "ok", "n1, n2").await;
+    assert!(json_of(aesp(&trio.nodes[0], "cluster remove n9 -y")).await.is_err());
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 use std::{sync::Arc, time::Duration};
 
+use aesp_audit::{Event, Filter, Query};
 use aesp_cluster::{Cluster, NodeStatus, peer::Topic};
 use aesp_node_guard::{Others, OwnStatus};
 use aesp_node_ops::joining::JoinGate;
@@ -7,13 +8,14 @@ use aesp_proto::{
     Error, ErrorCode, Incarnation, TenantId,
     v1::{
         ClusterNode, ClusterStatus, CreateJoinTokenRequest, CreateJoinTokenResponse, DrainAsk,
-        DrainNodeRequest, DrainNodeResponse, GetClusterAuthoritiesRequest, GetClusterAuthoritiesResponse,
+        DrainNodeRequest, DrainNodeResponse, EventType, GetClusterAuthoritiesRequest, GetClusterAuthoritiesResponse,
         GetClusterStatusRequest, JobsAsk, JoinClusterRequest, JoinClusterResponse, ListJoinTokensRequest,
-        ListJoinTokensResponse, PeerAsk, PeerDone, RebalanceClusterRequest, RebalanceClusterResponse,
+        ListJoinTokensResponse, Outcome, PeerAsk, PeerDone, RebalanceClusterRequest, RebalanceClusterResponse,
         RemoveNodeRequest, RemoveNodeResponse, RevokeJoinTokenRequest, RevokeJoinTokenResponse,
         cluster_service_server, peer_ask::Ask,
     },
 };
+use aesp_search::Index;
 use futures::future::join_all;
 use prost::Message;
 use tokio::time::timeout;
@@ -33,6 +35,19 @@ pub struct Nodes {
     pub(super) own: OwnStatus,
     pub(super) others: Others,
     pub(super) joins: Arc<JoinGate>,
+    pub(super) index: Index,
+}
+
+/// One life of a node.
+struct Member {
+    incarnation: Incarnation,
+    name: String,
+}
+
+impl Member {
+    fn is_named(&self, named: &str) -> bool {
+        self.name == named || named.parse() == Ok(self.incarnation.0)
+    }
 }
 
 impl Nodes {
@@ -55,14 +70,42 @@ impl Nodes {
     }
 
     /// Finds a living node by its incarnation or its name.
-    async fn find(&self, named: &str) -> Result<Incarnation, Error> {
-        let nodes = self.status().await?;
-        let number = named.parse().ok().map(Incarnation);
-        let found = nodes.iter().find(|node| Some(node.incarnation) == number || node.name == named);
-        found.map(|node| node.incarnation).ok_or_else(|| {
+    async fn living(&self, named: &str) -> Result<Option<Member>, Error> {
+        let nodes = self.status().await?.into_iter();
+        let mut members = nodes.map(|node| Member { incarnation: node.incarnation, name: node.name });
+        Ok(members.find(|member| member.is_named(named)))
+    }
+
+    async fn find(&self, named: &str) -> Result<Member, Error> {
+        self.living(named).await?.ok_or_else(|| {
             Error::new(ErrorCode::NotFound, "there is no such node")
                 .remedy("list the nodes: aesp cluster status")
         })
+    }
+
+    /// Finds a node that has died and is not back. The cluster forgets it within seconds, so only the audit log knows.
+    async fn dead(&self, named: &str) -> Result<Option<Member>, Error> {
+        if self.living(named).await?.is_some() {
+            return Ok(None);
+        }
+        let filter = Filter { actions: vec!["cluster.node_died".into()], external: Some(false), ..Filter::default() };
+        let query = Query { filter, newest_first: true, limit: 1_000, ..Query::new(TenantId::PLATFORM) };
+        let deaths = self.index.search(&query).await?.page.events;
+        let mut members = deaths.iter().filter_map(|death| {
+            let incarnation = Incarnation(death.metadata.get("node")?.parse().ok()?);
+            Some(Member { incarnation, name: death.metadata.get("name")?.clone() })
+        });
+        Ok(members.find(|member| member.is_named(named)))
+    }
+
+    /// Records that a dead node has left for good, so that `aesp doctor` no longer misses it.
+    async fn record_retired(&self, node: &Member) -> Result<(), Error> {
+        let kind = EventType::SystemEvent;
+        let mut event = Event::new(&self.base.entropy, TenantId::PLATFORM, kind, "cluster.node_left", Outcome::Success);
+        event.details.resource = "cluster".into();
+        event.details.reason = "an operator removed it after it had died".into();
+        event.details.fields = vec![("node".into(), node.incarnation.0.to_string()), ("name".into(), node.name.clone())];
+        Ok(self.base.recorder.append(vec![event]).await?)
     }
 
     /// Refuses what makes no sense where there is one node.
@@ -169,7 +212,8 @@ impl cluster_service_server::ClusterService for Nodes {
             self.base.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
         let resource = format!("node:{}", entry.message.node);
         self.base.checked(&granted, &resource, self.not_alone()).await?;
-        let node = self.base.checked(&granted, &resource, self.find(&entry.message.node).await).await?;
+        let member = self.base.checked(&granted, &resource, self.find(&entry.message.node).await).await?;
+        let node = member.incarnation;
         self.base.recorder.append(granted.changed(format!("node:{node}"))).await.map_err(Error::from)?;
         let left = self.base.checked(&granted, &resource, self.drain(node).await).await?;
         Ok(Response::new(DrainNodeResponse { incarnation: node.0, shards_left: small(left) }))
@@ -195,10 +239,25 @@ impl cluster_service_server::ClusterService for Nodes {
         let granted =
             self.base.access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
         let resource = format!("node:{}", entry.message.node);
-        self.base.checked(&granted, &resource, self.not_alone()).await?;
-        let node = self.base.checked(&granted, &resource, self.find(&entry.message.node).await).await?;
+        let named = &entry.message.node;
+        let dead = self.base.checked(&granted, &resource, Box::pin(self.dead(named)).await).await?;
+        let is_dead = dead.is_some();
+        let member = match dead {
+            Some(member) => member,
+            None => {
+                self.base.checked(&granted, &resource, self.not_alone()).await?;
+                self.base.checked(&granted, &resource, self.find(named).await).await?
+            }
+        };
+        let node = member.incarnation;
         self.base.recorder.append(granted.changed(format!("node:{node}"))).await.map_err(Error::from)?;
-        self.base.checked(&granted, &resource, self.cluster.remove(node).await).await?;
+        if !is_dead {
+            self.base.checked(&granted, &resource, self.cluster.remove(node).await).await?;
+        }
+        // One that lives only drains, and records its own departure.
+        if self.status().await?.iter().all(|living| living.incarnation != node) {
+            self.record_retired(&member).await?;
+        }
         Ok(Response::new(RemoveNodeResponse { incarnation: node.0 }))
     }
 

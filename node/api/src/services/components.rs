@@ -188,6 +188,7 @@ impl Components {
             own: self.node.status.clone(),
             others: self.node.others.clone(),
             joins: self.node.joins.clone(),
+            index: self.audit.index.clone(),
         }
     }
 

@@ -86,17 +86,19 @@ async fn missing(client: &Client, nodes: &[v1::ClusterNode]) -> Vec<Check> {
     let mut problems = Vec::new();
     for death in &died {
         let Some(name) = death.metadata.get("name") else { continue };
-        let stopped = left
-            .iter()
-            .any(|event| event.metadata.get("name") == Some(name) && event.timestamp_ms > death.timestamp_ms);
+        // A node that an operator declares dead may be recorded as removed first.
+        let follows = |event: &v1::AuditEvent| {
+            event.timestamp_ms > death.timestamp_ms || event.metadata.get("node") == death.metadata.get("node")
+        };
+        let stopped = left.iter().any(|event| event.metadata.get("name") == Some(name) && follows(event));
         if seen.insert(name) && !stopped {
             let ago = roughly(now.since(Timestamp(death.timestamp_ms)));
-            let remedy = "unless it was retired, start it on its machine: aesp node";
+            let remedy = format!("start it on its machine with aesp node, or if it is retired: aesp cluster remove {name}");
             problems.push(Check::new(
                 PEERS,
                 Status::Warning,
                 format!("{name} died {ago} ago and is not back"),
-                remedy,
+                &remedy,
             ));
         }
     }
