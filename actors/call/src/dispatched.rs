@@ -99,6 +99,7 @@ impl Running<'_> {
                     return (self.ended(error), None);
                 }
             };
+            self.calls.drain().paused.resume(&self.permitted.validated.admitted.request.inputs);
             self.attempts += 1;
             self.holder = self.calls.runtimes().holder(self.dispatch);
             let dispatch = self.dispatch;

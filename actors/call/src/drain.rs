@@ -14,7 +14,9 @@ use tokio_util::{
     task::{TaskTracker, task_tracker::TaskTrackerToken},
 };
 
-use crate::{Caller, Calls, permitted::Permitted, questions::Questions, request::CallRequest};
+use crate::{
+    Caller, Calls, paused::PausedCalls, permitted::Permitted, questions::Questions, request::CallRequest,
+};
 
 /// When a client may try another node, or this one after its restart.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
@@ -42,6 +44,7 @@ pub struct Drain {
     work: [TaskTracker; 4],
     dialogues: TaskTracker,
     pub(crate) questions: Questions,
+    pub(crate) paused: PausedCalls,
     refuses_calls: AtomicBool,
     /// As `cut`, without its lock: every call asks.
     is_cut: AtomicBool,

@@ -8,7 +8,7 @@ use aesp_proto::{
 use aesp_session::{Payload, Settled};
 use prost::Message;
 
-use crate::{View, authorization::Authorization};
+use crate::{View, authorization::Authorization, continued::Continuation};
 
 /// How a call ended, before its record.
 #[derive(Debug)]
@@ -37,6 +37,8 @@ pub(crate) struct Reply {
     pub(crate) unmasked: Option<Box<Unmasked>>,
     /// What the answer was permitted by, for what is read later.
     pub(crate) right: Option<(Arc<View>, Arc<Authorization>)>,
+    /// Set if it is the outcome of a later call, which answered this one's question.
+    pub(crate) continuation: Option<Box<Continuation>>,
 }
 
 /// The original of a masked result.
@@ -162,6 +164,7 @@ pub(crate) fn replay(outcome: &aesp_session::Outcome) -> Result<Reply, Error> {
                 last: VecDeque::new(),
                 unmasked: None,
                 right: None,
+                continuation: None,
             })
         }
     }

@@ -117,6 +117,8 @@ impl Calls {
             reply = Box::pin(self.through(caller, request, parts)).await;
         }
         let reply = reply.map_err(|error| error.correlated(&correlation_id))?;
+        let invocation_id =
+            reply.continuation.as_ref().map_or(invocation_id, |later| later.invocation.clone());
         Ok((invocation_id, correlation_id, reply))
     }
 
@@ -311,6 +313,12 @@ impl Calls {
     ///
     /// INVARIANT R1: the last hop decides again when permissions have changed since the permit.
     async fn answer(&self, mut permitted: Box<Permitted>, mut reply: Reply) -> Result<Reply, Error> {
+        if permitted.repeats_question(&reply) {
+            reply = match Box::pin(permitted.follow_answers(self, reply)).await {
+                Ok(latest) => latest,
+                Err(error) => return Err(Box::pin(self.refuse(&permitted.validated.admitted, error)).await),
+            };
+        }
         let mut recorded = permitted.permit.decision();
         let mut due = reply.replayed;
         // The Runtime may have delivered it after the call had ended.
@@ -361,8 +369,12 @@ impl Calls {
         event.details.fields.retain(|(name, _)| name != POLICY_ARGUMENTS && name != ARGUMENTS_CONTENT);
         let result = reply.unmasked.take().map_or_else(|| reply.result.clone(), |unmasked| unmasked.result);
         let protection = admitted.protection.as_deref();
-        let named = protection.map_or(&[][..], |protection| &protection.data.named);
-        let known = protection.map(|protection| protection.known()).unwrap_or_default();
+        let mut named = protection.map_or(&[][..], |protection| &protection.data.named);
+        let mut known = protection.map(|protection| protection.known()).unwrap_or_default();
+        if let Some(later) = &reply.continuation {
+            named = later.subjects.as_slice();
+            known.extend(later.known.clone());
+        }
         let masked = self.masked_again(permitted.disclosure(self), named, known, &result, &mut event).await;
         match masked
             .and_then(|masked| if reply.last.is_empty() { Ok(masked) } else { Err(masking_changed()) })

@@ -10,7 +10,7 @@ use aesp_proto::SessionId;
 use tokio::time::Instant;
 
 /// How long a caller may take to answer.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(600);
+pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The questions that calls on this node have ended with, and whose answers haven't come here.
 #[derive(Debug, Default)]

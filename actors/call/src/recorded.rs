@@ -21,6 +21,7 @@ use crate::{
     decided,
     dispatched::Running,
     ending::{Ending, Reply, Unmasked, cause_of_unknown, host_failure},
+    paused::is_question,
     permitted::Permitted,
     price::Bill,
 };
@@ -57,6 +58,7 @@ impl Running<'_> {
             });
         }
         let receipt = self.commit_end(&ending, event).await.map_err(Unrecorded)?;
+        self.track_question(&ending);
         if let Some((provenance, version)) = learned {
             provenance.mark_stored(version);
         }
@@ -86,6 +88,9 @@ impl Running<'_> {
             captured::result(&mut event, admitted, &result.content_json);
             event.details.fields.push((RESULT_BYTES.into(), self.used.result_bytes.to_string()));
             event.details.fields.extend(self.runtime().map(|identity| ("runtime".into(), identity)));
+            if is_question(result) {
+                event.details.fields.push(("input_required".into(), "true".into()));
+            }
             content = result.content_json.clone();
         }
         event.details.result = self.streamed.recorded(content);
@@ -248,7 +253,7 @@ impl Running<'_> {
             Box::new(Unmasked { result: std::mem::replace(&mut result, masked), view })
         });
         let last = self.streamed.take_last();
-        Reply { result, event, replayed: false, receipt, last, unmasked, right: None }
+        Reply { result, event, replayed: false, receipt, last, unmasked, right: None, continuation: None }
     }
 }
 

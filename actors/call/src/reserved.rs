@@ -121,15 +121,25 @@ impl Permitted {
 
     /// Decides what an earlier attempt's row means: its answer, another attempt (`None`), or a refusal.
     async fn settle(&self, calls: &Calls, mut row: OutcomeRow) -> Result<Option<Reply>, Error> {
-        if row.arguments_digest != self.validated.digest {
-            return Err(Error::new(
-                ErrorCode::StateConflict,
-                "this invocation_id was used with another call",
-            )
-            .remedy("choose a new invocation_id for every call"));
-        }
         let admitted = &self.validated.admitted;
+        if row.arguments_digest != self.validated.digest {
+            let is_answer = admitted.request.mcp.is_some() && !admitted.request.inputs.is_empty();
+            let (message, remedy) = if is_answer {
+                (
+                    "this question has had another answer",
+                    "for the outcome, resend the call with its idempotency key and no answers",
+                )
+            } else {
+                ("this invocation_id was used with another call", "choose a new invocation_id for every call")
+            };
+            return Err(Error::new(ErrorCode::StateConflict, message).remedy(remedy));
+        }
         calls.unseal(admitted.caller.tenant(), admitted.session.id, &mut row).await?;
+        self.reply_of(&row)
+    }
+
+    /// As [`Permitted::settle`], for an unsealed row that is known to be of this call.
+    pub(crate) fn reply_of(&self, row: &OutcomeRow) -> Result<Option<Reply>, Error> {
         match &row.state {
             OutcomeState::Recorded(outcome) | OutcomeState::Resolved(outcome) => replay(outcome).map(Some),
             OutcomeState::Intended | OutcomeState::Unknown => {
@@ -137,7 +147,7 @@ impl Permitted {
                 if self.validated.contract.contract().effects() == Effects::NonIdempotent {
                     let cause = row.cause.as_ref().map(|cause| format!(": {cause}")).unwrap_or_default();
                     let what = format!("an earlier attempt was interrupted{cause}");
-                    Err(outcome_unknown(&what, admitted.session.id, admitted.request.invocation.as_str()))
+                    Err(outcome_unknown(&what, self.validated.admitted.session.id, &row.invocation))
                 } else {
                     Ok(None)
                 }

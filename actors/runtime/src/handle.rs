@@ -184,7 +184,12 @@ impl Runtimes {
 
     /// Tells a tenant's bridges, at all nodes, that an OAuth connection has ended.
     pub fn end_oauth_connection(&self, tenant: TenantId, connection: &str) {
-        instances::end_connection(&self.shared, tenant, connection);
+        instances::end_everywhere(&self.shared, tenant, connection);
+    }
+
+    /// Tells a tenant's bridges, at all nodes, that nobody will answer the question that a dispatch ended with.
+    pub fn abandon_question(&self, tenant: TenantId, dispatch: DispatchId) {
+        instances::end_everywhere(&self.shared, tenant, &dispatch.to_string());
     }
 
     /// Returns the dispatch if a Runtime works on it, here or at another node.

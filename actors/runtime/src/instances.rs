@@ -107,14 +107,14 @@ pub(crate) fn ended(shared: &Shared, placement: InstancePlacement) {
     notify(shared, Process(process), &instance_key);
 }
 
-/// Has all of a tenant's bridges end the instances of an OAuth connection. Those of a shared server have no placement.
-pub(crate) fn end_connection(shared: &Shared, tenant: TenantId, connection: &str) {
+/// Has all of a tenant's bridges end what they keep under a key without a placement: an OAuth connection's id, or a dispatch's.
+pub(crate) fn end_everywhere(shared: &Shared, tenant: TenantId, key: &str) {
     shared.cluster.send_all(Tell::InstanceEnded(InstancePlacement {
-        instance_key: connection.to_owned(),
+        instance_key: key.to_owned(),
         connection_tenant_id: tenant.to_string(),
         ..InstancePlacement::default()
     }));
-    notify_all(shared, tenant, connection);
+    notify_all(shared, tenant, key);
 }
 
 fn notify_all(shared: &Shared, tenant: TenantId, key: &str) {

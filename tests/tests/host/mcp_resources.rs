@@ -257,18 +257,18 @@ async fn a_call_that_was_answered_in_its_session_is_not_made_again_under_its_key
     let _worker = Worker::start(runtime).await.unwrap();
     let client = McpClient::new(&world.host, Some(&world.agent.api_key), None).unwrap();
     let client = client.introduce(json!({ "elicitation": {} })).await.unwrap();
-    for (day, number) in [("Monday", 0), ("Monday", 0), ("Tuesday", 1)] {
-        let key = json!({ "aesp/idempotencyKey": "trip" });
-        let params = json!({ "name": "book", "arguments": {}, "_meta": key });
-        let mut events = Events::of(client.send(5, "tools/call", params).await.unwrap());
-        let asked = events.next().await.unwrap().unwrap();
-        assert_eq!(asked["method"], "elicitation/create", "{asked}");
-        let result = json!({ "action": "accept", "content": { "day": day } });
-        let answer = json!({ "jsonrpc": "2.0", "id": asked["id"], "result": result });
-        assert_eq!(client.post().json(&answer).send().await.unwrap().status(), 202);
-        let booked = events.next().await.unwrap().unwrap();
-        let expected = json!({ "booked": day, "number": number });
-        assert_eq!(booked["result"]["structuredContent"], expected, "{booked}");
-    }
-    assert_eq!(bookings.load(Ordering::SeqCst), 2);
+    let key = json!({ "aesp/idempotencyKey": "trip" });
+    let params = json!({ "name": "book", "arguments": {}, "_meta": key });
+    let mut events = Events::of(client.send(5, "tools/call", params).await.unwrap());
+    let asked = events.next().await.unwrap().unwrap();
+    assert_eq!(asked["method"], "elicitation/create", "{asked}");
+    let result = json!({ "action": "accept", "content": { "day": "Monday" } });
+    let answer = json!({ "jsonrpc": "2.0", "id": asked["id"], "result": result });
+    assert_eq!(client.post().json(&answer).send().await.unwrap().status(), 202);
+    let booked = events.next().await.unwrap().unwrap();
+    let expected = json!({ "booked": "Monday", "number": 0 });
+    assert_eq!(booked["result"]["structuredContent"], expected, "{booked}");
+    let repeated = client.call("book", json!({}), key).await.unwrap();
+    assert_eq!(repeated["structuredContent"], expected, "{repeated}");
+    assert_eq!(bookings.load(Ordering::SeqCst), 1);
 }

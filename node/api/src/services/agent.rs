@@ -245,11 +245,12 @@ impl agent_service_server::AgentService for Agent {
         let resource = format!("session:{}", info.id);
         let was_running =
             self.base.settled(&granted, EventType::ToolInvocation, &resource, cancelled).await?;
+        let was_paused = self.calls.cancel_paused(info.tenant, info.id, invocation).await;
         let mut event = granted.event(EventType::ToolInvocation, Outcome::Success, resource);
         event.session = Some(info.id);
         event.details.invocation_id = invocation.chars().take(64).collect();
         self.base.recorder.append(vec![event]).await.map_err(Error::from)?;
-        Ok(Response::new(CancelInvocationResponse { was_running }))
+        Ok(Response::new(CancelInvocationResponse { was_running: was_running || was_paused }))
     }
 
     async fn get_invocation(

@@ -8,11 +8,11 @@ use aesp_proto::{
     Error, ErrorCode, Incarnation, TenantId,
     v1::{
         ClusterNode, ClusterStatus, CreateJoinTokenRequest, CreateJoinTokenResponse, DrainAsk,
-        DrainNodeRequest, DrainNodeResponse, EventType, GetClusterAuthoritiesRequest, GetClusterAuthoritiesResponse,
-        GetClusterStatusRequest, JobsAsk, JoinClusterRequest, JoinClusterResponse, ListJoinTokensRequest,
-        ListJoinTokensResponse, Outcome, PeerAsk, PeerDone, RebalanceClusterRequest, RebalanceClusterResponse,
-        RemoveNodeRequest, RemoveNodeResponse, RevokeJoinTokenRequest, RevokeJoinTokenResponse,
-        cluster_service_server, peer_ask::Ask,
+        DrainNodeRequest, DrainNodeResponse, EventType, GetClusterAuthoritiesRequest,
+        GetClusterAuthoritiesResponse, GetClusterStatusRequest, JobsAsk, JoinClusterRequest,
+        JoinClusterResponse, ListJoinTokensRequest, ListJoinTokensResponse, Outcome, PeerAsk, PeerDone,
+        RebalanceClusterRequest, RebalanceClusterResponse, RemoveNodeRequest, RemoveNodeResponse,
+        RevokeJoinTokenRequest, RevokeJoinTokenResponse, cluster_service_server, peer_ask::Ask,
     },
 };
 use aesp_search::Index;
@@ -88,7 +88,8 @@ impl Nodes {
         if self.living(named).await?.is_some() {
             return Ok(None);
         }
-        let filter = Filter { actions: vec!["cluster.node_died".into()], external: Some(false), ..Filter::default() };
+        let filter =
+            Filter { actions: vec!["cluster.node_died".into()], external: Some(false), ..Filter::default() };
         let query = Query { filter, newest_first: true, limit: 1_000, ..Query::new(TenantId::PLATFORM) };
         let deaths = self.index.search(&query).await?.page.events;
         let mut members = deaths.iter().filter_map(|death| {
@@ -101,10 +102,12 @@ impl Nodes {
     /// Records that a dead node has left for good, so that `aesp doctor` no longer misses it.
     async fn record_retired(&self, node: &Member) -> Result<(), Error> {
         let kind = EventType::SystemEvent;
-        let mut event = Event::new(&self.base.entropy, TenantId::PLATFORM, kind, "cluster.node_left", Outcome::Success);
+        let mut event =
+            Event::new(&self.base.entropy, TenantId::PLATFORM, kind, "cluster.node_left", Outcome::Success);
         event.details.resource = "cluster".into();
         event.details.reason = "an operator removed it after it had died".into();
-        event.details.fields = vec![("node".into(), node.incarnation.0.to_string()), ("name".into(), node.name.clone())];
+        event.details.fields =
+            vec![("node".into(), node.incarnation.0.to_string()), ("name".into(), node.name.clone())];
         Ok(self.base.recorder.append(vec![event]).await?)
     }
 

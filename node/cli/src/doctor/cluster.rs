@@ -88,12 +88,15 @@ async fn missing(client: &Client, nodes: &[v1::ClusterNode]) -> Vec<Check> {
         let Some(name) = death.metadata.get("name") else { continue };
         // A node that an operator declares dead may be recorded as removed first.
         let follows = |event: &v1::AuditEvent| {
-            event.timestamp_ms > death.timestamp_ms || event.metadata.get("node") == death.metadata.get("node")
+            event.timestamp_ms > death.timestamp_ms
+                || event.metadata.get("node") == death.metadata.get("node")
         };
         let stopped = left.iter().any(|event| event.metadata.get("name") == Some(name) && follows(event));
         if seen.insert(name) && !stopped {
             let ago = roughly(now.since(Timestamp(death.timestamp_ms)));
-            let remedy = format!("start it on its machine with aesp node, or if it is retired: aesp cluster remove {name}");
+            let remedy = format!(
+                "start it on its machine with aesp node, or if it is retired: aesp cluster remove {name}"
+            );
             problems.push(Check::new(
                 PEERS,
                 Status::Warning,

@@ -8,10 +8,8 @@ use aesp_proto::{
     v1::{InvokeRequest, InvokeResponse, InvokeStreamResponse, McpOptions},
 };
 use aesp_trace::{Span, SpanKind, TraceContext};
-use aws_lc_rs::digest::{SHA256, digest};
 use axum::response::Response;
 use dashmap::DashMap;
-use data_encoding::HEXLOWER;
 use futures::{
     StreamExt,
     stream::{self, BoxStream},
@@ -23,6 +21,7 @@ use tonic::{Status, Streaming};
 use super::{
     endpoint::{Endpoint, McpRequest},
     flow::Flow,
+    keyed::{self, Round},
     notifications::Target,
     sessions::agent,
 };
@@ -135,6 +134,7 @@ impl Endpoint {
         let span = self.trace(&mut mcp_request, &call, &meta);
         let running = &self.front.conversations.running;
         let mut target = Target::new(call.sought, call.name.clone());
+        target.has_key = meta.idempotency_key.is_some();
         if let Err(error) = self.resolve(&mcp_request.client, &mut target).await {
             return mcp_request.uncalled(&target, &error);
         }
@@ -191,8 +191,9 @@ impl Endpoint {
         match begun {
             Ok(Ok(Begun::Parts(parts))) => flow(mcp_request, target).listen(parts),
             Ok(Ok(Begun::Whole(mut answer))) => match mcp_request.question(&answer) {
-                Some(question) => flow(mcp_request, target).ask(question),
+                Some(question) => flow(mcp_request, target).ask(question, &answer.invocation_id),
                 None => {
+                    self.cancel_unasked(&mcp_request, &answer);
                     self.address(&mcp_request.client, &target, &mut answer).await;
                     mcp_request.outcome_response(&target, &answer)
                 }
@@ -263,16 +264,20 @@ impl Endpoint {
 
     /// Puts a call as the Host's services take it.
     fn request(&self, call: &Call, target: &Target, meta: &Meta) -> InvokeRequest {
-        let inputs = call.inputs();
         let handles = &self.front.handles;
-        let drawn = || TimedInvocationId::timed(handles.clock.now(), &handles.entropy).to_string();
-        let named =
-            |key: &String| if inputs.is_empty() { key.clone() } else { answering(key, inputs.as_bytes()) };
+        let inputs = call.inputs();
+        let round = keyed::unwrap_state(&inputs).unwrap_or_else(|| {
+            let invocation = match &meta.idempotency_key {
+                Some(key) => keyed::id_of(key, &inputs),
+                None => TimedInvocationId::timed(handles.clock.now(), &handles.entropy).to_string(),
+            };
+            Round { invocation, inputs }
+        });
         InvokeRequest {
             unnamed: meta.idempotency_key.is_none(),
-            invocation_id: meta.idempotency_key.as_ref().map_or_else(drawn, named),
+            invocation_id: round.invocation,
             call: Some(target.call(call.arguments())),
-            inputs_json: inputs.into_bytes(),
+            inputs_json: round.inputs.into_bytes(),
             ..InvokeRequest::default()
         }
     }
@@ -339,11 +344,6 @@ pub(super) fn whole(part: InvokeStreamResponse) -> InvokeResponse {
 /// Returns whether a call was refused before anything of it began.
 pub(super) fn unadmitted(status: &Status) -> bool {
     Error::from_status(status).told(UNADMITTED).is_some() && !status.metadata().contains_key(REPEATED_HEADER)
-}
-
-/// Names the call that answers what a tool asked in the one of this key: a call of its own, and the same each time that it is answered so.
-pub(super) fn answering(key: &str, inputs: &[u8]) -> String {
-    HEXLOWER.encode(digest(&SHA256, &[key.as_bytes(), b" ", inputs].concat()).as_ref())
 }
 
 #[cfg(test)]

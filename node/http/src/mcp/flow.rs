@@ -4,7 +4,7 @@ use std::{
     time::Duration,
 };
 
-use aesp_call::{Calls, Tracked, Work};
+use aesp_call::{Calls, Tracked, Work, answer_id};
 use aesp_mcp::{Progress, Question, request};
 use aesp_proto::{Error, ErrorCode, v1::InvokeRequest};
 use axum::response::{Response, sse::Event};
@@ -16,11 +16,12 @@ use tokio::{
 };
 
 use super::{
-    call::{Cancellable, Parts, answering, whole},
+    call::{Cancellable, Parts, whole},
     endpoint::{Endpoint, McpRequest},
     events::{event, events_response},
     notifications::Target,
     sessions::agent,
+    unanswered::Unanswered,
 };
 
 /// How long somebody may take who is asked something.
@@ -45,22 +46,32 @@ pub(super) struct Flow {
     _tracked: Tracked,
 }
 
-/// What a client was asked, and where its answers come.
+/// What a client was asked, and where its answers come. Dropping it cancels the call.
 pub(super) struct Asked {
     question: Question,
     /// The ids of the requests, by the names of the questions.
     pub(super) ids: BTreeMap<String, String>,
+    /// The id of the call that will bring the answers.
+    pub(super) next_invocation: String,
     answers: Vec<(String, oneshot::Receiver<Value>)>,
+    unanswered: Unanswered,
 }
 
 impl Asked {
-    /// Has this node expect the answers to a question in a session.
-    pub(super) fn new(endpoint: &Endpoint, session: &str, question: Question) -> Self {
+    /// Has this node expect the answers to the question of the call `asked_in`.
+    pub(super) fn new(
+        endpoint: &Arc<Endpoint>,
+        mcp_request: &McpRequest,
+        session: &str,
+        asked_in: &str,
+        question: Question,
+    ) -> Self {
         let ids: BTreeMap<_, _> =
             question.requests.keys().map(|name| (name.clone(), endpoint.question_id())).collect();
         let expected = &endpoint.front.conversations.answers;
         let answers = ids.iter().map(|(name, id)| (name.clone(), expected.expect(session, id))).collect();
-        Self { question, ids, answers }
+        let unanswered = Unanswered::new(endpoint, mcp_request, asked_in);
+        Self { question, ids, next_invocation: answer_id(asked_in), answers, unanswered }
     }
 
     /// Waits for the answers, and returns them as the Host's services take them.
@@ -73,12 +84,17 @@ impl Asked {
         });
         let answers: Option<Map<String, Value>> = tokio::select! {
             answers = join_all(answers) => answers.into_iter().collect(),
-            cut = calls.drain().cut() => return Err(cut),
+            cut = calls.drain().cut() => {
+                // If its session and its bridge are elsewhere, a repeat at another node can still answer.
+                self.unanswered.keep();
+                return Err(cut);
+            }
         };
         let answers = answers.ok_or_else(|| {
             Error::new(ErrorCode::Cancelled, "the tool asked something, and got no answer")
-                .remedy("call it again when a user can answer")
+                .remedy("call it again when a user can answer, with a new idempotency key if it had one")
         })?;
+        self.unanswered.keep();
         Ok(self.question.answered(answers))
     }
 }
@@ -116,8 +132,8 @@ impl Flow {
     }
 
     /// Asks the client something before there is an answer.
-    pub(super) fn ask(mut self, question: Question) -> Response {
-        self.put(question);
+    pub(super) fn ask(mut self, question: Question, asked_in: &str) -> Response {
+        self.put(question, asked_in);
         self.respond()
     }
 
@@ -128,9 +144,9 @@ impl Flow {
         }))
     }
 
-    fn put(&mut self, question: Question) {
-        let asked =
-            Asked::new(&self.endpoint, self.mcp_request.named.as_deref().unwrap_or_default(), question);
+    fn put(&mut self, question: Question, asked_in: &str) {
+        let session = self.mcp_request.named.as_deref().unwrap_or_default();
+        let asked = Asked::new(&self.endpoint, &self.mcp_request, session, asked_in, question);
         for (name, id) in &asked.ids {
             self.waiting.push_back(event(request(id, &asked.question.requests[name]).as_bytes()));
         }
@@ -176,21 +192,24 @@ impl Flow {
         let mut answered = whole(part);
         self.endpoint.address(&self.mcp_request.client, &self.target, &mut answered).await;
         match self.mcp_request.question(&answered) {
-            Some(question) if self.rounds < ROUNDS => self.put(question),
-            _ => self.end(self.mcp_request.outcome(&self.target, &answered).1),
+            Some(question) if self.rounds < ROUNDS => self.put(question, &answered.invocation_id),
+            _ => {
+                self.endpoint.cancel_unasked(&self.mcp_request, &answered);
+                self.end(self.mcp_request.outcome(&self.target, &answered).1);
+            }
         }
         Ok(())
     }
 
     /// Waits for the answers, and makes the call again with them.
     async fn answer(&mut self, asked: Asked) -> Result<(), Error> {
+        let invocation_id = asked.next_invocation.clone();
         let inputs_json = tokio::select! {
             biased;
             () = self.call.cancelled() => return Err(Error::new(ErrorCode::Cancelled, "the call was cancelled")),
             answered = asked.answered(&self.endpoint.front.handles.calls) => answered?,
         };
         self.rounds += 1;
-        let invocation_id = answering(&self.request.invocation_id, &inputs_json);
         self.endpoint.front.conversations.running.renew(&self.mcp_request, &invocation_id);
         let request = InvokeRequest {
             session_id: self.mcp_request.named.clone().unwrap_or_default(),

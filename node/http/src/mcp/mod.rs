@@ -14,6 +14,7 @@ mod conversations;
 mod endpoint;
 mod events;
 mod flow;
+mod keyed;
 mod listen;
 mod metadata;
 mod metrics;
@@ -26,6 +27,7 @@ mod subscribed;
 mod task_runner;
 mod tasks;
 mod threshold;
+mod unanswered;
 
 use std::sync::Arc;
 

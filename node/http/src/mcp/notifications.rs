@@ -10,7 +10,10 @@ use aesp_proto::{
 use axum::response::Response;
 use serde_json::Value;
 
-use super::endpoint::{McpRequest, json};
+use super::{
+    endpoint::{McpRequest, json},
+    keyed::wrap_state,
+};
 
 /// What a client called.
 pub(super) struct Target {
@@ -20,6 +23,8 @@ pub(super) struct Target {
     pub(super) route: Option<Route>,
     /// When it was called, if the client's user may be asked to connect an account by URL elicitation.
     pub(super) elicits_at: Option<Timestamp>,
+    /// Whether the call has an idempotency key.
+    pub(super) has_key: bool,
 }
 
 fn is_question(status: ResultStatus) -> bool {
@@ -51,6 +56,17 @@ impl McpRequest {
         (question.fits(self.revision) && !is_refusal).then_some(question)
     }
 
+    /// Returns whether the answer is a question of which [`outcome`](Self::outcome) passes nothing on.
+    pub(super) fn withholds_question(&self, answer: &InvokeResponse) -> bool {
+        let Some(result) = answer.result.as_ref().filter(|result| is_question(result.status())) else {
+            return false;
+        };
+        match Question::read(result, self.capabilities) {
+            Ok(question) => self.revision != Revision::Stateless && question.url_required.is_none(),
+            Err(_) => true,
+        }
+    }
+
     /// Returns the response for a call's outcome.
     pub(super) fn outcome_response(&self, target: &Target, answer: &InvokeResponse) -> Response {
         let (status, body) = self.outcome(target, answer);
@@ -62,7 +78,10 @@ impl McpRequest {
         let refuse = |why: Refusal| (why.status(), refusal(Some(&self.id), &why));
         if let Some(result) = answered.result.as_ref().filter(|result| is_question(result.status())) {
             return match (Question::read(result, self.capabilities), self.revision) {
-                (Ok(question), Revision::Stateless) => {
+                (Ok(mut question), Revision::Stateless) => {
+                    if target.has_key {
+                        question.state = Some(wrap_state(&answered.invocation_id, question.state.as_deref()));
+                    }
                     (200, asking(&self.id, &question.into_result(&answered.event_id)))
                 }
                 (Err(incapable), Revision::Stateless) => refuse(incapable),

@@ -16,7 +16,6 @@ use tokio::time::sleep;
 use tracing::warn;
 
 use super::{
-    call::answering,
     endpoint::{Endpoint, McpRequest, json},
     flow::{Asked, ROUNDS},
     notifications::Target,
@@ -128,6 +127,7 @@ impl Runner {
             let answer = answer.map_err(|status| Error::from_status(&status))?;
             let question = if rounds < ROUNDS { self.mcp_request.askable(&answer) } else { None };
             let Some(question) = question else {
+                self.endpoint.cancel_unasked(&self.mcp_request, &answer);
                 let result = answer.result.unwrap_or_default();
                 let failed = result.error.is_some() || result.status() == ResultStatus::InputRequired;
                 return Ok(TaskState::Answered {
@@ -137,14 +137,20 @@ impl Runner {
                 });
             };
             rounds += 1;
-            let asked = Asked::new(&self.endpoint, &self.request.session_id, question);
+            let asked = Asked::new(
+                &self.endpoint,
+                &self.mcp_request,
+                &self.request.session_id,
+                &answer.invocation_id,
+                question,
+            );
+            let invocation_id = asked.next_invocation.clone();
             let asking = TaskState::Asking { invocation: answer.invocation_id, questions: asked.ids.clone() };
             self.step(TaskEvent::Moved(asking)).await?;
             let inputs_json = asked.answered(&self.endpoint.front.handles.calls).await?;
             if !self.step(TaskEvent::Moved(TaskState::Working)).await? {
                 return Ok(TaskState::Cancelled);
             }
-            let invocation_id = answering(&self.request.invocation_id, &inputs_json);
             request = InvokeRequest { invocation_id, inputs_json, ..self.request.clone() };
         }
     }

@@ -158,6 +158,14 @@ impl CallContext {
         }
     }
 
+    /// Returns a future that completes when the Host says that nobody will answer the question that this call ends with. Only a bridge
+    /// is notified, and only if the question's state is this call's dispatch id. The notice is not repeated after a reconnect.
+    #[doc(hidden)]
+    pub fn question_abandoned(&self) -> impl Future<Output = ()> + Send + use<> {
+        let mut watched = self.instance_ends.watch("", &self.dispatch_id.to_string());
+        async move { while watched.changed().await.is_ok() {} }
+    }
+
     /// Says that this process keeps state for the answer to a [`Question`](crate::Question), until the result is dropped. The answer comes as
     /// a new call, so a Runtime that is asked to drain serves as before meanwhile, for at most half of its
     /// [`drain_limit`](crate::RuntimeBuilder::drain_limit).

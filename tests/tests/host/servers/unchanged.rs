@@ -3,6 +3,7 @@
 
 mod everything;
 mod peer;
+mod questions;
 mod request_meta;
 mod tasks;
 
