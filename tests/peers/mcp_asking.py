@@ -19,7 +19,11 @@ RESULTS: dict[str, Json] = {"tools/list": {"tools": TOOLS}}
 if STATELESS:
     RESULTS["server/discover"] = {"supportedVersions": ["2026-07-28"], "capabilities": {"tools": {}}}
 else:
-    RESULTS["initialize"] = {"protocolVersion": "2025-11-25", "serverInfo": {"name": "asking", "version": "1"}, "capabilities": {"tools": {}}}
+    RESULTS["initialize"] = {
+        "protocolVersion": "2025-11-25",
+        "serverInfo": {"name": "asking", "version": "1"},
+        "capabilities": {"tools": {}},
+    }
 states: dict[str, list[str]] = {}
 # The tags of the calls that wait, by their request ids. A question has the id of its call.
 waiting: dict[int, str] = {}

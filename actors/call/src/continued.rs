@@ -5,37 +5,20 @@
 
 use std::time::Duration;
 
-use aesp_proto::{Error, ErrorCode, PrincipalId};
+use aesp_proto::{Error, ErrorCode};
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 use tokio::time::{Instant, sleep};
 
 use crate::{
     Calls, Drain,
-    ending::Reply,
-    kept::Known,
+    ending::{Continuation, Reply},
     paused::{is_question, paused_as},
     permitted::Permitted,
 };
 
 /// How often a repeat checks whether the call with the answers has ended.
 const POLL: Duration = Duration::from_millis(100);
-
-/// The later call whose outcome answers a repeat.
-#[derive(Clone)]
-pub(crate) struct Continuation {
-    pub(crate) invocation: String,
-    /// The data subjects that it named.
-    pub(crate) subjects: Vec<PrincipalId>,
-    /// The values that its tool got for tokens.
-    pub(crate) known: Known,
-}
-
-impl std::fmt::Debug for Continuation {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Continuation").field("invocation", &self.invocation).finish_non_exhaustive()
-    }
-}
 
 /// Returns the invocation id of the call that answers the question of the call `asked_in`: 64 hexadecimal digits.
 #[must_use]

@@ -2,13 +2,13 @@ use std::{collections::VecDeque, sync::Arc};
 
 use aesp_audit::Receipt;
 use aesp_proto::{
-    Error, ErrorCode, EventId, SessionId,
+    Error, ErrorCode, EventId, PrincipalId, SessionId,
     v1::{FunctionResult, Outcome, ResultStatus, StreamChunk, ToolError},
 };
 use aesp_session::{Payload, Settled};
 use prost::Message;
 
-use crate::{View, authorization::Authorization, continued::Continuation};
+use crate::{View, authorization::Authorization, kept::Known};
 
 /// How a call ended, before its record.
 #[derive(Debug)]
@@ -39,6 +39,22 @@ pub(crate) struct Reply {
     pub(crate) right: Option<(Arc<View>, Arc<Authorization>)>,
     /// Set if it is the outcome of a later call, which answered this one's question.
     pub(crate) continuation: Option<Box<Continuation>>,
+}
+
+/// The later call whose outcome answers a repeat.
+#[derive(Clone)]
+pub(crate) struct Continuation {
+    pub(crate) invocation: String,
+    /// The data subjects that it named.
+    pub(crate) subjects: Vec<PrincipalId>,
+    /// The values that its tool got for tokens.
+    pub(crate) known: Known,
+}
+
+impl std::fmt::Debug for Continuation {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Continuation").field("invocation", &self.invocation).finish_non_exhaustive()
+    }
 }
 
 /// The original of a masked result.
