@@ -1,4 +1,4 @@
-//! Cancels a call whose client has left.
+//! Cancels a call when its last client has left: the one that began it, and every repeat that has joined it.
 //!
 //! A client also leaves when this node stalls for longer than its connection's keep-alive allows. It then repeats the call, so after a
 //! stall a call that can be named again runs on for a moment.
@@ -7,7 +7,7 @@ use std::{sync::Arc, time::Duration};
 
 use aesp_cluster::Lease;
 use aesp_proto::{SessionId, stall};
-use dashmap::DashSet;
+use dashmap::{DashMap, mapref::entry::Entry};
 use tokio_util::sync::CancellationToken;
 
 /// How long such a call waits for its repeat.
@@ -20,30 +20,70 @@ pub(crate) struct CallKey {
     pub(crate) invocation: String,
 }
 
-/// The calls that wait for their repeat. Cheap to clone.
+/// The calls that have a repeat, or wait for one. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Abandoned(Arc<DashSet<CallKey>>);
+pub(crate) struct Abandoned(Arc<DashMap<CallKey, Claims>>);
+
+#[derive(Debug, Default)]
+struct Claims {
+    count: usize,
+    /// There once the first client has left.
+    cancel: Option<CancellationToken>,
+}
+
+/// Keeps a call running without its first client. Dropping the last one cancels the call.
+struct Claim {
+    abandoned: Abandoned,
+    key: CallKey,
+}
 
 impl Abandoned {
-    /// Lets a call run on, because its repeat has joined it.
-    pub(crate) fn rejoin(&self, session: SessionId, invocation: &str) {
-        self.0.remove(&CallKey { session, invocation: invocation.to_owned() });
+    /// Lets a call run on for as long as this repeat waits for it.
+    pub(crate) fn join<'a>(&self, lease: &'a Lease, session: SessionId, invocation: &str) -> Repeat<'a> {
+        let key = CallKey { session, invocation: invocation.to_owned() };
+        Repeat { lease, claim: Some(self.claim(key, None)) }
+    }
+
+    fn claim(&self, key: CallKey, cancel: Option<CancellationToken>) -> Claim {
+        let mut claims = self.0.entry(key.clone()).or_default();
+        claims.count += 1;
+        if cancel.is_some() {
+            claims.cancel = cancel;
+        }
+        Claim { abandoned: self.clone(), key }
+    }
+}
+
+impl Claim {
+    /// Gives up the claim of a client that has left.
+    fn leave(self, lease: &Lease) {
+        if lease.has_lapsed_lately() {
+            self.drop_after_grace();
+        }
     }
 
     #[expect(clippy::disallowed_methods, reason = "one timer")]
-    fn cancel_later(&self, key: CallKey, cancel: CancellationToken) {
-        let waiting = Arc::clone(&self.0);
-        waiting.insert(key.clone());
+    fn drop_after_grace(self) {
         tokio::spawn(async move {
             stall::sleep(GRACE).await;
-            if waiting.remove(&key).is_some() {
-                cancel.cancel();
-            }
+            drop(self);
         });
     }
 }
 
-/// A client that waits for its call. Dropping it cancels the call.
+impl Drop for Claim {
+    fn drop(&mut self) {
+        let Entry::Occupied(mut claims) = self.abandoned.0.entry(self.key.clone()) else { return };
+        claims.get_mut().count -= 1;
+        if claims.get().count == 0
+            && let Some(cancel) = claims.remove().cancel
+        {
+            cancel.cancel();
+        }
+    }
+}
+
+/// The client that began a call, and waits for it.
 pub(crate) struct Client<'a> {
     pub(crate) abandoned: &'a Abandoned,
     pub(crate) lease: &'a Lease,
@@ -64,8 +104,30 @@ impl Drop for Client<'_> {
     fn drop(&mut self) {
         let Some(cancel) = self.cancel.take() else { return };
         match self.key.take() {
-            Some(key) if self.lease.has_lapsed_lately() => self.abandoned.cancel_later(key, cancel),
-            _ => cancel.cancel(),
+            Some(key) => self.abandoned.claim(key, Some(cancel)).leave(self.lease),
+            None => cancel.cancel(),
+        }
+    }
+}
+
+/// A client that waits for a call that another has begun.
+pub(crate) struct Repeat<'a> {
+    lease: &'a Lease,
+    /// None once the call has ended.
+    claim: Option<Claim>,
+}
+
+impl Repeat<'_> {
+    /// Notes that the call has ended.
+    pub(crate) fn answered(mut self) {
+        self.claim = None;
+    }
+}
+
+impl Drop for Repeat<'_> {
+    fn drop(&mut self) {
+        if let Some(claim) = self.claim.take() {
+            claim.leave(self.lease);
         }
     }
 }
@@ -74,20 +136,31 @@ impl Drop for Client<'_> {
 mod tests {
     use super::*;
 
+    fn key(invocation: &str) -> CallKey {
+        CallKey { session: SessionId::from_bytes([1; 16]), invocation: invocation.into() }
+    }
+
     #[tokio::test(start_paused = true)]
-    async fn a_call_is_cancelled_after_the_grace_unless_its_repeat_joins() {
+    async fn a_call_is_cancelled_when_its_grace_is_over_and_its_last_repeat_has_left() {
         let abandoned = Abandoned::default();
-        let session = SessionId::from_bytes([1; 16]);
-        let [repeated, forgotten] = ["repeated", "forgotten"].map(|invocation| {
+        let early_repeat = abandoned.claim(key("early"), None);
+        let [early, late, forgotten] = ["early", "late", "forgotten"].map(|invocation| {
             let cancel = CancellationToken::new();
-            abandoned.cancel_later(CallKey { session, invocation: invocation.into() }, cancel.clone());
+            abandoned.claim(key(invocation), Some(cancel.clone())).drop_after_grace();
             cancel
         });
         tokio::time::sleep(GRACE / 2).await;
         assert!(!forgotten.is_cancelled());
-        abandoned.rejoin(session, "repeated");
+        let late_repeat = abandoned.claim(key("late"), None);
         tokio::time::sleep(GRACE).await;
-        assert!(forgotten.is_cancelled() && !repeated.is_cancelled());
+        assert!(forgotten.is_cancelled() && !early.is_cancelled() && !late.is_cancelled());
+
+        drop(early_repeat);
+        late_repeat.drop_after_grace();
+        tokio::time::sleep(GRACE / 2).await;
+        assert!(early.is_cancelled() && !late.is_cancelled());
+        tokio::time::sleep(GRACE).await;
+        assert!(late.is_cancelled());
         assert!(abandoned.0.is_empty());
     }
 }

@@ -60,6 +60,8 @@ pub(crate) struct Running<'a> {
     pub(crate) attempts: u32,
     /// Whether a Runtime may have started it.
     pub(crate) sent: bool,
+    /// The attempts that ended here without an answer. Their Runtimes may still work on them.
+    pub(crate) lost_attempts: Vec<DispatchId>,
     /// The certificate identity of the Runtime that has the current attempt.
     pub(crate) holder: Option<Holder>,
     /// What was passed on of a stream.
@@ -255,6 +257,8 @@ impl Running<'_> {
                 room = room(&self.parts), if !waiting.is_empty() => {
                     match (room, waiting.pop_front()) {
                         (Some(room), Some((chunk, view))) => self.hand_over(room, chunk, view),
+                        // The call may run on for a repeat; otherwise its client's leaving cancels it.
+                        _ if !self.permitted.streams_output() => {}
                         _ => return (self.reader_left(attempt), None),
                     }
                     continue;

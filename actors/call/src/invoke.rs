@@ -136,11 +136,12 @@ impl Calls {
                 Box::pin(self.answer(permitted, *reply)).await
             }
             Ok(Reserved::Run(permitted, running)) => {
+                let is_stream = parts.is_some() && permitted.streams_output();
                 // The call belongs to the Host from here: a client that leaves cancels it, and its end is recorded all the same.
                 let client = Client {
                     abandoned: self.abandoned(),
                     lease: self.lease(),
-                    key: if parts.is_none() { key_of(&permitted.validated.admitted) } else { None },
+                    key: if is_stream { None } else { key_of(&permitted.validated.admitted) },
                     cancel: Some(running.cancellation()),
                 };
                 let subscription = permitted.is_subscription().then(|| running.cancellation());
@@ -215,7 +216,14 @@ impl Calls {
 
     /// Reserves the invocation id, holds the call if it is suspect, and then reserves the cost.
     pub(crate) async fn reserve(&self, permitted: Box<Permitted>) -> Result<Reserved, Refusal> {
-        let mut reserved = permitted.reserve(self).await?;
+        let mut reserved = match permitted.reserve(self).await? {
+            // Its cancellation has overtaken it.
+            Reserved::Run(permitted, running) if running.cancellation().is_cancelled() => {
+                let error = self.drain().cancelled(&permitted);
+                return Box::pin(permitted.replay_or_refuse(self, running, error)).await;
+            }
+            reserved => reserved,
+        };
         if let Reserved::Run(permitted, running) = &mut reserved {
             let inspection = permitted.validated.admitted.inspection.as_ref();
             if let Some(provenance) = inspection.and_then(|inspection| inspection.provenance.as_ref()) {
@@ -273,6 +281,7 @@ impl Calls {
             intended,
             attempts: 0,
             sent: false,
+            lost_attempts: Vec::new(),
             holder: None,
             streamed: Streamed::default(),
             used: Used::default(),

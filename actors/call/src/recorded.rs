@@ -59,6 +59,7 @@ impl Running<'_> {
         }
         let receipt = self.commit_end(&ending, event).await.map_err(Unrecorded)?;
         self.track_question(&ending);
+        self.cancel_lost_attempts(&ending);
         if let Some((provenance, version)) = learned {
             provenance.mark_stored(version);
         }

@@ -46,11 +46,14 @@ impl Permitted {
         let running = match begun {
             Ok(Begin::New(running)) => running,
             Ok(Begin::Join(joined)) => {
-                calls.abandoned().rejoin(session, invocation);
+                let repeat = calls.abandoned().join(calls.lease(), session, invocation);
                 let deadline = self.validated.deadline;
                 return match tokio::time::timeout_at(deadline, joined.ended()).await {
-                    // The first caller may have ended without an outcome; then this one tries.
-                    Ok(()) => Box::pin(self.reserve(calls)).await,
+                    Ok(()) => {
+                        repeat.answered();
+                        // The first caller may have ended without an outcome; then this one tries.
+                        Box::pin(self.reserve(calls)).await
+                    }
                     Err(_) => {
                         let error = Error::new(ErrorCode::DeadlineExceeded, "the same call is still running");
                         Err(self.refused(error))

@@ -8,7 +8,7 @@ use aesp_proto::{
 use futures::{Stream, stream};
 use tokio::sync::mpsc;
 
-use crate::{Caller, Calls, Tracked, Work, ending::Reply, streamed::Part};
+use crate::{Caller, Calls, Tracked, Work, ending::Reply, permitted::Permitted, streamed::Part};
 
 /// How many parts wait for a slow reader before the Runtime is held back.
 const PARTS: usize = 32;
@@ -28,6 +28,15 @@ struct Flow<F> {
     over: bool,
     /// Its reader may come for the last parts after the call has ended.
     _tracked: Tracked,
+}
+
+impl Permitted {
+    /// Returns whether the call's parts belong to its answer. An MCP server's progress and log messages don't: they may be lost or
+    /// repeated.
+    pub(crate) fn streams_output(&self) -> bool {
+        let contract = &self.validated.contract;
+        contract.contract().supports_streaming() && (contract.imported().is_none() || self.is_subscription())
+    }
 }
 
 impl Calls {

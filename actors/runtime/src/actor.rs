@@ -23,6 +23,7 @@ use tonic::Status;
 use crate::{
     Dispatch, Lost, LostReason, PeerIdentity, RuntimeSlot, Update,
     attempt::Reply,
+    cancellations::Cancellation,
     chunks::ChunkSender,
     cluster, late,
     link::{Alarm, Backlog, HIGH_WATER_BYTES, LOW_WATER_BYTES, Link, MAX_BACKLOG_FRAMES, Outgoing},
@@ -47,7 +48,7 @@ pub(crate) enum Message {
     /// Nothing more arrives; with the reason if it broke.
     Broken(Option<Status>),
     Dispatch(Box<Dispatch>, Untouched),
-    Cancel(DispatchId, String),
+    Cancel(Cancellation),
     Tick,
     Writable,
     /// The transport has gone.
@@ -191,7 +192,10 @@ impl Connection {
                     self.apply(myself, Event::Dispatch(dispatch, end));
                 }
             }
-            Message::Cancel(dispatch, reason) => self.apply(myself, Event::Cancel(dispatch, reason)),
+            Message::Cancel(cancellation) => {
+                let (dispatch, reason) = cancellation.take();
+                self.apply(myself, Event::Cancel(dispatch, reason));
+            }
             Message::Tick => {
                 self.alarm.rung();
                 self.apply(myself, Event::Tick);
@@ -311,7 +315,11 @@ impl Connection {
             Effect::Offers(change) => self.offers(change),
             Effect::Late(dispatch, result) => self.late(dispatch, result),
             Effect::Open(dispatch) => self.open(dispatch),
-            Effect::Report(seen) => self.report(&seen),
+            Effect::Unconfirmed { dispatch, reason } => self.shared.cancel_anywhere(dispatch, &reason),
+            Effect::Report { seen, running } => {
+                self.shared.cancellations.running(&self.link, &running);
+                self.report(&seen);
+            }
             Effect::Servers(effect) => self.servers(effect),
             Effect::Note(note) => record::note(&self.shared, &self.link, note),
             Effect::Count(count) => self.count(count),

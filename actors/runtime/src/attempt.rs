@@ -6,6 +6,7 @@ use tokio::sync::oneshot;
 use crate::{
     Dispatch, Lost, LostReason, Update,
     actor::{Message, Untouched},
+    cancellations::{CALLER_GONE, Cancellation},
     chunks::{self, ChunkReceiver, ChunkSender},
     cluster::RemoteCall,
     link::Link,
@@ -31,11 +32,8 @@ pub struct Attempt {
 enum At {
     Here(Given),
     Elsewhere(Box<RemoteCall>),
-    /// The Runtime with this certificate identity, whose connection has ended.
-    Disconnected {
-        identity: Arc<str>,
-        end: oneshot::Receiver<Update>,
-    },
+    /// A Runtime whose connection has ended.
+    Disconnected(oneshot::Receiver<Update>),
 }
 
 /// A call at a connection of this node.
@@ -113,7 +111,7 @@ impl Attempt {
                 Update::Chunk(chunk) if !chunk.is_final => Step::Part(Update::Chunk(chunk)),
                 end => Step::End(end),
             },
-            At::Disconnected { end, .. } => end_of(end).await,
+            At::Disconnected(end) => end_of(end).await,
         };
         Some(match step {
             Step::Part(update) => update,
@@ -131,8 +129,8 @@ impl Attempt {
         let Some(identity) = self.shared.holder(self.id).and_then(|holder| holder.identity()) else {
             return false;
         };
-        let end = self.shared.redeliveries.expect(self.id, Arc::clone(&identity));
-        self.at = Some(At::Disconnected { identity, end });
+        let end = self.shared.redeliveries.expect(self.id, identity);
+        self.at = Some(At::Disconnected(end));
         self.ended = false;
         self.shared.set_progress(self.id, Progress::Running);
         true
@@ -168,6 +166,11 @@ impl Attempt {
 
     /// Lets the Runtime go on though nobody here waits any more. What it answers is settled as a late result.
     pub(crate) fn leave(mut self) {
+        if !self.ended
+            && let Some(link) = self.link()
+        {
+            self.shared.cancellations.running(&link, &[self.id]);
+        }
         self.ended = true;
     }
 
@@ -178,13 +181,16 @@ impl Attempt {
         self.ended = true;
         match self.at.take() {
             Some(At::Here(given)) => {
-                given.link.notify(Message::Cancel(self.id, reason.to_owned()));
+                given.link.notify(Message::Cancel(Cancellation::new(&self.shared, self.id, reason)));
             }
-            // Its node sees that the answer is wanted no more, and cancels.
-            Some(At::Elsewhere(call)) => drop(call),
-            Some(At::Disconnected { identity, .. }) => {
+            Some(At::Elsewhere(call)) => {
+                // Its node sees that the answer is wanted no more, and cancels, unless it has just lost the Runtime.
+                drop(call);
+                self.shared.cancel_anywhere(self.id, reason);
+            }
+            Some(At::Disconnected(_)) => {
                 self.shared.redeliveries.forget(self.id);
-                self.shared.cancel_at(&identity, self.id, reason);
+                self.shared.cancel_anywhere(self.id, reason);
             }
             None => {}
         }
@@ -193,7 +199,7 @@ impl Attempt {
 
 impl Drop for Attempt {
     fn drop(&mut self) {
-        self.stop("the caller has gone");
+        self.stop(CALLER_GONE);
         self.shared.forget(self.id);
     }
 }

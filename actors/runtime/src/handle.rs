@@ -177,6 +177,11 @@ impl Runtimes {
         }
     }
 
+    /// Cancels a dispatch whose [`Attempt`] was lost, at whichever node its Runtime is connected to, or connects to next.
+    pub fn cancel_lost(&self, dispatch: DispatchId, reason: &str) {
+        self.shared.cancel_anywhere(dispatch, reason);
+    }
+
     /// Tells the Runtime that holds an instance, if one does, that no further call will have its key.
     pub fn end_instance(&self, key: &str) {
         instances::end(&self.shared, key);

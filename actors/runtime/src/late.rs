@@ -50,6 +50,7 @@ pub(crate) async fn settle(
     result: ToolResult,
     place: OwnedSemaphorePermit,
 ) {
+    shared.cancellations.answered(link.id, dispatch);
     let Some(identity) = link.identity.get() else { return };
     let kind = match settle_anywhere(&shared, identity, dispatch, Some(result)).await {
         Settled::Recorded => "late",

@@ -18,7 +18,8 @@
 //!
 //! A late result, at any node, is forwarded once to the owner of the session's shard (`late`), and the acknowledgement is relayed back. The
 //! same applies to a result that the last hop forwarded and that was never acknowledged (`cluster::passed`). If the call's attempt still
-//! waits there, it gets the result (`redelivery`).
+//! waits there, it gets the result (`redelivery`). A cancellation that may have missed its Runtime goes to all nodes, and waits there
+//! for the Runtime's next connection (`cancellations`).
 //!
 //! A bridge gets its servers from the Host, and reports their states and tools, on the same connection (`servers`). If a server
 //! uses OAuth, only such a bridge may fulfil its contracts, and one of them lists its tools on request (`cluster::listing`).
@@ -27,6 +28,7 @@
 
 mod actor;
 mod attempt;
+mod cancellations;
 mod chunks;
 mod cluster;
 mod directory;

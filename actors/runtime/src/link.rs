@@ -8,7 +8,7 @@ use std::{
 
 use aesp_proto::{
     ConnectionId, DispatchId, Error, TenantId, Timestamp,
-    v1::{HostFrame, ResultAck, ServerStatus, host_frame::Frame},
+    v1::{CancelCall, HostFrame, ResultAck, ServerStatus, host_frame::Frame},
 };
 use arc_swap::ArcSwap;
 use prost::Message as _;
@@ -89,6 +89,11 @@ impl Link {
 
     pub(crate) fn acknowledge(&self, dispatch: DispatchId) {
         self.send(Frame::Ack(ResultAck { dispatch_id: dispatch.as_bytes().to_vec() }));
+    }
+
+    pub(crate) fn cancel(&self, dispatch: DispatchId, reason: &str) {
+        let cancel = CancelCall { dispatch_id: dispatch.as_bytes().to_vec(), reason: reason.to_owned() };
+        self.send(Frame::Cancel(cancel));
     }
 
     /// Ends the stream after what was sent.

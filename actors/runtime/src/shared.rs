@@ -3,17 +3,15 @@ use std::sync::{
     atomic::{AtomicBool, Ordering},
 };
 
-use aesp_proto::{
-    ConnectionId, DispatchId, SessionId, TenantId,
-    v1::{CancelCall, host_frame::Frame},
-};
+use aesp_proto::{ConnectionId, DispatchId, SessionId, TenantId};
 use dashmap::DashMap;
 use tokio::sync::{Notify, Semaphore, watch};
 use tokio_util::task::TaskTracker;
 
 use crate::{
-    Dispatch, Holder, RunningDispatch, ServerStore, Wiring, cluster::Cluster, dispatch::HeldBy, link::Link,
-    lost::LostDispatches, placements::Placements, redelivery::Redeliveries, table::Table,
+    Dispatch, Holder, RunningDispatch, ServerStore, Wiring, cancellations::Cancellations, cluster::Cluster,
+    dispatch::HeldBy, link::Link, lost::LostDispatches, placements::Placements, redelivery::Redeliveries,
+    table::Table,
 };
 
 /// How many results that nobody waits for are settled at once.
@@ -28,6 +26,7 @@ pub(crate) struct Shared {
     pub(crate) cluster: Cluster,
     pub(crate) lost: LostDispatches,
     pub(crate) redeliveries: Redeliveries,
+    pub(crate) cancellations: Cancellations,
     pub(crate) settling: Semaphore,
     /// What must be finished before the node ends.
     pub(crate) background_tasks: TaskTracker,
@@ -80,6 +79,7 @@ impl Shared {
             cluster: Cluster::default(),
             lost: LostDispatches::default(),
             redeliveries: Redeliveries::default(),
+            cancellations: Cancellations::default(),
             settling: Semaphore::new(SETTLING),
             background_tasks: TaskTracker::new(),
             served: TaskTracker::new(),
@@ -190,15 +190,6 @@ impl Shared {
         }
     }
 
-    /// Asks a Runtime to stop a call that it got over an earlier connection, if it is connected here now.
-    pub(crate) fn cancel_at(&self, identity: &str, dispatch: DispatchId, reason: &str) {
-        for link in self.links.iter().filter(|link| link.is(identity) && link.serving.load(Ordering::Acquire))
-        {
-            let cancel = CancelCall { dispatch_id: dispatch.as_bytes().to_vec(), reason: reason.to_owned() };
-            link.send(Frame::Cancel(cancel));
-        }
-    }
-
     /// Removes a connection that has ended.
     pub(crate) fn depart(&self, link: &Arc<Link>) {
         // One that ended in order has withdrawn its offers; then it is closed already.
@@ -206,6 +197,7 @@ impl Shared {
             self.table.sweep(link);
         }
         self.links.remove(&link.id);
+        self.cancellations.departed(link.id);
         self.cluster.touched();
         self.departed.notify_waiters();
     }

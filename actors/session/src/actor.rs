@@ -13,6 +13,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use crate::{
     Error, Past,
     begin::Started,
+    early_cancellations::EarlyCancellations,
     live::{LiveSessions, Shared, forget},
     new_ids::NewIds,
     rows::SessionRow,
@@ -58,6 +59,7 @@ pub(crate) enum Message {
     Finish {
         invocation: Arc<str>,
         ticket: Ticket,
+        was_cancelled: bool,
     },
     Cancel {
         invocation: Arc<str>,
@@ -98,6 +100,7 @@ pub(crate) struct Acting {
     arguments: Arguments,
     state: State,
     ids: NewIds,
+    early: EarlyCancellations,
     calls: HashMap<Ticket, Call>,
 }
 
@@ -121,7 +124,13 @@ impl Actor for SessionActor {
         let row = arguments.shared.row.load();
         let state = State::new(row.principal, row.expires_at);
         drop(row);
-        Ok(Acting { ids: NewIds::after(arguments.latest_id), arguments, state, calls: HashMap::new() })
+        Ok(Acting {
+            ids: NewIds::after(arguments.latest_id),
+            arguments,
+            state,
+            early: EarlyCancellations::default(),
+            calls: HashMap::new(),
+        })
     }
 
     async fn handle(
@@ -153,7 +162,7 @@ impl Acting {
                 if looks_back {
                     self.publish_history();
                 }
-                let begun = effects.first().map(|effect| self.begun(*effect, myself, named));
+                let begun = effects.first().map(|effect| self.begun(*effect, myself, named, now));
                 self.count();
                 reply.send(begun.unwrap_or(Err(Error::Invalid)));
                 false
@@ -184,13 +193,11 @@ impl Acting {
                 false
             }
             Message::Cancel { invocation, reply } => {
-                let effects = self.state.step(now, Event::Cancel { invocation });
-                reply.send(!effects.is_empty());
-                self.apply(effects)
+                reply.send(self.cancel_invocation(now, invocation));
+                false
             }
-            Message::Finish { invocation, ticket } => {
-                self.arguments.shared.touch(now);
-                self.step(now, Event::Finish { invocation, ticket })
+            Message::Finish { invocation, ticket, was_cancelled } => {
+                self.finish(now, invocation, ticket, was_cancelled)
             }
             Message::CancelAll => self.step(now, Event::CancelAll),
             Message::EndFailed => self.step(now, Event::EndFailed),
@@ -219,9 +226,36 @@ impl Acting {
             Message::Leave => true,
             Message::Passivate { idle } => {
                 // It may have been used since this was sent.
-                self.arguments.shared.is_idle(now, idle) && self.step(now, Event::Idle)
+                self.arguments.shared.is_idle(now, idle)
+                    && !self.early.any_waits(now)
+                    && self.step(now, Event::Idle)
             }
         }
+    }
+
+    fn finish(&mut self, now: Timestamp, invocation: Arc<str>, ticket: Ticket, was_cancelled: bool) -> bool {
+        self.arguments.shared.touch(now);
+        if was_cancelled {
+            self.early.ended(Arc::clone(&invocation), now);
+        }
+        self.step(now, Event::Finish { invocation, ticket })
+    }
+
+    /// Cancels the call with this id, also one that has yet to begin; returns whether it runs.
+    fn cancel_invocation(&mut self, now: Timestamp, invocation: Arc<str>) -> bool {
+        let effects = self.state.step(now, Event::Cancel { invocation: Arc::clone(&invocation) });
+        let Some(Effect::Cancel(ticket)) = effects.first().copied() else {
+            if !self.arguments.shared.formers.had(&invocation) {
+                self.early.add(invocation, now);
+            }
+            return false;
+        };
+        // A repeat that has joined the call begins it again if it leaves no outcome.
+        if self.calls.get(&ticket).is_some_and(|call| call.over.is_some()) {
+            self.early.add(invocation, now);
+        }
+        self.cancel(ticket);
+        true
     }
 
     /// Publishes the session's history to readers outside the actor.
@@ -266,10 +300,14 @@ impl Acting {
         effect: Effect,
         myself: &ActorRef<Message>,
         invocation: Arc<str>,
+        now: Timestamp,
     ) -> Result<Begun, Error> {
         match effect {
             Effect::Started(ticket) => {
                 let cancelled = CancellationToken::new();
+                if self.early.take(&invocation, now) {
+                    cancelled.cancel();
+                }
                 let call = Call { cancel: cancelled.clone().drop_guard(), over: None };
                 self.calls.insert(ticket, call);
                 let is_new = self.ids.take(&invocation);

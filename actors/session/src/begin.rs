@@ -96,7 +96,9 @@ pub(crate) struct Started {
 
 impl Drop for Started {
     fn drop(&mut self) {
-        let message = Message::Finish { invocation: self.invocation.clone(), ticket: self.ticket };
+        let was_cancelled = self.cancelled.is_cancelled();
+        let message =
+            Message::Finish { invocation: self.invocation.clone(), ticket: self.ticket, was_cancelled };
         // An actor that is gone has forgotten the call already.
         let _ = self.actor.send_message(message);
     }

@@ -19,6 +19,7 @@ mod begin;
 mod create;
 mod default_session;
 mod depart;
+mod early_cancellations;
 mod end;
 mod error;
 mod expire;

@@ -255,7 +255,8 @@ impl Sessions {
         Ok(digest.is_some() || self.may_still_run(&live, invocation).await)
     }
 
-    /// Signals a running call of the session that nobody wants it; returns whether one ran.
+    /// Signals a running call of the session that nobody wants it; returns whether one ran. If none does, the next call with the id
+    /// begins cancelled, because the cancellation may have overtaken it.
     ///
     /// # Errors
     /// [`Error::Invalid`] if the session does not live, or the store's.

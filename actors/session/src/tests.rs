@@ -274,6 +274,20 @@ async fn one_call_can_be_cancelled() {
 }
 
 #[tokio::test]
+async fn a_cancellation_waits_for_the_call_that_it_has_overtaken_and_spares_the_retry() {
+    let node = Node::new().await;
+    let session = node.create(60).await;
+    let cancel = async || node.sessions.cancel(node.tenant, session, "a").await.unwrap();
+    assert!(!cancel().await);
+    assert!(!node.run(session, "b").await.cancellation().is_cancelled());
+    let overtaken = node.run(session, "a").await;
+    assert!(overtaken.cancellation().is_cancelled());
+    overtaken.finish();
+    assert!(!cancel().await);
+    assert!(!node.run(session, "a").await.cancellation().is_cancelled());
+}
+
+#[tokio::test]
 async fn an_expired_session_refuses_at_once_and_its_place_is_freed() {
     let node = Node::new().await;
     let session = node.create(60).await;

@@ -121,6 +121,10 @@ async fn a_gateway_asks_again_under_new_permissions_cancels_and_admits_what_it_d
     assert!(trio.through(2, &own).await.unwrap().cancel("cancelled").await.unwrap(), "it was not found");
     refused(soon("the call ends", running).await.unwrap().unwrap(), &[ErrorCode::Cancelled]);
 
+    // A cancellation overtakes its call.
+    assert!(!trio.through(2, &own).await.unwrap().cancel("unwanted").await.unwrap());
+    refused(soon("the call ends", begin("unwanted")).await.unwrap().unwrap(), &[ErrorCode::Cancelled]);
+
     // The link to a stopped owner takes the request, and falls silent.
     freeze(&mut trio.nodes[0]).await;
     let request = v1::DestroySessionRequest { session_id: own.id().into(), force: true };

@@ -64,6 +64,14 @@ async fn what_a_sessions_client_says_at_one_node_holds_at_the_others() {
     let ended = soon("the call ends", waiting).await.unwrap().unwrap().unwrap();
     assert_eq!(ended["_meta"]["aesp/error"]["code"], "CANCELLED", "{ended}");
 
+    // A cancellation overtakes its request. A call that began would stay in the gate.
+    let notice =
+        json!({ "jsonrpc": "2.0", "method": "notifications/cancelled", "params": { "requestId": 6 } });
+    there.post().json(&notice).send().await.unwrap();
+    let overtaken = Box::pin(here.call_as(6, "echo", json!({ "text": "x" }), json!({})));
+    let ended = soon("the call ends", overtaken).await.unwrap().unwrap();
+    assert_eq!(ended["_meta"]["aesp/error"]["code"], "CANCELLED", "{ended}");
+
     let mut booking = call(&here, "book").await;
     let asked = next(&mut booking).await;
     for (client, day) in [(&intruder, "never"), (&there, "Monday")] {

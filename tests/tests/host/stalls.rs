@@ -10,19 +10,22 @@ use std::{
 };
 
 use aesp_sdk::{
-    RuntimeBuilder, StreamPart,
+    ErrorCode, RuntimeBuilder, StreamPart,
     v1::{Effects, GetTenantUsageRequest},
 };
 use aesp_tests::{Contract, Trio, Worker, World, balanced, platform, scrape, soon};
 use serde_json::json;
 use tokio::time::sleep;
+use tokio_util::task::TaskTracker;
 
-use crate::support::{Gate, freeze};
+use crate::support::{Gate, freeze, refused};
 
 /// Longer than a transaction may live, and than the three leases for which a Runtime waits for a silent node of a cluster.
 const STALL: Duration = Duration::from_millis(7_500);
 const LAPSES: &str = "aesp_cluster_lease_lapses_total";
 const OUTAGES: &str = "aesp_cluster_lease_outages_total";
+/// Tools whose calls are cancelled during a stall.
+const UNWANTED: [(&str, Effects); 2] = [("erase", Effects::NonIdempotent), ("search", Effects::ReadOnly)];
 
 fn pay() -> Contract {
     Contract::new("pay").effects(Effects::NonIdempotent).timeout_ms(60_000)
@@ -118,6 +121,24 @@ fn reporting(runtime: RuntimeBuilder, name: &str, gate: &Gate) -> RuntimeBuilder
     })
 }
 
+/// Adds the tools of `UNWANTED`, which run until they are cancelled. `runs` counts those that haven't been.
+fn endless(mut runtime: RuntimeBuilder, gate: &Gate, runs: &TaskTracker) -> RuntimeBuilder {
+    for (name, _) in UNWANTED {
+        let gate = gate.clone();
+        let runs = runs.clone();
+        runtime = runtime.tool(name, move |_, args| {
+            let gate = gate.clone();
+            let run = runs.token();
+            async move {
+                gate.pass().await;
+                drop(run);
+                Ok(args)
+            }
+        });
+    }
+    runtime
+}
+
 #[tokio::test]
 async fn a_call_across_three_nodes_outlasts_their_stall_and_its_runtime_s_reconnection() {
     let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
@@ -130,6 +151,14 @@ async fn a_call_across_three_nodes_outlasts_their_stall_and_its_runtime_s_reconn
     trio.offer(imported("read", Effects::ReadOnly)).await.unwrap();
     let reports = Gate::new();
     let runtime = reporting(reporting(runtime, "send", &reports), "read", &reports);
+    trio.offer(imported("post", Effects::NonIdempotent)).await.unwrap();
+    let posts = Gate::new();
+    for (tool, effects) in UNWANTED {
+        trio.offer(Contract::new(tool).effects(effects).timeout_ms(120_000)).await.unwrap();
+    }
+    let never = Gate::new();
+    let runs = TaskTracker::new();
+    let runtime = endless(reporting(runtime, "post", &posts), &never, &runs);
     let _worker = Worker::start(paying(runtime, &gate)).await.unwrap();
     let own = trio.session(0).await.unwrap();
     let session = trio.through(1, &own).await.unwrap();
@@ -143,14 +172,36 @@ async fn a_call_across_three_nodes_outlasts_their_stall_and_its_runtime_s_reconn
         reports.arrival().await;
         streams.push((tool, parts));
     }
+    let post = || session.call("post", json!({})).with_invocation_id("repeated");
+    let left = Box::pin(post().stream()).await.unwrap();
+    posts.arrival().await;
+    let mut unwanted = Vec::new();
+    for (tool, _) in UNWANTED {
+        unwanted.push(tokio::spawn(session.call(tool, json!({})).with_invocation_id(tool).send()));
+        never.arrival().await;
+    }
 
     for node in &mut trio.nodes {
         freeze(node).await;
+    }
+    drop(left);
+    for (tool, _) in UNWANTED {
+        let session = session.clone();
+        tokio::spawn(async move { session.cancel(tool).await });
     }
     sleep(STALL).await;
     for node in &mut trio.nodes {
         node.process().thaw();
     }
+    let repeat = tokio::spawn(post().send());
+    for call in unwanted {
+        refused(soon("the call ends", call).await.unwrap().unwrap(), &[ErrorCode::Cancelled]);
+    }
+    runs.close();
+    soon("the cancelled tools stop", runs.wait()).await.unwrap();
+    posts.open();
+    let posted = soon("the repeat ends", repeat).await.unwrap().unwrap().unwrap();
+    assert_eq!(posted.into_content().unwrap(), json!({ "run": 0 }));
     // The gate opens once: a second run would stay in it.
     gate.open();
     let paid = soon("the call ends", payment).await.unwrap().unwrap().unwrap();

@@ -41,8 +41,7 @@ impl Running<'_> {
     pub(super) fn expects_redelivery(&self, lost: Lost) -> bool {
         let contract = self.permitted.validated.contract.contract();
         // A Runtime stops a stream when its connection ends.
-        let is_stream =
-            self.parts.is_some() && contract.supports_streaming() && !self.streams_only_progress();
+        let is_stream = self.parts.is_some() && self.permitted.streams_output();
         lost.sent
             && lost.reason == LostReason::Disconnected
             && contract.effects() == Effects::NonIdempotent

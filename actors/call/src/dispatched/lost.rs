@@ -29,16 +29,25 @@ impl Running<'_> {
         self.lost(Lost { sent: true, reason: LostReason::Draining, retry_after: None })
     }
 
-    /// Returns whether the call's parts are an MCP server's progress and log messages, which may be lost or repeated.
-    pub(super) fn streams_only_progress(&self) -> bool {
-        self.permitted.validated.contract.imported().is_some() && !self.permitted.is_subscription()
+    /// Stops the lost attempts of a call, unless their result is still wanted. Its end must be durable: a stopped attempt's answer would
+    /// settle an open intent.
+    pub(crate) fn cancel_lost_attempts(&self, ending: &Ending) {
+        if matches!(ending, Ending::Unknown(_)) {
+            return;
+        }
+        for dispatch in &self.lost_attempts {
+            self.calls.runtimes().cancel_lost(*dispatch, "the call has ended");
+        }
     }
 
     /// Decides what a lost Runtime means: another attempt where that can't do harm, or an end.
     pub(super) fn lost(&mut self, lost: Lost) -> Attended {
-        self.sent |= lost.sent;
+        if lost.sent {
+            self.sent = true;
+            self.lost_attempts.push(self.dispatch);
+        }
         let effects = self.permitted.validated.contract.contract().effects();
-        let has_output = self.streamed.count() > 0 && !self.streams_only_progress();
+        let has_output = self.streamed.count() > 0 && self.permitted.streams_output();
         let harmless = !lost.sent || (effects != Effects::NonIdempotent && !has_output);
         let time_left = Instant::now() < self.permitted.validated.deadline;
         let elsewhere = match lost.reason {

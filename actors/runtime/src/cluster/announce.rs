@@ -21,7 +21,9 @@ use tracing::{debug, warn};
 
 use super::{Cluster, Joined, encode, fulfilment::Announced, newest, passed};
 use crate::{
-    Peers, instances,
+    Peers,
+    cancellations::CALLER_GONE,
+    instances,
     shared::Shared,
     table::{Loads, load_of},
 };
@@ -108,9 +110,11 @@ pub(crate) fn receive(shared: &Arc<Shared>, from: Incarnation, payload: Bytes) {
 }
 
 fn acknowledged(shared: &Shared, ack: &DispatchAck) {
-    if let (Ok(dispatch), Ok(connection)) =
-        (DispatchId::from_slice(&ack.dispatch_id), ConnectionId::from_slice(&ack.connection_id))
-    {
+    let Ok(dispatch) = DispatchId::from_slice(&ack.dispatch_id) else { return };
+    // Without a connection it is a cancellation: see `Shared::cancel_anywhere`.
+    if ack.connection_id.is_empty() {
+        shared.cancellations.cancel(dispatch, CALLER_GONE);
+    } else if let Ok(connection) = ConnectionId::from_slice(&ack.connection_id) {
         shared.cluster.passed.acknowledged(dispatch);
         shared.acknowledge_at(connection, &ack.identity, dispatch);
     }

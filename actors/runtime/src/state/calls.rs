@@ -38,6 +38,8 @@ pub(crate) struct Calls<R> {
 struct Call<R> {
     /// Nobody, once the caller has had its end; the Runtime still holds a credit.
     reply: Option<R>,
+    /// Why the Runtime was asked to stop, if it was.
+    cancelled: Option<String>,
     tenant: TenantId,
     session: SessionId,
     name: Arc<str>,
@@ -133,6 +135,9 @@ impl<R> Calls<R> {
             if sent {
                 effects.push(Effect::Open(id));
             }
+            if let Some(reason) = call.cancelled {
+                effects.push(Effect::Unconfirmed { dispatch: id, reason });
+            }
             if let Some(reply) = call.reply {
                 effects.push(end(id, reply, lost(sent, reason, None)));
             }
@@ -167,6 +172,7 @@ impl<R> State<R> {
         }
         let mut call = Call {
             reply: Some(reply),
+            cancelled: None,
             tenant: dispatch.tenant,
             session: dispatch.session,
             name: Arc::clone(&dispatch.name),
@@ -414,6 +420,7 @@ impl<R> State<R> {
         let deadline = call.deadline;
         self.calls.deadlines.remove(&(deadline, id));
         if sent {
+            call.cancelled = Some(reason.clone());
             self.send(HostFrame::Cancel(CancelCall { dispatch_id: id.as_bytes().to_vec(), reason }));
         } else {
             self.calls.remove(id);

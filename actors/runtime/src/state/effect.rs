@@ -78,8 +78,16 @@ pub(crate) enum Effect<R> {
     Late(DispatchId, ToolResult),
     /// The connection ended while the Runtime had the call.
     Open(DispatchId),
-    /// Every dispatch that the Runtime's process has seen.
-    Report(HashSet<DispatchId>),
+    /// The connection ended before the Runtime answered a call that it was asked to stop. It may never have read that.
+    Unconfirmed {
+        dispatch: DispatchId,
+        reason: String,
+    },
+    /// Every dispatch that the Runtime's process has seen, and those that it still works on.
+    Report {
+        seen: HashSet<DispatchId>,
+        running: Vec<DispatchId>,
+    },
     Servers(ServerEffect),
     Note(Note),
     Count(Count),

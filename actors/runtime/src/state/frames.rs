@@ -180,14 +180,11 @@ impl<R> State<R> {
     }
 
     pub(super) fn report(&mut self, now: Instant, report: &DispatchReport) {
-        let ids = report.seen.iter().chain(&report.running).map(|bytes| DispatchId::from_slice(bytes));
-        match ids.collect::<Result<_, _>>() {
-            Ok(seen) => {
-                self.effects.push(Effect::Report(seen));
-                self.charge(now, LOOKUP);
-            }
-            Err(_) => self.garbage(now),
-        }
+        let Some(running) = dispatch_ids(&report.running) else { return self.garbage(now) };
+        let Some(seen) = dispatch_ids(&report.seen) else { return self.garbage(now) };
+        let seen = seen.iter().chain(&running).copied().collect();
+        self.effects.push(Effect::Report { seen, running });
+        self.charge(now, LOOKUP);
     }
 
     /// Checks whom and which session a frame speaks of.
@@ -210,6 +207,10 @@ impl<R> State<R> {
             self.effects.push(Effect::Note(Note::FulfilmentRefused(names.collect())));
         }
     }
+}
+
+fn dispatch_ids(ids: &[Vec<u8>]) -> Option<Vec<DispatchId>> {
+    ids.iter().map(|bytes| DispatchId::from_slice(bytes).ok()).collect()
 }
 
 /// The name is as the Runtime wrote it, so that the Runtime knows which tool is meant.

@@ -1,7 +1,7 @@
 //! Runtimes used from any node: real components, joined back to back.
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 
-use std::{sync::atomic::Ordering, time::Duration};
+use std::{collections::HashSet, sync::atomic::Ordering, time::Duration};
 
 use aesp_proto::{
     Incarnation, Revision, SessionId,
@@ -247,6 +247,64 @@ async fn a_runtime_that_never_saw_a_call_reports_that_to_its_owner() {
     let back = b.runtime("git", 4).await;
     back.send(Frame::Report(DispatchReport::default())).await;
     a.wait_until(|a| *a.ledger.never.lock().unwrap() == [call.id]).await;
+}
+
+async fn cancelled(runtime: &mut Runtime) -> Vec<u8> {
+    match runtime.next().await {
+        Host::Cancel(cancel) => cancel.dispatch_id,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[tokio::test]
+async fn a_cancellation_reaches_a_runtime_that_comes_back_to_any_node() {
+    for (first, second) in [(0, 0), (0, 1), (1, 0), (1, 1)] {
+        let (_mesh, a, b) = pair().await;
+        let nodes = [&a, &b];
+        let mut runtime = nodes[first].runtime("git", 8).await;
+        knows(&a, &["echo@1.0.0"]).await;
+        let attempts = [(); 5].map(|()| a.runtimes.dispatch(a.call()).unwrap());
+        let running: Vec<_> = attempts.iter().map(|attempt| attempt.id().as_bytes().to_vec()).collect();
+        for _ in &running {
+            runtime.called().await;
+        }
+        let [unconfirmed, unnoticed, mut awaited, mut replaced, mut wanted] = attempts;
+        unconfirmed.cancel("the connection takes it, and ends");
+        assert_eq!(cancelled(&mut runtime).await, running[0]);
+        drop(runtime);
+        for attempt in [&mut awaited, &mut replaced, &mut wanted] {
+            assert_eq!(next(attempt).await, lost(true, LostReason::Disconnected));
+        }
+        assert!(awaited.await_redelivery() && wanted.await_redelivery());
+        unnoticed.cancel("its caller has not read of the loss");
+        awaited.cancel("its caller waits for the Runtime");
+
+        let mut back = nodes[second].runtime("git", 8).await;
+        back.send(Frame::Report(DispatchReport { seen: running.clone(), running: running.clone() })).await;
+        let mut stopped = HashSet::new();
+        for _ in 0..3 {
+            stopped.insert(cancelled(&mut back).await);
+        }
+        assert_eq!(stopped, running[..3].iter().cloned().collect::<HashSet<_>>(), "from {first} to {second}");
+        a.runtimes.cancel_lost(replaced.id(), "the Runtime is back already");
+        assert_eq!(cancelled(&mut back).await, running[3]);
+        assert_eq!(back.fulfil("echo").await.fulfilled, ["echo"], "nothing else is cancelled");
+    }
+}
+
+#[tokio::test]
+async fn a_cancellation_reaches_a_call_that_has_outlasted_the_link_between_its_nodes() {
+    let (mesh, a, b) = pair().await;
+    let mut runtime = b.runtime("git", 4).await;
+    knows(&a, &["echo@1.0.0"]).await;
+    let mut attempt = a.runtimes.dispatch(a.call()).unwrap();
+    let called = runtime.called().await;
+    mesh.cut(A, B);
+    assert_eq!(next(&mut attempt).await, lost(true, LostReason::Disconnected));
+    b.wait_until(|b| b.runtimes.calls_of_peers() == 0).await;
+    mesh.connect(A, B);
+    a.runtimes.cancel_lost(attempt.id(), "the call has ended");
+    assert_eq!(cancelled(&mut runtime).await, called.dispatch_id);
 }
 
 #[tokio::test]

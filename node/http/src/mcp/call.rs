@@ -11,11 +11,14 @@ use aesp_trace::{Span, SpanKind, TraceContext};
 use axum::response::Response;
 use dashmap::DashMap;
 use futures::{
-    StreamExt,
+    FutureExt, StreamExt,
     stream::{self, BoxStream},
 };
 use quick_cache::sync::Cache;
-use tokio::{sync::Notify, time::timeout};
+use tokio::{
+    sync::Notify,
+    time::{Instant, timeout},
+};
 use tonic::{Status, Streaming};
 
 use super::{
@@ -23,6 +26,7 @@ use super::{
     flow::Flow,
     keyed::{self, Round},
     notifications::Target,
+    recent::{Recent, RequestKey},
     sessions::agent,
 };
 use crate::login::HttpCaller;
@@ -42,14 +46,18 @@ pub(super) type Parts = BoxStream<'static, Result<InvokeStreamResponse, Status>>
 pub(super) struct Running(Arc<Known>);
 
 struct Known {
-    calls: DashMap<(String, Id), Pending>,
+    calls: DashMap<RequestKey, Pending>,
+    /// Cancellations that found no request. It may be on its way.
+    early: Recent<()>,
+    /// The calls with an idempotency key whose requests are over. One may run on without its client, after a stall.
+    left: Recent<String>,
     levels: Cache<String, Level>,
 }
 
 /// A request whose client waits at this node.
 #[derive(Default)]
 struct Pending {
-    /// The call that answers it now.
+    /// The call that answers it now; empty until there is one.
     invocation: String,
     cancelled: Arc<Notify>,
 }
@@ -57,11 +65,25 @@ struct Pending {
 /// A call that may be cancelled for as long as this is kept.
 pub(super) struct Cancellable {
     running: Running,
-    key: Option<(String, Id)>,
+    key: Option<RequestKey>,
+    has_idempotency_key: bool,
     cancelled: Arc<Notify>,
 }
 
 impl Cancellable {
+    /// Names the call that answers the request. Fails if the client has cancelled the request already.
+    fn begin(&mut self, request: &InvokeRequest) -> Result<(), Error> {
+        let Some(key) = &self.key else { return Ok(()) };
+        if let Some(mut pending) = self.running.0.calls.get_mut(key) {
+            pending.invocation.clone_from(&request.invocation_id);
+        }
+        if self.cancelled().now_or_never().is_some() {
+            return Err(Error::new(ErrorCode::Cancelled, "the call was cancelled"));
+        }
+        self.has_idempotency_key = !request.unnamed;
+        Ok(())
+    }
+
     /// Returns once the client has cancelled the request. While a question is open, no call runs that the Host could cancel.
     pub(super) async fn cancelled(&self) {
         self.cancelled.notified().await;
@@ -70,15 +92,25 @@ impl Cancellable {
 
 impl Drop for Cancellable {
     fn drop(&mut self) {
-        if let Some(key) = &self.key {
-            self.running.0.calls.remove(key);
+        let Some(key) = &self.key else { return };
+        let known = &self.running.0;
+        if self.has_idempotency_key
+            && let Some(pending) = known.calls.get(key)
+        {
+            known.left.insert(key.clone(), pending.invocation.clone(), Instant::now());
         }
+        known.calls.remove(key);
     }
 }
 
 impl Running {
     pub(super) fn new() -> Self {
-        Self(Arc::new(Known { calls: DashMap::new(), levels: Cache::new(LEVELS) }))
+        Self(Arc::new(Known {
+            calls: DashMap::new(),
+            early: Recent::default(),
+            left: Recent::default(),
+            levels: Cache::new(LEVELS),
+        }))
     }
 
     pub(super) fn set_level(&self, session: &str, level: Level) {
@@ -97,21 +129,35 @@ impl Running {
         }
     }
 
-    pub(super) fn keep(&self, mcp_request: &McpRequest, invocation: &str) -> Cancellable {
+    pub(super) fn keep(&self, mcp_request: &McpRequest) -> Cancellable {
         let key = mcp_request.named.clone().map(|session| (session, mcp_request.id.clone()));
         let cancelled = Arc::new(Notify::new());
         if let Some(key) = &key {
-            let pending = Pending { invocation: invocation.to_owned(), cancelled: Arc::clone(&cancelled) };
+            let pending = Pending { invocation: String::new(), cancelled: Arc::clone(&cancelled) };
             self.0.calls.insert(key.clone(), pending);
+            if self.0.early.take(key, Instant::now()).is_some() {
+                cancelled.notify_one();
+            }
         }
-        Cancellable { running: self.clone(), key, cancelled }
+        Cancellable { running: self.clone(), key, has_idempotency_key: false, cancelled }
     }
 
-    /// Marks a request as cancelled, if its client waits here, and returns the call that answers it.
+    /// Marks a request as cancelled, also one that has yet to arrive. Returns the call that answers it, if its client waits here or has
+    /// just left.
     pub(super) fn cancel(&self, session: &str, id: Id) -> Option<String> {
-        let pending = self.0.calls.get(&(session.to_owned(), id))?;
-        pending.cancelled.notify_one();
-        Some(pending.invocation.clone())
+        let key = (session.to_owned(), id);
+        let now = Instant::now();
+        // Before the lookup, so that a request that arrives at this moment finds it or is found.
+        self.0.early.insert(key.clone(), (), now);
+        let invocation = match self.0.calls.get(&key) {
+            Some(pending) => {
+                pending.cancelled.notify_one();
+                pending.invocation.clone()
+            }
+            None => self.0.left.take(&key, now)?,
+        };
+        self.0.early.take(&key, now);
+        Some(invocation)
     }
 }
 
@@ -132,7 +178,7 @@ impl Endpoint {
         meta: Meta,
     ) -> Response {
         let span = self.trace(&mut mcp_request, &call, &meta);
-        let running = &self.front.conversations.running;
+        let mut cancellable = self.front.conversations.running.keep(&mcp_request);
         let mut target = Target::new(call.sought, call.name.clone());
         target.has_key = meta.idempotency_key.is_some();
         if let Err(error) = self.resolve(&mcp_request.client, &mut target).await {
@@ -156,12 +202,14 @@ impl Endpoint {
         };
         let is_task = mcp.task;
         let request = InvokeRequest { mcp: Some(mcp), ..self.request(&call, &target, &meta) };
+        if let Err(error) = cancellable.begin(&request) {
+            return mcp_request.uncalled(&target, &error);
+        }
         if is_task {
             return Box::pin(self.start_task(mcp_request, target, request)).await;
         }
         let wants_updates = meta.progress_token.is_some() || level.is_some();
         let parts = target.sought == Sought::Tool && wants_updates && mcp_request.streams;
-        let cancellable = running.keep(&mcp_request, &request.invocation_id);
         let begun =
             self.within(&mcp_request.client, mcp_request.named.as_deref(), unadmitted, |session_id| {
                 let request = InvokeRequest { session_id, ..request.clone() };

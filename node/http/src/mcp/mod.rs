@@ -21,6 +21,7 @@ mod metrics;
 mod names;
 mod notifications;
 mod post;
+mod recent;
 mod relay;
 mod sessions;
 mod subscribed;

@@ -46,13 +46,17 @@ impl Endpoint {
         }
     }
 
-    /// Cancels a call, if it runs.
+    /// Cancels a request, whether its call runs or has yet to begin.
     pub(super) async fn cancel(&self, client: &HttpCaller, session: &str, id: Id) {
         let id = id.as_json().to_owned();
         if id.len() > RELAYED_BYTES || self.sessions.of(client, Some(session)).await.is_err() {
             return;
         }
         let Some(call) = self.relay(session, Said::RequestId(id), None).await else { return };
+        // The request ends without a call.
+        if call.invocation_id.is_empty() {
+            return;
+        }
         let request =
             CancelInvocationRequest { session_id: session.to_owned(), invocation_id: call.invocation_id };
         if let Err(status) = agent(client).cancel_invocation(request).await {
