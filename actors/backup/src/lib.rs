@@ -27,7 +27,7 @@ pub use error::Error;
 pub use info::{ArchiveInfo, LineInfo, SnapshotInfo};
 pub use point::{ClusterId, Line, Point, Scope, SnapshotId, Version};
 pub use progress::Progress;
-pub use restore::Restored;
+pub use restore::{DestroyedAuditKeys, Restored};
 pub use retention::{Removed, Retention};
 pub use shipper::{Shipped, Shipper};
 pub use snapshotter::{SnapshotOptions, SnapshotStep, Snapshotter};

@@ -8,6 +8,7 @@ use aesp_storage::{Keep, LmdbEngine, Restoring};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
+pub use self::shredded::DestroyedAuditKeys;
 use self::{choice::choose, shredded::Destroyed};
 use crate::{
     Archive, Error, Point, Progress, Scope, SnapshotId, Version,
@@ -39,6 +40,8 @@ pub struct Restored {
     pub digest: [u8; 32],
     /// The tenants whose keys were destroyed after the point. They were not brought back: their values stay unreadable.
     pub destroyed: Vec<TenantId>,
+    /// The audit keys that were destroyed after the point. They were not brought back, and the store lacks these records.
+    pub destroyed_audit_keys: DestroyedAuditKeys,
     /// What of the archive after the point could not be read, so that keys destroyed there could not be found.
     pub unread_after: Option<String>,
 }
@@ -119,6 +122,7 @@ impl Archive {
             Point::Latest => (Destroyed::default(), None),
             _ => self.0.destroyed_after(&overview, line, end_version).await,
         };
+        let destroyed_audit_keys = Box::pin(destroyed.audit_keys(self.0.keys.key_provider())).await?;
         batch.push(destroyed.removal()).await?;
         batch.write().await?;
         let version_base = Version(archive_version.0.saturating_add(VERSION_GAP));
@@ -136,6 +140,7 @@ impl Archive {
             bytes: inventory.bytes,
             digest: inventory.digest,
             destroyed: destroyed.tenants(),
+            destroyed_audit_keys,
             unread_after,
         })
     }

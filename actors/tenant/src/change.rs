@@ -196,8 +196,11 @@ pub async fn delete(tx: &Transaction, tenant: TenantId) -> Result<TenantRow, Err
     row.display_name.clear();
     row.reason.clear();
     row.metadata.clear();
-    tx.destroy_tenant_keys(tenant).await?;
-    save(tx, row).await
+    match tx.destroy_tenant_keys(tenant).await {
+        // A restore leaves out the keys of a tenant that was deleted later.
+        Ok(()) | Err(aesp_storage::Error::KeyDestroyed { .. }) => save(tx, row).await,
+        Err(error) => Err(error.into()),
+    }
 }
 
 async fn moved(tx: &Transaction, tenant: TenantId, transition: Transition) -> Result<TenantRow, Error> {

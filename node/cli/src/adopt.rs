@@ -8,8 +8,6 @@ use serde_json::json;
 
 use super::{context::Context, failure::Failure, progress, restored};
 
-const NO_LATER: &str = "no later state was given with --later";
-
 #[derive(Args, Debug)]
 pub(crate) struct Adopt {
     /// A later state of the store, such as the old database, so that the keys destroyed since stay destroyed. A URL, or a reference to
@@ -64,16 +62,10 @@ impl Adopt {
             }
         }
         engine.accept_history().await.map_err(anyhow::Error::from)?;
-        self.show(ctx, &database.name, &replaced, &adopted)
+        Self::show(ctx, &database.name, &replaced, &adopted)
     }
 
-    fn show(
-        &self,
-        ctx: &Context,
-        database: &str,
-        replaced: &[String],
-        adopted: &Adopted,
-    ) -> Result<(), Failure> {
+    fn show(ctx: &Context, database: &str, replaced: &[String], adopted: &Adopted) -> Result<(), Failure> {
         ctx.console.value(&json!({
             "adopted": database,
             "replaced": replaced,
@@ -81,11 +73,17 @@ impl Adopt {
             "version": adopted.version,
             "restored_to_ms": adopted.time.0,
             "keys_destroyed_since": adopted.destroyed.iter().map(ToString::to_string).collect::<Vec<_>>(),
-            "unread_after": self.later.is_empty().then_some(NO_LATER),
+            "audit_keys_destroyed_since": adopted.erased_in.iter().map(ToString::to_string).collect::<Vec<_>>(),
+            "later_to_ms": adopted.later_to.map(|end| end.0),
+            "unread_after": adopted.unread_after(),
             "log_epoch": adopted.new_epoch.log_epoch,
             "tenants": adopted.new_epoch.tenants,
             "events_verified": adopted.logs.events,
         }))?;
-        super::restore::advise_of(ctx, "start the nodes, then take a base backup", self.later.is_empty())
+        super::restore::advise_of(
+            ctx,
+            "start the nodes, then take a base backup",
+            adopted.unread_after().is_some(),
+        )
     }
 }

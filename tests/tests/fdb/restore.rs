@@ -103,6 +103,8 @@ async fn a_tenant_and_exports_come_from_the_backup_without_keys_destroyed_since(
         whole["keys_destroyed_since"] == json!([gone.id()]) && whole["unread_after"].is_null(),
         "{whole}"
     );
+    assert_eq!(whole["audit_keys_destroyed_since"], json!([world.acme.id()]));
+    assert_eq!(rows(&scratch, "whole", &row_key(acme, Kind::AUDIT_DESTRUCTION, &[])).await, 1);
     for key in [&agents_key, &tenants_keys] {
         assert_eq!(rows(&scratch, "whole", key).await, 0, "a destroyed key is back");
     }

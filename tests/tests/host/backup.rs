@@ -1,5 +1,6 @@
 //! Backups of real nodes, and what is left after all of them were killed.
 
+mod destroyed;
 mod postgres;
 mod shutdown;
 

@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 
 use aesp_proto::{HoldId, PrincipalId, TenantId, Timestamp};
-use aesp_storage::{AuditKeyName, AuditPartition, Destroyed, Transaction};
+use aesp_storage::{AuditDestruction, AuditKeyName, AuditPartition, Destroyed, Transaction};
 
 use crate::{
     Error, Limits,
@@ -130,4 +130,24 @@ pub async fn erase(
     tx.rename_tenant_keys(tenant).await?;
     sweep::ask(tx, tenant, &keys).await?;
     Ok(Erased { keys })
+}
+
+/// Destroys keys in a restored store that were destroyed after its restore point, with their original records. No hold prevents it. The
+/// log is scanned again, because the restored index still has the events' terms.
+///
+/// # Errors
+/// The store's; that of the key provider.
+pub async fn repeat_destructions(
+    tx: &Transaction,
+    tenant: TenantId,
+    records: &[(AuditKeyName, AuditDestruction)],
+) -> Result<(), Error> {
+    let mut keys = BTreeSet::new();
+    for (key, row) in records {
+        let why = Destroyed { at: row.at, by: row.by, rule: row.rule.clone(), reason: row.reason.clone() };
+        tx.destroy_audit_key(tenant, *key, &why).await?;
+        keys.insert(*key);
+    }
+    tx.rename_tenant_keys(tenant).await?;
+    Ok(sweep::ask(tx, tenant, &keys).await?)
 }

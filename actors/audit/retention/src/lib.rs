@@ -18,7 +18,7 @@ mod sweep;
 
 pub use archive::{Archive, Moved, cold_archive};
 pub use decision::{Limits, Verdict, hold_on_all, hold_on_subject, verdict};
-pub use destroy::{Due, Erased, destroy_due, due, erase};
+pub use destroy::{Due, Erased, destroy_due, due, erase, repeat_destructions};
 pub use enforcer::{Enforcer, Wiring};
 pub use error::Error;
 pub use hold::{Hold, HoldScope, NewHold, Released, holds, place_hold, release_hold};

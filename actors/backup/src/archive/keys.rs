@@ -3,7 +3,7 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
-use aesp_storage::BackupKey;
+use aesp_storage::{BackupKey, KeyProvider};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
@@ -44,6 +44,10 @@ impl Keys {
     /// Returns what unwraps the keys.
     pub(crate) fn provider(&self) -> &str {
         &self.provider.description
+    }
+
+    pub(crate) fn key_provider(&self) -> &Arc<dyn KeyProvider> {
+        &self.provider.provider
     }
 
     /// Unwraps the newest key. Returns its number; nothing if there is none.

@@ -16,7 +16,10 @@ use super::{
     frame::{HEADER, MANIFEST, ROWS, Reader, take_row},
     manifest::{Count, Header, Manifest},
 };
-use crate::restore_epoch::{self, Descent, NewEpoch, begin_epoch};
+use crate::{
+    ops::forget_backups,
+    restore_epoch::{self, Descent, NewEpoch, begin_epoch},
+};
 
 /// What one transaction writes, about: a good deal below its limit.
 const COMMIT_BYTES: usize = 2 << 20;
@@ -87,6 +90,7 @@ pub async fn import(
     claimed.await?;
     load(file, store, on_progress).await?;
     store.initialise().await?;
+    store.run(|tx| Box::pin(forget_backups(tx))).await?;
     let descent = Descent {
         cause: "import",
         id: format!("import/{}", exported.manifest.mac),

@@ -16,7 +16,11 @@ use async_trait::async_trait;
 use tempfile::TempDir;
 
 use super::*;
-use crate::{ArchiveKey, ClusterId, restore_epoch};
+use crate::{
+    ArchiveKey, ClusterId,
+    ops::{DrillRow, last_drill},
+    restore_epoch,
+};
 
 const TENANT: TenantId = TenantId::from_bytes([7; 16]);
 const CHANGED: [u8; 18] = [9; 18];
@@ -139,6 +143,24 @@ async fn an_export_is_a_store_on_any_engine_under_any_key() {
     let engine = memory();
     import_into(&world.export().await, &engine, &world.key).await.unwrap();
     sealed_rows_open(&engine, &world.key).await;
+}
+
+#[tokio::test]
+async fn the_drill_of_the_exported_store_does_not_count_for_the_imported_one() {
+    let world = World::new().await;
+    let drill = &DrillRow {
+        at: Timestamp(1),
+        passed: true,
+        reason: String::new(),
+        interrupted: false,
+        rpo_ms: 1,
+        rto_ms: 2,
+        version: 3,
+    };
+    world.store.run_borrowing(|tx| Box::pin(drill.keep(tx))).await.unwrap();
+    let engine = memory();
+    import_into(&world.export().await, &engine, &world.key).await.unwrap();
+    assert_eq!(on(&engine, &world.key).run(|tx| Box::pin(last_drill(tx))).await.unwrap(), None);
 }
 
 #[tokio::test]

@@ -30,6 +30,8 @@ impl Snapshots {
     }
 }
 
+/// Runs a drill, where the Host restores the backup itself.
+pub(super) const DRILL_COMMAND: &str = "aesp drill";
 /// How late a drill may be before it is reported.
 const GRACE: u32 = 4;
 /// How soon a drill is repeated that failed because a service did.
@@ -43,17 +45,18 @@ pub(super) fn drill_due(last: Option<&DrillRow>, every: Option<Duration>, now: T
     now.since(last.at) >= wait.min(every)
 }
 
-/// Returns what is wrong with the drills: the last one failed, or is a quarter of its time late.
+/// Returns what is wrong with the drills: the last one failed, or is a quarter of its time late. `command` runs one.
 pub(super) fn drill_trouble(
     last: Option<&DrillRow>,
     every: Option<Duration>,
+    command: &str,
     now: Timestamp,
 ) -> Option<String> {
     let last = last?;
     let every = every?;
     if !last.passed {
         return Some(format!(
-            "the last recovery drill failed: {}; once that is repaired, run: aesp drill",
+            "the last recovery drill failed: {}; once that is repaired, run: {command}",
             last.reason
         ));
     }
@@ -104,9 +107,13 @@ mod tests {
         assert!(!drill_due(None, None, NOW), "never, if they are off");
         assert!(!drill_due(Some(&drill(HOUR / 2, true)), Some(HOUR), NOW));
         assert!(drill_due(Some(&drill(HOUR, true)), Some(HOUR), NOW));
-        assert_eq!(drill_trouble(Some(&drill(HOUR, true)), Some(HOUR), NOW), None, "within the grace");
-        assert!(drill_trouble(Some(&drill(HOUR * 2, true)), Some(HOUR), NOW).is_some());
-        let failed = drill_trouble(Some(&drill(HOUR / 2, false)), Some(HOUR), NOW).unwrap();
-        assert!(failed.contains("a chunk is missing"));
+        assert_eq!(
+            drill_trouble(Some(&drill(HOUR, true)), Some(HOUR), DRILL_COMMAND, NOW),
+            None,
+            "within the grace"
+        );
+        assert!(drill_trouble(Some(&drill(HOUR * 2, true)), Some(HOUR), DRILL_COMMAND, NOW).is_some());
+        let failed = drill_trouble(Some(&drill(HOUR / 2, false)), Some(HOUR), "the command", NOW).unwrap();
+        assert!(failed.contains("a chunk is missing") && failed.ends_with("run: the command"));
     }
 }

@@ -189,6 +189,9 @@ pub enum Error {
     /// Report it; it is begun again.
     #[error("a task of the backups crashed: {0}")]
     Crashed(String),
+    /// Repair the cause, and run the command again.
+    #[error("a deletion or erasure made after the restore point could not be repeated")]
+    Destruction(#[source] aesp_proto::Error),
     /// The store failed.
     #[error(transparent)]
     Store(#[from] aesp_storage::Error),
@@ -268,6 +271,7 @@ impl Error {
             | Self::Crashed(_) => ErrorCode::InternalError,
             Self::Archive(error) => error.code(),
             Self::RestoreEpoch(error) => error.code(),
+            Self::Destruction(error) => error.code(),
             Self::Store(error) => error.code(),
             Self::Audit(error) => error.code(),
             Self::Transparency(error) => error.code(),
@@ -327,6 +331,7 @@ impl Error {
             Self::InUse(_) => {
                 "stop every node before an adoption, or leave --later out to adopt a scratch copy; a drill needs a copy that no node uses"
             }
+            Self::Destruction(_) => "check the store and the key provider, and run the command again",
             Self::NoDrillCluster => "set backup.fdb.drill_cluster: docs/operations/backup.md",
             Self::RestoreEpoch(crate::restore_epoch::Error::Serving) => "stop every node that uses the store",
             Self::RestoreEpoch(crate::restore_epoch::Error::Unadopted) => "run it again: aesp store adopt",

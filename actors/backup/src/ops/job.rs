@@ -11,7 +11,7 @@ use tokio::{
 use super::{
     Error, RestorableEnd,
     drill::drill,
-    due::Snapshots,
+    due::{DRILL_COMMAND, Snapshots},
     leader::{LOOK, Leader, PAUSE},
     live::Live,
     rows,
@@ -36,7 +36,13 @@ const LATE: Duration = Duration::from_secs(15);
 /// overtaken is refused there, even if it assumes that it still leads.
 pub(in crate::ops) fn start(jobs: &Jobs, live: &Arc<Live>, wiring: Wiring) {
     let late = live.watched.section.segment() + LATE;
-    let leader = Leader { watched: Arc::clone(&live.watched), wiring, late, takeover: Duration::ZERO };
+    let leader = Leader {
+        watched: Arc::clone(&live.watched),
+        wiring,
+        late,
+        takeover: Duration::ZERO,
+        drill_command: DRILL_COMMAND,
+    };
     jobs.worker(leader::SCHEDULE, BackupJob { live: Arc::clone(live), leader }, |job| async move {
         let work = || {
             let job = job.clone();

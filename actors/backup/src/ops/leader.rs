@@ -53,6 +53,8 @@ pub(super) struct Leader {
     pub(super) late: Duration,
     /// How long the backups pause when their leader changes. That isn't reported.
     pub(super) takeover: Duration,
+    /// What an operator runs for a drill on this store.
+    pub(super) drill_command: &'static str,
 }
 
 impl Leader {
@@ -96,7 +98,7 @@ impl Leader {
             let every = self.watched.section.drill();
             let mut age = None;
             self.watched.note(|seen| {
-                seen.drill_trouble = drill_trouble(seen.drill.as_ref(), every, now);
+                seen.drill_trouble = drill_trouble(seen.drill.as_ref(), every, self.drill_command, now);
                 age = seen.restorable_to.map(|end| now.since(end.time));
                 let metrics = &self.watched.metrics;
                 metrics.age_seconds.set(age.unwrap_or_default().as_secs_f64());

@@ -20,6 +20,7 @@ mod shredded;
 mod watched;
 
 use self::metrics::Metrics;
+pub(crate) use self::rows::forget_backups;
 pub use self::{
     archive::{Location, audit_archive},
     drill::{Drilled, drill},

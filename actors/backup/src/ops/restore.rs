@@ -6,12 +6,13 @@ use std::{
     time::Duration,
 };
 
-use aesp_proto::{Clock, Entropy};
+use aesp_proto::{Clock, Entropy, TenantId};
 use aesp_storage::{LmdbEngine, LmdbOptions, Store};
 
 use super::{
     Error, Location,
     logs::{self, Logs},
+    shredded::Shredded,
 };
 use crate::{
     Archive, Point, Progress, Restored, Scope,
@@ -43,6 +44,8 @@ pub enum Step {
 pub struct Outcome {
     pub cluster: String,
     pub restored: Restored,
+    /// The tenants in which audit keys were destroyed after the point.
+    pub erased_in: Vec<TenantId>,
     pub new_epoch: NewEpoch,
     pub logs: Logs,
 }
@@ -87,6 +90,7 @@ async fn make(
     let store = Store::new(Arc::new(engine), provider, Arc::clone(&clock), entropy.clone());
     logs::attach_cold_archive(&store, place.audit.as_ref());
     store.initialise().await?;
+    let removed = Box::pin(Shredded::of_journal(&restored).remove_from(&store)).await?;
     let cluster = archive.cluster().to_string();
     let descent = Descent {
         cause: "restore",
@@ -99,7 +103,7 @@ async fn make(
     let new_epoch = begin_epoch(&store, Arc::clone(&clock), entropy, &descent, Duration::ZERO).await?;
     let logs = logs::check(&store, &*clock, &mut |logs| on_progress(Step::Verifying(logs))).await?;
     // The environment closes with the store, before its folder gets another name.
-    Ok(Outcome { cluster, restored, new_epoch, logs })
+    Ok(Outcome { cluster, restored, erased_in: removed.erased_in, new_epoch, logs })
 }
 
 /// Makes the folder that is restored into, beside the one that was asked for.

@@ -4,6 +4,8 @@ use aesp_proto::{TenantId, Timestamp};
 use aesp_storage::{Error, Kind, Row, Transaction};
 use serde::{Deserialize, Serialize};
 
+use super::fdb::times;
+
 /// The last drill.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DrillRow {
@@ -49,7 +51,7 @@ const DRILL: &str = "backup-drill";
 const ORDER: &str = "backup-order";
 
 impl DrillRow {
-    pub(super) async fn keep(&self, tx: &Transaction) -> Result<(), Error> {
+    pub(crate) async fn keep(&self, tx: &Transaction) -> Result<(), Error> {
         tx.put(TenantId::PLATFORM, &DRILL.to_owned(), self).await
     }
 }
@@ -69,4 +71,12 @@ pub(super) async fn order(tx: &Transaction) -> Result<OrderRow, Error> {
 pub async fn order_snapshot(tx: &Transaction, now: Timestamp) -> Result<(), Error> {
     let order = OrderRow { number: order(tx).await?.number + 1, at: now };
     tx.put(TenantId::PLATFORM, &ORDER.to_owned(), &order).await
+}
+
+/// Removes what rows that come from another store or server say of its backups. Nothing has backed them up in their new place.
+pub(crate) async fn forget_backups(tx: &Transaction) -> Result<(), Error> {
+    tx.delete::<DrillRow>(TenantId::PLATFORM, &DRILL.to_owned()).await?;
+    tx.delete::<OrderRow>(TenantId::PLATFORM, &ORDER.to_owned()).await?;
+    let (first, last) = times::keys();
+    tx.clear_range_raw(&first, &last)
 }

@@ -160,6 +160,27 @@ async fn destroyed_keys_are_not_brought_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_audit_key_stays_destroyed_even_if_its_record_is_unreadable() {
+    use aesp_storage::{Kind, Mutation, row_key};
+
+    let tenant = crate::fixture::TENANT;
+    let key = row_key(tenant, Kind::AUDIT_SUBJECT_KEY, &[3; 20]);
+    let fixture = Fixture::new().await;
+    let writer = fixture.writer().await;
+    commit(&fixture.engine, vec![Mutation::Set { key: key.clone(), value: Bytes::from_static(b"sealed") }])
+        .await;
+    back_up(&writer).await;
+    let before = fixture.set("x", b"1").await;
+    commit(&fixture.engine, vec![Mutation::Clear { key: key.clone() }]).await;
+    Shipper::new(writer.clone()).step().await.unwrap();
+    let (found, done) = restored(&fixture.archive().await, Point::Version(Version(before))).await.unwrap();
+    assert!(!found.iter().any(|(found, _)| *found == key));
+    let (name, record) = done.destroyed_audit_keys[&tenant].first_key_value().unwrap();
+    assert_eq!(name.to_bytes(), [3; 20]);
+    assert!(record.rule.contains("could not read the record"), "{record:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_backup_key_can_be_changed() {
     let fixture = Fixture::new().await;
     let archive = fixture.archive().await;

@@ -144,8 +144,15 @@ impl tenant_service_server::TenantService for Tenants {
         self.base.checked(&granted, &resource, held).await?;
         // While its keys are there its sessions can still be ended, each with its record, and its people's tokens read for revocation.
         let now = self.base.clock.now();
-        let view = self.base.checked(&granted, &resource, self.base.views.get(tenant).await).await?;
-        if view.tenant.row().name == confirmed {
+        let is_keyless = self.base.store.run(move |tx| Box::pin(has_lost_its_keys(tx, tenant))).await;
+        let is_keyless = self.base.checked(&granted, &resource, is_keyless).await?;
+        let ends_its_work = if is_keyless {
+            false
+        } else {
+            let view = self.base.checked(&granted, &resource, self.base.views.get(tenant).await).await?;
+            view.tenant.row().name == confirmed
+        };
+        if ends_its_work {
             let scope = aesp_session::Scope::Tenant(tenant);
             let who = granted.origin();
             let ended = self.base.propagation.end_sessions(scope, "the tenant is deleted", who).await;
@@ -162,7 +169,9 @@ impl tenant_service_server::TenantService for Tenants {
                             .remedy("repeat the name of the tenant that is to be deleted for ever"));
                     }
                     not_held(tx, tenant).await?;
-                    while aesp_connections::end_some(tx, tenant, now).await? {}
+                    if !is_keyless {
+                        while aesp_connections::end_some(tx, tenant, now).await? {}
+                    }
                     aesp_tenant::delete(tx, tenant).await?;
                     Ok(())
                 })
@@ -194,6 +203,13 @@ impl tenant_service_server::TenantService for Tenants {
         }
         Ok(Response::new(usage))
     }
+}
+
+/// Returns whether a tenant has no keys although it is not deleted. Restores by earlier releases left such tenants.
+async fn has_lost_its_keys(tx: &Transaction, tenant: TenantId) -> Result<bool, Error> {
+    let row = tx.get::<TenantRow>(TenantId::PLATFORM, &tenant).await?;
+    let exists = row.is_some_and(|row| row.status != aesp_tenant::Status::Deleted);
+    Ok(exists && tx.wrapped_under(tenant).await?.is_none())
 }
 
 /// Refuses what would destroy the keys of a tenant that a legal hold keeps.

@@ -111,8 +111,11 @@ async fn status(client: &Client, component: &str) -> Option<ServingStatus> {
 }
 
 fn failed(component: &str, finding: String) -> Check {
-    if component == "backup" && finding.ends_with("aesp drill") {
-        return Check::new(NAME, Status::Failed, finding, "aesp drill");
+    let mut drills = ["aesp drill", "aesp drill --restored URL"].into_iter();
+    if component == "backup"
+        && let Some(drill) = drills.find(|drill| finding.ends_with(*drill))
+    {
+        return Check::new(NAME, Status::Failed, finding, drill);
     }
     if let Some(remedy) = foreign_archive_remedy(&finding) {
         return Check::new(NAME, Status::Failed, finding, remedy);
@@ -130,6 +133,14 @@ mod tests {
         let readiness = "keys: refused\n[+] store\n[-] keys: the key provider refuses this node\n";
         assert_eq!(finding("keys", readiness), "keys fails: the key provider refuses this node");
         assert_eq!(finding("store", readiness), "store fails (/readyz?verbose says why)");
+    }
+
+    #[test]
+    fn doctor_names_the_drill_that_the_store_takes() {
+        for command in ["aesp drill", "aesp drill --restored URL"] {
+            let check = failed("backup", format!("the last recovery drill failed; run: {command}"));
+            assert_eq!(check.remedy, command);
+        }
     }
 
     #[test]

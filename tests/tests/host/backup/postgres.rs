@@ -11,6 +11,8 @@ use anyhow::ensure;
 use serde_json::{Value, json};
 use tokio::process::Command;
 
+use super::destroyed::Doomed;
+
 /// Runs the command line with the site's own store, or with another.
 fn aesp(host: &Host, store: Option<&str>, line: &str) -> Command {
     let mut command = host.command();
@@ -99,10 +101,10 @@ async fn a_point_in_time_is_drilled_and_adopted_without_the_keys_destroyed_since
     let mut copy = Postgres::without_data(Ipv4Addr::LOCALHOST.into()).unwrap();
     copy.load_backup(&primary).await.unwrap();
     run(&host, "tenant create before").await;
-    let erased = run(&host, "tenant create erased").await["tenant_id"].clone();
+    let doomed = Doomed::create(&host).await;
     let point = primary.sql("SELECT clock_timestamp()").await.unwrap();
     run(&host, "tenant create after").await;
-    run(&host, "key destroy --tenant erased --confirm erased").await;
+    Doomed::destroy(&host).await;
     archive_everything(&primary).await;
     recover(&mut copy, &primary, &point).await;
 
@@ -131,15 +133,12 @@ async fn a_point_in_time_is_drilled_and_adopted_without_the_keys_destroyed_since
     let mut adopt = aesp(&host, Some(&copy.url()), "store adopt --later env:OLD_DATABASE");
     adopt.env("OLD_DATABASE", primary.url());
     let adopted = json_of(adopt).await.unwrap();
-    assert_eq!(
-        (&adopted["keys_destroyed_since"], &adopted["unread_after"]),
-        (&json!([erased]), &Value::Null)
-    );
     assert_eq!(adopted["adopted"], copy.url_without_password());
     assert_eq!(adopted["replaced"], json!([primary.url_without_password()]));
     let said = refusal(aesp(&host, Some(&primary.url()), "store export -f original.export")).await;
     assert!(said.contains("was replaced"), "{said}");
     restart_on(&mut host, &url_of(&[primary.address(), copy.address()])).await;
+    doomed.assert_destroyed(&adopted, &host).await;
     assert!(has_tenant(&host, "before").await && !has_tenant(&host, "after").await);
     assert_eq!(epochs(&host).await, 1);
 }

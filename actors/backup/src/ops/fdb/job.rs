@@ -10,7 +10,7 @@ use tokio::{
 };
 
 use super::{
-    super::{Error, RestorableEnd, leader::Leader, rows},
+    super::{Error, RestorableEnd, due::DRILL_COMMAND, leader::Leader, rows},
     drill,
     live::{FdbLive, moment, taken},
     location::Container,
@@ -35,7 +35,13 @@ const TAKEOVER: Duration = Duration::from_secs(90);
 /// Looks after FoundationDB's backup of this store whenever this node owns the platform's shard. The backup is
 /// the cluster's: it goes on while no node monitors it, as long as some agent runs.
 pub(in crate::ops) fn start(jobs: &Jobs, live: &Arc<FdbLive>, wiring: Wiring) {
-    let leader = Leader { watched: Arc::clone(&live.watched), wiring, late: LATE, takeover: TAKEOVER };
+    let leader = Leader {
+        watched: Arc::clone(&live.watched),
+        wiring,
+        late: LATE,
+        takeover: TAKEOVER,
+        drill_command: DRILL_COMMAND,
+    };
     jobs.worker(leader::SCHEDULE, BackupJob { live: Arc::clone(live), leader }, |job| async move {
         let work = || {
             let job = job.clone();

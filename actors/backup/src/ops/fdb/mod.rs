@@ -8,7 +8,7 @@ mod live;
 mod location;
 mod report;
 mod restore;
-mod times;
+pub(super) mod times;
 mod tools;
 
 pub(super) use self::job::start;

@@ -60,6 +60,8 @@ pub struct FdbOutcome {
     pub bytes: u64,
     /// The tenants whose keys were destroyed after the point, and were not brought back.
     pub destroyed: Vec<TenantId>,
+    /// The tenants in which audit keys were destroyed after the point.
+    pub erased_in: Vec<TenantId>,
     /// What after the point could not be read, so that keys destroyed there could not be found.
     pub unread_after: Option<String>,
     pub new_epoch: NewEpoch,
@@ -155,7 +157,7 @@ async fn restore_claimed(
 
     let (container, version) = point;
     let Opened { engine, store } = opened;
-    let destroyed = shredded.remove_from(store).await?;
+    let removed = Box::pin(shredded.remove_from(store)).await?;
     let cluster = store.run(|tx| Box::pin(aesp_cluster::stored_id(tx))).await?.unwrap_or_default();
     let time = times::load(store).await?.time_of(version).unwrap_or(Timestamp(0));
     // Versions of another cluster mean nothing here.
@@ -183,7 +185,8 @@ async fn restore_claimed(
         time,
         rows,
         bytes,
-        destroyed,
+        destroyed: removed.deleted,
+        erased_in: removed.erased_in,
         unread_after,
         new_epoch,
         logs,

@@ -101,7 +101,7 @@ pub(super) async fn mark(tx: &Transaction, mark: Mark, oldest: Timestamp) -> Res
 }
 
 /// Returns the store's keys of all marks, the first and the first behind them.
-pub(super) fn keys() -> (Vec<u8>, Vec<u8>) {
+pub(in crate::ops) fn keys() -> (Vec<u8>, Vec<u8>) {
     (key(NAME), key("backup-times."))
 }
 

@@ -9,10 +9,14 @@ use crate::{
     ops::{
         Error, Step,
         logs::{self, Logs},
-        shredded::Shredded,
+        rows::forget_backups,
+        shredded::{Removed, Shredded},
     },
     restore_epoch::{self, ADOPTION, Descent, NewEpoch, begin_epoch, lock_out_nodes},
 };
+
+const NO_LATER: &str = "no later state was given with --later";
+const NOT_LATER: &str = "no database in --later has commits after the restore point";
 
 /// What to adopt.
 #[derive(Clone, Copy)]
@@ -36,12 +40,30 @@ pub struct Adopted {
     pub version: u64,
     /// When that was committed, about.
     pub time: Timestamp,
-    /// The tenants whose keys were removed.
+    /// The tenants that were deleted, and whose keys were removed.
     pub destroyed: Vec<TenantId>,
+    /// The tenants in which audit keys were destroyed.
+    pub erased_in: Vec<TenantId>,
+    /// The time of the last commit in the later states. Destructions after it are unknown.
+    pub later_to: Option<Timestamp>,
     /// The restore epoch that has begun.
     pub new_epoch: NewEpoch,
     /// What was verified.
     pub logs: Logs,
+}
+
+impl Adopted {
+    /// Returns why nothing is known of the destructions after the restore point, if that is so.
+    ///
+    /// A state that ends earlier is not refused: an old primary has lost commits even if nodes wrote to its successor afterwards.
+    #[must_use]
+    pub fn unread_after(&self) -> Option<&'static str> {
+        match self.later_to {
+            None => Some(NO_LATER),
+            Some(end) if end <= self.time => Some(NOT_LATER),
+            Some(_) => None,
+        }
+    }
 }
 
 /// Removes destroyed keys from a restored database, verifies its audit logs and begins its restore epoch. Run it again if it is cut off.
@@ -66,10 +88,15 @@ pub async fn adopt(
     let cluster = restored.cluster().await?;
     restored.ensure_unused(watch_for).await?;
     let shredded = Box::pin(destroyed_later(adoption, entropy)).await?;
+    let mut later_to = None;
+    for later in adoption.later {
+        later_to = later_to.max(Some(later.last_commit_time().await?));
+    }
 
     store.run(|tx| Box::pin(lock_out_nodes(tx, ADOPTION))).await?;
+    store.run(|tx| Box::pin(forget_backups(tx))).await?;
     // Before any event is read, which would cache its key.
-    let destroyed = shredded.remove_from(store).await?;
+    let Removed { deleted, erased_in } = Box::pin(shredded.remove_from(store)).await?;
     let time = restored.last_commit_time().await?;
     let logs = if verify {
         Box::pin(logs::check(store, &*clock, &mut |logs| on_progress(Step::Verifying(logs)))).await?
@@ -80,7 +107,7 @@ pub async fn adopt(
     let descent = Descent { cause: "restore", id, cluster: cluster.clone(), version, time };
     // Watched again: a node may have started just before it was locked out.
     let new_epoch = Box::pin(begin_epoch(store, clock, entropy, &descent, watch_for)).await?;
-    Ok(Adopted { cluster, version, time, destroyed, new_epoch, logs })
+    Ok(Adopted { cluster, version, time, destroyed: deleted, erased_in, later_to, new_epoch, logs })
 }
 
 async fn destroyed_later(adoption: Adoption<'_>, entropy: &Entropy) -> Result<Shredded, Error> {

@@ -1,7 +1,7 @@
 use std::{sync::Arc, time::Duration};
 
 use aesp_audit::{Query, query};
-use aesp_proto::{Entropy, TenantId, Timestamp};
+use aesp_proto::{Entropy, TenantId, Timestamp, actions, v1::AuditEvent};
 use aesp_storage::{Engine, Kind, Store, encode, row_key};
 
 use crate::{ops::Error, restore_epoch};
@@ -66,7 +66,18 @@ impl Database {
         let renewed = self.store.run(|tx| Box::pin(aesp_cluster::last_renewal(tx))).await?;
         let newest = Query { newest_first: true, limit: 1, ..Query::new(TenantId::PLATFORM) };
         let page = Box::pin(query(&self.store, &newest)).await?;
-        let recorded = page.events.first().map(|event| Timestamp(event.timestamp_ms));
+        let recorded = page.events.first().map(state_time);
         Ok(renewed.max(recorded).unwrap_or(Timestamp(0)))
     }
+}
+
+/// Returns the time of the state that ends with this event. An adoption doesn't make a database any newer.
+fn state_time(event: &AuditEvent) -> Timestamp {
+    if event.action == actions::STORE_RESTORED.as_str()
+        && let Some(restored_to) = event.metadata.get("restored_to_ms")
+        && let Ok(restored_to) = restored_to.parse()
+    {
+        return Timestamp(restored_to);
+    }
+    Timestamp(event.timestamp_ms)
 }

@@ -21,7 +21,8 @@ pub const WAL_LATE: Duration = Duration::from_mins(15);
 /// Watches the WAL archive and the drills whenever this node owns the platform's shard.
 pub(in crate::ops) fn start(jobs: &Jobs, live: &Arc<PostgresLive>, wiring: Wiring) {
     let watched = Arc::clone(&live.watched);
-    let leader = Leader { watched, wiring, late: WAL_LATE, takeover: Duration::ZERO };
+    let drill_command = "aesp drill --restored URL";
+    let leader = Leader { watched, wiring, late: WAL_LATE, takeover: Duration::ZERO, drill_command };
     jobs.worker(leader::SCHEDULE, WatchJob { live: Arc::clone(live), leader }, |job| async move {
         job.leader.run(|| job.clone().watch().boxed()).await;
     });

@@ -7,16 +7,16 @@ use aesp_proto::{
 };
 use aesp_storage::{
     AuditKeyName, Commit, Destroyed, Engine, Error as StoreError, FileKeyProvider, KeyProvider, Kind,
-    MemoryEngine, MemoryOptions, Mutation, Range, Row, Store, row_key,
+    MemoryEngine, MemoryOptions, Mutation, Range, Row, Store, encode, row_key,
 };
-use aesp_tenant::NewTenant;
+use aesp_tenant::{NewTenant, Status};
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 use tokio::time::sleep;
 
 use super::{Adopted, Adoption, Database, PostgresDrill, adopt::adopt, drill::drill};
 use crate::{
-    ops::{Drilled, Error, census::everything},
+    ops::{Drilled, Error, census::everything, last_drill},
     restore_epoch,
 };
 
@@ -88,17 +88,33 @@ impl World {
         });
         filled.await.unwrap();
         database.store.run(|tx| Box::pin(tx.subject_sealer(KEPT, ERASED))).await.unwrap();
+        self.record(&database, &[TenantId::PLATFORM, KEPT]).await;
+        database
+    }
+
+    /// Appends an event to the log of each tenant.
+    async fn record(&self, database: &Database, tenants: &[TenantId]) {
         let started =
             Recorder::start(database.store.clone(), self.clock(), self.entropy.clone(), Options::default());
         let (recorder, writers) = started.await.unwrap();
-        for tenant in [TenantId::PLATFORM, KEPT] {
-            let event =
-                Event::new(&self.entropy, tenant, EventType::ToolInvocation, "tool.invoke", Outcome::Success);
+        for tenant in tenants {
+            let event = Event::new(
+                &self.entropy,
+                *tenant,
+                EventType::ToolInvocation,
+                "tool.invoke",
+                Outcome::Success,
+            );
             recorder.append(vec![event]).await.unwrap();
         }
         drop(recorder);
         writers.stop().await;
-        database
+    }
+
+    /// Lets a minute pass, in which nodes serve on the database.
+    async fn serve_on(&self, database: &Database) {
+        self.clock.advance(Duration::from_secs(60));
+        self.record(database, &[TenantId::PLATFORM]).await;
     }
 
     async fn copy(&self, of: &Database) -> Database {
@@ -145,11 +161,13 @@ async fn alter(database: &Database, kind: Kind) {
 async fn keys_that_a_later_state_records_as_destroyed_are_removed() {
     let world = World::new();
     let later = world.served("one").await;
+    let consent = &row_key(KEPT, Kind::CONSENT, &encode(&ERASED));
+    later.store.run_borrowing(|tx| Box::pin(async move { tx.set_raw(consent, b"given") })).await.unwrap();
     let restored = world.copy(&later).await;
     let destroyed = later.store.run(|tx| {
         Box::pin(async move {
             aesp_tenant::delete(tx, DELETED).await?;
-            let why = Destroyed { at: NOW, by: None, rule: String::new(), reason: String::new() };
+            let why = Destroyed { at: NOW, by: None, rule: String::new(), reason: "asked".into() };
             for subject in tx.audit_subjects(KEPT, ERASED).await? {
                 tx.destroy_audit_key(KEPT, AuditKeyName::Subject(subject), &why).await?;
             }
@@ -159,19 +177,62 @@ async fn keys_that_a_later_state_records_as_destroyed_are_removed() {
     destroyed.await.unwrap();
     assert_eq!(keys_of_erased(&restored).await, 1);
 
-    let adopted = world.adopt(&restored, &[later], true).await.unwrap();
+    let later = [later];
+    let adopted = world.adopt(&restored, &later, true).await.unwrap();
     assert_eq!((adopted.destroyed.as_slice(), adopted.time), (&[DELETED][..], NOW));
     assert_eq!(keys_of_erased(&restored).await, 0);
     let keys = restored.store.run(|tx| Box::pin(tx.tenant_keys(DELETED))).await;
     assert!(matches!(keys, Err(StoreError::KeyDestroyed { .. })));
+    let tenant = restored.store.run(|tx| Box::pin(aesp_tenant::get(tx, DELETED))).await.unwrap();
+    assert_eq!(tenant.status, Status::Deleted);
+    assert_eq!(adopted.erased_in, [KEPT]);
+    let records = restored.store.run(|tx| Box::pin(tx.destroyed_subjects(KEPT, ERASED))).await.unwrap();
+    assert!(matches!(records.as_slice(), [(_, row)] if row.reason == "asked"), "{records:?}");
+    let left = restored.store.run_borrowing(|tx| Box::pin(async move { tx.get_raw(consent).await })).await;
+    assert!(left.unwrap().is_none(), "an erasure removes the subject's consents");
     restore_epoch::check(&restored.store).await.unwrap();
     assert_eq!(actions(&restored).await, ["tool.invoke", "store.restored"]);
 
-    let again = world.adopt(&restored, &[], true).await.unwrap();
+    let again = world.adopt(&restored, &later, true).await.unwrap();
+    assert!(again.destroyed.is_empty() && again.erased_in.is_empty(), "{again:?}");
     assert!(
         again.new_epoch.log_epoch > adopted.new_epoch.log_epoch,
         "a second failover needs a second epoch"
     );
+}
+
+#[tokio::test]
+async fn only_a_state_after_the_restore_point_ends_the_warning() {
+    let world = World::new();
+    let original = world.served("one").await;
+    let earlier = world.copy(&original).await;
+    world.serve_on(&original).await;
+    let restored = world.copy(&original).await;
+    let same = world.copy(&original).await;
+    world.serve_on(&original).await;
+    world.clock.advance(Duration::from_secs(60));
+    // Neither this adoption nor the following ones make a database newer.
+    world.adopt(&earlier, &[], true).await.unwrap();
+    for later in [vec![], vec![earlier], vec![same]] {
+        let adopted = world.adopt(&restored, &later, true).await.unwrap();
+        assert!(adopted.unread_after().is_some(), "{adopted:?}");
+    }
+    let adopted = world.adopt(&restored, &[original], true).await.unwrap();
+    assert_eq!(adopted.unread_after(), None, "{adopted:?}");
+    assert_eq!(adopted.later_to, Some(NOW.plus(Duration::from_secs(120))));
+}
+
+#[tokio::test]
+async fn a_drill_of_the_former_database_does_not_count_after_an_adoption() {
+    let world = World::new();
+    let live = world.served("one").await;
+    let copy = world.copy(&live).await;
+    let row = &world.drill(&copy, &live).await.unwrap().row;
+    live.store.run_borrowing(|tx| Box::pin(row.keep(tx))).await.unwrap();
+    let restored = world.copy(&live).await;
+    assert!(restored.store.run(|tx| Box::pin(last_drill(tx))).await.unwrap().is_some());
+    world.adopt(&restored, &[], true).await.unwrap();
+    assert_eq!(restored.store.run(|tx| Box::pin(last_drill(tx))).await.unwrap(), None);
 }
 
 #[tokio::test]
