@@ -280,7 +280,6 @@ impl Error {
 
     /// Says what an operator does about it.
     pub fn next(&self) -> Option<&'static str> {
-        use crate::Error as Archive;
         Some(match self {
             Self::Unconfigured => "write a [backup] section: aesp config default explains it",
             Self::Credentials { .. } => "correct the file; docs/operations/backup.md lists the names",
@@ -336,32 +335,35 @@ impl Error {
             Self::RestoreEpoch(crate::restore_epoch::Error::Serving) => "stop every node that uses the store",
             Self::RestoreEpoch(crate::restore_epoch::Error::Unadopted) => "run it again: aesp store adopt",
             Self::RestoreEpoch(_) => "restore or import again, into an empty store",
-            Self::Archive(error) => match error {
-                Archive::Target(_) => "correct backup.target or the credentials: docs/operations/backup.md",
-                Archive::NoArchive(_) => {
-                    "check backup.target; the archive begins with the first backup of a node"
-                }
-                Archive::OtherCluster { .. } | Archive::StoreBehind { .. } => OWN_ARCHIVE,
-                Archive::NewerFormat { .. } => "use the release that wrote the archive, or a newer one",
-                Archive::BackupKey { .. } => "configure the key provider that the message names",
-                Archive::Damaged { .. } | Archive::Missing { .. } => {
-                    "restore an earlier point (aesp backup list), or from another copy of the archive"
-                }
-                Archive::BeyondEnd { .. } | Archive::BeforeBegin(_) | Archive::NoSuchSnapshot(_) => {
-                    "see what there is: aesp backup list"
-                }
-                Archive::NoSnapshot => "wait for the first snapshot: aesp backup now",
-                Archive::NotEmpty => "name a folder that is not there yet, or is empty, with --into",
-                Archive::Full => "make room in the object store",
-                Archive::Refused(_) => "check the credentials and the bucket's permissions",
-                Archive::Unavailable(_) => {
-                    "check that the bucket can be reached and does not throttle, and try again"
-                }
-                _ => return None,
-            },
+            Self::Archive(error) => return archive_remedy(error),
             Self::Store(_) | Self::Audit(_) | Self::Transparency(_) | Self::Crashed(_) => return None,
         })
     }
+}
+
+fn archive_remedy(error: &crate::Error) -> Option<&'static str> {
+    use crate::Error as Archive;
+    Some(match error {
+        Archive::Target(_) => "correct backup.target or the credentials: docs/operations/backup.md",
+        Archive::NoArchive(_) => "check backup.target; the archive begins with the first backup of a node",
+        Archive::OtherCluster { .. } | Archive::StoreBehind { .. } => OWN_ARCHIVE,
+        Archive::NewerFormat { .. } => "use the release that wrote the archive, or a newer one",
+        Archive::BackupKey { .. } => "configure the key provider that the message names",
+        Archive::Damaged { .. } | Archive::Missing { .. } => {
+            "restore an earlier point (aesp backup list), or from another copy of the archive"
+        }
+        Archive::BeyondEnd { .. } | Archive::BeforeBegin(_) | Archive::NoSuchSnapshot(_) => {
+            "see what there is: aesp backup list"
+        }
+        Archive::NoSnapshot => "wait for the first snapshot: aesp backup now",
+        Archive::NotEmpty => "name a folder that is not there yet, or is empty, with --into",
+        Archive::Full => "make room in the object store",
+        Archive::Refused(_) => "check the credentials and the bucket's permissions",
+        Archive::Unavailable(_) => {
+            "check that the bucket can be reached and does not throttle, and try again"
+        }
+        _ => return None,
+    })
 }
 
 impl From<aesp_objects::Error> for Error {
