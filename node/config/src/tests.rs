@@ -100,7 +100,7 @@ fn a_wrong_value_says_what_would_be_right() {
     let error = load_text("[log]\nformat = \"xml\"\n", &[]).unwrap_err();
     assert_eq!(error, "aesp.toml:2: `log.format` is \"xml\"; it must be one of json, text");
     let error = load_text("[store]\npath = \"postgres:x\"\n", &[]).unwrap_err();
-    assert!(error.ends_with("it must be `lmdb:PATH`, `fdb:CLUSTER_FILE` or `memory`"), "{error}");
+    assert!(error.ends_with("`postgres://USER@HOST/DATABASE`, `fdb:CLUSTER_FILE` or `memory`"), "{error}");
     let error = load_text("", &[("AESP_LIMITS__CONNECTIONS", "0")]).unwrap_err();
     assert!(
         error.starts_with("environment variable AESP_LIMITS__CONNECTIONS: `limits.connections` is \"0\""),

@@ -103,7 +103,7 @@ mod tests {
         let session = SessionId::from_bytes([7; 16]);
         let call = v1::FunctionCall { name: "t".into(), args_json: "{}".into(), ..Default::default() };
         let request =
-            v1::InvokeRequest { session_id: session.to_string(), call: Some(call), ..Default::default() };
+            InvokeRequest { session_id: session.to_string(), call: Some(call), ..Default::default() };
         let invoke = method("/aesp.v1.AgentService/Invoke").unwrap();
         assert_eq!(about(invoke, &framed(&request)), About::Session(session));
         let create = method("/aesp.v1.AgentService/CreateSession").unwrap();
@@ -113,7 +113,7 @@ mod tests {
     #[test]
     fn what_is_damaged_stays_where_it_is() {
         let invoke = method("/aesp.v1.AgentService/Invoke").unwrap();
-        let nowhere = v1::InvokeRequest { session_id: "ses_?".into(), ..Default::default() };
+        let nowhere = InvokeRequest { session_id: "ses_?".into(), ..Default::default() };
         let mut short = framed(&nowhere).to_vec();
         short.pop();
         for body in [Bytes::new(), Bytes::from_static(&[0, 0, 0]), short.into(), framed(&nowhere)] {
