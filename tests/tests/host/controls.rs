@@ -23,6 +23,9 @@ use self::{
     server::Server,
 };
 
+/// Enough to fill the waits of cells. More only make each call slower on two processors.
+const RUNS_AT_ONCE: usize = 16;
+
 #[tokio::test]
 async fn every_control_holds_on_every_path() {
     let settings = ["bridge.private_networks=127.0.0.1", "bridge.plain_http_hosts=127.0.0.1"];
@@ -42,7 +45,7 @@ async fn every_control_holds_on_every_path() {
 
     // A run's cells go one after another, because they share its tenant's quota.
     let cells = runs.iter().map(|run| stream::iter(run.columns()).then(move |column| run.check(column)));
-    let mut cells = stream::select_all(cells.map(Box::pin));
+    let mut cells = stream::iter(cells.map(Box::pin)).flatten_unordered(RUNS_AT_ONCE);
     let mut failed = 0;
     while let Some(outcome) = cells.next().await {
         if let Err(error) = outcome {

@@ -16,6 +16,7 @@ use tracing::{error, warn};
 use crate::{
     Error, Follower, Metrics,
     agenda::{Agenda, Ended},
+    pace::Pace,
     shards::Shards,
 };
 
@@ -59,6 +60,7 @@ pub struct Following {
     clock: Arc<dyn Clock>,
     metrics: Metrics,
     options: Options,
+    pace: Pace,
     followers: Vec<(Arc<dyn Follower>, Agenda, usize)>,
     shards: Shards,
     /// How far the feed is read; not at all before the first look.
@@ -87,6 +89,7 @@ impl Following {
             clock: Arc::clone(&clock),
             metrics: metrics.clone(),
             options,
+            pace: Pace::default(),
             followers: followers.iter().map(|one| (Arc::clone(one), Agenda::default(), 0)).collect(),
             shards: Shards::default(),
             cursor: None,
@@ -106,9 +109,7 @@ impl Following {
         let mut has_news = true;
         loop {
             let now = Instant::now();
-            if looked
-                .is_none_or(|at| now >= at + self.options.look || has_news && now >= at + self.options.pause)
-            {
+            if looked.is_none_or(|at| now >= at + self.interval(has_news)) {
                 commits.mark_unchanged();
                 has_news = false;
                 self.look().await;
@@ -116,7 +117,7 @@ impl Following {
             }
             self.begin_steps();
             let since = looked.unwrap_or(now);
-            let look = since + if has_news { self.options.pause } else { self.options.look };
+            let look = since + self.interval(has_news);
             let wake = self.next_turn().map_or(look, |turn| turn.min(look));
             tokio::select! {
                 Some(ended) = self.steps.join_next() => self.ended(ended),
@@ -128,6 +129,12 @@ impl Following {
                 () = sleep_until(wake) => {}
             }
         }
+    }
+
+    /// Returns the time between two looks.
+    fn interval(&self, has_news: bool) -> Duration {
+        let options = self.pace.apply(self.options);
+        if has_news { options.pause.min(options.look) } else { options.look }
     }
 
     /// Takes in which shards are held, then what is new: in this order, so that a shard taken meanwhile is looked at whole in
@@ -165,7 +172,10 @@ impl Following {
                 return Ok(());
             };
             let read = self.store.run(move |tx| Box::pin(feed::since(tx, after, FEED_ROWS)));
-            match read.await? {
+            let began = Instant::now();
+            let since = read.await?;
+            self.pace.observe(began.elapsed());
+            match since {
                 Since::News { news, next, more } => {
                     let now = Instant::now();
                     for one in news {
@@ -207,8 +217,9 @@ impl Following {
 
     fn begin_steps(&mut self) {
         let now = Instant::now();
+        let at_once = self.pace.apply(self.options).at_once;
         for (index, (follower, agenda, running)) in self.followers.iter_mut().enumerate() {
-            while *running < self.options.at_once {
+            while *running < at_once {
                 let Some(tenant) = agenda.next(now) else { break };
                 *running += 1;
                 let follower = Arc::clone(follower);
@@ -237,7 +248,8 @@ impl Following {
 
     /// Returns when somebody has a turn who can take it.
     fn next_turn(&self) -> Option<Instant> {
-        let free = self.followers.iter().filter(|(.., running)| *running < self.options.at_once);
+        let at_once = self.pace.apply(self.options).at_once;
+        let free = self.followers.iter().filter(|(.., running)| *running < at_once);
         free.filter_map(|(_, agenda, _)| agenda.next_at()).min()
     }
 

@@ -11,6 +11,7 @@ mod error;
 mod follower;
 mod following;
 mod metrics;
+mod pace;
 mod shards;
 
 pub use error::Error;
