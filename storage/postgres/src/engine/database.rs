@@ -269,6 +269,24 @@ impl Database {
         }
     }
 
+    /// Verifies the history once more after the refusal, which records a loss if the database has one now. Returns true if one was
+    /// recorded before, or if the database has been adopted since this node opened it.
+    pub(super) async fn verify_refused(&self) -> Result<bool, Failure> {
+        let mut session = Session::open(&self.options, self.purpose, CancellationToken::new()).await?;
+        let Some(state) = schema::read(&session).await? else { return Ok(false) };
+        if state.store_id != self.state.store_id {
+            return Ok(false);
+        }
+        if state.has_loss || state.accepted_at > self.state.accepted_at {
+            return Ok(true);
+        }
+        let keys: Vec<&[u8]> = Vec::new();
+        let versions: Vec<i64> = Vec::new();
+        let arguments: [Argument<'_>; 2] = [&keys, &versions];
+        self.call_verified(&mut session, Procedure::Get, &arguments).await?;
+        Ok(false)
+    }
+
     pub(super) async fn accept_history(&self) -> Result<(), Failure> {
         let mut session = self.session().await?;
         self.call(&mut session, Procedure::Accept, &[]).await?;

@@ -1,4 +1,5 @@
 //! Prunes old values, sweeps cleared ranges and refreshes the gauges. Every engine does it; of those that prune at once, one does the work.
+//! An engine that refuses its database tries to record the loss there instead.
 
 use std::{sync::Arc, time::Duration};
 
@@ -8,9 +9,27 @@ use super::{SNAPSHOT_LIFE, database::Database, session::Procedure, status};
 
 const PRUNE_EVERY: Duration = Duration::from_secs(2);
 const MEASURE_EVERY: Duration = Duration::from_secs(30);
+const RECORD_EVERY: Duration = Duration::from_secs(1);
+
+pub(super) async fn run(database: Arc<Database>) {
+    Box::pin(maintain(&database)).await;
+    Box::pin(record_loss(&database)).await;
+}
+
+/// Runs until the loss is recorded. The first attempt may have failed, or found no tables because a dump was yet to be restored.
+async fn record_loss(database: &Database) {
+    loop {
+        match Box::pin(database.verify_refused()).await {
+            Ok(true) => return,
+            Ok(false) => {}
+            Err(error) => tracing::debug!(%error, "the refused postgresql database did not verify"),
+        }
+        sleep(RECORD_EVERY).await;
+    }
+}
 
 /// Runs until the database is refused.
-pub(super) async fn run(database: Arc<Database>) {
+async fn maintain(database: &Database) {
     let kept_seconds = i32::try_from(SNAPSHOT_LIFE.as_secs()).expect("it is a few seconds");
     let mut next_measure = Instant::now();
     loop {
@@ -23,7 +42,7 @@ pub(super) async fn run(database: Arc<Database>) {
         }
         if Instant::now() >= next_measure {
             next_measure = Instant::now() + MEASURE_EVERY;
-            if let Err(error) = Box::pin(status::read(&database)).await {
+            if let Err(error) = Box::pin(status::read(database)).await {
                 tracing::debug!(%error, "failed to measure the tables in postgresql");
             }
         }

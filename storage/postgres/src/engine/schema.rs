@@ -30,11 +30,13 @@ const DEFINITIONS: &str = concat!(
 pub(super) struct State {
     pub(super) store_id: i64,
     pub(super) accepted_at: i64,
+    /// Whether a node has recorded lost commits.
+    pub(super) has_loss: bool,
 }
 
 /// Returns the state, unless there are no tables.
 pub(super) async fn read(session: &Session) -> Result<Option<State>, Failure> {
-    let query = "SELECT oldest_layout, store_id, accepted_at FROM aesp_state";
+    let query = "SELECT oldest_layout, store_id, accepted_at, lost_version IS NOT NULL FROM aesp_state";
     let row = match session.ask(session.client().query_opt(query, &[])).await {
         Err(Failure::Statement(error)) if *error.code() == SqlState::UNDEFINED_TABLE => None,
         answered => answered?,
@@ -44,7 +46,7 @@ pub(super) async fn read(session: &Session) -> Result<Option<State>, Failure> {
     if oldest_layout > LAYOUT {
         return Err(Failure::NewerLayout(oldest_layout));
     }
-    Ok(Some(State { store_id: row.try_get(1)?, accepted_at: row.try_get(2)? }))
+    Ok(Some(State { store_id: row.try_get(1)?, accepted_at: row.try_get(2)?, has_loss: row.try_get(3)? }))
 }
 
 /// Returns the state, after creating the tables if there are none.

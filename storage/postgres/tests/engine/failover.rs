@@ -126,6 +126,20 @@ async fn a_node_that_remembers_a_lost_commit_stops_all_until_the_history_is_acce
 }
 
 #[tokio::test]
+async fn a_node_that_found_no_tables_records_its_loss_once_they_are_restored() {
+    let mut server = server().await;
+    let (engine, copy) = Box::pin(fork(&server)).await;
+    copy.sql("ALTER SCHEMA aesp RENAME TO restoring").await.unwrap();
+    Box::pin(replace(&mut server, &copy)).await;
+    let refusal = try_read(&engine, "a").await.unwrap_err();
+    assert!(refusal.to_string().contains("no longer has the tables"), "{refusal}");
+
+    server.sql("ALTER SCHEMA restoring RENAME TO aesp").await.unwrap();
+    server.wait_until("SELECT lost_version IS NOT NULL FROM aesp.aesp_state").await.unwrap();
+    assert_lost(PostgresEngine::open(server.url().parse().unwrap()).await);
+}
+
+#[tokio::test]
 async fn a_node_from_before_an_accepted_restore_stops_only_itself() {
     let mut server = server().await;
     let (engine, copy) = Box::pin(fork(&server)).await;
