@@ -34,6 +34,7 @@ impl Adopt {
         }
         let key = aesp_node_ops::keys::open(&config.keys).await.map_err(anyhow::Error::from)?;
         let options = config.postgres_options().map_err(anyhow::Error::from)?;
+        let options = Box::pin(restored::locate(&options, "store.path")).await?;
         let engine = Box::pin(restored::engine(&options, "store.path")).await?;
         engine.ensure_commits().await.map_err(anyhow::Error::from)?;
         let database = restored::database(config, &options.url, engine.clone(), &key)?;
@@ -41,6 +42,7 @@ impl Adopt {
         let mut later_engines = Vec::new();
         for url in &self.later {
             let options = Box::pin(restored::options(config, "--later", url)).await?;
+            let options = Box::pin(restored::locate(&options, "--later")).await?;
             let engine = Box::pin(restored::engine(&options, "--later")).await?;
             later.push(restored::database(config, &options.url, engine.clone(), &key)?);
             later_engines.push(engine);

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use aesp_backup::ops::{self, Database, attach_cold_archive, audit_archive};
 use aesp_keys::{SecretRef, Secrets};
 use aesp_node_config::Config;
-use aesp_postgres::{Contents, PostgresEngine, PostgresOptions, PostgresUrl, check_restored};
+use aesp_postgres::{Contents, PostgresEngine, PostgresOptions, PostgresUrl, check_restored, locate_restored};
 use aesp_storage::{Engine, KeyProvider};
 
 use super::{failure::Failure, store::store_on};
@@ -41,6 +41,14 @@ async fn read(config: &Config, reference: &SecretRef) -> Result<String, Failure>
     let secret = secrets.read(reference).await;
     let secret = secret.map_err(|error| Failure::usage(error.to_string(), "correct the reference"))?;
     Ok(secret.expose().trim().to_owned())
+}
+
+/// Keeps only the host that has the database, of the URL in `source`, a flag or a key.
+pub(super) async fn locate(options: &PostgresOptions, source: &str) -> Result<PostgresOptions, Failure> {
+    match Box::pin(locate_restored(options)).await {
+        Ok(located) => Ok(located),
+        Err(error) => Err(aesp_proto::Error::from(error.of_flag(source)).into()),
+    }
 }
 
 /// Checks the database whose URL is in `source`, a flag or a key. Returns the fault of a restore that left its store incomplete.

@@ -57,6 +57,8 @@ pub struct Connection {
     pub messages: mpsc::UnboundedReceiver<AsyncMessage>,
     /// The task that owns the socket. Dropping it closes the connection at once.
     pub driver: AbortOnDropHandle<()>,
+    /// Which of the URL's hosts answered.
+    host: Host,
 }
 
 /// Connects to the first host that is a writable primary of PostgreSQL 14 or later, and whose store is not marked as replaced. The
@@ -68,6 +70,17 @@ pub struct Connection {
 /// What each host answered, and the remedy.
 pub async fn connect(options: &PostgresOptions) -> Result<Connection, ConnectError> {
     connect_for(options, Purpose::Serve).await
+}
+
+/// Returns the same options with one host: the one that has the restored or promoted database. An adoption must stay with one server, and
+/// name it.
+///
+/// # Errors
+/// As [`connect`], except for a replaced database that the URL names alone.
+pub async fn locate_restored(options: &PostgresOptions) -> Result<PostgresOptions, ConnectError> {
+    let connection = Box::pin(find_primary(options, Purpose::Restore)).await?;
+    let url = options.url.with_only(&connection.host);
+    Ok(PostgresOptions { url, ..options.clone() })
 }
 
 /// As [`connect`], for either purpose.
@@ -198,7 +211,7 @@ impl Dialer<'_> {
         let remedy = match self.purpose {
             Purpose::Serve => {
                 "name the adopted database in store.path; to go back to the replaced one, stop all nodes, name it alone there, \
-                 and run `aesp store adopt`"
+                 and run `aesp store adopt --later URL` with the URL of the database that you leave"
             }
             Purpose::Restore if has_other_hosts => "name only the server that you mean in store.path",
             Purpose::Restore => return Ok(()),
@@ -243,16 +256,16 @@ impl Dialer<'_> {
             TlsMode::Require => (SslMode::Require, None),
         };
         config.ssl_mode(first);
-        let refusal = match self.open(&config).await {
+        let refusal = match self.open(host, &config).await {
             Err(error) if is_not_admitted(&error) => error,
             other => return other,
         };
         let Some(second) = second else { return Err(refusal) };
         config.ssl_mode(second);
-        self.open(&config).await.map_err(|error| if is_not_admitted(&error) { refusal } else { error })
+        self.open(host, &config).await.map_err(|error| if is_not_admitted(&error) { refusal } else { error })
     }
 
-    async fn open(&self, config: &tokio_postgres::Config) -> Result<Connection, tokio_postgres::Error> {
+    async fn open(&self, host: &Host, config: &tokio_postgres::Config) -> Result<Connection, tokio_postgres::Error> {
         let (client, mut socket) = Box::pin(config.connect(self.tls.clone())).await?;
         let (sender, messages) = mpsc::unbounded_channel();
         #[expect(
@@ -271,7 +284,7 @@ impl Dialer<'_> {
                 }
             }
         });
-        Ok(Connection { client, messages, driver: AbortOnDropHandle::new(task) })
+        Ok(Connection { client, messages, driver: AbortOnDropHandle::new(task), host: host.clone() })
     }
 }
 

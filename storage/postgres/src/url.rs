@@ -114,6 +114,19 @@ impl PostgresUrl {
         Self::new(parameters, self.password).map_err(io::Error::other)
     }
 
+    /// Returns the same URL with only this one of its hosts.
+    pub(crate) fn with_only(&self, host: &Host) -> Self {
+        let (Host::Tcp { name, port, .. } | Host::Socket { directory: name, port }) = host;
+        let mut parameters = self.parameters.clone();
+        parameters.set("host", name.clone());
+        parameters.set("port", port.to_string());
+        let had_addresses = parameters.take("hostaddr").is_some();
+        if had_addresses && let Host::Tcp { address: Some(address), .. } = host {
+            parameters.set("hostaddr", address.to_string());
+        }
+        Self { parameters, hosts: vec![host.clone()], ..self.clone() }
+    }
+
     fn new(parameters: Parameters, password: Option<SecretText>) -> Result<Self, InvalidUrl> {
         check_session(&parameters)?;
         let hosts = hosts::read(&parameters)?;

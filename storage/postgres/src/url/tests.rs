@@ -78,6 +78,17 @@ fn hosts_are_read_in_every_form() {
 }
 
 #[test]
+fn a_url_is_narrowed_to_one_of_its_hosts() {
+    for (both, second) in [
+        ("postgres://u:pw@a:1,b:2/db?sslmode=require", "postgres://u:pw@b:2/db?sslmode=require"),
+        ("postgres://a:1,b:2/db?hostaddr=192.0.2.1,192.0.2.2", "postgres://b:2/db?hostaddr=192.0.2.2"),
+    ] {
+        let both = url(both);
+        assert_eq!(both.with_only(&both.hosts[1]), url(second));
+    }
+}
+
+#[test]
 fn passwords_are_read_as_people_write_them() {
     assert_eq!(password("postgres://u:p%40%2F%25%C3%A9@db/x"), "p@/%é");
     assert_eq!(password("postgres://u:a:b@c?d#e&f=g+h@db/x"), "a:b@c?d#e&f=g+h");

@@ -168,7 +168,7 @@ async fn nodes_leave_a_replaced_database_until_it_is_accepted_again() {
     let adopting = PostgresEngine::open_restored(both.parse().unwrap()).await.unwrap();
     assert_eq!(read(&adopting, "a").await.unwrap(), "new", "a later adoption must not go back by chance");
     let refusal = PostgresEngine::open(old.url().parse().unwrap()).await.unwrap_err().to_string();
-    assert!(refusal.contains("the-successor") && refusal.contains("aesp store adopt"), "{refusal}");
+    assert!(refusal.contains("the-successor") && refusal.contains("aesp store adopt --later"), "{refusal}");
 
     let again = PostgresEngine::open_restored(old.url().parse().unwrap()).await.unwrap();
     again.accept_history().await.unwrap();

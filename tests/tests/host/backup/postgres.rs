@@ -130,13 +130,17 @@ async fn a_point_in_time_is_drilled_and_adopted_without_the_keys_destroyed_since
     assert!(has_tenant(&host, "after").await, "the original goes on");
 
     host.process().stop().await.unwrap();
-    let mut adopt = aesp(&host, Some(&copy.url()), "store adopt --later env:OLD_DATABASE");
+    // A server that is down, so that only the copy can answer.
+    let absent = Postgres::without_data(Ipv4Addr::LOCALHOST.into()).unwrap();
+    let two_hosts = url_of(&[absent.address(), copy.address()]);
+    let mut adopt = aesp(&host, Some(&two_hosts), "store adopt --later env:OLD_DATABASE");
     adopt.env("OLD_DATABASE", primary.url());
     let adopted = json_of(adopt).await.unwrap();
     assert_eq!(adopted["adopted"], copy.url_without_password());
     assert_eq!(adopted["replaced"], json!([primary.url_without_password()]));
     let said = refusal(aesp(&host, Some(&primary.url()), "store export -f original.export")).await;
-    assert!(said.contains("was replaced"), "{said}");
+    assert!(said.contains(&format!("was replaced when {} was", copy.url_without_password())), "{said}");
+    assert!(said.contains("aesp store adopt --later"), "{said}");
     restart_on(&mut host, &url_of(&[primary.address(), copy.address()])).await;
     doomed.assert_destroyed(&adopted, &host).await;
     assert!(has_tenant(&host, "before").await && !has_tenant(&host, "after").await);
