@@ -171,6 +171,9 @@ pub enum Error {
     /// Name another database.
     #[error("{0} is the database that store.path names")]
     SameDatabase(String),
+    /// Restore a backup of the live database.
+    #[error("{0} is in another restore epoch than the live database, so it is no backup of it")]
+    OtherEpoch(String),
     /// Stop them, or name another database.
     #[error("nodes serve on {0}")]
     InUse(String),
@@ -249,6 +252,7 @@ impl Error {
             | Self::Incomplete { .. }
             | Self::OtherCluster { .. }
             | Self::SameDatabase(_)
+            | Self::OtherEpoch(_)
             | Self::InUse(_)
             | Self::PrefixInUse { .. } => ErrorCode::StateConflict,
             Self::Credentials { .. } | Self::Program { .. } | Self::NoDrillCluster => {
@@ -324,6 +328,7 @@ impl Error {
             Self::NoStore(_) | Self::OtherCluster { .. } | Self::SameDatabase(_) => {
                 "check the server and the database in the URL: docs/operations/postgresql.md#backups"
             }
+            Self::OtherEpoch(_) => "restore a backup from after the last adoption or import, and don't adopt it",
             Self::Incomplete { .. } => {
                 "restore all of the backup into an empty database, and check that the restore reports no error"
             }

@@ -39,6 +39,16 @@ impl Database {
         Ok(())
     }
 
+    /// Makes sure that neither this database nor `live` has begun a restore epoch that the other lacks.
+    pub(super) async fn ensure_epoch_of(&self, live: &Self) -> Result<(), Error> {
+        let wanted = live.store.run(|tx| Box::pin(tx.log_epoch())).await?;
+        let found = self.store.run(|tx| Box::pin(tx.log_epoch())).await?;
+        if found != wanted {
+            return Err(Error::OtherEpoch(self.name.clone()));
+        }
+        Ok(())
+    }
+
     /// One database has many URLs, and its copies have its system identifier. Only a write tells them apart.
     async fn sees_writes_of(&self, other: &Self, entropy: &Entropy) -> Result<bool, aesp_storage::Error> {
         let key = &row_key(TenantId::PLATFORM, Kind::CLUSTER, &encode(&"copy-probe".to_owned()));

@@ -32,7 +32,8 @@ pub struct PostgresDrill<'a> {
 /// Verifies every audit log of a copy and opens every sealed row. The RPO and the RTO count from when its restore began.
 ///
 /// # Errors
-/// If the database is the live one, another cluster's, or in use. That says nothing about the backups, so it is no failed drill.
+/// If the database is the live one, another cluster's, in another restore epoch, or in use. That says nothing about the backups, so it
+/// is no failed drill.
 pub async fn drill(
     wanted: PostgresDrill<'_>,
     clock: &dyn Clock,
@@ -44,7 +45,7 @@ pub async fn drill(
     let mut reached = Reached::default();
     let outcome = Box::pin(attempt(wanted, clock, entropy, &mut reached, on_progress)).await;
     match outcome {
-        Err(error @ (Error::SameDatabase(_) | Error::OtherCluster { .. } | Error::InUse(_))) => Err(error),
+        Err(error @ (Error::SameDatabase(_) | Error::OtherCluster { .. } | Error::OtherEpoch(_) | Error::InUse(_))) => Err(error),
         outcome => {
             let mut drilled = Drilled::ended(wanted.began, started, reached, outcome);
             let restoring_ms = u64::try_from(restoring.as_millis()).unwrap_or(u64::MAX);
@@ -64,7 +65,10 @@ async fn attempt(
     let restored = wanted.restored;
     let store = &restored.store;
     match wanted.live {
-        Some(live) => restored.ensure_copy_of(live, entropy).await?,
+        Some(live) => {
+            restored.ensure_copy_of(live, entropy).await?;
+            restored.ensure_epoch_of(live).await?;
+        }
         None => drop(restored.cluster().await?),
     }
     restored.ensure_unused(wanted.watch_for).await?;

@@ -233,6 +233,11 @@ async fn a_drill_of_the_former_database_does_not_count_after_an_adoption() {
     assert!(restored.store.run(|tx| Box::pin(last_drill(tx))).await.unwrap().is_some());
     world.adopt(&restored, &[], true).await.unwrap();
     assert_eq!(restored.store.run(|tx| Box::pin(last_drill(tx))).await.unwrap(), None);
+
+    assert!(matches!(world.drill(&live, &restored).await, Err(Error::OtherEpoch(_))));
+    let backup = world.copy(&restored).await;
+    let row = world.drill(&backup, &restored).await.unwrap().row;
+    assert!(row.passed, "{row:?}");
 }
 
 #[tokio::test]
