@@ -1,8 +1,9 @@
 //! Opens a store on PostgreSQL, after checking its server.
 
-use std::sync::Arc;
+use std::{path::PathBuf, sync::Arc};
 
-use aesp_postgres::{ConnectError, Finding, PostgresEngine, PostgresOptions, Status, check, has_store};
+use aesp_node_config::Config;
+use aesp_postgres::{ConnectError, Finding, PostgresEngine, PostgresOptions, PostgresUrl, Status, check, has_store};
 use aesp_proto::{Entropy, Error, ErrorCode, SystemClock};
 use aesp_storage::{KeyProvider, Store};
 
@@ -34,6 +35,12 @@ pub async fn open(options: PostgresOptions) -> anyhow::Result<PostgresEngine> {
 pub async fn create(options: PostgresOptions) -> anyhow::Result<PostgresEngine> {
     check_server(&options).await?;
     Ok(PostgresEngine::open(options).await?)
+}
+
+/// Returns the certificate file with which the node logs in to PostgreSQL, if it has one.
+pub fn client_certificate(config: &Config) -> Option<PathBuf> {
+    let url = config.store.path.parse::<PostgresUrl>().ok()?;
+    url.client_certificate()
 }
 
 /// Returns the store on an engine.

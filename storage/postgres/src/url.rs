@@ -100,6 +100,12 @@ impl PostgresUrl {
         FILES.into_iter().filter_map(|name| self.parameters.file(name)).collect()
     }
 
+    /// Returns the file in `sslcert`, if connections use it.
+    #[must_use]
+    pub fn client_certificate(&self) -> Option<PathBuf> {
+        self.tls.identity.as_ref().map(|identity| identity.certificate.clone())
+    }
+
     /// Returns the same URL with the path of each file replaced.
     ///
     /// # Errors

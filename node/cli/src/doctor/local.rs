@@ -22,6 +22,8 @@ const MASTER_KEY: &str = "master key";
 const STORE: &str = "store";
 const CERTIFICATES: &str = "certificate files";
 const AGAIN: &str = "aesp config check";
+const RENEW_NODE: &str = "replace the file; the development CA issues one with: aesp pki node NAME";
+const RENEW_DATABASE: &str = "replace the files that sslcert and sslkey name in store.path, then: aesp doctor";
 
 /// From here on, an LMDB store is reported as nearly full.
 const FULL_PERCENT: u64 = 80;
@@ -134,14 +136,16 @@ fn certificates(config: &Config) -> Check {
     let mut files = vec![config.tls.certificate.clone()];
     files.extend(config.cluster.as_ref().map(|cluster| cluster.tls(&config.tls).certificate));
     files.dedup();
-    let (fine, problems): (Vec<_>, Vec<_>) =
-        files.iter().map(|file| validity(file, clock.now())).partition(|check| check.status == Status::Ok);
+    let mut checks: Vec<Check> = files.iter().map(|file| validity(file, RENEW_NODE, clock.now())).collect();
+    if let Some(file) = postgres::client_certificate(config) {
+        checks.push(validity(&file, RENEW_DATABASE, clock.now()));
+    }
+    let (fine, problems): (Vec<_>, Vec<_>) = checks.into_iter().partition(|check| check.status == Status::Ok);
     let findings: Vec<_> = fine.into_iter().map(|check| check.finding).collect();
     Check::worst(problems, Check::ok(CERTIFICATES, findings.join("; ")))
 }
 
-fn validity(file: &Path, now: Timestamp) -> Check {
-    let renew = "replace the file; the development CA issues one with: aesp pki node NAME";
+fn validity(file: &Path, renew: &str, now: Timestamp) -> Check {
     let chain = fs::read(file).ok().and_then(|pem| aesp_pki::chain(&zeroize::Zeroizing::new(pem)));
     let Some(leaf) = chain.and_then(|chain| Certificate::read(chain.first()?)) else {
         return Check::new(
@@ -175,7 +179,7 @@ mod tests {
         params.not_after = day(30);
         let file = tempfile::NamedTempFile::new().unwrap();
         fs::write(&file, params.self_signed(&rcgen::KeyPair::generate().unwrap()).unwrap().pem()).unwrap();
-        let on = |date| validity(file.path(), Timestamp(day(date).unix_timestamp() * 1_000)).status;
+        let on = |date| validity(file.path(), RENEW_NODE, Timestamp(day(date).unix_timestamp() * 1_000)).status;
         assert_eq!([1, 3, 29, 31].map(on), [Status::Failed, Status::Ok, Status::Warning, Status::Failed]);
     }
 }

@@ -14,7 +14,7 @@ mod report;
 use std::{
     fs,
     os::unix::fs::DirBuilderExt,
-    path::Path,
+    path::{Path, PathBuf},
     sync::{Arc, atomic::AtomicI64},
 };
 
@@ -29,7 +29,7 @@ use anyhow::Context as _;
 use prometheus::Registry;
 use tokio::sync::Mutex;
 
-use crate::startup::retry_at_startup;
+use crate::{postgres, startup::retry_at_startup};
 
 pub use development::Development;
 pub use jobs::Wiring;
@@ -45,6 +45,8 @@ struct Inner {
     tls: config::Tls,
     /// What the links to other nodes read, if that is another certificate.
     links: Option<config::Tls>,
+    /// The client certificate for PostgreSQL, which is only reported.
+    database: Option<PathBuf>,
     trust_domain: String,
     node: String,
     metrics: Metrics,
@@ -113,6 +115,7 @@ impl Pki {
         Ok(Self(Arc::new(Inner {
             issuer,
             links: links.filter(|links| links.certificate != config.tls.certificate),
+            database: postgres::client_certificate(config),
             tls: config.tls.clone(),
             section,
             trust_domain,

@@ -12,6 +12,7 @@ use super::Pki;
 /// The purposes that a report distinguishes.
 const NODE: &str = "node";
 const LINKS: &str = "links";
+const DATABASE: &str = "database";
 const AUTHORITY: &str = "authority";
 
 impl Pki {
@@ -36,8 +37,11 @@ impl Pki {
         if let Some(links) = &self.0.links {
             certificates.extend(read(&links.certificate, LINKS, now).into_iter().take(1));
         }
+        if let Some(file) = &self.0.database {
+            certificates.extend(read(file, DATABASE, now).into_iter().take(1));
+        }
         certificates.extend(read(&tls.client_ca, AUTHORITY, now));
-        for purpose in [NODE, LINKS, AUTHORITY] {
+        for purpose in [NODE, LINKS, DATABASE, AUTHORITY] {
             let ends = certificates.iter().filter(|one| one.purpose == purpose).map(|one| one.not_after_ms);
             if let Some(first) = ends.min() {
                 self.0.metrics.ends(purpose, Timestamp(first));

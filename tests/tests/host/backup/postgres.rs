@@ -93,6 +93,29 @@ async fn passes(host: &Host, id: &str) {
     passed.await.unwrap();
 }
 
+/// Returns the URL with an expired client certificate. The server offers no TLS, so it never sees it.
+fn with_expired_certificate(host: &Host, url: &str) -> String {
+    let mut params = rcgen::CertificateParams::default();
+    params.not_after = rcgen::date_time_ymd(2020, 1, 1);
+    let key = rcgen::KeyPair::generate().unwrap();
+    let certificate_file = host.folder().join("database.pem");
+    let key_file = host.folder().join("database.key");
+    std::fs::write(&certificate_file, params.self_signed(&key).unwrap().pem()).unwrap();
+    std::fs::write(&key_file, key.serialize_pem()).unwrap();
+    format!("{url}?sslcert={}&sslkey={}", certificate_file.display(), key_file.display())
+}
+
+async fn assert_the_expiry_is_reported(host: &Host, url: &str) {
+    let measured = until("the expiry is measured", async || {
+        let end = scrape(host, "aesp_pki_certificate_not_after_seconds{purpose=\"database\"}").await?;
+        ensure!(end == 1_577_836_800.0, "{end}");
+        Ok(())
+    });
+    measured.await.unwrap();
+    let said = refusal(aesp(host, Some(url), "doctor")).await;
+    assert!(said.contains("certificate files"), "{said}");
+}
+
 #[tokio::test]
 async fn a_point_in_time_is_drilled_and_adopted_without_the_keys_destroyed_since() {
     let settings = vec!["archive_mode = on".into(), "archive_command = 'cp %p ../wal-%f'".into()];
@@ -184,7 +207,9 @@ async fn a_host_moves_from_lmdb_to_postgresql_and_back() {
     assert_eq!(imported["imported_into"], server.url_without_password());
     let said = refusal(aesp(&host, Some(&database), "store import -f lmdb.export")).await;
     assert!(said.contains("not empty"), "{said}");
-    restart_on(&mut host, &database).await;
+    let with_certificate = with_expired_certificate(&host, &database);
+    restart_on(&mut host, &with_certificate).await;
+    assert_the_expiry_is_reported(&host, &with_certificate).await;
     run(&host, "tenant create second").await;
     host.process().stop().await.unwrap();
 
