@@ -1,4 +1,5 @@
 use std::{
+    env,
     fs::{self, File},
     io::{BufReader, BufWriter, Write},
     path::{Path, PathBuf},
@@ -12,7 +13,7 @@ use aesp_backup::{
     ops::{attach_cold_archive, audit_archive, flush_offline},
 };
 use aesp_node_config::Config;
-use aesp_node_ops::{init::administrator::ensure_administrator, postgres};
+use aesp_node_ops::{init::{STORE_VARIABLE, administrator::ensure_administrator}, postgres};
 use aesp_postgres::SNAPSHOT_LIFE;
 use aesp_proto::{
     Clock, Entropy, SystemClock, TenantId,
@@ -128,6 +129,22 @@ pub(super) fn store_on(engine: &Arc<dyn Engine>, key: &Arc<dyn KeyProvider>) -> 
     aesp_storage::Store::new(Arc::clone(engine), Arc::clone(key), clock, Entropy::from_system())
 }
 
+/// Checks the master key. With two stores at hand, the store may be the wrong one and not the key, so the error names it.
+async fn initialise(store: &aesp_storage::Store, config: &Config) -> Result<(), Failure> {
+    let Err(error) = store.initialise().await else { return Ok(()) };
+    let is_wrong_key = matches!(error, aesp_storage::Error::WrongMasterKey);
+    let failure = Failure::from(anyhow::Error::from(error));
+    if !is_wrong_key {
+        return Err(failure);
+    }
+    if env::var_os(STORE_VARIABLE).is_none() {
+        return Err(failure.about(&config.store.path));
+    }
+    let subject = format!("{} (from {STORE_VARIABLE})", config.store.path);
+    let next = format!("if you meant another store, unset {STORE_VARIABLE}; otherwise name its key in [keys]");
+    Err(failure.about(subject).with_next(&next))
+}
+
 async fn export(ctx: &Context, config: &Config, file: &Path, for_key: Option<&Path>) -> Result<(), Failure> {
     if file.exists() {
         return Err(Failure::usage(format!("{} is there already", file.display()), "name another --file"));
@@ -145,7 +162,7 @@ async fn export(ctx: &Context, config: &Config, file: &Path, for_key: Option<&Pa
     let wrapping = Wrapping { source: Arc::clone(&key), target, source_description: key.describe() };
     let (engine, kept) = engine(config, Expected::Store).await?;
     let store = store_on(&engine, &key);
-    store.initialise().await.map_err(anyhow::Error::from)?;
+    initialise(&store, config).await?;
     let cluster = store.run(|tx| Box::pin(aesp_cluster::stored_id(tx))).await.map_err(anyhow::Error::from)?;
     let tenant = match &ctx.named_tenant {
         Some(named) => Some(tenant_source(&store, named).await?),
@@ -290,7 +307,7 @@ async fn import_tenant(
         &store,
         audit_archive(&config.backup_settings().map_err(anyhow::Error::from)?)?.as_ref(),
     );
-    store.initialise().await.map_err(anyhow::Error::from)?;
+    initialise(&store, config).await?;
     let bar = progress::bytes("imported", None);
     let on_progress = &mut |rows| bar.set_position(rows);
     let adopt: logical::Adopt<'_> = &|tx| {

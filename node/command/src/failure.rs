@@ -76,7 +76,7 @@ impl Failure {
     }
 
     /// Replaces what to do about it.
-    pub(crate) fn with_next(self, next: &str) -> Self {
+    pub fn with_next(self, next: &str) -> Self {
         Self { next: Some(next.to_owned()), ..self }
     }
 

@@ -144,6 +144,12 @@ fn of_several_store_inits_one_creates_the_administrator() {
     fs::set_permissions(&other, fs::Permissions::from_mode(0o600)).unwrap();
     let (code, _, error) = init("other.key");
     assert!(code != Some(0) && error.contains("master key"), "{error}");
+
+    let mut export = aesp(folder.path());
+    export.env("AESP_STORE__PATH", "lmdb:new").env("AESP_KEYS__MASTER_KEY_FILE", "other.key");
+    let (_, _, error) = texts(export.args(["store", "export", "-f", "all.export"]));
+    assert!(error.contains("lmdb:new (from AESP_STORE__PATH): the master key"), "{error}");
+    assert!(error.contains("unset AESP_STORE__PATH"), "{error}");
 }
 
 #[test]
