@@ -5,7 +5,9 @@ use std::{sync::Arc, time::Duration};
 use aesp_backup::ops::{self, Database, attach_cold_archive, audit_archive};
 use aesp_keys::{SecretRef, Secrets};
 use aesp_node_config::Config;
-use aesp_postgres::{Contents, PostgresEngine, PostgresOptions, PostgresUrl, check_restored, locate_restored};
+use aesp_postgres::{
+    Contents, PostgresEngine, PostgresOptions, PostgresUrl, check_restored, locate_restored,
+};
 use aesp_storage::{Engine, KeyProvider};
 
 use super::{failure::Failure, store::store_on};

@@ -13,7 +13,10 @@ use aesp_backup::{
     ops::{attach_cold_archive, audit_archive, flush_offline},
 };
 use aesp_node_config::Config;
-use aesp_node_ops::{init::{STORE_VARIABLE, administrator::ensure_administrator}, postgres};
+use aesp_node_ops::{
+    init::{STORE_VARIABLE, administrator::ensure_administrator},
+    postgres,
+};
 use aesp_postgres::SNAPSHOT_LIFE;
 use aesp_proto::{
     Clock, Entropy, SystemClock, TenantId,
@@ -141,7 +144,8 @@ async fn initialise(store: &aesp_storage::Store, config: &Config) -> Result<(), 
         return Err(failure.about(&config.store.path));
     }
     let subject = format!("{} (from {STORE_VARIABLE})", config.store.path);
-    let next = format!("if you meant another store, unset {STORE_VARIABLE}; otherwise name its key in [keys]");
+    let next =
+        format!("if you meant another store, unset {STORE_VARIABLE}; otherwise name its key in [keys]");
     Err(failure.about(subject).with_next(&next))
 }
 

@@ -3,7 +3,9 @@
 use std::{path::PathBuf, sync::Arc};
 
 use aesp_node_config::Config;
-use aesp_postgres::{ConnectError, Finding, PostgresEngine, PostgresOptions, PostgresUrl, Status, check, has_store};
+use aesp_postgres::{
+    ConnectError, Finding, PostgresEngine, PostgresOptions, PostgresUrl, Status, check, has_store,
+};
 use aesp_proto::{Entropy, Error, ErrorCode, SystemClock};
 use aesp_storage::{KeyProvider, Store};
 

@@ -265,7 +265,11 @@ impl Dialer<'_> {
         self.open(host, &config).await.map_err(|error| if is_not_admitted(&error) { refusal } else { error })
     }
 
-    async fn open(&self, host: &Host, config: &tokio_postgres::Config) -> Result<Connection, tokio_postgres::Error> {
+    async fn open(
+        &self,
+        host: &Host,
+        config: &tokio_postgres::Config,
+    ) -> Result<Connection, tokio_postgres::Error> {
         let (client, mut socket) = Box::pin(config.connect(self.tls.clone())).await?;
         let (sender, messages) = mpsc::unbounded_channel();
         #[expect(

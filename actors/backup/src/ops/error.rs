@@ -328,7 +328,9 @@ impl Error {
             Self::NoStore(_) | Self::OtherCluster { .. } | Self::SameDatabase(_) => {
                 "check the server and the database in the URL: docs/operations/postgresql.md#backups"
             }
-            Self::OtherEpoch(_) => "restore a backup from after the last adoption or import, and don't adopt it",
+            Self::OtherEpoch(_) => {
+                "restore a backup from after the last adoption or import, and don't adopt it"
+            }
             Self::Incomplete { .. } => {
                 "restore all of the backup into an empty database, and check that the restore reports no error"
             }

@@ -23,7 +23,8 @@ const STORE: &str = "store";
 const CERTIFICATES: &str = "certificate files";
 const AGAIN: &str = "aesp config check";
 const RENEW_NODE: &str = "replace the file; the development CA issues one with: aesp pki node NAME";
-const RENEW_DATABASE: &str = "replace the files that sslcert and sslkey name in store.path, then: aesp doctor";
+const RENEW_DATABASE: &str =
+    "replace the files that sslcert and sslkey name in store.path, then: aesp doctor";
 
 /// From here on, an LMDB store is reported as nearly full.
 const FULL_PERCENT: u64 = 80;
@@ -179,7 +180,8 @@ mod tests {
         params.not_after = day(30);
         let file = tempfile::NamedTempFile::new().unwrap();
         fs::write(&file, params.self_signed(&rcgen::KeyPair::generate().unwrap()).unwrap().pem()).unwrap();
-        let on = |date| validity(file.path(), RENEW_NODE, Timestamp(day(date).unix_timestamp() * 1_000)).status;
+        let on =
+            |date| validity(file.path(), RENEW_NODE, Timestamp(day(date).unix_timestamp() * 1_000)).status;
         assert_eq!([1, 3, 29, 31].map(on), [Status::Failed, Status::Ok, Status::Warning, Status::Failed]);
     }
 }

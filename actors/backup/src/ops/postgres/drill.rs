@@ -45,7 +45,12 @@ pub async fn drill(
     let mut reached = Reached::default();
     let outcome = Box::pin(attempt(wanted, clock, entropy, &mut reached, on_progress)).await;
     match outcome {
-        Err(error @ (Error::SameDatabase(_) | Error::OtherCluster { .. } | Error::OtherEpoch(_) | Error::InUse(_))) => Err(error),
+        Err(
+            error @ (Error::SameDatabase(_)
+            | Error::OtherCluster { .. }
+            | Error::OtherEpoch(_)
+            | Error::InUse(_)),
+        ) => Err(error),
         outcome => {
             let mut drilled = Drilled::ended(wanted.began, started, reached, outcome);
             let restoring_ms = u64::try_from(restoring.as_millis()).unwrap_or(u64::MAX);
