@@ -1,11 +1,11 @@
 //! The REST endpoint: serves the RPCs of `aesp.v1` as HTTP and JSON under `/v1`. [`aesp_rest`] derives the routes from the descriptors.
 
-use std::{convert::Infallible, error::Error as _, sync::Arc, time::Duration};
+use std::{convert::Infallible, error::Error as _, pin::pin, sync::Arc, time::Duration};
 
 use aesp_call::Caller;
 use aesp_node_api::services::UNAUTHENTICATED_BYTES;
 use aesp_node_tls::PeerInfo;
-use aesp_proto::{Error, ErrorCode, Id, kind, warning};
+use aesp_proto::{Error, ErrorCode, Id, kind, stall, warning};
 use aesp_rest::{Api, Asked, Dynamic, Found, Refusal};
 use axum::{
     Extension, Router,
@@ -21,7 +21,6 @@ use axum::{
 use futures::{Stream, StreamExt, stream};
 use http_body_util::LengthLimitError;
 use prost_reflect::{DynamicMessage, MessageDescriptor};
-use tokio::time::timeout;
 use tonic::{Status, Streaming, client::Grpc};
 
 use super::{
@@ -92,7 +91,8 @@ async fn serve(State(rest): State<Rest>, Extension(peer): Extension<PeerInfo>, r
 }
 
 async fn read(body: Body, most: usize) -> Result<Bytes, Response> {
-    match timeout(BODY_TIMEOUT, to_bytes(body, most)).await {
+    let reading = pin!(to_bytes(body, most));
+    match stall::timeout(BODY_TIMEOUT, reading).await {
         Ok(Ok(bytes)) => Ok(bytes),
         Ok(Err(error)) if error.source().is_some_and(|source| source.is::<LengthLimitError>()) => {
             let error = Error::invalid(format!("the body is larger than {most} bytes"));

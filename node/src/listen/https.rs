@@ -15,7 +15,7 @@ use axum::{
     routing::get,
 };
 use hyper_util::{
-    rt::{TokioExecutor, TokioIo, TokioTimer},
+    rt::{TokioExecutor, TokioIo},
     server::conn::auto::Builder,
     service::TowerToHyperService,
 };
@@ -26,6 +26,8 @@ use tower::{
     Layer,
     util::{MapRequest, MapResponse},
 };
+
+use super::timer::ConnectionTimer;
 
 const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
 /// HTTP/1 has no GOAWAY: a request that crosses the close of its connection fails. So a stopping node first gives its clients this
@@ -91,10 +93,10 @@ async fn serve_connection(
     });
     let router = Extension(connection.peer().clone()).layer(router);
     let mut builder = Builder::new(TokioExecutor::new());
-    builder.http1().timer(TokioTimer::new()).header_read_timeout(HEADER_TIMEOUT);
+    builder.http1().timer(ConnectionTimer).header_read_timeout(HEADER_TIMEOUT);
     builder
         .http2()
-        .timer(TokioTimer::new())
+        .timer(ConnectionTimer)
         .keep_alive_interval(Some(HEADER_TIMEOUT))
         .max_concurrent_streams(streams);
     let serving = builder.serve_connection(TokioIo::new(connection), TowerToHyperService::new(router));

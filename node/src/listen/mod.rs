@@ -5,6 +5,7 @@ mod health;
 mod https;
 mod probes;
 mod readiness;
+mod timer;
 
 pub(crate) use grpc::{serve as serve_grpc, with_public};
 pub(crate) use health::Health;
