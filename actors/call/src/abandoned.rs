@@ -8,13 +8,17 @@ use std::{sync::Arc, time::Duration};
 use aesp_cluster::Lease;
 use aesp_proto::{SessionId, stall};
 use dashmap::{DashMap, mapref::entry::Entry};
+use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
 /// How long such a call waits for its repeat.
-const GRACE: Duration = Duration::from_secs(10);
+pub(crate) const GRACE: Duration = Duration::from_secs(10);
+/// How often a repeat renews its claim at the session's former owners, and how long each claim lasts there.
+pub(crate) const RENEWAL: Duration = Duration::from_secs(1);
+const REMOTE_CLAIM: Duration = Duration::from_secs(3);
 
 /// What a client repeats a call by.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct CallKey {
     pub(crate) session: SessionId,
     pub(crate) invocation: String,
@@ -39,9 +43,13 @@ struct Claim {
 
 impl Abandoned {
     /// Lets a call run on for as long as this repeat waits for it.
-    pub(crate) fn join<'a>(&self, lease: &'a Lease, session: SessionId, invocation: &str) -> Repeat<'a> {
-        let key = CallKey { session, invocation: invocation.to_owned() };
+    pub(crate) fn join<'a>(&self, lease: &'a Lease, key: CallKey) -> Repeat<'a> {
         Repeat { lease, claim: Some(self.claim(key, None)) }
+    }
+
+    /// Lets a call run on for a moment, because a repeat waits for it at the session's new owner.
+    pub(crate) fn join_remotely(&self, key: CallKey) {
+        self.claim(key, None).drop_after(REMOTE_CLAIM);
     }
 
     fn claim(&self, key: CallKey, cancel: Option<CancellationToken>) -> Claim {
@@ -58,14 +66,14 @@ impl Claim {
     /// Gives up the claim of a client that has left.
     fn leave(self, lease: &Lease) {
         if lease.has_lapsed_lately() {
-            self.drop_after_grace();
+            self.drop_after(GRACE);
         }
     }
 
     #[expect(clippy::disallowed_methods, reason = "one timer")]
-    fn drop_after_grace(self) {
+    fn drop_after(self, duration: Duration) {
         tokio::spawn(async move {
-            stall::sleep(GRACE).await;
+            stall::sleep(duration).await;
             drop(self);
         });
     }
@@ -146,7 +154,7 @@ mod tests {
         let early_repeat = abandoned.claim(key("early"), None);
         let [early, late, forgotten] = ["early", "late", "forgotten"].map(|invocation| {
             let cancel = CancellationToken::new();
-            abandoned.claim(key(invocation), Some(cancel.clone())).drop_after_grace();
+            abandoned.claim(key(invocation), Some(cancel.clone())).drop_after(GRACE);
             cancel
         });
         tokio::time::sleep(GRACE / 2).await;
@@ -156,11 +164,23 @@ mod tests {
         assert!(forgotten.is_cancelled() && !early.is_cancelled() && !late.is_cancelled());
 
         drop(early_repeat);
-        late_repeat.drop_after_grace();
+        late_repeat.drop_after(GRACE);
         tokio::time::sleep(GRACE / 2).await;
         assert!(early.is_cancelled() && !late.is_cancelled());
         tokio::time::sleep(GRACE).await;
         assert!(late.is_cancelled());
+
+        let moved = CancellationToken::new();
+        let first_client = abandoned.claim(key("moved"), Some(moved.clone()));
+        abandoned.join_remotely(key("moved"));
+        drop(first_client);
+        for _ in 0..10 {
+            tokio::time::sleep(RENEWAL).await;
+            abandoned.join_remotely(key("moved"));
+        }
+        assert!(!moved.is_cancelled());
+        tokio::time::sleep(REMOTE_CLAIM + RENEWAL).await;
+        assert!(moved.is_cancelled());
         assert!(abandoned.0.is_empty());
     }
 }

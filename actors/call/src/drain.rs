@@ -67,7 +67,9 @@ impl Drain {
     /// Returns whether there is no work of any kind.
     #[must_use]
     pub fn is_idle(&self) -> bool {
-        self.work.iter().all(TaskTracker::is_empty)
+        // A cut ends the paused calls. Each counts as work before it is forgotten.
+        let has_paused = self.is_cut() && !self.paused.is_empty();
+        !has_paused && self.work.iter().all(TaskTracker::is_empty)
     }
 
     /// Returns what counts the calls at the node's own bridges whose server may ask its caller something, or waits for the answer.

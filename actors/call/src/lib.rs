@@ -36,6 +36,7 @@
 mod abandoned;
 mod access;
 mod admitted;
+mod answers;
 mod approval;
 mod approved;
 mod authenticate;
@@ -89,6 +90,7 @@ mod protection;
 mod questions;
 mod recorded;
 mod rejected;
+mod repeats;
 mod request;
 mod reserved;
 mod screened;
@@ -103,11 +105,11 @@ mod views;
 
 pub use access::{Access, Granted};
 pub use admitted::UNADMITTED;
+pub use answers::answer_id;
 pub use authenticate::Authenticator;
 pub use caller::{Caller, Means, Shown, Source};
 pub use calls::{Calls, Parts as CallParts, RunningCalls};
 pub use consult::Ask;
-pub use continued::answer_id;
 pub use drain::{Drain, Tracked, Work};
 pub use error::{Error, tenant_access_denied};
 pub use late::Late;

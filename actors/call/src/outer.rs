@@ -9,7 +9,7 @@ use aesp_proto::{DispatchId, Error, SessionId, TenantId};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use crate::{Caller, Calls, Means, Shown, Source};
+use crate::{Caller, Calls, Means, Shown, Source, abandoned::CallKey};
 
 /// A call that a Runtime works on.
 pub(crate) struct OuterCall {
@@ -75,11 +75,15 @@ impl Calls {
         Ok(None)
     }
 
-    /// Answers a session's owner, on the topic `callers`.
+    /// Answers a session's owner, on the topic `callers`: who made a call, or that a repeat waits for one.
     ///
     /// # Errors
     /// If the request can't be read.
     pub async fn asked(&self, payload: &[u8]) -> Result<Bytes, Error> {
+        if let Ok(key) = serde_json::from_slice::<CallKey>(payload) {
+            self.abandoned().join_remotely(key);
+            return Ok(Bytes::new());
+        }
         let claim: Claim = serde_json::from_slice(payload).map_err(Error::internal)?;
         let remote = self.outer_call_here(&claim).await.and_then(RemoteOuterCall::of);
         Ok(serde_json::to_vec(&remote).map_err(Error::internal)?.into())

@@ -1,7 +1,7 @@
 //! Ends the calls that a bridge keeps open at an MCP server for an answer that will not come.
 //!
 //! A server of a revision with sessions asks in the middle of its call. The Host's call ends with the question, whose state is the
-//! dispatch id, and the server's stays paused. The session's owner node remembers those, in memory only.
+//! dispatch id, and the server's stays paused. The node that ran the call watches it for as long as it owns the session.
 
 use std::time::Duration;
 
@@ -11,11 +11,11 @@ use aesp_proto::{
     DispatchId, ErrorCode, SessionId, TenantId, actions,
     v1::{EventType, FunctionResult, Outcome, ResultStatus},
 };
-use aesp_session::OutcomeState;
+use aesp_session::{OutcomeRow, OutcomeState};
 use dashmap::DashMap;
 use serde::Deserialize;
 use tokio::time::{Instant, timeout};
-use tracing::warn;
+use tracing::{debug, warn};
 
 use crate::{
     Calls, Work,
@@ -40,7 +40,11 @@ struct Paused {
 }
 
 impl PausedCalls {
-    pub(crate) fn contains(&self, dispatch: DispatchId) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    fn contains(&self, dispatch: DispatchId) -> bool {
         self.0.contains_key(&dispatch)
     }
 
@@ -66,7 +70,7 @@ pub(crate) fn is_question(result: &FunctionResult) -> bool {
 }
 
 /// Returns the dispatch under which a bridge keeps a call paused, if the result is such a question.
-pub(crate) fn paused_as(contract: &Compiled, result: &FunctionResult) -> Option<DispatchId> {
+fn paused_as(contract: &Compiled, result: &FunctionResult) -> Option<DispatchId> {
     if is_question(result) && contract.imported().is_some() {
         dispatch_in(&result.content_json)
     } else {
@@ -134,10 +138,26 @@ impl Calls {
             return Box::pin(self.end_paused(dispatch, CANCELLED)).await;
         }
         // The session may have moved here since. A bridge ignores the notice if the answer has come.
-        if let Some(dispatch) = Box::pin(self.recorded_pause(tenant, session, invocation)).await {
+        if let Some(dispatch) = Box::pin(self.close_recorded(tenant, session, invocation)).await {
             self.runtimes().abandon_question(tenant, dispatch);
         }
         false
+    }
+
+    /// Closes the question that a call has ended with, if that has left it paused. Returns the dispatch under which it did.
+    async fn close_recorded(
+        &self,
+        tenant: TenantId,
+        session: SessionId,
+        invocation: &str,
+    ) -> Option<DispatchId> {
+        let asked = self.recorded_pause(tenant, session, invocation).await?;
+        let dispatch = asked.dispatch?;
+        // A repeat then asks again, and the bridge refuses the answer.
+        if let Err(error) = Box::pin(self.close_question(tenant, session, asked)).await {
+            debug!(%error, %dispatch, "failed to store that a question is closed");
+        }
+        Some(dispatch)
     }
 
     async fn recorded_pause(
@@ -145,12 +165,13 @@ impl Calls {
         tenant: TenantId,
         session: SessionId,
         invocation: &str,
-    ) -> Option<DispatchId> {
+    ) -> Option<OutcomeRow> {
         let mut row = self.recorded_outcome(tenant, session, invocation).await.ok()??;
         self.unseal(tenant, session, &mut row).await.ok()?;
         let OutcomeState::Recorded(outcome) = &row.state else { return None };
         let result = replay(outcome).ok()?.result;
-        if is_question(&result) { row.dispatch } else { None }
+        let is_paused = is_question(&result) && dispatch_in(&result.content_json) == row.dispatch;
+        is_paused.then_some(row)
     }
 
     /// Returns why a paused call must end; nothing if it was resumed or ended, or is another node's by now.
@@ -185,12 +206,13 @@ impl Calls {
 
     /// Has the bridge cancel the call at its server, and records that. Returns whether it was still paused.
     async fn end_paused(&self, dispatch: DispatchId, cause: &str) -> bool {
+        let _tracked = self.drain().track(Work::Request);
         let Some((_, Paused { session, mut event })) = self.drain().paused.0.remove(&dispatch) else {
             return false;
         };
-        let _tracked = self.drain().track(Work::Request);
         self.drain().questions.answered(session);
         self.runtimes().abandon_question(event.tenant, dispatch);
+        Box::pin(self.close_recorded(event.tenant, session, &event.details.invocation_id)).await;
         event.id = Event::new_id(&self.access().entropy);
         event.details.reason = format!("{}: {cause}", ErrorCode::Cancelled.as_str_name());
         if let Err(error) = self.recorder().append(vec![event]).await {

@@ -13,6 +13,7 @@ use futures::future::join3;
 use crate::{
     Calls,
     admitted::Refusal,
+    answers::{answered_otherwise, check_not_closed},
     calls::DispatchRow,
     ending::{Reply, outcome_unknown, replay},
     past::Before,
@@ -46,11 +47,10 @@ impl Permitted {
         let running = match begun {
             Ok(Begin::New(running)) => running,
             Ok(Begin::Join(joined)) => {
-                let repeat = calls.abandoned().join(calls.lease(), session, invocation);
-                let deadline = self.validated.deadline;
-                return match tokio::time::timeout_at(deadline, joined.ended()).await {
+                let ended = Box::pin(calls.wait_as_repeat(tenant, session, invocation, joined.ended()));
+                let waited = tokio::time::timeout_at(self.validated.deadline, ended).await;
+                return match waited {
                     Ok(()) => {
-                        repeat.answered();
                         // The first caller may have ended without an outcome; then this one tries.
                         Box::pin(self.reserve(calls)).await
                     }
@@ -64,6 +64,9 @@ impl Permitted {
             Err(aesp_session::Error::PastChanged) => {
                 let permitted = Box::pin(calls.permitted(self.validated.admitted)).await?;
                 return Box::pin(permitted.reserve(calls)).await;
+            }
+            Err(aesp_session::Error::OtherArguments) if self.is_mcp_answer() => {
+                return Err(self.refused(answered_otherwise()));
             }
             Err(error) => return Err(self.refused(error.into())),
         };
@@ -122,20 +125,22 @@ impl Permitted {
         self.validated.admitted.refused(error)
     }
 
+    /// Returns whether the call brings an MCP client's answers, so that its id follows from their question.
+    fn is_mcp_answer(&self) -> bool {
+        let request = &self.validated.admitted.request;
+        request.mcp.is_some() && !request.inputs.is_empty()
+    }
+
     /// Decides what an earlier attempt's row means: its answer, another attempt (`None`), or a refusal.
     async fn settle(&self, calls: &Calls, mut row: OutcomeRow) -> Result<Option<Reply>, Error> {
         let admitted = &self.validated.admitted;
+        check_not_closed(&row)?;
         if row.arguments_digest != self.validated.digest {
-            let is_answer = admitted.request.mcp.is_some() && !admitted.request.inputs.is_empty();
-            let (message, remedy) = if is_answer {
-                (
-                    "this question has had another answer",
-                    "for the outcome, resend the call with its idempotency key and no answers",
-                )
-            } else {
-                ("this invocation_id was used with another call", "choose a new invocation_id for every call")
-            };
-            return Err(Error::new(ErrorCode::StateConflict, message).remedy(remedy));
+            if self.is_mcp_answer() {
+                return Err(answered_otherwise());
+            }
+            let error = Error::new(ErrorCode::StateConflict, "this invocation_id was used with another call");
+            return Err(error.remedy("choose a new invocation_id for every call"));
         }
         calls.unseal(admitted.caller.tenant(), admitted.session.id, &mut row).await?;
         self.reply_of(&row)

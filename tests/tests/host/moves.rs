@@ -139,11 +139,20 @@ async fn a_restart_cuts_no_call_that_depends_on_the_node_in_any_way() {
 
     // The node gets the same shards again, as one that is added gets its share.
     let call = hold(&moving, "far", "scale-out", &gate).await;
+    let left = hold(&moving, "far", "left", &gate).await;
     trio.nodes[0].restart().await.unwrap();
     settled(&operator).await;
+    // A repeat at the new owner keeps a call running without its first client.
+    let again = || moving.call("far", json!({})).with_invocation_id("left");
+    let repeat = tokio::spawn(again().send());
+    refused(again().timeout(Duration::from_secs(1)).send().await, &[ErrorCode::DeadlineExceeded]);
+    left.abort();
     echo(&moving).await.unwrap();
     gate.open();
     answered(call).await;
+    gate.open();
+    let repeated = ended(repeat).await.unwrap();
+    assert!(repeated.outcome.is_ok() && repeated.replayed, "{repeated:?}");
     assert_eq!(scrape(&trio.nodes[2], "aesp_cluster_cut_calls").await.unwrap(), 0.0);
 }
 

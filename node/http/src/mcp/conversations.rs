@@ -5,7 +5,7 @@ use aesp_proto::v1::{McpSessionAsk, McpSessionFound, mcp_session_ask::Said};
 use quick_cache::sync::Cache;
 use serde_json::json;
 
-use super::{answers::Answers, call::Running, subscribed::Subscribed};
+use super::{answers::Answers, call::Running, subscribed::Subscribed, unanswered::OpenQuestions};
 
 /// Sessions of which this node has heard everything.
 const FOLLOWED: usize = 100_000;
@@ -15,6 +15,7 @@ const FOLLOWED: usize = 100_000;
 pub struct Conversations {
     pub(super) running: Running,
     pub(super) answers: Answers,
+    pub(super) open_questions: OpenQuestions,
     pub(super) subscribed: Arc<Subscribed>,
     /// The sessions that began here, or that the other nodes were asked about.
     pub(super) followed: Arc<Cache<String, ()>>,
@@ -25,6 +26,7 @@ impl Default for Conversations {
         Self {
             running: Running::new(),
             answers: Answers::default(),
+            open_questions: OpenQuestions::default(),
             subscribed: Arc::new(Subscribed::new()),
             followed: Arc::new(Cache::new(FOLLOWED)),
         }

@@ -46,7 +46,7 @@ pub(super) struct Flow {
     _tracked: Tracked,
 }
 
-/// What a client was asked, and where its answers come. Dropping it cancels the call.
+/// What a client was asked, and where its answers come. Dropping it cancels the call, unless a repeat takes over.
 pub(super) struct Asked {
     question: Question,
     /// The ids of the requests, by the names of the questions.
@@ -65,12 +65,13 @@ impl Asked {
         session: &str,
         asked_in: &str,
         question: Question,
+        can_repeat: bool,
     ) -> Self {
         let ids: BTreeMap<_, _> =
             question.requests.keys().map(|name| (name.clone(), endpoint.question_id())).collect();
         let expected = &endpoint.front.conversations.answers;
         let answers = ids.iter().map(|(name, id)| (name.clone(), expected.expect(session, id))).collect();
-        let unanswered = Unanswered::new(endpoint, mcp_request, asked_in);
+        let unanswered = Unanswered::new(endpoint, mcp_request, session, asked_in, can_repeat);
         Self { question, ids, next_invocation: answer_id(asked_in), answers, unanswered }
     }
 
@@ -90,10 +91,11 @@ impl Asked {
                 return Err(cut);
             }
         };
-        let answers = answers.ok_or_else(|| {
-            Error::new(ErrorCode::Cancelled, "the tool asked something, and got no answer")
-                .remedy("call it again when a user can answer, with a new idempotency key if it had one")
-        })?;
+        let Some(answers) = answers else {
+            self.unanswered.cancel();
+            return Err(Error::new(ErrorCode::Cancelled, "the tool asked something, and got no answer")
+                .remedy("call it again when a user can answer, with a new idempotency key if it had one"));
+        };
         self.unanswered.keep();
         Ok(self.question.answered(answers))
     }
@@ -146,7 +148,8 @@ impl Flow {
 
     fn put(&mut self, question: Question, asked_in: &str) {
         let session = self.mcp_request.named.as_deref().unwrap_or_default();
-        let asked = Asked::new(&self.endpoint, &self.mcp_request, session, asked_in, question);
+        let can_repeat = !self.request.unnamed;
+        let asked = Asked::new(&self.endpoint, &self.mcp_request, session, asked_in, question, can_repeat);
         for (name, id) in &asked.ids {
             self.waiting.push_back(event(request(id, &asked.question.requests[name]).as_bytes()));
         }

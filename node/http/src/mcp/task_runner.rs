@@ -143,6 +143,7 @@ impl Runner {
                 &self.request.session_id,
                 &answer.invocation_id,
                 question,
+                !self.request.unnamed,
             );
             let invocation_id = asked.next_invocation.clone();
             let asking = TaskState::Asking { invocation: answer.invocation_id, questions: asked.ids.clone() };

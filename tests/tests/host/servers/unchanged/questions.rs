@@ -1,16 +1,21 @@
 //! Questions that their clients abandon, and repeats of calls that have asked one.
 
+use std::time::Duration;
+
 use aesp_bridge::{Abilities, BridgeOptions, McpCommand};
-use aesp_sdk::v1::{Outcome, QueryEventsRequest};
+use aesp_sdk::v1::{DrainNodeRequest, Outcome, QueryEventsRequest};
 use aesp_tests::{HostOptions, McpClient, Tenant, World, mcp::Events, soon, until};
 use anyhow::ensure;
 use reqwest::Method;
 use serde_json::{Value, json};
+use tokio::time::sleep;
 
 use super::{result, serve, trio_with, world_with};
-use crate::mcp_servers::calls;
+use crate::{mcp_servers::calls, support::freeze};
 
 const SERVER: &str = concat!(env!("AESP_REPOSITORY"), "/tests/peers/mcp_asking.py");
+/// Longer than the lease.
+const STALL: Duration = Duration::from_secs(3);
 
 fn asking(name: &str, revision: &str) -> BridgeOptions {
     let mut command = McpCommand::new(["python3", SERVER, revision]).unwrap();
@@ -49,13 +54,18 @@ async fn asked(session: &McpClient, params: Value) -> (Events, Value) {
     (events, question["id"].take())
 }
 
+/// Accepts a question, and returns the result of its call.
+async fn accept(session: &McpClient, mut events: Events, id: Value) -> Value {
+    let answer = json!({ "jsonrpc": "2.0", "id": id, "result": { "action": "accept" } });
+    session.post().json(&answer).send().await.unwrap();
+    next(&mut events).await["result"].take()
+}
+
 /// Makes a call, accepts its question, and returns its result.
 async fn accepted(client: &McpClient, mut params: Value) -> Value {
     if client.session().is_some() {
-        let (mut events, id) = asked(client, params).await;
-        let answer = json!({ "jsonrpc": "2.0", "id": id, "result": { "action": "accept" } });
-        client.post().json(&answer).send().await.unwrap();
-        return next(&mut events).await["result"].take();
+        let (events, id) = asked(client, params).await;
+        return accept(client, events, id).await;
     }
     let question = result(client, "tools/call", params.clone()).await;
     let name = question["inputRequests"].as_object().unwrap().keys().next().unwrap();
@@ -124,11 +134,32 @@ async fn an_abandoned_question_cancels_its_call_at_the_server_and_blocks_no_othe
     // A client of 2026-07-28 can't say that it won't answer.
     assert_eq!(result(&client, "tools/call", write("old", "left")).await["resultType"], "input_required");
     assert_eq!(text(&accepted(&session(&client).await, write("old", "next")).await), "next: accept");
+
+    // The sessions leave the node that knows their questions to be open.
+    let moved = session(&client).await;
+    let (original, original_id) = asked(&moved, write("old", "moved")).await;
+    let closed = session(&client).await;
+    let (unwanted, _) = asked(&closed, write("old", "closed")).await;
+    let operator = trio.nodes[2].administrator().unwrap();
+    let drain = DrainNodeRequest { node: "n2".into() };
+    soon("the node is empty", operator.cluster().drain_node(drain)).await.unwrap().unwrap();
+    assert_eq!(text(&accepted(&moved, write("old", "moved")).await), "moved: accept");
+    assert_eq!(text(&accept(&moved, original, original_id).await), "moved: accept");
+    assert_eq!(seen(&client, "old", "moved").await, json!(["asked", "accept"]));
+    drop(unwanted);
+    until("the server's call is cancelled", async || {
+        ensure!(seen(&client, "old", "closed").await == json!(["asked", "cancelled"]));
+        Ok(())
+    })
+    .await
+    .unwrap();
+    let repeated = result(&closed, "tools/call", write("old", "closed")).await;
+    assert!(text(&repeated).contains("new idempotency key"), "{repeated}");
 }
 
 #[tokio::test]
 async fn a_repeat_of_a_call_that_has_asked_gets_its_final_outcome() {
-    let (_world, stateless) = world_with(vec![asking("old", ""), asking("new", "2026-07-28")]).await;
+    let (mut world, stateless) = world_with(vec![asking("old", ""), asking("new", "2026-07-28")]).await;
     let in_session = session(&stateless).await;
     for server in ["old", "new"] {
         for (kind, client) in [("stateless", &stateless), ("session", &in_session)] {
@@ -140,6 +171,15 @@ async fn a_repeat_of_a_call_that_has_asked_gets_its_final_outcome() {
             assert_eq!(seen(&stateless, server, &tag).await, json!(["asked", "accept"]));
         }
     }
+
+    // A client that leaves during a stall finds its question open.
+    let (events, _) = asked(&in_session, write("old", "stalled")).await;
+    freeze(&mut world.host).await;
+    drop(events);
+    sleep(STALL).await;
+    world.host.process().thaw();
+    assert_eq!(seen(&stateless, "old", "stalled").await, json!(["asked"]));
+    assert_eq!(text(&accepted(&in_session, write("old", "stalled")).await), "stalled: accept");
 }
 
 #[tokio::test]
