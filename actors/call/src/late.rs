@@ -16,7 +16,7 @@ use crate::{
     Calls,
     calls::DispatchRow,
     ending::host_failure,
-    interrupted::is_cut_by_stop,
+    interrupted::{given_up, is_cut_by_stop},
     price::{Bill, is_same_attempt, post},
     screened::ToolOutput,
 };
@@ -59,6 +59,15 @@ fn settled(dispatch: DispatchId, settled: Result<LateSettled, Error>) -> LateSet
     })
 }
 
+/// Returns the reason for a settlement's record. An error that isn't the tool's own gets a warning, so that nobody takes it for proof that
+/// nothing happened. Such a call doesn't stay unknown, because it would keep its reservations until an operator resolved it.
+fn explain(result: Option<&mut FunctionResult>) -> &'static str {
+    let Some(result) = result else { return "the Runtime never ran the call" };
+    let Some(error) = given_up(result) else { return "the Runtime delivered the result after the fact" };
+    error.message.push_str("; the tool may have had its effect, so check that before you call it again");
+    "the Runtime gave the call up; the tool may have had its effect"
+}
+
 impl Calls {
     /// Settles the call of a dispatch by its late result, or by the report that it was never received, if this node owns its
     /// session. No connection has the dispatch any more, so it is decided here whether the Runtime with this certificate
@@ -67,7 +76,7 @@ impl Calls {
         &self,
         identity: &str,
         dispatch: DispatchId,
-        result: Option<FunctionResult>,
+        mut result: Option<FunctionResult>,
         reported: HashMap<String, u64>,
     ) -> Result<LateSettled, Error> {
         let found = self.store().run(move |tx| {
@@ -109,13 +118,10 @@ impl Calls {
             self.recorder().append(vec![event]).await?;
             return Ok(LateSettled::Unwanted);
         }
+        let reason = explain(result.as_mut());
         let (settled, kept, digest) = match &result {
             Some(result) => self.checked(&belongs, &row, result).await?,
             None => (Settled::Cancelled, FunctionResult::default(), None),
-        };
-        let reason = match &result {
-            Some(_) => "the Runtime delivered the result after the fact",
-            None => "the Runtime never ran the call",
         };
         let mut event = self.settlement(&belongs, &row, EventOutcome::Success, reason);
         event.details.result = digest;

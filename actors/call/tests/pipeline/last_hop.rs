@@ -100,6 +100,24 @@ async fn a_late_echo_of_a_stop_leaves_the_outcome_unknown() {
 }
 
 #[tokio::test]
+async fn a_call_that_its_runtime_gave_up_says_that_it_may_have_had_its_effect() {
+    let (_folder, pipeline) = pipeline().await;
+    let echoes = [
+        failure("CANCELLED", "the call was cancelled: the caller has gone"),
+        failure("DEADLINE_EXCEEDED", "the time of the call was over"),
+    ];
+    for (index, echo) in echoes.into_iter().enumerate() {
+        let id = format!("given-up-{index}");
+        pipeline.call("write", id.clone(), UNANSWERED).await.expect_err("no answer");
+        let dispatch = pipeline.dispatches.lock().unwrap()[index];
+        assert_eq!(pipeline.late.settle("spiffe://test/runtime", dispatch, echo).await, Settled::Recorded);
+        let repeat = pipeline.call("write", id, UNANSWERED).await.expect("is settled");
+        let error = repeat.result.and_then(|result| result.error).expect("has failed");
+        assert!(error.message.contains("may have had its effect"), "{error:?}");
+    }
+}
+
+#[tokio::test]
 async fn a_call_that_is_settled_before_its_caller_gives_up_stays_settled() {
     let (_folder, pipeline) = pipeline().await;
     let settling = async {
