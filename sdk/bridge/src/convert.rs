@@ -17,6 +17,7 @@ use crate::{
 };
 
 const MESSAGE_BYTES: usize = 4096;
+const MAY_HAVE_RUN: &str = "; the tool may have had its effect";
 
 type Members<'a> = BTreeMap<String, &'a RawValue>;
 
@@ -93,6 +94,7 @@ pub(crate) fn failure(fault: Fault) -> ToolFailure {
     if let Some(failure) = fault.forbidden() {
         return failure;
     }
+    let warning = if may_have_run(&fault) { MAY_HAVE_RUN } else { "" };
     let (kind, message) = match fault {
         Fault::Refused { code: INVALID_PARAMS, message } => (ToolFailure::SCHEMA_VIOLATION, message),
         Fault::Refused { code: METHOD_NOT_FOUND, message } => (ToolFailure::NOT_FOUND, message),
@@ -112,7 +114,16 @@ pub(crate) fn failure(fault: Fault) -> ToolFailure {
         Fault::Broken(cause) => (ToolFailure::TRANSPORT_ERROR, format!("the MCP server failed: {cause}")),
         Fault::TooLong => (ToolFailure::RESULT_TOO_LARGE, format!("{fault}: ask for less")),
     };
-    ToolFailure::of_type(kind, bounded(message))
+    ToolFailure::of_type(kind, bounded(message) + warning)
+}
+
+/// Returns whether the server may have done its work, and only the answer is missing.
+fn may_have_run(fault: &Fault) -> bool {
+    match fault {
+        Fault::Broken(_) | Fault::TooLong => true,
+        Fault::Status { status, .. } => status.is_server_error(),
+        _ => false,
+    }
 }
 
 fn bounded(mut text: String) -> String {
@@ -141,6 +152,21 @@ mod tests {
             Ok(r#"{"content":[]}"#.to_owned())
         );
         assert_eq!(called("null").expect_err("is no result").kind(), ToolFailure::TRANSPORT_ERROR);
+    }
+
+    #[test]
+    fn a_lost_answer_says_that_the_tool_may_have_run() {
+        let status = |code: u16| Fault::Status {
+            status: code.try_into().unwrap(),
+            body: String::new(),
+            refusal: None,
+            retry_after: None,
+        };
+        let warns = |fault| failure(fault).message().ends_with(MAY_HAVE_RUN);
+        assert!(warns(Fault::Broken("x".repeat(2 * MESSAGE_BYTES))));
+        assert!(warns(status(504)));
+        assert!(!warns(status(429)));
+        assert!(!warns(Fault::NotRun("refused".to_owned())));
     }
 
     #[test]
