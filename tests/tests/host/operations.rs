@@ -101,6 +101,8 @@ async fn a_living_node_is_never_removed_and_a_silent_one_is() {
     .unwrap();
     recorded(&trio.nodes[0], "cluster.node_died", "").await;
     let (code, _, said) = cluster(&trio.nodes[0], &["remove", "n2"]).await;
+    assert_eq!(code, Some(0), "a dead node is retired: {said}");
+    let (code, _, said) = cluster(&trio.nodes[0], &["remove", "n9"]).await;
     assert_eq!(code, Some(1), "{said}");
     assert!(said.contains("aesp cluster status"), "{said}");
 }
