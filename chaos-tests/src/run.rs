@@ -118,7 +118,7 @@ async fn on(topology: &mut Topology, scenario: &Scenario, plan: &Plan, row: &mut
 /// A workload that has ended.
 struct Stopped {
     recorder: Recorder,
-    /// When it was told to.
+    /// When its stop was requested.
     end_ms: u64,
 }
 

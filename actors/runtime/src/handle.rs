@@ -306,7 +306,7 @@ impl Runtimes {
         self.shared.send_away(grace, false);
     }
 
-    /// Returns whether the node has told its Runtimes to leave, because it stops.
+    /// Returns whether the node is draining its Runtimes, because it stops.
     #[must_use]
     pub fn is_leaving(&self) -> bool {
         self.shared.is_leaving()
