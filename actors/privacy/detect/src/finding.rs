@@ -103,8 +103,16 @@ pub struct Finding {
     pub end: usize,
     /// From 0 to 1. It ranks the evidence, and is not a measured probability.
     pub confidence: f32,
-    /// Equal for the findings of one record, which probably belong to one person.
+    /// Whether the value leaves so little doubt that it is sought elsewhere, also without its key.
+    pub is_certain: bool,
+    /// The rule that made it, as `docs/reference/data-types.md` lists them.
+    pub rule: &'static str,
+    /// Equal for the findings of one person's record, with its nested lists and records.
     pub record: u32,
+    /// The record's bytes in the raw input; empty in a stream's running text.
+    pub record_span: Range<usize>,
+    /// Whether its key says that it belongs to somebody else whom the record names, as `manager_email` does.
+    pub is_third_party: bool,
 }
 
 /// What the caller knows about the input.

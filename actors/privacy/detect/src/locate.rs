@@ -172,6 +172,10 @@ impl Visitor for Locate<'_> {
                 start,
                 end,
                 confidence: hit.confidence,
+                is_certain: hit.basis == Basis::Surroundings,
+                rule: "pattern",
+                record_span: 0..0,
+                is_third_party: false,
                 record: if group == 0 { scope.record } else { self.last_record + group },
             });
         }

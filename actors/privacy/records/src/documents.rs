@@ -1,0 +1,10 @@
+//! Markup, contacts, calendars, mail and HL7.
+
+use std::ops::Range;
+
+use crate::{Records, model::Input};
+
+/// Adds the records that it finds. Returns the ranges that it has read, in order.
+pub(crate) fn read<'t>(_input: Input<'t, '_>, _records: &mut Records<'t>) -> Vec<Range<usize>> {
+    Vec::new()
+}

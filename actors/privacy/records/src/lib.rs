@@ -1,0 +1,16 @@
+//! Reads the text that tools return as records with keys, whatever its format. No I/O; time is linear in the input.
+//!
+//! [`read`] gives each format's reader the text. A reader adds [`Event`]s in the shape of JSON: records, lists and values. A value is a range
+//! of the text, so that it can be masked in place. Readers never fail: damaged or truncated input gives the records that can be read.
+
+mod code;
+mod config;
+mod documents;
+mod model;
+#[cfg(test)]
+mod outline;
+mod read;
+mod tables;
+
+pub use model::{Container, Escapes, Event, Form, Key, MAX_NESTING, Records, Value, Vocabulary};
+pub use read::read;
