@@ -80,6 +80,7 @@ impl Builtin {
         for (role, words) in tables::ROLES {
             list(words).for_each(|word| keys.field(word).role = role);
         }
+        list(tables::THIRD_PARTIES).for_each(|word| keys.field(word).is_third_party = true);
         let mut builder = AhoCorasick::builder();
         builder.ascii_case_insensitive(true).prefilter(false).kind(Some(AhoCorasickKind::DFA));
         let named = |name| Arc::clone(types.iter().find(|one| one.name == name).expect("in the tables"));

@@ -27,6 +27,7 @@ pub(crate) struct Field {
     pub(crate) rules: Vec<Arc<Rule>>,
     pub(crate) weak: Option<Arc<Rule>>,
     pub(crate) role: Role,
+    pub(crate) is_third_party: bool,
 }
 
 /// The meaning of a key.
@@ -36,9 +37,17 @@ pub(crate) struct Key<'d> {
     /// Applies only in a person's record.
     pub(crate) weak: Option<&'d Rule>,
     pub(crate) role: Role,
+    is_third_party: bool,
 }
 
 impl Key<'_> {
+    /// Returns whether the value, or the record under this key, is about somebody else than the person of the enclosing record: `manager`,
+    /// `owner_email`.
+
+    pub(crate) fn names_third_party(&self) -> bool {
+        self.is_third_party
+    }
+
     pub(crate) fn is_field(&self) -> bool {
         !self.rules.is_empty() || self.weak.is_some()
     }
@@ -135,10 +144,17 @@ impl Keys {
         })
     }
 
+    /// Returns whether any words of a key name a third party.
+    fn has_third_party(&self, key: &[u8]) -> bool {
+        let mut ends = (1..=key.len()).filter(|end| *end == key.len() || begins_word(key, *end));
+        ends.any(|end| self.inflected(&key[..end]).is_some_and(|(field, _)| field.is_third_party))
+    }
+
     pub(crate) fn read(&self, key: &[u8]) -> Key<'_> {
         let key = &key[key.len().saturating_sub(MAX_KEY_BYTES)..];
         let Some((field, before)) = self.inflected(key) else { return Key::default() };
-        let own = Key { rules: &field.rules, weak: field.weak.as_deref(), role: field.role };
+        let is_third_party = field.is_third_party || self.has_third_party(before);
+        let own = Key { rules: &field.rules, weak: field.weak.as_deref(), role: field.role, is_third_party };
         let is_filler = field.role == Role::Filler && field.rules.is_empty();
         if !(is_filler || own.weak.is_some()) || !before.iter().any(u8::is_ascii_alphabetic) {
             return own;
@@ -153,6 +169,24 @@ impl Keys {
                 Key { rules: field.weak.as_slice(), weak: None, ..own }
             }
             _ => Key { weak: None, ..own },
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::Detector;
+
+    #[test]
+    fn a_key_says_whether_it_names_a_third_party() {
+        let names_third_party = |key: &str| Detector::builtin().keys.read(key.as_bytes()).names_third_party();
+        for key in
+            ["owner", "createdBy", "owner_email", "manager_work_phone", "EmergencyContactName", "next_of_kin"]
+        {
+            assert!(names_third_party(key), "{key}");
+        }
+        for key in ["email", "customer", "customer_phone", "billing_email", "contact"] {
+            assert!(!names_third_party(key), "{key}");
         }
     }
 }

@@ -33,7 +33,13 @@ pub(crate) fn rows() -> impl Iterator<Item = &'static Row> {
 const PERSONS: &str = "customer|user|author|committer|owner|person|people|patient|employee|member|contact|passenger|traveler|traveller|\
     guest|student|teacher|doctor|physician|recipient|sender|assignee|reporter|reviewer|manager|holder|cardholder|applicant|candidate|\
     buyer|payer|payee|beneficiary|subscriber|attendee|participant|organizer|spouse|guardian|mother|father|staff|signer|requester|\
-    approver|creator|created by|updated by|signed by|resident|insured|borrower|visitor";
+    approver|creator|created by|updated by|signed by|resident|insured|borrower|visitor|supervisor|assigned to|modified by|approved by|\
+    referred by|next of kin|sales rep|assistant|emergency contact";
+
+/// Keys that name somebody else than the person whom a record is about.
+pub(crate) const THIRD_PARTIES: &str = "owner|manager|supervisor|assignee|assigned to|created by|updated by|modified by|approved by|\
+    signed by|referred by|creator|approver|reviewer|reporter|emergency contact|next of kin|doctor|physician|sales rep|assistant|spouse|\
+    guardian|mother|father|teacher";
 
 pub(crate) const ROLES: [(Role, &str); 6] = [
     (Role::Person, PERSONS),
