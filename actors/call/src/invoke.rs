@@ -301,6 +301,7 @@ impl Calls {
         }
         measure.enter(Stage::Record);
         let is_settled = !matches!(ending, Ending::Unknown(_));
+        let may_have_run = run.sent || !matches!(ending, Ending::Refused(_));
         let recorded = match run.record(ending, masked).await {
             Ok(answer) => {
                 // INVARIANT A1: a Runtime forgets a result only after the call's end is durable.
@@ -311,6 +312,7 @@ impl Calls {
                 }
                 answer
             }
+            Err(Unrecorded(error)) if may_have_run => Err(permitted.unrecorded(error)),
             Err(Unrecorded(error)) => Err(error),
         };
         // Whoever joined looks for the outcome now.
@@ -318,10 +320,18 @@ impl Calls {
         (permitted, recorded)
     }
 
+    /// Answers a call whose tool has run.
+    async fn answer(&self, mut permitted: Box<Permitted>, reply: Reply) -> Result<Reply, Error> {
+        match self.answer_if_permitted(&mut permitted, reply).await {
+            Err(error) if error.is_retryable() => Err(permitted.unrecorded(error)),
+            answer => answer,
+        }
+    }
+
     /// Answers, if the right still holds at this moment.
     ///
     /// INVARIANT R1: the last hop decides again when permissions have changed since the permit.
-    async fn answer(&self, mut permitted: Box<Permitted>, mut reply: Reply) -> Result<Reply, Error> {
+    async fn answer_if_permitted(&self, permitted: &mut Permitted, mut reply: Reply) -> Result<Reply, Error> {
         if permitted.repeats_question(&reply) {
             reply = match Box::pin(permitted.follow_answers(self, reply)).await {
                 Ok(latest) => latest,
@@ -338,7 +348,7 @@ impl Calls {
         loop {
             if let Err(error) = permitted.recheck(self).await {
                 let mut event =
-                    self.event(&permitted, EventType::Authorization, actions::TOOL_ANSWER, Outcome::Denied);
+                    self.event(permitted, EventType::Authorization, actions::TOOL_ANSWER, Outcome::Denied);
                 event.details.reason = format!("{}: withheld", error.code().as_str_name());
                 Box::pin(self.recorder().append(vec![event])).await?;
                 return Err(error);
@@ -351,9 +361,9 @@ impl Calls {
                 return Ok(Reply { right: Some(right), ..reply });
             }
             let event = if is_masked {
-                self.event(&permitted, EventType::DataAccess, actions::TOOL_ANSWER, Outcome::Success)
+                self.event(permitted, EventType::DataAccess, actions::TOOL_ANSWER, Outcome::Success)
             } else {
-                Box::pin(self.mask_reply(&permitted, &mut reply)).await?
+                Box::pin(self.mask_reply(permitted, &mut reply)).await?
             };
             let receipt = if due {
                 Box::pin(self.append_charged(&permitted.validated.admitted, Ended::Replayed, event)).await?
@@ -440,6 +450,8 @@ impl Calls {
         }
         match self.recorder().append(vec![event]).await {
             Ok(()) => error,
+            // It discloses nothing, and the store's error would invite a new call.
+            Err(_) if error.code() == ErrorCode::OutcomeUnknown => error,
             Err(unrecorded) => unrecorded.into(),
         }
     }

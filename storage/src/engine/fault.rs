@@ -48,6 +48,7 @@ impl Default for FaultState {
 struct Plan {
     failing: Option<Error>,
     failing_reads: Option<Error>,
+    failing_commits: Option<Error>,
     conflicts: usize,
     unknown: VecDeque<UnknownCommit>,
     late: Vec<Commit>,
@@ -68,6 +69,11 @@ impl Faults {
     /// Answers reads with this error, and lets commits through; `None` ends it.
     pub fn fail_reads(&self, error: Option<Error>) {
         self.plan().failing_reads = error;
+    }
+
+    /// Answers commits with this error, and lets reads through; `None` ends it.
+    pub fn fail_commits(&self, error: Option<Error>) {
+        self.plan().failing_commits = error;
     }
 
     /// Refuses the next commits as conflicts.
@@ -155,6 +161,9 @@ impl Engine for FaultEngine {
         }
         let unknown = {
             let mut plan = self.faults.plan();
+            if let Some(error) = &plan.failing_commits {
+                return Err(error.clone());
+            }
             if plan.conflicts > 0 {
                 plan.conflicts -= 1;
                 return Err(Error::Conflict);

@@ -13,4 +13,5 @@ mod order;
 mod past;
 mod store_budget;
 mod stream_ends;
+mod unrecorded;
 mod withheld;

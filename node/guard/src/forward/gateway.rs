@@ -26,7 +26,7 @@ use http_body::Frame;
 use http_body_util::{BodyExt, BodyStream, StreamBody};
 use prost::Message;
 use tokio::time::{Instant, sleep};
-use tonic::{Status, metadata::MetadataValue};
+use tonic::{Code, Status, metadata::MetadataValue};
 use tower::{Service, ServiceExt};
 
 use super::{
@@ -34,7 +34,7 @@ use super::{
     about::{About, Method, PREFIX_BYTES, about, call, method},
     answer::{Gathered, Passing, continuation},
     encoding::plain,
-    route::{Ground, Route, route},
+    route::{Ground, Route, is_unrecorded, route},
     wire,
 };
 use crate::{forward::Handles, guard::bearer};
@@ -84,7 +84,9 @@ impl Forward {
                 if ground.has_moved(ownership, about, &status) && !self.0.drain().is_cut() =>
             {
                 self.0.metrics.again.with_label_values(&["moved"]).inc();
-                Box::pin(there(*again)).await.map_err(|mut status| {
+                Box::pin(there(*again)).await.map_err(|second| {
+                    let keeps_first = is_unrecorded(&status) && second.code() == Code::Unavailable;
+                    let mut status = if keeps_first { status } else { second };
                     status.metadata_mut().insert(REPEATED_HEADER, MetadataValue::from_static("true"));
                     status
                 })
@@ -119,7 +121,8 @@ impl Forward {
             Some(caller) if about != About::Nothing => {
                 let gateway = Arc::clone(&self.0);
                 let arrived = Instant::now();
-                Ok(Passage { gateway, inner, parts, body, method, about, caller, arrived }.run().await)
+                let passage = Passage { gateway, inner, parts, body, method, about, caller, arrived };
+                Ok(passage.run(false).await)
             }
             _ => inner.call(Request::from_parts(parts, body.into())).await,
         }
@@ -148,6 +151,11 @@ impl Again {
     fn because(reason: &'static str) -> Self {
         Self { reason, hint: None }
     }
+
+    /// Returns whether an owner had the request.
+    fn may_have_begun(&self) -> bool {
+        matches!(self.reason, "lost" | "moved")
+    }
 }
 
 impl<S> Passage<S>
@@ -155,7 +163,8 @@ where
     S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
     S::Future: Send,
 {
-    async fn run(self) -> Response {
+    /// `may_have_begun` says whether an owner has had the request before.
+    async fn run(self, mut may_have_begun: bool) -> Response {
         let _tracked = self.gateway.drain().track(Work::Request);
         let mut changes = self.ownership().subscribe();
         let mut limit: Option<TimeLimit> = None;
@@ -176,6 +185,9 @@ where
             };
             let again = match tried {
                 Ok(mut response) => {
+                    if may_have_begun && let Some(error) = self.outage_of_unnamed_call(response.headers()) {
+                        response = self.refusal(self.unfinished(error));
+                    }
                     if limit.is_some() {
                         response.headers_mut().insert(REPEATED_HEADER, HeaderValue::from_static("true"));
                     }
@@ -185,13 +197,15 @@ where
                 Err(_) if self.gateway.drain().is_cut() => return self.refusal(Drain::cut_error()),
                 Err(again) => again,
             };
+            may_have_begun |= again.may_have_begun();
             self.gateway.metrics.again.with_label_values(&[again.reason]).inc();
             if limit.get_or_insert_with(|| TimeLimit::start(FORWARD_TIMEOUT)).is_over() {
                 self.count("unreachable");
+                let error = if may_have_begun { self.unfinished(unreachable()) } else { unreachable() };
                 if self.method.is_call {
-                    self.gateway.handles.calls.metrics().refused(ErrorCode::ServiceUnavailable);
+                    self.gateway.handles.calls.metrics().refused(error.code());
                 }
-                return self.refusal(unreachable());
+                return self.refusal(error);
             }
             // Nodes that point at each other are asked again after a pause only.
             hint = again.hint.filter(|hint| hinted.is_none() && target != Route::There(*hint));
@@ -201,6 +215,23 @@ where
                     () = sleep(PAUSE) => {}
                 }
             }
+        }
+    }
+
+    /// Returns the error of an answer that tells a client to try again which can't name its call.
+    fn outage_of_unnamed_call(&self, headers: &HeaderMap) -> Option<Error> {
+        let error = Error::from_status(&Status::from_header_map(headers)?);
+        let is_outage = self.method.is_call && error.code() == ErrorCode::ServiceUnavailable;
+        (is_outage && call(&self.body)?.unnamed).then_some(error)
+    }
+
+    /// Returns the answer for a request that an owner may have begun, and whose repeat failed.
+    fn unfinished(&self, error: Error) -> Error {
+        match call(&self.body) {
+            Some(request) if self.method.is_call => {
+                self.gateway.handles.calls.unfinished(&self.caller, request, error)
+            }
+            _ => error,
         }
     }
 
@@ -229,7 +260,7 @@ where
             let trailers = first.as_ref().and_then(|first| first.as_ref().ok()).and_then(Frame::trailers_ref);
             if trailers.is_some_and(|trailers| self.has_moved(ground, trailers)) {
                 self.gateway.metrics.again.with_label_values(&["moved"]).inc();
-                return continuation(Box::pin(self.run()).await);
+                return continuation(Box::pin(self.run(true)).await);
             }
             match first {
                 Some(first) => stream::iter([first]).chain(BodyStream::new(body)).boxed(),

@@ -1,3 +1,4 @@
+use aesp_call::UNRECORDED;
 use aesp_cluster::{Held, Ownership, Shard};
 use aesp_proto::{Entropy, Error, Incarnation};
 use aesp_session::MOVING;
@@ -58,8 +59,13 @@ impl Ground {
 
     /// Returns whether a request failed because its session moved. If so, that says nothing about the request itself.
     pub(super) fn has_moved(self, ownership: &Ownership, about: About, status: &Status) -> bool {
+        let is_interrupted = match status.code() {
+            Code::Unavailable => true,
+            Code::Unknown => is_unrecorded(status),
+            _ => false,
+        };
         // A shard that was too busy to leave looks as it did before.
-        status.code() == Code::Unavailable
+        is_interrupted
             && (self.is_lost(ownership, about) || Error::from_status(status).told(MOVING).is_some())
     }
 
@@ -84,6 +90,11 @@ impl Ground {
     pub(super) fn owner(self) -> Option<Incarnation> {
         self.0.and_then(|shard| shard.owner)
     }
+}
+
+/// Returns whether a call may have run, and its node failed to record that.
+pub(super) fn is_unrecorded(status: &Status) -> bool {
+    Error::from_status(status).told(UNRECORDED).is_some()
 }
 
 #[cfg(test)]

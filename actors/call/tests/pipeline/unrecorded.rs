@@ -1,0 +1,51 @@
+//! What a client hears when the store fills while its tool runs.
+
+use std::{sync::Arc, time::Duration};
+
+use aesp_proto::{Entropy, Error, ErrorCode, SystemClock, v1::InvokeRequest};
+use aesp_storage::{FaultEngine, FileKeyProvider, MemoryEngine, MemoryOptions, Store};
+use futures::future::join;
+use tokio::time::timeout;
+
+use crate::harness::{HELD, Pipeline};
+
+const SOON: Duration = Duration::from_secs(30);
+
+/// Returns the errors of a call whose end can't be committed, and of its repeat.
+async fn fill_store_under(tool: &str, unnamed: bool) -> [Error; 2] {
+    let folder = tempfile::tempdir().expect("a folder");
+    let key = FileKeyProvider::create(&folder.path().join("master.key")).expect("a key");
+    let (engine, faults) = FaultEngine::new(Arc::new(MemoryEngine::new(MemoryOptions::default())));
+    let store = Store::new(Arc::new(engine), Arc::new(key), Arc::new(SystemClock), Entropy::from_system());
+    let pipeline = Pipeline::start(store).await;
+    let call = async || {
+        let request = InvokeRequest { unnamed, ..pipeline.request(tool, "one".into(), HELD) };
+        let caller = pipeline.caller().await.expect("has a token");
+        pipeline.calls.invoke(caller, request).await.expect_err("nothing can be recorded")
+    };
+    let meanwhile = async {
+        pipeline.dispatched(1).await;
+        faults.fail_commits(Some(aesp_storage::Error::Full));
+        pipeline.answers.add_permits(4);
+    };
+    let (first, ()) = timeout(SOON, join(call(), meanwhile)).await.expect("is answered");
+    [first, timeout(SOON, call()).await.expect("is answered")]
+}
+
+#[tokio::test]
+async fn a_write_that_ran_is_never_told_to_try_again() {
+    for unnamed in [false, true] {
+        for error in Box::pin(fill_store_under("write", unnamed)).await {
+            assert_eq!(error.code(), ErrorCode::OutcomeUnknown, "{error}");
+            assert!(!error.is_retryable(), "{error}");
+            assert_eq!(error.told("invocation_id"), Some("one"));
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_read_may_be_tried_again() {
+    for error in Box::pin(fill_store_under("read", true)).await {
+        assert_eq!(error.code(), ErrorCode::ServiceUnavailable, "{error}");
+    }
+}
