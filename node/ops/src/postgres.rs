@@ -50,8 +50,8 @@ pub fn store_on(engine: PostgresEngine, key: Arc<dyn KeyProvider>) -> Store {
     Store::new(Arc::new(engine), key, Arc::new(SystemClock), Entropy::from_system())
 }
 
-/// Checks the server, and decrypts the platform's keys in its store. It doesn't wait for the server, and creates nothing. The status has
-/// the findings about the server's durability too.
+/// Checks the server, decrypts the platform's keys in its store, and tries a write that leaves no row. It doesn't wait for the server, and
+/// creates nothing. The status has the findings about the server's durability too.
 ///
 /// # Errors
 /// As [`open`]; also if the master key is not the store's.
@@ -60,6 +60,18 @@ pub async fn inspect(options: PostgresOptions, key: Arc<dyn KeyProvider>) -> any
     ensure_store(&options).await?;
     let engine = PostgresEngine::open(options).await?;
     read_platform_keys(&store_on(engine.clone(), key)).await?;
+    match engine.ensure_room().await {
+        Err(aesp_storage::Error::Full) => {
+            let full = Error::new(
+                ErrorCode::ServiceUnavailable,
+                "PostgreSQL's disk is full, so no call can be recorded",
+            );
+            return Err(full
+                .remedy("enlarge the server's disk or free space on it; nodes go on by themselves")
+                .into());
+        }
+        written => written?,
+    }
     let mut status = engine.status().await?;
     findings.append(&mut status.findings);
     Ok(Status { findings, ..status })

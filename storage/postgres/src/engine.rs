@@ -12,12 +12,13 @@ mod schema;
 mod session;
 mod snapshot;
 mod status;
+mod warnings;
 mod watches;
 mod workers;
 
 use std::{sync::Arc, time::Duration};
 
-use aesp_storage::{Commit, Engine, Error, Snapshot, Versionstamp, Watch};
+use aesp_storage::{Commit, Engine, Error, Mutation, Snapshot, Versionstamp, Watch};
 use async_trait::async_trait;
 use prometheus::Registry;
 
@@ -30,6 +31,11 @@ use crate::{PostgresOptions, connect::Purpose};
 
 /// How long a snapshot can be read at least. A later read may end with [`Error::Conflict`].
 pub const SNAPSHOT_LIFE: Duration = Duration::from_secs(10);
+
+/// No row has this key.
+const PROBE_KEY: &str = "write-probe";
+/// More than the free space that a table's pages have by chance.
+const PROBE_BYTES: usize = 90_000;
 
 /// Keeps everything in a PostgreSQL database, which any number of processes on any number of machines share. Cheap to clone.
 ///
@@ -88,6 +94,16 @@ impl PostgresEngine {
     /// [`Error::Unavailable`], with the remedy.
     pub async fn ensure_commits(&self) -> Result<(), Error> {
         Box::pin(self.0.database.ensure_commits()).await.map_err(|failure| failure.to_error())
+    }
+
+    /// Checks that the database has room, by writing a large row and removing it in the same commit.
+    ///
+    /// # Errors
+    /// [`Error::Full`], or as any commit.
+    pub async fn ensure_room(&self) -> Result<(), Error> {
+        let set = Mutation::Set { key: PROBE_KEY.into(), value: vec![0; PROBE_BYTES].into() };
+        let clear = Mutation::Clear { key: PROBE_KEY.into() };
+        self.commit(Commit { mutations: vec![set, clear], ..Commit::default() }).await.map(drop)
     }
 
     /// Makes all nodes refuse this database until [`accept_history`](Self::accept_history), also those that have it open. `successor`

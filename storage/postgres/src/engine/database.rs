@@ -18,6 +18,7 @@ use super::{
     metrics::Metrics,
     schema::{self, State},
     session::{Argument, Procedure, Session},
+    warnings::Warnings,
 };
 use crate::{PostgresOptions, connect::Purpose};
 
@@ -39,6 +40,7 @@ pub(super) struct Database {
     generation: tokio::sync::Mutex<CancellationToken>,
     /// Why the last statement failed, if it did.
     cause: Mutex<Option<String>>,
+    warnings: Mutex<Warnings>,
     loss: OnceLock<Loss>,
     pub(super) history: History,
     pub(super) metrics: Metrics,
@@ -80,6 +82,7 @@ impl Database {
             idle: Mutex::default(),
             generation: tokio::sync::Mutex::new(generation),
             cause: Mutex::default(),
+            warnings: Mutex::default(),
             loss: OnceLock::new(),
             history: History::default(),
             metrics: Metrics::new(),
@@ -315,10 +318,10 @@ impl Database {
             }
             _ => {
                 let cause = failure.to_string();
-                let before = lock(&self.cause).replace(cause.clone());
-                if before.as_ref() != Some(&cause) {
+                if lock(&self.warnings).is_due(&cause, Instant::now()) {
                     tracing::warn!(error = cause, "postgresql is unavailable");
                 }
+                *lock(&self.cause) = Some(cause);
             }
         }
     }

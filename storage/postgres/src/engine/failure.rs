@@ -34,6 +34,10 @@ pub(super) enum Failure {
          which a restored server inherits"
     )]
     Unreplicated,
+    #[error(
+        "the PostgreSQL user may no longer use the store's schema; `aesp config check` prints the statement that grants it"
+    )]
+    Forbidden,
     #[error("another PostgreSQL database was adopted in this one's place; name it in store.path")]
     Replaced,
     #[error(
@@ -78,7 +82,7 @@ impl Failure {
     /// Returns its label in the metrics.
     pub(super) fn reason(&self) -> &'static str {
         match self {
-            Self::Connect(_) | Self::Replaced | Self::NewerLayout(_) => "connect",
+            Self::Connect(_) | Self::Forbidden | Self::Replaced | Self::NewerLayout(_) => "connect",
             Self::Broken(_) | Self::Retired => "closed",
             Self::Silent(_) => "timeout",
             Self::Statement(_) => "statement",

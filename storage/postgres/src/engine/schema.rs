@@ -36,6 +36,21 @@ pub(super) struct State {
 
 /// Returns the state, unless there are no tables.
 pub(super) async fn read(session: &Session) -> Result<Option<State>, Failure> {
+    if let Some(state) = read_visible(session).await? {
+        return Ok(Some(state));
+    }
+    // A schema that the user may not use is left out of its search path, but the catalogue still lists its tables.
+    let query = "SELECT FROM pg_class WHERE relname = 'aesp_state' \
+                 AND relnamespace = to_regnamespace(current_setting('search_path')) \
+                 AND NOT has_schema_privilege(relnamespace, 'USAGE')";
+    if session.ask(session.client().query_opt(query, &[])).await?.is_some() {
+        return Err(Failure::Forbidden);
+    }
+    // The privilege may have come back in between.
+    read_visible(session).await
+}
+
+async fn read_visible(session: &Session) -> Result<Option<State>, Failure> {
     let query = "SELECT oldest_layout, store_id, accepted_at, lost_version IS NOT NULL FROM aesp_state";
     let row = match session.ask(session.client().query_opt(query, &[])).await {
         Err(Failure::Statement(error)) if *error.code() == SqlState::UNDEFINED_TABLE => None,

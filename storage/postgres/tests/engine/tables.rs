@@ -2,7 +2,7 @@
 
 use aesp_counterpart::{Postgres, postgres::Setup};
 use aesp_postgres::PostgresEngine;
-use aesp_storage::Error;
+use aesp_storage::{Engine, Error};
 use futures::future::join_all;
 
 use crate::fixture::{open, read, server, try_read, write};
@@ -49,4 +49,33 @@ async fn a_teams_own_defaults_are_overridden_or_reported() {
     assert_eq!(Vec::from_iter(status.findings.iter().map(|finding| finding.setting)), ["autovacuum"]);
     assert!(status.tables.iter().any(|table| table.name == "aesp_entries" && table.size_bytes > 0));
     assert!(!status.has_synchronous_standby);
+}
+
+#[tokio::test]
+async fn a_privilege_that_is_lost_for_a_while_is_a_pause() {
+    let server = server().await;
+    let engine = open(&server.url()).await;
+    write(&engine, "a", "1").await;
+
+    server.sql("REVOKE USAGE ON SCHEMA aesp FROM aesp").await.unwrap();
+    let Err(refusal) = engine.snapshot().await else { panic!("the tables are hidden") };
+    assert!(matches!(refusal, Error::Unavailable(_)), "{refusal:?}");
+    assert!(engine.outage().unwrap().contains("may no longer use"), "{:?}", engine.outage());
+
+    server.sql("GRANT USAGE ON SCHEMA aesp TO aesp").await.unwrap();
+    assert_eq!(read(&engine, "a").await.unwrap(), "1");
+}
+
+#[tokio::test]
+async fn a_trial_write_finds_a_full_disk_and_leaves_no_row() {
+    let server = server().await;
+    let engine = open(&server.url()).await;
+    engine.ensure_room().await.unwrap();
+    assert_eq!(server.sql("SELECT count(*) FROM aesp.aesp_entries").await.unwrap().trim(), "0");
+
+    let fill = "CREATE FUNCTION aesp.no_room() RETURNS trigger LANGUAGE plpgsql AS \
+                $$ BEGIN RAISE 'no space left' USING ERRCODE = 'disk_full'; END $$; \
+                CREATE TRIGGER no_room BEFORE INSERT ON aesp.aesp_entries FOR EACH ROW EXECUTE FUNCTION aesp.no_room()";
+    server.sql(fill).await.unwrap();
+    assert!(matches!(engine.ensure_room().await, Err(Error::Full)));
 }
