@@ -9,7 +9,7 @@ pub fn read<'t>(text: &'t str, vocabulary: &dyn Vocabulary) -> Records<'t> {
     let input = Input { text, start: 0, vocabulary }.part(0..text.len());
     tables::read(input, &mut records);
     documents::read(input, &mut records);
-    code::read(input, &mut records);
+    code::literals(input, &mut records);
     config::read(input, &mut records);
     records.close_to(0, text.len());
     records
