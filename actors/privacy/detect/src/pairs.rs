@@ -72,7 +72,7 @@ impl<'d> Scan<'d, '_> {
             let is_code = if is_quoted {
                 source_code::ends_prompt(bytes, start, end)
             } else {
-                source_code::is_name(self.text, sign, start)
+                source_code::starts_name(self.text, sign, start)
             };
             if is_code && rule.data_type.is_secret() {
                 continue;

@@ -1,9 +1,27 @@
 //! Distinguishes the names in source code from passwords: `password=None`, `password=db_password`, `password: SecretStr`.
 
+mod identifiers;
+mod labels;
+#[cfg(test)]
+mod tests;
+mod unquoted;
+
+use aesp_records::Form;
+
 use crate::{
     rule::is_among,
     words::{run_end, run_start},
 };
+
+/// Returns whether what stands after a key in text only names or describes a value.
+pub(crate) fn is_name(key: &str, value: &str, form: Form) -> bool {
+    let key = &key[key.ceil_char_boundary(key.len().saturating_sub(NAME_BYTES))..];
+    match form {
+        Form::Literal => labels::is_label(key, value.trim()),
+        Form::Data => unquoted::is_code(key, value),
+        Form::Prose => unquoted::is_code(key, value.split([' ', ',', ';']).next().unwrap_or_default()),
+    }
+}
 
 /// Constants and types.
 #[rustfmt::skip]
@@ -22,7 +40,7 @@ fn is_name_byte(byte: u8) -> bool {
 }
 
 /// Returns whether a constant, type or variable starts at `start`. `sign` is the offset of the `:` or `=` before it.
-pub(crate) fn is_name(text: &str, sign: usize, start: usize) -> bool {
+pub(crate) fn starts_name(text: &str, sign: usize, start: usize) -> bool {
     let bytes = text.as_bytes();
     let window = &bytes[..bytes.len().min(start + NAME_BYTES)];
     let from = run_end(window, start, |byte| matches!(byte, b'&' | b'*'));

@@ -1,0 +1,105 @@
+//! Recognises the string literals that are about a value: labels, messages, and the names of fields, variables and files.
+
+use super::{
+    identifiers::{echoes, ends_with, is_constant, is_letters_and, words},
+    unquoted::is_type,
+};
+use crate::rule::is_among;
+
+/// Casts, validation rules, kinds of input, and the labels of translated forms.
+#[rustfmt::skip]
+const TERMS: [&str; 38] = [
+    "hashed", "encrypted", "hidden", "required", "nullable", "confirmed", "sometimes", "text", "function", "symbol", "tel", "email", "asc",
+    "desc", "current-password", "new-password", "given-name", "family-name", "street-address", "password", "passwd", "pwd", "first name",
+    "last name", "surname", "passwort", "kennwort", "mot de passe", "contraseña", "senha", "wachtwoord", "vorname", "nachname", "prénom",
+    "nom", "nombre", "apellido", "apellidos",
+];
+/// A phrase with one of these is a message.
+#[rustfmt::skip]
+const MESSAGE_WORDS: [&str; 25] = [
+    "required", "invalid", "valid", "must", "please", "enter", "cannot", "should", "incorrect", "missing", "expected", "failed", "unknown",
+    "your", "confirm", "forgot", "error", "optional", "specify", "specified", "unable", "characters", "too", "not", "match",
+];
+const FUNCTION_WORDS: [&str; 12] =
+    ["the", "a", "an", "of", "to", "for", "is", "in", "if", "with", "be", "or"];
+/// Values of these keys often have the key's word: `street = "Baker Street"`.
+const PLACES: [&str; 5] = ["street", "city", "town", "apartment", "strasse"];
+/// A constant that begins with one of these holds the name of what it ends with: `HEADER_API_KEY`.
+#[rustfmt::skip]
+const NAMING_WORDS: [&str; 16] = [
+    "key", "field", "param", "attr", "attribute", "prop", "property", "header", "env", "column", "col", "label", "opt", "arg", "pref", "tag",
+];
+/// A constant that begins with one of these holds a message.
+const MESSAGE_KEYS: [&str; 7] = ["err", "error", "msg", "invalid", "missing", "wrong", "bad"];
+#[rustfmt::skip]
+const EXTENSIONS: [&str; 24] = [
+    "pem", "key", "crt", "der", "p12", "pub", "txt", "json", "yaml", "yml", "toml", "xml", "html", "csv", "py", "js", "rs", "c", "h", "log",
+    "zip", "gz", "png", "dat",
+];
+const MAX_LABEL_BYTES: usize = 400;
+
+pub(super) fn is_label(key: &str, value: &str) -> bool {
+    if value.len() > MAX_LABEL_BYTES {
+        return false;
+    }
+    let key_words = words(key);
+    let value_words = words(value);
+    // A lower-case `name` is that of a package, a field or a command.
+    let names_thing =
+        key.eq_ignore_ascii_case("name") && !value.starts_with(char::is_uppercase) && value.is_ascii();
+    names_thing
+        || ends_with(&key_words, &value_words)
+        || is_among(&TERMS, value.split('|').next().unwrap_or_default())
+        || is_rule(value)
+        || is_type(value)
+        || is_file(value)
+        || key_words.first().is_some_and(|first| is_among(&MESSAGE_KEYS, first))
+        || if value.contains(' ') {
+            is_message(&key_words, value, &value_words)
+        } else {
+            is_identifier(&key_words, value, &value_words)
+        }
+}
+
+/// Returns whether a text is a rule such as `min:8`.
+fn is_rule(value: &str) -> bool {
+    value.split_once(':').is_some_and(|(rule, _)| ["min", "max", "size", "unique", "regex"].contains(&rule))
+}
+
+fn is_file(value: &str) -> bool {
+    let has_extension = value.rsplit_once('.').is_some_and(|(_, extension)| EXTENSIONS.contains(&extension));
+    let is_path =
+        ["./", "../", "~/", "/etc/", "/run/", "/tmp/", "/var/"].iter().any(|root| value.starts_with(root));
+    (has_extension || is_path) && !value.contains([' ', '@'])
+}
+
+/// Returns whether a text without spaces names a field, a header, a setting, a route or an environment variable.
+fn is_identifier(key: &[&str], value: &str, words: &[&str]) -> bool {
+    if !is_letters_and(value, b"_-./:=?") {
+        return false;
+    }
+    let is_naming = key.len() > 1 && is_among(&NAMING_WORDS, key[0]);
+    let is_header = words.len() > 2 && words[0].eq_ignore_ascii_case("x");
+    let is_marked = value.contains(['.', '/', ':', '=']) || value.starts_with(['-', '_']);
+    let is_variable = is_constant(value) && words.len() > 1;
+    let is_long_name = key.len() > 1 && ends_with(words, key) && !value.contains('-');
+    is_variable || is_long_name || ((is_naming || is_header || is_marked) && echoes(key, words))
+}
+
+fn is_message(key: &[&str], value: &str, words: &[&str]) -> bool {
+    let has = |list: &[&str]| words.iter().any(|word| is_among(list, word));
+    let noun = key.last().copied().unwrap_or_default();
+    let is_capitalised = value.starts_with(char::is_uppercase);
+    let is_plain = !value.contains(|sign: char| sign.is_ascii_digit());
+    let has_noun = has(&[noun]) && !is_among(&PLACES, noun);
+    let lower_case = words.iter().filter(|word| word.starts_with(char::is_lowercase)).count();
+    let is_sentence = words.len() >= 3 && 2 * lower_case > words.len() && has(&FUNCTION_WORDS);
+    // A passphrase is often a sentence.
+    let may_be_sentence = noun.to_ascii_lowercase().starts_with("pass") && !value.ends_with('.');
+    let begins_with_article = words.first().is_some_and(|first| is_among(&FUNCTION_WORDS[..3], first));
+    value.ends_with([':', '?', '…'])
+        || value.ends_with("...")
+        || (has(&MESSAGE_WORDS) && (has_noun || (is_capitalised && lower_case > 0)))
+        || (has_noun && is_plain && (is_capitalised || begins_with_article))
+        || (is_sentence && is_plain && !may_be_sentence)
+}

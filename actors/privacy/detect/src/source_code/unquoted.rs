@@ -1,0 +1,107 @@
+//! Recognises keywords, types, variables and calls where a configuration file would have a value.
+
+use super::identifiers::{echoes, ends_with, is_constant, is_letters_and, words};
+use crate::rule::is_among;
+
+/// In any case.
+#[rustfmt::skip]
+const KEYWORDS: [&str; 34] = [
+    "none", "nullptr", "undefined", "true", "false", "str", "string", "bytes", "bool", "boolean", "int", "integer", "number", "object",
+    "optional", "secretstr", "secretbytes", "secretstring", "securestring", "emailstr", "varchar", "nvarchar", "datetime", "naivedate",
+    "localdate", "timestamp", "uint", "usize", "u8", "u16", "u32", "u64", "i32", "i64",
+];
+/// These are also surnames, which are capitalised.
+#[rustfmt::skip]
+const SPELLED_KEYWORDS: [&str; 16] = [
+    "null", "NULL", "nil", "any", "Any", "text", "TEXT", "char", "CHAR", "date", "Date", "DATE", "float", "void", "self", "this",
+];
+#[rustfmt::skip]
+const RECEIVERS: [&str; 14] = [
+    "self.", "this.", "$this->", "cls.", "args.", "opts.", "options.", "config.", "settings.", "process.env.", "req.", "request.", "var.", "props.",
+];
+/// What variables add to their key: `password=new_password`. Passwords that people choose begin with other words.
+#[rustfmt::skip]
+const QUALIFIERS: [&str; 14] =
+    ["db", "new", "old", "user", "raw", "hashed", "plain", "current", "input", "entered", "stored", "proxy", "encoded", "encrypted"];
+/// Abbreviations, and the words that variables spell out for them.
+#[rustfmt::skip]
+const SYNONYMS: [&[&str]; 3] = [
+    &["password", "passwd", "pwd", "pw"],
+    &["fname", "filename", "file_name", "filepath", "path", "name", "funcname", "fullname"],
+    &["addr", "address"],
+];
+const MAX_NAME_BYTES: usize = 96;
+
+pub(super) fn is_code(key: &str, value: &str) -> bool {
+    let value = value.trim_end_matches([',', ';']);
+    value.len() <= MAX_NAME_BYTES && (is_type(value) || is_call(value) || is_variable(key, value))
+}
+
+/// Returns whether a text is a constant or a type, such as `None`, `&str`, `str | None`, `Option<String>` or `varchar(40) NOT NULL`.
+pub(super) fn is_type(text: &str) -> bool {
+    let name = text.trim_start_matches('&');
+    let length = name.bytes().take_while(|byte| byte.is_ascii_alphanumeric() || *byte == b'_').count();
+    let (word, rest) = name.split_at(length);
+    if is_among(&KEYWORDS, word) || SPELLED_KEYWORDS.contains(&word) {
+        let is_sized = matches!(rest.as_bytes(), [b'(', b'0'..=b'9', ..]) && rest.contains(')');
+        let continues = [" |", "|", " =", "=None", " NOT NULL", " NULL", ") ", "):"];
+        if is_sized || rest.bytes().all(|byte| b"?!)[]}:".contains(&byte)) {
+            return true;
+        }
+        if continues.iter().any(|sign| rest.starts_with(sign)) {
+            return true;
+        }
+    }
+    let is_generic = matches!(rest.as_bytes(), [b'<', .., b'>'] | [b'[', .., b']'])
+        && !word.is_empty()
+        && is_letters_and(word, b"_")
+        && is_letters_and(&rest.replace("u8", ""), b"<>[]&'_:., |");
+    is_generic || ["*mut", "*const", "&mut", "&'", "&[", "[]byte"].iter().any(|start| text.starts_with(start))
+}
+
+/// Returns whether a text is like `getpass()`, `os.environ["KEY"]` or `read(path)`.
+fn is_call(text: &str) -> bool {
+    let text = text.strip_prefix("await ").or(text.strip_prefix("new ")).unwrap_or(text);
+    let Some(at) = text.find(['(', '[']) else { return false };
+    let (callee, arguments) = text.split_at(at);
+    let is_path = callee.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_')
+        && callee.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_.:".contains(&byte));
+    let is_closed = arguments.ends_with([')', ']']);
+    let has_names = callee.starts_with(char::is_lowercase) && is_letters_and(arguments, b"()[]_., ");
+    is_path
+        && (matches!(
+            arguments.as_bytes(),
+            [_] | [b'(', b')'] | [b'(', b')', b'.', ..] | [_, b'"' | b'\'', ..]
+        ) || (is_closed && (has_names || callee.contains('.'))))
+}
+
+fn is_variable(key: &str, value: &str) -> bool {
+    let value = value.trim_end_matches([')', '}']);
+    let is_member = |receiver: &&str| {
+        value.strip_prefix(receiver).is_some_and(|rest| {
+            rest.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_')
+                && rest.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_.?".contains(&byte))
+        })
+    };
+    if RECEIVERS.iter().any(is_member) {
+        return true;
+    }
+    let name = value.trim_start_matches(['$', '&', '*', ':', '@']);
+    if !is_letters_and(name, b"_.?->") || (name.contains('-') && !name.contains("->")) {
+        return false;
+    }
+    let last = name.rsplit(['.', '>']).next().unwrap_or_default();
+    let own = key.rsplit('.').next().unwrap_or_default();
+    if SYNONYMS.iter().any(|names| is_among(names, own) && names.contains(&last)) {
+        return true;
+    }
+    let key_words = words(own);
+    let name_words = words(last);
+    let is_marked = last.len() < value.len() || is_constant(last);
+    let unqualified = match &name_words[..] {
+        [first, rest @ ..] if is_among(&QUALIFIERS, first) && !is_constant(key) => rest,
+        all => all,
+    };
+    let is_same = |name: &[&str]| ends_with(name, &key_words) && ends_with(&key_words, name);
+    is_same(&name_words) || is_same(unqualified) || (is_marked && echoes(&key_words, &name_words))
+}
