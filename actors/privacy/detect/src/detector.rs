@@ -10,7 +10,7 @@ use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
 use serde_json::Value;
 
 use crate::{
-    BINARY, DataType, Error, Finding, Hints, TOKEN,
+    BINARY, DataType, Error, Finding, Hints, Remembered, TOKEN,
     evidence::{Evidence, Running},
     json::{Leaf, Visitor, walk},
     keys::Keys,
@@ -119,10 +119,12 @@ impl Builtin {
 }
 
 /// Finds the built-in types, and a tenant's own.
+#[derive(Clone)]
 pub struct Detector {
     pub(crate) builtin: &'static Builtin,
     pub(crate) keys: Arc<Keys>,
-    pub(crate) tenant: Option<Tenant>,
+    pub(crate) tenant: Option<Arc<Tenant>>,
+    pub(crate) remembered: Option<Arc<Remembered>>,
 }
 
 impl fmt::Debug for Detector {
@@ -136,7 +138,12 @@ impl Detector {
     #[must_use]
     pub fn builtin() -> Arc<Self> {
         static DETECTOR: LazyLock<Arc<Detector>> = LazyLock::new(|| {
-            Arc::new(Detector { builtin: &BUILTIN, keys: Arc::clone(&BUILTIN.keys), tenant: None })
+            Arc::new(Detector {
+                builtin: &BUILTIN,
+                keys: Arc::clone(&BUILTIN.keys),
+                tenant: None,
+                remembered: None,
+            })
         });
         Arc::clone(&DETECTOR)
     }
@@ -152,13 +159,13 @@ impl Detector {
         Ok(if tenant.types().next().is_none() {
             builtin
         } else {
-            Arc::new(Self { builtin: &BUILTIN, keys, tenant: Some(tenant) })
+            Arc::new(Self { builtin: &BUILTIN, keys, tenant: Some(Arc::new(tenant)), remembered: None })
         })
     }
 
     /// Returns the built-in types, then the tenant's.
     pub fn types(&self) -> impl Iterator<Item = &Arc<DataType>> {
-        self.builtin.types.iter().chain(self.tenant.iter().flat_map(Tenant::types))
+        self.builtin.types.iter().chain(self.tenant.iter().flat_map(|tenant| tenant.types()))
     }
 
     /// Returns the type of a name.
@@ -207,7 +214,7 @@ impl Detector {
         walk(json, &mut evidence, &mut root)?;
         evidence.finish(&root);
         let mut locate = Locate::new(self, &evidence, known);
-        if !evidence.hits.is_empty() || !known.lexicon.is_empty() {
+        if !evidence.hits.is_empty() || !known.lexicon.is_empty() || self.remembers() {
             walk(json, &mut locate, &mut locate::Scope::default())?;
         }
         Ok((locate.findings, evidence.running.unwrap_or_default()))

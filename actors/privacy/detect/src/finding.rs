@@ -8,6 +8,10 @@ use serde::{Deserialize, Serialize};
 pub const TOKEN: &str = "TOKEN";
 /// The type of binary content, which isn't scanned.
 pub const BINARY: &str = "BINARY";
+/// The rule of a finding that only repeats a certain one of the same document.
+pub const REPEATED: &str = "repeated";
+/// The rule of a finding that only repeats a [`Remembered`](crate::Remembered) value.
+pub const REMEMBERED: &str = "remembered";
 
 /// A kind of sensitive data.
 #[derive(Debug, PartialEq, Eq)]

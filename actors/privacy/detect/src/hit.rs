@@ -17,6 +17,10 @@ pub(crate) enum Basis {
     Surroundings,
     /// A key that counts only in a person's record.
     Weak,
+    /// It equals a certain finding of the same document.
+    Repeated,
+    /// It was hidden earlier in the session.
+    Remembered,
     /// One of the Host's tokens.
     Token,
     /// One of the Host's keyed hashes, which isn't reported.

@@ -5,12 +5,14 @@
 //! [`StreamScanner`] does the same for chunks whose text runs on. The types are rows in `tables`; `docs/reference/data-types.md` has the rules.
 
 mod addresses;
+mod allow;
 mod checksums;
 mod credentials;
 mod detector;
 mod error;
 mod evidence;
 mod finding;
+mod fingerprint;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod groups;
@@ -22,6 +24,7 @@ mod locate;
 mod masks;
 mod pairs;
 mod plausible;
+mod remembered;
 mod rule;
 mod schema;
 mod source_code;
@@ -35,8 +38,11 @@ mod texts;
 mod units;
 mod words;
 
+pub use allow::{AllowList, Allowance};
 pub use detector::Detector;
 pub use error::{Error, MAX_DEPTH, MAX_FINDINGS, MAX_HELD_BYTES, MAX_NESTING};
-pub use finding::{BINARY, Classification, DataType, Finding, Hints, Place, TOKEN};
+pub use finding::{BINARY, Classification, DataType, Finding, Hints, Place, REMEMBERED, REPEATED, TOKEN};
+pub use fingerprint::Fingerprint;
+pub use remembered::Remembered;
 pub use stream::{Scanned, StreamScanner};
 pub use texts::texts;

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use percent_encoding::percent_decode_str;
 
 use crate::{
-    DataType, Detector, Error, Finding, MAX_FINDINGS, Place,
+    DataType, Detector, Error, Finding, MAX_FINDINGS, Place, REMEMBERED, REPEATED,
     evidence::{Evidence, is_id},
     groups::Groups,
     hit::{Basis, Hit, resolve},
     json::{Leaf, Step, Visitor, shifted},
     keys::Role,
     lexicon::Lexicon,
+    remembered,
     words::stands_apart,
 };
 
@@ -92,12 +93,17 @@ impl<'d> Locate<'d> {
             hits.push(*hit);
             self.ahead = ahead;
         }
-        let mut add = |start, end, data_type, confidence| {
+        let mut add = |start, end, data_type, confidence, basis| {
             if leaf.place != Place::Number || end - start == text.len() {
-                hits.push(Hit::new(start, end, data_type, confidence, Basis::Form));
+                hits.push(Hit::new(start, end, data_type, confidence, basis));
             }
         };
-        known.lexicon.find(text, budget, |start, end, index| add(start, end, &known.types[index], 1.0))?;
+        known
+            .lexicon
+            .find(text, budget, |start, end, index| add(start, end, &known.types[index], 1.0, Basis::Form))?;
+        self.detector.find_remembered(text, leaf.place, budget, |range, data_type| {
+            add(range.start, range.end, data_type, remembered::CONFIDENCE, Basis::Remembered);
+        })?;
         // A member `Page` is not Ms Page, and masking it would break the schema.
         let is_plain_name =
             leaf.place == Place::Name && text.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'_');
@@ -106,7 +112,7 @@ impl<'d> Locate<'d> {
             budget,
             |start, end, (data_type, confidence)| {
                 if stands_apart(text.as_bytes(), start, end) {
-                    add(start, end, data_type, confidence);
+                    add(start, end, data_type, confidence, Basis::Repeated);
                 }
             },
         )?;
@@ -173,7 +179,11 @@ impl Visitor for Locate<'_> {
                 end,
                 confidence: hit.confidence,
                 is_certain: hit.basis == Basis::Surroundings,
-                rule: "pattern",
+                rule: match hit.basis {
+                    Basis::Repeated => REPEATED,
+                    Basis::Remembered => REMEMBERED,
+                    _ => "pattern",
+                },
                 record_span: 0..0,
                 is_third_party: false,
                 record: if group == 0 { scope.record } else { self.last_record + group },

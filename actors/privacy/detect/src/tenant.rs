@@ -27,7 +27,7 @@ const MAX_WORDS: usize = 20_000;
 const MAX_CONTEXT_WORDS: usize = 32;
 const MAX_LABELS: usize = 8;
 const MAX_PATTERN_BYTES: usize = 512;
-const MAX_COMPILED_BYTES: usize = 1 << 20;
+pub(crate) const MAX_COMPILED_BYTES: usize = 1 << 20;
 const MAX_WORD_BYTES: usize = 128;
 
 /// How far from a match a context word stands at most.
@@ -197,7 +197,7 @@ impl Tenant {
     }
 }
 
-fn compile(pattern: &str) -> Result<Regex, String> {
+pub(crate) fn compile(pattern: &str) -> Result<Regex, String> {
     ensure(pattern.len() <= MAX_PATTERN_BYTES, format!("more than {MAX_PATTERN_BYTES} bytes"))?;
     let parsed = regex_syntax::parse(pattern)
         .map_err(|error| error.to_string().lines().last().unwrap_or_default().replace("error: ", ""))?;

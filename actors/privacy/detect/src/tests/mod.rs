@@ -1,7 +1,9 @@
 //! What callers of the detector see.
 
+mod allowed;
 mod documents;
 mod free_text;
+mod remembered;
 mod streams;
 mod tables;
 mod tenants;

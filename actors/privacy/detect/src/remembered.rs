@@ -1,0 +1,260 @@
+//! Finds values that were hidden earlier, by their fingerprints.
+//!
+//! Each part of a text costs one keyed hash. The parts after it are hashed only where a value begins with it.
+
+use std::{
+    fmt,
+    ops::Range,
+    sync::{Arc, PoisonError, RwLock, RwLockReadGuard},
+};
+
+use ahash::{AHashMap, AHashSet};
+
+use crate::{
+    DataType, Detector, Error, Finding, Fingerprint, Hints, Place,
+    error::Budget,
+    fingerprint::{HashKey, next_part},
+    plausible,
+    rule::list,
+    words::stands_apart,
+};
+
+/// Below that of any other evidence, which then names the type.
+pub(crate) const CONFIDENCE: f32 = 0.4;
+/// What a hash costs, besides its bytes.
+const STEP_UNITS: usize = 2;
+/// How much text is read under one lock, so that a long scan doesn't hold up those who add values.
+const LOCKED_BYTES: usize = 64 << 10;
+/// A shorter number is as likely an amount or an id.
+const MIN_DIGITS: usize = 6;
+/// A single word of so many letters is found in any letter case.
+const ANY_CASE_LETTERS: usize = 7;
+const FILE_NAME_BYTES: usize = 64;
+const EXTENSIONS: &str = "pdf|doc|docx|odt|rtf|txt|md|csv|xls|xlsx|ods|ppt|pptx|jpg|jpeg|png|gif|heic|tif|tiff|eml|msg|vcf|ics|zip|mp3|mp4";
+/// Names of people and places that are everyday words in prose or code.
+const EVERYDAY: &str = "april|art|august|bank|banks|bar|base|bath|bell|best|bill|black|block|blue|bond|book|box|branch|bridge|brown|can|\
+    card|case|cash|center|chance|chase|child|church|city|close|code|cook|core|cross|dale|date|dawn|day|dean|doc|don|drew|early|east|else|\
+    english|even|field|fields|file|first|ford|frame|free|french|friend|german|glass|gold|good|grant|gray|green|grey|hall|hand|hash|head|\
+    hill|hope|house|jan|job|jun|june|key|keys|king|lake|lane|large|last|law|light|line|link|list|little|lock|long|love|low|major|man|march|\
+    mark|marks|master|max|miles|min|mobile|more|nice|normal|north|orange|page|park|parent|pass|path|place|point|pool|port|post|power|price|\
+    read|reader|reading|red|rich|root|rose|row|royal|run|sale|self|set|sharp|short|small|son|south|spring|stack|star|start|state|still|\
+    stone|storm|story|street|strong|summer|sun|ten|the|tree|true|van|wall|ward|way|weeks|well|west|white|winter|wood|young";
+
+/// The fingerprints of one session's hidden values. Values may be added while scans run.
+pub struct Remembered {
+    key: HashKey,
+    index: RwLock<Index>,
+}
+
+#[derive(Default)]
+struct Index {
+    /// For the hash of a first part, bit `n` says that a value has `n` more parts.
+    lengths: AHashMap<u64, u64>,
+    /// By the hash of all parts.
+    values: AHashMap<u64, Value>,
+    exact: AHashSet<u64>,
+    type_names: Vec<String>,
+}
+
+#[derive(Clone, Copy)]
+struct Value {
+    /// In `type_names`.
+    data_type: usize,
+    lead: u8,
+    trail: u8,
+}
+
+impl Remembered {
+    /// Begins with no values. Fingerprints are valid only under the key that made them.
+    #[must_use]
+    pub fn new(key: [u8; 16]) -> Self {
+        Self { key: HashKey(key), index: RwLock::default() }
+    }
+
+    /// Returns how many values there are.
+    #[must_use]
+    pub fn count(&self) -> usize {
+        self.read().exact.len()
+    }
+
+    /// Returns the fingerprint of a value; nothing if it has more than 64 words and signs, or none.
+    #[must_use]
+    pub fn fingerprint(&self, value: &str) -> Option<Fingerprint> {
+        self.key.fingerprint(value)
+    }
+
+    /// Returns whether the value is there in this very spelling.
+    #[must_use]
+    pub fn contains(&self, fingerprint: &Fingerprint) -> bool {
+        self.read().exact.contains(&fingerprint.exact)
+    }
+
+    /// Adds a value. One that is there keeps its type.
+    pub fn insert(&self, fingerprint: &Fingerprint, type_name: &str) {
+        let mut index = self.index.write().unwrap_or_else(PoisonError::into_inner);
+        let data_type = index.type_names.iter().position(|name| name == type_name).unwrap_or_else(|| {
+            index.type_names.push(type_name.to_owned());
+            index.type_names.len() - 1
+        });
+        let more_parts = u32::from(fingerprint.parts.saturating_sub(1));
+        *index.lengths.entry(fingerprint.first).or_default() |= 1_u64.checked_shl(more_parts).unwrap_or(0);
+        let value = Value { data_type, lead: fingerprint.lead, trail: fingerprint.trail };
+        index.values.entry(fingerprint.loose).or_insert(value);
+        index.exact.insert(fingerprint.exact);
+    }
+
+    fn read(&self) -> RwLockReadGuard<'_, Index> {
+        self.index.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Reports the longest value at each part, with the name of its type.
+    fn find(
+        &self,
+        text: &str,
+        budget: &Budget,
+        mut found: impl FnMut(Range<usize>, &str),
+    ) -> Result<(), Error> {
+        let mut at = 0;
+        loop {
+            let index = self.read();
+            if index.exact.is_empty() {
+                return Ok(());
+            }
+            let until = at + LOCKED_BYTES;
+            while at < until {
+                let Some(part) = next_part(text, at) else { return Ok(()) };
+                at = part.end;
+                if let Some((range, value)) = self.longest(&index, text, part, budget)? {
+                    found(range, &index.type_names[value.data_type]);
+                }
+            }
+        }
+    }
+
+    fn longest(
+        &self,
+        index: &Index,
+        text: &str,
+        first: Range<usize>,
+        budget: &Budget,
+    ) -> Result<Option<(Range<usize>, Value)>, Error> {
+        let mut hash = self.key.step(0, &text[first.clone()]);
+        let Some(mut lengths) = index.lengths.get(&hash).copied() else { return Ok(None) };
+        let mut end = first.end;
+        let mut longest = None;
+        loop {
+            if lengths & 1 == 1
+                && let Some(value) = index.values.get(&hash)
+                && let Some(range) = self.occurrence(index, text, first.start..end, *value)
+            {
+                longest = Some((range, *value));
+            }
+            lengths >>= 1;
+            if lengths == 0 {
+                return Ok(longest);
+            }
+            let Some(next) = next_part(text, end) else { return Ok(longest) };
+            budget.spend(STEP_UNITS + next.end - end)?;
+            end = next.end;
+            hash = self.key.step(hash, &text[next]);
+        }
+    }
+
+    /// Returns the bytes to mask, if text with a value's parts is likely to mean that value.
+    fn occurrence(
+        &self,
+        index: &Index,
+        text: &str,
+        parts: Range<usize>,
+        value: Value,
+    ) -> Option<Range<usize>> {
+        let written = &text[parts.clone()];
+        let has_letters = written.contains(char::is_alphabetic);
+        if !has_letters && !stands_apart(text.as_bytes(), parts.start, parts.end) {
+            return None;
+        }
+        let whole = parts.start.saturating_sub(value.lead.into())..parts.end + usize::from(value.trail);
+        let is_exact = |written: &str| index.exact.contains(&self.key.exact(written));
+        if text.get(whole.clone()).is_some_and(is_exact) {
+            return Some(whole);
+        }
+        let is_short_word =
+            written.chars().all(char::is_alphabetic) && written.chars().count() < ANY_CASE_LETTERS;
+        (!is_short_word || is_exact(written) || is_in_file_name(&text[parts.end..])).then_some(parts)
+    }
+}
+
+/// Returns whether a document's name goes on with this text, up to its extension.
+fn is_in_file_name(after: &str) -> bool {
+    let after = &after[..after.floor_char_boundary(FILE_NAME_BYTES)];
+    let rest = after.trim_start_matches(|sign: char| sign.is_alphanumeric() || matches!(sign, '_' | '-'));
+    let extension =
+        rest.strip_prefix('.').and_then(|rest| rest.split(|sign: char| !sign.is_alphanumeric()).next());
+    extension.is_some_and(|extension| list(EXTENSIONS).any(|known| known.eq_ignore_ascii_case(extension)))
+}
+
+/// Returns whether another occurrence of a value, in any later result, is likely to mean the same.
+fn is_distinctive(value: &str) -> bool {
+    if !plausible::is_distinctive(value) {
+        return false;
+    }
+    let signs = value.chars().filter(|sign| sign.is_alphanumeric()).count();
+    if !value.contains(char::is_alphabetic) {
+        return signs >= MIN_DIGITS;
+    }
+    let is_word = value.bytes().all(|byte| byte.is_ascii_alphabetic());
+    signs > 1 && !(is_word && list(EVERYDAY).any(|word| word.eq_ignore_ascii_case(value)))
+}
+
+impl Detector {
+    /// Returns a detector that also finds the remembered values, by the rule [`REMEMBERED`](crate::REMEMBERED).
+    #[must_use]
+    pub fn remembering(&self, remembered: Arc<Remembered>) -> Arc<Self> {
+        Arc::new(Self { remembered: Some(remembered), ..self.clone() })
+    }
+
+    /// Returns whether a finding is worth remembering: it is certain and distinctive, and its form alone doesn't give it away.
+    #[must_use]
+    pub fn needs_memory(&self, finding: &Finding) -> bool {
+        if !finding.is_certain || !is_distinctive(&finding.value) {
+            return false;
+        }
+        let by_form = Self { remembered: None, ..self.clone() };
+        let found = by_form.scan_text(&finding.value, &Hints::default()).unwrap_or_default();
+        !found.iter().any(|alone| alone.span.len() == finding.value.len())
+    }
+
+    /// Returns whether there are remembered values to look for.
+    pub(crate) fn remembers(&self) -> bool {
+        self.remembered.as_ref().is_some_and(|remembered| remembered.count() > 0)
+    }
+
+    /// Reports the remembered values in a text.
+    pub(crate) fn find_remembered<'d>(
+        &'d self,
+        text: &str,
+        place: Place,
+        budget: &Budget,
+        mut found: impl FnMut(Range<usize>, &'d Arc<DataType>),
+    ) -> Result<(), Error> {
+        let Some(remembered) = &self.remembered else { return Ok(()) };
+        // A member `florence` is a programmer's, and masking it would break the schema.
+        let is_plain_name = |name: &str| name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
+        if place == Place::Name && is_plain_name(text) {
+            return Ok(());
+        }
+        remembered.find(text, budget, |range, type_name| {
+            // The tenant may have removed a type of its own.
+            if let Some(data_type) = self.data_type(type_name) {
+                found(range, data_type);
+            }
+        })
+    }
+}
+
+/// Without the key.
+impl fmt::Debug for Remembered {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Remembered").field("count", &self.count()).finish()
+    }
+}

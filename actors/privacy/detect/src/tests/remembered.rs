@@ -1,0 +1,89 @@
+//! Values that were hidden earlier are found without their keys.
+
+use std::sync::Arc;
+
+use serde_json::{Value, json};
+
+use super::mask_with;
+use crate::{Detector, Hints, REMEMBERED, Remembered, StreamScanner};
+
+/// Returns a detector that remembers what needs it of a document.
+fn after(document: &Value) -> Arc<Detector> {
+    let builtin = Detector::builtin();
+    let remembered = Arc::new(Remembered::new([7; 16]));
+    for finding in builtin.scan(document.to_string().as_bytes(), &Hints::default()).unwrap() {
+        if builtin.needs_memory(&finding) {
+            remembered.insert(&remembered.fingerprint(&finding.value).unwrap(), &finding.data_type.name);
+        }
+    }
+    builtin.remembering(remembered)
+}
+
+fn customers() -> Arc<Detector> {
+    after(&json!([
+        { "full_name": "Zoë Quillon", "street": "12 Heron St.", "password": "!Wint3r-Otter", "phone": "4155550132" },
+        { "last_name": "Renner", "zip": "78750", "email": "renner@example.org" },
+        { "last_name": "Long" },
+        { "full_name": "山田太郎" },
+    ]))
+}
+
+#[test]
+fn a_value_is_found_in_sentences_and_file_names() {
+    let detector = customers();
+    for (text, expected) in [
+        ("Ask Zoë Quillon's office", "Ask [PERSON]'s office"),
+        ("cv/zoe_quillon-2024.pdf", "cv/[PERSON]-2024.pdf"),
+        ("/files/ZOE\u{308}%20QUILLON", "/files/[PERSON]"),
+        ("\u{1b}[31mZoë\u{1b}[0m\u{a0}Quillon", "\u{1b}[31m[PERSON]"),
+        ("see one\\nRenner", "see one\\n[PERSON]"),
+        ("scan_renner_2.jpg", "scan_[PERSON]_2.jpg"),
+        ("at 12 Heron St. today", "at [LOCATION] today"),
+        ("login with !Wint3r-Otter failed", "login with [PASSWORD] failed"),
+        ("row 4155550132", "row [PHONE_NUMBER]"),
+        ("昨日山田太郎さんが", "昨日[PERSON]さんが"),
+    ] {
+        let masked = mask_with(&detector, &json!(text).to_string(), &Hints::default());
+        assert_eq!(masked, json!(expected).to_string());
+    }
+    let found = detector.scan(br#"{"Renner": 4155550132}"#, &Hints::default()).unwrap();
+    assert_eq!(Vec::from_iter(found.iter().map(|finding| finding.rule)), [REMEMBERED; 2]);
+}
+
+#[test]
+fn everyday_words_short_numbers_and_parts_of_words_are_not() {
+    let detector = customers();
+    for text in ["Long ago", "78750 items", "Brenner Renners", "renner.run()", "0.4155550132", "Zoë\tQuillon"]
+    {
+        assert!(detector.scan_text(text, &Hints::default()).unwrap().is_empty(), "{text}");
+    }
+}
+
+#[test]
+fn a_value_that_its_form_gives_away_needs_no_memory() {
+    assert!(!after(&json!({ "email": "ada@example.org", "card_number": "4111 1111 1111 1111" })).remembers());
+}
+
+#[test]
+fn a_stream_has_them_across_chunks() {
+    let mut scanner = StreamScanner::new(customers(), None, Vec::new());
+    let mut chunks = Vec::new();
+    for text in ["Ask Zoë Qui", "llon today"] {
+        chunks.extend(scanner.push(json!({ "text": text }).to_string().into()).unwrap());
+    }
+    chunks.extend(scanner.finish().unwrap());
+    let values =
+        Vec::from_iter(chunks.iter().flat_map(|chunk| &chunk.findings).map(|found| found.value.as_str()));
+    assert_eq!(values, ["Zoë Quillon"; 2]);
+}
+
+#[test]
+fn stored_fingerprints_keep_their_form_and_depend_on_the_key() {
+    let of = |key| Remembered::new([key; 16]).fingerprint("Zoë Quill Jr.").unwrap();
+    assert_eq!(
+        serde_json::to_string(&of(7)).unwrap(),
+        r#"{"exact":10488055121982567574,"loose":11714490100301903051,"first":3331178060704060334,"parts":3,"lead":0,"trail":1}"#
+    );
+    assert_ne!(of(7).loose, of(8).loose);
+    assert!(Remembered::new([7; 16]).fingerprint(&"a ".repeat(65)).is_none());
+}
