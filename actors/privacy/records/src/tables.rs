@@ -1,10 +1,115 @@
-//! Tables in text.
+//! Tables in text: delimited, drawn with bars, aligned by spaces, and in SQL.
+
+mod aligned;
+mod boxed;
+mod columns;
+mod delimited;
+mod dialect;
+mod expanded;
+mod lines;
+mod shape;
+mod single;
+mod slice;
+mod sql;
+mod table;
+#[cfg(test)]
+mod tests;
+mod transposed;
+mod words;
 
 use std::ops::Range;
 
-use crate::{Records, model::Input};
+use self::{
+    lines::{Lines, Margin},
+    slice::Slice,
+};
+use crate::{Records, Vocabulary, model::Input};
+
+/// A line that may be a table's header.
+///
+/// A reader rejects it after a bounded number of lines, or else consumes what it reads. That keeps time linear.
+struct Candidate<'t, 'v> {
+    line: Slice<'t>,
+    /// The lines after it.
+    rest: Lines<'t>,
+    /// The line before it, trimmed.
+    previous: &'t str,
+    vocabulary: &'v dyn Vocabulary,
+}
+
+impl Candidate<'_, '_> {
+    /// Returns whether the line before leaves a list or a statement of source code open.
+    fn continues_code(&self) -> bool {
+        self.previous.ends_with(['(', '[', '{', ',', '\\'])
+            || self.previous.ends_with(" =")
+            || shape::is_keyword(self.previous)
+    }
+}
 
 /// Adds the records that it finds. Returns the ranges that it has read, in order.
-pub(crate) fn read<'t>(_input: Input<'t, '_>, _records: &mut Records<'t>) -> Vec<Range<usize>> {
-    Vec::new()
+pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {
+    let mut ranges = sql::read(input, records);
+    let tables = read_lines(input, &ranges, records);
+    ranges.extend(tables);
+    ranges.sort_by_key(|range| range.start);
+    // A cell may hold a statement.
+    ranges.dedup_by(|next, kept| {
+        let overlaps = next.start < kept.end;
+        if overlaps {
+            kept.end = kept.end.max(next.end);
+        }
+        overlaps
+    });
+    ranges
+}
+
+/// Reads the tables that begin outside the statements.
+fn read_lines<'t>(
+    input: Input<'t, '_>,
+    statements: &[Range<usize>],
+    records: &mut Records<'t>,
+) -> Vec<Range<usize>> {
+    let mut ranges = Vec::new();
+    let mut statements = statements.iter().peekable();
+    let mut lines = Lines::new(input.text, input.start, Margin::None);
+    let mut previous = "";
+    let mut is_in_diff = false;
+    let mut read_to = input.start;
+    while let Some(whole) = lines.next()
+        && !lines.is_at_end()
+    {
+        is_in_diff = whole.text.starts_with("@@ ") || (is_in_diff && Margin::Diff.strip(whole).is_some());
+        if whole.start < read_to {
+            continue;
+        }
+        while statements.next_if(|statement| statement.end <= whole.start).is_some() {}
+        if statements.peek().is_some_and(|statement| statement.start <= whole.start) {
+            continue;
+        }
+        let margin = if is_in_diff { Margin::Diff } else { Margin::of(whole) };
+        let line = margin.strip(whole).unwrap_or(whole).without_byte_order_mark();
+        let rest = lines.with_margin(margin);
+        let candidate = Candidate { line, rest, previous, vocabulary: input.vocabulary };
+        previous = line.text.trim_ascii();
+        if previous.is_empty() || previous.starts_with(['{', '}', '<']) {
+            continue;
+        }
+        if let Some(range) = expanded::read(&candidate, records) {
+            read_to = range.end;
+            ranges.push(range);
+            continue;
+        }
+        let table = boxed::read(&candidate)
+            .or_else(|| delimited::read(&candidate))
+            .or_else(|| aligned::read(&candidate))
+            .or_else(|| single::read(&candidate));
+        if let Some(table) = table {
+            read_to = table.span().end;
+            previous = "";
+            if table.emit(input.vocabulary, records) {
+                ranges.push(table.span());
+            }
+        }
+    }
+    ranges
 }

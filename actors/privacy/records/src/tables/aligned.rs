@@ -1,0 +1,190 @@
+//! Tables that are aligned by spaces, as pandas, kubectl, PowerShell and `column` print them.
+
+use super::{
+    Candidate,
+    columns::Columns,
+    lines::Lines,
+    shape,
+    slice::Slice,
+    table::{Cell, Row, SAMPLE_ROWS, Table},
+    words::Measure,
+};
+use crate::Vocabulary;
+
+/// How many lines that are no rows may stand between two rows.
+const MAX_OTHER_LINES: usize = 2;
+
+pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
+    // pandas marks the header of a table whose further columns follow below.
+    let line = candidate.line.between("", "  \\").unwrap_or(candidate.line);
+    if !may_be_header(line.text) {
+        return None;
+    }
+    let mut lines = candidate.rest.clone();
+    let next = lines.peek()?;
+    let is_underlined = shape::is_rule(next.text);
+    let rule = (is_underlined && next.text.trim().contains(' ')).then_some(next);
+    if is_underlined {
+        lines.next();
+    }
+    let index_name = lines.peek().filter(|next| is_index_name(next.text, line.text));
+    let has_known_index =
+        index_name.is_some_and(|name| shape::is_key(name.trim().text, candidate.vocabulary));
+    if !(rule.is_some() || has_known_index || is_promising(line, &lines, candidate)) {
+        return None;
+    }
+    if index_name.is_some() {
+        lines.next();
+    }
+    let block = lines.clone().take(SAMPLE_ROWS).take_while(|next| !next.text.trim_ascii().is_empty());
+    let sample: Vec<_> =
+        block.filter(|next| looks_aligned(next.text, line.text) && !shape::is_rule(next.text)).collect();
+    let columns = Columns::new(lines.text, line, rule, &sample);
+    let mut header = columns.header(line);
+    if let (Some(name), Some(corner)) = (index_name, header.cells.first_mut())
+        && corner.text().is_empty()
+    {
+        *corner = Cell::plain(name);
+    }
+    let mut body = Body { table: Table::new(header), columns, vocabulary: candidate.vocabulary };
+    body.table.is_drawn = rule.is_some();
+    let is_regular = body.read(lines.clone(), SAMPLE_ROWS);
+    if !is_regular || !(rule.is_some() || body.confirms_header()) {
+        return None;
+    }
+    body.read(lines, usize::MAX);
+    Some(body.table)
+}
+
+fn may_be_header(line: &str) -> bool {
+    let bytes = line.as_bytes();
+    let text = line.trim_ascii();
+    text.starts_with(|c: char| c.is_alphanumeric() || matches!(c, '#' | '_' | '%'))
+        && !text.ends_with([',', ';', '{', '('])
+        && memchr::memchr3(b'\t', b'=', b':', bytes).is_none()
+}
+
+fn has_gap(line: &str) -> bool {
+    line.trim_ascii().contains("  ")
+}
+
+/// Returns whether a line has a wide gap, or ends where the header does.
+fn looks_aligned(line: &str, header: &str) -> bool {
+    let ends_alike = |measure: Measure| measure.width(line) == measure.width(header);
+    let is_ascii = line.is_ascii() && header.is_ascii();
+    has_gap(line)
+        || if is_ascii {
+            line.trim_ascii_end().len() == header.trim_ascii_end().len()
+        } else {
+            ends_alike(Measure::Characters) || ends_alike(Measure::Screen)
+        }
+}
+
+/// Returns whether a line has only the name that pandas prints above its index.
+fn is_index_name(line: &str, header: &str) -> bool {
+    let name = line.trim_ascii_end();
+    let indent = header.len() - header.trim_ascii_start().len();
+    name.len() < indent && name.starts_with(char::is_alphabetic) && shape::is_label(name)
+}
+
+/// Rejects prose, source code and tables without known keys, before anything is allocated.
+fn is_promising(header: Slice<'_>, rest: &Lines<'_>, candidate: &Candidate<'_, '_>) -> bool {
+    let Some(next) = rest.peek() else { return false };
+    if !(has_gap(header.text) || looks_aligned(next.text, header.text)) || candidate.continues_code() {
+        return false;
+    }
+    let mut phrases = header.text.split("  ").map(str::trim_ascii).filter(|phrase| !phrase.is_empty());
+    let names_key = |phrase: &str| {
+        let is_known = |text: &str| shape::is_key(text, candidate.vocabulary);
+        is_known(phrase)
+            || shape::is_value_heading(phrase)
+            || (phrase.contains(' ') && phrase.split(' ').any(is_known))
+    };
+    let begins_with_key = |line: Slice<'_>| {
+        line.text
+            .trim_ascii()
+            .split_once("  ")
+            .is_some_and(|(first, _)| shape::is_key(first, candidate.vocabulary))
+    };
+    phrases.any(names_key) || rest.clone().take(2).any(begins_with_key)
+}
+
+struct Body<'t, 'v> {
+    table: Table<'t>,
+    columns: Columns<'t>,
+    vocabulary: &'v dyn Vocabulary,
+}
+
+impl<'t> Body<'t, '_> {
+    /// Reads the table's rows from its first on, until it has `limit`. Returns whether at least half of them fit the columns exactly.
+    fn read(&mut self, mut lines: Lines<'t>, limit: usize) -> bool {
+        self.table.rows.clear();
+        let mut fragments = Vec::new();
+        let mut regular = 0;
+        let mut others = 0;
+        let mut is_after_gap = false;
+        while self.table.rows.len() < limit
+            && others <= MAX_OTHER_LINES
+            && let Some(line) = lines.next()
+            && !shape::is_fence(line.text)
+        {
+            if line.text.trim_ascii().is_empty() || shape::is_rule(line.text) {
+                is_after_gap = true;
+                continue;
+            }
+            let placed = self.columns.place(line);
+            let filled = placed.row.filled().count();
+            let is_repeat = self.table.repeats_header(&placed.row);
+            if !is_repeat && is_after_gap && self.is_next_header(&placed.row, &lines) {
+                break;
+            }
+            let fits = placed.is_aligned || (!is_after_gap && has_gap(line.text));
+            if fits && filled > 1 && !is_repeat {
+                regular += usize::from(placed.is_aligned || placed.is_complete);
+                self.table.rows.append(&mut fragments);
+                self.table.rows.push(placed.row);
+                others = 0;
+                is_after_gap = false;
+                continue;
+            }
+            others += 1;
+            if filled == 1 && placed.is_aligned && !is_after_gap && placed.row.filled().all(shape::is_data) {
+                // A cell's second line, or a short row if more rows follow or the text was cut off there.
+                let is_certain = placed.row.cells.len() > 1 || line.end() == lines.text.len();
+                if is_certain && fragments.is_empty() {
+                    self.table.rows.push(placed.row);
+                } else {
+                    fragments.push(placed.row);
+                }
+            }
+        }
+        self.table.width() > 1 && regular > 0 && regular * 2 >= self.table.rows.len()
+    }
+
+    fn is_next_header(&self, row: &Row<'_>, rest: &Lines<'_>) -> bool {
+        let is_heading = |text: &str| shape::is_label(text) && !shape::has_digit(text);
+        let is_upper = |text: &str| !text.contains(char::is_lowercase);
+        row.filled().all(is_heading)
+            && (row.texts().skip(1).any(|text| shape::is_key(text, self.vocabulary))
+                || row.filled().all(is_upper)
+                || rest.peek().is_some_and(|next| shape::is_rule(next.text)))
+    }
+
+    /// Returns whether the headings and the first rows show that the line is a header.
+    fn confirms_header(&self) -> bool {
+        let table = &self.table;
+        let header = &table.header;
+        let odd = header.filled().filter(|text| !shape::is_plain_heading(text)).count();
+        let is_statement = header.first().split(' ').next().is_some_and(shape::is_keyword);
+        if odd > table.width() / 4 || is_statement || table.is_list_of_statements() {
+            return false;
+        }
+        let keys = header.count_keys(self.vocabulary);
+        let is_upper = !header.texts().any(|text| text.contains(char::is_lowercase));
+        let has_only_words = table.rows.iter().all(|row| {
+            let is_word = |text: &str| !text.contains([' ', '_', '=', '(']) && !shape::is_type(text);
+            row.count_keys(self.vocabulary) == 0 && row.texts().all(is_word)
+        });
+        (has_only_words && keys > usize::from(!is_upper)) || table.holds_data(self.vocabulary)
+    }
+}

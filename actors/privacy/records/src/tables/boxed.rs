@@ -1,0 +1,238 @@
+//! Tables with bars between their columns: Markdown, and the boxes that database clients and terminal libraries draw.
+
+use std::borrow::Cow;
+
+use super::{
+    Candidate,
+    lines::Lines,
+    shape,
+    slice::Slice,
+    table::{Cell, Row, Table},
+    words::Measure,
+};
+use crate::Escapes;
+
+/// How many lines a cell with raw line breaks, or a header, has at most.
+const MAX_CELL_LINES: usize = 8;
+
+pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
+    let line = candidate.line.trim();
+    if !has_bar(line.text) || shape::is_rule(line.text) {
+        return None;
+    }
+    let next = candidate.rest.peek()?.trim().text;
+    let is_framed =
+        |line: &str| line.len() > 3 && line.starts_with(shape::is_bar) && line.ends_with(shape::is_bar);
+    // Polars prints a row of dashes between the headings and the types.
+    let is_ruled = shape::is_rule(next)
+        && !next.contains('┆')
+        && (shape::count_dashed(next) > 1 || is_framed(line.text));
+    if !(is_ruled || (is_framed(line.text) && is_framed(next))) {
+        return None;
+    }
+    let has_top = shape::is_rule(candidate.previous);
+    let frame = Frame {
+        header: candidate.line,
+        has_border: is_framed(line.text) || (line.text.starts_with('|') && next.starts_with('|')),
+        is_markdown: !has_top && line.text.contains('|') && !(is_ruled && next.contains('+')),
+    };
+    let mut header = frame.row(candidate.line, 0);
+    if line.text.starts_with("||") && !next.starts_with("||") && !is_ruled {
+        // Jira doubles the bars of a header.
+        header.cells.retain(|cell| !cell.text().is_empty());
+    }
+    let mut table = Table::new(header);
+    table.is_drawn = is_ruled || has_top;
+    let mut lines = candidate.rest.clone();
+    if !is_ruled {
+        frame.read_header_lines(&mut table, &mut lines);
+    }
+    let first = lines.clone().take(2).find(|line| !shape::is_rule(line.text))?;
+    let is_title = table.width() == 1 && has_top && frame.row(first, 0).cells.len() > 1;
+    if is_title || !(table.is_drawn || table.header.filled().any(shape::is_label)) {
+        return None;
+    }
+    frame.read_rows(&mut table, lines);
+    (!table.rows.is_empty()).then_some(table)
+}
+
+fn has_bar(line: &str) -> bool {
+    // The bars of box drawing begin with the byte 0xE2.
+    memchr::memchr2(b'|', 0xE2, line.as_bytes()).is_some_and(|at| line[at..].contains(shape::is_bar))
+}
+
+/// How a table is drawn.
+struct Frame<'t> {
+    header: Slice<'t>,
+    /// Whether the header begins with a bar.
+    has_border: bool,
+    is_markdown: bool,
+}
+
+impl<'t> Frame<'t> {
+    /// Takes the further lines of a header: rich wraps its headings, and DuckDB and Polars print the columns' types.
+    fn read_header_lines(&self, table: &mut Table<'t>, lines: &mut Lines<'t>) {
+        for _ in 0..MAX_CELL_LINES {
+            let Some(line) = lines.peek().filter(|line| has_bar(line.text)) else { return };
+            let row = self.row(line, table.width());
+            let is_wrapped = line.text.contains('┃')
+                && lines.clone().take(MAX_CELL_LINES).any(|line| line.text.contains('┡'));
+            let is_types = row.texts().any(shape::is_type)
+                && row.texts().all(|text| text.starts_with(char::is_lowercase));
+            if is_wrapped {
+                for (key, text) in table.keys.iter_mut().zip(row.texts()) {
+                    if key.len() + text.len() < shape::MAX_HEADING_BYTES {
+                        *key = Cow::Owned(format!("{key} {text}").trim().into());
+                    }
+                }
+            } else if !(table.is_drawn && (is_types || row.texts().all(|text| text == "---"))) {
+                return;
+            }
+            lines.next();
+        }
+    }
+
+    fn read_rows(&self, table: &mut Table<'t>, mut lines: Lines<'t>) {
+        let mut rules = 0;
+        let mut is_after_blank = false;
+        while let Some(line) = lines.next() {
+            let text = line.text.trim();
+            if text.is_empty() {
+                is_after_blank = true;
+                continue;
+            }
+            // A row of dashes is a row of missing values.
+            if shape::is_rule(text) && (table.rows.is_empty() || !text.contains(" - ")) {
+                rules += 1;
+                if rules > 1 || is_after_blank || text.starts_with(['└', '╰', '╚', '╘', '┗']) {
+                    return;
+                }
+                continue;
+            }
+            if !has_bar(text) {
+                if self.is_markdown && text.starts_with("<!--") || shape::is_null(text) {
+                    continue;
+                }
+                return;
+            }
+            let mut row = self.row(line, table.width());
+            let is_above_rule =
+                lines.peek().is_some_and(|next| shape::is_rule(next.text) && next.text.contains("--"));
+            if table.repeats_header(&row) {
+                is_after_blank = false;
+                rules = 0;
+                continue;
+            }
+            let is_other = is_after_blank && row.cells.len() != table.width();
+            if is_other || (is_above_rule && (is_after_blank || (self.is_markdown && rules == 0))) {
+                return;
+            }
+            if self.has_border && !text.ends_with(shape::is_bar) {
+                self.continue_row(&mut row, &mut lines);
+            }
+            table.rows.push(row);
+            is_after_blank = false;
+            rules = 0;
+        }
+    }
+
+    /// Adds the further lines of a row whose cells have raw line breaks, as MySQL prints them.
+    fn continue_row(&self, row: &mut Row<'t>, lines: &mut Lines<'t>) {
+        let mut ahead = lines.clone();
+        for _ in 0..MAX_CELL_LINES {
+            let Some(line) = ahead.next() else { return };
+            let text = line.text.trim();
+            if text.starts_with(shape::is_bar) || shape::is_rule(text) {
+                return;
+            }
+            if !has_bar(text) {
+                continue;
+            }
+            let mut cells = self.row(line, 0).cells.into_iter();
+            if let (Some(last), Some(end)) = (row.cells.last_mut(), cells.next()) {
+                last.content = Slice::new(lines.text, last.content.start..end.content.end()).trim();
+            }
+            row.cells.extend(cells);
+            row.span.end = line.end();
+            *lines = ahead.clone();
+            if text.ends_with(shape::is_bar) {
+                return;
+            }
+        }
+    }
+
+    /// Splits a line of a table that has `width` columns, or an unknown number for 0.
+    fn row(&self, line: Slice<'t>, width: usize) -> Row<'t> {
+        let mut cells = self.split(line, width, |_| true);
+        if width > 0 && cells.len() > width && self.header.text.len() <= line.text.len() * 4 {
+            // A cell holds a bar. Those between the columns stand below the header's.
+            let above: Vec<_> = bars(self.header.text).map(|bar| bar.position).collect();
+            let aligned = self.split(line, width, |position| above.binary_search(&position).is_ok());
+            if aligned.len() == width {
+                cells = aligned;
+            }
+        }
+        Row { span: line.trim().span(), cells }
+    }
+
+    fn split(&self, line: Slice<'t>, width: usize, separates: impl Fn(usize) -> bool) -> Vec<Cell<'t>> {
+        let mut cells = Vec::new();
+        let mut start = 0;
+        for bar in bars(line.text).filter(|bar| separates(bar.position)) {
+            cells.push(self.cell(line.take(bar.start).skip(start)));
+            start = bar.end;
+        }
+        cells.push(self.cell(line.skip(start)));
+        let text = line.text.trim();
+        let has_border = self.has_border || (width > 0 && cells.len() == width + 2);
+        if has_border && text.starts_with(shape::is_bar) {
+            cells.remove(0);
+        }
+        if has_border && text.ends_with(shape::is_bar) {
+            cells.pop_if(|cell| cell.text().is_empty());
+        }
+        cells
+    }
+
+    fn cell(&self, padded: Slice<'t>) -> Cell<'t> {
+        if !self.is_markdown {
+            // psql marks a cell that continues on the next line.
+            let continued = padded.between("", "↵").or_else(|| padded.between("", "+"));
+            return Cell::plain(continued.unwrap_or(padded));
+        }
+        let mut content = padded.trim();
+        for mark in ["**", "__", "~~", "*", "_", "``", "`"] {
+            match content.between(mark, mark) {
+                Some(inside) if !inside.text.is_empty() && !inside.text.contains(mark) => {
+                    content = inside.trim()
+                }
+                _ => {}
+            }
+        }
+        if let Some(link) = content.between("[", ")")
+            && let Some(length) = link.text.find("](")
+        {
+            content = link.take(length);
+        }
+        let is_escaped = ["\\|", "\\_", "\\*"].iter().any(|escape| content.text.contains(escape));
+        Cell { content, escapes: if is_escaped { Escapes::Backslash } else { Escapes::None } }
+    }
+}
+
+struct Bar {
+    start: usize,
+    end: usize,
+    /// Its place on the screen.
+    position: usize,
+}
+
+/// Returns the bars of a line that no backslash escapes.
+fn bars(line: &str) -> impl Iterator<Item = Bar> {
+    let is_drawn = line.contains(|c| c != '|' && shape::is_bar(c));
+    let mut position = 0;
+    line.char_indices().filter_map(move |(start, c)| {
+        position += Measure::Screen.of(c);
+        let is_text = c == '|' && (is_drawn || line[..start].ends_with('\\'));
+        (shape::is_bar(c) && !is_text).then_some(Bar { start, end: start + c.len_utf8(), position })
+    })
+}

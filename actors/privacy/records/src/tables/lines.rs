@@ -1,0 +1,134 @@
+//! Lines, without what `cat -n`, `grep` and `diff` put before them.
+
+use super::slice::Slice;
+
+const MAX_PATH_BYTES: usize = 256;
+
+/// What stands before each line of a table.
+#[derive(Clone, Copy)]
+pub(super) enum Margin<'t> {
+    None,
+    /// A line number.
+    Number,
+    /// A file's name, as `grep` prints it.
+    Path {
+        path: &'t str,
+        has_number: bool,
+    },
+    /// The signs of a unified diff.
+    Diff,
+    /// The `>` of a quotation.
+    Quotation,
+}
+
+impl<'t> Margin<'t> {
+    /// Returns the margin that a table's first line shows.
+    pub(super) fn of(line: Slice<'t>) -> Self {
+        match line.text.as_bytes() {
+            [b'+', next, ..] if next.is_ascii_alphabetic() || b"\"|".contains(next) => Self::Diff,
+            [b'>', b' ', ..] => Self::Quotation,
+            _ if after_number(line).is_some() => Self::Number,
+            _ => Self::of_path(line).unwrap_or(Self::None),
+        }
+    }
+
+    fn of_path(line: Slice<'t>) -> Option<Self> {
+        let head = &line.text.as_bytes()[..line.text.len().min(MAX_PATH_BYTES)];
+        let colon = memchr::memchr(b':', head)?;
+        let path = &line.text[..colon];
+        let rest = line.skip(colon + 1);
+        if rest.text.starts_with([' ', '/', ':']) || path.contains([',', ';', '\t', '|', '"', '(']) {
+            return None;
+        }
+        let has_number = after_number(rest).is_some();
+        let is_path = has_number || (path.contains(['.', '/']) && !path.contains(' '));
+        is_path.then_some(Self::Path { path, has_number })
+    }
+
+    /// Returns a line without this margin, or `None` if it hasn't one.
+    pub(super) fn strip(self, line: Slice<'t>) -> Option<Slice<'t>> {
+        let nothing = line.keep_end("");
+        match self {
+            Self::None => Some(line),
+            _ if line.text.is_empty() => Some(line),
+            Self::Number | Self::Path { .. } if line.text == "--" => Some(nothing),
+            Self::Number if line.text.trim_ascii().bytes().all(|byte| byte.is_ascii_digit()) => Some(nothing),
+            Self::Number => after_number(line),
+            Self::Path { path, has_number } => {
+                let rest = line.keep_end(line.text.strip_prefix(path)?.strip_prefix([':', '-'])?);
+                if has_number { after_number(rest) } else { Some(rest) }
+            }
+            Self::Diff => match line.text.as_bytes() {
+                [b'-', b'-', b'-', b' ', ..] | [b'+', b'+', b'+', b' ', ..] => None,
+                [b'+' | b'-' | b' ', ..] => Some(line.skip(1)),
+                [b'\\', ..] => Some(nothing),
+                // Git repeats an earlier line of the file after a hunk's numbers.
+                [b'@', b'@', ..] => {
+                    Some(line.text.split_once(" @@ ").map_or(nothing, |(_, rest)| line.keep_end(rest)))
+                }
+                _ => None,
+            },
+            Self::Quotation => line.between("> ", "").or_else(|| line.between(">", "")),
+        }
+    }
+}
+
+/// Returns what follows a line number and its separator.
+fn after_number(line: Slice<'_>) -> Option<Slice<'_>> {
+    let number = line.text.trim_ascii_start();
+    let rest = number.trim_start_matches(|c: char| c.is_ascii_digit());
+    if rest.len() == number.len() {
+        return None;
+    }
+    let rest = rest.strip_prefix(['\t', ':', '-', '|', '→']).or_else(|| rest.strip_prefix(" |"))?;
+    Some(line.keep_end(rest))
+}
+
+/// The lines that have a margin, without it and without their line breaks.
+#[derive(Clone)]
+pub(super) struct Lines<'t> {
+    /// The whole text.
+    pub(super) text: &'t str,
+    at: usize,
+    margin: Margin<'t>,
+}
+
+impl<'t> Lines<'t> {
+    pub(super) fn new(text: &'t str, at: usize, margin: Margin<'t>) -> Self {
+        Self { text, at, margin }
+    }
+
+    pub(super) fn with_margin(&self, margin: Margin<'t>) -> Self {
+        Self::new(self.text, self.at, margin)
+    }
+
+    pub(super) fn is_at_end(&self) -> bool {
+        self.at == self.text.len()
+    }
+
+    pub(super) fn peek(&self) -> Option<Slice<'t>> {
+        self.clone().next()
+    }
+}
+
+impl<'t> Iterator for Lines<'t> {
+    type Item = Slice<'t>;
+
+    fn next(&mut self) -> Option<Slice<'t>> {
+        if self.is_at_end() {
+            return None;
+        }
+        let rest = &self.text.as_bytes()[self.at..];
+        let length = memchr::memchr2(b'\n', b'\r', rest).unwrap_or(rest.len());
+        let line = self.margin.strip(Slice::new(self.text, self.at..self.at + length))?;
+        let break_length = match rest[length..] {
+            [] => 0,
+            // Python's `csv` writes this to a file that is open as text on Windows.
+            [b'\r', b'\r', b'\n', ..] => 3,
+            [b'\r', b'\n', ..] => 2,
+            _ => 1,
+        };
+        self.at += length + break_length;
+        Some(line)
+    }
+}

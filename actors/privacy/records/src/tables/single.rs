@@ -1,0 +1,72 @@
+//! Tables of one column, which have no delimiter to show what they are.
+
+use super::{
+    Candidate,
+    dialect::Dialect,
+    shape,
+    table::{Cell, Row, SAMPLE_ROWS, Table},
+};
+
+const MAX_HEADER_BYTES: usize = 64;
+const MAX_HEADER_WORDS: usize = 4;
+/// A NUL stands for the delimiter that there isn't.
+const DIALECT: Dialect =
+    Dialect { delimiter: 0, quote: b'"', is_spaced: false, width: Some(1), max_breaks: 4 };
+
+pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
+    let line = candidate.line.trim();
+    let previous = candidate.previous;
+    let heading = line.between("\"", "\"").unwrap_or(line);
+    if heading.text.len() > MAX_HEADER_BYTES || !is_heading(heading.text) {
+        return None;
+    }
+    let mut lines = candidate.rest.clone();
+    let is_ruled = shape::is_rule(lines.peek()?.text);
+    let begins_block = previous.is_empty()
+        || shape::is_fence(previous)
+        || previous.starts_with(['#', '+', '='])
+        || (previous.ends_with([':', '.']) && previous.contains(' '));
+    if !(is_ruled || begins_block) || !candidate.vocabulary.knows(heading.text) {
+        return None;
+    }
+    if is_ruled {
+        lines.next();
+    }
+
+    let mut table = Table::new(Row { span: line.span(), cells: vec![Cell::plain(heading)] });
+    let is_confirmed = |table: &Table<'_>| table.holds_data(candidate.vocabulary);
+    while let Some(line) = lines.next().map(|line| line.trim())
+        && !ends_table(line.text)
+    {
+        table.rows.push(DIALECT.row(line, &mut lines));
+        if table.rows.len() == SAMPLE_ROWS && !is_confirmed(&table) {
+            return None;
+        }
+    }
+    // One word below a title is not a table, unless there is nothing else.
+    let is_alone = candidate.line.start <= '\u{feff}'.len_utf8() && lines.is_at_end();
+    let is_long_enough = table.rows.len() > 1 || is_alone || is_ruled || heading.text.contains('_');
+    (table.rows.len() >= SAMPLE_ROWS || (is_long_enough && is_confirmed(&table))).then_some(table)
+}
+
+fn is_heading(text: &str) -> bool {
+    text.starts_with(char::is_alphabetic)
+        && text.chars().all(|c| c.is_alphanumeric() || matches!(c, ' ' | '_' | '-' | '\''))
+        && text.split(' ').count() <= MAX_HEADER_WORDS
+        && !text.split(' ').any(shape::is_keyword)
+        && shape::is_plain_heading(text)
+}
+
+fn ends_table(line: &str) -> bool {
+    let is_footer = line.starts_with(['(', '[']) && line.contains(" row");
+    let is_markup = line.starts_with("- ") || line.starts_with("* ") || line.starts_with("# ");
+    line.is_empty()
+        || is_footer
+        || is_markup
+        || line.contains(": ")
+        || line.contains(" = ")
+        || line.ends_with([':', ',', ';', '{'])
+        || shape::is_fence(line)
+        || shape::is_rule(line)
+        || shape::is_prose(line)
+}

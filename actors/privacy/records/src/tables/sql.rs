@@ -1,0 +1,98 @@
+//! The rows in SQL: `INSERT`, and the `COPY` blocks of `pg_dump`.
+
+mod lexer;
+mod statement;
+mod values;
+
+use std::{borrow::Cow, collections::HashMap, ops::Range};
+
+use self::{
+    lexer::Lexer,
+    statement::{Statement, Verb},
+};
+use super::table::Row;
+use crate::{Container, Records, model::Input};
+
+/// Adds a list of records for each run of statements that fill one table. Returns their ranges, in order.
+pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {
+    if !may_have_rows(&input.text.as_bytes()[input.start..]) {
+        return Vec::new();
+    }
+    let mut dump = Dump { records, schema: HashMap::new(), open_table: None, ranges: Vec::new() };
+    let mut at = input.start;
+    while let Some((verb, word)) = next_verb(input.text, at) {
+        let mut lexer = Lexer::new(input, word.end);
+        if let Some(statement) = Statement::parse(verb, &mut lexer) {
+            dump.add(statement, word.start);
+        }
+        at = lexer.at;
+    }
+    dump.close();
+    dump.ranges
+}
+
+/// Returns whether a text has the words that introduce rows.
+fn may_have_rows(text: &[u8]) -> bool {
+    let is_at = |at: usize, word: &[u8]| {
+        text[at..].get(..word.len()).is_some_and(|found| found.eq_ignore_ascii_case(word))
+    };
+    let is_values = |at: usize| {
+        at > 0 && !matches!(text[at - 1], b'.' | b'_') && (is_at(at, b"values") || is_at(at, b"value ("))
+    };
+    let has = |word: &[u8]| memchr::memmem::find(text, word).is_some();
+    memchr::memchr(b'(', text).is_some()
+        && (memchr::memchr2_iter(b'V', b'v', text).any(is_values) || has(b" stdin") || has(b" STDIN"))
+}
+
+/// Returns the next word that begins a statement of interest.
+fn next_verb(text: &str, mut at: usize) -> Option<(Verb, Range<usize>)> {
+    let bytes = text.as_bytes();
+    loop {
+        let start = at + bytes[at..].iter().position(u8::is_ascii_alphabetic)?;
+        let length =
+            bytes[start..].iter().take_while(|byte| byte.is_ascii_alphanumeric() || **byte == b'_').count();
+        at = start + length;
+        if let Some(verb) = Verb::of(&text[start..at]) {
+            return Some((verb, start..at));
+        }
+    }
+}
+
+struct Dump<'r, 't> {
+    records: &'r mut Records<'t>,
+    /// The columns of the tables that the text creates, by their names in lower case.
+    schema: HashMap<String, Vec<Cow<'t, str>>>,
+    /// The table whose list is open. Dumps have a statement for each row, and a column is judged as a whole.
+    open_table: Option<&'t str>,
+    ranges: Vec<Range<usize>>,
+}
+
+impl<'t> Dump<'_, 't> {
+    fn add(&mut self, statement: Statement<'t>, start: usize) {
+        let Statement { table, columns, rows } = statement;
+        let Some(rows) = rows else {
+            self.schema.insert(table.to_ascii_lowercase(), columns);
+            return;
+        };
+        let Some(last) = rows.last() else { return };
+        if rows.iter().flat_map(Row::filled).next().is_none() {
+            return;
+        }
+        if self.open_table != Some(table) {
+            self.close();
+            self.records.open(Some(Cow::Borrowed(table)), Container::List, start);
+            self.open_table = Some(table);
+        }
+        let created = if columns.is_empty() { self.schema.get(&table.to_ascii_lowercase()) } else { None };
+        for row in &rows {
+            row.emit(created.unwrap_or(&columns), self.records);
+        }
+        self.ranges.push(start..last.span.end);
+    }
+
+    fn close(&mut self) {
+        if let (Some(_), Some(last)) = (self.open_table.take(), self.ranges.last()) {
+            self.records.close(last.end);
+        }
+    }
+}

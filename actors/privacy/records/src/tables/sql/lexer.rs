@@ -1,0 +1,215 @@
+//! The tokens of SQL in its common dialects.
+
+use std::ops::Range;
+
+use crate::{
+    Escapes,
+    model::Input,
+    tables::{
+        lines::{Lines, Margin},
+        shape,
+        slice::Slice,
+        table::Cell,
+    },
+};
+
+const MAX_NAME_BYTES: usize = 128;
+const MAX_COMMENT_BYTES: usize = 1_024;
+/// How far before a statement its line may begin for the margin to be seen.
+const MAX_MARGIN_BYTES: usize = 128;
+
+#[derive(Clone, Copy)]
+pub(super) enum Token<'t> {
+    /// A keyword, an identifier or a number.
+    Word(Slice<'t>),
+    String(Cell<'t>),
+    Sign(u8),
+}
+
+#[derive(Clone)]
+pub(super) struct Lexer<'t> {
+    pub(super) text: &'t str,
+    pub(super) at: usize,
+    pub(super) margin: Margin<'t>,
+    /// Whether a backslash is known to escape a quote, as in MySQL.
+    has_backslashes: bool,
+}
+
+impl<'t> Lexer<'t> {
+    pub(super) fn new(input: Input<'t, '_>, at: usize) -> Self {
+        let text = input.text;
+        let earliest = at.saturating_sub(MAX_MARGIN_BYTES).max(input.start);
+        let after_break =
+            memchr::memrchr(b'\n', &text.as_bytes()[earliest..at]).map(|found| earliest + found + 1);
+        let line_start = after_break.or((earliest == input.start).then_some(earliest));
+        let margin = line_start.map_or(Margin::None, |start| Margin::of(Slice::new(text, start..at)));
+        Self { text, at, margin, has_backslashes: false }
+    }
+
+    fn rest(&self) -> &'t [u8] {
+        &self.text.as_bytes()[self.at..]
+    }
+
+    /// Skips spaces, comments and the margins of lines.
+    pub(super) fn skip_blank(&mut self) {
+        loop {
+            let rest = self.rest();
+            match rest {
+                [b'\n', ..] => self.skip_line_break(),
+                [b' ' | b'\t' | b'\r', ..] => self.at += 1,
+                [b'-', b'-', ..] => self.at += memchr::memchr2(b'\n', b'\r', rest).unwrap_or(rest.len()),
+                [b'/', b'*', ..] => {
+                    match memchr::memmem::find(&rest[..rest.len().min(MAX_COMMENT_BYTES)], b"*/") {
+                        Some(length) => self.at += length + 2,
+                        None => return,
+                    }
+                }
+                _ => return,
+            }
+        }
+    }
+
+    fn skip_line_break(&mut self) {
+        self.at += 1;
+        match (self.margin, self.rest()) {
+            (_, [b'-', b'-', ..]) => {}
+            // A statement in a diff may begin on a line that didn't change, and so show no margin.
+            (_, [b'+' | b'-', ..]) => self.at += 1,
+            (Margin::None | Margin::Diff, _) => {}
+            (margin, _) => {
+                let head = &self.text[..self.text.floor_char_boundary(self.at + 2 * MAX_MARGIN_BYTES)];
+                self.at = Lines::new(head, self.at, margin).next().map_or(self.at, |line| line.start);
+            }
+        }
+    }
+
+    /// Takes a sign if it comes next.
+    pub(super) fn take_sign(&mut self, sign: u8) -> bool {
+        self.skip_blank();
+        let is_next = self.rest().first() == Some(&sign);
+        self.at += usize::from(is_next);
+        is_next
+    }
+
+    /// Returns the word that comes next, which is empty if none does.
+    pub(super) fn peek_word(&mut self) -> Slice<'t> {
+        self.skip_blank();
+        let length = self.rest().iter().take_while(|byte| is_word_byte(**byte)).count();
+        Slice::new(self.text, self.at..self.at + length)
+    }
+
+    /// Takes one of some keywords if it comes next.
+    pub(super) fn take_keyword(&mut self, keywords: &[&str]) -> bool {
+        let word = self.peek_word();
+        let is_next = shape::is_one_of(word.text, keywords);
+        if is_next {
+            self.at = word.end();
+        }
+        is_next
+    }
+
+    /// Takes an identifier, with the quotes of any dialect.
+    pub(super) fn name(&mut self) -> Option<&'t str> {
+        let word = self.peek_word();
+        let (opener, closer): (usize, u8) = match self.rest() {
+            [b'[', ..] => (1, b']'),
+            [quote @ (b'"' | b'`' | b'\''), ..] => (1, *quote),
+            [b'\\', b'"', ..] => (2, b'"'),
+            _ => {
+                self.at = word.end();
+                return (1..=MAX_NAME_BYTES).contains(&word.text.len()).then_some(word.text);
+            }
+        };
+        let inside = &self.rest()[opener..];
+        let length = inside
+            .iter()
+            .take(MAX_NAME_BYTES)
+            .take_while(|byte| **byte != b'\n')
+            .position(|byte| *byte == closer)?;
+        let name = &self.text[self.at + opener..][..length];
+        self.at += opener + length + 1;
+        self.has_backslashes |= closer == b'`';
+        Some(name.trim_end_matches('\\'))
+    }
+
+    pub(super) fn token(&mut self) -> Option<Token<'t>> {
+        let word = self.peek_word();
+        self.at = word.end();
+        let is_prefix = shape::is_one_of(word.text, &["", "N", "E", "U", "_utf8", "_utf8mb4", "_latin1"]);
+        Some(match *self.rest() {
+            [quote @ (b'\'' | b'"'), ..] if is_prefix => {
+                let has_backslashes = self.has_backslashes || word.text.eq_ignore_ascii_case("E");
+                Token::String(self.string(quote, has_backslashes))
+            }
+            _ if !word.text.is_empty() => Token::Word(word),
+            [b'$', b'$', ..] => self.enclosed("$$"),
+            // The statement is itself in a string of a program.
+            [b'\\', b'\'', ..] => self.enclosed("\\'"),
+            [sign, ..] => {
+                self.at += 1;
+                Token::Sign(sign)
+            }
+            [] => return None,
+        })
+    }
+
+    fn enclosed(&mut self, mark: &str) -> Token<'t> {
+        self.at += mark.len();
+        let Some(length) = self.text[self.at..].find(mark) else { return Token::Sign(b'?') };
+        let content = Slice::new(self.text, self.at..self.at + length);
+        self.at += length + mark.len();
+        Token::String(Cell::plain(content))
+    }
+
+    /// Takes a string. One that is never closed ends with its first line, or before the next string.
+    fn string(&mut self, quote: u8, has_backslashes: bool) -> Cell<'t> {
+        let bytes = self.text.as_bytes();
+        let start = self.at + 1;
+        let mut escapes = Escapes::Doubled(quote);
+        let mut first_break = None;
+        let mut at = start;
+        while let Some(distance) = memchr::memchr3(quote, b'\\', b'\n', &bytes[at..]) {
+            at += distance;
+            match bytes[at..] {
+                [b'\n', ..] => {
+                    first_break.get_or_insert(at);
+                    at += 1;
+                }
+                // Standard SQL has no escapes, and a path may end in a backslash.
+                [b'\\', next, b',' | b')', ..] if next == quote && !has_backslashes => at += 1,
+                [b'\\', next, ..]
+                    if next == quote || next == b'\\' || (has_backslashes && next.is_ascii()) =>
+                {
+                    escapes = Escapes::Backslash;
+                    at += 2;
+                }
+                [b'\\', ..] => at += 1,
+                [_, next, ..] if next == quote => at += 2,
+                [_, next, ..] if is_word_byte(next) => {
+                    let is_apostrophe = first_break.is_none() && is_word_byte(bytes[at - 1]);
+                    if !is_apostrophe {
+                        return self.unclosed(start..first_break.unwrap_or(at), escapes);
+                    }
+                    at += 1;
+                }
+                _ => {
+                    self.at = at + 1;
+                    return Cell { content: Slice::new(self.text, start..at).trim(), escapes };
+                }
+            }
+        }
+        self.unclosed(start..first_break.unwrap_or(bytes.len()), escapes)
+    }
+
+    /// Ends a string before the punctuation that follows its value.
+    fn unclosed(&mut self, span: Range<usize>, escapes: Escapes) -> Cell<'t> {
+        let content = Slice::new(self.text, span);
+        let content = content.take(content.text.trim_end_matches([' ', '\r', ',', ')', ';']).len());
+        self.at = content.end();
+        Cell { content: content.trim(), escapes }
+    }
+}
+
+fn is_word_byte(byte: u8) -> bool {
+    byte.is_ascii_alphanumeric() || byte == b'_' || !byte.is_ascii()
+}

@@ -1,0 +1,175 @@
+//! The statements that name a table's columns or give its rows.
+
+use std::borrow::Cow;
+
+use super::{lexer::Lexer, values};
+use crate::{
+    Escapes,
+    tables::{
+        dialect::Dialect,
+        lines::Lines,
+        shape,
+        slice::Slice,
+        table::{Cell, Row},
+    },
+};
+
+#[rustfmt::skip]
+const INSERT_MODIFIERS: [&str; 12] = [
+    "into", "or", "replace", "ignore", "abort", "fail", "rollback", "all", "low_priority", "delayed", "overwrite", "table",
+];
+const CREATE_MODIFIERS: [&str; 7] = ["or", "replace", "temp", "temporary", "unlogged", "global", "local"];
+
+#[derive(Clone, Copy)]
+pub(super) enum Verb {
+    Create,
+    Insert,
+    Copy,
+}
+
+impl Verb {
+    pub(super) fn of(word: &str) -> Option<Self> {
+        // Oracle's `INSERT ALL` has an `INTO` for each row.
+        if shape::is_one_of(word, &["insert", "replace", "upsert", "into"]) {
+            Some(Self::Insert)
+        } else if word.eq_ignore_ascii_case("create") {
+            Some(Self::Create)
+        } else {
+            word.eq_ignore_ascii_case("copy").then_some(Self::Copy)
+        }
+    }
+}
+
+pub(super) struct Statement<'t> {
+    /// The table's name, without its schema's.
+    pub(super) table: &'t str,
+    pub(super) columns: Vec<Cow<'t, str>>,
+    /// `None` for `CREATE TABLE`.
+    pub(super) rows: Option<Vec<Row<'t>>>,
+}
+
+impl<'t> Statement<'t> {
+    /// Parses what follows a verb. It never takes the verb of the next statement.
+    pub(super) fn parse(verb: Verb, lexer: &mut Lexer<'t>) -> Option<Self> {
+        match verb {
+            Verb::Create => Self::create(lexer),
+            Verb::Insert => Self::insert(lexer),
+            Verb::Copy => Self::copy(lexer),
+        }
+    }
+
+    fn create(lexer: &mut Lexer<'t>) -> Option<Self> {
+        while lexer.take_keyword(&CREATE_MODIFIERS) {}
+        if !lexer.take_keyword(&["table"]) {
+            return None;
+        }
+        while lexer.take_keyword(&["if", "not", "exists"]) {}
+        let table = qualified_name(lexer)?;
+        if !lexer.take_sign(b'(') {
+            return None;
+        }
+        // Constraints count as columns too. They come last, where no value meets them.
+        let mut columns = Vec::new();
+        while let Some(name) = lexer.name() {
+            columns.push(Cow::Borrowed(name));
+            if !values::skip_item(lexer, 0) {
+                break;
+            }
+        }
+        Some(Self { table, columns, rows: None })
+    }
+
+    fn insert(lexer: &mut Lexer<'t>) -> Option<Self> {
+        while lexer.take_keyword(&INSERT_MODIFIERS) {}
+        let table = qualified_name(lexer)?;
+        if lexer.take_keyword(&["as"]) {
+            qualified_name(lexer)?;
+        }
+        let columns = column_list(lexer)?;
+        if lexer.take_keyword(&["overriding"]) {
+            lexer.take_keyword(&["system", "user"]);
+            lexer.take_keyword(&["value"]);
+        }
+        if lexer.take_keyword(&["output"]) {
+            while qualified_name(lexer).is_some() && lexer.take_sign(b',') {}
+        }
+        if !lexer.take_keyword(&["values", "value"]) {
+            return None;
+        }
+        Some(Self { table, columns, rows: Some(values::rows(lexer)) })
+    }
+
+    fn copy(lexer: &mut Lexer<'t>) -> Option<Self> {
+        let table = qualified_name(lexer)?;
+        let columns = column_list(lexer)?;
+        if !(lexer.take_keyword(&["from"]) && lexer.take_keyword(&["stdin"])) {
+            return None;
+        }
+        let options = lexer.text[lexer.at..].split(['\n', '\r']).next()?;
+        lexer.at += options.len();
+        let options = options.to_ascii_lowercase();
+        let is_csv = options.contains("csv");
+        let width = (!columns.is_empty()).then_some(columns.len());
+        let dialect =
+            Dialect { delimiter: b',', quote: b'"', is_spaced: false, width, max_breaks: usize::MAX };
+        let mut lines = Lines::new(lexer.text, lexer.at, lexer.margin);
+        lines.nth(usize::from(options.contains("header")));
+        let mut rows = Vec::new();
+        while let Some(line) = lines.next()
+            && line.text.trim_ascii() != "\\."
+            && !line.text.starts_with("COPY ")
+            && !shape::is_fence(line.text)
+        {
+            let row = if is_csv { dialect.row(line, &mut lines) } else { tab_separated(line) };
+            lexer.at = row.span.end;
+            if !line.text.is_empty() {
+                rows.push(row);
+            }
+        }
+        Some(Self { table, columns, rows: Some(rows) })
+    }
+}
+
+/// Takes a name such as `shop.dbo.users`, and returns its last part.
+fn qualified_name<'t>(lexer: &mut Lexer<'t>) -> Option<&'t str> {
+    if Verb::of(lexer.peek_word().text).is_some() {
+        return None;
+    }
+    // SQL Server marks temporary tables and variables.
+    while lexer.take_sign(b'#') || lexer.take_sign(b'@') {}
+    let mut name = lexer.name()?;
+    while lexer.text[lexer.at..].starts_with('.')
+        && !lexer.text[lexer.at + 1..].starts_with(char::is_whitespace)
+    {
+        lexer.at += 1;
+        name = if lexer.take_sign(b'*') { "*" } else { lexer.name()? };
+    }
+    // BigQuery quotes the whole path.
+    name.rsplit('.').next()
+}
+
+/// Takes the columns in parentheses, if there are any.
+fn column_list<'t>(lexer: &mut Lexer<'t>) -> Option<Vec<Cow<'t, str>>> {
+    let mut columns = Vec::new();
+    if !lexer.take_sign(b'(') {
+        return Some(columns);
+    }
+    while !lexer.take_sign(b')') {
+        columns.push(Cow::Borrowed(lexer.name()?));
+        if !lexer.take_sign(b',') {
+            return lexer.take_sign(b')').then_some(columns);
+        }
+    }
+    Some(columns)
+}
+
+/// Splits a row in the text format of `COPY`.
+fn tab_separated(line: Slice<'_>) -> Row<'_> {
+    let mut cells = Vec::new();
+    let mut start = 0;
+    for text in line.text.split('\t') {
+        cells.push(Cell { content: line.skip(start).take(text.len()).trim(), escapes: Escapes::Backslash });
+        start += text.len() + 1;
+    }
+    Row { span: line.span(), cells }
+}

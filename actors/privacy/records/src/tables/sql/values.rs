@@ -1,0 +1,98 @@
+//! The rows after `VALUES`, and the literals in them.
+
+use super::lexer::{Lexer, Token};
+use crate::tables::{
+    shape,
+    slice::Slice,
+    table::{Cell, Row},
+};
+
+/// Functions and types whose first argument, if it is a literal, is the column's value in another form.
+#[rustfmt::skip]
+const CONVERSIONS: [&str; 17] = [
+    "cast", "date", "timestamp", "inet", "to_date", "to_timestamp", "str_to_date", "lower", "upper", "trim", "replace", "unistr", "md5", "sha1",
+    "sha2", "crypt", "password",
+];
+
+/// Takes the rows in parentheses.
+pub(super) fn rows<'t>(lexer: &mut Lexer<'t>) -> Vec<Row<'t>> {
+    let mut rows = Vec::new();
+    loop {
+        lexer.take_keyword(&["row"]);
+        if !lexer.take_sign(b'(') {
+            return rows;
+        }
+        let start = lexer.at - 1;
+        let mut cells = Vec::new();
+        loop {
+            let mut depth = 0;
+            let nothing = Cell::plain(Slice::new(lexer.text, start..start));
+            cells.push(literal(lexer, &mut depth).unwrap_or(nothing));
+            if !skip_item(lexer, depth) {
+                break;
+            }
+        }
+        rows.push(Row { span: start..lexer.at, cells });
+        // In a diff, the old last row stands before the new ones.
+        while lexer.take_sign(b',') || lexer.take_sign(b';') {}
+    }
+}
+
+/// Takes the literal that an item begins with. Counts the parentheses that it opens on the way.
+fn literal<'t>(lexer: &mut Lexer<'t>, depth: &mut usize) -> Option<Cell<'t>> {
+    loop {
+        if lexer.take_sign(b'(') {
+            *depth += 1;
+        } else if !lexer.take_keyword(&CONVERSIONS) {
+            break;
+        }
+    }
+    let mut ahead = lexer.clone();
+    let cell = match ahead.token()? {
+        Token::String(cell) if !is_placeholder(cell.text()) => cell,
+        Token::Word(word) if word.text.bytes().all(|byte| byte.is_ascii_digit()) => {
+            let rest = &lexer.text[word.start..];
+            let length = rest.bytes().take_while(|byte| byte.is_ascii_digit() || *byte == b'.').count();
+            ahead.at = word.start + length;
+            Cell::plain(Slice::new(lexer.text, word.start..ahead.at))
+        }
+        _ => return None,
+    };
+    *lexer = ahead;
+    let is_operand = b"|+*".iter().any(|sign| lexer.take_sign(*sign));
+    (!is_operand).then_some(cell)
+}
+
+/// Returns whether a program fills in a string: `'%s'`, `'{name}'`, `'$name'`, `'" + name + "'`.
+fn is_placeholder(text: &str) -> bool {
+    let is_name = |name: &str| {
+        !name.starts_with(|c: char| c.is_ascii_digit())
+            && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
+    };
+    let is_braced =
+        text.trim_start_matches(['$', '#']).starts_with('{') && text.ends_with('}') && !text.contains(':');
+    let is_format =
+        matches!(text, "%s" | "%d" | "%v" | "?") || (text.starts_with("%(") && text.ends_with(")s"));
+    let is_variable = text.strip_prefix('$').is_some_and(|name| is_name(name) && !shape::has_digit(name));
+    let code = text.trim_matches(['"', '\'', ' ']);
+    let is_spliced = ['+', '.', '&'].iter().any(|sign| code.starts_with(*sign) && code.ends_with(*sign));
+    is_braced || is_format || is_variable || is_spliced
+}
+
+/// Skips the rest of an item in a list in parentheses, from `depth` inside it. Returns whether another item follows.
+pub(super) fn skip_item(lexer: &mut Lexer<'_>, mut depth: usize) -> bool {
+    loop {
+        // The list was cut off.
+        if shape::is_one_of(lexer.peek_word().text, &["insert", "create"]) {
+            return false;
+        }
+        match lexer.token() {
+            None | Some(Token::Sign(b';')) => return false,
+            Some(Token::Sign(b',')) if depth == 0 => return true,
+            Some(Token::Sign(b')')) if depth == 0 => return false,
+            Some(Token::Sign(b'(' | b'[')) => depth += 1,
+            Some(Token::Sign(b')' | b']')) => depth = depth.saturating_sub(1),
+            Some(_) => {}
+        }
+    }
+}

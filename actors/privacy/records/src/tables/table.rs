@@ -1,0 +1,154 @@
+//! The cells of a table in any notation, and the records that they make.
+
+use std::{borrow::Cow, ops::Range};
+
+use super::{shape, slice::Slice, transposed::Transposed};
+use crate::{Container, Escapes, Form, Records, Value, Vocabulary};
+
+/// How many rows a reader looks at before it accepts a header.
+pub(super) const SAMPLE_ROWS: usize = 8;
+
+#[derive(Clone, Copy)]
+pub(super) struct Cell<'t> {
+    /// Without quotes, markup and padding.
+    pub(super) content: Slice<'t>,
+    pub(super) escapes: Escapes,
+}
+
+impl<'t> Cell<'t> {
+    pub(super) fn plain(content: Slice<'t>) -> Self {
+        Self { content: content.trim(), escapes: Escapes::None }
+    }
+
+    pub(super) fn text(&self) -> &'t str {
+        self.content.text
+    }
+
+    /// Returns the key that this cell gives as a heading.
+    pub(super) fn key(&self) -> Cow<'t, str> {
+        let text = self.text().trim_start_matches(['#', ' ']).trim_end_matches(':');
+        if text.len() > shape::MAX_HEADING_BYTES {
+            return Cow::Borrowed("");
+        }
+        if !text.contains(['\n', '\r', '\\', '<']) {
+            return Cow::Borrowed(text);
+        }
+        let text = text.replace("<br>", " ").replace('\\', "");
+        Cow::Owned(text.split_whitespace().collect::<Vec<_>>().join(" "))
+    }
+
+    pub(super) fn emit(&self, key: Cow<'t, str>, records: &mut Records<'t>) {
+        if !shape::is_null(self.text()) {
+            let span = self.content.span();
+            records.value(Value { key: Some(key), span, form: Form::Data, escapes: self.escapes });
+        }
+    }
+}
+
+pub(super) struct Row<'t> {
+    pub(super) span: Range<usize>,
+    /// By column.
+    pub(super) cells: Vec<Cell<'t>>,
+}
+
+impl<'t> Row<'t> {
+    pub(super) fn texts(&self) -> impl Iterator<Item = &'t str> {
+        self.cells.iter().map(Cell::text)
+    }
+
+    pub(super) fn filled(&self) -> impl Iterator<Item = &'t str> {
+        self.texts().filter(|text| !text.is_empty())
+    }
+
+    pub(super) fn first(&self) -> &'t str {
+        self.texts().next().unwrap_or("")
+    }
+
+    pub(super) fn count_keys(&self, vocabulary: &dyn Vocabulary) -> usize {
+        self.texts().filter(|text| shape::is_key(text, vocabulary)).count()
+    }
+
+    /// Adds the row as a record. A cell without a heading gets the empty key.
+    pub(super) fn emit(&self, keys: &[Cow<'t, str>], records: &mut Records<'t>) {
+        records.open(None, Container::Record, self.span.start);
+        for (column, cell) in self.cells.iter().enumerate() {
+            cell.emit(keys.get(column).cloned().unwrap_or_default(), records);
+        }
+        records.close(self.span.end);
+    }
+}
+
+pub(super) struct Table<'t> {
+    pub(super) header: Row<'t>,
+    /// The key of each column.
+    pub(super) keys: Vec<Cow<'t, str>>,
+    pub(super) rows: Vec<Row<'t>>,
+    /// Whether rules or borders show that this is a table, whatever its headings are.
+    pub(super) is_drawn: bool,
+}
+
+impl<'t> Table<'t> {
+    pub(super) fn new(header: Row<'t>) -> Self {
+        let keys = header.cells.iter().map(Cell::key).collect();
+        Self { header, keys, rows: Vec::new(), is_drawn: false }
+    }
+
+    pub(super) fn width(&self) -> usize {
+        self.keys.len()
+    }
+
+    pub(super) fn span(&self) -> Range<usize> {
+        self.header.span.start..self.rows.last().unwrap_or(&self.header).span.end
+    }
+
+    /// Returns for each column whether the vocabulary knows its key.
+    pub(super) fn known_columns(&self, vocabulary: &dyn Vocabulary) -> Vec<bool> {
+        self.keys.iter().map(|key| !key.is_empty() && vocabulary.knows(key)).collect()
+    }
+
+    pub(super) fn repeats_header(&self, row: &Row<'_>) -> bool {
+        row.texts().eq(self.header.texts())
+    }
+
+    /// Returns whether the first row begins as the header does, as the lines of a log, a comment or a program do.
+    pub(super) fn is_list_of_statements(&self) -> bool {
+        let corner = self.header.first();
+        !corner.is_empty() && self.rows.first().is_some_and(|row| row.first() == corner)
+    }
+
+    /// Returns whether at least half of the cells with known keys look like data.
+    pub(super) fn holds_data(&self, vocabulary: &dyn Vocabulary) -> bool {
+        let known = self.known_columns(vocabulary);
+        let mut cells = 0;
+        let mut data = 0;
+        for (text, is_known) in self.rows.iter().flat_map(|row| row.texts().zip(&known)) {
+            if *is_known && !shape::is_null(text) {
+                cells += 1;
+                data += usize::from(shape::is_value(text, vocabulary));
+            }
+        }
+        (data > 0 && data * 2 >= cells) || Transposed::of(self, vocabulary).is_some()
+    }
+
+    /// Adds the table's records. Returns `false` for a table that neither its notation nor its keys vouch for.
+    pub(super) fn emit(&self, vocabulary: &dyn Vocabulary, records: &mut Records<'t>) -> bool {
+        let known = self.known_columns(vocabulary);
+        if let Some(transposed) = Transposed::of(self, vocabulary) {
+            transposed.emit(records);
+            if !transposed.leaves_keys(&known) {
+                return true;
+            }
+        }
+        let has_pairs = self.width() > 2 && self.keys.iter().any(|key| shape::is_value_heading(key));
+        if !(self.is_drawn || has_pairs || known.contains(&true)) {
+            return false;
+        }
+        let span = self.span();
+        records.open(None, Container::List, span.start);
+        for row in &self.rows {
+            row.emit(&self.keys, records);
+        }
+        records.close(span.end);
+        true
+    }
+}

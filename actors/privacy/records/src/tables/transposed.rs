@@ -1,0 +1,105 @@
+//! Tables whose keys are in the first column: "Field | Value", or one person a column.
+
+use super::{
+    shape,
+    table::{Cell, Row, SAMPLE_ROWS, Table},
+};
+use crate::{Container, Records, Vocabulary};
+
+/// Headings of a column of keys.
+#[rustfmt::skip]
+const KEY_HEADINGS: [&str; 13] = [
+    "field", "field name", "key", "name", "property", "attribute", "setting", "parameter", "variable", "variable_name", "option", "feld", "champ",
+];
+/// Headings of columns that describe fields, as in a manual or a schema.
+#[rustfmt::skip]
+const DESCRIBING_HEADINGS: [&str; 20] = [
+    "type", "data type", "data_type", "datatype", "dtype", "description", "meaning", "purpose", "definition", "required", "optional", "null",
+    "nullable", "default", "format", "constraints", "validation", "label", "count", "status",
+];
+
+/// A table that has a record in each of some columns.
+pub(super) struct Transposed<'a, 't> {
+    table: &'a Table<'t>,
+    /// For each column, whether it is a record.
+    is_record: Vec<bool>,
+    /// Whether the first line is a key with its values too.
+    is_headless: bool,
+}
+
+impl<'a, 't> Transposed<'a, 't> {
+    /// Returns the table as one with its keys in the first column, if it is one.
+    pub(super) fn of(table: &'a Table<'t>, vocabulary: &dyn Vocabulary) -> Option<Self> {
+        let (corner, headings) = table.keys.split_first()?;
+        let has_key =
+            |row: &&Row<'_>| row.cells.first().is_some_and(|cell| shape::is_key(&cell.key(), vocabulary));
+        if headings.iter().any(|heading| shape::is_value_heading(heading)) {
+            let mut is_record: Vec<_> = table.keys.iter().map(|key| shape::is_value_heading(key)).collect();
+            is_record[0] = false;
+            let has_keys = table.rows.iter().any(|row| has_key(&row));
+            return has_keys.then_some(Self { table, is_record, is_headless: false });
+        }
+        if headings.is_empty()
+            || headings.iter().any(|heading| shape::is_one_of(heading, &DESCRIBING_HEADINGS))
+        {
+            return None;
+        }
+        let is_headless = shape::is_key(corner, vocabulary);
+        // Below a known heading, a few cells of a long column may look like keys by chance.
+        let searched = if is_headless { SAMPLE_ROWS } else { table.rows.len() };
+        let mut keyed: Vec<_> = table.rows.iter().take(searched).filter(has_key).collect();
+        if is_headless && table.rows.len() <= SAMPLE_ROWS / 2 {
+            keyed.push(&table.header);
+        }
+        if keyed.len() < 2 {
+            return None;
+        }
+        let is_record = columns_of_data(&keyed, table.width(), vocabulary);
+        is_record.contains(&true).then_some(Self { table, is_record, is_headless })
+    }
+
+    /// Returns whether some headings are keys too, so that the rows must also be read as records.
+    pub(super) fn leaves_keys(&self, known_columns: &[bool]) -> bool {
+        let names_keys = self.is_headless || shape::is_one_of(&self.table.keys[0], &KEY_HEADINGS);
+        known_columns[usize::from(names_keys)..].contains(&true)
+    }
+
+    /// Adds one record, or a list of several.
+    pub(super) fn emit(&self, records: &mut Records<'t>) {
+        let mut columns: Vec<Vec<(&Cell<'t>, &Cell<'t>)>> = vec![Vec::new(); self.is_record.len()];
+        let header = self.is_headless.then_some(&self.table.header);
+        for row in header.into_iter().chain(&self.table.rows) {
+            for (column, cell) in columns.iter_mut().zip(&row.cells) {
+                column.push((&row.cells[0], cell));
+            }
+        }
+        let span = self.table.span();
+        let depth = records.depth();
+        if self.is_record.iter().filter(|is_record| **is_record).count() > 1 {
+            records.open(None, Container::List, span.start);
+        }
+        for (column, _) in columns.iter().zip(&self.is_record).filter(|(_, is_record)| **is_record) {
+            records.open(None, Container::Record, span.start);
+            for (heading, cell) in column {
+                cell.emit(heading.key(), records);
+            }
+            records.close(span.end);
+        }
+        records.close_to(depth, span.end);
+    }
+}
+
+/// Returns for each column whether at least half of its cells in these rows are data.
+fn columns_of_data(rows: &[&Row<'_>], width: usize, vocabulary: &dyn Vocabulary) -> Vec<bool> {
+    let mut data = vec![0_usize; width];
+    let mut other = vec![0_usize; width];
+    for row in rows {
+        for (column, text) in row.texts().enumerate().take(width).skip(1) {
+            if !shape::is_null(text) {
+                let counts = if shape::is_value(text, vocabulary) { &mut data } else { &mut other };
+                counts[column] += 1;
+            }
+        }
+    }
+    data.iter().zip(other).map(|(data, other)| *data >= other.max(1)).collect()
+}
