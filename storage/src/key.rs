@@ -346,6 +346,10 @@ kinds! {
     DATA_FLOW = 0x0145;
     /// A form of placeholder that an account was given in place of a value.
     PLACEHOLDER = 0x0146;
+    /// An agent or tool that received a subject's data on one day.
+    SUBJECT_RECIPIENT = 0x0149;
+    /// A subject in a group under whose key captured content is sealed.
+    SUBJECT_GROUP = 0x014A;
     /// A tenant's currency, time zone and shared costs.
     COST_SETTINGS = 0x0150;
     /// A principal's cost centre and project.

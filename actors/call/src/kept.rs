@@ -11,7 +11,11 @@ use prost::Message;
 use serde_json::{Value, json};
 
 use crate::{
-    Calls, View, admitted::session_invalid, captured, disclosure::Disclosure, protection::Protection,
+    Calls, View,
+    admitted::session_invalid,
+    captured,
+    disclosure::Disclosure,
+    protection::{Protection, remove_content},
 };
 
 /// What is sealed.
@@ -88,10 +92,7 @@ impl Calls {
     }
 
     /// Returns a recorded result unsealed and unmasked, for its subject's export. Returns nothing if it was erased or not kept.
-    ///
-    /// # Errors
-    /// The store's.
-    pub async fn unmasked(
+    pub(crate) async fn unmasked(
         &self,
         tenant: TenantId,
         session: SessionId,
@@ -156,15 +157,23 @@ impl Calls {
         let schema = contract.map(|compiled| compiled.contract().result());
         let noted = self.note_reported(&mut protection, row, result, schema).await;
         captured::reported(event, view, row, &protection.captured.result);
+        if noted.is_err() {
+            remove_content(event);
+        }
         match noted {
             Err(error) if error.is_retryable() => return Err(error),
             // A subject was erased meanwhile, or they are unknown, so that none of them could have it erased.
             Err(_) => return Ok(Payload::digest_of(&result.encode_to_vec())),
             Ok(()) => {}
         }
-        protection.annotate(event);
+        protection.data.was_not_passed_on();
+        let content = protection.annotate(event);
+        let entropy = &self.access().entropy;
+        let captured = contract
+            .and_then(|compiled| protection.content_event(event, content, compiled.contract(), entropy));
         let sealed = self.sealed(&mut protection, event, &row.invocation, result).await?;
         self.privacy().store(&sealed.rows).await?;
+        self.recorder().append(Vec::from_iter(captured)).await?;
         Ok(sealed.payload)
     }
 

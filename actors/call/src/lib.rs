@@ -58,6 +58,7 @@ mod drain;
 mod drift;
 mod ending;
 mod error;
+mod exported;
 mod funded;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;

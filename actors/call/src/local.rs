@@ -141,17 +141,26 @@ impl Calls {
         let until = self.access().clock.now().plus(AUTHORIZATION_TTL);
         let hold = permitted.reservation.as_mut().map(|reservation| reservation.hold());
         let row = OutcomeRow { permitted_until: Some(until), ..permitted.open_row(self) };
-        let mut event =
-            self.event(permitted, EventType::ToolInvocation, actions::TOOL_INTENT, EventOutcome::Success);
+        let mut event = self.plain_event(
+            permitted,
+            EventType::ToolInvocation,
+            actions::TOOL_INTENT,
+            EventOutcome::Success,
+        );
         event.details.fields.push(("permitted_until_ms".into(), until.0.to_string()));
-        let admitted = &permitted.validated.admitted;
-        let tenant = admitted.caller.tenant();
-        let session = admitted.session.id;
-        let contract = permitted.validated.contract.contract();
-        let protection = admitted.protection.iter();
-        let mut events: Vec<_> = protection
-            .flat_map(|protection| protection.subject_events(&event, &[], contract, &self.access().entropy))
-            .collect();
+        let validated = &mut permitted.validated;
+        let tenant = validated.admitted.caller.tenant();
+        let session = validated.admitted.session.id;
+        let mut events = Vec::new();
+        if let Some(protection) = &mut validated.admitted.protection {
+            let content = protection.annotate(&mut event);
+            let has_content = !content.is_empty();
+            let contract = validated.contract.contract();
+            events = protection.subject_events(&mut event, content, contract, &self.access().entropy);
+            if has_content {
+                Box::pin(self.privacy().keep(&mut protection.data, &event, protection.enforced)).await?;
+            }
+        }
         events.push(event);
         let fence = running.fence();
         let memory = running.memory();

@@ -11,14 +11,17 @@ use aesp_catalog::Contract;
 use aesp_policy::Found;
 use aesp_privacy::{
     Action, CallData, DataType, Direction, Finding, Hints, Plan, Restored, Rules, TOKEN, partial, redacted,
+    token_in,
 };
 use aesp_proto::{
     Error, PrincipalId,
     v1::{FunctionResult, ResultStatus},
 };
+use aesp_tenant::Capture;
 use bytes::Bytes;
 use serde_json::Value;
 
+pub(crate) use self::events::remove_content;
 use crate::{
     disclosure::Disclosure,
     request::{CallRequest, digest},
@@ -121,7 +124,8 @@ impl Protection {
             *document = self.outgoing(who, document, part, restores, &mut released).await?;
         }
         if let Some(compiled) = who.contract {
-            self.name_subjects(compiled.contract(), &request.arguments)?;
+            let named = subjects_in(compiled.contract(), &request.arguments)?;
+            self.name_subjects(who, named).await?;
             self.digest = (!self.data.known.is_empty()).then(|| {
                 digest(
                     compiled.contract(),
@@ -160,6 +164,11 @@ impl Protection {
         } else {
             HashMap::new()
         };
+        if schema.is_some() && who.view.tenant.config().capture(who.tool) == Capture::Content {
+            // Captured arguments are about the people behind their tokens too.
+            let passed = unreversed_tokens(&findings, &restore);
+            who.calls.privacy().note_tokens(&mut self.data, &passed).await?;
+        }
         let mut actions =
             who.actions(findings.iter().map(|finding| &finding.data_type), Direction::Arguments)?;
         for (name, action) in &mut actions {
@@ -214,32 +223,23 @@ impl Protection {
         who.calls.privacy().restore(&self.data.scope, &Vec::from_iter(wanted)).await
     }
 
-    fn name_subjects(&mut self, contract: &Contract, arguments: &[u8]) -> Result<(), Error> {
-        if contract.subject_pointers().next().is_none() {
-            return Ok(());
-        }
-        // Validation refuses what is no JSON.
-        let arguments: Value = serde_json::from_slice(arguments).unwrap_or_default();
-        for pointer in contract.subject_pointers() {
-            let unfit = || {
-                Error::invalid(format!(
-                    "the argument {pointer} names data subjects: a text, an integer, or a list of at most {MAX_SUBJECTS}"
-                ))
+    /// Notes the subjects whom the arguments name. A token that the tool gets as it is names the subject of its value.
+    async fn name_subjects(&mut self, who: Disclosure<'_>, named: Vec<String>) -> Result<(), Error> {
+        let mut stored = Vec::new();
+        for identifier in named {
+            let Some(token) = token_in(&identifier) else {
+                self.data.name_subject(&identifier, Action::Record)?;
+                continue;
             };
-            let named = match arguments.pointer(pointer) {
-                None | Some(Value::Null) => &[],
-                Some(Value::Array(all)) if all.len() <= MAX_SUBJECTS => all.as_slice(),
-                Some(one) => std::slice::from_ref(one),
-            };
-            for subject in named {
-                match subject {
-                    Value::String(identifier) => self.data.name_subject(identifier)?,
-                    Value::Number(number) if !number.is_f64() => {
-                        self.data.name_subject(&number.to_string())?
-                    }
-                    _ => return Err(unfit()),
-                }
+            match self.data.unsaved_value(&token) {
+                Some(value) => self.data.name_subject(&value, Action::Tokenize)?,
+                None => stored.push(token),
             }
+        }
+        let wanted: Vec<&str> = stored.iter().map(String::as_str).collect();
+        let restored = who.calls.privacy().restore(&self.data.scope, &wanted).await?;
+        for one in stored.iter().filter_map(|token| restored.get(token)) {
+            self.data.name_subject(&one.value, Action::Tokenize)?;
         }
         Ok(())
     }
@@ -337,4 +337,41 @@ impl Protection {
             .map(|found| String::from_utf8_lossy(&redacted(text.as_bytes(), &found)).into_owned())
             .unwrap_or_default()
     }
+}
+
+/// Returns the texts by which the arguments name data subjects.
+fn subjects_in(contract: &Contract, arguments: &[u8]) -> Result<Vec<String>, Error> {
+    let mut subjects = Vec::new();
+    if contract.subject_pointers().next().is_none() {
+        return Ok(subjects);
+    }
+    // Validation refuses what is no JSON.
+    let arguments: Value = serde_json::from_slice(arguments).unwrap_or_default();
+    for pointer in contract.subject_pointers() {
+        let unfit = || {
+            Error::invalid(format!(
+                "the argument {pointer} names data subjects: a text, an integer, or a list of at most {MAX_SUBJECTS}"
+            ))
+        };
+        let named = match arguments.pointer(pointer) {
+            None | Some(Value::Null) => &[],
+            Some(Value::Array(all)) if all.len() <= MAX_SUBJECTS => all.as_slice(),
+            Some(one) => std::slice::from_ref(one),
+        };
+        for subject in named {
+            match subject {
+                Value::String(identifier) => subjects.push(identifier.clone()),
+                Value::Number(number) if !number.is_f64() => subjects.push(number.to_string()),
+                _ => return Err(unfit()),
+            }
+        }
+    }
+    Ok(subjects)
+}
+
+fn unreversed_tokens<'a>(findings: &'a [Finding], reversed: &HashMap<String, Restored>) -> Vec<&'a str> {
+    let tokens = findings.iter().filter(|finding| finding.data_type.name == TOKEN);
+    let mut tokens: Vec<&str> = tokens.map(|finding| finding.value.as_str()).collect();
+    tokens.retain(|token| !reversed.contains_key(*token));
+    tokens
 }

@@ -24,6 +24,7 @@ use crate::{
     paused::is_question,
     permitted::Permitted,
     price::Bill,
+    protection::remove_content,
 };
 
 /// Why a call's end isn't durable. The caller gets no result, and the Runtime no acknowledgement.
@@ -35,7 +36,7 @@ struct DataChange {
     rows: Option<DataRows>,
     /// The result as its outcome row keeps it.
     sealed: Option<Payload>,
-    /// One for each subject whom the call named.
+    /// One for each subject whom the call named, and one for captured content.
     events: Vec<Event>,
 }
 
@@ -158,7 +159,7 @@ impl Running<'_> {
             return Ok(DataChange::default());
         }
         let contract = validated.contract.contract();
-        let events = protection.subject_events(event, &content, contract, &self.calls.access().entropy);
+        let events = protection.subject_events(event, content, contract, &self.calls.access().entropy);
         if let Ending::Answered(result) = ending
             && keeps_outcome
         {
@@ -283,6 +284,8 @@ impl Calls {
     ) -> Event {
         let mut event = self.plain_event(permitted, kind, action, outcome);
         if let Some(protection) = &permitted.validated.admitted.protection {
+            // Whom the call concerns is known only at its end, so only its last record has content.
+            remove_content(&mut event);
             protection.annotate(&mut event);
         }
         event

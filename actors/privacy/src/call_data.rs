@@ -15,11 +15,13 @@ use serde_json::Value;
 use crate::{
     Action, Direction, Report, Restored,
     mask::{dictated, escaped, partial, splice},
+    owners::{Owners, Ownership},
     placeholder::form_of_partial,
+    recipients::Received,
     report::DETOKENIZE,
     schema::declared_names,
     spelling::Spelling,
-    subject::{Owners, normalised},
+    subject::normalised,
     tokens::{self, TokenId, short_digest, spelled_token_id, token_id},
 };
 
@@ -66,6 +68,8 @@ pub(crate) struct UnsavedToken {
     pub(crate) data_type: String,
     pub(crate) value: String,
     pub(crate) spelling: Option<Spelling>,
+    /// How many of the last subjects in its key only erase it.
+    pub(crate) erasers: usize,
 }
 
 /// A token whose value the tool got.
@@ -91,6 +95,12 @@ pub struct CallData {
     pub detector: Arc<Detector>,
     /// The owners of all values.
     pub(crate) subjects: BTreeSet<PrincipalId>,
+    /// The most owners that one value has. If these are all the subjects, the call is about one person.
+    pub(crate) most_owners: usize,
+    /// Whose data were passed on, until that is stored.
+    pub(crate) received: BTreeSet<Received>,
+    /// The members of the group that captured content is sealed for, each with the group, until they are stored.
+    pub(crate) unsaved_members: Vec<(PrincipalId, PrincipalId)>,
     pub(crate) unsaved: UnsavedTokens,
     /// The forms of the placeholders in its results, until they are stored.
     pub(crate) unsaved_placeholders: BTreeSet<String>,
@@ -108,22 +118,38 @@ impl CallData {
             keys,
             detector,
             subjects: BTreeSet::new(),
+            most_owners: 0,
+            received: BTreeSet::new(),
+            unsaved_members: Vec::new(),
             unsaved: BTreeMap::new(),
             unsaved_placeholders: BTreeSet::new(),
             restored: HashMap::new(),
         }
     }
 
-    /// Notes a data subject whom the arguments name.
+    /// Notes a data subject whom the arguments name, in clear or by a token.
     ///
     /// # Errors
     /// `INVALID_REQUEST` if that is no identifier.
-    pub fn name_subject(&mut self, identifier: &str) -> Result<(), Error> {
+    pub fn name_subject(&mut self, identifier: &str, form: Action) -> Result<(), Error> {
         let subject = crate::pseudonym(&self.keys, identifier)?;
         if !self.named.contains(&subject) {
             self.named.push(subject);
         }
+        self.received.insert((subject, Direction::Arguments, form));
         Ok(())
+    }
+
+    /// Returns the value behind a token that this call has made, and that isn't stored yet.
+    #[must_use]
+    pub fn unsaved_value(&self, token: &str) -> Option<String> {
+        let (_, id) = tokens::parse(token)?;
+        self.unsaved.iter().find(|(key, _)| key.0 == id).map(|(_, unsaved)| unsaved.value.clone())
+    }
+
+    /// Notes that the data so far reached nobody, as those of a result that came after its call.
+    pub fn was_not_passed_on(&mut self) {
+        self.received.clear();
     }
 
     /// Notes a value that the tool got for a token. Wherever it comes back, it becomes that token again.
@@ -137,6 +163,10 @@ impl CallData {
         let reversed = Reversed { token: restored.token.clone(), owners: restored.owners.clone() };
         self.note_reversed(&restored.data_type, &restored.value, reversed);
         self.subjects.extend(&restored.owners);
+        self.most_owners = self.most_owners.max(restored.subjects.len());
+        let received =
+            restored.subjects.iter().map(|subject| (*subject, Direction::Arguments, Action::Record));
+        self.received.extend(received);
     }
 
     fn note_reversed(&mut self, data_type: &str, value: &str, reversed: Reversed) {
@@ -171,7 +201,9 @@ impl CallData {
     /// `POLICY_VIOLATION` if the plan refuses a type that is there, or past the limit of tokens.
     pub fn mask(&mut self, raw: &[u8], findings: &[Finding], plan: Plan<'_>) -> Result<Vec<u8>, Error> {
         let keys = Arc::clone(&self.keys);
-        let owners = Owners::new(&keys, findings);
+        let named = if let [only] = self.named[..] { Some(only) } else { None };
+        let owners = Owners::new(&keys, raw, findings, named);
+        let mut received = BTreeSet::new();
         let has_names = findings.iter().any(|finding| finding.place == Place::Name);
         let structure = if has_names { declared_names(plan.schema) } else { HashSet::new() };
         let mut refused = BTreeSet::new();
@@ -198,7 +230,10 @@ impl CallData {
             let owners = owners.of(finding);
             if finding.place != Place::Continuation {
                 self.report.add(plan.direction, data, action.as_str(), &finding.pointer);
-                self.subjects.extend(&owners);
+                self.subjects.extend(owners.all());
+                self.most_owners = self.most_owners.max(owners.owners.len());
+                let form = if plan.enforce { action } else { Action::Record };
+                received.extend(owners.owners.iter().map(|owner| (*owner, plan.direction, form)));
             }
             if action == Action::Refuse {
                 refused.insert(data.name.clone());
@@ -236,6 +271,7 @@ impl CallData {
             return Err(refusal(plan.direction, &format!("more than {MAX_TOKENS} values to tokenise"))
                 .remedy("ask the tool for fewer records at a time"));
         }
+        self.received.append(&mut received);
         Ok(masked)
     }
 
@@ -247,7 +283,7 @@ impl CallData {
         Some(spelled.unwrap_or_else(|| escaped(&restored.value, finding.depth)))
     }
 
-    fn token(&mut self, raw: &[u8], finding: &Finding, mut owners: Vec<PrincipalId>) -> String {
+    fn token(&mut self, raw: &[u8], finding: &Finding, mut owners: Ownership) -> String {
         let value = finding.value.as_str();
         let reversed = self.restored.get(value);
         // A value that comes back keeps its type, and the owners of the record that it was first seen in.
@@ -262,17 +298,13 @@ impl CallData {
             if reversed.token == token {
                 return token;
             }
-            owners.extend(&reversed.owners);
-            owners.retain(|owner| *owner != self.scope.account);
-            owners.sort();
-            owners.dedup();
+            for owner in reversed.owners.iter().filter(|owner| **owner != self.scope.account) {
+                owners.add_eraser(*owner);
+            }
         }
-        if let [only] = self.named[..]
-            && !owners.contains(&only)
-        {
-            owners.push(only);
-        }
-        self.unsaved.insert((id, owners), UnsavedToken { data_type, value: value.to_owned(), spelling });
+        let erasers = owners.erasers.len();
+        let unsaved = UnsavedToken { data_type, value: value.to_owned(), spelling, erasers };
+        self.unsaved.insert((id, owners.all()), unsaved);
         token
     }
 

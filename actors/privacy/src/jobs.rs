@@ -1,4 +1,4 @@
-//! The job `privacy`: reports requests that are due, and removes the tokens of purged sessions, old placeholders and old inventory entries.
+//! The job `privacy`: reports requests that are due, and removes the tokens of purged sessions, and old placeholders, recipients and flows.
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
@@ -11,7 +11,7 @@ use async_trait::async_trait;
 use futures::future::BoxFuture;
 
 use crate::{
-    Privacy, inventory, placeholder, reminders,
+    Privacy, inventory, placeholder, recipients, reminders,
     requests::has_reminders,
     subject::{SessionSubject, SubjectSession},
     tokens::TokenRow,
@@ -58,6 +58,7 @@ impl Privacy {
             }
             after = Some(session);
         }
+        store.run(move |tx| Box::pin(recipients::expire(tx, tenant, now))).await?;
         let mut after = None;
         loop {
             after = store.run(move |tx| Box::pin(inventory::expire(tx, tenant, after.clone(), now))).await?;

@@ -8,17 +8,24 @@
 //! A data subject is a pseudonym, the keyed hash of an identifier. It has a key among the audit log's subject keys, so legal holds,
 //! restores and the list of destructions treat customers as they treat accounts. Tokens and outcomes are sealed under a key that is derived
 //! from the keys of the caller, of every subject whom they concern, and of the call's retention partition. Destroying any one of these
-//! makes them unreadable, in one commit.
+//! makes them unreadable, in one commit. Captured content is sealed under the key of its subject, or of a group that goes with any member.
 
 mod call_data;
+mod capture;
+mod certificate;
 mod consent;
 mod erasure;
+mod export;
+mod holds;
 mod inventory;
 mod jobs;
 mod mask;
 mod names;
+mod naming;
+mod owners;
 mod placeholder;
 mod privacy;
+mod recipients;
 mod report;
 mod requests;
 mod rows;
@@ -35,18 +42,24 @@ pub use aesp_detect::{
     BINARY, Classification, DataType, Detector, Finding, Hints, Scanned, StreamScanner, TOKEN, texts,
 };
 pub use call_data::{CallData, Plan, Scope};
+pub use capture::Captured;
+pub use certificate::{CERTIFICATE, Erased, certificate, is_certificate_of};
 pub use consent::{MAX_CONSENTS, check_consent, consents, missing_basis, purpose, put_consents, withdraw};
-pub use erasure::{CERTIFICATE, certificate, forget, is_certificate_of};
+pub use erasure::{Erasure, Linked, forget};
+pub use export::{SubjectPart, is_about, left_out, part_of, remove_subjects_content};
+pub use holds::{EndedSession, Holds, is_session_held};
 pub use inventory::flows;
 pub use mask::{partial, redacted};
 pub use names::NameModel;
+pub use naming::{SubjectName, token_in};
 pub use placeholder::Placeholder;
 pub use privacy::{Privacy, Wiring, unscanned};
+pub use recipients::recipients;
 pub use report::{Report, is_plain_name};
 pub use requests::{close_request, close_requests_of, open_request, reminders, requests};
 pub use rows::{DataRows, Prepared, Unsealed};
 pub use rules::{Action, Direction, Mode, Rules, Settings};
 pub use schema::{relax_parameters, relax_result};
 pub use sealed::open;
-pub use subject::{for_subject, next_session, pseudonym, values_of};
+pub use subject::{next_session, pseudonym};
 pub use tokens::{Restored, tokens_of};

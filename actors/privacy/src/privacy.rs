@@ -157,6 +157,25 @@ impl Privacy {
         Ok(restored)
     }
 
+    /// Notes whom these tokens concern, which the tool gets as they are. Unknown ones concern nobody.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn note_tokens(&self, data: &mut CallData, passed: &[&str]) -> Result<(), Error> {
+        let tenant = data.scope.tenant;
+        let session = data.scope.session;
+        for some in passed.chunks(ROWS_AT_ONCE).take(MAX_RESTORED / ROWS_AT_ONCE) {
+            let found = self.0.store.run_borrowing(|tx| {
+                Box::pin(try_join_all(some.iter().map(|token| tokens::restore(tx, tenant, session, token))))
+            });
+            for restored in found.await?.into_iter().flatten() {
+                data.most_owners = data.most_owners.max(restored.subjects.len());
+                data.subjects.extend(restored.owners);
+            }
+        }
+        Ok(())
+    }
+
     /// Counts the findings of a call that has ended. A tenant's own labels count as `other`.
     pub fn count(&self, data: &CallData, enforced: bool) {
         for (direction, action, tally) in data.report.recorded() {

@@ -1,4 +1,4 @@
-//! The rows that a call's personal data leave behind: tokens, subjects, placeholders and inventory entries.
+//! The rows that a call's personal data leave behind: tokens, subjects, recipients, placeholders and inventory entries.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -6,7 +6,7 @@ use std::{
 };
 
 use aesp_audit::{Event, period_in};
-use aesp_proto::{Error, PrincipalId};
+use aesp_proto::{Error, PrincipalId, Timestamp, actions};
 use aesp_storage::{AuditKey, Row, Transaction, encode};
 use futures::future::try_join_all;
 use sha2::{Digest, Sha256};
@@ -14,8 +14,10 @@ use sha2::{Digest, Sha256};
 use crate::{
     CallData, Privacy, Scope,
     call_data::UnsavedTokens,
+    capture::GroupMember,
     inventory::{self, DAY_MS},
     placeholder::PlaceholderRow,
+    recipients::{self, RecipientKey, RecipientRow},
     sealed::{KEYS_AT_ONCE, Sealed, seal},
     subject::{SessionSubject, SubjectSession},
     tokens::{TokenRow, short_digest},
@@ -29,6 +31,8 @@ const LONG_ROWS_AT_ONCE: usize = 100;
 const SHORT_VALUE_BYTES: usize = 1_024;
 /// More rows are stored ahead of the call's commit, which other calls share.
 const MAX_ROWS_IN_COMMIT: usize = 64;
+/// Rows of recipients and groups are small, and are counted apart.
+const MAX_SMALL_ROWS_IN_COMMIT: usize = 256;
 
 /// A call's outcome, to be sealed under the keys of everyone whom it concerns.
 #[derive(Clone, Copy)]
@@ -69,6 +73,8 @@ enum Content {
     Token(<TokenRow as Row>::Key, TokenRow),
     Placeholder(<PlaceholderRow as Row>::Key),
     Flow(inventory::Flow),
+    Recipient(RecipientKey, RecipientRow),
+    Member(<GroupMember as Row>::Key),
 }
 
 /// The keys of a call's account and subjects.
@@ -108,6 +114,8 @@ impl DataRows {
                     tx.put_over_whole(tenant, key, &PlaceholderRow { last_day: self.today }).await?;
                 }
                 Content::Flow(flow) => flow.write(tx, tenant).await?,
+                Content::Recipient(key, recipient) => tx.put_over_whole(tenant, key, recipient).await?,
+                Content::Member(key) => tx.put_over_whole(tenant, key, &GroupMember).await?,
             }
         }
         Ok(())
@@ -123,6 +131,38 @@ impl DataRows {
     fn add_subject(&mut self, subject: PrincipalId, keys: &SealingKeys) {
         let session = self.scope.session;
         self.add(&[session.as_bytes(), keys.keys[&subject].id()], Content::Subject(subject));
+    }
+
+    /// With `keys`, a recipient is written again on the day of its subject's erasure.
+    fn add_recipients(
+        &mut self,
+        data: &mut CallData,
+        event: &Event,
+        keys: Option<&SealingKeys>,
+        now: Timestamp,
+    ) {
+        // Nothing has reached the tool yet.
+        if event.action == actions::TOOL_INTENT.as_str() {
+            return;
+        }
+        let all = std::mem::take(&mut data.received);
+        if data.subjects.len() > MAX_OUTCOME_SUBJECTS {
+            return;
+        }
+        let agent = event.principal.unwrap_or(data.scope.account);
+        for received in all {
+            let (key, row) = recipients::row(data, agent, received, now);
+            let key_name = keys.and_then(|keys| keys.keys.get(&received.0)).map_or(&[][..], |key| key.id());
+            self.add(&[encode(&key).as_slice(), key_name], Content::Recipient(key, row));
+        }
+    }
+
+    fn fits_commit(&self) -> bool {
+        let is_small = |row: &&NewRow| matches!(row.content, Content::Recipient(..) | Content::Member(_));
+        let small = self.rows.iter().filter(is_small).count();
+        !self.has_long_values
+            && small <= MAX_SMALL_ROWS_IN_COMMIT
+            && self.rows.len() - small <= MAX_ROWS_IN_COMMIT
     }
 
     fn add_tokens(
@@ -142,6 +182,7 @@ impl DataRows {
                 data_type: token.data_type,
                 value: Sealed::new(&keys, &place, &token.value)?,
                 spelling: token.spelling.map(|spelling| Sealed::new(&keys, &place, &spelling)).transpose()?,
+                erasers: token.erasers,
             };
             self.add(&[&place], Content::Token(key, row));
         }
@@ -165,10 +206,12 @@ impl Privacy {
         let outcome = if data.subjects.len() <= MAX_OUTCOME_SUBJECTS { outcome } else { None };
         let tokens = std::mem::take(&mut data.unsaved);
         let account = data.scope.account;
-        let today = self.0.clock.now().0 / DAY_MS;
+        let now = self.0.clock.now();
+        let today = now.0 / DAY_MS;
         let mut rows =
             DataRows { scope: data.scope.clone(), today, rows: Vec::new(), has_long_values: false };
         let mut sealed = None;
+        let mut sealing = None;
         if outcome.is_some() || !tokens.is_empty() {
             let mut subjects: BTreeSet<_> = tokens.keys().flat_map(|(_, owners)| owners).copied().collect();
             if outcome.is_some() {
@@ -176,17 +219,20 @@ impl Privacy {
             }
             subjects.remove(&account);
             let keys = self.sealing_keys(event, account, &subjects).await?;
-            // Subjects come first, because the purge finds a session's tokens by them. The account stands for tokens without a subject.
+            // Subjects come first, because the purge finds a session's tokens by them. Holds find a session by its account too.
             for subject in &subjects {
                 rows.add_subject(*subject, &keys);
             }
-            if !tokens.is_empty() {
-                rows.add_subject(account, &keys);
-            }
+            rows.add_subject(account, &keys);
             rows.add_tokens(tokens, data, &keys)?;
             if let Some(outcome) = outcome {
                 sealed = Some(seal(&keys.of(&subjects), outcome.place, outcome.plaintext)?);
             }
+            sealing = Some(keys);
+        }
+        rows.add_recipients(data, event, sealing.as_ref(), now);
+        for key in std::mem::take(&mut data.unsaved_members) {
+            rows.add(&[&encode(&key)], Content::Member(key));
         }
         for form in std::mem::take(&mut data.unsaved_placeholders) {
             let key = PlaceholderRow::key(data, &form);
@@ -197,7 +243,7 @@ impl Privacy {
             rows.add(&[&key], Content::Flow(flow));
         }
         rows.rows.retain(|row| self.0.written.get(&row.digest).is_none());
-        if rows.has_long_values || rows.rows.len() > MAX_ROWS_IN_COMMIT {
+        if !rows.fits_commit() {
             self.store(&rows).await?;
             rows.rows.clear();
         }

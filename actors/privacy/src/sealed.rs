@@ -47,15 +47,34 @@ pub async fn open(
     sealed: &[u8],
 ) -> Result<Option<Vec<u8>>, Error> {
     let (names, ciphertext) = parts(sealed)?;
+    let Some(keys) = keys_of(tx, tenant, &names).await? else { return Ok(None) };
+    Ok(Some(AuditKey::joint(&keys)?.open(place, ciphertext)?))
+}
+
+/// Returns whether none of the keys of sealed data was destroyed.
+pub(crate) async fn is_readable(tx: &Transaction, tenant: TenantId, sealed: &[u8]) -> Result<bool, Error> {
+    let (names, _) = parts(sealed)?;
+    Ok(keys_of(tx, tenant, &names).await?.is_some())
+}
+
+/// Returns the accounts and subjects whose keys seal the data.
+pub(crate) fn owners(sealed: &[u8]) -> Result<Vec<PrincipalId>, Error> {
+    let owner = |name: &[u8]| Some(AuditKeyName::of_event(name)?.1?.principal);
+    Ok(parts(sealed)?.0.into_iter().filter_map(owner).collect())
+}
+
+/// Returns the keys of these names, or nothing if one was destroyed.
+async fn keys_of(
+    tx: &Transaction,
+    tenant: TenantId,
+    names: &[&[u8]],
+) -> Result<Option<Vec<Arc<AuditKey>>>, Error> {
     let mut keys = Vec::with_capacity(names.len());
     for some in names.chunks(KEYS_AT_ONCE) {
         let found = try_join_all(some.iter().map(|name| tx.erasable_key(tenant, name))).await?;
         keys.extend(found.into_iter().flatten());
     }
-    if keys.len() < names.len() {
-        return Ok(None);
-    }
-    Ok(Some(AuditKey::joint(&keys)?.open(place, ciphertext)?))
+    Ok((keys.len() == names.len()).then_some(keys))
 }
 
 /// A sealed value in a row.
@@ -85,12 +104,10 @@ impl Sealed {
 
     /// Returns the accounts and subjects whose keys seal it.
     pub(crate) fn owners(&self) -> Result<Vec<PrincipalId>, Error> {
-        let bytes = self.bytes()?;
-        let owner = |name: &[u8]| Some(AuditKeyName::of_event(name)?.1?.principal);
-        Ok(parts(&bytes)?.0.into_iter().filter_map(owner).collect())
+        owners(&self.bytes()?)
     }
 
-    fn bytes(&self) -> Result<Vec<u8>, Error> {
+    pub(crate) fn bytes(&self) -> Result<Vec<u8>, Error> {
         BASE64_NOPAD.decode(self.0.as_bytes()).map_err(Error::internal)
     }
 }

@@ -1,18 +1,16 @@
-//! Data subjects: their pseudonyms, which values of a document are theirs, and the sessions that concerned them.
+//! Data subjects: their pseudonyms, and the sessions that concerned them.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::BTreeSet;
 
-use aesp_detect::{BINARY, Finding, Place, TOKEN};
 use aesp_proto::{Error, PrincipalId, SessionId, TenantId};
-use aesp_storage::{Kind, Row, Scan, TenantKeys, Transaction, encode};
+use aesp_storage::{Kind, Row, Scan, Store, TenantKeys, Transaction, encode};
 use serde::{Deserialize, Serialize};
 use unicode_normalization::UnicodeNormalization as _;
 
 const MAX_IDENTIFIER_BYTES: usize = 256;
 /// From so many digits on, separators are formatting. In a shorter number such as `12-3` they may be part of the identifier.
 const FORMATTED_DIGITS: usize = 9;
-/// A record with more identifiers is not about one person.
-const IDENTIFIERS_OF_ONE: usize = 8;
+const PAGE: usize = 1_000;
 
 /// That a session's calls concerned a subject. The session's purge finds its rows by these.
 #[derive(Serialize, Deserialize)]
@@ -62,69 +60,6 @@ pub(crate) fn normalised(identifier: &str) -> String {
     if digits >= FORMATTED_DIGITS && (digits == compact.len() || is_iban) { compact } else { identifier }
 }
 
-/// Whose the values of a document are.
-pub(crate) struct Owners<'a> {
-    keys: &'a TenantKeys,
-    /// The identifiers of each record that is about one person.
-    records: HashMap<u32, Vec<PrincipalId>>,
-}
-
-impl<'a> Owners<'a> {
-    pub(crate) fn new(keys: &'a TenantKeys, findings: &[Finding]) -> Self {
-        let mut found = HashMap::<u32, BTreeMap<PrincipalId, &str>>::new();
-        for finding in findings {
-            if let Some(id) = own(keys, finding) {
-                found.entry(finding.record).or_default().insert(id, &finding.data_type.name);
-            }
-        }
-        // A sender and a recipient are two people; a home and a mobile number are one.
-        found.retain(|_, ids| {
-            ids.len() <= IDENTIFIERS_OF_ONE
-                && ids.values().filter(|name| **name == "EMAIL_ADDRESS").count() <= 1
-        });
-        Self {
-            keys,
-            records: found.into_iter().map(|(record, ids)| (record, ids.into_keys().collect())).collect(),
-        }
-    }
-
-    /// Returns the pseudonyms under which the owner of this value may be erased.
-    pub(crate) fn of(&self, finding: &Finding) -> Vec<PrincipalId> {
-        self.records.get(&finding.record).cloned().unwrap_or_else(|| Vec::from_iter(own(self.keys, finding)))
-    }
-}
-
-fn own(keys: &TenantKeys, finding: &Finding) -> Option<PrincipalId> {
-    finding.data_type.identifies.then(|| pseudonym(keys, &finding.value).ok()).flatten()
-}
-
-/// Returns those of a document's findings that are the subject's.
-#[must_use]
-pub fn values_of<'a>(keys: &TenantKeys, findings: &'a [Finding], subject: PrincipalId) -> Vec<&'a Finding> {
-    let owners = Owners::new(keys, findings);
-    let is_value = |finding: &&Finding| {
-        finding.place != Place::Continuation && ![TOKEN, BINARY].contains(&finding.data_type.name.as_str())
-    };
-    findings.iter().filter(is_value).filter(|finding| owners.of(finding).contains(&subject)).collect()
-}
-
-/// Returns the result of a call that named the subject, without credentials. If it is about several people, the others' values are redacted.
-#[must_use]
-pub fn for_subject(
-    keys: &TenantKeys,
-    json: &[u8],
-    mut findings: Vec<Finding>,
-    subject: PrincipalId,
-) -> Vec<u8> {
-    let owners = Owners::new(keys, &findings);
-    let identifiers = findings.iter().filter(|finding| finding.data_type.identifies);
-    let people: BTreeSet<_> = identifiers.map(|finding| owners.of(finding)).collect();
-    findings.retain(|finding| {
-        finding.data_type.is_secret() || (people.len() > 1 && !owners.of(finding).contains(&subject))
-    });
-    crate::redacted(json, &findings)
-}
-
 /// Returns the next session whose calls concerned the subject.
 ///
 /// # Errors
@@ -138,6 +73,25 @@ pub async fn next_session(
     let after = after.map(|session| encode(&(subject, session)));
     let scan = Scan { prefix: encode(&subject), after, limit: 1, reverse: false };
     Ok(tx.scan::<SubjectSession>(tenant, scan).await?.pop().map(|((_, session), _)| session))
+}
+
+/// Returns all sessions whose calls concerned the subject.
+pub(crate) async fn sessions_of(
+    store: &Store,
+    tenant: TenantId,
+    subject: PrincipalId,
+) -> Result<BTreeSet<SessionId>, Error> {
+    let mut sessions = BTreeSet::<SessionId>::new();
+    let mut after = None;
+    loop {
+        let scan = Scan { prefix: encode(&subject), after, limit: PAGE, reverse: false };
+        let rows = store.run(move |tx| Box::pin(tx.scan::<SubjectSession>(tenant, scan.clone()))).await?;
+        sessions.extend(rows.iter().map(|((_, session), _)| *session));
+        if rows.len() < PAGE {
+            return Ok(sessions);
+        }
+        after = rows.last().map(|(key, _)| encode(key));
+    }
 }
 
 #[cfg(test)]

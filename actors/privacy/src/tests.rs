@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 
 use super::{consent::has_basis, *};
 
+mod erasure;
 mod write_back;
 
 const TENANT: TenantId = TenantId::from_bytes([7; 16]);
@@ -230,21 +231,6 @@ async fn a_value_that_the_tool_got_comes_back_as_its_token_whatever_the_rules_sa
     assert_eq!(back, json!([tokens[0]["email"], "bob@example.org"]));
     let inflated = json!(vec![&tokens[0]["email"]; 70_000]).to_string();
     assert!(fixture.restored(SESSION, inflated.as_bytes()).await.unwrap_err().message().contains("1 MiB"));
-}
-
-#[tokio::test]
-async fn an_exported_result_has_nothing_of_other_people() {
-    let fixture = Fixture::new().await;
-    let data = fixture.call(SESSION).await;
-    let ada = fixture.subject("ada@example.org").await;
-    let exported = |document: Value, subject| {
-        let json = document.to_string().into_bytes();
-        let findings = data.detector.scan(&json, &Hints::default()).unwrap();
-        parsed(&for_subject(&data.keys, &json, findings, subject))
-    };
-    let others = json!({ "first_name": "[PERSON]", "last_name": "[PERSON]", "email": "[EMAIL_ADDRESS]" });
-    assert_eq!(exported(customers(), ada), json!([customers()[0], others]));
-    assert_eq!(exported(customers()[0].clone(), fixture.subject("C-17").await), customers()[0]);
 }
 
 #[tokio::test]

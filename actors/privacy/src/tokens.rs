@@ -20,6 +20,37 @@ pub(crate) struct TokenRow {
     /// Its [`Spelling`], if it was written with escapes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) spelling: Option<Sealed>,
+    /// How many of the last subjects that seal it only erase it, and don't own it.
+    #[serde(default)]
+    pub(crate) erasers: usize,
+}
+
+impl TokenRow {
+    /// Returns the subjects whose value it is. The first key is the account's, which only received it.
+    pub(crate) fn owners(&self) -> Result<Vec<PrincipalId>, Error> {
+        let mut all = self.value.owners()?;
+        all.truncate(all.len().saturating_sub(self.erasers));
+        Ok(all.into_iter().skip(1).collect())
+    }
+}
+
+/// Some of a session's tokens.
+pub(crate) struct TokenPage {
+    pub(crate) rows: Vec<(<TokenRow as Row>::Key, TokenRow)>,
+    /// The key after which the next page begins.
+    pub(crate) next: Option<Vec<u8>>,
+}
+
+pub(crate) async fn page(
+    tx: &Transaction,
+    tenant: TenantId,
+    session: SessionId,
+    after: Option<Vec<u8>>,
+) -> Result<TokenPage, Error> {
+    let scan = Scan { prefix: encode(&session), after, limit: PAGE, reverse: false };
+    let rows = tx.scan::<TokenRow>(tenant, scan).await?;
+    let next = if rows.len() == PAGE { rows.last().map(|(key, _)| encode(key)) } else { None };
+    Ok(TokenPage { rows, next })
 }
 
 impl Row for TokenRow {
@@ -37,7 +68,10 @@ pub struct Restored {
     pub value: String,
     pub(crate) token: String,
     pub(crate) spelling: Option<Spelling>,
+    /// All whose keys seal it.
     pub(crate) owners: Vec<PrincipalId>,
+    /// Those of them whose value it is.
+    pub(crate) subjects: Vec<PrincipalId>,
 }
 
 /// Returns the first bytes of a keyed hash. No part but the last has a zero byte, or all before it have a fixed length.
@@ -90,6 +124,7 @@ pub(crate) async fn restore(
                     token: token.to_owned(),
                     spelling,
                     owners: row.value.owners()?,
+                    subjects: row.owners()?,
                 }));
             }
         }
@@ -109,11 +144,10 @@ pub async fn tokens_of(
     subject: PrincipalId,
     after: Option<Vec<u8>>,
 ) -> Result<(Vec<SubjectValue>, Option<Vec<u8>>), Error> {
-    let scan = Scan { prefix: encode(&session), after, limit: PAGE, reverse: false };
-    let rows = tx.scan::<TokenRow>(tenant, scan).await?;
+    let TokenPage { rows, next } = page(tx, tenant, session, after).await?;
     let mut values = Vec::new();
     for (key, row) in &rows {
-        if row.value.owners()?.contains(&subject)
+        if row.owners()?.contains(&subject)
             && let Some(value) = row.value.open(tx, tenant, &encode(key)).await?
         {
             let data_type = row.data_type.clone();
@@ -121,6 +155,5 @@ pub async fn tokens_of(
             values.push(SubjectValue { data_type, value, session_id, tool: String::new() });
         }
     }
-    let next = if rows.len() == PAGE { rows.last().map(|(key, _)| encode(key)) } else { None };
     Ok((values, next))
 }

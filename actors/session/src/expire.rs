@@ -1,6 +1,8 @@
+use std::time::Duration;
+
 use aesp_cluster::Fence;
 use aesp_policy::History;
-use aesp_proto::{SessionId, TenantId, Timestamp, actions};
+use aesp_proto::{TenantId, Timestamp, actions};
 use aesp_storage::Transaction;
 
 use crate::{
@@ -8,6 +10,7 @@ use crate::{
     actor::Message,
     end::Ending,
     finishing::delete_rows,
+    held::is_held,
     outcome::purge_outcomes,
     rows::{Due, DueRow, FinishingRow, SessionKey, SessionRow, Status},
     task::purge_tasks,
@@ -15,6 +18,8 @@ use crate::{
 
 /// Sessions that end, and outcomes that are removed, in one commit.
 const BATCH: usize = 100;
+/// When a session that a legal hold keeps is looked at again.
+const HELD_RETRY: Duration = Duration::from_secs(3_600);
 
 impl Sessions {
     /// Ends the tenant's sessions whose time has come, and removes those that ended 24 hours ago with their outcomes.
@@ -53,7 +58,7 @@ impl Sessions {
         let mut after = None;
         while let Some(over) = self.due_here(tenant, &Due::PURGES, &mut after, now, &mut next).await? {
             for due in over {
-                self.purge(tenant, due).await?;
+                self.purge(tenant, due, now).await?;
             }
         }
         Ok(next)
@@ -80,13 +85,13 @@ impl Sessions {
         Ok(Some(here.collect()))
     }
 
-    /// Removes an ended session and its outcomes.
-    async fn purge(&self, tenant: TenantId, due: Due) -> Result<(), Error> {
+    /// Removes an ended session and its outcomes, unless a legal hold keeps them.
+    async fn purge(&self, tenant: TenantId, due: Due, now: Timestamp) -> Result<(), Error> {
         let session = due.session();
         let fence = self.0.context.shards.fence(session.as_bytes())?;
         let store = &self.0.context.store;
-        while store.run(move |tx| Box::pin(purge_some(tx, fence, tenant, session))).await? {}
-        store.run(move |tx| Box::pin(purge_session(tx, fence, tenant, due))).await
+        while store.run(move |tx| Box::pin(purge_some(tx, fence, tenant, due, now))).await? {}
+        Ok(())
     }
 
     /// Lets idle sessions leave memory.
@@ -107,18 +112,31 @@ impl Sessions {
     }
 }
 
+/// Returns whether there may be more.
 async fn purge_some(
     tx: &Transaction,
     fence: Fence,
     tenant: TenantId,
-    session: SessionId,
+    due: Due,
+    now: Timestamp,
 ) -> Result<bool, Error> {
     fence.check(tx).await?;
-    Ok(purge_outcomes(tx, tenant, session, BATCH).await? || purge_tasks(tx, tenant, session, BATCH).await?)
+    let session = due.session();
+    if is_held(tx, tenant, session).await? {
+        // The sweep must go on when the store is full.
+        tx.use_reserve();
+        tx.delete::<DueRow>(tenant, &due).await?;
+        tx.put(tenant, &Due::Purge(now.plus(HELD_RETRY), session), &DueRow {}).await?;
+        return Ok(false);
+    }
+    if purge_outcomes(tx, tenant, session, BATCH).await? || purge_tasks(tx, tenant, session, BATCH).await? {
+        return Ok(true);
+    }
+    purge_session(tx, tenant, due).await?;
+    Ok(false)
 }
 
-async fn purge_session(tx: &Transaction, fence: Fence, tenant: TenantId, due: Due) -> Result<(), Error> {
-    fence.check(tx).await?;
+async fn purge_session(tx: &Transaction, tenant: TenantId, due: Due) -> Result<(), Error> {
     tx.delete::<SessionRow>(tenant, &SessionKey(due.session())).await?;
     tx.delete::<History>(tenant, &due.session()).await?;
     tx.delete::<aesp_threat::Seen>(tenant, &due.session()).await?;

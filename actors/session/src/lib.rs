@@ -4,7 +4,8 @@
 //! in the store. Every protected write is fenced by the epoch of the session's shard. This crate depends on `aesp-tenant` because creating
 //! a session takes a quota slot in the same step.
 //!
-//! Call outcomes are stored in [`OutcomeRow`]s until 24 hours after the session ends. An outcome's key is the session and the HMAC of the
+//! Call outcomes are stored in [`OutcomeRow`]s until 24 hours after the session ends, or while a legal hold keeps them.
+//! An outcome's key is the session and the HMAC of the
 //! invocation id. An id in the SDKs' format keeps its timestamp as a prefix, so that a commit of many outcomes writes neighbouring pages.
 //!
 //! A session moves to another node while its calls run. The former owner finishes them (`finishing`), and the new owner starts all
@@ -25,6 +26,7 @@ mod error;
 mod expire;
 mod finishing;
 mod former;
+mod held;
 mod info;
 mod live;
 mod memory;
@@ -49,6 +51,7 @@ pub use create::NewSession;
 pub use end::Scope;
 pub use error::{Error, MOVING};
 pub use finishing::check_call_fence;
+pub use held::check_holds;
 pub use info::SessionInfo;
 pub use memory::{Memory, Past, Recalled, remember};
 pub use metrics::Metrics;

@@ -3,6 +3,7 @@
 mod edited_file;
 mod lists;
 mod masking;
+mod records;
 mod subjects;
 mod write_back;
 

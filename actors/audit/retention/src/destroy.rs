@@ -107,17 +107,37 @@ pub async fn erase(
     by: PrincipalId,
     now: Timestamp,
 ) -> Result<Erased, Error> {
+    let erased = erase_all(tx, tenant, &[principal], reason, by, now).await?;
+    if erased.keys.is_empty() { Err(Error::NothingToErase) } else { Ok(erased) }
+}
+
+/// As [`erase`], for those of several principals that have a key.
+///
+/// # Errors
+/// As [`erase`], but for [`Error::NothingToErase`].
+pub async fn erase_all(
+    tx: &Transaction,
+    tenant: TenantId,
+    principals: &[PrincipalId],
+    reason: &str,
+    by: PrincipalId,
+    now: Timestamp,
+) -> Result<Erased, Error> {
     check_reason(reason)?;
     // An erasure must succeed on a full store, too.
     tx.use_reserve();
-    if let Some(hold) = hold_on_subject(principal, &holds(tx, tenant).await?) {
-        return Err(Error::Held(hold));
+    let holds = holds(tx, tenant).await?;
+    let mut keys = BTreeSet::new();
+    for principal in principals {
+        if let Some(hold) = hold_on_subject(*principal, &holds) {
+            return Err(Error::Held(hold));
+        }
+        let subjects = tx.audit_subjects(tenant, *principal).await?;
+        keys.extend(subjects.into_iter().map(AuditKeyName::Subject));
     }
-    let subjects = tx.audit_subjects(tenant, principal).await?;
-    if subjects.is_empty() {
-        return Err(Error::NothingToErase);
+    if keys.is_empty() {
+        return Ok(Erased { keys });
     }
-    let keys: BTreeSet<AuditKeyName> = subjects.into_iter().map(AuditKeyName::Subject).collect();
     let why = Destroyed {
         at: now,
         by: Some(by),

@@ -145,7 +145,11 @@ pub async fn holds(tx: &Transaction, tenant: TenantId) -> Result<Vec<(HoldId, Ho
     Ok(tx.scan::<Hold>(tenant, Scan { limit: MOST + 1, ..Scan::default() }).await?)
 }
 
-pub(crate) fn check_reason(reason: &str) -> Result<(), Error> {
+/// Checks the reason of a hold, a release or an erasure.
+///
+/// # Errors
+/// [`Error::Invalid`] if it is empty or longer than 1,000 bytes.
+pub fn check_reason(reason: &str) -> Result<(), Error> {
     if reason.trim().is_empty() {
         return Err(Error::Invalid("a reason must be given".into()));
     }

@@ -18,10 +18,10 @@ mod sweep;
 
 pub use archive::{Archive, Moved, cold_archive};
 pub use decision::{Limits, Verdict, hold_on_all, hold_on_subject, verdict};
-pub use destroy::{Due, Erased, destroy_due, due, erase, repeat_destructions};
+pub use destroy::{Due, Erased, destroy_due, due, erase, erase_all, repeat_destructions};
 pub use enforcer::{Enforcer, Wiring};
 pub use error::Error;
-pub use hold::{Hold, HoldScope, NewHold, Released, holds, place_hold, release_hold};
+pub use hold::{Hold, HoldScope, NewHold, Released, check_reason, holds, place_hold, release_hold};
 pub use metrics::Metrics;
 pub use policy::{NewPolicy, NewRule, policy, set_policy, wanted_version};
 pub use report::{Destruction, Partition, destructions, partitions};

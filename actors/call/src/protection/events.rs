@@ -14,13 +14,22 @@ use super::Protection;
 use crate::disclosure::classification;
 
 const CONTENT: [&str; 3] = [ARGUMENTS_CONTENT, RESULT_CONTENT, STREAM_CONTENT];
+/// The field that says where a call's captured content is: `privacy.access`, or nowhere.
+const CONTENT_IN: &str = "content_in";
+const NOWHERE: &str = "nowhere";
+
+/// Removes an event's captured content.
+pub(crate) fn remove_content(event: &mut Event) {
+    event.details.fields.retain(|(name, _)| !CONTENT.contains(&name.as_str()));
+}
 
 impl Protection {
-    /// Adds the findings to a finished event, and takes out what may hold a value. Returns captured content that belongs to a named subject.
+    /// Adds the findings to a finished event, and takes out what may hold a value. Returns captured content that concerns a subject.
     pub(crate) fn annotate(&self, event: &mut Event) -> Vec<(String, String)> {
         let report = &self.data.report;
         let found = &self.released.found;
         let details = &mut event.details;
+        let concerns_subjects = self.data.concerns_subjects();
         let mut theirs = Vec::new();
         for (name, mut value) in std::mem::take(&mut details.fields) {
             if name == POLICY_ARGUMENTS && !(found.labels.is_empty() && self.data.named.is_empty()) {
@@ -29,8 +38,11 @@ impl Protection {
             if name == "policy_errors" {
                 value = self.without_values(&value);
             }
-            let is_theirs = CONTENT.contains(&name.as_str()) && !self.data.named.is_empty();
+            let is_theirs = CONTENT.contains(&name.as_str()) && concerns_subjects;
             if is_theirs { &mut theirs } else { &mut details.fields }.push((name, value));
+        }
+        if !theirs.is_empty() {
+            details.fields.push((CONTENT_IN.into(), NOWHERE.into()));
         }
         // A refused call of a resource is named by its URI.
         if details.resource.matches(':').count() > 1 {
@@ -55,39 +67,61 @@ impl Protection {
         theirs
     }
 
-    /// Returns an event for each subject whom the call named, sealed under the subject's key. Content about several people isn't kept.
+    /// Returns an event for each subject whom the call named, sealed under the subject's key, and the one that holds `content`. The call's
+    /// rows must be stored no later than these.
     pub(crate) fn subject_events(
-        &self,
-        call: &Event,
-        content: &[(String, String)],
+        &mut self,
+        call: &mut Event,
+        content: Vec<(String, String)>,
         contract: &Contract,
         entropy: &Entropy,
     ) -> Vec<Event> {
-        let of = |subject: &PrincipalId| {
-            let mut event = Event::new(
-                entropy,
-                call.tenant,
-                EventType::DataAccess,
-                actions::PRIVACY_ACCESS,
-                call.outcome,
-            );
-            event.principal = call.principal;
-            event.on_behalf_of = call.on_behalf_of;
-            event.session = call.session;
-            event.classification = call.classification;
-            event.details.resource = format!("{DATA_SUBJECT}{subject}");
-            event.details.fields = vec![
-                ("tool".into(), contract.name().to_owned()),
-                ("purposes".into(), Vec::from_iter(contract.purposes()).join(BETWEEN)),
-                ("call_event".into(), call.id.to_string()),
-            ];
-            if self.data.named.len() == 1 {
-                event.details.fields.extend(content.iter().cloned());
+        let captured = self.content_event(call, content, contract, entropy);
+        let mut events = Vec::new();
+        for subject in &self.data.named {
+            let event = access_event(call, *subject, contract, entropy);
+            if captured.as_ref().is_none_or(|captured| captured.details.resource != event.details.resource) {
+                events.push(event);
             }
-            event
-        };
-        self.data.named.iter().map(of).collect()
+        }
+        events.extend(captured);
+        events
     }
+
+    /// Returns the event that holds captured content, sealed so that it is erased with anyone whom it concerns.
+    pub(crate) fn content_event(
+        &mut self,
+        call: &mut Event,
+        content: Vec<(String, String)>,
+        contract: &Contract,
+        entropy: &Entropy,
+    ) -> Option<Event> {
+        if content.is_empty() {
+            return None;
+        }
+        let captured = self.data.capture()?;
+        let mut event = access_event(call, captured.subject, contract, entropy);
+        event.details.fields.extend(captured.fields.into_iter().chain(content));
+        call.details.fields.retain(|(name, _)| name != CONTENT_IN);
+        call.details.fields.push((CONTENT_IN.into(), actions::PRIVACY_ACCESS.into()));
+        Some(event)
+    }
+}
+
+fn access_event(call: &Event, subject: PrincipalId, contract: &Contract, entropy: &Entropy) -> Event {
+    let mut event =
+        Event::new(entropy, call.tenant, EventType::DataAccess, actions::PRIVACY_ACCESS, call.outcome);
+    event.principal = call.principal;
+    event.on_behalf_of = call.on_behalf_of;
+    event.session = call.session;
+    event.classification = call.classification;
+    event.details.resource = format!("{DATA_SUBJECT}{subject}");
+    event.details.fields = vec![
+        ("tool".into(), contract.name().to_owned()),
+        ("purposes".into(), Vec::from_iter(contract.purposes()).join(BETWEEN)),
+        ("call_event".into(), call.id.to_string()),
+    ];
+    event
 }
 
 /// Gives an event the classification of its data, if that is above the contract's.

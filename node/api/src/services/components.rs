@@ -284,6 +284,7 @@ impl Components {
         privacy::Privacy {
             base: self.base.clone(),
             calls: self.calls.calls.clone(),
+            sessions: self.calls.sessions.clone(),
             index: self.audit.index.clone(),
             retention: self.audit.retention.clone(),
         }

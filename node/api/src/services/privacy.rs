@@ -1,17 +1,20 @@
 //! Consent, data subjects' requests, and the inventory of data flows.
 
+mod account;
 mod export;
 
 use std::sync::Arc;
 
 use aesp_audit::{DATA_SUBJECT, Event};
 use aesp_call::{Calls, Granted};
+use aesp_privacy::{Erased, Erasure, SubjectName};
 use aesp_proto::{
     Error, ErrorCode, PrincipalId, SubjectRequestId, TenantId,
     v1::{self, Consent, Consents, EventType, Outcome, privacy_service_server::PrivacyService},
 };
 use aesp_retention::Enforcer;
 use aesp_search::Index;
+use aesp_session::Sessions;
 use tonic::{Request, Response, Status};
 
 use super::{Base, enter, limit, parse};
@@ -20,6 +23,7 @@ use super::{Base, enter, limit, parse};
 pub struct Privacy {
     pub(super) base: Base,
     pub(super) calls: Calls,
+    pub(super) sessions: Sessions,
     pub(super) index: Index,
     pub(super) retention: Enforcer,
 }
@@ -27,6 +31,11 @@ pub struct Privacy {
 impl Base {
     /// Returns the id of a data subject: the id itself, that of the account with this name, or a customer's pseudonym.
     pub(super) async fn data_subject(&self, tenant: TenantId, named: &str) -> Result<PrincipalId, Error> {
+        let name = SubjectName::resolve(&self.store, tenant, named).await?;
+        // A token stands for a value in a tool's data, never for an account.
+        if name.token.is_some() {
+            return self.customer(tenant, &name.identifier).await;
+        }
         if let Ok(id) = named.trim().parse() {
             return Ok(id);
         }
@@ -55,10 +64,37 @@ impl Base {
         }
     }
 
-    /// Returns the pseudonym under which calls look for a subject's consent.
-    async fn consenting(&self, tenant: TenantId, named: &str) -> Result<PrincipalId, Error> {
+    async fn customer(&self, tenant: TenantId, identifier: &str) -> Result<PrincipalId, Error> {
         let keys = self.store.run(move |tx| Box::pin(tx.tenant_keys(tenant))).await?;
-        aesp_privacy::pseudonym(&keys, named)
+        aesp_privacy::pseudonym(&keys, identifier)
+    }
+
+    /// Returns the pseudonym under which calls look for a subject's consent.
+    async fn consenting(&self, tenant: TenantId, named: &str) -> Result<(PrincipalId, SubjectName), Error> {
+        let name = SubjectName::resolve(&self.store, tenant, named).await?;
+        Ok((self.customer(tenant, &name.identifier).await?, name))
+    }
+}
+
+impl Privacy {
+    /// Checks an erasure against the holds, and erases what isn't sealed under the subject's own key.
+    async fn begin_erasure(
+        &self,
+        granted: &Granted,
+        subject: PrincipalId,
+        asked: v1::EraseDataSubjectRequest,
+    ) -> Result<(Erasure, Erased), Error> {
+        let base = &self.base;
+        let tenant = granted.tenant();
+        let name = SubjectName::resolve(&base.store, tenant, &asked.subject).await?;
+        // An erased event's charge can't be rolled up any more.
+        aesp_cost::caught_up(&base.store, tenant).await?;
+        let holds = aesp_session::check_holds(&base.store, tenant, subject).await?;
+        let by = granted.caller().principal_id();
+        let erasure = Erasure { holds, reason: asked.reason, by, at: base.clock.now() };
+        let linked = erasure.erase_linked(&base.store).await?;
+        let is_account = base.views.get(tenant).await?.identity.principal(subject).is_some();
+        Ok((erasure, Erased { name, is_account, linked, salt: base.entropy.bytes() }))
     }
 }
 
@@ -92,7 +128,12 @@ impl PrivacyService for Privacy {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let now = self.base.clock.now();
-        let asked = Arc::new((entry.message, granted.clone()));
+        let mut asked = entry.message;
+        for consent in asked.consents.iter_mut().take(aesp_privacy::MAX_CONSENTS) {
+            let name = SubjectName::resolve(&self.base.store, tenant, &consent.subject).await;
+            consent.subject = self.base.checked(&granted, "consents", name).await?.identifier;
+        }
+        let asked = Arc::new((asked, granted.clone()));
         let stored = self.base.recorder.record_for(tenant, move |tx| {
             let asked = Arc::clone(&asked);
             Box::pin(async move {
@@ -120,8 +161,9 @@ impl PrivacyService for Privacy {
         let tenant = granted.tenant();
         let now = self.base.clock.now();
         let subject = self.base.consenting(tenant, &entry.message.subject).await;
-        let subject = self.base.checked(&granted, "consents", subject).await?;
-        let asked = Arc::new((entry.message, granted.clone()));
+        let (subject, name) = self.base.checked(&granted, "consents", subject).await?;
+        let asked = v1::WithdrawConsentRequest { subject: name.identifier.clone(), ..entry.message };
+        let asked = Arc::new((asked, granted.clone()));
         let withdrawn = self.base.recorder.record_for(tenant, move |tx| {
             let asked = Arc::clone(&asked);
             Box::pin(async move {
@@ -136,7 +178,7 @@ impl PrivacyService for Privacy {
         });
         let consents = self.base.checked(&granted, "consents", withdrawn.await).await?;
         self.base.propagation.apply(tenant).await?;
-        Ok(Response::new(Consents { subject_id: subject.to_string(), consents }))
+        Ok(Response::new(name.show_consents(subject, consents)))
     }
 
     async fn get_consents(
@@ -148,11 +190,11 @@ impl PrivacyService for Privacy {
         let tenant = granted.tenant();
         let now = self.base.clock.now();
         let subject = self.base.consenting(tenant, &entry.message.subject).await;
-        let subject = self.base.settled(&granted, EventType::DataAccess, "consents", subject).await?;
+        let (subject, name) = self.base.settled(&granted, EventType::DataAccess, "consents", subject).await?;
         let found = self.base.read(&granted, format!("subject:{subject}"), move |tx| {
             Box::pin(aesp_privacy::consents(tx, tenant, subject, now))
         });
-        Ok(Response::new(Consents { subject_id: subject.to_string(), consents: found.await? }))
+        Ok(Response::new(name.show_consents(subject, found.await?)))
     }
 
     async fn list_data_flows(
@@ -253,39 +295,38 @@ impl PrivacyService for Privacy {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        let now = self.base.clock.now();
-        let salt = self.base.entropy.bytes();
         let subject = self.base.data_subject(tenant, &entry.message.subject).await;
         let subject = self.base.checked(&granted, "subject:unknown", subject).await?;
-        // An erased event's charge can't be rolled up any more.
-        self.base
-            .checked(&granted, "subject:unknown", aesp_cost::caught_up(&self.base.store, tenant).await)
-            .await?;
-        let by = granted.caller().principal_id();
-        let asked = Arc::new(entry.message);
         // Not `data-subject:…`: the record of an erasure must not be erased with the subject.
         let resource = format!("subject:{subject}");
-        let erased = self.base.commit_noting(&granted, &resource, move |tx| {
+        let begun = Box::pin(self.begin_erasure(&granted, subject, entry.message)).await;
+        let (erasure, erased) = self.base.checked(&granted, &resource, begun).await?;
+        let linked = erased.linked;
+        let asked = Arc::new((erasure, erased));
+        let committed = self.base.commit_noting(&granted, &resource, move |tx| {
             let asked = Arc::clone(&asked);
             Box::pin(async move {
+                let (erasure, erased) = &*asked;
+                let now = erasure.at;
+                erasure.holds.check_unchanged(tx).await?;
                 let connected_in = aesp_connections::forget(tx, tenant, subject, now).await?;
-                let keys = match aesp_retention::erase(tx, tenant, subject, &asked.reason, by, now).await {
-                    Err(aesp_retention::Error::NothingToErase) => 0,
-                    erased => erased?.keys.len(),
-                };
+                let subjects = [subject];
+                let keys = aesp_retention::erase_all(tx, tenant, &subjects, &erasure.reason, erasure.by, now)
+                    .await?;
+                let keys = keys.keys.len();
                 aesp_threat::behaviour::forget(tx, tenant, subject).await?;
                 let closed = aesp_privacy::forget(tx, tenant, subject, now).await?;
-                let statement =
-                    aesp_privacy::certificate(tx, tenant, subject, &asked.subject, salt, now).await?;
+                let statement = aesp_privacy::certificate(tx, erasure, erased, keys).await?;
                 let fields = vec![
                     ("keys".to_owned(), keys.to_string()),
+                    ("capture_keys".to_owned(), linked.capture_keys.to_string()),
                     ("closed_requests".to_owned(), closed.join("; ")),
                 ];
                 Ok((fields, (keys, statement, connected_in)))
             })
         });
-        let (keys, statement, connected_in) = erased.await?;
-        self.retention.metrics().erased(keys);
+        let (keys, statement, connected_in) = committed.await?;
+        self.retention.metrics().erased(keys + linked.capture_keys);
         self.retention.wake();
         self.base.propagation.apply_all(connected_in.into_iter().chain([tenant])).await?;
         let certificate = self.base.recorder.sign(aesp_privacy::CERTIFICATE, statement);

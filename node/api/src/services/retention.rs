@@ -185,11 +185,15 @@ impl retention_service_server::RetentionService for Retention {
         self.base
             .checked(&granted, "subject:unknown", aesp_cost::caught_up(&self.base.store, tenant).await)
             .await?;
+        let holds = Box::pin(aesp_session::check_holds(&self.base.store, tenant, subject)).await;
+        let holds = self.base.checked(&granted, &format!("subject:{subject}"), holds).await?;
         let reason = entry.message.reason;
         // Not `principal:…`: the record of an erasure is about who did it, and must not be erased with the subject.
         let erased = self.base.commit(&granted, format!("subject:{subject}"), move |tx| {
             let reason = reason.clone();
+            let holds = holds.clone();
             Box::pin(async move {
+                holds.check_unchanged(tx).await?;
                 aesp_threat::behaviour::forget(tx, tenant, subject).await?;
                 let connected_in = aesp_connections::forget(tx, tenant, subject, now).await?;
                 Ok((erase(tx, tenant, subject, &reason, by, now).await?, connected_in))

@@ -13,6 +13,9 @@ pub(crate) struct Filter {
     /// The principal that acted, or on whose behalf it was done, by name or id.
     #[arg(long)]
     principal: Vec<String>,
+    /// A data subject that the event names, by identifier, token or subject id. Needs consent.read, unless it is an id.
+    #[arg(long)]
+    subject: Option<String>,
     /// Only events of this session; may be repeated.
     #[arg(long, value_name = "ID")]
     session: Vec<String>,
@@ -90,6 +93,13 @@ impl Filter {
             let request =
                 v1::GetPrincipalDetailsRequest { tenant_id: ctx.tenant(), principal_id: named.clone() };
             *named = ctx.client()?.identity().get_principal_details(request).await?.into_inner().principal_id;
+        }
+        if let Some(mut subject) = self.subject.take() {
+            if subject.parse::<PrincipalId>().is_err() {
+                let request = v1::GetConsentsRequest { tenant_id: ctx.tenant(), subject };
+                subject = ctx.client()?.privacy().get_consents(request).await?.into_inner().subject_id;
+            }
+            self.text = format!("{} {subject}", self.text);
         }
         Ok(self.into())
     }

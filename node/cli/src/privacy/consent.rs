@@ -22,7 +22,7 @@ pub(crate) enum Consent {
     Give(Give),
     /// Withdraw consent. No node starts or answers a call on it once this returns.
     Withdraw {
-        /// What tools identify the person by.
+        /// What tools identify the person by, or its token.
         #[arg(long)]
         subject: String,
         /// The purpose [default: every purpose that has a record].
@@ -31,7 +31,7 @@ pub(crate) enum Consent {
     },
     /// Show a subject's records.
     Show {
-        /// What tools identify the person by.
+        /// What tools identify the person by, or its token.
         #[arg(long)]
         subject: String,
     },
@@ -44,7 +44,7 @@ pub(crate) enum Consent {
 
 #[derive(Args, Debug)]
 pub(crate) struct Give {
-    /// What tools identify the person by, such as a customer number or an e-mail address.
+    /// What tools identify the person by, such as a customer number or an e-mail address, or its token.
     #[arg(long)]
     subject: String,
     /// The purpose, as in the contract's tag data-purpose:PURPOSE.

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use aesp_audit::{PublicKey, Statement};
-use aesp_privacy::{CERTIFICATE, is_certificate_of};
+use aesp_privacy::{CERTIFICATE, is_certificate_of, token_in};
 use aesp_proto::v1::{self, SubjectRequestKind};
 use clap::{Args, Subcommand, ValueEnum};
 use data_encoding::HEXLOWER;
@@ -26,7 +26,7 @@ pub(crate) enum Request {
         /// What the subject has asked for.
         #[arg(value_enum)]
         kind: Kind,
-        /// A customer's identifier, an account's name, or a subject id.
+        /// A customer's identifier or its token, an account's name, or a subject id.
         #[arg(long)]
         subject: String,
         /// When it was received [default: now].
@@ -56,7 +56,7 @@ pub(crate) enum Kind {
 
 #[derive(Args, Debug)]
 pub(crate) struct Export {
-    /// A customer's identifier, an account's name, or a subject id.
+    /// A customer's identifier or its token, an account's name, or a subject id.
     #[arg(long)]
     subject: String,
     /// A new file for the export, which only you can read [default: standard output].
@@ -66,7 +66,7 @@ pub(crate) struct Export {
 
 #[derive(Args, Debug)]
 pub(crate) struct Erase {
-    /// A customer's identifier, an account's name, or a subject id.
+    /// A customer's identifier or its token, an account's name, or a subject id.
     #[arg(long)]
     subject: String,
     /// Why. It stays in the audit log, so don't name the subject.
@@ -84,7 +84,7 @@ pub(crate) struct Verify {
     /// A public key that signs the audit log's batches, from aesp audit key status; may be repeated.
     #[arg(long = "key", value_name = "HEX", value_parser = public_key)]
     keys: Vec<PublicKey>,
-    /// Also check that it is about this subject.
+    /// Also check that it is about this subject: the identifier, or the token that named it in the erasure.
     #[arg(long)]
     subject: Option<String>,
 }
@@ -134,9 +134,11 @@ impl Export {
         let bar = progress::bytes("exporting", None);
         let mut all = v1::ExportDataSubjectResponse::default();
         loop {
+            // The id spares the Host from looking for a token again.
+            let subject = if all.subject_id.is_empty() { &self.subject } else { &all.subject_id };
             let request = v1::ExportDataSubjectRequest {
                 tenant_id: ctx.tenant(),
-                subject: self.subject.clone(),
+                subject: subject.clone(),
                 cursor: std::mem::take(&mut all.next_cursor),
             };
             let page = privacy.export_data_subject(request).await?.into_inner().encode_to_vec();
@@ -155,7 +157,7 @@ impl Export {
         }
         let counts = json!({
             "subject_id": all.subject_id, "consents": all.consents.len(), "values": all.values.len(),
-            "results": all.results.len(), "events": all.events.len(),
+            "results": all.results.len(), "events": all.events.len(), "recipients": all.recipients.len(),
         });
         output.write(ctx, &export, counts)
     }
@@ -178,7 +180,7 @@ impl Erase {
             &certificate,
             json!({ "subject_id": answer.subject_id, "destroyed_keys": keys }),
         )?;
-        if keys == 0 {
+        if certificate["statement"]["result"].as_str().map_or(keys == 0, |result| result == "nothing_found") {
             ctx.console.note("The Host held nothing under this identifier. Check its spelling, and try the person's other identifiers.")?;
         }
         Ok(())
@@ -201,11 +203,14 @@ impl Verify {
                 "take the key from the operator: aesp audit key status",
             ));
         }
-        if self.subject.is_some_and(|subject| !is_certificate_of(&certificate.statement, &subject)) {
-            return Err(Failure::local(
-                "the certificate is about another subject",
-                "give the identifier that was erased",
-            ));
+        if let Some(subject) = &self.subject
+            && !is_certificate_of(&certificate.statement, subject)
+        {
+            let why = match token_in(subject) {
+                Some(_) => "the erasure didn't name its subject by this token",
+                None => "the certificate is about another subject",
+            };
+            return Err(Failure::local(why, "give the identifier that was erased"));
         }
         let trusted = !self.keys.is_empty();
         let key = HEXLOWER.encode(&signer.0);

@@ -1,26 +1,18 @@
-//! A subject's export, page by page: consent, connections, requests, each session's tokens and outcomes, and audit events.
+//! A subject's export, page by page: consent, recipients, requests, each session's tokens and outcomes, audit events, and an account's own rows.
 
-use aesp_audit::{DATA_SUBJECT, Filter, Query};
-use aesp_call::Granted;
-use aesp_privacy::{Hints, next_session};
+use aesp_audit::{Filter, Query, words};
+use aesp_call::{Granted, View};
+use aesp_privacy::{is_about, next_session};
 use aesp_proto::{
     Error, PrincipalId, SessionId, TenantId,
-    v1::{
-        self, EventType, ExportDataSubjectRequest, ExportDataSubjectResponse as Page, SubjectRequestKind,
-        SubjectResult, SubjectValue,
-    },
+    v1::{EventType, ExportDataSubjectRequest, ExportDataSubjectResponse as Page, SubjectRequestKind},
 };
-use aesp_session::next_outcome;
 use aesp_storage::Blind;
 use data_encoding::HEXLOWER;
-use prost::Message;
 
 use super::Privacy;
 use crate::services::parse;
 
-/// Outcomes that one page looks at, and the size at which it ends. One outcome may add 1 MiB.
-const OUTCOMES: usize = 500;
-const PAGE_BYTES: usize = 1 << 20;
 const REQUESTS: usize = 1_000;
 const EVENTS: usize = 200;
 
@@ -70,13 +62,7 @@ impl Privacy {
         };
         page.next_cursor = match part {
             "" => {
-                page.consents =
-                    store.run(move |tx| Box::pin(aesp_privacy::consents(tx, tenant, subject, now))).await?;
-                page.connections = store
-                    .run(move |tx| Box::pin(aesp_connections::of_subject(tx, tenant, subject, now)))
-                    .await?;
-                page.account =
-                    view.identity.principal(subject).map(|account| v1::Principal::from(&**account));
+                self.first_page(tenant, subject, &view, &mut page).await?;
                 "requests:".into()
             }
             "requests" => {
@@ -98,6 +84,10 @@ impl Privacy {
                     Box::pin(aesp_privacy::tokens_of(tx, tenant, session, subject, after.clone()))
                 });
                 (page.values, next) = found.await?;
+                let rules = view.tenant.config().privacy().rules()?;
+                let is_secret =
+                    |name: &str| rules.detector().data_type(name).is_some_and(|data| data.is_secret());
+                page.values.retain(|value| !is_secret(&value.data_type));
                 next.map_or(format!("outcomes:{session}:"), |key| {
                     format!("tokens:{session}:{}", HEXLOWER.encode(&key))
                 })
@@ -106,31 +96,79 @@ impl Privacy {
                 let (session, after) = within()?;
                 let after =
                     after.map(|key| key.try_into().map(Blind).map_err(|_| malformed())).transpose()?;
-                match self.outcomes(tenant, session, subject, after, &mut page).await? {
+                match self.calls.export_outcomes(tenant, session, subject, after, &mut page).await? {
                     Some(Blind(key)) => format!("outcomes:{session}:{}", HEXLOWER.encode(&key)),
                     None => self.after_session(tenant, subject, Some(session)).await?,
                 }
             }
-            "about" | "by" => {
-                let filter = match part {
-                    "about" => Filter {
-                        resources: vec![format!("{DATA_SUBJECT}{subject}"), format!("principal:{subject}")],
-                        ..Filter::default()
-                    },
-                    _ => Filter { principals: vec![subject], ..Filter::default() },
-                };
-                let query = Query { filter, limit: EVENTS, cursor: rest.to_owned(), ..Query::new(tenant) };
-                let found = self.index.search(&query).await?.page;
-                page.events = found.events;
-                match (found.next_cursor.as_str(), part) {
-                    ("", "about") => "by:".into(),
-                    ("", _) => String::new(),
-                    (next, _) => format!("{part}:{next}"),
-                }
-            }
+            "about" | "by" | "named" => self.events(subject, &view, part, rest, &mut page).await?,
+            "sessions" => self.sessions(tenant, subject, rest, &mut page).await?,
+            "approvals" => self.approvals(tenant, subject, rest, &mut page).await?,
             _ => return Err(malformed()),
         };
         Ok(page)
+    }
+
+    async fn first_page(
+        &self,
+        tenant: TenantId,
+        subject: PrincipalId,
+        view: &View,
+        page: &mut Page,
+    ) -> Result<(), Error> {
+        let store = &self.base.store;
+        let now = self.base.clock.now();
+        page.consents =
+            store.run(move |tx| Box::pin(aesp_privacy::consents(tx, tenant, subject, now))).await?;
+        page.connections =
+            store.run(move |tx| Box::pin(aesp_connections::of_subject(tx, tenant, subject, now))).await?;
+        page.recipients =
+            store.run(move |tx| Box::pin(aesp_privacy::recipients(tx, tenant, subject, now))).await?;
+        for recipient in &mut page.recipients {
+            let name = |id: &str| Some(view.identity.principal(id.parse().ok()?)?.name.to_string());
+            recipient.account = name(&recipient.principal_id).unwrap_or_default();
+            recipient.agent = name(&recipient.agent_id).unwrap_or_default();
+        }
+        let account = view.identity.principal(subject);
+        page.left_out = aesp_privacy::left_out(account.is_some());
+        let Some(account) = account else { return Ok(()) };
+        self.account(view, account, page).await
+    }
+
+    /// Adds one page of the events about the subject's id, by the subject, or about an account's name. Returns the next cursor.
+    async fn events(
+        &self,
+        subject: PrincipalId,
+        view: &View,
+        part: &str,
+        cursor: &str,
+        page: &mut Page,
+    ) -> Result<String, Error> {
+        let id = subject.to_string();
+        let name = view.identity.principal(subject).map(|account| account.name.to_string());
+        let about = if part == "named" { name.as_deref().unwrap_or(&id) } else { id.as_str() };
+        let filter = match part {
+            "by" => Filter { principals: vec![subject], ..Filter::default() },
+            _ => Filter { words: words(about), ..Filter::default() },
+        };
+        let query =
+            Query { filter, limit: EVENTS, cursor: cursor.to_owned(), ..Query::new(view.tenant.id()) };
+        let found = self.index.search(&query).await?.page;
+        page.events = found.events;
+        if part == "by" {
+            page.events.retain(|event| {
+                !is_about(event, &id) && !name.as_ref().is_some_and(|name| is_about(event, name))
+            });
+            page.events.iter_mut().for_each(aesp_privacy::remove_subjects_content);
+        } else {
+            page.events.retain(|event| is_about(event, about));
+        }
+        Ok(match (found.next_cursor.as_str(), part) {
+            ("", "about") => "by:".into(),
+            ("", "by") if name.is_some() => "sessions:".into(),
+            ("", _) => String::new(),
+            (next, _) => format!("{part}:{next}"),
+        })
     }
 
     async fn after_session(
@@ -141,54 +179,5 @@ impl Privacy {
     ) -> Result<String, Error> {
         let next = self.base.store.run(move |tx| Box::pin(next_session(tx, tenant, subject, after))).await?;
         Ok(next.map_or("about:".into(), |session| format!("tokens:{session}:")))
-    }
-
-    /// Adds the subject's part of a session's outcomes. Returns where to go on, if there are more.
-    async fn outcomes(
-        &self,
-        tenant: TenantId,
-        session: SessionId,
-        subject: PrincipalId,
-        mut after: Option<Blind>,
-        page: &mut Page,
-    ) -> Result<Option<Blind>, Error> {
-        let store = &self.base.store;
-        let view = self.base.views.get(tenant).await?;
-        let keys = store.run(move |tx| Box::pin(tx.tenant_keys(tenant))).await?;
-        let detector = std::sync::Arc::clone(view.tenant.config().privacy().rules()?.detector());
-        for _ in 0..OUTCOMES {
-            let Some((key, row)) =
-                store.run(move |tx| Box::pin(next_outcome(tx, tenant, session, after))).await?
-            else {
-                return Ok(None);
-            };
-            after = Some(key);
-            let tool = row.tool.clone();
-            let recorded_at_ms = row.written_at.0;
-            let is_theirs = row.subjects == [subject];
-            let contract = view.catalog.find(&row.tool, Some(&row.version));
-            let Some(result) = self.calls.unmasked(tenant, session, row).await? else { continue };
-            let session_id = session.to_string();
-            let hints = Hints { schema: contract.map(|compiled| compiled.contract().result()), known: &[] };
-            // What can't be scanned may be about anybody.
-            let Ok(findings) = detector.scan(&result.content_json, &hints) else { continue };
-            if is_theirs {
-                let content_json = aesp_privacy::for_subject(&keys, &result.content_json, findings, subject);
-                page.results.push(SubjectResult { session_id, tool, recorded_at_ms, content_json });
-            } else {
-                page.values.extend(aesp_privacy::values_of(&keys, &findings, subject).into_iter().map(
-                    |finding| SubjectValue {
-                        data_type: finding.data_type.name.clone(),
-                        value: finding.value.clone(),
-                        session_id: session_id.clone(),
-                        tool: tool.clone(),
-                    },
-                ));
-            }
-            if page.encoded_len() > PAGE_BYTES {
-                break;
-            }
-        }
-        Ok(after)
     }
 }

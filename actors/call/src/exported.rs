@@ -1,0 +1,76 @@
+//! A data subject's part of a session's outcomes, for the subject's export.
+
+use std::sync::Arc;
+
+use aesp_privacy::{Hints, part_of};
+use aesp_proto::{
+    Error, PrincipalId, SessionId, TenantId,
+    v1::{ExportDataSubjectResponse, SubjectResult, SubjectValue},
+};
+use aesp_session::next_outcome;
+use aesp_storage::Blind;
+use prost::Message;
+
+use crate::Calls;
+
+/// Outcomes that one page looks at, and the size at which it ends. One outcome may add 1 MiB.
+const OUTCOMES: usize = 500;
+const PAGE_BYTES: usize = 1 << 20;
+
+impl Calls {
+    /// Adds the subject's part of a session's outcomes to a page. Returns where to go on, if there are more.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn export_outcomes(
+        &self,
+        tenant: TenantId,
+        session: SessionId,
+        subject: PrincipalId,
+        mut after: Option<Blind>,
+        page: &mut ExportDataSubjectResponse,
+    ) -> Result<Option<Blind>, Error> {
+        let store = self.store();
+        let view = self.views().get(tenant).await?;
+        let keys = store.run(move |tx| Box::pin(tx.tenant_keys(tenant))).await?;
+        let detector = Arc::clone(view.tenant.config().privacy().rules()?.detector());
+        for _ in 0..OUTCOMES {
+            let Some((key, row)) =
+                store.run(move |tx| Box::pin(next_outcome(tx, tenant, session, after))).await?
+            else {
+                return Ok(None);
+            };
+            after = Some(key);
+            let tool = row.tool.clone();
+            let recorded_at_ms = row.written_at.0;
+            let is_theirs = row.subjects == [subject];
+            let contract = view.catalog.find(&row.tool, Some(&row.version));
+            let Some(result) = self.unmasked(tenant, session, row).await? else { continue };
+            let session_id = session.to_string();
+            let hints = Hints { schema: contract.map(|compiled| compiled.contract().result()), known: &[] };
+            // What can't be scanned may be about anybody.
+            let Ok(findings) = detector.scan(&result.content_json, &hints) else { continue };
+            let part = part_of(&keys, &result.content_json, &findings, subject, is_theirs);
+            page.values.extend(part.values.into_iter().map(|finding| SubjectValue {
+                data_type: finding.data_type.name.clone(),
+                value: finding.value.clone(),
+                session_id: session_id.clone(),
+                tool: tool.clone(),
+            }));
+            if let Some(content_json) = part.content_json {
+                let records_only = !is_theirs;
+                page.results.push(SubjectResult {
+                    session_id,
+                    tool,
+                    recorded_at_ms,
+                    content_json,
+                    records_only,
+                });
+            }
+            if page.encoded_len() > PAGE_BYTES {
+                break;
+            }
+        }
+        Ok(after)
+    }
+}

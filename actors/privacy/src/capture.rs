@@ -1,0 +1,93 @@
+//! Under whose key the audit log keeps a call's captured content.
+//!
+//! An event is sealed under the key of one subject. Content that concerns several identifiers is sealed under the key of their group, a
+//! pseudonym of its own. A row links each member to the group, and a member's erasure destroys the keys of its groups.
+
+use std::collections::BTreeSet;
+
+use aesp_audit::fields::BETWEEN;
+use aesp_proto::{Error, PrincipalId, TenantId, v1::AuditEvent};
+use aesp_storage::{Kind, Row, Scan, Transaction, encode};
+use serde::{Deserialize, Serialize};
+
+use crate::CallData;
+
+/// Content about more identifiers isn't kept. An event is found by its first 128 words, and each member is one.
+const MAX_MEMBERS: usize = 100;
+/// How many groups are read, and their keys destroyed, in one transaction.
+pub(crate) const GROUPS_AT_ONCE: usize = 200;
+const SUBJECTS: &str = "subjects";
+const ONE_PERSON: &str = "one_person";
+
+/// That a subject is in a group. It stays after an erasure: a later call may give the group a new key.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct GroupMember;
+
+impl Row for GroupMember {
+    const KIND: Kind = Kind::SUBJECT_GROUP;
+    /// The member and the group.
+    type Key = (PrincipalId, PrincipalId);
+}
+
+/// Whom a call's captured content is erased with.
+#[derive(Clone, Debug)]
+pub struct Captured {
+    /// The subject or group under whose key it is sealed.
+    pub subject: PrincipalId,
+    /// More fields for its event.
+    pub fields: Vec<(String, String)>,
+}
+
+impl CallData {
+    /// Returns the subjects whom the call names, or of whom it has a value.
+    pub(crate) fn concerned(&self) -> BTreeSet<PrincipalId> {
+        let all = self.subjects.iter().chain(&self.named).copied();
+        all.filter(|subject| *subject != self.scope.account).collect()
+    }
+
+    /// Returns whether the call names a subject, or has a value of one.
+    #[must_use]
+    pub fn concerns_subjects(&self) -> bool {
+        self.subjects.iter().chain(&self.named).any(|subject| *subject != self.scope.account)
+    }
+
+    /// Returns whom captured content is to be sealed for; nothing if it concerns nobody, or too many. The call's rows must be stored no
+    /// later than the content.
+    pub fn capture(&mut self) -> Option<Captured> {
+        let members = Vec::from_iter(self.concerned());
+        if members.is_empty() || members.len() > MAX_MEMBERS {
+            return None;
+        }
+        if let [subject] = members[..] {
+            return Some(Captured { subject, fields: Vec::new() });
+        }
+        let names: Vec<String> = members.iter().map(ToString::to_string).collect();
+        let names = names.join(BETWEEN);
+        let group = PrincipalId::from_bytes(self.keys.blind(Kind::SUBJECT_GROUP, &names).0);
+        let is_one_person = self.most_owners >= members.len();
+        self.unsaved_members.extend(members.into_iter().map(|member| (member, group)));
+        let fields = vec![(SUBJECTS.to_owned(), names), (ONE_PERSON.to_owned(), is_one_person.to_string())];
+        Some(Captured { subject: group, fields })
+    }
+}
+
+/// Returns whether an event has content about one person, of whose identifiers this is one.
+pub(crate) fn is_capture_of(event: &AuditEvent, subject_id: &str) -> bool {
+    let field = |name: &str| event.metadata.get(name).map_or("", String::as_str);
+    !event.external
+        && field(ONE_PERSON) == "true"
+        && field(SUBJECTS).split(BETWEEN).any(|member| member == subject_id)
+}
+
+/// Returns the next groups of a subject.
+pub(crate) async fn groups_of(
+    tx: &Transaction,
+    tenant: TenantId,
+    subject: PrincipalId,
+    after: Option<PrincipalId>,
+) -> Result<Vec<PrincipalId>, Error> {
+    let after = after.map(|group| encode(&(subject, group)));
+    let scan = Scan { prefix: encode(&subject), after, limit: GROUPS_AT_ONCE, reverse: false };
+    let rows = tx.scan::<GroupMember>(tenant, scan).await?;
+    Ok(rows.into_iter().map(|((_, group), _)| group).collect())
+}

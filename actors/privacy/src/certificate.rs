@@ -1,0 +1,108 @@
+//! The certificate of an erasure: what was done, and what remains.
+
+use aesp_proto::Error;
+use aesp_storage::Transaction;
+use data_encoding::HEXLOWER;
+use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
+
+use crate::{Erasure, Linked, SubjectName, subject::normalised, token_in};
+
+/// The format of an erasure certificate.
+pub const CERTIFICATE: &str = "aesp-erasure-certificate-v1";
+
+/// What no erasure reaches.
+const REMAINS: [(&str, &str); 8] = [
+    ("tools", "the data that tools and agents hold"),
+    ("sinks", "events that sinks and exports have received"),
+    ("backups", "the destroyed keys in earlier backups, until these expire"),
+    (
+        "unscanned_calls",
+        "outcomes and captured content of calls that weren't scanned, or in which no identifier was found",
+    ),
+    ("approvals", "values that an agent wrote in clear into a call that needed approval"),
+    ("other_identifiers", "data that the Host holds only under another identifier of the subject"),
+    (
+        "audit_skeleton",
+        "the ids, time, type, action and outcome of audit events, and each call's own event without its content",
+    ),
+    ("pseudonym", "subject_id in the records of requests, holds, erasures and groups of captured content"),
+];
+const ACCOUNT_REMAINS: (&str, &str) = (
+    "account",
+    "the account's record, roles, credentials, sessions and approvals, and captured content about other subjects",
+);
+
+/// What an erasure did.
+#[derive(Clone, Debug)]
+pub struct Erased {
+    /// As whom the subject was named.
+    pub name: SubjectName,
+    /// Whether the subject is an account.
+    pub is_account: bool,
+    /// What went beside the subject's keys.
+    pub linked: Linked,
+    /// Random bytes for the hashes of the name.
+    pub salt: [u8; 16],
+}
+
+/// Returns what a certificate states. It names the subject by a salted hash, so it shows whom it is about only to those who know the
+/// identifier. `keys` is how many of the subject's keys this transaction has destroyed.
+///
+/// # Errors
+/// The store's.
+pub async fn certificate(
+    tx: &Transaction,
+    erasure: &Erasure,
+    erased: &Erased,
+    keys: usize,
+) -> Result<Value, Error> {
+    let tenant = erasure.holds.tenant;
+    let subject = erasure.holds.subject;
+    let mut destroyed = Vec::new();
+    for (key, row) in tx.destroyed_subjects(tenant, subject).await? {
+        let key_id = HEXLOWER.encode(&key.to_bytes());
+        destroyed.push(json!({ "key_id": key_id, "destroyed_at": row.at.rfc3339(), "by": row.by }));
+    }
+    let result = if keys > 0 || erased.linked != Linked::default() {
+        "erased"
+    } else if destroyed.is_empty() {
+        "nothing_found"
+    } else {
+        "already_erased"
+    };
+    let mut remains = serde_json::Map::new();
+    for (name, what) in REMAINS.into_iter().chain(erased.is_account.then_some(ACCOUNT_REMAINS)) {
+        remains.insert(name.to_owned(), what.into());
+    }
+    let salt = HEXLOWER.encode(&erased.salt);
+    let mut statement = json!({
+        "tenant_id": tenant,
+        "subject_id": subject,
+        "subject_sha256": salted(&salt, &erased.name.identifier),
+        "salt": salt,
+        "issued_at": erasure.at.rfc3339(),
+        "result": result,
+        "destroyed_keys": destroyed,
+        "destroyed_capture_keys": erased.linked.capture_keys,
+        "removed_token_copies": erased.linked.token_copies,
+        "remains": remains,
+    });
+    if let Some(token) = &erased.name.token {
+        statement["token_sha256"] = salted(&salt, token).into();
+    }
+    Ok(statement)
+}
+
+/// Returns whether a certificate's statement is about the subject with this identifier, or with the token that named it in the erasure.
+#[must_use]
+pub fn is_certificate_of(statement: &Value, named: &str) -> bool {
+    let Some(salt) = statement["salt"].as_str() else { return statement["subject_id"] == named };
+    statement["subject_id"] == named
+        || statement["subject_sha256"] == salted(salt, named)
+        || token_in(named).is_some_and(|token| statement["token_sha256"] == salted(salt, &token))
+}
+
+fn salted(salt: &str, identifier: &str) -> String {
+    HEXLOWER.encode(&Sha256::digest(format!("{salt}{}", normalised(identifier))))
+}

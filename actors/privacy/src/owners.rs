@@ -1,0 +1,243 @@
+//! Decides whose the values of a document are. Pure.
+//!
+//! The detector says which findings form a record. A record's values belong to every identifier in it, so any of these erases them all.
+//! Somebody else whom the record names, such as a manager, is a party of his own.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+use aesp_detect::Finding;
+use aesp_proto::PrincipalId;
+use aesp_storage::TenantKeys;
+
+use crate::pseudonym;
+
+/// How many of a record's identifiers seal its values. Each adds a key's name to every token of the record.
+const MAX_OWNERS: usize = 16;
+/// More addresses are a list of people. So are more identifiers without an address or a name.
+const MAX_OF_ONE: usize = 8;
+/// A first, a middle and a last name.
+const NAME_PARTS: usize = 3;
+/// The number of the party that a record is about.
+const MAIN: usize = 0;
+
+/// Whom one value concerns.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Ownership {
+    /// Whose it is: it is in their exports, and is erased with them.
+    pub(crate) owners: Vec<PrincipalId>,
+    /// Whose it may be: it is erased with them, but not exported.
+    pub(crate) erasers: Vec<PrincipalId>,
+}
+
+impl Ownership {
+    /// Returns the owners, then the erasers.
+    pub(crate) fn all(&self) -> Vec<PrincipalId> {
+        [self.owners.as_slice(), self.erasers.as_slice()].concat()
+    }
+
+    fn add_owner(&mut self, subject: PrincipalId) {
+        self.erasers.retain(|eraser| *eraser != subject);
+        if !self.owners.contains(&subject) {
+            self.owners.push(subject);
+        }
+    }
+
+    pub(crate) fn add_eraser(&mut self, subject: PrincipalId) {
+        if !self.owners.contains(&subject) && !self.erasers.contains(&subject) {
+            self.erasers.push(subject);
+        }
+    }
+}
+
+/// Whose the values and records of a document are.
+#[derive(Default)]
+pub(crate) struct Owners {
+    /// By the start of the finding.
+    values: HashMap<usize, Ownership>,
+    records: HashMap<u32, Vec<PrincipalId>>,
+}
+
+impl Owners {
+    /// `named` is the subject whom the call named alone.
+    pub(crate) fn new(
+        keys: &TenantKeys,
+        raw: &[u8],
+        findings: &[Finding],
+        named: Option<PrincipalId>,
+    ) -> Self {
+        let parties = parties(keys, raw, findings);
+        let people = parties.iter().filter(|party| party.is_main).map(|party| party.people).sum::<usize>();
+        let mut owners = Self::default();
+        let mut main: Option<&Party<'_>> = None;
+        for party in &parties {
+            if party.is_main {
+                main = Some(party);
+            }
+            let main = main.filter(|main| main.record == party.record);
+            for member in &party.members {
+                let mut ownership = party.ownership(member);
+                let is_unowned = ownership.all().is_empty();
+                // Without an identifier of his own, a third party's values go with the record.
+                if is_unowned && let Some(main) = main {
+                    ownership.erasers.clone_from(&main.identifiers);
+                }
+                match named {
+                    Some(subject) if party.is_main && people <= 1 => ownership.add_owner(subject),
+                    Some(subject) if party.is_main || is_unowned => ownership.add_eraser(subject),
+                    _ => {}
+                }
+                owners.values.insert(member.finding.span.start, ownership);
+            }
+            if party.owns_record(raw) {
+                let mut subjects = party.identifiers.clone();
+                if people <= 1 {
+                    subjects.extend(named);
+                }
+                owners.records.insert(party.record, subjects);
+            }
+        }
+        owners
+    }
+
+    pub(crate) fn of(&self, finding: &Finding) -> Ownership {
+        self.values.get(&finding.span.start).cloned().unwrap_or_default()
+    }
+
+    /// Returns whom the finding's record is about, with what else it holds; nobody if that isn't clear.
+    pub(crate) fn of_record(&self, finding: &Finding) -> &[PrincipalId] {
+        self.records.get(&finding.record).map_or(&[][..], Vec::as_slice)
+    }
+}
+
+struct Member<'a> {
+    finding: &'a Finding,
+    /// The value's pseudonym, if it identifies.
+    identifier: Option<PrincipalId>,
+}
+
+/// The findings of a record that seem to be about the same person.
+struct Party<'a> {
+    record: u32,
+    /// Whether the record is about it, and doesn't merely name it.
+    is_main: bool,
+    members: Vec<Member<'a>>,
+    /// Addresses first; none for a crowd.
+    identifiers: Vec<PrincipalId>,
+    shape: Shape,
+    /// How many people with an identifier it shows at least.
+    people: usize,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Shape {
+    /// At most one address, or one name with several.
+    Person,
+    /// Several addresses, such as a sender's and a recipient's. The other values are theirs together.
+    Addresses,
+    /// Several addresses and several names. The other values are those of one of them.
+    People,
+    /// Too many for one record. Each identifier stands alone.
+    Crowd,
+}
+
+impl<'a> Party<'a> {
+    fn new(record: u32, is_main: bool, members: Vec<Member<'a>>) -> Self {
+        let mut identifiers = Vec::new();
+        add_distinct(&mut identifiers, members.iter().filter(|member| is_address(member.finding)));
+        let addresses = identifiers.len();
+        add_distinct(&mut identifiers, members.iter());
+        let names = count_names(&members);
+        let most = if addresses == 0 { MAX_OF_ONE } else { MAX_OWNERS };
+        let is_crowd = addresses > MAX_OF_ONE || (addresses != 1 && names != 1 && identifiers.len() > most);
+        let shape = if is_crowd {
+            Shape::Crowd
+        } else if addresses <= 1 || (is_main && names == 1) {
+            Shape::Person
+        } else if names == 0 {
+            Shape::Addresses
+        } else {
+            Shape::People
+        };
+        let people = match shape {
+            Shape::Person => usize::from(addresses > 0 || (names > 0 && !identifiers.is_empty())),
+            Shape::Addresses | Shape::People | Shape::Crowd => 2,
+        };
+        identifiers.truncate(if is_crowd { 0 } else { MAX_OWNERS });
+        Self { record, is_main, members, identifiers, shape, people }
+    }
+
+    fn ownership(&self, member: &Member<'_>) -> Ownership {
+        let mut ownership = Ownership::default();
+        if self.shape == Shape::People && !is_address(member.finding) {
+            ownership.erasers.clone_from(&self.identifiers);
+        } else if self.shape == Shape::Person || !is_address(member.finding) {
+            ownership.owners.clone_from(&self.identifiers);
+        }
+        if let Some(identifier) = member.identifier {
+            ownership.add_owner(identifier);
+        }
+        ownership
+    }
+
+    /// A text that only mentions somebody is not her record.
+    fn owns_record(&self, raw: &[u8]) -> bool {
+        self.is_main
+            && matches!(self.shape, Shape::Person | Shape::Addresses)
+            && self
+                .members
+                .iter()
+                .any(|member| member.identifier.is_some() && !is_mention(raw, member.finding))
+    }
+}
+
+/// Returns the parties by record, each record's main one first.
+fn parties<'a>(keys: &TenantKeys, raw: &[u8], findings: &'a [Finding]) -> Vec<Party<'a>> {
+    let mut with_address = HashSet::new();
+    for finding in findings {
+        if is_address(finding) && !finding.is_third_party && !is_mention(raw, finding) {
+            with_address.insert(finding.record);
+        }
+    }
+    let mut members = BTreeMap::<(u32, usize), Vec<Member<'a>>>::new();
+    // The fields of one third party follow each other.
+    let mut run = None;
+    for (number, finding) in (MAIN + 1..).zip(findings) {
+        run = if finding.is_third_party { run.or(Some(number)) } else { None };
+        let is_other =
+            is_address(finding) && is_mention(raw, finding) && with_address.contains(&finding.record);
+        let party = run.unwrap_or(if is_other { number } else { MAIN });
+        let identifier =
+            if finding.data_type.identifies { pseudonym(keys, &finding.value).ok() } else { None };
+        members.entry((finding.record, party)).or_default().push(Member { finding, identifier });
+    }
+    members.into_iter().map(|((record, party), members)| Party::new(record, party == MAIN, members)).collect()
+}
+
+/// Stops one past the most that are used, so that time stays linear.
+fn add_distinct<'m, 'a: 'm>(
+    identifiers: &mut Vec<PrincipalId>,
+    members: impl Iterator<Item = &'m Member<'a>>,
+) {
+    for identifier in members.filter_map(|member| member.identifier) {
+        if identifiers.len() <= MAX_OWNERS && !identifiers.contains(&identifier) {
+            identifiers.push(identifier);
+        }
+    }
+}
+
+/// Returns of how many people there are names: 0, 1, or 2 for more.
+fn count_names(members: &[Member<'_>]) -> usize {
+    let names = members.iter().filter(|member| member.finding.data_type.name == "PERSON");
+    let names: HashSet<&str> = names.map(|member| member.finding.value.as_str()).collect();
+    let full_names = names.iter().filter(|name| name.contains(' ')).count();
+    if full_names > 1 || names.len() - full_names > NAME_PARTS { 2 } else { usize::from(!names.is_empty()) }
+}
+
+fn is_address(finding: &Finding) -> bool {
+    finding.data_type.name == "EMAIL_ADDRESS"
+}
+
+/// Returns whether a value follows a word, as in "referred by …", and so is not the value of a field.
+fn is_mention(raw: &[u8], finding: &Finding) -> bool {
+    matches!(raw.get(..finding.span.start), Some([.., letter, b' ']) if letter.is_ascii_alphabetic())
+}

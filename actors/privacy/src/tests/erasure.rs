@@ -1,0 +1,189 @@
+//! Whose the values of a record are, and what an erasure, an export and a hold make of that.
+
+use aesp_proto::HoldId;
+use aesp_retention::{HoldScope, NewHold, place_hold};
+
+use super::*;
+
+const PHONE: &str = "+44 20 7946 0958";
+
+impl Fixture {
+    /// Returns a result's tokens, once they are stored.
+    async fn read(&self, session: SessionId, document: &Value) -> Value {
+        let mut data = self.call(session).await;
+        let tokens = parsed(&masked(&mut data, document, None, Action::Tokenize));
+        self.keep(&mut data).await;
+        tokens
+    }
+
+    async fn reverses(&self, session: SessionId, token: &Value) -> bool {
+        assert!(token.as_str().is_some_and(|token| token_in(token).is_some()), "{token} is no token");
+        self.restored(session, token.to_string().as_bytes()).await.is_ok()
+    }
+
+    async fn erase(&self, identifier: &str) -> Result<Linked, aesp_proto::Error> {
+        let subject = self.subject(identifier).await;
+        let holds = Holds::check(&self.store, TENANT, subject).await?;
+        let erasure = Erasure { holds, reason: "asked".into(), by: AGENT, at: self.clock.now() };
+        let linked = erasure.erase_linked(&self.store).await?;
+        self.destroy(Some(subject)).await;
+        Ok(linked)
+    }
+
+    async fn hold(&self, identifier: &str) -> HoldId {
+        let id = HoldId::from_bytes([5; 16]);
+        let scope = HoldScope { principal: Some(self.subject(identifier).await), from: None, to: None };
+        let new =
+            NewHold { scope, reason: "case".into(), at: self.clock.now(), by: AGENT, of_platform: false };
+        self.store.run(move |tx| Box::pin(place_hold(tx, TENANT, id, new.clone()))).await.unwrap();
+        id
+    }
+
+    async fn exported(&self, document: &Value, identifier: &str, is_named: bool) -> Value {
+        let data = self.call(SESSION).await;
+        let json = document.to_string().into_bytes();
+        let findings = data.detector.scan(&json, &Hints::default()).unwrap();
+        let subject = self.subject(identifier).await;
+        let part = part_of(&data.keys, &json, &findings, subject, is_named);
+        parsed(&part.content_json.unwrap())
+    }
+}
+
+#[tokio::test]
+async fn somebody_whom_a_record_names_is_erased_apart_from_it() {
+    let record =
+        json!({ "email": "ada@example.org", "last_name": "Byron", "owner_email": "sales@example.com" });
+    for (erased, is_hers) in [("ada@example.org", true), ("sales@example.com", false)] {
+        let fixture = Fixture::new().await;
+        let tokens = fixture.read(SESSION, &record).await;
+        fixture.erase(erased).await.unwrap();
+        assert_eq!(fixture.reverses(SESSION, &tokens["last_name"]).await, !is_hers, "{erased}");
+        assert_eq!(fixture.reverses(SESSION, &tokens["owner_email"]).await, is_hers, "{erased}");
+    }
+}
+
+#[tokio::test]
+async fn a_record_with_two_addresses_or_many_phones_keeps_its_owner() {
+    let fixture = Fixture::new().await;
+    let phones = Vec::from_iter((10..40).map(|end| format!("+44 20 7946 09{end}")));
+    let many = fixture.read(SESSION, &json!({ "email": "ada@example.org", "phones": phones })).await;
+    let two = json!({ "from": "ada@example.org", "to": "bob@example.org", "dob": "1984-03-09" });
+    let two = fixture.read(SESSION, &two).await;
+    fixture.erase("ada@example.org").await.unwrap();
+    for token in [&many["phones"][0], &many["phones"][29], &two["dob"]] {
+        assert!(!fixture.reverses(SESSION, token).await, "{token}");
+    }
+    assert!(fixture.reverses(SESSION, &two["to"]).await);
+}
+
+#[tokio::test]
+async fn her_value_goes_also_where_a_later_call_had_it_alone() {
+    let fixture = Fixture::new().await;
+    let later = SessionId::from_bytes([3; 16]);
+    fixture.read(SESSION, &json!({ "email": "ada@example.org", "last_name": "Byron", "phone": PHONE })).await;
+    let name = fixture.read(SESSION, &json!({ "last_name": "Byron" })).await;
+    let phone = fixture.read(later, &json!({ "phone": PHONE })).await;
+    assert_eq!(fixture.erase("ada@example.org").await.unwrap().token_copies, 2);
+    assert!(!fixture.reverses(SESSION, &name["last_name"]).await);
+    assert!(!fixture.reverses(later, &phone["phone"]).await);
+}
+
+#[tokio::test]
+async fn captured_content_goes_with_any_of_its_subjects_unless_another_is_held() {
+    for is_held in [false, true] {
+        let fixture = Fixture::new().await;
+        let mut data = fixture.call(SESSION).await;
+        masked(&mut data, &customers(), None, Action::Redact);
+        let group = data.capture().unwrap().subject;
+        fixture.keep(&mut data).await;
+        fixture.store.run(move |tx| Box::pin(tx.subject_sealer(TENANT, group))).await.unwrap();
+        if is_held {
+            let hold = fixture.hold("ada@example.org").await;
+            let refusal = fixture.erase("bob@example.org").await.unwrap_err();
+            assert!(refusal.message().contains(&hold.to_string()), "{refusal}");
+        } else {
+            assert_eq!(fixture.erase("bob@example.org").await.unwrap().capture_keys, 1);
+        }
+        let keys = fixture.store.run(move |tx| Box::pin(tx.audit_subjects(TENANT, group))).await.unwrap();
+        assert_eq!(keys.len(), usize::from(is_held));
+    }
+}
+
+#[tokio::test]
+async fn content_about_very_many_people_is_not_captured() {
+    let mut data = Fixture::new().await.call(SESSION).await;
+    let people =
+        Value::from_iter((0..101).map(|number| json!({ "email": format!("p{number}@example.org") })));
+    masked(&mut data, &people, None, Action::Redact);
+    assert!(data.concerns_subjects() && data.capture().is_none());
+}
+
+#[tokio::test]
+async fn a_hold_keeps_the_sessions_that_concerned_its_subject() {
+    let fixture = Fixture::new().await;
+    let other = SessionId::from_bytes([3; 16]);
+    fixture.read(SESSION, &customers()[0]).await;
+    fixture.read(other, &customers()[1]).await;
+    fixture.hold("ada@example.org").await;
+    let now = fixture.clock.now();
+    for (id, expected) in [(SESSION, true), (other, false)] {
+        let session =
+            EndedSession { id, principal: AGENT, on_behalf_of: None, created_at: now, ended_at: now };
+        let is_held = fixture.store.run(move |tx| Box::pin(is_session_held(tx, TENANT, session))).await;
+        assert_eq!(is_held.unwrap(), expected);
+    }
+    let by_card = fixture.erase("4111111111111111").await.unwrap_err();
+    assert_eq!(by_card.code(), ErrorCode::RetentionPolicyViolation);
+    fixture.erase("bob@example.org").await.unwrap();
+}
+
+#[tokio::test]
+async fn an_export_has_her_whole_record_and_nothing_of_others() {
+    let fixture = Fixture::new().await;
+    let ada = json!({ "email": "ada@example.org", "notes": "moved in May", "password": "Wint3r-Otter", "owner_email": "sales@example.com" });
+    let bob = json!({ "email": "bob@example.org", "notes": "in arrears" });
+    let hers = json!({ "email": "ada@example.org", "notes": "moved in May", "password": "[PASSWORD]", "owner_email": "[EMAIL_ADDRESS]" });
+    let list = json!([ada, bob]);
+    assert_eq!(fixture.exported(&list, "ada@example.org", true).await, json!([hers, null]));
+    for result in [json!({ "text": list.to_string() }), list] {
+        assert_eq!(fixture.exported(&result, "ada@example.org", false).await, json!([hers]));
+    }
+    assert_eq!(fixture.exported(&customers()[0], "C-17", true).await, customers()[0]);
+}
+
+#[tokio::test]
+async fn recipients_have_their_first_and_last_day() {
+    let fixture = Fixture::new().await;
+    let first = fixture.clock.now();
+    fixture.read(SESSION, &customers()).await;
+    fixture.clock.advance(40 * DAY);
+    fixture.read(SESSION, &customers()).await;
+    let now = fixture.clock.now();
+    let bob = fixture.subject("bob@example.org").await;
+    let found = fixture.store.run(move |tx| Box::pin(recipients(tx, TENANT, bob, now))).await.unwrap();
+    let [one] = &found[..] else { panic!("{found:?}") };
+    assert_eq!([&one.tool, &one.direction, &one.form], ["lookup", "results", "tokenize"]);
+    assert_eq!([one.first_at_ms, one.last_at_ms], [first.0, now.0]);
+    fixture.store.run(move |tx| Box::pin(forget(tx, TENANT, bob, now))).await.unwrap();
+    assert!(
+        fixture.store.run(move |tx| Box::pin(recipients(tx, TENANT, bob, now))).await.unwrap().is_empty()
+    );
+}
+
+#[tokio::test]
+async fn a_token_names_its_subject_until_she_is_erased() {
+    let fixture = Fixture::new().await;
+    fixture.read(SESSION, &customers()[1]).await;
+    let tokens = fixture.read(SessionId::from_bytes([3; 16]), &customers()[0]).await;
+    let token = tokens["email"].as_str().unwrap();
+    for named in [token, token.trim_matches(['<', '>'])] {
+        let name = SubjectName::resolve(&fixture.store, TENANT, named).await.unwrap();
+        assert_eq!(name.identifier, "ada@example.org");
+    }
+    fixture.erase("ada@example.org").await.unwrap();
+    for (named, cause) in [(token, "was erased"), ("<EMAIL_ADDRESS_0123>", "mistyped")] {
+        let refusal = SubjectName::resolve(&fixture.store, TENANT, named).await.unwrap_err();
+        assert!(refusal.message().contains(cause), "{refusal}");
+    }
+    assert_eq!(token_in("CUSTOMER_0123456789abcdef"), None);
+}

@@ -1,0 +1,78 @@
+//! Export and erasure of whole records that an imported tool returns, with the subject named by her token.
+
+use aesp_sdk::v1::QueryEventsRequest;
+use aesp_tests::{McpClient, World};
+use serde_json::{Value, json};
+
+use super::{CARD, Officer, import_stub};
+use crate::support::fails;
+
+fn customers() -> Value {
+    json!([
+        { "email": "ada@example.org", "cards": [{ "number": CARD }], "notes": "moved in May", "owner_email": "sales@example.com" },
+        { "email": "charles@example.org", "notes": "in arrears" },
+    ])
+}
+
+#[tokio::test]
+async fn a_record_is_exported_and_erased_with_its_captured_content() {
+    let world = World::new().await.unwrap();
+    let tools = json!({ "tools": [{ "name": "lookup", "inputSchema": { "type": "object" } }] });
+    let result = json!({ "content": [{ "type": "text", "text": customers().to_string() }] });
+    import_stub(
+        &world,
+        &json!({ "lists": { "tools/list": tools }, "results": { "lookup": result.to_string() } }),
+    )
+    .await;
+    let officer = Officer::of(&world.host, &world.acme).await;
+    officer.run("privacy enable --preset gdpr").await;
+    officer.run(r#"tenant config set audit.capture {"*":"CONTENT"}"#).await;
+    let client = McpClient::new(&world.host, Some(&world.agent.api_key), None).unwrap();
+    let answer = client.call("lookup", json!({ "topic": "her parcel" }), json!({})).await.unwrap();
+    let tokens: Value = serde_json::from_str(answer["content"][0]["text"].as_str().unwrap()).unwrap();
+    let ada = tokens[0]["email"].as_str().unwrap();
+    let manager = tokens[0]["owner_email"].as_str().unwrap();
+
+    let export = officer.run(&format!("privacy export --subject {ada}")).await;
+    let text = export.to_string();
+    assert!(text.contains(CARD) && text.contains("moved in May"), "{export:#}");
+    for theirs in ["sales@", "charles@", "in arrears"] {
+        assert!(!text.contains(theirs), "{theirs} is in {export:#}");
+    }
+    let recipient = &export["recipients"][0];
+    assert_eq!(
+        [&recipient["agent"], &recipient["tool"], &recipient["form"]],
+        ["assistant", "lookup", "tokenize"]
+    );
+    let found = officer.run(&format!("audit search --subject {ada}")).await.to_string();
+    assert!(found.contains("moved in May") && found.contains("her parcel"), "{found}");
+
+    let erase = format!("privacy erase --subject {ada}");
+    let hold = officer.run("audit hold place --subject charles@example.org --reason lawsuit").await;
+    let hold = hold["hold_id"].as_str().unwrap();
+    assert!(fails(officer.command(&erase)).await.contains(hold));
+    officer.run(&format!("audit hold release {hold} --reason settled")).await;
+    let certificate = officer.run(&erase).await;
+    assert_eq!(certificate["statement"]["result"], "erased");
+    assert!(certificate["statement"]["remains"]["sinks"].is_string(), "{certificate:#}");
+    officer.write("erased.json", &certificate.to_string());
+    for subject in [ada, "ada@example.org"] {
+        officer.run(&format!("privacy verify erased.json --subject {subject}")).await;
+    }
+
+    let events = format!("{:?}", world.acme.events(QueryEventsRequest::default()).await.unwrap());
+    assert!(!events.contains("moved in May") && !events.contains("her parcel"), "{events}");
+    for token in [ada, tokens[0]["cards"][0]["number"].as_str().unwrap()] {
+        assert!(
+            fails(officer.command(&format!("privacy export --subject {token}"))).await.contains("was erased")
+        );
+    }
+    let his = officer.run(&format!("privacy export --subject {manager}")).await;
+    assert_eq!(his["values"][0]["value"], "sales@example.com");
+    let unknown = officer.run("privacy erase --subject nobody@example.org").await;
+    assert_eq!(unknown["statement"]["result"], "nothing_found");
+    let account = officer.run("privacy export --subject assistant").await;
+    for part in [&account["account"]["roles"], &account["sessions"], &account["left_out"]] {
+        assert!(part.as_array().is_some_and(|part| !part.is_empty()), "{account:#}");
+    }
+}
