@@ -1,10 +1,34 @@
 //! Markup, contacts, calendars, mail and HL7.
 
+mod cards;
+mod hl7;
+mod lines;
+mod mail;
+mod markup;
+#[cfg(test)]
+mod tests;
+mod writer;
+
 use std::ops::Range;
 
+use memchr::memchr3;
+
+use self::writer::Writer;
 use crate::{Records, model::Input};
 
 /// Adds the records that it finds. Returns the ranges that it has read, in order.
-pub(crate) fn read<'t>(_input: Input<'t, '_>, _records: &mut Records<'t>) -> Vec<Range<usize>> {
-    Vec::new()
+///
+/// Each reader sees the whole part, because the formats nest: a card in an element, a mailbox in a card's note.
+pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {
+    let part = &input.text.as_bytes()[input.start..];
+    if memchr3(b'<', b':', b'|', part).is_none() && memchr3(b';', b'^', b'\\', part).is_none() {
+        return Vec::new();
+    }
+    let mut writer = Writer::new(input, records);
+    let range = input.start..input.text.len();
+    markup::read(&mut writer, range.clone());
+    cards::read(&mut writer, range.clone());
+    mail::read(&mut writer, range.clone());
+    hl7::read(&mut writer, range);
+    writer.finish()
 }

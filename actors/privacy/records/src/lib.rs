@@ -6,11 +6,13 @@
 mod code;
 mod config;
 mod documents;
+mod encoding;
 mod model;
 #[cfg(test)]
 mod outline;
 mod read;
 mod tables;
 
+pub use encoding::Encoding;
 pub use model::{Container, Escapes, Event, Form, Key, MAX_NESTING, Records, Value, Vocabulary};
 pub use read::read;

@@ -2,6 +2,8 @@
 
 use std::{borrow::Cow, ops::Range};
 
+use crate::Encoding;
+
 /// How deep records and lists nest. The values of deeper ones belong to the deepest.
 pub const MAX_NESTING: usize = 64;
 
@@ -47,6 +49,8 @@ pub enum Escapes {
     References,
     /// Percent-encoded, as in a query string.
     Percent,
+    /// So that the value can only be decoded, and masked, as a whole.
+    Encoded(Encoding),
 }
 
 /// A scalar. Nulls, empty values and expressions are left out.

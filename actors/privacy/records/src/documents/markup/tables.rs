@@ -1,0 +1,229 @@
+//! Reads HTML's tables, whether their headings stand above the values or beside them.
+
+use std::borrow::Cow;
+
+use super::{
+    content::{self, Group, Piece},
+    kinds::Kind,
+    tree::Tree,
+};
+use crate::{Container, Form, documents::writer::Writer};
+
+/// Further columns aren't read.
+const MAX_COLUMNS: usize = 512;
+const MAX_HEADING_WORDS: usize = 6;
+
+struct Cell {
+    start: usize,
+    column: usize,
+    columns: usize,
+    /// Whether it is a `<th>`, or stands in the `<thead>`.
+    is_header: bool,
+    pieces: Vec<Piece>,
+}
+
+struct Row {
+    index: usize,
+    cells: Vec<Cell>,
+}
+
+impl Row {
+    fn is_header(&self) -> bool {
+        self.cells.iter().any(|cell| cell.is_header)
+            && self.cells.iter().all(|cell| cell.is_header || cell.pieces.is_empty())
+    }
+}
+
+pub(super) fn read<'t>(writer: &mut Writer<'t, '_>, tree: &Tree<'t>) {
+    if !tree.nodes.iter().any(|node| node.kind == Kind::Row) {
+        return;
+    }
+    // Any element can hold rows, as the start tag of their table may have been cut off.
+    for (index, node) in tree.nodes.iter().enumerate() {
+        if node.kind != Kind::RowGroup {
+            let rows = rows(tree, index);
+            Table { writer: &mut *writer, tree }.read(&rows);
+        }
+    }
+}
+
+fn rows(tree: &Tree<'_>, table: usize) -> Vec<Row> {
+    let mut rows = Vec::new();
+    let mut taken_until = Vec::new();
+    let mut add = |index: usize, is_in_head: bool| {
+        if tree.nodes[index].kind == Kind::Row {
+            let cells = cells(tree, index, rows.len(), is_in_head, &mut taken_until);
+            rows.push(Row { index, cells });
+        }
+    };
+    for child in tree.elements(table) {
+        let node = &tree.nodes[child];
+        if node.kind == Kind::RowGroup {
+            tree.elements(child).for_each(|row| add(row, node.is_named(&["thead"])));
+        } else {
+            add(child, false);
+        }
+    }
+    rows
+}
+
+/// Places a row's cells. `taken_until` has, for each column, the number of the first row that no cell from above spans.
+fn cells(
+    tree: &Tree<'_>,
+    row: usize,
+    number: usize,
+    is_in_head: bool,
+    taken_until: &mut Vec<usize>,
+) -> Vec<Cell> {
+    let mut cells = Vec::new();
+    let mut column = 0;
+    for index in tree.elements(row).filter(|index| tree.nodes[*index].kind.is_cell()) {
+        let node = &tree.nodes[index];
+        let span = |name| tree.attribute_text(node, name).and_then(|count| count.parse::<u16>().ok());
+        while taken_until.get(column).is_some_and(|until| *until > number) {
+            column += 1;
+        }
+        if column >= MAX_COLUMNS {
+            break;
+        }
+        let end = MAX_COLUMNS.min(column + usize::from(span("colspan").unwrap_or(1).max(1)));
+        taken_until.resize(taken_until.len().max(end), 0);
+        taken_until[column..end].fill(number + usize::from(span("rowspan").unwrap_or(1)));
+        let is_header = is_in_head || node.kind == Kind::HeaderCell;
+        let pieces = content::shown_text(tree, index);
+        cells.push(Cell { start: node.span.start, column, columns: end - column, is_header, pieces });
+        column = end;
+    }
+    cells
+}
+
+struct Table<'a, 't, 'r> {
+    writer: &'a mut Writer<'t, 'r>,
+    tree: &'a Tree<'t>,
+}
+
+impl<'t> Table<'_, 't, '_> {
+    fn read(&mut self, rows: &[Row]) {
+        // Rows of one cell above wider ones are titles.
+        let rows = &rows[rows.iter().position(|row| row.cells.len() > 1).unwrap_or(0)..];
+        let Some((top, below)) = rows.split_first() else { return };
+        if self.heads_columns(top, below) {
+            self.read_columns(top, below);
+        } else {
+            self.read_labelled(rows);
+        }
+    }
+
+    fn key(&self, cell: &Cell) -> Option<Cow<'t, str>> {
+        content::key_of(self.tree.text, &cell.pieces)
+    }
+
+    fn is_known(&self, cell: &Cell) -> bool {
+        self.key(cell).is_some_and(|key| {
+            !key.contains('@') && key.split(' ').count() <= MAX_HEADING_WORDS && self.writer.knows(&key)
+        })
+    }
+
+    fn ends_with_colon(&self, cell: &Cell) -> bool {
+        let text = self.tree.text;
+        cell.pieces.last().is_some_and(|last| text[content::unpadded(text, last.span.clone())].ends_with(':'))
+    }
+
+    /// Returns whether the top row has the headings, and not the first column.
+    fn heads_columns(&self, top: &Row, below: &[Row]) -> bool {
+        let Some((corner, others)) = top.cells.split_first() else { return false };
+        let firsts = || below.iter().filter(|row| row.cells.len() > 1).map(|row| &row.cells[0]);
+        let across = others.iter().filter(|cell| self.is_known(cell)).count();
+        let down = firsts().filter(|cell| self.is_known(cell)).count();
+        if top.is_header() {
+            let has_labels = others.len() == 1 || firsts().all(|cell| cell.is_header);
+            return across > 0 || down == 0 || !has_labels;
+        }
+        if below.is_empty() || corner.is_header || self.ends_with_colon(corner) {
+            return false;
+        }
+        let is_words = |cell: &Cell| {
+            self.key(cell).is_none_or(|key| !key.contains(|sign: char| sign.is_ascii_digit() || sign == '@'))
+        };
+        let is_wide = top.cells.len() > 2 && top.cells.len() != 4;
+        across > down
+            || (is_wide && across > 0)
+            || (down == 0 && self.is_known(corner) && others.iter().all(is_words))
+    }
+
+    /// Writes a list with a record for each row. Of several rows of headings the lowest counts.
+    fn read_columns(&mut self, top: &Row, below: &[Row]) {
+        let tree = self.tree;
+        let mut headings = Vec::new();
+        self.add_headings(top, &mut headings);
+        let mut end = tree.nodes[top.index].span.end;
+        self.writer.open(None, Container::List, tree.nodes[top.index].span.start);
+        for row in below {
+            let span = tree.nodes[row.index].span.clone();
+            end = span.end;
+            // A cell across the whole table is a subtitle or a note.
+            if matches!(&row.cells[..], [only] if only.columns > 1) {
+                continue;
+            }
+            if row.is_header() && row.cells.iter().any(|cell| self.is_known(cell)) {
+                self.add_headings(row, &mut headings);
+                continue;
+            }
+            self.writer.open(None, Container::Record, span.start);
+            for cell in &row.cells {
+                if let Some(Some(key)) = headings.get(cell.column) {
+                    content::write(
+                        self.writer,
+                        content::values(tree.text, key.clone(), &cell.pieces, Form::Data),
+                    );
+                }
+            }
+            self.writer.close(span.end);
+        }
+        self.writer.close(end);
+    }
+
+    fn add_headings(&self, row: &Row, headings: &mut Vec<Option<Cow<'t, str>>>) {
+        for cell in &row.cells {
+            let Some(key) = self.key(cell) else { continue };
+            let end = cell.column + cell.columns;
+            headings.resize(headings.len().max(end), None);
+            // `Phone` above `Office` says more than `Office` does.
+            let is_known = self.writer.knows(&key);
+            for heading in &mut headings[cell.column..end] {
+                if is_known || !heading.as_ref().is_some_and(|above| self.writer.knows(above)) {
+                    *heading = Some(key.clone());
+                }
+            }
+        }
+    }
+
+    /// Writes the cells that follow a label in their row. After a `<th>`, each further column is a further record.
+    fn read_labelled(&mut self, rows: &[Row]) {
+        let text = self.tree.text;
+        let mut groups: Vec<Group<'t>> = Vec::new();
+        for row in rows {
+            let mut label = None;
+            let mut distance = 0;
+            for (position, cell) in row.cells.iter().enumerate() {
+                let is_paired = matches!(row.cells.len(), 2 | 4) && position.is_multiple_of(2);
+                if cell.is_header || self.ends_with_colon(cell) || (is_paired && self.is_known(cell)) {
+                    // A colon in a cell of its own leaves the label before it in force.
+                    if let Some(key) = self.key(cell) {
+                        label = Some((cell, key));
+                        distance = 0;
+                    }
+                } else if let Some((heading, key)) = &label
+                    && (heading.is_header || distance == 0)
+                {
+                    groups.resize_with(groups.len().max(distance + 1), Group::default);
+                    let form = content::form_of(text, &cell.pieces);
+                    let values = content::values(text, key.clone(), &cell.pieces, form);
+                    groups[distance].add(self.writer, heading.start, values);
+                    distance += 1;
+                }
+            }
+        }
+        groups.iter_mut().for_each(|group| group.flush(self.writer));
+    }
+}
