@@ -1,0 +1,231 @@
+//! Nests entries by their indentation and sections, and decides where one record ends and the next begins.
+
+use super::lines::Line;
+use crate::{Container, Key, Records, Value, Vocabulary};
+
+/// The lines under one parent key or section, or those under none.
+struct Block<'t> {
+    key: Key<'t>,
+    /// The full name of its section.
+    section: Option<&'t str>,
+    /// A line left of this column ends the block.
+    column: usize,
+    /// Whether it is a list whose bullets stand in the column of its key, so that a line without a bullet there ends it.
+    is_flush: bool,
+    is_list: bool,
+    /// How many containers are open around it.
+    depth: usize,
+    record: Option<Record<'t>>,
+}
+
+/// The open record of a block.
+#[derive(Default)]
+struct Record<'t> {
+    first_key: Option<&'t str>,
+    first_known_key: Option<&'t str>,
+    last_key: &'t str,
+    /// The column of its first line's bullet.
+    bullet: Option<usize>,
+    /// Whether it has a line without a bullet. Then the next bullet begins a record, as in YAML, and not a field, as in Markdown.
+    has_plain_line: bool,
+    /// How many entries it has since the last blank line.
+    paragraph_entries: usize,
+    /// The common beginning of the last dotted keys, for which a record is open.
+    prefix: Option<&'t str>,
+}
+
+/// What stands between the last entry and this line.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Gap {
+    None,
+    Blank,
+    /// A blank line, and then prose or a heading.
+    Paragraph,
+}
+
+/// The open blocks of a text.
+pub(super) struct Blocks<'t, 'r> {
+    pub(super) records: &'r mut Records<'t>,
+    vocabulary: &'r dyn Vocabulary,
+    stack: Vec<Block<'t>>,
+    gap: Gap,
+    /// The end of the last line that belongs to the open records.
+    pub(super) end: usize,
+}
+
+impl<'t, 'r> Blocks<'t, 'r> {
+    pub(super) fn new(records: &'r mut Records<'t>, vocabulary: &'r dyn Vocabulary) -> Self {
+        Self { records, vocabulary, stack: Vec::new(), gap: Gap::None, end: 0 }
+    }
+
+    pub(super) fn is_in_section(&self) -> bool {
+        self.stack.get(1).is_some_and(|block| block.section.is_some())
+    }
+
+    pub(super) fn blank(&mut self) {
+        if self.gap == Gap::None {
+            self.gap = Gap::Blank;
+        }
+    }
+
+    /// Notes a line without a key. It belongs to the record of its paragraph.
+    pub(super) fn prose(&mut self, line: &Line) {
+        if self.gap == Gap::None {
+            self.end = self.end.max(line.end);
+        } else {
+            self.gap = Gap::Paragraph;
+        }
+    }
+
+    /// Ends the outermost record.
+    pub(super) fn separate(&mut self) {
+        self.pop_while(|_| true);
+        self.close_record();
+    }
+
+    pub(super) fn finish(self) {
+        if let Some(root) = self.stack.first() {
+            self.records.close_to(root.depth, self.end);
+        }
+    }
+
+    /// Ends the blocks that a line is outside of.
+    pub(super) fn dedent(&mut self, line: &Line) {
+        self.pop_while(|block| {
+            line.indent < block.column || (block.is_flush && line.indent == block.column && !line.is_item)
+        });
+    }
+
+    /// Opens the record that the entry of a line belongs to.
+    pub(super) fn enter(&mut self, line: &Line, key: &'t str) {
+        let gap = std::mem::replace(&mut self.gap, Gap::None);
+        let is_root = self.stack.len() == 1;
+        if let Some(record) = self.stack.last().and_then(|block| block.record.as_ref()) {
+            let is_in_item = record.bullet.is_some_and(|bullet| line.indent > bullet);
+            // Where each entry is a paragraph, as in Markdown, blank lines don't separate records.
+            let is_apart = gap == Gap::Paragraph || (gap == Gap::Blank && record.paragraph_entries > 1);
+            let begins_item = line.is_item && record.bullet.is_some() && !is_in_item && record.has_plain_line;
+            let repeats = record.first_key == Some(key)
+                || (record.first_known_key == Some(key) && record.last_key != key);
+            if (is_root && is_apart && !is_in_item)
+                || begins_item
+                || (repeats && !(is_in_item && record.last_key == key))
+            {
+                self.close_record();
+            }
+        }
+        let vocabulary = self.vocabulary;
+        let record = self.open_record(line);
+        record.first_key.get_or_insert(key);
+        if record.first_known_key.is_none() && vocabulary.knows(key) {
+            record.first_known_key = Some(key);
+        }
+        record.last_key = key;
+        record.has_plain_line |= !line.is_item;
+        record.paragraph_entries = if gap == Gap::None { record.paragraph_entries + 1 } else { 1 };
+    }
+
+    /// Puts the entries whose dotted keys have the same prefix in a record under that prefix.
+    pub(super) fn group(&mut self, prefix: Option<&'t str>, start: usize) {
+        let Some(block) = self.stack.last_mut() else { return };
+        let Some(record) = block.record.as_mut().filter(|record| record.prefix != prefix) else { return };
+        record.prefix = prefix;
+        self.records.close_to(block.depth + usize::from(block.is_list) + 1, self.end);
+        if let Some(prefix) = prefix {
+            let name = prefix.trim_end_matches(|sign: char| sign.is_ascii_digit() || "[]._".contains(sign));
+            self.records.open(Some(name.into()), Container::Record, start);
+        }
+    }
+
+    /// Begins the block under the key of a line. `child` is its first line.
+    pub(super) fn nest(&mut self, key: Key<'t>, parent: &Line, child: &Line) {
+        let is_flush = child.indent == parent.column();
+        let column = parent.column() + usize::from(!is_flush);
+        let block = Block { column, is_flush, ..self.block(key, child.is_item) };
+        self.push(block, parent.content);
+    }
+
+    /// Returns the key of the list that an item without a key belongs to, and ends the item before it.
+    pub(super) fn list_key(&mut self, line: &Line) -> Key<'t> {
+        let block = self.stack.last().filter(|block| block.is_list && block.section.is_none())?;
+        let bullet = block.record.as_ref().and_then(|record| record.bullet);
+        let key = block.key.clone();
+        if bullet.is_some_and(|bullet| line.indent > bullet) || (key.is_none() && line.content < line.end) {
+            return None;
+        }
+        self.close_record();
+        key
+    }
+
+    /// Begins `[name]`, or an item of `[[name]]`.
+    pub(super) fn section(&mut self, line: &Line, name: &'t str, is_list: bool) {
+        let below = |block: &Block<'t>| name.strip_prefix(block.section?)?.strip_prefix('.');
+        let is_same_list = |block: &Block<'t>| is_list && block.is_list && block.section == Some(name);
+        self.pop_while(|block| below(block).is_none() && !is_same_list(block));
+        self.gap = Gap::None;
+        if self.stack.last().is_some_and(is_same_list) {
+            self.close_record();
+            return;
+        }
+        self.open_record(line);
+        self.group(None, line.content);
+        let key = self.stack.last().and_then(below).unwrap_or(name);
+        let block = Block { section: Some(name), ..self.block(Some(key.into()), is_list) };
+        self.push(block, line.content);
+    }
+
+    pub(super) fn value(&mut self, value: Value<'t>) {
+        self.end = self.end.max(value.span.end);
+        self.records.value(value);
+    }
+
+    fn block(&self, key: Key<'t>, is_list: bool) -> Block<'t> {
+        Block {
+            key,
+            section: None,
+            column: 0,
+            is_flush: false,
+            is_list,
+            depth: self.records.depth(),
+            record: None,
+        }
+    }
+
+    fn push(&mut self, block: Block<'t>, start: usize) {
+        if block.is_list {
+            self.records.open(block.key.clone(), Container::List, start);
+        }
+        self.end = self.end.max(start);
+        self.stack.push(block);
+    }
+
+    /// Ends blocks from the innermost on, but not the outermost.
+    fn pop_while(&mut self, has_ended: impl Fn(&Block<'t>) -> bool) {
+        while self.stack.len() > 1
+            && let Some(block) = self.stack.pop_if(|block| has_ended(block))
+        {
+            self.records.close_to(block.depth, self.end);
+        }
+    }
+
+    fn open_record(&mut self, line: &Line) -> &mut Record<'t> {
+        let start = line.start + line.indent;
+        if self.stack.is_empty() {
+            self.push(self.block(None, true), start);
+        }
+        let block = self.stack.last_mut().expect("the outermost block was just added");
+        block.record.get_or_insert_with(|| {
+            let key = if block.is_list { None } else { block.key.clone() };
+            self.records.open(key, Container::Record, start);
+            self.end = self.end.max(start);
+            Record { bullet: line.is_item.then_some(line.indent), ..Record::default() }
+        })
+    }
+
+    fn close_record(&mut self) {
+        if let Some(block) = self.stack.last_mut() {
+            block.record = None;
+            self.records.close_to(block.depth + usize::from(block.is_list), self.end);
+        }
+    }
+}

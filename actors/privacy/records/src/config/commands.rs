@@ -1,0 +1,179 @@
+//! Keys without a sign: the options of commands, SQL's passwords, and the lines of `.netrc`.
+
+use super::{
+    heads::{Head, Sign},
+    markup, sentences,
+};
+use crate::model::Input;
+
+/// How far before an option its program is looked for.
+const COMMAND_BYTES: usize = 200;
+const NAME_BYTES: usize = 48;
+/// Programs that take a password right after `-p`. With a space they ask for it.
+const MYSQL: [&str; 7] =
+    ["mysql", "mysqldump", "mysqladmin", "mysqlimport", "mysqlsh", "mariadb", "mariadb-dump"];
+
+/// Returns the programs and subcommands whose short option takes a password.
+fn programs(option: u8) -> &'static [&'static str] {
+    match option {
+        b'p' => &["sshpass", "login", "mongo", "mongosh", "mongodump", "mongorestore", "cqlsh", "twine"],
+        b'P' => &["sqlcmd", "bcp", "mosquitto_pub", "mosquitto_sub", "ipmitool"],
+        b'a' => &["redis-cli", "valkey-cli"],
+        b'w' => &["ldapsearch", "ldapadd", "ldapmodify", "ldapdelete", "ldapwhoami"],
+        _ => &[],
+    }
+}
+
+fn password(start: usize, value: usize) -> Head<'static> {
+    Head { key: "password", start, sign: Sign::Space, value }
+}
+
+fn first_word(text: &str) -> &str {
+    &text[..text.bytes().position(|byte| byte <= b' ').unwrap_or(text.len())]
+}
+
+/// Returns whether one of these programs runs in the command that has an offset.
+fn runs(text: &str, at: usize, programs: &[&str]) -> bool {
+    let window = markup::before(text, 0, at, COMMAND_BYTES);
+    let words = window.rsplit([' ', '\t', '"', '\'', '`', '(', '/', '=']);
+    let mut words = words.take_while(|word| !matches!(*word, "|" | "&&" | "||") && !word.ends_with(';'));
+    // A line feed ends the command, unless a backslash continues it.
+    let ends_command = |word: &str| word.contains('\n') && !word.starts_with('\\');
+    let is_program = |word: &str| programs.contains(&word.rsplit('\n').next().unwrap_or_default());
+    words.find(|word| is_program(word) || ends_command(word)).is_some_and(is_program)
+}
+
+/// Returns the option that begins at a hyphen, unless `=` follows it.
+pub(super) fn option<'t>(input: Input<'t, '_>, hyphen: usize) -> Option<Head<'t>> {
+    let text = input.text;
+    let bytes = text.as_bytes();
+    let begins_word =
+        matches!(bytes[input.start..hyphen].last(), None | Some(b' ' | b'\t' | b'\n' | b'"' | b'\''));
+    if !begins_word {
+        return None;
+    }
+    let rest = markup::after(text, hyphen, 2 * NAME_BYTES);
+    match rest.as_bytes() {
+        [_, b'u', ..] if let Some(head) = user_and_password(text, hyphen, hyphen + 2) => Some(head),
+        _ if rest.starts_with("--user ") => user_and_password(text, hyphen, hyphen + 6),
+        [_, b'p', next, ..] if *next > b' ' && runs(text, hyphen, &MYSQL) => {
+            let is_port =
+                first_word(&rest[2..]).split_once(':').is_some_and(|(port, _)| port.parse::<u16>().is_ok());
+            (!is_port).then(|| password(hyphen, hyphen + 2))
+        }
+        [_, letter, b' ', ..] => {
+            let programs = programs(*letter);
+            let is_port = first_word(&rest[3..]).parse::<u16>().is_ok();
+            let takes_password = !programs.is_empty() && !is_port && runs(text, hyphen, programs);
+            (takes_password && is_argument(&rest[3..])).then(|| password(hyphen, hyphen + 3))
+        }
+        _ => long_option(input, hyphen, rest),
+    }
+}
+
+/// Reads curl's `-u user:password`, whose option ends at `end`.
+fn user_and_password(text: &str, start: usize, end: usize) -> Option<Head<'static>> {
+    let rest = markup::after(text, end, 2 * NAME_BYTES);
+    let spaces = usize::from(rest.starts_with(' '));
+    let (user, secret) = first_word(&rest[spaces..]).split_once(':')?;
+    let continues = markup::before(text, 0, start, 16).trim_end().ends_with('\\');
+    // `docker run -u 1000:1000` names a group.
+    let is_group = user == secret || user.parse::<u32>().is_ok();
+    let is_login = runs(text, start, &["curl", "curl.exe"]) || (continues && !is_group);
+    is_login.then(|| password(start, end + spaces + user.len() + 1))
+}
+
+fn long_option<'t>(input: Input<'t, '_>, start: usize, rest: &'t str) -> Option<Head<'t>> {
+    let name = rest.trim_start_matches('-');
+    let after =
+        name.trim_start_matches(|sign: char| sign.is_ascii_alphanumeric() || matches!(sign, '-' | '_' | '.'));
+    let key = &name[..name.len() - after.len()];
+    // In a list of arguments the value is the next item.
+    let value = after
+        .strip_prefix(' ')
+        .or_else(|| Some(after.strip_prefix(['"', '\''])?.strip_prefix(',')?.trim_start_matches(' ')))?;
+    let is_long = rest.starts_with("--")
+        || ["pass", "password", "token", "secret"].iter().any(|word| markup::ends_with(key, word));
+    let is_switch =
+        ["no-", "ask-", "with-", "show-", "skip-", "prompt-"].iter().any(|word| key.starts_with(word));
+    let head = Head { key, start, sign: Sign::Space, value: start + rest.len() - value.len() };
+    (is_long && key.len() > 1 && !is_switch && is_argument(value) && head.is_known(input)).then_some(head)
+}
+
+/// Refuses the next option, and what help and documentation write after an option: `NAME`, `<name>`, `--password option is`.
+fn is_argument(rest: &str) -> bool {
+    let word = first_word(rest);
+    let is_word = word.bytes().all(|byte| byte.is_ascii_lowercase());
+    let follower = first_word(rest[word.len()..].strip_prefix(' ').unwrap_or_default());
+    let is_prose = sentences::is_function_word(word)
+        || ["option", "flag", "argument", "parameter", "switch"]
+            .contains(&word.trim_end_matches(['.', ',', 's']))
+        || (is_word && (sentences::is_function_word(follower) || rest[word.len()..].starts_with("  ")));
+    let is_placeholder = word
+        .trim_end_matches([']', ',', '.', '`'])
+        .bytes()
+        .all(|byte| byte.is_ascii_uppercase() || byte == b'_');
+    !is_prose && !is_placeholder && !word.starts_with(['-', '<', '[', '\\', '|', '>', '&', '='])
+}
+
+/// Reads `PASSWORD 'x'`, `PASSWORD('x')` and `IDENTIFIED WITH plugin BY 'x'` at the quote.
+pub(super) fn quoted_sql_password(input: Input<'_, '_>, quote: usize) -> Option<Head<'static>> {
+    let before = &input.text[input.start..quote];
+    let words =
+        before.strip_suffix(' ').or(before.strip_suffix('(').filter(|name| name.ends_with("PASSWORD")))?;
+    if markup::ends_with(words, "password") {
+        return Some(password(quote - "password ".len(), quote));
+    }
+    if !markup::ends_with(words, " by") {
+        return None;
+    }
+    let mut clause = markup::before(input.text, 0, quote, 2 * NAME_BYTES).split_whitespace();
+    clause.any(|word| word.eq_ignore_ascii_case("identified")).then(|| password(quote - "by ".len(), quote))
+}
+
+/// Reads Oracle's `IDENTIFIED BY x` at the `Y`.
+pub(super) fn bare_sql_password(input: Input<'_, '_>, letter: usize) -> Option<Head<'static>> {
+    let before = input.text[input.start..letter].strip_suffix("IDENTIFIED B")?;
+    let rest = markup::after(input.text, letter + 1, NAME_BYTES).strip_prefix(' ')?;
+    let is_bare = rest.starts_with(char::is_alphanumeric) && is_argument(rest);
+    is_bare.then(|| password(input.start + before.len(), letter + 2))
+}
+
+/// Reads the line at the input's start, if a space joins its key and value: `.netrc`, `requirepass x`, Docker's `ENV KEY x`.
+pub(super) fn directive<'t>(input: Input<'t, '_>) -> Option<Head<'t>> {
+    let window = markup::after(input.text, input.start, COMMAND_BYTES);
+    let margin =
+        window.bytes().take_while(|byte| matches!(byte, b' ' | b'\t' | b'+' | b'-' | b'0'..=b'9')).count();
+    let line = &window[margin..];
+    let word = first_word(line);
+    let offset = |rest: &str| input.start + window.len() - rest.len();
+    let rest = line[word.len()..].strip_prefix([' ', '\t'])?.trim_start_matches([' ', '\t']);
+    if matches!(word, "machine" | "default" | "login") {
+        let end = rest.find('\n').unwrap_or(rest.len());
+        let at = rest[..end].find(" password ")?;
+        let is_netrc =
+            matches!(rest[..at].split(' ').collect::<Vec<_>>()[..], [_, "login", _] | ["login", _])
+                || (word != "default" && !rest[..at].contains(' '));
+        let value = &rest[at + " password ".len()..];
+        return (is_netrc && is_argument(value)).then(|| password(offset(&rest[at + 1..]), offset(value)));
+    }
+    if word == "ENV" {
+        let key = first_word(rest);
+        let value = rest[key.len()..].strip_prefix(' ')?;
+        let head = Head { key, start: offset(rest), sign: Sign::TightEquals, value: offset(value) };
+        return (!key.contains('=')).then_some(head);
+    }
+    let endings = ["password", "passwd", "requirepass", "authpass", "masterauth", "rootpw", "bindpw"];
+    if !endings.iter().any(|ending| markup::ends_with(word, ending)) || word.contains(['=', ':', '"']) {
+        return None;
+    }
+    let value = first_word(rest);
+    let is_alone =
+        matches!(rest[value.len()..].trim_start_matches(' ').bytes().next(), None | Some(b'\r' | b'\n'));
+    // A heading such as `Password reset` and a column such as `password varchar(64)` have the same form.
+    let is_netrc =
+        word == "password" && markup::before(input.text, 0, input.start, COMMAND_BYTES).contains("machine ");
+    let is_random = value.contains(|sign: char| sign.is_ascii_digit()) && !value.ends_with([')', ',', ';']);
+    let is_value = is_netrc || is_random || !markup::ends_with(word, "password");
+    (is_alone && is_value && is_argument(value)).then(|| password(offset(line), offset(rest)))
+}

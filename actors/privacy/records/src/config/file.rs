@@ -1,0 +1,323 @@
+//! Reads a text line by line: YAML, TOML, INI, env files, properties, LDIF, headers, and blocks of labels.
+
+use std::{borrow::Cow, ops::Range};
+
+use super::{
+    blocks::Blocks,
+    entries::{self, Context},
+    heads::{self, Head, Sign},
+    inline,
+    lines::{Kind, Line, Lines},
+    markup,
+    quotes::Quoted,
+    scalars, sentences,
+};
+use crate::{Form, Records, Value, model::Input};
+
+const SECTION_BYTES: usize = 128;
+/// A line of this length may have been folded by the program that wrote it.
+const FOLDED_BYTES: usize = 72;
+/// The first words of lines of code and prompts that end in a colon.
+const NOT_LABELS: [&str; 11] =
+    ["if", "elif", "for", "while", "with", "class", "case", "def", "enter", "type", "retype"];
+
+/// Adds the records of the lines that begin with a key. Returns the other lines, and the values, which may have pairs within them.
+pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {
+    let mut reader = Reader {
+        input,
+        lines: Lines::new(input),
+        blocks: Blocks::new(records, input.vocabulary),
+        unread: Vec::new(),
+        follows_entry: false,
+        is_directory: false,
+        string_end: 0,
+    };
+    while let Some(line) = reader.lines.next() {
+        reader.line(line);
+    }
+    reader.blocks.finish();
+    reader.unread
+}
+
+struct Reader<'t, 'r> {
+    input: Input<'t, 'r>,
+    lines: Lines<'t>,
+    blocks: Blocks<'t, 'r>,
+    unread: Vec<Range<usize>>,
+    /// Whether the line before has a key.
+    follows_entry: bool,
+    /// Whether the text is LDIF.
+    is_directory: bool,
+    /// The end of the last value of several lines. Its lines are read too, as they often hold another file.
+    string_end: usize,
+}
+
+impl<'t, 'r> Reader<'t, 'r> {
+    fn line(&mut self, mut line: Line) {
+        if (line.content + 1..line.end).contains(&self.string_end) {
+            line.end = self.string_end;
+        }
+        if line.begins_file || line.kind == Kind::Separator {
+            self.blocks.separate();
+        }
+        let is_read = line.kind == Kind::Content && self.content(&line);
+        if is_read {
+            self.blocks.end = self.blocks.end.max(line.end);
+        } else if line.kind == Kind::Blank {
+            self.blocks.blank();
+        } else {
+            self.blocks.prose(&line);
+            self.scan(line.start..line.end);
+        }
+        self.follows_entry = is_read || (self.follows_entry && line.kind == Kind::Comment);
+    }
+
+    /// Leaves a part of a line to the reader of pairs.
+    fn scan(&mut self, range: Range<usize>) {
+        // The shortest pair is like `a=b`.
+        if range.len() >= 3 {
+            self.unread.push(range);
+        }
+    }
+
+    fn statement(&self, line: &Line) -> Input<'t, 'r> {
+        entries::statement(self.input.part(line.content..line.end))
+    }
+
+    fn is_entry(&self, line: &Line) -> bool {
+        line.kind == Kind::Content && entries::head(self.statement(line)).is_some()
+    }
+
+    fn context(&self) -> Context {
+        if self.blocks.is_in_section() {
+            Context::Section
+        } else if self.follows_entry || self.lines.clone().next().is_some_and(|next| self.is_entry(&next)) {
+            Context::Block
+        } else {
+            Context::Alone
+        }
+    }
+
+    /// Reads a section's name, an entry or a list's item. Returns whether the line is one.
+    fn content(&mut self, line: &Line) -> bool {
+        if !line.is_item
+            && let Some((name, is_list)) = section(&self.input.text[line.content..line.end])
+        {
+            self.blocks.section(line, name, is_list);
+            return true;
+        }
+        self.blocks.dedent(line);
+        let statement = self.statement(line);
+        let Some(head) = entries::head(statement) else { return line.is_item && self.item(line) };
+        let context = self.context();
+        if !entries::has_siblings(statement, &head) {
+            self.entry(line, statement, head, context);
+            return true;
+        }
+        // A form may have several labels in a line. A log's lines are records of their own.
+        if head.sign != Sign::Colon || context == Context::Alone {
+            return false;
+        }
+        self.blocks.enter(line, head.key);
+        self.blocks.group(None, line.content);
+        let mut values = Vec::new();
+        inline::collect(statement, 0, &mut values);
+        values.into_iter().for_each(|value| self.blocks.value(value));
+        true
+    }
+
+    fn item(&mut self, line: &Line) -> bool {
+        let Some(key) = self.blocks.list_key(line) else { return false };
+        let head = Head { key: &key, start: line.content, sign: Sign::Colon, value: line.content };
+        if let Some(value) = self.scalar(self.input.part(line.content..line.end), &head, Context::Block) {
+            self.blocks.value(value);
+        }
+        true
+    }
+
+    fn entry(&mut self, line: &Line, statement: Input<'t, 'r>, mut head: Head<'t>, context: Context) {
+        self.blocks.enter(line, head.key);
+        let key = self.key(&head);
+        let mut rest = &statement.text[head.value..];
+        if head.sign == Sign::Colon {
+            let Some(value) = entries::without_properties(rest) else { return };
+            rest = value;
+            head.value = statement.text.len() - rest.len();
+        }
+        let written = rest[..entries::comment_start(rest).unwrap_or(rest.len())].trim_end();
+        let is_block_scalar = head.sign == Sign::Colon && is_block_indicator(written);
+        let may_have_children = written.is_empty() || is_block_scalar || entries::is_property(written);
+        let child = if may_have_children { self.child(line) } else { None };
+        let value = match child {
+            Some(_) if is_block_scalar => self.block_scalar(line, &key),
+            Some(child) if child.is_item || self.is_entry(&child) => None,
+            _ if is_block_scalar => None,
+            _ if written.is_empty() => self.value_below(line, &head),
+            _ => self.scalar(statement, &head, context).map(|value| self.continued(line, &head, value)),
+        };
+        if written.is_empty() {
+            self.scan(head.value..statement.text.len());
+        }
+        let has_value = value.is_some();
+        if let Some(value) = value {
+            self.blocks.value(Value { key: Some(key.clone()), ..value });
+        }
+        if let Some(child) = child
+            && head.sign == Sign::Colon
+            && (is_block_scalar || !has_value)
+        {
+            self.blocks.nest(Some(key), line, &child);
+        }
+    }
+
+    /// Returns the key of an entry, and opens the record of a dotted key's prefix.
+    fn key(&mut self, head: &Head<'t>) -> Cow<'t, str> {
+        let dotted = head
+            .key
+            .rsplit_once('.')
+            .filter(|(_, last)| !head.is_label() && last.contains(char::is_alphabetic));
+        self.blocks.group(dotted.map(|(prefix, _)| prefix), head.start);
+        self.is_directory |= head.key == "dn";
+        match (head.key, dotted) {
+            // `api.key` says more than `key`.
+            (_, Some((_, last))) if !head.is_known(self.input) => last.into(),
+            ("cn", _) if self.is_directory => "name".into(),
+            ("sn", _) if self.is_directory => "surname".into(),
+            ("gn", _) if self.is_directory => "given name".into(),
+            ("l", _) if self.is_directory => "city".into(),
+            _ => head.name(),
+        }
+    }
+
+    /// Returns the first line under a key.
+    fn child(&self, parent: &Line) -> Option<Line> {
+        let next = self.lines.clone().find(|line| !matches!(line.kind, Kind::Blank | Kind::Comment))?;
+        let is_below = next.indent > parent.column() || (next.indent == parent.column() && next.is_item);
+        (next.kind == Kind::Content && is_below && !next.begins_file).then_some(next)
+    }
+
+    /// Returns the value after a head, and leaves its inside and the rest of its line to the reader of pairs.
+    fn scalar(
+        &mut self,
+        statement: Input<'t, 'r>,
+        head: &Head<'_>,
+        context: Context,
+    ) -> Option<Value<'static>> {
+        let text = statement.text;
+        let Some(quoted) = Quoted::at(text, head.value) else {
+            self.scan(head.value..text.len());
+            return entries::value(statement, head, context);
+        };
+        self.scan(quoted.inside.clone());
+        self.scan(quoted.end..text.len());
+        let is_outermost = head.value >= self.string_end;
+        if !quoted.is_closed()
+            && is_outermost
+            && let Some(whole) = quoted.continued(self.input.text)
+        {
+            self.string_end = whole.inside.end;
+            return whole.value(self.input.text);
+        }
+        if quoted.ends_string(text) { None } else { quoted.value(text) }
+    }
+
+    /// Returns the lines under `key: |` as one value.
+    fn block_scalar(&mut self, parent: &Line, key: &str) -> Option<Value<'static>> {
+        if parent.end < self.string_end || !heads::is_known(self.input, key) {
+            return None;
+        }
+        let lines = self.lines.clone().filter(|line| line.kind != Kind::Blank);
+        let mut lines = lines.take_while(|line| line.indent > parent.column());
+        let first = lines.next()?;
+        self.string_end = lines.last().unwrap_or(first).end;
+        let span = first.start + first.indent..self.string_end;
+        (!super::expressions::is_reference(&self.input.text[span.clone()])).then(|| scalars::data(span))
+    }
+
+    /// Returns the next line, if it is only text.
+    fn text_below(&self) -> Option<Line> {
+        let next = self.lines.clone().next()?;
+        let is_text =
+            next.kind == Kind::Content && !next.is_item && !next.begins_file && !self.is_entry(&next);
+        (is_text && section(&self.input.text[next.content..next.end]).is_none()).then_some(next)
+    }
+
+    /// Returns the value on the line below its key.
+    fn value_below(&mut self, line: &Line, head: &Head<'t>) -> Option<Value<'static>> {
+        let first_word = head.key.split_once(' ').map_or("", |(word, _)| word);
+        let is_label = head.key.split(' ').count() <= 4 && !markup::is_among(&NOT_LABELS, first_word);
+        if !is_label || !head.is_known(self.input) {
+            return None;
+        }
+        let next = self.text_below()?;
+        let is_indented = next.indent > line.column();
+        if next.indent < line.indent || (head.sign != Sign::Colon && !is_indented) {
+            return None;
+        }
+        self.lines.next();
+        let head = Head { value: next.content, sign: Sign::Colon, ..*head };
+        let context = if is_indented { Context::Block } else { Context::Alone };
+        let value = self.scalar(self.input.part(next.content..next.end), &head, context)?;
+        Some(self.continued(&next, &head, value))
+    }
+
+    /// Extends a value over the lines that continue it.
+    fn continued(&mut self, first: &Line, head: &Head<'t>, mut value: Value<'static>) -> Value<'static> {
+        let text = self.input.text;
+        let column = value.span.start.saturating_sub(first.start);
+        let mut last = *first;
+        let is_bare =
+            text.get(value.span.end..first.end).is_some_and(|rest| matches!(rest, "" | "," | " \\"));
+        let is_street = is_street(head.key, &text[value.span.clone()]);
+        while is_bare && let Some(next) = self.text_below() {
+            let is_long = last.end - last.start >= FOLDED_BYTES;
+            let is_folded = next.indent > first.column() && (is_long || next.indent == column);
+            let is_escaped = text[..last.end].ends_with('\\')
+                && head.key.contains(char::is_lowercase)
+                && head.sign != Sign::Colon;
+            if !is_folded && !is_escaped && !(is_street && is_locality(&text[next.content..next.end])) {
+                break;
+            }
+            self.lines.next();
+            self.scan(next.content..next.end);
+            value = Value { span: value.span.start..next.end, form: Form::Data, ..value };
+            last = next;
+        }
+        value
+    }
+}
+
+/// Reads `[name]` and `[[name]]`. Returns the name, and whether it is that of a list.
+fn section(line: &str) -> Option<(&str, bool)> {
+    let inside = line.strip_prefix('[')?;
+    let inside =
+        inside[..entries::comment_start(inside).unwrap_or(inside.len())].trim_end().strip_suffix(']')?;
+    let list = inside.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
+    let name = list.unwrap_or(inside).trim();
+    let is_name = name.len() <= SECTION_BYTES
+        && name.starts_with(char::is_alphabetic)
+        && !name.contains([',', '=', '[', ']']);
+    is_name.then_some((name, list.is_some()))
+}
+
+/// Returns whether a value is YAML's `|`, `>-` or the like.
+fn is_block_indicator(value: &str) -> bool {
+    value
+        .strip_prefix(['|', '>'])
+        .is_some_and(|rest| rest.len() <= 2 && rest.bytes().all(|byte| b"+-123456789".contains(&byte)))
+}
+
+/// Returns whether a value is the first line of a postal address, which people write on several.
+fn is_street(key: &str, value: &str) -> bool {
+    let is_address = markup::ends_with(key, "address") || markup::ends_with(key, "adresse");
+    is_address && value.contains(' ') && value.contains(|sign: char| sign.is_ascii_digit())
+}
+
+/// Returns whether a line is like `Leeds LS1 4AP` or `Flat 3`.
+fn is_locality(line: &str) -> bool {
+    let has_words = line.contains(' ') && line.contains(char::is_uppercase) && !sentences::is_sentence(line);
+    line.len() <= 48
+        && has_words
+        && line.contains(|sign: char| sign.is_ascii_digit())
+        && !line.contains(['@', '+', ':', '='])
+}

@@ -1,0 +1,96 @@
+//! Reads quoted values.
+
+use std::ops::Range;
+
+use super::expressions;
+use crate::{Escapes, Form, Value};
+
+/// A value in quotes.
+#[derive(Clone, Debug)]
+pub(super) struct Quoted {
+    quote: &'static str,
+    pub(super) inside: Range<usize>,
+    /// The offset after the closing quote, or the end of the line without one.
+    pub(super) end: usize,
+}
+
+impl Quoted {
+    /// Reads the quotes that open at an offset of a line. They may be escaped, as in JSON within a string.
+    pub(super) fn at(line: &str, at: usize) -> Option<Self> {
+        let at = at
+            + usize::from(matches!(
+                line.as_bytes()[at..],
+                [b'b' | b'u' | b'r' | b'N' | b'E' | b'@', b'"' | b'\'', ..]
+            ));
+        let quotes = ["\"\"\"", "'''", "\"", "'", "`", "\\\"", "“", "**"];
+        let quote = quotes.into_iter().find(|quote| line[at..].starts_with(quote))?;
+        let start = at + quote.len();
+        let closer = if quote == "“" { "”" } else { quote };
+        match closing(line, start, closer, true) {
+            Some(end) => Some(Self { quote, inside: start..end, end: end + closer.len() }),
+            None if quote == "**" => None,
+            None => Some(Self { quote, inside: start..line.len(), end: line.len() }),
+        }
+    }
+
+    pub(super) fn is_closed(&self) -> bool {
+        self.end > self.inside.end
+    }
+
+    /// Returns the value that goes on over the next lines of a text, if its closing quote ends one of them.
+    pub(super) fn continued(&self, text: &str) -> Option<Self> {
+        if !self.quote.starts_with(['"', '\'']) {
+            return None;
+        }
+        let closer = closing(text, self.inside.end, self.quote, false)?;
+        let end = closer + self.quote.len();
+        let ends_line = matches!(text.as_bytes()[end..], [] | [b'\r' | b'\n', ..] | [b' ', b'#', ..]);
+        let inside = &text[self.inside.start..closer];
+        let start = closer - inside.trim_start().len();
+        (ends_line && !inside.ends_with(['=', ':'])).then(|| Self {
+            quote: self.quote,
+            inside: start..start + inside.trim().len(),
+            end,
+        })
+    }
+
+    /// Returns whether the quote ends a string that has the key, as in `getpass("Password: ")` and `"name=" + name + "&"`.
+    pub(super) fn ends_string(&self, text: &str) -> bool {
+        let inside = &text[self.inside.clone()];
+        let code = inside.trim();
+        let is_number =
+            code.trim_start_matches(['+', ' ', '(']).starts_with(|first: char| first.is_ascii_digit());
+        let begins = code.starts_with([')', ',', ';', '+', '.', '%', '|', '<', '>', ']', '}']) && !is_number;
+        let ends = code.ends_with(['(', ',', '+', '.', '|', '<', '=', ':']);
+        if self.is_closed() { begins && ends } else { begins || inside.starts_with(' ') }
+    }
+
+    /// Returns the value, unless it is empty or refers to another.
+    pub(super) fn value(&self, text: &str) -> Option<Value<'static>> {
+        let inside = &text[self.inside.clone()];
+        let escapes = match self.quote {
+            "'" if inside.contains("''") => Escapes::Doubled(b'\''),
+            "'" if inside.contains("\\'") => Escapes::Backslash,
+            "\"" | "\"\"\"" | "\\\"" if inside.contains('\\') => Escapes::Backslash,
+            _ => Escapes::None,
+        };
+        let value = Value { key: None, span: self.inside.clone(), form: Form::Data, escapes };
+        (!inside.is_empty() && !expressions::is_reference(inside)).then_some(value)
+    }
+}
+
+/// Returns the offset of the closing quote. With `has_apostrophes`, a single quote before a letter doesn't close.
+fn closing(text: &str, mut at: usize, quote: &str, has_apostrophes: bool) -> Option<usize> {
+    let bytes = text.as_bytes();
+    loop {
+        at += memchr::memchr2(quote.as_bytes()[0], b'\\', bytes.get(at..)?)?;
+        at += match bytes[at..] {
+            [b'\'', b'\'', ..] if quote == "'" => 2,
+            [b'\'', next, ..] if quote == "'" && has_apostrophes && next.is_ascii_alphabetic() => 1,
+            _ if bytes[at..].starts_with(quote.as_bytes()) => return Some(at),
+            [b'\\', b'\\' | b'"', ..] => 2,
+            [b'\\', b'\'', b'\'' | b'a'..=b'z' | b'A'..=b'Z', ..] => 2,
+            _ => 1,
+        };
+    }
+}

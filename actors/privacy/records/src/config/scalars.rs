@@ -1,0 +1,150 @@
+//! Finds the end of a value that has no quotes and may be followed by other text.
+
+use std::ops::Range;
+
+use super::{
+    expressions,
+    heads::{Head, Sign},
+    markup, sentences,
+};
+use crate::{Escapes, Form, Value, model::Input};
+
+/// The lower-case words that begin surnames and streets.
+const PARTICLES: [&str; 14] =
+    ["van", "von", "der", "den", "de", "del", "della", "di", "da", "dos", "la", "le", "al", "rue"];
+const BRACKET_BYTES: usize = 256;
+
+/// Returns the value after a head in a line. It ends before `limit`, where the next pair begins.
+pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Option<Value<'static>> {
+    let text = input.text;
+    let start = head.value;
+    if let Some(closer) = closer_of(&text[start..]) {
+        let inside =
+            markup::after(text, start + 1, BRACKET_BYTES).split_once(closer).map(|(inside, _)| inside);
+        match inside {
+            Some(inside) => {
+                return is_bracketed_value(inside).then(|| data(start + 1..start + 1 + inside.len()));
+            }
+            None if text[start + 1..limit.max(start + 1)].contains(['"', '\'', ' ']) => return None,
+            None => {}
+        }
+    }
+    let before = markup::before(text, 0, head.start, 8);
+    let is_query =
+        head.sign == Sign::TightEquals && (before.ends_with(['?', '&']) || before.ends_with("&amp;"));
+    let whole = &text[start..limit];
+    let run = if is_query {
+        whole.split([' ', '\t', '&', '#', '<', '>']).next().unwrap_or_default()
+    } else {
+        whole
+    };
+    let run = trim_separators(&run[..length(run)]);
+    let follower = text[start + run.len()..].trim_start_matches(' ');
+    let (value, form) = match head.sign {
+        Sign::Colon | Sign::TightColon | Sign::Equals => (run, Form::Prose),
+        // An empty value, unless the writer put a space after the sign.
+        Sign::TightEquals if text[..start].ends_with("= ") => (run, Form::Prose),
+        Sign::TightEquals
+            if follower.starts_with([';', '|', ',', '&', ')', ']', '}']) && !sentences::is_sentence(run) =>
+        {
+            (run, Form::Data)
+        }
+        Sign::TightEquals if has_more_words(run) => (run, Form::Prose),
+        Sign::TightEquals | Sign::Space => (first_word(run), Form::Data),
+    };
+    let span = start..start + value.len();
+    let is_description = form == Form::Prose && sentences::is_description(head.key, value);
+    if value.is_empty()
+        || is_description
+        || expressions::is_code(input, head, span.clone(), is_query || head.sign == Sign::Space)
+    {
+        return None;
+    }
+    let is_encoded = head.sign == Sign::TightEquals && (is_query || follower.starts_with('&'));
+    Some(Value { key: None, span, form, escapes: if is_encoded { Escapes::Percent } else { Escapes::None } })
+}
+
+/// Returns a value whose end is certain.
+pub(super) fn data(span: Range<usize>) -> Value<'static> {
+    Value { key: None, span, form: Form::Data, escapes: Escapes::None }
+}
+
+fn closer_of(value: &str) -> Option<char> {
+    match value.as_bytes() {
+        [b'[', ..] => Some(']'),
+        [b'{', ..] if !has_scheme(value) => Some('}'),
+        _ => None,
+    }
+}
+
+/// Returns whether a value is a hash after the name of its scheme, as in LDAP: `{SSHA}…`.
+pub(super) fn has_scheme(value: &str) -> bool {
+    let rest = value
+        .strip_prefix('{')
+        .map(|name| name.trim_start_matches(|sign: char| sign.is_ascii_alphanumeric() || sign == '-'));
+    rest.and_then(|rest| rest.strip_prefix('}')).is_some_and(|hash| {
+        hash.starts_with(|sign: char| sign.is_ascii_alphanumeric() || "$+/".contains(sign))
+    })
+}
+
+/// Returns whether brackets quote one value, as in logs, ODBC and Markdown's links, and don't hold a collection, a placeholder or a mask.
+fn is_bracketed_value(inside: &str) -> bool {
+    let is_word = |case: fn(&u8) -> bool| inside.bytes().all(|byte| case(&byte) || b"_.".contains(&byte));
+    let is_placeholder =
+        is_word(u8::is_ascii_lowercase) || is_word(u8::is_ascii_uppercase) || inside.len() < 3;
+    !is_placeholder
+        && !inside.starts_with(['%', ' ', '$'])
+        && !inside.contains(['"', '\'', '=', ':', ',', '{', '[', '(', '_'])
+}
+
+/// Returns where a value ends at the latest: at the end of the string, element, cell or brackets around its pair.
+fn length(value: &str) -> usize {
+    let bytes = value.as_bytes();
+    let mut brackets = 0_usize;
+    let mut is_quoted = false;
+    for at in 0..bytes.len() {
+        let ends_word = || bytes.get(at + 1).is_none_or(|next| b" ,;.:)]}\"'\\".contains(next));
+        match bytes[at..] {
+            [b'"', ..] if is_quoted || value[..at].ends_with(' ') => is_quoted = !is_quoted,
+            [..b' ' | b'"' | b'`', ..] | [b'\\', b'n' | b'r' | b't' | b'"', ..] => return at,
+            [b'<', b'/', ..] | [b'<', b'b', b'r', ..] | [b' ', b'<', ..] => return at,
+            [b';', b' ', ..] | [b' ', b'|', b' ', ..] | [b'*', b'*'] if at > 0 && bytes[at - 1] != b'*' => {
+                return at;
+            }
+            [0xef, 0xbc, 0x8c | 0x9b, ..] | [0xe3, 0x80, 0x82, ..] => return at,
+            [b'(' | b'[' | b'{', ..] => brackets += 1,
+            [b')' | b']' | b'}', ..] if brackets > 0 => brackets -= 1,
+            [b')' | b']' | b'}' | b'\'', ..] if ends_word() => return at,
+            _ => {}
+        }
+    }
+    bytes.len()
+}
+
+/// Removes what stands between a value and the next pair.
+fn trim_separators(value: &str) -> &str {
+    let is_separator = |sign| {
+        matches!(sign, ',' | ';' | '|' | '&' | '\\' | ' ')
+            || (markup::is_symbol(sign) && !matches!(sign, '\u{a1}'..='\u{b6}' | '€'))
+    };
+    let value = value.trim_end_matches(is_separator);
+    value.strip_suffix(" -").or(value.strip_suffix(" /")).unwrap_or(value)
+}
+
+fn first_word(value: &str) -> &str {
+    let word = value.split(' ').next().unwrap_or_default().trim_end_matches([',', ';']);
+    word.strip_suffix('.').unwrap_or(word)
+}
+
+/// Returns whether the words after the first of `key=value` belong to the value, as in a name, a street or a phone number.
+fn has_more_words(value: &str) -> bool {
+    let Some((first, rest)) = value.split_once(' ') else { return false };
+    let next = rest.split(' ').next().unwrap_or_default();
+    let is_name = first.starts_with(char::is_uppercase)
+        && first.chars().all(|sign| sign.is_alphabetic() || "-'.,".contains(sign));
+    let is_number = first.starts_with(['+', '('])
+        || (first.len() <= 6 && first.contains(|sign: char| sign.is_ascii_digit()));
+    let goes_on = next.starts_with(|sign: char| sign.is_uppercase() || sign.is_ascii_digit() || sign == '(')
+        || PARTICLES.contains(&next);
+    ((is_name || is_number) && goes_on) || PARTICLES.contains(&first)
+}

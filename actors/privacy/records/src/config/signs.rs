@@ -1,0 +1,47 @@
+//! Finds the bytes at which a key may end, and so leaves ordinary text early.
+
+use super::{commands, heads::Head};
+use crate::model::Input;
+
+/// The last byte of a full-width colon.
+pub(super) const WIDE_COLON_END: u8 = 0x9a;
+
+/// Has no branches, so that a chunk is tested with vector instructions.
+fn is_sign(byte: u8) -> bool {
+    let ends_key = (byte == b':') | (byte == b'=') | (byte == WIDE_COLON_END);
+    let is_in_command = (byte == b'-') | (byte == b'\'') | (byte == b'"') | (byte == b'Y');
+    ends_key | is_in_command | (byte == b'\n')
+}
+
+/// Returns the offset of the next byte that may belong to a head.
+pub(super) fn next(bytes: &[u8], from: usize) -> Option<usize> {
+    let (chunks, _) = bytes[from..].as_chunks::<16>();
+    let is_clear = |chunk: &&[u8; 16]| chunk.iter().fold(0, |any, byte| any | u8::from(is_sign(*byte))) == 0;
+    let from = from + 16 * chunks.iter().take_while(is_clear).count();
+    bytes[from..].iter().position(|byte| is_sign(*byte)).map(|skipped| from + skipped)
+}
+
+/// Returns the head that a sign belongs to, with the longest key that it can have.
+pub(super) fn head<'t>(input: Input<'t, '_>, sign: usize) -> Option<Head<'t>> {
+    match input.text.as_bytes()[sign] {
+        b'-' => commands::option(input, sign),
+        b'\'' | b'"' => commands::quoted_sql_password(input, sign),
+        b'Y' => commands::bare_sql_password(input, sign),
+        b'\n' => commands::directive(Input { start: sign + 1, ..input }),
+        _ => Head::around(input, sign),
+    }
+}
+
+/// Returns whether a text has a key that the caller knows. Most texts have none, and aren't read.
+pub(super) fn has_known_key(input: Input<'_, '_>) -> bool {
+    let is_known =
+        |head: Head<'_>| head.is_known(input) || head.last_word().is_some_and(|word| word.is_known(input));
+    let mut from = input.start;
+    while let Some(sign) = next(input.text.as_bytes(), from) {
+        if head(input, sign).is_some_and(is_known) {
+            return true;
+        }
+        from = sign + 1;
+    }
+    commands::directive(input).is_some_and(is_known)
+}
