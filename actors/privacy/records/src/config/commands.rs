@@ -151,13 +151,11 @@ pub(super) fn directive<'t>(input: Input<'t, '_>) -> Option<Head<'t>> {
     if matches!(word, "machine" | "default" | "login") {
         let end = rest.find('\n').unwrap_or(rest.len());
         let at = rest[..end].find(" password ")?;
-        let is_netrc =
-            matches!(rest[..at].split(' ').collect::<Vec<_>>()[..], [_, "login", _] | ["login", _])
-                || (word != "default" && !rest[..at].contains(' '));
+        let is_netrc = rest[..at].rsplit(' ').nth(1).map_or(word != "default", |key| key == "login");
         let value = &rest[at + " password ".len()..];
         return (is_netrc && is_argument(value)).then(|| password(offset(&rest[at + 1..]), offset(value)));
     }
-    if word == "ENV" {
+    if matches!(word, "ENV" | "setx" | "setenv") {
         let key = first_word(rest);
         let value = rest[key.len()..].strip_prefix(' ')?;
         let head = Head { key, start: offset(rest), sign: Sign::TightEquals, value: offset(value) };

@@ -82,7 +82,8 @@ pub(super) fn without_properties(mut value: &str) -> Option<&str> {
         && is_property(word)
     {
         if word.starts_with('!') && !word.starts_with("!!") && word != "!unsafe" {
-            return None;
+            // A password may begin with `!` too.
+            return word.contains(|sign: char| sign.is_ascii_digit()).then_some(value);
         }
         value = rest.trim_start();
     }
@@ -131,8 +132,8 @@ fn is_whole(text: &str, head: &Head<'_>, value: &str, context: Context) -> bool 
     let is_file = context == Context::Section || head.is_setting();
     let has_markup =
         value.contains(" <") || value.contains("</") || value.contains('\x1b') || value.ends_with("\\n");
-    let is_bracketed =
-        value.starts_with(['[', '{']) && value.contains([']', '}']) && !scalars::has_scheme(value);
+    let is_closed = if is_file { value.ends_with([']', '}']) } else { value.contains([']', '}']) };
+    let is_bracketed = value.starts_with(['[', '{']) && is_closed && !scalars::has_scheme(value);
     if has_markup || is_bracketed || (!is_file && value.ends_with([',', ';'])) {
         return false;
     }

@@ -5,6 +5,7 @@ use std::{borrow::Cow, ops::Range};
 use super::{
     blocks::Blocks,
     entries::{self, Context},
+    expressions,
     heads::{self, Head, Sign},
     inline,
     lines::{Kind, Line, Lines},
@@ -12,7 +13,7 @@ use super::{
     quotes::Quoted,
     scalars, sentences,
 };
-use crate::{Form, Records, Value, model::Input};
+use crate::{Event, Form, Records, Value, code, model::Input};
 
 const SECTION_BYTES: usize = 128;
 /// A line of this length may have been folded by the program that wrote it.
@@ -31,6 +32,7 @@ pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<R
         follows_entry: false,
         is_directory: false,
         string_end: 0,
+        collection_end: 0,
     };
     while let Some(line) = reader.lines.next() {
         reader.line(line);
@@ -50,6 +52,8 @@ struct Reader<'t, 'r> {
     is_directory: bool,
     /// The end of the last value of several lines. Its lines are read too, as they often hold another file.
     string_end: usize,
+    /// The end of the last collection in brackets.
+    collection_end: usize,
 }
 
 impl<'t, 'r> Reader<'t, 'r> {
@@ -110,7 +114,7 @@ impl<'t, 'r> Reader<'t, 'r> {
         let statement = self.statement(line);
         let Some(head) = entries::head(statement) else { return line.is_item && self.item(line) };
         let context = self.context();
-        if !entries::has_siblings(statement, &head) {
+        if is_collection(&statement.text[head.value..]) || !entries::has_siblings(statement, &head) {
             self.entry(line, statement, head, context);
             return true;
         }
@@ -127,7 +131,10 @@ impl<'t, 'r> Reader<'t, 'r> {
     }
 
     fn item(&mut self, line: &Line) -> bool {
-        let Some(key) = self.blocks.list_key(line) else { return false };
+        // A list after a sentence holds no values of its last word.
+        let Some(key) = self.blocks.list_key(line).filter(|key| !sentences::is_sentence(key)) else {
+            return false;
+        };
         let head = Head { key: &key, start: line.content, sign: Sign::Colon, value: line.content };
         if let Some(value) = self.scalar(self.input.part(line.content..line.end), &head, Context::Block) {
             self.blocks.value(value);
@@ -140,11 +147,16 @@ impl<'t, 'r> Reader<'t, 'r> {
         let key = self.key(&head);
         let mut rest = &statement.text[head.value..];
         if head.sign == Sign::Colon {
-            let Some(value) = entries::without_properties(rest) else { return };
+            let Some(value) = entries::without_properties(rest) else {
+                return self.scan(head.value..line.end);
+            };
             rest = value;
             head.value = statement.text.len() - rest.len();
         }
         let written = rest[..entries::comment_start(rest).unwrap_or(rest.len())].trim_end();
+        if is_collection(written) && self.collection(&head, key.clone(), line) {
+            return;
+        }
         let is_block_scalar = head.sign == Sign::Colon && is_block_indicator(written);
         let may_have_children = written.is_empty() || is_block_scalar || entries::is_property(written);
         let child = if may_have_children { self.child(line) } else { None };
@@ -172,10 +184,9 @@ impl<'t, 'r> Reader<'t, 'r> {
 
     /// Returns the key of an entry, and opens the record of a dotted key's prefix.
     fn key(&mut self, head: &Head<'t>) -> Cow<'t, str> {
-        let dotted = head
-            .key
-            .rsplit_once('.')
-            .filter(|(_, last)| !head.is_label() && last.contains(char::is_alphabetic));
+        let dotted = head.key.rsplit_once('.').filter(|(_, last)| {
+            !head.is_label() && last.contains(char::is_alphabetic) && !last.contains('/')
+        });
         self.blocks.group(dotted.map(|(prefix, _)| prefix), head.start);
         self.is_directory |= head.key == "dn";
         match (head.key, dotted) {
@@ -187,6 +198,29 @@ impl<'t, 'r> Reader<'t, 'r> {
             ("l", _) if self.is_directory => "city".into(),
             _ => head.name(),
         }
+    }
+
+    /// Reads YAML's flow collections, and TOML's arrays and inline tables. Returns whether the value is one.
+    fn collection(&mut self, head: &Head<'t>, key: Cow<'t, str>, line: &Line) -> bool {
+        if head.value < self.collection_end {
+            return false;
+        }
+        let first_event = self.blocks.records.events().len();
+        let input = Input { start: head.value, ..self.input };
+        let Some(end) = code::literal(input, Some(key), self.blocks.records) else { return false };
+        self.collection_end = end;
+        self.blocks.end = self.blocks.end.max(end);
+        for event in &self.blocks.records.events()[first_event..] {
+            if let Event::Value(value) = event {
+                self.unread.push(value.span.clone());
+            }
+        }
+        // The lines after a collection that was cut off may be entries.
+        if input.text[..end].ends_with([']', '}']) {
+            self.lines.skip_to(end);
+        }
+        self.scan(end..line.end);
+        true
     }
 
     /// Returns the first line under a key.
@@ -231,7 +265,7 @@ impl<'t, 'r> Reader<'t, 'r> {
         let first = lines.next()?;
         self.string_end = lines.last().unwrap_or(first).end;
         let span = first.start + first.indent..self.string_end;
-        (!super::expressions::is_reference(&self.input.text[span.clone()])).then(|| scalars::data(span))
+        (!expressions::is_reference(&self.input.text[span.clone()])).then(|| scalars::data(span))
     }
 
     /// Returns the next line, if it is only text.
@@ -272,10 +306,16 @@ impl<'t, 'r> Reader<'t, 'r> {
         while is_bare && let Some(next) = self.text_below() {
             let is_long = last.end - last.start >= FOLDED_BYTES;
             let is_folded = next.indent > first.column() && (is_long || next.indent == column);
+            let is_indented_address =
+                is_street && column > 0 && column == first.indent && next.indent == column;
             let is_escaped = text[..last.end].ends_with('\\')
                 && head.key.contains(char::is_lowercase)
                 && head.sign != Sign::Colon;
-            if !is_folded && !is_escaped && !(is_street && is_locality(&text[next.content..next.end])) {
+            if !is_folded
+                && !is_escaped
+                && !is_indented_address
+                && !(is_street && is_locality(&text[next.content..next.end]))
+            {
                 break;
             }
             self.lines.next();
@@ -298,6 +338,15 @@ fn section(line: &str) -> Option<(&str, bool)> {
         && name.starts_with(char::is_alphabetic)
         && !name.contains([',', '=', '[', ']']);
     is_name.then_some((name, list.is_some()))
+}
+
+/// Returns whether a value begins with a bracket, and is no link, template or password.
+fn is_collection(value: &str) -> bool {
+    let has_items = value.ends_with([']', '}', '[', '{'])
+        || value.contains(['"', '\''])
+        || value.contains(", ")
+        || value.ends_with(',');
+    value.starts_with(['[', '{']) && has_items && !value.starts_with("{{") && !value.contains("](")
 }
 
 /// Returns whether a value is YAML's `|`, `>-` or the like.

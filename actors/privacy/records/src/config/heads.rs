@@ -67,7 +67,7 @@ impl<'t> Head<'t> {
             false if span.len() > 1 || closers.contains(markup::is_space) => Sign::Equals,
             false => Sign::TightEquals,
         };
-        if is_colon && is_other_colon(before, sign, &text[value..]) {
+        if is_colon && is_other_colon(before, key, sign, &text[value..]) {
             return None;
         }
         // The default of `${KEY:-default}`.
@@ -169,10 +169,10 @@ fn sign_span(input: Input<'_, '_>, at: usize) -> Option<Range<usize>> {
 }
 
 /// Returns whether a colon is that of a path in a message, a resource's name, a conditional, a format or a docstring's field.
-fn is_other_colon(before: &str, sign: Sign, value: &str) -> bool {
+fn is_other_colon(before: &str, key: &str, sign: Sign, value: &str) -> bool {
     if sign == Sign::TightColon {
         let is_format = before.ends_with('{') && value.starts_with(['<', '>', '^', '#', '?', '.', '+', '0']);
-        return is_format || before.ends_with([':', '/', '@']);
+        return is_format || key.contains('/') || before.ends_with([':', '/', '@']);
     }
     let word = || before.rsplit([' ', '\n', '\'', '"']).next().unwrap_or_default();
     let is_path = before.ends_with('/') && word().starts_with(['/', '.', '~']) && word() != "//";
@@ -197,6 +197,7 @@ fn key_ending(text: &str, mut is_in_brackets: bool) -> Option<&str> {
                 words <= KEY_WORDS && !is_in_brackets && text[..at].ends_with(is_letter)
             }
             '\'' | '’' => text[..at].ends_with(is_letter) && text[start..].starts_with("s "),
+            '/' => text[..at].ends_with(is_letter) && text[start..].starts_with(is_letter),
             '[' => std::mem::take(&mut is_in_brackets),
             ']' => {
                 is_in_brackets = true;
@@ -216,6 +217,8 @@ fn key_ending(text: &str, mut is_in_brackets: bool) -> Option<&str> {
     });
     let key = property.map_or(key, |(_, name)| name);
     let key = key.rsplit_once(" -").map_or(key, |(_, option)| option);
+    let numbers = key.len() - key.trim_start_matches(|sign: char| !sign.is_alphabetic()).len();
+    let key = key[..numbers].rfind(' ').map_or(key, |space| &key[space + 1..]);
     let key = key.trim_start_matches(|sign| !is_letter(sign));
     key.contains(char::is_alphabetic).then_some(key)
 }

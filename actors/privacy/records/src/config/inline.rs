@@ -63,7 +63,7 @@ pub(super) fn collect<'t>(input: Input<'t, '_>, depth: usize, values: &mut Vec<V
         {
             values.push(Value { key: Some(head.name()), ..value });
         }
-        if depth < MAX_DEPTH && head.sign != Sign::Space {
+        if depth < MAX_DEPTH {
             collect(input.part(pair.inside), depth + 1, values);
         }
         next = pair.next;

@@ -124,7 +124,10 @@ fn split_file(line: &str) -> Option<(&str, &str)> {
 fn without_number(line: &str) -> Option<&str> {
     let rest = trim_digits(line.trim_start_matches(' '))?;
     let is_numbered = match rest.as_bytes() {
-        [b':' | b'-', next, ..] => !next.is_ascii_digit() && !line.starts_with(' '),
+        [b':' | b'-', b'0'..=b'9', ..] => false,
+        [b':', _, ..] => !line.starts_with(' '),
+        // Not the date `10-Dec-1815`.
+        [b'-', next, ..] => !line.starts_with(' ') && (*next <= b' ' || rest.contains([':', '=', '['])),
         [b':' | b'-'] => true,
         _ => rest.starts_with(['\t', '→', '|']),
     };

@@ -56,6 +56,9 @@ impl Quoted {
 
     /// Returns whether the quote ends a string that has the key, as in `getpass("Password: ")` and `"name=" + name + "&"`.
     pub(super) fn ends_string(&self, text: &str) -> bool {
+        if matches!(self.quote, "“" | "**") {
+            return false;
+        }
         let inside = &text[self.inside.clone()];
         let code = inside.trim();
         let is_number =

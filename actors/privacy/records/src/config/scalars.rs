@@ -54,8 +54,10 @@ pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Optio
     };
     let span = start..start + value.len();
     let is_description = form == Form::Prose && sentences::is_description(head.key, value);
+    let is_reference = form == Form::Prose && expressions::is_reference(first_word(value));
     if value.is_empty()
         || is_description
+        || is_reference
         || expressions::is_code(input, head, span.clone(), is_query || head.sign == Sign::Space)
     {
         return None;

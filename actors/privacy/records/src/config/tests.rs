@@ -75,6 +75,7 @@ fn yaml_is_nested() {
             "base: &base\n  password: &pw !!str hunter22\nother:\n  password: *pw\n  token: !Ref Token\n  n: 1",
             "[{base={password=hunter22}, other={n=1}}]",
         ),
+        ("labels:\n  example.org/name: shop\n", "[{labels={example.org/name=shop}}]"),
         ("name: Ada\n---\ncity: Leeds\n", "[{name=Ada}, {city=Leeds}]"),
         (
             "environment:\n  - DB_PASSWORD=a b\n  - \"TOKEN=c d\"\n",
@@ -90,6 +91,18 @@ fn yaml_is_nested() {
             "[{password=hunter22, name=Ada\n  Byron, n=1}]",
         ),
         ("password: {{ .Values.pw }}\ntoken: \"${TOKEN}\"\nname: ~\ncity: null\nn: 1", "[{n=1}]"),
+    ]);
+}
+
+#[test]
+fn collections_in_brackets_belong_to_their_key() {
+    check(&[
+        ("user: {name: Ada, phones: [555, 556]} # hers\nn: 1", "[{user={name=Ada, phones=[555, 556]}, n=1}]"),
+        (
+            "phones = [\n  \"555\",\n  \"556\",\n]\nhome = { city = \"Leeds\" }",
+            "[{phones=[555, 556], home={city=Leeds}}]",
+        ),
+        ("args: [\"--token=abc\"]", "[{args=[--token=abc]}], [{token=abc}]"),
     ]);
 }
 
@@ -155,7 +168,7 @@ fn settings_have_whole_values() {
             "Host: a.example\r\nCookie: theme=dark; token=abc123\r\nSet-Cookie: secret=x9; Path=/\r\n",
             "abc123 | x9",
         ),
-        ("url: jdbc:x://db/a?user=b&password=hunter22\ncommand: mysql -pOtter9\n", "hunter22 | Otter9"),
+        ("url: jdbc:x://db/a?user=b&password=hunter22\ncommand: mysql -pOtter9\n", "Otter9 | hunter22"),
         ("conn = \"Server=x;Password=two words;\"", "two words"),
     ]);
 }
@@ -201,6 +214,10 @@ fn labels_form_records() {
             "[{Name=Ada Byron, Address=12 Mill Lane,\n          Leeds}]",
         ),
         ("Address: 12 Mill Lane #4\nLeeds LS1 4AP\nThanks", "[{Address=12 Mill Lane #4\nLeeds LS1 4AP}]"),
+        (
+            "Address:\n  12 Mill Lane\n  Leeds\nDOB:\n10-Dec-1815",
+            "[{Address=12 Mill Lane\n  Leeds, DOB=10-Dec-1815}]",
+        ),
         ("📧 Customer's name：李明\nCity\u{a0}: Paris", "[{Customer's name=李明, City=Paris}]"),
         (
             "Name: Byron, Ada   Sex: F\nDOB: 1815-12-10 Room: 4",
@@ -349,6 +366,7 @@ fn long_repetitions_are_read_once() {
         "name:\n#\n",
         "name=\"+ ",
         " -p",
+        "name=“ ",
         "\\name:a",
     ] {
         let text = format!("name=x\n{}", piece.repeat(4_000));
