@@ -15,6 +15,9 @@ const QUALIFIERS: [&str; 34] = [
     "shipping", "postal", "email", "e-mail", "ip", "mac", "customer", "patient", "contact", "employee", "user", "account", "card", "company",
     "product", "project", "file", "host", "order",
 ];
+/// The levels of logs, and the words of SQL before a column.
+const PREAMBLES: [&str; 11] =
+    ["TRACE", "DEBUG", "INFO", "NOTICE", "WARN", "WARNING", "ERROR", "SET", "WHERE", "AND", "OR"];
 
 /// What joins a key and its value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -132,11 +135,12 @@ impl<'t> Head<'t> {
     pub(super) fn without_preamble(self, input: Input<'_, '_>) -> Self {
         let Some(last) = self.last_word() else { return self };
         let previous = self.key.rsplit(' ').nth(1).unwrap_or_default();
-        let is_level = previous.len() >= 4 && !previous.contains(char::is_lowercase) || previous == "SET";
+        if PREAMBLES.contains(&previous) {
+            return last;
+        }
         let begins_label =
             previous.starts_with(char::is_lowercase) && last.key.starts_with(char::is_uppercase);
-        let is_preamble =
-            is_level || begins_label || previous.starts_with(|first: char| first.is_ascii_digit());
+        let is_preamble = begins_label || previous.starts_with(|first: char| first.is_ascii_digit());
         if is_preamble && !self.is_known(input) { self.qualified(last) } else { self }
     }
 }
