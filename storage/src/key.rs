@@ -346,6 +346,10 @@ kinds! {
     DATA_FLOW = 0x0145;
     /// A form of placeholder that an account was given in place of a value.
     PLACEHOLDER = 0x0146;
+    /// Keyed fingerprints of values that a session's results had masked.
+    HIDDEN_VALUES = 0x0147;
+    /// Which of these rows a session wrote last.
+    HIDDEN_HEAD = 0x0148;
     /// An agent or tool that received a subject's data on one day.
     SUBJECT_RECIPIENT = 0x0149;
     /// A subject in a group under whose key captured content is sealed.

@@ -154,6 +154,10 @@ impl Calls {
         };
         let mut protection = Protection::of(self.privacy().begin(scope, &rules).await?, rules, false);
         protection.data.named.clone_from(&row.subjects);
+        if view.masks() {
+            // The owners of a hidden value in it must be able to have it erased.
+            protection.recall(self).await?;
+        }
         let schema = contract.map(|compiled| compiled.contract().result());
         let noted = self.note_reported(&mut protection, row, result, schema).await;
         captured::reported(event, view, row, &protection.captured.result);

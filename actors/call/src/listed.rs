@@ -142,7 +142,8 @@ fn has_findings(detector: &Detector, texts: &mut Texts) -> Result<bool, Error> {
 
 fn mask(protection: &mut Protection, who: Disclosure<'_>, text: &mut String) -> Result<(), Error> {
     let detector = Arc::clone(&protection.data.detector);
-    let findings = detector.scan_text(text, &Hints::default()).map_err(|error| unscanned(&error))?;
+    let mut findings = detector.scan_text(text, &Hints::default()).map_err(|error| unscanned(&error))?;
+    protection.data.drop_allowed(&protection.rules, &[], &mut findings);
     let mut actions = who.actions(findings.iter().map(|finding| &finding.data_type), Direction::Results)?;
     // One entry must not cost the caller its whole list.
     for action in actions.values_mut() {

@@ -10,8 +10,8 @@ use std::{
 use aesp_catalog::Contract;
 use aesp_policy::Found;
 use aesp_privacy::{
-    Action, CallData, DataType, Direction, Finding, Hints, Plan, Restored, Rules, TOKEN, partial, redacted,
-    token_in,
+    Action, CallData, DataType, Direction, Finding, HiddenValues, Hints, Plan, Restored, Rules, TOKEN,
+    partial, redacted, token_in,
 };
 use aesp_proto::{
     Error, PrincipalId,
@@ -23,6 +23,7 @@ use serde_json::Value;
 
 pub(crate) use self::events::remove_content;
 use crate::{
+    Calls,
     disclosure::Disclosure,
     request::{CallRequest, digest},
 };
@@ -57,6 +58,8 @@ pub(crate) struct Protection {
     pub(crate) digest: Option<[u8; 32]>,
     /// More fields for its events.
     pub(crate) notes: Vec<(String, String)>,
+    /// What its session has hidden. A stream's scanner keeps the first that it gets, so the call does too.
+    hidden: Option<Arc<HiddenValues>>,
 }
 
 /// A call's payloads without the values that were found in them, as far as they were scanned.
@@ -97,7 +100,16 @@ impl Protection {
             for_approval: None,
             digest: None,
             notes: Vec::new(),
+            hidden: None,
         }
+    }
+
+    /// Has the next scans find what the session's earlier results had masked.
+    pub(crate) async fn recall(&mut self, calls: &Calls) -> Result<(), Error> {
+        let current = calls.sessions().hidden(self.data.scope.tenant, self.data.scope.session);
+        let values = Arc::clone(self.hidden.get_or_insert_with(|| Arc::clone(&current.values)));
+        let is_only_writer = current.is_only_writer && Arc::ptr_eq(&values, &current.values);
+        Box::pin(calls.privacy().recall(&mut self.data, &values, is_only_writer)).await
     }
 
     /// Masks the arguments, the answers to the tool's questions, and `_meta`. With `restores`, puts back the values that the tool is entitled to.
@@ -250,6 +262,9 @@ impl Protection {
         who: Disclosure<'_>,
         result: &FunctionResult,
     ) -> Result<FunctionResult, Error> {
+        if self.enforced {
+            self.recall(who.calls).await?;
+        }
         let asks = result.status() == ResultStatus::InputRequired;
         let schema = if asks { None } else { who.contract.map(|compiled| compiled.contract().result()) };
         let mut masked = result.clone();

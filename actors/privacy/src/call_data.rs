@@ -13,7 +13,8 @@ use data_encoding::HEXLOWER;
 use serde_json::Value;
 
 use crate::{
-    Action, Direction, Report, Restored,
+    Action, Direction, Report, Restored, Rules,
+    hidden::{Hidden, MAX_HIDDEN},
     mask::{dictated, escaped, partial, splice},
     owners::{Owners, Ownership},
     placeholder::form_of_partial,
@@ -25,7 +26,7 @@ use crate::{
     tokens::{self, TokenId, short_digest, spelled_token_id, token_id},
 };
 
-/// How many different values one document may have tokenised.
+/// How many different values one call, or one part of a stream, may have tokenised.
 const MAX_TOKENS: usize = 50_000;
 /// A longer value is redacted instead: its row would not fit one value of the store.
 const MAX_TOKEN_VALUE_BYTES: usize = 8_192;
@@ -104,6 +105,8 @@ pub struct CallData {
     pub(crate) unsaved: UnsavedTokens,
     /// The forms of the placeholders in its results, until they are stored.
     pub(crate) unsaved_placeholders: BTreeSet<String>,
+    /// What its session has hidden, once a result is to be masked.
+    pub(crate) hidden: Option<Hidden>,
     /// The tokens that were reversed, by their values.
     restored: HashMap<String, Reversed>,
 }
@@ -123,6 +126,7 @@ impl CallData {
             unsaved_members: Vec::new(),
             unsaved: BTreeMap::new(),
             unsaved_placeholders: BTreeSet::new(),
+            hidden: None,
             restored: HashMap::new(),
         }
     }
@@ -189,16 +193,24 @@ impl CallData {
         self.detector.data_type(tokens::parse(token)?.0).cloned()
     }
 
-    /// Returns whether tokens or placeholders were made that aren't stored yet.
+    /// Returns whether tokens, placeholders or fingerprints were made that aren't stored yet.
     #[must_use]
     pub fn has_unsaved_rows(&self) -> bool {
-        !self.unsaved.is_empty() || !self.unsaved_placeholders.is_empty()
+        !self.unsaved.is_empty()
+            || !self.unsaved_placeholders.is_empty()
+            || self.hidden.as_ref().is_some_and(Hidden::has_unsaved)
+    }
+
+    /// Removes the findings that the rules' allow-list has for the tool. A value that the tool got for a token is never allowed. For plain
+    /// text, `json` is empty.
+    pub fn drop_allowed(&self, rules: &Rules, json: &[u8], findings: &mut Vec<Finding>) {
+        rules.allow_list(&self.scope.tool).apply(json, findings, |value| self.restored.contains_key(value));
     }
 
     /// Returns a document masked by the plan, and notes its findings.
     ///
     /// # Errors
-    /// `POLICY_VIOLATION` if the plan refuses a type that is there, or past the limit of tokens.
+    /// `POLICY_VIOLATION` if the plan refuses a type that is there, or past the limit of tokens or of hidden values.
     pub fn mask(&mut self, raw: &[u8], findings: &[Finding], plan: Plan<'_>) -> Result<Vec<u8>, Error> {
         let keys = Arc::clone(&self.keys);
         let named = if let [only] = self.named[..] { Some(only) } else { None };
@@ -227,9 +239,9 @@ impl CallData {
             if plan.direction == Direction::Results && self.restored.contains_key(&finding.value) {
                 action = action.max(Action::Tokenize);
             }
-            let owners = owners.of(finding);
+            let owners = self.with_earlier_owners(finding, owners.of(finding));
             if finding.place != Place::Continuation {
-                self.report.add(plan.direction, data, action.as_str(), &finding.pointer);
+                self.report.add(plan.direction, data, action.as_str(), finding);
                 self.subjects.extend(owners.all());
                 self.most_owners = self.most_owners.max(owners.owners.len());
                 let form = if plan.enforce { action } else { Action::Record };
@@ -240,6 +252,9 @@ impl CallData {
             }
             if !plan.enforce || action.passes() {
                 return None;
+            }
+            if plan.direction == Direction::Results {
+                self.remember(finding, &owners);
             }
             if let Some(text) = dictated(finding) {
                 return Some(text.to_owned());
@@ -254,30 +269,45 @@ impl CallData {
                 "the values behind the tokens are longer than the 1 MiB that arguments may have",
             ));
         }
-        if plan.enforce && !refused.is_empty() {
+        if plan.enforce
+            && let Some(refusal) = self.why_refused(refused, plan.direction)
+        {
             self.unsaved.clear();
             self.unsaved_placeholders.clear();
-            return Err(refusal(
-                plan.direction,
-                &format!("data of the type {}", Vec::from_iter(refused).join(", ")),
-            )
-            .remedy(
-                "leave such data out, or ask an administrator of the tenant for the permission data.disclose",
-            ));
-        }
-        if self.unsaved.len() > MAX_TOKENS {
-            self.unsaved.clear();
-            self.unsaved_placeholders.clear();
-            return Err(refusal(plan.direction, &format!("more than {MAX_TOKENS} values to tokenise"))
-                .remedy("ask the tool for fewer records at a time"));
+            if let Some(hidden) = &mut self.hidden {
+                hidden.discard_unsaved();
+            }
+            return Err(refusal);
         }
         self.received.append(&mut received);
         Ok(masked)
     }
 
+    /// Returns why the document that was just masked may not be passed on.
+    fn why_refused(&self, refused_types: BTreeSet<String>, direction: Direction) -> Option<Error> {
+        if !refused_types.is_empty() {
+            let what = format!("data of the type {}", Vec::from_iter(refused_types).join(", "));
+            let remedy =
+                "leave such data out, or ask an administrator of the tenant for the permission data.disclose";
+            return Some(refusal(direction, &what).remedy(remedy));
+        }
+        // One value has a row for each of its spellings and owners.
+        let values = self.unsaved.values().map(|token| token.value.as_str());
+        if self.unsaved.len() > MAX_TOKENS && values.collect::<HashSet<_>>().len() > MAX_TOKENS {
+            let what = format!("more than {MAX_TOKENS} different values to tokenise");
+            return Some(refusal(direction, &what).remedy("ask the tool for fewer records at a time"));
+        }
+        if self.hidden.as_ref().is_some_and(Hidden::is_over_limit) {
+            let what = format!("new values to mask, and a session keeps at most {MAX_HIDDEN} hidden");
+            let remedy = "go on in a new session; for an MCP client without sessions, end the account's default session";
+            return Some(refusal(direction, &what).remedy(remedy));
+        }
+        None
+    }
+
     fn restore(&mut self, raw: &[u8], finding: &Finding, restored: &Restored) -> Option<String> {
         let data = self.detector.data_type(&restored.data_type)?;
-        self.report.add(Direction::Arguments, data, DETOKENIZE, &finding.pointer);
+        self.report.add(Direction::Arguments, data, DETOKENIZE, finding);
         self.has_given(restored);
         let spelled = restored.spelling.as_ref().and_then(|spelling| spelling.at(raw, finding));
         Some(spelled.unwrap_or_else(|| escaped(&restored.value, finding.depth)))

@@ -12,7 +12,7 @@ use crate::{Erasure, Linked, SubjectName, subject::normalised, token_in};
 pub const CERTIFICATE: &str = "aesp-erasure-certificate-v1";
 
 /// What no erasure reaches.
-const REMAINS: [(&str, &str); 8] = [
+const REMAINS: [(&str, &str); 9] = [
     ("tools", "the data that tools and agents hold"),
     ("sinks", "events that sinks and exports have received"),
     ("backups", "the destroyed keys in earlier backups, until these expire"),
@@ -25,6 +25,10 @@ const REMAINS: [(&str, &str); 8] = [
     (
         "audit_skeleton",
         "the ids, time, type, action and outcome of audit events, and each call's own event without its content",
+    ),
+    (
+        "fingerprints",
+        "keyed hashes of masked values, which keep them hidden in a session, until 24 hours after it ends",
     ),
     ("pseudonym", "subject_id in the records of requests, holds, erasures and groups of captured content"),
 ];

@@ -11,7 +11,7 @@ use async_trait::async_trait;
 use futures::future::BoxFuture;
 
 use crate::{
-    Privacy, inventory, placeholder, recipients, reminders,
+    Privacy, hidden, inventory, placeholder, recipients, reminders,
     requests::has_reminders,
     subject::{SessionSubject, SubjectSession},
     tokens::TokenRow,
@@ -47,7 +47,7 @@ impl Privacy {
         jobs.per_tenant(SCHEDULE, ownership, move || job.clone());
     }
 
-    /// Removes the tokens and subjects of sessions that are gone, and old flows and placeholders. Deleting twice does no harm, so this needs no fence.
+    /// Removes the rows of sessions that are gone, and old flows and placeholders. Deleting twice does no harm, so this needs no fence.
     pub(crate) async fn purge(&self, tenant: TenantId, exists: &SessionExists) -> Result<(), Error> {
         let store = &self.0.store;
         let now = self.0.clock.now();
@@ -90,6 +90,7 @@ async fn next_session(
 async fn purge_some(tx: &Transaction, tenant: TenantId, session: SessionId) -> Result<bool, Error> {
     let prefix = encode(&session);
     tx.delete_all::<TokenRow>(tenant, &prefix)?;
+    hidden::purge(tx, tenant, session)?;
     let rows = tx.scan::<SessionSubject>(tenant, Scan { prefix, limit: PAGE, ..Scan::default() }).await?;
     for ((_, subject), _) in &rows {
         tx.delete::<SessionSubject>(tenant, &(session, *subject)).await?;

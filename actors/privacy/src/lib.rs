@@ -16,6 +16,7 @@ mod certificate;
 mod consent;
 mod erasure;
 mod export;
+mod hidden;
 mod holds;
 mod inventory;
 mod jobs;
@@ -39,7 +40,8 @@ mod tests;
 mod tokens;
 
 pub use aesp_detect::{
-    BINARY, Classification, DataType, Detector, Finding, Hints, Scanned, StreamScanner, TOKEN, texts,
+    AllowList, BINARY, Classification, DataType, Detector, Finding, Hints, Scanned, StreamScanner, TOKEN,
+    texts,
 };
 pub use call_data::{CallData, Plan, Scope};
 pub use capture::Captured;
@@ -47,6 +49,7 @@ pub use certificate::{CERTIFICATE, Erased, certificate, is_certificate_of};
 pub use consent::{MAX_CONSENTS, check_consent, consents, missing_basis, purpose, put_consents, withdraw};
 pub use erasure::{Erasure, Linked, forget};
 pub use export::{SubjectPart, is_about, left_out, part_of, remove_subjects_content};
+pub use hidden::HiddenValues;
 pub use holds::{EndedSession, Holds, is_session_held};
 pub use inventory::flows;
 pub use mask::{partial, redacted};

@@ -101,7 +101,7 @@ impl Privacy {
         Ok(model.names(&text).await?.into_iter().map(|name| (Arc::clone(person), name)).collect())
     }
 
-    /// Scans a JSON document of the call.
+    /// Scans a JSON document of the call, and leaves out what the rules allow.
     ///
     /// # Errors
     /// `POLICY_VIOLATION` if the scan can't be finished, or those of [`Privacy::names`].
@@ -123,7 +123,9 @@ impl Privacy {
             let scan = move || detector.scan(&json, &Hints { schema: schema.as_ref(), known: &known });
             tokio::task::spawn_blocking(scan).await.map_err(Error::internal)?
         };
-        found.map_err(|error| unscanned(&error))
+        let mut findings = found.map_err(|error| unscanned(&error))?;
+        data.drop_allowed(rules, json, &mut findings);
+        Ok(findings)
     }
 
     /// Returns the values behind these tokens.

@@ -1,4 +1,4 @@
-//! What a call's audit events say of its data: types, counts and pointers, never values.
+//! What a call's audit events say of its data: types, counts, rules and pointers, never values.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -6,8 +6,8 @@ use std::{
 };
 
 use aesp_audit::fields::{BETWEEN, VALUE_BYTES};
-use aesp_detect::{Classification, DataType, Detector, Hints};
-use serde_json::json;
+use aesp_detect::{Classification, DataType, Detector, Finding, Hints};
+use serde_json::{Value, json};
 
 use crate::{Action, Direction};
 
@@ -29,6 +29,21 @@ pub(crate) struct Tally {
     pub(crate) data: Arc<DataType>,
     pub(crate) count: u64,
     pointers: BTreeSet<String>,
+    /// The detector's rules that made the findings.
+    rules: BTreeSet<&'static str>,
+}
+
+impl Tally {
+    /// Has at most so many pointers. Without any, it has no rules either.
+    fn to_json(&self, action: &str, pointers: usize) -> Value {
+        let shown = Vec::from_iter(self.pointers.iter().take(pointers));
+        let mut entry =
+            json!({ "type": self.data.name, "count": self.count, "action": action, "pointers": shown });
+        if pointers > 0 && !self.rules.is_empty() {
+            entry["rules"] = json!(self.rules);
+        }
+        entry
+    }
 }
 
 impl Report {
@@ -37,13 +52,17 @@ impl Report {
         direction: Direction,
         data: &Arc<DataType>,
         action: &'static str,
-        pointer: &str,
+        finding: &Finding,
     ) {
-        let new = || Tally { data: Arc::clone(data), count: 0, pointers: BTreeSet::new() };
+        let new =
+            || Tally { data: Arc::clone(data), count: 0, pointers: BTreeSet::new(), rules: BTreeSet::new() };
         let tally = self.0.entry((direction, data.name.clone(), action)).or_insert_with(new);
         tally.count += 1;
         if tally.count <= POINTERS as u64 {
-            tally.pointers.insert(without_data(pointer));
+            tally.pointers.insert(without_data(&finding.pointer));
+        }
+        if action != DETOKENIZE {
+            tally.rules.insert(finding.rule);
         }
     }
 
@@ -82,13 +101,10 @@ impl Report {
             [("argument_findings", Direction::Arguments), ("result_findings", Direction::Results)]
         {
             let written = |pointers: usize| {
-                let found = self.recorded().filter(|(direction, ..)| *direction == only).map(|(_, action, tally)| {
-                    let pointers: Vec<_> = tally.pointers.iter().take(pointers).collect();
-                    json!({ "type": tally.data.name, "count": tally.count, "action": action, "pointers": pointers })
-                });
-                serde_json::Value::from_iter(found).to_string()
+                let found = self.recorded().filter(|(direction, ..)| *direction == only);
+                Value::from_iter(found.map(|(_, action, tally)| tally.to_json(action, pointers))).to_string()
             };
-            // The log cuts a long field, so pointers give way to types.
+            // The log cuts a long field, so pointers and rules give way to types.
             let fitting = [POINTERS, 1].map(written).into_iter().find(|text| text.len() <= VALUE_BYTES);
             fields.extend(
                 Some((name.to_owned(), fitting.unwrap_or_else(|| written(0))))

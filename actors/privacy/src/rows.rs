@@ -15,6 +15,7 @@ use crate::{
     CallData, Privacy, Scope,
     call_data::UnsavedTokens,
     capture::GroupMember,
+    hidden::HiddenRows,
     inventory::{self, DAY_MS},
     placeholder::PlaceholderRow,
     recipients::{self, RecipientKey, RecipientRow},
@@ -58,6 +59,7 @@ pub struct DataRows {
     today: i64,
     rows: Vec<NewRow>,
     has_long_values: bool,
+    hidden: Option<HiddenRows>,
 }
 
 #[derive(Clone)]
@@ -96,6 +98,9 @@ impl DataRows {
     /// # Errors
     /// The store's.
     pub async fn write(&self, tx: &Transaction) -> Result<(), Error> {
+        if let Some(hidden) = &self.hidden {
+            hidden.write(tx, &self.scope).await?;
+        }
         self.write_some(tx, &self.rows).await
     }
 
@@ -161,6 +166,7 @@ impl DataRows {
         let is_small = |row: &&NewRow| matches!(row.content, Content::Recipient(..) | Content::Member(_));
         let small = self.rows.iter().filter(is_small).count();
         !self.has_long_values
+            && !self.hidden.as_ref().is_some_and(HiddenRows::are_many)
             && small <= MAX_SMALL_ROWS_IN_COMMIT
             && self.rows.len() - small <= MAX_ROWS_IN_COMMIT
     }
@@ -208,8 +214,13 @@ impl Privacy {
         let account = data.scope.account;
         let now = self.0.clock.now();
         let today = now.0 / DAY_MS;
-        let mut rows =
-            DataRows { scope: data.scope.clone(), today, rows: Vec::new(), has_long_values: false };
+        let mut rows = DataRows {
+            scope: data.scope.clone(),
+            today,
+            rows: Vec::new(),
+            has_long_values: false,
+            hidden: None,
+        };
         let mut sealed = None;
         let mut sealing = None;
         if outcome.is_some() || !tokens.is_empty() {
@@ -234,6 +245,11 @@ impl Privacy {
         for key in std::mem::take(&mut data.unsaved_members) {
             rows.add(&[&encode(&key)], Content::Member(key));
         }
+        rows.hidden = HiddenRows::take(data, event.id);
+        if rows.hidden.is_some() {
+            // The purge finds the session by this row.
+            rows.add(&[data.scope.session.as_bytes(), b"hidden"], Content::Subject(account));
+        }
         for form in std::mem::take(&mut data.unsaved_placeholders) {
             let key = PlaceholderRow::key(data, &form);
             rows.add(&[&encode(&key)], Content::Placeholder(key));
@@ -246,6 +262,7 @@ impl Privacy {
         if !rows.fits_commit() {
             self.store(&rows).await?;
             rows.rows.clear();
+            rows.hidden = None;
         }
         Ok(Prepared { rows, sealed })
     }
@@ -268,6 +285,9 @@ impl Privacy {
         for some in rows.rows.chunks(at_once) {
             self.0.store.run_borrowing(|tx| Box::pin(rows.write_some(tx, some))).await?;
         }
+        if let Some(hidden) = &rows.hidden {
+            hidden.store(&self.0.store, &rows.scope).await?;
+        }
         self.mark_written(rows);
         Ok(())
     }
@@ -276,6 +296,9 @@ impl Privacy {
     pub fn mark_written(&self, rows: &DataRows) {
         for row in &rows.rows {
             self.0.written.insert(row.digest, ());
+        }
+        if let Some(hidden) = &rows.hidden {
+            hidden.mark_written();
         }
     }
 

@@ -1,12 +1,16 @@
 //! A tenant's settings: whether calls are masked, and which data how.
 
+mod allow;
+
 use std::sync::{Arc, LazyLock};
 
-use aesp_detect::{BINARY, DataType, Detector, TOKEN};
+use aesp_detect::{AllowList, BINARY, DataType, Detector, TOKEN};
 use aesp_proto::{Error, ErrorCode, choice, nearest};
 use quick_cache::sync::Cache;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+
+use self::allow::Allowed;
 
 const MAX_TEXT_BYTES: usize = 1 << 20;
 const MAX_RULES: usize = 500;
@@ -75,6 +79,7 @@ pub struct Rules {
     rules: Vec<Rule>,
     name_tools: Vec<String>,
     placeholder_tools: Vec<String>,
+    allowed: Vec<Allowed>,
     detector: Arc<Detector>,
 }
 
@@ -88,6 +93,7 @@ struct Written {
     types: Vec<Value>,
     name_tools: Vec<String>,
     placeholder_tools: Vec<String>,
+    allow: Vec<allow::Entry>,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -230,7 +236,7 @@ impl Rules {
         if text.len() > MAX_TEXT_BYTES {
             return Err("it is longer than 1 MiB".into());
         }
-        let Written { presets, mut rules, types, name_tools, placeholder_tools } =
+        let Written { presets, mut rules, types, name_tools, placeholder_tools, allow } =
             serde_json::from_str(text).map_err(|error| error.to_string())?;
         if rules.len() > MAX_RULES {
             return Err(format!("it has more than {MAX_RULES} rules"));
@@ -242,7 +248,8 @@ impl Rules {
         }
         check_tools(&name_tools).map_err(|why| format!("name_tools: {why}"))?;
         check_tools(&placeholder_tools).map_err(|why| format!("placeholder_tools: {why}"))?;
-        Ok(Self { presets, rules, name_tools, placeholder_tools, detector })
+        let allowed = allow::compile(allow, &detector)?;
+        Ok(Self { presets, rules, name_tools, placeholder_tools, allowed, detector })
     }
 
     /// Returns the detector.
@@ -267,6 +274,14 @@ impl Rules {
         self.rules.iter().find(matches).map(|rule| rule.action).or(preset).unwrap_or(Action::Record)
     }
 
+    /// Returns the entries of the allow-list that apply to a tool. An empty name gets those that apply to all.
+    #[must_use]
+    pub fn allow_list(&self, tool: &str) -> AllowList {
+        let applying =
+            self.allowed.iter().filter(|entry| entry.tools.is_empty() || names(&entry.tools, tool));
+        applying.map(|entry| Arc::clone(&entry.allowance)).collect()
+    }
+
     /// Returns whether a model looks for names in this tool's calls.
     #[must_use]
     pub fn finds_names(&self, tool: &str) -> bool {
@@ -282,7 +297,12 @@ impl Rules {
     /// Returns the tools that the rules mention: names, and prefixes that end in `*`.
     pub fn named_tools(&self) -> impl Iterator<Item = &str> {
         let of_rules = self.rules.iter().flat_map(|rule| &rule.tools);
-        of_rules.chain(&self.name_tools).chain(&self.placeholder_tools).map(String::as_str)
+        let of_allow_list = self.allowed.iter().flat_map(|entry| &entry.tools);
+        of_rules
+            .chain(of_allow_list)
+            .chain(&self.name_tools)
+            .chain(&self.placeholder_tools)
+            .map(String::as_str)
     }
 }
 
@@ -308,12 +328,7 @@ impl Rule {
 
     /// Checks its names, and spells its types and labels as the detector does.
     fn resolve(&mut self, detector: &Detector) -> Result<(), String> {
-        let types: Vec<&str> =
-            detector.types().map(|data| data.name.as_str()).filter(|name| *name != TOKEN).collect();
-        for name in &mut self.types {
-            *name =
-                spelling(name, &types).map_err(|remedy| format!("there is no type {name:?}; {remedy}"))?;
-        }
+        resolve_types(&mut self.types, detector)?;
         let labels: Vec<&str> = detector.types().flat_map(|data| &data.labels).map(String::as_str).collect();
         for label in &mut self.labels {
             *label = spelling(label, &labels)
@@ -321,6 +336,16 @@ impl Rule {
         }
         check_tools(&self.tools)
     }
+}
+
+/// Spells the names of types as the detector does.
+fn resolve_types(names: &mut [String], detector: &Detector) -> Result<(), String> {
+    let types: Vec<&str> =
+        detector.types().map(|data| data.name.as_str()).filter(|name| *name != TOKEN).collect();
+    for name in names {
+        *name = spelling(name, &types).map_err(|remedy| format!("there is no type {name:?}; {remedy}"))?;
+    }
+    Ok(())
 }
 
 /// Returns the one of `known` that `name` spells, or else the remedy.

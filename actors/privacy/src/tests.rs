@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 use super::{consent::has_basis, *};
 
 mod erasure;
+mod hidden_values;
 mod write_back;
 
 const TENANT: TenantId = TenantId::from_bytes([7; 16]);

@@ -1,12 +1,13 @@
 use std::{
     sync::{
-        Arc,
+        Arc, OnceLock,
         atomic::{AtomicBool, AtomicI64, AtomicU32, Ordering},
     },
     time::Duration,
 };
 
 use aesp_cluster::Fence;
+use aesp_privacy::HiddenValues;
 use aesp_proto::{SessionId, ShardId, TenantId, Timestamp};
 use aesp_storage::{SHARDS, shard_of};
 use aesp_supervision::Handle;
@@ -82,6 +83,8 @@ pub(crate) struct Shared {
     pub(crate) published: OnceCell<PublishedHistory>,
     /// Where its destinations came from, once a call asked.
     pub(crate) seen: OnceCell<Kept>,
+    /// What its results had masked, once one is masked.
+    pub(crate) hidden: OnceLock<Arc<HiddenValues>>,
     pub(crate) formers: FormerOwners,
     handed_over: AtomicBool,
     used_at: AtomicI64,
@@ -95,6 +98,7 @@ impl Shared {
             ended: Notify::new(),
             published: OnceCell::new(),
             seen: OnceCell::new(),
+            hidden: OnceLock::new(),
             formers,
             handed_over: AtomicBool::new(false),
             used_at: AtomicI64::new(now.0),

@@ -154,7 +154,7 @@ pub const KEYS: &[Key] = &[
     },
     Key {
         name: PRIVACY_RULES,
-        description: "What is masked, and how: a JSON object with presets, rules, types and name_tools. aesp privacy enable sets it.",
+        description: "What is masked, and how: a JSON object with presets, rules, types, allow and name_tools. aesp privacy enable sets it.",
         default: "{}",
         form: Form::PrivacyRules,
     },

@@ -7,34 +7,46 @@ use aesp_bridge::{
     Abilities, Bridge, BridgeOptions, Confinement, Files, McpCommand, McpEndpoint, Selection, Upstream,
     list_tools_json,
 };
-use aesp_sdk::v1::{
-    ActivateContractRequest, ImportMcpRequest, Outcome, PutCredentialRequest, QueryEventsRequest,
+use aesp_sdk::{
+    Client,
+    v1::{ActivateContractRequest, ImportMcpRequest, Outcome, PutCredentialRequest, QueryEventsRequest},
 };
-use aesp_tests::{Contract, McpClient, Process, Worker, World, mcp::Events, peers, soon, until};
+use aesp_tests::{Contract, McpClient, Process, Tenant, Worker, World, mcp::Events, peers, soon, until};
 use anyhow::ensure;
 use serde_json::json;
 
 /// Has the server's tools imported, and activates them as they are.
 pub(crate) async fn adopt(world: &World, upstream: &Upstream, version: &str, prefix: &str) -> Vec<String> {
+    adopt_for(&world.administrator, &world.acme, upstream, version, prefix).await
+}
+
+/// As [`adopt`], for any tenant.
+pub(crate) async fn adopt_for(
+    administrator: &Client,
+    tenant: &Tenant,
+    upstream: &Upstream,
+    version: &str,
+    prefix: &str,
+) -> Vec<String> {
     let tools = list_tools_json(upstream).await.unwrap();
     let request = ImportMcpRequest {
-        tenant_id: world.acme.id().into(),
+        tenant_id: tenant.id().into(),
         tools_json: tools.to_string().into_bytes(),
         version: version.into(),
         name_prefix: prefix.into(),
         ..Default::default()
     };
-    let drafts = world.administrator.catalog().import_mcp(request).await.unwrap().into_inner().drafts;
+    let drafts = administrator.catalog().import_mcp(request).await.unwrap().into_inner().drafts;
     let mut names = Vec::new();
     for draft in drafts {
         let request = ActivateContractRequest {
-            tenant_id: world.acme.id().into(),
+            tenant_id: tenant.id().into(),
             name: draft.name.clone(),
             version: version.into(),
             expected_digest: draft.digest,
             share_percent: 0,
         };
-        world.administrator.catalog().activate_contract(request).await.unwrap();
+        administrator.catalog().activate_contract(request).await.unwrap();
         names.push(draft.name);
     }
     names

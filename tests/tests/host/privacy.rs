@@ -1,6 +1,7 @@
 //! Data protection, through the SDK, MCP and the command line.
 
 mod edited_file;
+mod hidden;
 mod lists;
 mod masking;
 mod records;
@@ -111,12 +112,16 @@ async fn import(world: &World, server: McpCommand) {
     offered.await.unwrap();
 }
 
-/// Imports `tests/peers/mcp_stub.py` with these lists and results.
-async fn import_stub(world: &World, spec: &Value) {
-    let file = world.host.folder().join("stub.json");
+/// Returns the command of `tests/peers/mcp_stub.py` with these lists and results.
+fn stub(host: &Host, spec: &Value) -> McpCommand {
+    let file = host.folder().join("stub.json");
     std::fs::write(&file, spec.to_string()).unwrap();
     let script = concat!(env!("AESP_REPOSITORY"), "/tests/peers/mcp_stub.py");
-    import(world, McpCommand::new(["python3", script, file.to_str().unwrap()]).unwrap()).await;
+    McpCommand::new(["python3", script, file.to_str().unwrap()]).unwrap()
+}
+
+async fn import_stub(world: &World, spec: &Value) {
+    import(world, stub(&world.host, spec)).await;
 }
 
 #[track_caller]

@@ -89,6 +89,9 @@ impl Running<'_> {
         end: bool,
     ) -> Result<Vec<StreamChunk>, Error> {
         let who = self.permitted.disclosure(self.calls);
+        if protection.enforced {
+            protection.recall(self.calls).await?;
+        }
         let scanned = if held.unscanned { Ok(Vec::new()) } else { self.scan(protection, held, end).await };
         let scanned = scanned.or_else(|error| {
             held.unscanned = true;
@@ -100,13 +103,14 @@ impl Running<'_> {
         held.pushed -= scanned.len();
         let mut chunks: Vec<_> = held.chunks.drain(..scanned.len()).collect();
         let schema = self.permitted.validated.contract.contract().chunk();
-        for (chunk, Scanned { json, findings }) in chunks.iter_mut().zip(scanned) {
+        for (chunk, Scanned { json, mut findings }) in chunks.iter_mut().zip(scanned) {
+            protection.data.drop_allowed(&protection.rules, &json, &mut findings);
             if protection.captured.stream.len() < CONTENT_BYTES {
                 protection.captured.stream.extend(redacted(&json, &findings).iter().chain(b"\n"));
             }
             chunk.payload = protection.mask(who, &json, &findings, schema)?;
         }
-        // INVARIANT: a token, a placeholder and a label are durable before the caller sees the chunk.
+        // INVARIANT: a token, a placeholder, a fingerprint and a label are durable before the caller sees the chunk.
         if protection.data.has_unsaved_rows() {
             let mut event = self.calls.event(
                 self.permitted,
@@ -152,7 +156,7 @@ impl Running<'_> {
                 let mut known = self.calls.privacy().names(rules, contract.name(), &all).await?;
                 known.extend_from_slice(&protection.data.known);
                 none.insert(StreamScanner::new(
-                    Arc::clone(rules.detector()),
+                    Arc::clone(&protection.data.detector),
                     contract.chunk().cloned(),
                     known,
                 ))

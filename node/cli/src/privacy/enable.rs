@@ -117,6 +117,9 @@ fn dropped(before: &Map<String, Value>, after: &Map<String, Value>) -> Vec<Strin
             dropped.push(format!("your own {list}"));
         }
     }
+    if entries(after, "allow").is_empty() && !entries(before, "allow").is_empty() {
+        dropped.push("the allow-list".to_owned());
+    }
     dropped
 }
 

@@ -6,7 +6,7 @@ use std::{
     sync::Arc,
 };
 
-use aesp_privacy::{Detector, Hints, NameModel, Rules, TOKEN, texts};
+use aesp_privacy::{Hints, NameModel, Rules, TOKEN, texts};
 use clap::Args;
 use serde_json::{Value, json};
 
@@ -27,19 +27,20 @@ pub(crate) struct Scan {
     /// The address of a model that finds names in free text, such as http://127.0.0.1:5002.
     #[arg(long, value_name = "URL")]
     names: Option<String>,
+    /// Also apply the entries of the file's allow-list that are limited to this tool.
+    #[arg(long, value_name = "NAME", requires = "file")]
+    tool: Option<String>,
 }
 
 impl Types {
-    fn detector(&self) -> Result<Arc<Detector>, Failure> {
-        let Some(path) = &self.file else { return Ok(Detector::builtin()) };
-        let rules = Rules::read(&read_rules(path)?.to_string())
-            .map_err(|why| Failure::usage(why, "correct the file"))?;
-        Ok(Arc::clone(rules.detector()))
+    fn rules(&self) -> Result<Arc<Rules>, Failure> {
+        let written = self.file.as_deref().map(read_rules).transpose()?.unwrap_or_else(|| json!({}));
+        Rules::read(&written.to_string()).map_err(|why| Failure::usage(why, "correct the file"))
     }
 
     pub(crate) fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let detector = self.detector()?;
-        let types = detector.types().filter(|data| data.name != TOKEN).map(|data| {
+        let rules = self.rules()?;
+        let types = rules.detector().types().filter(|data| data.name != TOKEN).map(|data| {
             json!({ "type": data.name, "labels": data.labels, "classification": data.classification, "description": data.description })
         });
         ctx.console.listing(
@@ -53,7 +54,9 @@ impl Types {
 impl Scan {
     /// A line that can't be scanned gets `error` instead of `findings`, and the command fails at the end.
     pub(crate) async fn run(self) -> Result<(), Failure> {
-        let detector = self.types.detector()?;
+        let rules = self.types.rules()?;
+        let detector = rules.detector();
+        let allowed = rules.allow_list(self.tool.as_deref().unwrap_or_default());
         let remedy = "give --names an https address, or http on this machine";
         if self.names.as_deref().is_some_and(|address| aesp_outbound::url(address).is_none()) {
             return Err(Failure::usage("the address of --names can't be used", remedy));
@@ -74,10 +77,11 @@ impl Scan {
                 );
             }
             let answer = match detector.scan(json, &Hints { schema: None, known: &known }) {
-                Ok(findings) => {
+                Ok(mut findings) => {
+                    allowed.apply(json, &mut findings, |_| false);
                     let findings = findings.iter().filter(|found| found.data_type.name != TOKEN).map(|found| {
                         let confidence = (f64::from(found.confidence) * 100.0).round() / 100.0;
-                        json!({ "type": found.data_type.name, "pointer": found.pointer, "start": found.start, "end": found.end, "confidence": confidence })
+                        json!({ "type": found.data_type.name, "pointer": found.pointer, "start": found.start, "end": found.end, "confidence": confidence, "rule": found.rule })
                     });
                     json!({ "findings": Value::from_iter(findings) })
                 }

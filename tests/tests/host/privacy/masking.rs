@@ -332,6 +332,7 @@ async fn scan_answers_each_line_offline_with_offsets_in_code_points() {
         json!([found["type"], found["pointer"], found["start"], found["end"]]),
         json!(["EMAIL_ADDRESS", "/a/0", 4, 19])
     );
+    assert!(found["rule"].is_string(), "{found}");
     assert_eq!((&lines[1], &lines[3]), (&json!({ "findings": [] }), &json!({ "findings": [] })));
     assert!(lines[2]["error"].is_string() && !output.status.success());
     assert!(String::from_utf8_lossy(&output.stderr).contains("line 3"));

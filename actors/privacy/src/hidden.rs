@@ -1,0 +1,190 @@
+//! Remembers what a session's results had masked, so that later results have it masked too, also without its key.
+//!
+//! Only keyed fingerprints are kept. They are stored with the call's commit, and enter the memory of the session's owner when that is
+//! durable, before the caller gets its answer. Another node, or the same one later, reads them from the store.
+
+mod rows;
+
+use std::{
+    collections::HashMap,
+    fmt,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use aesp_detect::{Finding, Fingerprint, Place, REMEMBERED, Remembered};
+use aesp_proto::{Error, PrincipalId};
+use serde::{Deserialize, Serialize};
+
+pub(crate) use self::rows::{HiddenRows, purge};
+use crate::{CallData, Privacy, owners::Ownership};
+
+/// How many values a session remembers. A result that would add more is refused.
+pub(crate) const MAX_HIDDEN: usize = 250_000;
+
+/// What one node knows of a session's hidden values. It is empty until a result is masked.
+#[derive(Default)]
+pub struct HiddenValues(tokio::sync::Mutex<Option<Loaded>>);
+
+struct Loaded {
+    memory: Arc<Memory>,
+    /// The batch that was the last one when the store was read.
+    head: Option<rows::BatchId>,
+    /// Whether nobody else could add values by then.
+    is_complete: bool,
+}
+
+struct Memory {
+    remembered: Arc<Remembered>,
+    /// By the hash that all spellings of a value share. Values without owners aren't there.
+    owners: Mutex<HashMap<u64, Ownership>>,
+}
+
+/// A value as it is stored.
+#[derive(Clone, Serialize, Deserialize)]
+struct HiddenValue {
+    fingerprint: Fingerprint,
+    data_type: String,
+    /// With `erasers`, its [`Ownership`] in the record that it was seen in.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    owners: Vec<PrincipalId>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    erasers: Vec<PrincipalId>,
+}
+
+impl HiddenValue {
+    fn is_owned(&self) -> bool {
+        !self.owners.is_empty() || !self.erasers.is_empty()
+    }
+}
+
+/// One call's access to its session's hidden values.
+#[derive(Clone)]
+pub(crate) struct Hidden {
+    memory: Arc<Memory>,
+    /// What the call adds, by exact hash.
+    unsaved: HashMap<u64, HiddenValue>,
+}
+
+impl Memory {
+    fn new(data: &CallData) -> Self {
+        let digest = data.keys.digest(&[b"hidden\0".as_slice(), data.scope.session.as_bytes()].concat());
+        let key = *digest.first_chunk().expect("a digest has 32 bytes");
+        Self { remembered: Arc::new(Remembered::new(key)), owners: Mutex::default() }
+    }
+
+    fn owners(&self) -> MutexGuard<'_, HashMap<u64, Ownership>> {
+        self.owners.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn add(&self, values: &[HiddenValue]) {
+        for value in values {
+            // The owners come first, so that no scan finds the value without them.
+            if value.is_owned() {
+                let ownership = Ownership { owners: value.owners.clone(), erasers: value.erasers.clone() };
+                self.owners().entry(value.fingerprint.loose).or_insert(ownership);
+            }
+            self.remembered.insert(&value.fingerprint, &value.data_type);
+        }
+    }
+}
+
+impl Hidden {
+    #[cfg(test)]
+    pub(crate) fn remembered(&self) -> &Remembered {
+        &self.memory.remembered
+    }
+
+    pub(crate) fn has_unsaved(&self) -> bool {
+        !self.unsaved.is_empty()
+    }
+
+    pub(crate) fn discard_unsaved(&mut self) {
+        self.unsaved.clear();
+    }
+
+    pub(crate) fn is_over_limit(&self) -> bool {
+        self.has_unsaved() && self.memory.remembered.count() + self.unsaved.len() > MAX_HIDDEN
+    }
+
+    /// Returns whether the value is known, and with owners if it now has some.
+    fn has(&self, fingerprint: &Fingerprint, has_owners: bool) -> bool {
+        if let Some(unsaved) = self.unsaved.get(&fingerprint.exact) {
+            return !has_owners || unsaved.is_owned();
+        }
+        self.memory.remembered.contains(fingerprint)
+            && (!has_owners || self.memory.owners().contains_key(&fingerprint.loose))
+    }
+}
+
+impl CallData {
+    /// Adds the owners that a value had when it was hidden, where it comes back without its own record. Their erasure then reaches it.
+    pub(crate) fn with_earlier_owners(&self, finding: &Finding, mut ownership: Ownership) -> Ownership {
+        let Some(Hidden { memory, .. }) = &self.hidden else { return ownership };
+        let is_owned = ownership != Ownership::default();
+        if is_owned && finding.rule != REMEMBERED {
+            return ownership;
+        }
+        let Some(fingerprint) = memory.remembered.fingerprint(&finding.value) else { return ownership };
+        let Some(earlier) = memory.owners().get(&fingerprint.loose).cloned() else { return ownership };
+        if !is_owned {
+            return earlier;
+        }
+        for subject in earlier.all() {
+            ownership.add_eraser(subject);
+        }
+        ownership
+    }
+
+    /// Notes a value that a result has masked, if later results need that to find it.
+    pub(crate) fn remember(&mut self, finding: &Finding, ownership: &Ownership) {
+        let Some(hidden) = &mut self.hidden else { return };
+        if !finding.is_certain || finding.place == Place::Continuation {
+            return;
+        }
+        let Some(fingerprint) = hidden.memory.remembered.fingerprint(&finding.value) else { return };
+        let is_owned = *ownership != Ownership::default();
+        if hidden.has(&fingerprint, is_owned) || !self.detector.needs_memory(finding) {
+            return;
+        }
+        let Ownership { owners, erasers } = ownership.clone();
+        let data_type = finding.data_type.name.clone();
+        hidden.unsaved.insert(fingerprint.exact, HiddenValue { fingerprint, data_type, owners, erasers });
+    }
+}
+
+impl Privacy {
+    /// Has the call's scans find the session's hidden values from now on, and its masks add to them.
+    ///
+    /// `is_only_writer` says that all who mask the session's results use `values`. The store is then read only once.
+    ///
+    /// # Errors
+    /// The store's. Then no result may be passed on.
+    pub async fn recall(
+        &self,
+        data: &mut CallData,
+        values: &HiddenValues,
+        is_only_writer: bool,
+    ) -> Result<(), Error> {
+        let mut guard = values.0.lock().await;
+        let loaded = guard.get_or_insert_with(|| Loaded {
+            memory: Arc::new(Memory::new(data)),
+            head: None,
+            is_complete: false,
+        });
+        if !(loaded.is_complete && is_only_writer) {
+            loaded.head = rows::load(&self.0.store, &data.scope, &loaded.memory, loaded.head).await?;
+            loaded.is_complete = is_only_writer;
+        }
+        data.detector = data.detector.remembering(Arc::clone(&loaded.memory.remembered));
+        if data.hidden.is_none() {
+            data.hidden = Some(Hidden { memory: Arc::clone(&loaded.memory), unsaved: HashMap::new() });
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Debug for HiddenValues {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("HiddenValues")
+    }
+}

@@ -1,0 +1,164 @@
+//! What a session's results had masked stays masked, and the limits on how much.
+
+use super::*;
+use crate::hidden::MAX_HIDDEN;
+
+const SENTENCE: &str = "Ask Marit Oldenkamp";
+
+fn customer() -> Value {
+    json!({ "full_name": "Marit Oldenkamp", "email": "marit@example.org" })
+}
+
+/// Begins a call whose results are masked on the node that has `values`.
+async fn call(
+    fixture: &Fixture,
+    session: SessionId,
+    values: &HiddenValues,
+    is_only_writer: bool,
+) -> CallData {
+    let mut data = fixture.call(session).await;
+    fixture.privacy.recall(&mut data, values, is_only_writer).await.unwrap();
+    data
+}
+
+async fn answer(fixture: &Fixture, values: &HiddenValues, result: &Value, action: Action) -> Value {
+    let mut data = call(fixture, SESSION, values, true).await;
+    let seen = parsed(&masked(&mut data, result, None, action));
+    fixture.keep(&mut data).await;
+    seen
+}
+
+fn is_found(data: &CallData, text: &str) -> bool {
+    !data.detector.scan_text(text, &Hints::default()).unwrap().is_empty()
+}
+
+fn try_mask(data: &mut CallData, json: &[u8], findings: &[Finding]) -> Result<Vec<u8>, aesp_proto::Error> {
+    let actions = data.detector.types().map(|data| (data.name.clone(), Action::Tokenize)).collect();
+    let restore = HashMap::new();
+    let plan = Plan {
+        direction: Direction::Results,
+        actions: &actions,
+        enforce: true,
+        schema: None,
+        restore: &restore,
+    };
+    data.mask(json, findings, plan)
+}
+
+#[tokio::test]
+async fn a_masked_value_gets_the_same_mask_without_its_key_also_on_another_node() {
+    for action in MASKS {
+        let fixture = Fixture::new().await;
+        let owner = HiddenValues::default();
+        let first = answer(&fixture, &owner, &customer(), action).await;
+        let expected = format!("Ask {}", first["full_name"].as_str().unwrap());
+        assert_eq!(answer(&fixture, &owner, &json!(SENTENCE), action).await, expected);
+        assert_eq!(answer(&fixture, &HiddenValues::default(), &json!(SENTENCE), action).await, expected);
+        let other_session =
+            call(&fixture, SessionId::from_bytes([3; 16]), &HiddenValues::default(), true).await;
+        assert!(!is_found(&other_session, SENTENCE));
+    }
+}
+
+#[tokio::test]
+async fn a_value_that_passed_is_not_remembered() {
+    let fixture = Fixture::new().await;
+    let values = HiddenValues::default();
+    answer(&fixture, &values, &customer(), Action::Record).await;
+    assert_eq!(answer(&fixture, &values, &json!(SENTENCE), Action::Redact).await, SENTENCE);
+}
+
+#[tokio::test]
+async fn an_erasure_reaches_a_value_that_came_back_without_its_record() {
+    let fixture = Fixture::new().await;
+    answer(&fixture, &HiddenValues::default(), &customer(), Action::Tokenize).await;
+    let mut data = call(&fixture, SESSION, &HiddenValues::default(), true).await;
+    let later = json!([SENTENCE, "marit_oldenkamp.pdf"]);
+    let seen = masked(&mut data, &later, None, Action::Tokenize);
+    let outcome = fixture.keep(&mut data).await;
+    assert_eq!(fixture.restored(SESSION, &seen).await.unwrap(), later);
+
+    fixture.destroy(Some(fixture.subject("marit@example.org").await)).await;
+    for text in parsed(&seen).as_array().unwrap() {
+        assert!(fixture.restored(SESSION, text.to_string().as_bytes()).await.is_err(), "{text}");
+    }
+    assert!(!fixture.opens(&outcome).await);
+}
+
+#[tokio::test]
+async fn a_new_owner_reads_what_a_former_one_still_adds_until_the_purge() {
+    let fixture = Fixture::new().await;
+    let new_owner = HiddenValues::default();
+    assert!(!is_found(&call(&fixture, SESSION, &new_owner, false).await, "Wint3r-Otter7"));
+    // More than one transaction writes, or one page has.
+    let accounts =
+        Value::from_iter((0..5_100).map(|number| json!({ "password": format!("Wint3r-Otter{number}") })));
+    answer(&fixture, &HiddenValues::default(), &accounts, Action::Redact).await;
+    let data = call(&fixture, SESSION, &new_owner, true).await;
+    assert_eq!(data.hidden.as_ref().unwrap().remembered().count(), 5_100);
+    assert!(is_found(&data, "Wint3r-Otter7"));
+
+    fixture.privacy.purge(TENANT, &|_, _| Box::pin(async { Ok(false) })).await.unwrap();
+    assert!(!is_found(&call(&fixture, SESSION, &HiddenValues::default(), true).await, "Wint3r-Otter7"));
+}
+
+#[tokio::test]
+async fn a_full_session_refuses_new_values_and_still_masks_the_old_ones() {
+    let fixture = Fixture::new().await;
+    let values = HiddenValues::default();
+    let data = call(&fixture, SESSION, &values, true).await;
+    let remembered = data.hidden.as_ref().unwrap().remembered();
+    let mut filler = remembered.fingerprint("filler").unwrap();
+    for number in 1..MAX_HIDDEN {
+        filler.exact = number as u64;
+        remembered.insert(&filler, "PERSON");
+    }
+    let first = answer(&fixture, &values, &customer(), Action::Tokenize).await;
+    assert_eq!(answer(&fixture, &values, &customer(), Action::Tokenize).await, first);
+
+    let mut data = call(&fixture, SESSION, &values, true).await;
+    let json = br#"{"full_name": "Tobias Renner"}"#;
+    let findings = data.detector.scan(json, &Hints::default()).unwrap();
+    let refusal = try_mask(&mut data, json, &findings).unwrap_err();
+    assert!(refusal.message().contains("at most 250000"), "{refusal}");
+    assert!(!data.has_unsaved_rows());
+}
+
+#[tokio::test]
+async fn a_call_has_50_000_different_values_tokenised_however_many_customers_share_them() {
+    let fixture = Fixture::new().await;
+    let customer = |number| json!({ "last_name": "Byron", "email": format!("c{number}@example.org") });
+    let json = Value::from_iter((0..50_000).map(customer)).to_string().into_bytes();
+    let mut data = fixture.call(SESSION).await;
+    let findings = data.detector.scan(&json, &Hints::default()).unwrap();
+    let (most, last_customer) = findings.split_at(99_998);
+    try_mask(&mut data, &json, most).unwrap();
+    let refusal = try_mask(&mut data, &json, last_customer).unwrap_err();
+    assert!(refusal.message().contains("more than 50000 different values"), "{refusal}");
+}
+
+#[tokio::test]
+async fn the_allow_list_applies_to_its_tools_and_never_to_a_value_that_the_tool_got() {
+    let fixture = Fixture::new().await;
+    let rules = json!({ "allow": [
+        { "patterns": [r".+@help\.example"], "types": ["email_address"], "tools": ["look*"] },
+        { "values": ["ada@example.org"], "tools": ["mail"] },
+    ] });
+    let rules = Rules::read(&rules.to_string()).unwrap();
+    let mut data = fixture.call(SESSION).await;
+    data.was_restored("EMAIL_ADDRESS", "bob@help.example");
+    let json: bytes::Bytes =
+        json!(["desk@help.example", "bob@help.example", "ada@example.org"]).to_string().into();
+    let findings = fixture.privacy.scan(&rules, &data, &json, None).await.unwrap();
+    let values = Vec::from_iter(findings.iter().map(|finding| finding.value.as_str()));
+    assert_eq!(values, ["bob@help.example", "ada@example.org"]);
+
+    for (entry, why) in [
+        (json!({ "tools": ["mail"] }), "allow 1: it has no values"),
+        (json!({ "values": ["a"], "types": ["EMAIL"] }), "did you mean \"EMAIL_ADDRESS\""),
+        (json!({ "value": "a" }), "unknown field"),
+    ] {
+        let refusal = Rules::read(&json!({ "allow": [entry] }).to_string()).unwrap_err();
+        assert!(refusal.contains(why), "{refusal}");
+    }
+}
