@@ -8,60 +8,57 @@ use crate::{
     plausible,
     rule::is_among,
     text::Scan,
-    words::{begins_word, escape_rest, is_letter_at, run_end, run_start},
+    words::{begins_word, is_letter_at, run_end, run_start},
 };
 
 /// Source: RFC 5321 §4.5.3.1.
 const LOCAL_BYTES: usize = 64;
 const DOMAIN_BYTES: usize = 255;
 const AUTHORITY_BYTES: usize = 512;
-/// `icon@2x.png` is a file.
-const EXTENSIONS: [&str; 12] =
-    ["png", "jpg", "jpeg", "gif", "svg", "webp", "js", "css", "json", "tgz", "service", "html"];
+/// What follows an address in a file's name. `icon@2x.png` has no domain without it.
+#[rustfmt::skip]
+const EXTENSIONS: [&str; 45] = [
+    "png", "jpg", "jpeg", "gif", "svg", "webp", "js", "css", "json", "jsonl", "tgz", "tar", "gz", "zip", "service", "socket", "html", "htm", "pdf",
+    "csv", "tsv", "txt", "log", "xml", "yaml", "yml", "toml", "eml", "msg", "mbox", "pst", "vcf", "ics", "doc", "docx", "xls", "xlsx", "bak",
+    "pem", "crt", "key", "asc", "gpg", "sql", "min",
+];
+/// What documentation writes for the password of a URL.
+const PASSWORD_NAMES: [&str; 8] =
+    ["pass", "passwd", "pwd", "pw", "token", "apikey", "api_key", "x-oauth-basic"];
 
 impl Scan<'_, '_> {
-    /// Looks at the `@` or `%40` of `width` bytes at `sign`.
-    pub(crate) fn mail(&mut self, sign: usize, width: usize) {
+    /// Looks at the `@` at `sign`.
+    pub(crate) fn mail(&mut self, sign: usize) {
         let bytes = self.bytes;
         let mut start = sign;
         while start > 0 && sign - start < LOCAL_BYTES {
             match bytes[..start] {
-                [.., b'%', b'2', b'B' | b'b'] => start -= 3,
                 [.., b'.' | b'_' | b'+' | b'-'] => start -= 1,
                 [.., b'o' | b'O' | b'd' | b'D', b'\''] if begins_word(bytes, start - 2) => start -= 1,
                 _ if is_letter_at(bytes, start - 1) => start -= 1,
                 _ => break,
             }
         }
-        start = self.text.ceil_char_boundary(start + escape_rest(&bytes[..sign], start));
-        start = run_end(&bytes[..sign], start, |byte| matches!(byte, b'.' | b'-' | b'+'));
-
-        let from = sign + width;
-        let mut end = sign + width;
+        let from = sign + 1;
+        let mut end = from;
         while end - from < DOMAIN_BYTES
             && (is_letter_at(bytes, end) || matches!(bytes.get(end), Some(b'.' | b'-')))
         {
             end += 1;
         }
-        let domain = &self.text[from..self.text.floor_char_boundary(end)];
-        let mut domain = domain.split("..").next().unwrap_or_default().trim_end_matches(['.', '-']);
-        // What follows a hyphen in the last label is the next word.
-        let Some((host, top)) = domain.rsplit_once('.') else { return };
-        let top = if top.starts_with("xn--") { top } else { top.split('-').next().unwrap_or_default() };
-        domain = &domain[..host.len() + 1 + top.len()];
-        let is_top = top.len() >= 2 && (top.starts_with("xn--") || top.chars().all(char::is_alphabetic));
+        let Some(domain) = domain(&self.text[from..self.text.floor_char_boundary(end)]) else { return };
+        let end = from + domain.len();
+        // Underscores on both sides are Markdown's emphasis.
+        let is_emphasised = matches!(bytes[end..], [b'_', ..] | [b'.' | b',', b'_', ..]);
+        let is_sign = |byte| matches!(byte, b'.' | b'-' | b'+') || (byte == b'_' && is_emphasised);
+        let start = run_end(&bytes[..sign], self.text.ceil_char_boundary(start), is_sign);
         let is_masked = bytes[..start].ends_with(b"***");
-        if start == sign
-            || host.is_empty()
-            || !is_top
-            || is_masked
-            || is_among(&EXTENSIONS, top)
-            || &bytes[start..sign] == b"git"
-        {
+        // In Python, `a@b.copy()` and `x@self.weight` are products of matrices.
+        let is_code = bytes[end..].starts_with(b"()") || domain.starts_with("self.");
+        if start == sign || is_masked || is_code || &bytes[start..sign] == b"git" {
             return;
         }
-        let basis = if bytes[start..from].contains(&b'%') { Basis::Encoded } else { Basis::Form };
-        self.hits.push(Hit::new(start, from + domain.len(), &self.detector.builtin.mail, 0.95, basis));
+        self.hits.push(Hit::new(start, end, &self.detector.builtin.mail, 0.95, Basis::Form));
         if bytes[..start].ends_with(b" <") {
             self.display_name(start - 2);
         }
@@ -90,12 +87,16 @@ impl Scan<'_, '_> {
             !matches!(byte, 0..=b' ' | b'/' | b'?' | b'"' | b'\'' | b'\\' | b',')
         });
         let Some(sign) = memchr::memrchr(b'@', &bytes[start..end]).map(|at| start + at) else { return start };
-        if let Some(colon) = memchr::memchr(b':', &bytes[start..sign]) {
-            let password = &self.text[start + colon + 1..sign];
-            if plausible::password(password) && !is_masked(password) {
-                let data_type = &self.detector.builtin.password;
-                self.hits.push(Hit::new(start + colon + 1, sign, data_type, 0.9, Basis::Surroundings));
-            }
+        let (user, password) =
+            self.text[start..sign].split_once(':').unwrap_or((&self.text[start..sign], ""));
+        if let Some(at) = user.find('@') {
+            self.mail(start + at);
+        }
+        let is_example =
+            is_among(&PASSWORD_NAMES, password) || (password == "secret" && user.starts_with("user"));
+        if plausible::password(password) && !is_masked(password) && !is_example {
+            let data_type = &self.detector.builtin.password;
+            self.hits.push(Hit::new(sign - password.len(), sign, data_type, 0.9, Basis::Surroundings));
         }
         sign + 1
     }
@@ -114,17 +115,48 @@ impl Scan<'_, '_> {
         }
         let value = self.text[start..end].trim_end_matches('.');
         let value = value.strip_suffix(':').filter(|rest| !rest.ends_with(':')).unwrap_or(value);
-        let is_mac = value.len() == 17 && value.split(':').all(|pair| pair.len() == 2 && !pair.contains('.'));
-        // `dead::beef` is a path in code, and `1::2` a slice.
-        let is_address = || {
-            value.bytes().any(|byte| byte.is_ascii_digit())
-                && value.split(':').any(|group| group.len() >= 3)
-                && value.parse::<Ipv6Addr>().is_ok()
-        };
-        if is_mac || is_address() {
-            let data_type = if is_mac { &builtin.mac } else { &builtin.ip };
-            self.hits.push(Hit::new(start, start + value.len(), data_type, 0.85, Basis::Form));
+        let is_slice = matches!(bytes[..start], [.., b'a'..=b'z' | b')' | b']', b'['])
+            && value.bytes().all(|byte| byte.is_ascii_digit() || byte == b':');
+        if is_mac(value) {
+            self.hits.push(Hit::new(start, start + value.len(), &builtin.mac, 0.85, Basis::Form));
+        } else if !is_slice && is_ipv6(value) {
+            self.hits.push(Hit::new(start, start + value.len(), &builtin.ip, 0.85, Basis::Form));
         }
         end
     }
+}
+
+/// Returns the domain that a run of letters, dots and hyphens begins with, without the rest of a file's name.
+fn domain(run: &str) -> Option<&str> {
+    let mut rest = run.split("..").next()?.trim_end_matches(['.', '-']);
+    loop {
+        let (host, label) = rest.rsplit_once('.')?;
+        // What follows a hyphen in the last label is the next word.
+        let top = if label.starts_with("xn--") { label } else { label.split('-').next()? };
+        let is_top = top.len() >= 2 && (top.starts_with("xn--") || top.chars().all(char::is_alphabetic));
+        if is_top && !is_among(&EXTENSIONS, top) {
+            return (!host.is_empty()).then(|| &rest[..host.len() + 1 + top.len()]);
+        }
+        rest = host;
+    }
+}
+
+/// Refuses the null and broadcast addresses, which name no device.
+fn is_mac(value: &str) -> bool {
+    let is_pair = |pair: &str| pair.len() == 2 && !pair.contains('.');
+    value.len() == 17 && value.split(':').all(is_pair) && value.split(':').any(|pair| pair != &value[..2])
+}
+
+/// A short address must lie in a range that hosts use, because `f32::E` and `dead::beef` are paths in code.
+///
+/// Source: RFC 4291 §2.4 and §2.5.5, RFC 4193 §3.1.
+fn is_ipv6(value: &str) -> bool {
+    if !value.split(':').any(|group| group.len() >= 3) || !plausible::has_digit(value) {
+        return false;
+    }
+    let Ok(address) = value.parse::<Ipv6Addr>() else { return false };
+    let is_assigned = matches!(address.segments()[0], 0x2000..=0x3fff | 0xfc00..=0xfdff | 0xfe80);
+    is_assigned
+        || address.to_ipv4_mapped().is_some_and(|inner| !inner.is_loopback())
+        || value.matches(':').count() >= 5
 }

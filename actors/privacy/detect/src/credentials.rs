@@ -3,14 +3,14 @@
 use std::sync::LazyLock;
 
 use memchr::memmem;
-use regex::bytes::{Match, Regex};
+use regex::bytes::Regex;
 
 use crate::{
     hit::Basis,
     masks::is_masked,
     rule::{Rule, ascii},
     text::Scan,
-    words::{is_letter_at, run_end},
+    words::{is_letter_at, run_end, run_start},
 };
 
 /// What documentation writes in place of the random part.
@@ -31,6 +31,14 @@ const ELIDED_KEY_CHARACTERS: usize = 256;
 pub(crate) const BODY_OFFSET: usize = 200;
 /// How long a line of a key's body is at least, but for the last.
 pub(crate) const KEY_LINE_BYTES: usize = 40;
+/// What follows an encoded label before the body does: the rest of its dashes, and a line break.
+const ENCODED_DASHES: usize = 8;
+/// So much base64 after an encoded label has the beginning of a body.
+const ENCODED_BODY_CHARACTERS: usize = 16;
+/// The widths at which programs wrap base64.
+const WRAPPED_WIDTHS: [usize; 4] = [60, 64, 72, 76];
+/// How much of a header's name may precede its last word, as `Proxy-` does.
+const HEADER_NAME_BYTES: usize = 32;
 
 static KEY_LINE: LazyLock<Regex> = LazyLock::new(|| ascii(&format!("[A-Za-z0-9+/]{{{KEY_LINE_BYTES},}}=*")));
 static KEY_END: LazyLock<Regex> = LazyLock::new(|| ascii("^-----END [A-Z0-9 ]{0,40}-----"));
@@ -46,10 +54,16 @@ impl<'d> Scan<'d, '_> {
     /// The pattern's group `v` is the finding and `r` its random part. They default to the match, and to what follows the prefix.
     pub(crate) fn credential(&mut self, rule: &'d Rule, start: usize, after: usize) -> usize {
         let bytes = self.bytes;
+        if rule.row.parts.is_some() {
+            return self.header(rule, start, after);
+        }
         let rest = &self.bytes[start..];
         let Some(found) = rule.alone().find(rest) else {
             return run_end(bytes, after, |byte| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-'));
         };
+        if rule.row.name == "PRIVATE_KEY" && bytes[start] != b'-' {
+            return self.encoded_key(rule, start, start + found.end());
+        }
         let groups = (rule.alone().captures_len() > 1).then(|| rule.alone().captures(rest)).flatten();
         let group = |name| groups.as_ref()?.name(name);
         let value = group("v").unwrap_or(found);
@@ -75,13 +89,59 @@ impl<'d> Scan<'d, '_> {
         }
         start + found.end()
     }
+
+    /// Looks at the value of the HTTP header whose name lies between `start` and `after`. Returns the value's end.
+    fn header(&mut self, rule: &'d Rule, start: usize, after: usize) -> usize {
+        let name = run_start(self.bytes, start, HEADER_NAME_BYTES, |byte| {
+            byte.is_ascii_alphabetic() || byte == b'-'
+        });
+        let quote = self.bytes[..name].last().copied().filter(|byte| b"\"'`".contains(byte));
+        let end =
+            run_end(self.bytes, after, |byte| !matches!(byte, b'\r' | b'\n' | b'\\') && Some(byte) != quote);
+        self.value(rule, after, end, Basis::Surroundings);
+        end
+    }
+
+    /// Looks at the base64 around the encoded label of a PEM block, which lies between `start` and `after`. Returns its end.
+    fn encoded_key(&mut self, rule: &'d Rule, start: usize, after: usize) -> usize {
+        let from = run_start(self.bytes, start, start, is_base64);
+        let end = encoded_end(self.bytes, from);
+        let rest = &self.bytes[after..end];
+        let has_body = rest.len() >= ENCODED_BODY_CHARACTERS && is_mixed(&rest[ENCODED_DASHES..]);
+        // The label may be the one that ends the block.
+        if has_body || start - from >= KEY_CHARACTERS {
+            self.push(from, end, rule, rule.row.confidence, Basis::Form);
+        }
+        end
+    }
+}
+
+/// Returns where base64 ends, with its further lines and its padding.
+fn encoded_end(text: &[u8], start: usize) -> usize {
+    let mut line = start..run_end(text, start, is_base64);
+    let width = line.len();
+    while WRAPPED_WIDTHS.contains(&width)
+        && line.len() == width
+        && matches!(text.get(line.end), Some(b'\r' | b'\n'))
+    {
+        let next = run_end(text, line.end, |byte| byte.is_ascii_whitespace());
+        let end = run_end(text, next, is_base64);
+        if end == next || matches!(text.get(end), Some(b':' | b' ' | b'-' | b'_')) {
+            break;
+        }
+        line = next..end;
+    }
+    run_end(text, line.end, |byte| byte == b'=')
+}
+
+fn is_mixed(text: &[u8]) -> bool {
+    text.iter().any(u8::is_ascii_uppercase) && text.iter().any(u8::is_ascii_lowercase)
 }
 
 /// Returns the length of a PEM block after its label. Anything may stand between its lines: quotes, line numbers, the signs of a diff.
 fn key_length(rest: &[u8]) -> Option<usize> {
     let body = &rest[..memmem::find(rest, b"-----").unwrap_or(rest.len())];
-    let classes = [u8::is_ascii_uppercase, u8::is_ascii_lowercase, u8::is_ascii_digit];
-    let is_mixed = |line: &Match<'_>| classes.iter().all(|class| line.as_bytes().iter().any(class));
+    let is_random = |line: &[u8]| is_mixed(line) && line.iter().any(u8::is_ascii_digit);
     let mut end = 0;
     let mut characters = 0;
     for line in KEY_LINE.find_iter(body) {
@@ -89,7 +149,7 @@ fn key_length(rest: &[u8]) -> Option<usize> {
             break;
         }
         end = line.end();
-        characters += if is_mixed(&line) { line.len() } else { 0 };
+        characters += if is_random(line.as_bytes()) { line.len() } else { 0 };
     }
     let shown = &body[..body.len().min(end + BODY_OFFSET)];
     let is_elided = ["...", "…"].iter().any(|ellipsis| memmem::find(shown, ellipsis.as_bytes()).is_some());

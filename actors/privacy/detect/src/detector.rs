@@ -77,10 +77,7 @@ impl Builtin {
                 alone.push(rule);
             }
         }
-        for (role, words) in tables::ROLES {
-            list(words).for_each(|word| keys.field(word).role = role);
-        }
-        list(tables::THIRD_PARTIES).for_each(|word| keys.field(word).is_third_party = true);
+        tables::add_words(&mut keys);
         let mut builder = AhoCorasick::builder();
         builder.ascii_case_insensitive(true).prefilter(false).kind(Some(AhoCorasickKind::DFA));
         let named = |name| Arc::clone(types.iter().find(|one| one.name == name).expect("in the tables"));
@@ -106,13 +103,13 @@ impl Builtin {
     pub(crate) fn any_alone(&self) -> &Regex {
         self.any_alone.get_or_init(|| {
             let patterns: Vec<_> = self.alone.iter().map(|rule| rule.row.alone).collect();
-            ascii(&format!(r"^(?:{})\b", patterns.join("|")))
+            ascii(&format!(r"^(?:{})(?:\b|_)", patterns.join("|")))
         })
     }
 
     pub(crate) fn each_alone(&self) -> &RegexSet {
         self.each_alone.get_or_init(|| {
-            let patterns = self.alone.iter().map(|rule| format!(r"^(?:{})\b", rule.row.alone));
+            let patterns = self.alone.iter().map(|rule| format!(r"^(?:{})(?:\b|_)", rule.row.alone));
             RegexSetBuilder::new(patterns).unicode(false).build().expect("literals, which a test compiles")
         })
     }
@@ -194,7 +191,7 @@ impl Detector {
     #[must_use]
     pub fn certain_credentials(&self, text: &str) -> Vec<&Arc<DataType>> {
         let mut hits = Vec::new();
-        Scan::new(self, text, &mut hits).literals(false);
+        Scan::new(self, text, &mut hits).credentials();
         hits.retain(|hit| hit.confidence >= CERTAIN);
         let is_found =
             |data_type: &&Arc<DataType>| hits.iter().any(|hit| Arc::ptr_eq(hit.data_type, data_type));

@@ -8,6 +8,7 @@ use crate::{
     DataType, Detector, Error, MAX_FINDINGS, Place,
     credentials::is_base64,
     error::Budget,
+    folding::plain_spelling,
     hit::{Basis, Hit, resolve},
     json::{Leaf, Shift, Step, Visitor},
     keys::{Key, Role},
@@ -115,7 +116,8 @@ impl<'d> Evidence<'d> {
 
     fn keep(&mut self, leaf: usize, hit: Hit<'d>, value: &str) {
         if hit.basis == Basis::Surroundings && plausible::is_distinctive(value) {
-            self.repeated.insert(value, (hit.data_type, hit.confidence.min(0.6)));
+            self.repeated
+                .insert(&plain_spelling(hit.data_type, value), (hit.data_type, hit.confidence.min(0.6)));
         }
         self.hits.push((leaf, hit));
     }

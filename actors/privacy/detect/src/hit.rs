@@ -11,8 +11,6 @@ pub(crate) const BY_KEY: f32 = 0.9;
 pub(crate) enum Basis {
     /// Its form, which is the same wherever it stands.
     Form,
-    /// Its form, after percent-decoding.
-    Encoded,
     /// Its key, schema or context: the same value elsewhere in the document is a finding too.
     Surroundings,
     /// A key that counts only in a person's record.

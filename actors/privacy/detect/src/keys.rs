@@ -1,8 +1,26 @@
 //! Determines what a member's name, a key in text or a column's heading says about its value.
 
+mod normalised;
+#[cfg(test)]
+mod tests;
+mod trie;
+
 use std::sync::Arc;
 
-use crate::{DataType, rule::Rule};
+use self::{
+    normalised::Normalised,
+    trie::{Trie, is_separator},
+};
+use crate::{DataType, folding::may_fold, rule::Rule, words::run_start};
+
+/// How much of a key's end is read.
+pub(crate) const MAX_KEY_BYTES: usize = 64;
+/// A longer number at a key's end is an id, not the 2 of `phone_2`.
+const MAX_NUMBER_DIGITS: usize = 3;
+/// A field of so many letters counts at the end of any word: `PGPASSWORD`, `Kundenpasswort`.
+const LONG_WORD_BYTES: usize = 7;
+/// Two known words of so many letters count also when nothing separates them: `homephone`.
+const SHORT_WORD_BYTES: usize = 3;
 
 /// What a word says, other than the type of a value.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -28,6 +46,18 @@ pub(crate) struct Field {
     pub(crate) weak: Option<Arc<Rule>>,
     pub(crate) role: Role,
     pub(crate) is_third_party: bool,
+    /// Systems add it to the end of any key: `SSN__c`, `DB_PASSWORD_PROD`.
+    pub(crate) is_suffix: bool,
+    /// Systems add it to the beginning of any key: `u_city`.
+    pub(crate) is_prefix: bool,
+    /// It names a person, and may follow what it owns: `dob_patient`, `telefono_cliente`.
+    pub(crate) may_follow: bool,
+}
+
+impl Field {
+    fn has_type(&self) -> bool {
+        !self.rules.is_empty() || self.weak.is_some()
+    }
 }
 
 /// The meaning of a key.
@@ -37,7 +67,7 @@ pub(crate) struct Key<'d> {
     /// Applies only in a person's record.
     pub(crate) weak: Option<&'d Rule>,
     pub(crate) role: Role,
-    is_third_party: bool,
+    pub(crate) is_third_party: bool,
 }
 
 impl Key<'_> {
@@ -63,130 +93,214 @@ impl Key<'_> {
     }
 }
 
-/// A trie of fields, read from their ends without separators and case, so that most keys fail within three bytes.
-#[derive(Clone)]
-pub(crate) struct Keys {
-    /// For each node, the next node by the class of a byte; 0 for none.
-    next: Vec<[u16; CLASSES]>,
-    /// For each node, the index of its field; 0 for none.
-    ends: Vec<u16>,
-    fields: Vec<Field>,
+/// Whose value a weak field holds, as far as the other words of its key say.
+#[derive(Clone, Copy)]
+enum Owner {
+    Unknown,
+    Person,
+    Other,
 }
 
-/// Letters, digits, and the bytes beyond ASCII folded into the rest.
-const CLASSES: usize = 64;
-/// How much of a key's end is read.
-pub(crate) const MAX_KEY_BYTES: usize = 64;
+/// The field that a key names.
+#[derive(Clone, Copy)]
+struct Reading<'d> {
+    field: &'d Field,
+    owner: Owner,
+}
 
-fn class(byte: u8) -> Option<usize> {
-    match byte {
-        b'a'..=b'z' | b'A'..=b'Z' => Some(usize::from((byte | 0x20) - b'a')),
-        b'0'..=b'9' => Some(usize::from(byte - b'0') + 26),
-        0x80.. => Some(usize::from(byte) % 28 + 36),
-        _ => None,
+impl<'d> Reading<'d> {
+    fn key(self) -> Key<'d> {
+        let field = self.field;
+        let key = Key { rules: &field.rules, role: field.role, ..Key::default() };
+        match self.owner {
+            Owner::Person if field.rules.is_empty() => Key { rules: field.weak.as_slice(), ..key },
+            Owner::Unknown | Owner::Person => Key { weak: field.weak.as_deref(), ..key },
+            Owner::Other => key,
+        }
     }
+}
+
+/// The known words that end a key, and what stands before them.
+struct Ending<'d, 'k> {
+    field: &'d Field,
+    before: &'k [u8],
+}
+
+/// The words that keys are read by.
+#[derive(Clone)]
+pub(crate) struct Keys {
+    trie: Trie,
+    /// By the trie's numbers.
+    fields: Vec<Field>,
 }
 
 /// Returns whether a word of a key in snake, kebab or camel case begins at an offset.
 fn begins_word(key: &[u8], at: usize) -> bool {
     let Some(before) = key[..at].last() else { return true };
     let ends_acronym = || key.get(at + 1).is_some_and(u8::is_ascii_lowercase);
-    class(*before).is_none()
+    is_separator(*before)
         || (key[at].is_ascii_uppercase() && (!before.is_ascii_uppercase() || ends_acronym()))
+}
+
+fn trimmed(key: &[u8]) -> &[u8] {
+    &key[..run_start(key, key.len(), key.len(), is_separator)]
+}
+
+fn has_letters(key: &[u8]) -> bool {
+    key.iter().any(|byte| byte.is_ascii_alphabetic() || !byte.is_ascii())
+}
+
+/// Returns a key without the number at its end, if it has one.
+fn without_number(key: &[u8]) -> Option<&[u8]> {
+    let start = run_start(key, key.len(), MAX_NUMBER_DIGITS + 1, |byte| byte.is_ascii_digit());
+    (1..=MAX_NUMBER_DIGITS).contains(&(key.len() - start)).then_some(&key[..start])
+}
+
+/// Returns a heading without the note at its end, if it has one: `Date of birth (DD/MM/YYYY)`.
+fn without_note(key: &[u8]) -> Option<&[u8]> {
+    let open = match key[trimmed(key).len()..].iter().find(|byte| matches!(byte, b')' | b']'))? {
+        b')' => key.iter().rposition(|byte| *byte == b'('),
+        // Without the space it is a member: `address[country]`.
+        _ => key.windows(2).rposition(|pair| pair == b" ["),
+    };
+    Some(&key[..open?])
 }
 
 impl Keys {
     pub(crate) fn new() -> Self {
-        Self { next: vec![[0; CLASSES]], ends: vec![0], fields: vec![Field::default()] }
+        Self { trie: Trie::new(), fields: vec![Field::default()] }
     }
 
     /// Returns the field of a name, which is added if it is new.
     pub(crate) fn field(&mut self, name: &str) -> &mut Field {
-        let index = |length| u16::try_from(length).expect("the tables and a tenant's fields are bounded");
-        let mut node = 0;
-        for class in name.bytes().rev().filter_map(class) {
-            if self.next[node][class] == 0 {
-                self.next[node][class] = index(self.next.len());
-                self.next.push([0; CLASSES]);
-                self.ends.push(0);
-            }
-            node = usize::from(self.next[node][class]);
-        }
-        if self.ends[node] == 0 {
-            self.ends[node] = index(self.fields.len());
+        let number = self.trie.entry(Normalised::new(name.as_bytes()).as_bytes());
+        if *number == 0 {
+            *number = u16::try_from(self.fields.len()).expect("the tables and a tenant's fields are bounded");
             self.fields.push(Field::default());
         }
-        &mut self.fields[usize::from(self.ends[node])]
+        &mut self.fields[usize::from(*number)]
     }
 
-    /// Returns the longest field that ends the key, and what stands before it.
-    fn longest<'k>(&self, key: &'k [u8]) -> Option<(&Field, &'k [u8])> {
-        let mut node = 0;
-        let mut found = None;
-        for (at, byte) in key.iter().enumerate().rev() {
-            let Some(class) = class(*byte) else { continue };
-            node = usize::from(self.next[node][class]);
-            if node == 0 {
-                break;
-            }
-            if self.ends[node] != 0 && begins_word(key, at) {
-                found = Some((&self.fields[usize::from(self.ends[node])], &key[..at]));
+    pub(crate) fn read(&self, key: &[u8]) -> Key<'_> {
+        let tail = &key[key.len().saturating_sub(MAX_KEY_BYTES)..];
+        if tail.is_ascii() && !may_fold(tail) {
+            self.read_normalised(tail)
+        } else {
+            self.read_normalised(Normalised::new(key).as_bytes())
+        }
+    }
+
+    fn read_normalised(&self, key: &[u8]) -> Key<'_> {
+        let mut reading = self.words(key);
+        if let Some(heading) = without_note(key) {
+            // A note counts if it names a field or a thing: `Address (city)`, `Name (product)`.
+            let decides = |note: Key<'_>| {
+                note.role == Role::Thing || (note.role != Role::Person && !note.rules.is_empty())
+            };
+            if !reading.is_some_and(|note| decides(note.key())) {
+                reading = self.words(heading).filter(|heading| heading.field.has_type()).or(reading);
             }
         }
-        found
+        let Some(reading) = reading else { return Key::default() };
+        Key { is_third_party: reading.field.is_third_party || self.has_third_party(key), ..reading.key() }
     }
 
-    /// Also reads `emails` and `address2`.
-    fn inflected<'k>(&self, key: &'k [u8]) -> Option<(&Field, &'k [u8])> {
-        self.longest(key).or_else(|| match key {
-            [stem @ .., b's' | b'S' | b'0'..=b'9'] => self.longest(stem),
-            _ => None,
+    /// Reads a key from its end, past the numbers and words that add nothing. Each call takes a shorter key.
+    fn words(&self, key: &[u8]) -> Option<Reading<'_>> {
+        let key = trimmed(key);
+        let Some(Ending { field, before }) = self.inflected(key) else {
+            return self.words(without_number(key)?);
+        };
+        let own = Reading { field, owner: Owner::Unknown };
+        if !has_letters(before) {
+            return Some(own);
+        }
+        match field.role {
+            _ if field.weak.is_some() => Some(Reading { field, owner: self.owner(field, before) }),
+            Role::Person => Some(self.owned(field, before).unwrap_or(own)),
+            _ if field.has_type() => Some(own),
+            // A `customer_number` is no customer.
+            Role::Filler => self.words(before).filter(|reading| reading.field.role != Role::Person),
+            _ if field.is_suffix => self.words(before),
+            _ => Some(own),
+        }
+    }
+
+    /// Reads the words before a weak field: `customer_name` and `address_city` count, `file_name` doesn't.
+    fn owner(&self, field: &Field, before: &[u8]) -> Owner {
+        let words = self.words(before);
+        let settled =
+            words.zip(field.weak.as_ref()).and_then(|(words, weak)| words.key().settles(&weak.data_type));
+        let is_namespace = before.ends_with(b":") || before.ends_with(b"__");
+        let is_prefix =
+            || self.longest(before).is_some_and(|word| word.field.is_prefix && !has_letters(word.before));
+        match settled {
+            Some(true) => Owner::Person,
+            None if is_namespace || is_prefix() => Owner::Unknown,
+            _ => Owner::Other,
+        }
+    }
+
+    /// Reads the field before the person who owns it: `Name of patient`, `Nombre del cliente`.
+    fn owned(&self, person: &Field, before: &[u8]) -> Option<Reading<'_>> {
+        if !person.may_follow && !self.longest(before).is_some_and(|word| word.field.is_suffix) {
+            return None;
+        }
+        let reading = self.words(before).filter(|reading| reading.field.has_type())?;
+        Some(if matches!(reading.owner, Owner::Unknown) {
+            Reading { owner: Owner::Person, ..reading }
+        } else {
+            reading
         })
     }
 
     /// Returns whether any words of a key name a third party.
     fn has_third_party(&self, key: &[u8]) -> bool {
-        let mut ends = (1..=key.len()).filter(|end| *end == key.len() || begins_word(key, *end));
-        ends.any(|end| self.inflected(&key[..end]).is_some_and(|(field, _)| field.is_third_party))
+        let ends_word =
+            |end: usize| end == key.len() || !key[end].is_ascii_alphabetic() || begins_word(key, end);
+        let mut ends = (1..=key.len()).filter(|end| !is_separator(key[end - 1]) && ends_word(*end));
+        ends.any(|end| self.longest(&key[..end]).is_some_and(|word| word.field.is_third_party))
     }
 
-    pub(crate) fn read(&self, key: &[u8]) -> Key<'_> {
-        let key = &key[key.len().saturating_sub(MAX_KEY_BYTES)..];
-        let Some((field, before)) = self.inflected(key) else { return Key::default() };
-        let is_third_party = field.is_third_party || self.has_third_party(before);
-        let own = Key { rules: &field.rules, weak: field.weak.as_deref(), role: field.role, is_third_party };
-        let is_filler = field.role == Role::Filler && field.rules.is_empty();
-        if !(is_filler || own.weak.is_some()) || !before.iter().any(u8::is_ascii_alphabetic) {
-            return own;
-        }
-        if is_filler {
-            let key = self.read(before);
-            return if key.role == Role::Person { Key::default() } else { key };
-        }
-        // The word before a weak field settles it: `customer_name`, but not `file_name`.
-        match self.inflected(before) {
-            Some((word, _)) if word.role == Role::Person && own.rules.is_empty() => {
-                Key { rules: field.weak.as_slice(), weak: None, ..own }
+    /// Also reads `emails` and `manager's`.
+    fn inflected<'k>(&self, key: &'k [u8]) -> Option<Ending<'_, 'k>> {
+        self.longest(key).or_else(|| match key {
+            [stem @ .., b's' | b'S'] => self.longest(stem),
+            _ => None,
+        })
+    }
+
+    /// Returns the longest field that ends the key.
+    fn longest<'k>(&self, key: &'k [u8]) -> Option<Ending<'_, 'k>> {
+        let mut longest = None;
+        self.trie.endings(key, |number, start| {
+            let field = &self.fields[number];
+            if begins_word(key, start) || self.ends_compound(field, key, start) {
+                longest = Some(Ending { field, before: &key[..start] });
             }
-            _ => Key { weak: None, ..own },
-        }
+        });
+        longest
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use crate::Detector;
-
-    #[test]
-    fn a_key_says_whether_it_names_a_third_party() {
-        let names_third_party = |key: &str| Detector::builtin().keys.read(key.as_bytes()).names_third_party();
-        for key in
-            ["owner", "createdBy", "owner_email", "manager_work_phone", "EmergencyContactName", "next_of_kin"]
+    /// Returns whether a field that begins inside a word is the last part of a compound: `homephone`, but not `microphone`.
+    fn ends_compound(&self, field: &Field, key: &[u8], start: usize) -> bool {
+        let key = trimmed(key);
+        let length = key.len() - start;
+        if length < SHORT_WORD_BYTES
+            || field.is_suffix
+            || (start + 1..key.len()).any(|at| begins_word(key, at))
         {
-            assert!(names_third_party(key), "{key}");
+            return false;
         }
-        for key in ["email", "customer", "customer_phone", "billing_email", "contact"] {
-            assert!(!names_third_party(key), "{key}");
+        if length >= LONG_WORD_BYTES && !field.rules.is_empty() && field.role != Role::Person {
+            return true;
         }
+        // A `customername` is a person's name, and a `username` isn't.
+        let least = if field.weak.is_some() { "user".len() + 1 } else { SHORT_WORD_BYTES };
+        let mut follows_word = false;
+        self.trie.endings(&key[..start], |_, first| {
+            follows_word |= start - first >= least && begins_word(key, first)
+        });
+        follows_word
     }
 }

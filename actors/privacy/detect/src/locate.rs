@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use percent_encoding::percent_decode_str;
-
 use crate::{
     DataType, Detector, Error, Finding, MAX_FINDINGS, Place, REMEMBERED, REPEATED,
     evidence::{Evidence, is_id},
+    folding::{Folded, plain_spelling},
     groups::Groups,
     hit::{Basis, Hit, resolve},
     json::{Leaf, Step, Visitor, shifted},
     keys::Role,
     lexicon::Lexicon,
     remembered,
+    spellings::unfold,
     words::stands_apart,
 };
 
@@ -83,30 +83,41 @@ impl<'d> Locate<'d> {
     }
 
     fn gather(&mut self, leaf: &Leaf<'_>) -> Result<(), Error> {
-        let text = leaf.text;
-        let budget = &self.evidence.budget;
-        let known = self.known;
-        let hits = &mut self.scratch;
         while let [(number, hit), ahead @ ..] = self.ahead
             && *number == self.leaves
         {
-            hits.push(*hit);
+            self.scratch.push(*hit);
             self.ahead = ahead;
         }
+        self.seek(leaf.text, leaf.place)?;
+        if let Some(folded) = Folded::new(leaf.text) {
+            let first = self.scratch.len();
+            self.seek(&folded.text, leaf.place)?;
+            self.scratch[first..].iter_mut().for_each(|hit| unfold(hit, &folded, 0));
+        }
+        resolve(leaf.text, &mut self.scratch);
+        Ok(())
+    }
+
+    /// Adds the values that are known, remembered or repeated.
+    fn seek(&mut self, text: &str, place: Place) -> Result<(), Error> {
+        let budget = &self.evidence.budget;
+        let known = self.known;
+        let hits = &mut self.scratch;
         let mut add = |start, end, data_type, confidence, basis| {
-            if leaf.place != Place::Number || end - start == text.len() {
+            if place != Place::Number || end - start == text.len() {
                 hits.push(Hit::new(start, end, data_type, confidence, basis));
             }
         };
         known
             .lexicon
             .find(text, budget, |start, end, index| add(start, end, &known.types[index], 1.0, Basis::Form))?;
-        self.detector.find_remembered(text, leaf.place, budget, |range, data_type| {
+        self.detector.find_remembered(text, place, budget, |range, data_type| {
             add(range.start, range.end, data_type, remembered::CONFIDENCE, Basis::Remembered);
         })?;
         // A member `Page` is not Ms Page, and masking it would break the schema.
         let is_plain_name =
-            leaf.place == Place::Name && text.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'_');
+            place == Place::Name && text.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'_');
         self.evidence.repeated.find(
             if is_plain_name { "" } else { text },
             budget,
@@ -116,8 +127,6 @@ impl<'d> Locate<'d> {
                 }
             },
         )?;
-
-        resolve(text, hits);
         Ok(())
     }
 }
@@ -155,11 +164,8 @@ impl Visitor for Locate<'_> {
         let mut groups = Groups::new(leaf.text.as_bytes());
         for hit in hits.drain(..).filter(|hit| hit.basis != Basis::Mask) {
             let value = &leaf.text[hit.start..hit.end];
-            let value = match hit.basis {
-                _ if hit.is_binary() => String::new(),
-                Basis::Encoded => percent_decode_str(value).decode_utf8_lossy().into(),
-                _ => value.into(),
-            };
+            let value =
+                if hit.is_binary() { String::new() } else { plain_spelling(hit.data_type, value).into() };
             let pointer = leaf.outermost(0).0.pointer();
             self.evidence.budget.spend(pointer.len())?;
             if self.findings.len() == MAX_FINDINGS {

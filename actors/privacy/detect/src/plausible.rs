@@ -22,6 +22,10 @@ const PARTICLES: [&str; 14] =
 const COMMON: [&str; 16] = [
     "test", "admin", "root", "password", "secret", "default", "postgres", "guest", "demo", "example", "will", "may", "main", "home", "new", "text",
 ];
+#[rustfmt::skip]
+const PLACEHOLDER_PARTS: [&str; 11] =
+    ["your_", "your-", "your ", "placeholder", "redacted", "xxxx", "...", "…", "replace_me", "replace-me", "replaceme"];
+const PLACEHOLDER_ENDINGS: [&str; 3] = ["_here", "-here", " here"];
 /// The longest value that is sought in the rest of its document.
 const MAX_REPEATED_BYTES: usize = 1_024;
 
@@ -47,6 +51,17 @@ pub(crate) fn name(value: &str) -> bool {
         && value.chars().all(is_in_name)
         && present(value)
         && words.enumerate().all(|(at, word)| at < 8 && !is_among(&NOT_IN_NAMES, word))
+}
+
+/// For keys such as `fname`, whose value may as well be a file's name or a code.
+pub(crate) fn capitalised_name(value: &str) -> bool {
+    let has_extension = value.rsplit_once('.').is_some_and(|(_, last)| last.starts_with(char::is_alphabetic));
+    let is_code = value.bytes().all(|byte| byte.is_ascii_uppercase());
+    name(value)
+        && !value.starts_with(char::is_lowercase)
+        && leading_name(value) == value
+        && !has_extension
+        && !is_code
 }
 
 /// For keys such as `author`, whose value may as well be a login or a role.
@@ -177,18 +192,36 @@ pub(crate) fn national_phone(value: &str) -> bool {
         && phone(value)
 }
 
-/// Refuses references to a secret, and what documentation writes in its place.
+/// Refuses references to a secret, and what documentation writes in its place. A default such as `changeme` passes: systems run with it.
 pub(crate) fn password(value: &str) -> bool {
     let lower = value.to_ascii_lowercase();
-    let is_variable = |name: &str| name.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_');
+    let is_variable = |name: &str| {
+        let is_constant = name.contains('_') || !has_digit(name);
+        let is_in_name = |byte: u8| byte.is_ascii_uppercase() || byte.is_ascii_digit() || byte == b'_';
+        (is_constant && name.bytes().all(is_in_name)) || is_secret_name(&name.to_ascii_lowercase())
+    };
     let is_reference = matches!(
         value.as_bytes(),
-        [b'<', .., b'>'] | [b'{', .., b'}'] | [b'$', b'{' | b'(', ..] | [b'%', .., b'%' | b's']
+        [b'<', .., b'>']
+            | [b'{', .., b'}']
+            | [b'$', b'{' | b'(', ..]
+            | [b'#', b'{', .., b'}']
+            | [b'%', .., b'%' | b's']
     ) || value.strip_prefix('$').is_some_and(is_variable);
-    let is_placeholder = ["your_", "your-", "your ", "placeholder", "redacted", "xxxx", "..."]
-        .iter()
-        .any(|part| lower.contains(part));
-    value.len() >= 3 && present(value) && !is_reference && !is_placeholder && lower != "password"
+    let is_bracketed =
+        lower.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).is_some_and(is_secret_name);
+    let is_crossed_out = lower.chars().filter(|sign| sign.is_alphanumeric()).all(|letter| letter == 'x');
+    let is_placeholder = PLACEHOLDER_PARTS.iter().any(|part| lower.contains(part))
+        || PLACEHOLDER_ENDINGS.iter().any(|ending| lower.ends_with(ending))
+        || (lower.starts_with("your") && is_secret_name(&lower))
+        || matches!(lower.as_str(), "password" | "todo" | "fixme");
+    value.len() >= 3 && present(value) && !(is_reference || is_bracketed || is_crossed_out || is_placeholder)
+}
+
+/// Returns whether words in lower case name a secret: `dbpassword`, `api key`.
+fn is_secret_name(words: &str) -> bool {
+    let is_words = words.bytes().all(|byte| byte.is_ascii_lowercase() || b"_- ".contains(&byte));
+    is_words && ["password", "pass", "pwd", "secret", "token", "key"].iter().any(|name| words.ends_with(name))
 }
 
 /// For `pwd`, which is also the working directory.
@@ -199,6 +232,19 @@ pub(crate) fn password_not_path(value: &str) -> bool {
 /// For prose, where the next word may be any word.
 pub(crate) fn password_not_word(value: &str) -> bool {
     password(value) && value.contains(|sign: char| sign.is_ascii_digit() || "!@#$%^&*_".contains(sign))
+}
+
+/// For `pass`, which also counts tests and names a compiler's stages.
+pub(crate) fn password_not_count(value: &str) -> bool {
+    let is_mixed = value.contains(char::is_alphabetic)
+        && value.contains(|sign: char| sign.is_ascii_digit() || "!@#$^&*".contains(sign));
+    value.len() >= 6 && is_mixed && password_not_path(value) && !value.contains(' ') && !value.contains("://")
+}
+
+/// For `pin`, which is also a chip's contact and a fixed version.
+pub(crate) fn pin(value: &str) -> bool {
+    let is_code = (4..=16).contains(&value.len()) && value.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    is_code && digits(value).len() >= 3 && !value.starts_with("0x")
 }
 
 pub(crate) fn secret(value: &str) -> bool {

@@ -1,6 +1,9 @@
 //! A row of the tables of types, and its compiled form.
 
-use std::sync::{Arc, OnceLock};
+use std::{
+    ops::Range,
+    sync::{Arc, OnceLock},
+};
 
 use regex::bytes::{Regex, RegexBuilder};
 
@@ -8,6 +11,9 @@ use crate::{Classification, DataType};
 
 /// The labels and classification of a type, and whether it identifies a person.
 pub(crate) type Kind = (&'static [&'static str], Classification, bool);
+
+/// Returns the findings in a value that has a syntax of its own.
+pub(crate) type Parts = fn(&str) -> Vec<Range<usize>>;
 
 /// One way to find a type. Several rows may have the same name; the first describes the type. Lists are separated by `|`.
 #[derive(Clone, Copy)]
@@ -24,6 +30,8 @@ pub(crate) struct Row {
     pub(crate) fields: &'static str,
     /// Fields that count only in a person's record.
     pub(crate) weak_fields: &'static str,
+    /// Takes the place of a pattern, for the value of a field and for the rest of the line after a prefix.
+    pub(crate) parts: Option<Parts>,
     /// The checksum, or another test that every finding passes.
     pub(crate) check: fn(&str) -> bool,
     /// Of a match of `alone`.
@@ -44,6 +52,7 @@ pub(crate) const fn row(name: &'static str, description: &'static str, kind: Kin
         context: "",
         fields: "",
         weak_fields: "",
+        parts: None,
         check: |_| true,
         confidence: 0.0,
         #[cfg(test)]
@@ -79,6 +88,10 @@ impl Row {
 
     pub(crate) const fn weak_fields(self, weak_fields: &'static str) -> Self {
         Self { weak_fields, ..self }
+    }
+
+    pub(crate) const fn parts(self, parts: Parts) -> Self {
+        Self { parts: Some(parts), ..self }
     }
 
     pub(crate) const fn check(self, check: fn(&str) -> bool) -> Self {

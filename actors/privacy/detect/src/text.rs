@@ -1,16 +1,18 @@
 //! Scans one text: a pass for literals (prefixes of credentials, context words), and one for digits and signs.
 
-use std::sync::Arc;
+use std::{convert::Infallible, sync::Arc};
 
 use crate::{
     Detector, Error,
     detector::Trigger,
     error::Budget,
+    folding::Folded,
     hit::{BY_KEY, Basis, Hit, resolve},
     keys::{Key, Role},
     masks::{hashed_length, is_masked},
     rule::Rule,
-    words::{begins_word, escape_rest, is_letter_at, run_end, run_start, stands_apart},
+    spellings::unfold,
+    words::{begins_word, is_letter_at, run_end, run_start, stands_apart},
 };
 
 /// Nothing shorter is found by its form: `a@b.cc`.
@@ -27,7 +29,7 @@ const MISTYPED: f32 = 0.5;
 
 const SIGNS: [bool; 256] = {
     let mut table = [false; 256];
-    let signs = b"0123456789@%:=<[\n";
+    let signs = b"0123456789@:=<[\n";
     let mut at = 0;
     while at < signs.len() {
         table[signs[at] as usize] = true;
@@ -53,6 +55,16 @@ impl<'d, 't> Scan<'d, 't> {
 
     /// Leaves the hits of a text in order and without overlaps. `key` and `name` are its member's.
     pub(crate) fn run(&mut self, key: Key<'d>, name: &str, budget: &Budget) -> Result<(), Error> {
+        if self.bytes.len() >= MIN_BYTES || self.detector.tenant.is_some() {
+            self.in_both_spellings(|scan| scan.forms(key, name, budget))?;
+        }
+        self.field(key.rules, 0, self.bytes.len());
+        resolve(self.text, self.hits);
+        Ok(())
+    }
+
+    /// Finds what needs no key.
+    fn forms(&mut self, key: Key<'d>, name: &str, budget: &Budget) -> Result<(), Error> {
         if self.bytes.len() >= MIN_BYTES {
             if may_have_literal(self.bytes) {
                 self.literals(true);
@@ -63,19 +75,25 @@ impl<'d, 't> Scan<'d, 't> {
                 self.settle_weak();
             }
         }
-        self.field(key.rules, 0, self.bytes.len());
-        if let Some(tenant) = &self.detector.tenant {
-            tenant.find(self.text, name, budget, self.hits)?;
+        match &self.detector.tenant {
+            Some(tenant) => tenant.find(self.text, name, budget, self.hits),
+            None => Ok(()),
         }
-        resolve(self.text, self.hits);
-        Ok(())
+    }
+
+    /// Finds only the credentials that have a prefix.
+    pub(crate) fn credentials(&mut self) {
+        let Ok(()) = self.in_both_spellings(|scan| {
+            scan.literals(false);
+            Ok::<_, Infallible>(())
+        });
     }
 
     pub(crate) fn push(&mut self, start: usize, end: usize, rule: &'d Rule, confidence: f32, basis: Basis) {
         self.hits.push(Hit::new(start, end, &rule.data_type, confidence, basis));
     }
 
-    pub(crate) fn literals(&mut self, with_context: bool) {
+    fn literals(&mut self, with_context: bool) {
         let builtin = self.detector.builtin;
         // How far each rule has read, so that no run of characters is read again for each prefix in it.
         let mut read: Vec<(&Rule, usize)> = Vec::new();
@@ -84,12 +102,16 @@ impl<'d, 't> Scan<'d, 't> {
             let end = found.end();
             match &builtin.triggers[found.pattern()] {
                 Trigger::Context(rule) => {
-                    if with_context && begins_word(self.bytes, start) && !is_letter_at(self.bytes, end) {
+                    let is_word = begins_word(self.bytes, start) && !is_letter_at(self.bytes, end);
+                    if with_context && is_word && !self.is_name_in_code(start, end) {
                         self.near(rule, start, end);
                     }
                 }
                 Trigger::Prefix(rule) => {
-                    if begins_word(self.bytes, start) || !self.bytes[start].is_ascii_alphanumeric() {
+                    let may_begin =
+                        begins_word(self.bytes, start) || !self.bytes[start].is_ascii_alphanumeric();
+                    // The label of a key in base64 lies inside a word.
+                    if may_begin || rule.row.name == "PRIVATE_KEY" {
                         read.retain(|(_, until)| *until > start);
                         if !read.iter().any(|(other, _)| std::ptr::eq(*other, &**rule)) {
                             read.push((rule, self.credential(rule, start, end)));
@@ -113,8 +135,7 @@ impl<'d, 't> Scan<'d, 't> {
             at = sign + 1;
             match bytes[sign] {
                 b'0'..=b'9' => at = self.identifier(sign),
-                b'@' if sign >= no_mail => self.mail(sign, 1),
-                b'%' if bytes[at..].starts_with(b"40") => self.mail(sign, 3),
+                b'@' if sign >= no_mail => self.mail(sign),
                 b':' if bytes[at..].starts_with(b"//") => no_mail = self.authority(at + 2),
                 b':' | b'=' => {
                     if bytes[sign] == b':' && sign >= no_colons {
@@ -151,19 +172,13 @@ impl<'d, 't> Scan<'d, 't> {
         let bytes = self.bytes;
         let builtin = self.detector.builtin;
         let mut next = run_end(bytes, digit, |byte| byte.is_ascii_alphanumeric());
-        let mut start = run_start(bytes, digit, IDENTIFIER_BYTES, |byte| byte.is_ascii_alphanumeric());
-        start += escape_rest(bytes, start);
+        let start = run_start(bytes, digit, IDENTIFIER_BYTES, |byte| byte.is_ascii_alphanumeric());
         let is_joined = match bytes[..start] {
-            [.., b'0'..=b'9', b'.'] => true,
-            _ if next - digit <= 3 && bytes.get(next) == Some(&b'.') => false,
-            [.., b'_'] => true,
-            [.., before, b'-'] => before.is_ascii_alphanumeric(),
+            [.., b'0'..=b'9', b'.'] => bytes.get(next) != Some(&b'-'),
+            [.., b'0'..=b'9', b'-'] => next - digit > 3 || bytes.get(next) != Some(&b'.'),
             _ => false,
         };
-        if is_joined
-            || bytes.len() - start < MIN_BYTES
-            || !may_identify(&bytes[start..], next.saturating_sub(start))
-        {
+        if is_joined || bytes.len() - start < MIN_BYTES || !may_identify(&bytes[start..], next - start) {
             return next;
         }
         let signs = run_start(bytes, start, 2, |byte| matches!(byte, b'+' | b'('));
@@ -175,7 +190,9 @@ impl<'d, 't> Scan<'d, 't> {
             for index in &builtin.each_alone().matches(window) {
                 let rule = &*builtin.alone[index];
                 let end = rule.alone().find(window).map(|found| start + found.end());
-                if let Some(end) = end.and_then(|end| self.checked(rule, rule.alone(), start, end)) {
+                if let Some(end) = end.and_then(|end| self.checked(rule, rule.alone(), start, end))
+                    && !self.is_lookalike(rule, start, end)
+                {
                     self.push(start, end, rule, rule.row.confidence, Basis::Form);
                     next = next.max(end);
                 }
@@ -205,10 +222,15 @@ impl<'d, 't> Scan<'d, 't> {
     /// Looks for a rule's shape as the first number after a context word, or right before it: `555 0132 (mobile)`.
     fn near(&mut self, rule: &'d Rule, start: usize, end: usize) {
         let bytes = self.bytes;
+        // In a file's name the number follows an underscore: `passport_C01X0047.jpg`.
+        let is_joined =
+            matches!(bytes[end..], [b'_', b'0'..=b'9' | b'+', ..] | [b'_', b'A'..=b'Z', b'0'..=b'9', ..]);
+        let end = end + usize::from(is_joined);
         let after = &bytes[end..bytes.len().min(end + CONTEXT_BYTES)];
         let digit = after.iter().position(u8::is_ascii_digit);
         if let Some(gap) = digit.map(|digit| &after[..digit]).filter(|gap| !leaves_phrase(gap)) {
             let window = &bytes[end..bytes.len().min(end + gap.len() + IDENTIFIER_BYTES)];
+            let window = &window[..run_end(window, 0, |byte| !is_joined || byte != b'_')];
             let found = rule.shape().find_iter(window).find(|found| found.end() > gap.len());
             if let Some(found) = found.filter(|found| found.start() <= gap.len())
                 && let Some(to) = self.checked(rule, rule.shape(), end + found.start(), end + found.end())
@@ -236,12 +258,36 @@ impl<'d, 't> Scan<'d, 't> {
         }
     }
 
+    /// Looks at the value of a field, in its plain spelling.
     pub(crate) fn value(&mut self, rule: &'d Rule, start: usize, end: usize, basis: Basis) {
+        let Some(folded) = Folded::value(&rule.data_type, &self.text[start..end]) else {
+            return self.value_as_written(rule, start, end, basis);
+        };
+        let mut plain = Vec::new();
+        Scan::new(self.detector, &folded.text, &mut plain).value_as_written(
+            rule,
+            0,
+            folded.text.len(),
+            basis,
+        );
+        if plain.is_empty() && !rule.row.shape.is_empty() {
+            self.value_as_written(rule, start, end, basis);
+        }
+        plain.iter_mut().for_each(|hit| unfold(hit, &folded, start));
+        self.hits.append(&mut plain);
+    }
+
+    fn value_as_written(&mut self, rule: &'d Rule, start: usize, end: usize, basis: Basis) {
         let value = self.text[start..end].trim_ascii_start();
         let start = end - value.len();
         let value = value.trim_ascii_end();
         if value.is_empty() || is_masked(value) {
             return;
+        }
+        if let Some(parts) = rule.row.parts {
+            return parts(value)
+                .into_iter()
+                .for_each(|part| self.push(start + part.start, start + part.end, rule, BY_KEY, basis));
         }
         if rule.row.shape.is_empty() {
             if (rule.row.check)(value) {
@@ -282,11 +328,7 @@ impl<'d, 't> Scan<'d, 't> {
             if value.iter().all(u8::is_ascii_digit) {
                 role != Role::Serial && !before.ends_with(b"/")
             } else if value.iter().all(|byte| matches!(byte, b'0'..=b'9' | b'.')) {
-                let is_product =
-                    matches!(before, [.., b'a'..=b'z' | b'A'..=b'Z', b'/']) && value.ends_with(b".0.0");
-                let is_version =
-                    [&b"ersion "[..], b"==", b"ection "].iter().any(|word| before.ends_with(word));
-                role != Role::Version && !is_product && !is_version
+                role != Role::Version
             } else {
                 role != Role::Serial || hit.confidence > BY_CONTEXT
             }

@@ -28,8 +28,14 @@ pub(crate) fn begins_word(text: &[u8], at: usize) -> bool {
 
 /// Returns whether an identifier is not a part of a longer word, number, date or UUID.
 pub(crate) fn stands_apart(text: &[u8], start: usize, end: usize) -> bool {
-    // Between dotted numbers a hyphen makes a range.
-    let joins = |sign: u8| sign == b'.' || (sign == b'-' && !text[start..end].contains(&b'.'));
+    let value = &text[start..end];
+    let joins = |sign: u8| match sign {
+        // Between dotted numbers a hyphen makes a range.
+        b'-' => !value.contains(&b'.'),
+        // Beside hyphenated groups a dot separates the parts of a file's name.
+        b'.' => value.contains(&b'.') || value.iter().filter(|byte| **byte == b'-').count() < 2,
+        _ => false,
+    };
     begins_word(text, start)
         && !matches!(text[..start], [.., b'0'..=b'9', sign] if joins(sign))
         && !is_letter_at(text, end)

@@ -5,7 +5,7 @@
 use super::SECRET;
 use crate::{
     detector::CERTAIN,
-    plausible,
+    headers, plausible,
     rule::{Row, row},
 };
 
@@ -48,6 +48,10 @@ const GENERIC: Row = row("SECRET", "a secret", SECRET);
 pub(super) static ROWS: &[Row] = &[
     sure("PRIVATE_KEY", "a private key", "-----BEGIN ", "-----BEGIN [A-Z0-9 ]{0,20}PRIVATE KEY(?: BLOCK)?-----")
         .examples(&["«-----BEGIN {}PRIVATE KEY-----\n{a64}\n{a20}==\n-----END PRIVATE KEY-----»\n", "-----BEGIN {}PRIVATE KEY-----\n<key>\n-----END PRIVATE KEY-----"]),
+    // The label of a PEM block in base64, at each of the three alignments.
+    sure("PRIVATE_KEY", "", "UFJJVkFURSBLRVk|BSSVZBVEUgS0VZ|QUklWQVRFIEtFW",
+        "UFJJVkFURSBLRVk(?:tL|gQkxPQ0stL)|BSSVZBVEUgS0VZ(?:LS|IEJMT0NLLS)|QUklWQVRFIEtFW(?:S0t|SBCTE9DSy0t)")
+        .examples(&["data: «LS0tLS1CRUdJTiBQUk{}lWQVRFIEtFWS0tLS0tC{a90}=»\nname: a", "LS0tLS1CRUdJTiBQUk{}lWQVRFIEtFWS0tLS0tCg=="]),
     sure("AWS_ACCESS_KEY", "an AWS access key", "AKIA|ASIA", "A[KS]IA[0-9A-Z]{16}").examples(&["«AKIA{B16}»", "AKIA{B9}EXAMPLE", "?X-Amz-Credential=AKIA{B16}"]),
     keyed("AWS_SECRET_KEY", "an AWS secret key", "secret access key|aws secret key", "^[A-Za-z0-9/+]{40}").examples(&["aws_secret_access_key = «{a40}»", "{a40}"]),
     sure("GITHUB_TOKEN", "a GitHub token", "ghp_|gho_|ghu_|ghs_|ghr_|github_pat_", "(?:gh[pousr]_|github_pat_[A-Za-z0-9]{22}_)(?<r>[A-Za-z0-9]{36,})")
@@ -139,14 +143,23 @@ pub(super) static ROWS: &[Row] = &[
     row("HTTP_AUTHORIZATION", "", SECRET).at("Basic ").alone(0.8, "Basic (?<v>(?:[A-Za-z0-9+/]{4}){2,}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?)")
         .check(|value| value.bytes().filter(u8::is_ascii_uppercase).count() >= 4 && (value.ends_with('=') || plausible::has_digit(value)))
         .examples(&["Basic «{a27}=»", "Basic Configuration"]),
+    row("HTTP_AUTHORIZATION", "", SECRET).at("authorization:").fields("authorization|authorization header|auth header").parts(headers::authorization)
+        .examples(&["Authorization: Token «{h12}»", "-H 'Authorization: Digest «user=\"a\", response=\"{h32}\"»' -v", "Authorization: Bearer $TOKEN", "Authorization: Bearer YOUR_TOKEN_1"]),
+    row("HTTP_AUTHORIZATION", "", SECRET).at("cookie:").fields("cookie|cookie header").parts(headers::session_cookies)
+        .examples(&["> Cookie: theme=dark; sid=«{a20}»; _ga=GA1.2.{d10}.{d10}", "Set-Cookie: shop=«{a32}»; Path=/; HttpOnly", "Cookie: session=<id>; lang=en"]),
     // Passwords in URLs are found in `addresses`.
-    PASSWORD.check(plausible::password).fields("password|passwd|passphrase|passcode|db pass|password hash|pgpassword|passwort|pin|security answer")
+    PASSWORD.check(plausible::password).fields("password|passwd|pswd|passphrase|passcode|password hash|password digest|security answer|\
+            db pass|database pass|smtp pass|mail pass|email pass|user pass|admin pass|root pass|ftp pass|ssh pass|auth pass|login pass|mysql pass|\
+            postgres pass|pg pass|redis pass|mongo pass|default pass|key pass|store pass|require pass|db pw|user pw|admin pw|root pw|bind pw")
         .examples(&["DB_PASSWORD=«hunter22»", "postgres://app:«s3cr@t»@db.example/app", "password = read_password()", "password: ${PASSWORD}", "password: must be long"]),
     PASSWORD.check(plausible::password_not_path).fields("pwd").examples(&["Uid=sa;Pwd=«hunter22»;Db=a", "PWD=/home/ada"]),
+    PASSWORD.check(plausible::password_not_count).fields("pass|pw").examples(&["QUEUE_PASS=«Wint3r-Otter»", "pass: 120", "inline_pass: skipped", "tests_pass: run-2"]),
+    PASSWORD.check(plausible::pin).fields("pin").examples(&["PIN: «4921»", "reset_pin: 13", "pin: latest"]),
     PASSWORD.at("password is|--password ").alone(0.7, r#"(?i:password is:?|--password) ["']?(?<v>[^\s"']{5,}[^\s"'.,])(?<r>)"#).check(plausible::password_not_word)
         .examples(&["My password is «hunter22».", "The password is incorrect."]),
     GENERIC.check(plausible::secret).fields("secret|secret key|api key|access key|private key|signing key|encryption key|master key|account key|license key|\
-            access token|refresh token|auth token|api token|session token|id token|bearer token|bot token")
+            access token|refresh token|auth token|api token|session token|id token|bearer token|bot token|client key data|session cookie|\
+            jsessionid|phpsessid|asp.net sessionid|connect.sid")
         .examples(&["client_secret: «{a20}»", "?api_key=«{h32}»&page=2", "api_key: YOUR_API_KEY"]),
-    GENERIC.check(plausible::random_secret).fields("token|auth|authorization|credential").examples(&["token=«{h24}»", "token: hello", "next_page_token={h24}"]),
+    GENERIC.check(plausible::random_secret).fields("token|auth|authorization|credential|session key").examples(&["token=«{h24}»", "token: hello", "next_page_token={h24}"]),
 ];

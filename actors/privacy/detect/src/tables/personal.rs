@@ -1,7 +1,7 @@
 //! Contact, payment, device and health data.
 //! Names were checked against Presidio's entities, where it has the type.
 
-use super::{CARD, CARD_DETAIL, CONTACT, HEALTH, IDENTIFIER, PERSONAL, PERSONS};
+use super::{CARD, CARD_DETAIL, CONTACT, HEALTH, IDENTIFIER, PERSONAL, words::PERSONS};
 use crate::{
     checksums, plausible,
     rule::{Row, row},
@@ -23,7 +23,7 @@ pub(super) fn is_long(value: &str) -> bool {
 #[rustfmt::skip]
 pub(super) static ROWS: &[Row] = &[
     // Found at its `@` in `addresses`. The field also takes addresses without a top-level domain.
-    row("EMAIL_ADDRESS", "a mail address", CONTACT).shape(r"^[\w.+-]+@[\w.-]+").fields("email|email address|mail")
+    row("EMAIL_ADDRESS", "a mail address", CONTACT).shape(r"^[\w.+-]+@[\w.-]+").fields("email|email address|email address1|email address2|email address3|mail")
         .examples(&["Write to «ada.b+x@mail.example.org».", "?to=«ada%40example.org»&x=1", "email: «ada@intranet»", "«josé@müller.example»",
             "a@b", "icon@2x.png", "left-pad@1.3.0", "git@git.example:team/repo.git", "a***@example.org"]),
     PHONE.alone(0.8, r"(?:\+1[ .-]?\(?\d{3}\)?[ .-]?\d{3}[ .-]?\d{4}|\(?\+[1-9]\d{0,16}\)?(?:[ .-]?\(\d{1,5}\) ?\d{1,10})?(?:[ .-]\d{1,12}){0,7}|00[1-9]\d{0,2}(?:[ -]\d{2,8}){2,5})(?: ?(?:x|ext\.? ?)\d{1,6})?")
@@ -36,33 +36,39 @@ pub(super) static ROWS: &[Row] = &[
     PHONE.shape(r"\+?(?:\(\+?\d{1,5}\)[ .-]?)?\d{1,15}(?:[ ./-]?\(\d{1,5}\) ?\d{1,10})?(?:[ ./-]\d{1,10}){0,6}(?: ?(?:x|ext\.? ?)\d{1,6})?").check(plausible::phone)
         .context("phone|phones|telephone|tel|mobile|cell|cellphone|fax|call me|call us|call him|call her|call them|call on|call at|calling|dial|text me|reach me|\
             my number|sms|whatsapp|hotline|landline|voicemail|telefon|teléfono|téléphone|telefone|telefono")
-        .fields("mobile|cell|tel|fax|msisdn|whatsapp|contact number|caller id")
+        .fields("mobile|cell|tel|fax|pager|landline|msisdn|whatsapp|contact number|contact no|caller id|callback number|telno|telnr|mobileno")
         .examples(&["Call me on «5550 1234».", "«555 0132» (mobile)", "cell=«4155550132»", "phone bought 2024-01-15", "'phone': None, 'order': 12345678"]),
     // After these words only a number of the usual length counts.
     PHONE.shape(r"[2-9]\d{9}|0[1-9]\d{8,9}").check(plausible::phone).context("call|ring|contact").examples(&["Please call «4155550132».", "call 1705314600"]),
-    PHONE.shape(r"^[+(]*\d[\d ()./-]{2,24}\d(?: ?(?:x|ext\.? ?)\d{1,6})?").fields("phone|telephone|cellphone|mobilephone|telefon|telefono|telefone")
+    PHONE.shape(r"^[+(]*\d[\d ()./-]{2,24}\d(?: ?(?:x|ext\.? ?)\d{1,6})?").fields("phone|telephone|cellphone|mobilephone|phoneno")
         .examples(&["home_phone: «62889»", "phone: 12"]),
-    PERSON.check(plausible::name).weak_fields("name|display name|first|last|middle|given|family")
+    PERSON.check(plausible::name).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|nickname")
         .fields("first name|last name|middle name|given name|family name|full name|surname|forename|maiden name|legal name|real name|preferred name|\
-            fname|lname|name on card|vorname|nachname|prenom|apellido|sobrenome|cognome")
+            lname|name on card|additional name|first nm|last nm|file as|gecos")
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
+    // Programs also keep a file's name, a serial number or a driver's under these.
+    PERSON.check(plausible::capitalised_name).fields("fname|sn|nickname|driver name|profile name")
+        .examples(&["sn: «Byron»", "sn: ABCDEF", "fname='notes'", "fname='Notes.txt'", "driver_name: sqlite"]),
     PERSON.check(plausible::full_name).fields(PERSONS).examples(&["Patient: «Ada Byron» came in", "To: «Ada Byron» <ada@example.org>", "author: ada", "owner: Example Corp"]),
     LOCATION.check(plausible::place).weak_fields("city|town|locality|suburb|line1|line2|line3|line|house number|apartment")
-        .fields("street|street address|street name|address line|address1|address2|address3|addr1|addr2|strasse")
+        .fields("street|street address|street name|address line|addr line|address1|address2|address3|addr1|addr2|addr3|po box|post office box|\
+            home city|work city|business city|office city|other city|postal city|ship city|bill city|place of birth|birthplace")
         .examples(&["street: «12 St. John Road, Flat 3»", "city: Paris"]),
-    LOCATION.check(plausible::street).fields("address|addr|adresse|direccion|endereco").examples(&["Address: «12 Mill Lane, Leeds»", "address: 0x7ffe12"]),
-    LOCATION.check(plausible::postcode).fields("zip|zip code|postal code|postcode|plz|cep|pincode").examples(&["zip=«78750»", "zip: true"]),
+    LOCATION.check(plausible::street).fields("address|addresses|addr|adr").examples(&["Address: «12 Mill Lane, Leeds»", "address: 0x7ffe12"]),
+    LOCATION.check(plausible::postcode).fields("zip|zip code|postal code|postcode|pincode|eircode").examples(&["zip=«78750»", "zip: true"]),
+    // The code postal and the codice di avviamento postale, or else a code page and a limit.
+    LOCATION.check(|value| value.len() == 5 && checksums::digits(value).len() == 5).fields("cp").weak_fields("cap").examples(&["CP: «75011»", "cp: 1252"]),
     BIRTH.shape(r"(?i)\b(?:\d{4}[-/.]\d\d?[-/.]\d\d?|\d\d?[-/.]\d\d?[-/.](?:\d{4}|\d\d)|\d\d?(?:st|nd|rd|th|\.)?(?: of)?[ -](?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[.,]?[ -]\d{4}|(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.? \d\d?(?:st|nd|rd|th)?,? \d{4})")
         .context("born|dob|d.o.b|date of birth|birth date|birthdate|birthday|geboren")
         .examples(&["born on «10 December 1815», died 1852-11-27", "Her birthday is «March 3rd, 1990»", "paid on 1990-04-05"]),
-    BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|born|born on|geburtsdatum|date de naissance|fecha de nacimiento")
+    BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|birth dt|dob date|date birth|born|born on")
         .examples(&["dateOfBirth=«19900405»", "dob: unknown"]),
 
     row("CREDIT_CARD", "the number of a payment card", CARD).check(checksums::card)
         .alone(0.9, r"\d{13,19}|\d{4}(?: \d{4}){3}(?: \d{3}\b)?|\d{4}(?:-\d{4}){3}(?:-\d{3})?|\d{4}[ -]\d{6}[ -]\d{4,5}")
         .examples(&["«4111 1111 1111 1111» 123", "«378282246310005»", "4111 1111 1111 1112", "0000000000000000", "0.4111111111111111", "order_id=4111111111111111"]),
     row("CREDIT_CARD", "", CARD).shape(r"\d{12,19}|\d{4}(?:[ .-]\d{4}){2,3}(?:[ .-]\d{1,3}\b)?|\d{4}[ -]\d{6}[ -]\d{4,5}").check(checksums::luhn)
-        .named("card|cc|ccn|pan|maestro|visa|mastercard|amex").fields("card|creditcard|cc|ccn|pan|card id")
+        .named("card|cc|ccn|pan|maestro|visa|mastercard|amex").fields("card|creditcard|cc|ccn|pan|card id|cardno")
         .examples(&["my card is «501800000009»", "card_number=«4111111111111112»", "my card is 501800000008"]),
     row("CARD_SECURITY_CODE", "a card's security code", CARD_DETAIL).shape(r"\b\d{3,4}").named("cvv|cvc|cvv2|cvc2|card security code")
         .examples(&["CVV «123»", "cvc_check: 123"]),
@@ -84,6 +90,8 @@ pub(super) static ROWS: &[Row] = &[
     // IPv6, and MAC addresses with colons, are found in `addresses`.
     row("IP_ADDRESS", "an IP address", PERSONAL).alone(0.8, r"\d{1,3}(?:\.\d{1,3}){3}").check(plausible::ipv4)
         .examples(&["«203.0.113.7»:443", "[«2001:db8::8a2e:370:7334»]", "«10.0.0.1»-«10.0.0.9»", "127.0.0.1", "1.2.3.4.5", "300.1.1.1", "version: 1.2.3.4", "Chrome/120.0.0.0", "12:30:45", "a[1::2]"]),
+    row("IP_ADDRESS", "", PERSONAL).shape(r"^\d{1,3}(?:\.\d{1,3}){3}").check(plausible::ipv4).fields("ip|ip address|ip addr|remote addr")
+        .examples(&["client_ip=«2.5.4.3»", "the attribute 2.5.4.3"]),
     row("MAC_ADDRESS", "a MAC address", PERSONAL).alone(0.7, "[0-9A-F]{2}(?:-[0-9A-F]{2}){5}").check(|value| value.contains(char::is_alphabetic))
         .examples(&["«00:00:5e:00:53:af»", "«00-00-5E-00-53-AF»", "00:00:5e:00:53", "24-01-15-10-30-00"]),
     row("IMEI", "a mobile device's IMEI", PERSONAL).shape(r"\d\d[ -]?\d{6}[ -]?\d{6}[ -]?\d").check(checksums::luhn).named("imei")

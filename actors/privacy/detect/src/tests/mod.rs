@@ -1,8 +1,10 @@
 //! What callers of the detector see.
 
 mod allowed;
+mod characters;
 mod documents;
 mod free_text;
+mod lookalikes;
 mod remembered;
 mod streams;
 mod tables;
@@ -41,11 +43,28 @@ fn mask(json: &str) -> String {
     mask_with(&Detector::builtin(), json, &Hints::default())
 }
 
+/// Each case is plain text that marks its findings as `«TYPE value»`.
+#[track_caller]
+fn check_texts(cases: &[&str]) {
+    let marks = Regex::new("«([A-Z_]+) ([^»]*)»").unwrap();
+    let mut wrong = Vec::new();
+    for case in cases.iter().map(|case| drawn(case)) {
+        let text = marks.replace_all(&case, "$2");
+        let found =
+            masked(text.as_bytes(), &Detector::builtin().scan_text(&text, &Hints::default()).unwrap());
+        if found != marks.replace_all(&case, "[$1]") {
+            wrong.push(format!("{case:?} gave {found:?}"));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
 /// Text made of values, keys and the signs that the scan stops at.
 fn tricky_text() -> impl Strategy<Value = String> {
     let pieces = "ada@example.org|4111 1111 1111 1111|+44 20 7946 0958|536-90-4399|<PERSON_0123456789abcdef>|Zoë Quill|Quill. Zoë\n|name|email|\
         first_name|password|address|phone|ssn|card|dob|id|badge|B-12|Blue Heron|http://|%40|%2|\\n|\\u00|fe80::1|::|: |=|'|\"|{|}|[|]|,|\n|\r\n| |. |@|\
-        \\|é|密|😀|***|-----BEGIN PRIVATE KEY-----|-----END PRIVATE KEY-----|Bearer |password is |(|-|+|\t|.org";
+        \\|é|密|😀|***|-----BEGIN PRIVATE KEY-----|-----END PRIVATE KEY-----|Bearer |password is |(|-|+|\t|.org|\
+        \u{a0}|\u{200b}|\u{2011}|４|\x1b[0m|\x1b]8;;|&nbsp;|&#64;|=20|=\n|%C2%A0|\\xa0|_|Cookie: sid=|Authorization: Basic ";
     let pieces: Vec<_> = pieces.split('|').map(String::from).collect();
     let piece = prop_oneof![12 => prop::sample::select(pieces), 2 => "[0-9]{1,11}", 1 => "[A-Za-z0-9]{1,70}", 1 => "\\PC{1,3}"];
     prop::collection::vec(piece, 0..40).prop_map(|pieces| pieces.concat())

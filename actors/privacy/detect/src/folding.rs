@@ -1,0 +1,161 @@
+//! A copy of a text in its plain spelling, with a map back to the text's offsets.
+//!
+//! Patterns know only ASCII's spaces, hyphens and digits. Folding turns other forms of those into ASCII, decodes the escapes that a text
+//! still has, and removes invisible characters and terminal control sequences. A text without any of these isn't copied.
+
+mod characters;
+mod escapes;
+mod terminal;
+#[cfg(test)]
+mod tests;
+
+use std::{borrow::Cow, ops::Range};
+
+use crate::DataType;
+
+/// The bytes that a fold can begin with: the signs of escapes, and the first bytes of the characters that `characters` knows.
+const FIRST_BYTES: [bool; 256] = {
+    let mut table = [false; 256];
+    let bytes = b"\\%&=\x1b\xc2\xcd\xd8\xd9\xdb\xe0\xe1\xe2\xe3\xef";
+    let mut at = 0;
+    while at < bytes.len() {
+        table[bytes[at] as usize] = true;
+        at += 1;
+    }
+    table
+};
+
+/// What so many bytes of a text stand for: one character, or nothing.
+#[derive(Clone, Copy)]
+struct Fold {
+    length: usize,
+    plain: Option<char>,
+}
+
+impl Fold {
+    fn to(plain: char, length: usize) -> Self {
+        Self { length, plain: Some(plain) }
+    }
+
+    fn removal(length: usize) -> Self {
+        Self { length, plain: None }
+    }
+}
+
+/// A fold's bytes in the text and in the copy.
+struct Edit {
+    written: Range<usize>,
+    folded: Range<usize>,
+}
+
+/// The copy.
+pub(crate) struct Folded {
+    pub(crate) text: String,
+    edits: Vec<Edit>,
+}
+
+impl Folded {
+    /// Returns the plain spelling of a text, if that differs from it.
+    pub(crate) fn new(text: &str) -> Option<Self> {
+        Self::with(text, any_fold)
+    }
+
+    /// Returns a text without its terminal control sequences, if it has any.
+    pub(crate) fn without_controls(text: &str) -> Option<Self> {
+        Self::with(text, |text, at| terminal::sequence(&text.as_bytes()[at..]))
+    }
+
+    /// Returns the plain spelling of a value of this type. Any character may be a part of a secret, so that loses only its colours.
+    pub(crate) fn value(data_type: &DataType, text: &str) -> Option<Self> {
+        if !may_fold(text.as_bytes()) {
+            return None;
+        }
+        if data_type.is_secret() { Self::without_controls(text) } else { Self::new(text) }
+    }
+
+    fn with(text: &str, read: impl Fn(&str, usize) -> Option<Fold>) -> Option<Self> {
+        let bytes = text.as_bytes();
+        let mut copy = Self { text: String::new(), edits: Vec::new() };
+        let mut copied = 0;
+        let mut at = 0;
+        while let Some(skipped) = bytes[at..].iter().position(|byte| FIRST_BYTES[usize::from(*byte)]) {
+            at += skipped;
+            let Some(fold) = read(text, at) else {
+                at += 1;
+                continue;
+            };
+            copy.text.push_str(&text[copied..at]);
+            let start = copy.text.len();
+            copy.text.extend(fold.plain);
+            copied = at + fold.length;
+            copy.edits.push(Edit { written: at..copied, folded: start..copy.text.len() });
+            at = copied;
+        }
+        if copy.edits.is_empty() {
+            return None;
+        }
+        copy.text.push_str(&text[copied..]);
+        Some(copy)
+    }
+
+    /// Returns the bytes of the text that a range of the copy stands for, without what was removed before and after it. The range isn't empty.
+    pub(crate) fn written(&self, range: Range<usize>) -> Range<usize> {
+        let before_start = self.edits.partition_point(|edit| edit.folded.end <= range.start);
+        let before_end = self.edits.partition_point(|edit| edit.folded.start < range.end);
+        self.shifted(range.start, before_start)..self.shifted(range.end, before_end)
+    }
+
+    fn shifted(&self, at: usize, edits_before: usize) -> usize {
+        self.edits[..edits_before].last().map_or(at, |edit| edit.written.end + (at - edit.folded.end))
+    }
+
+    /// Returns the start of the escape whose last bytes begin a range of the text, as the `n` of `\n` begins `nada@example.org`.
+    pub(crate) fn escape_cut_by(&self, range: Range<usize>) -> Option<usize> {
+        let before = self.edits.partition_point(|edit| edit.written.start < range.start);
+        let escape = &self.edits[..before].last()?.written;
+        (range.start < escape.end && escape.end <= range.end).then_some(escape.start)
+    }
+}
+
+/// Checks quickly whether a text may have anything to fold.
+pub(crate) fn may_fold(text: &[u8]) -> bool {
+    text.iter().any(|byte| FIRST_BYTES[usize::from(*byte)])
+}
+
+fn any_fold(text: &str, at: usize) -> Option<Fold> {
+    let bytes = text.as_bytes();
+    let rest = &bytes[at..];
+    let decoded = match rest[0] {
+        b'\x1b' => return terminal::sequence(rest),
+        b'\\' => terminal::sequence(rest).or_else(|| escapes::backslash(rest))?,
+        b'%' => escapes::percent(rest)?,
+        b'&' => escapes::repeated_reference(rest)?,
+        b'=' => escapes::quoted_printable(bytes, at)?,
+        _ => return characters::fold(text, at),
+    };
+    Some(Fold { plain: decoded.plain.and_then(characters::plain), ..decoded })
+}
+
+/// Returns a value as it reads, however it was typeset or escaped: `4111&nbsp;1111` is `4111 1111`. A secret loses only its colours.
+#[must_use]
+pub fn plain_spelling<'t>(data_type: &DataType, written: &'t str) -> Cow<'t, str> {
+    if !may_fold(written.as_bytes()) {
+        return written.into();
+    }
+    let folded = if data_type.is_secret() {
+        Folded::without_controls(written)
+    } else {
+        // Inside a value, `\n` and `\t` may as well be parts of a path.
+        Folded::with(written, |text, at| {
+            any_fold(text, at).filter(|fold| !fold.plain.is_some_and(char::is_control))
+        })
+    };
+    folded.map_or(written.into(), |folded| folded.text.into())
+}
+
+/// Returns a text with the character references of XML and the common ones of HTML decoded.
+#[must_use]
+pub fn decode_references(text: &str) -> Cow<'_, str> {
+    let folded = Folded::with(text, |text, at| escapes::reference(text.as_bytes()[at..].strip_prefix(b"&")?));
+    folded.map_or(text.into(), |folded| folded.text.into())
+}

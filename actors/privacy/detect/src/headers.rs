@@ -1,0 +1,76 @@
+//! Finds the credentials in the values of HTTP's `Authorization`, `Cookie` and `Set-Cookie` headers.
+
+use std::ops::Range;
+
+use crate::{masks::is_masked, plausible, rule::is_among};
+
+#[rustfmt::skip]
+const SCHEMES: [&str; 20] = [
+    "bearer", "basic", "token", "digest", "negotiate", "ntlm", "oauth", "dpop", "jwt", "hawk", "apikey", "api-key", "key", "bot", "ssws",
+    "splunk", "sharedkey", "signature", "sso-key", "aws4-hmac-sha256",
+];
+/// Parts of the names of cookies that keep a user signed in, or that prove a request to be hers.
+const SESSION_WORDS: [&str; 10] =
+    ["sess", "sid", "auth", "token", "jwt", "login", "logged", "remember", "csrf", "xsrf"];
+const MIN_CREDENTIAL_BYTES: usize = 8;
+/// A random value of this length is taken for a session's under any name.
+const RANDOM_COOKIE_BYTES: usize = 24;
+
+/// Returns whether a value is neither a word, a variable nor a placeholder.
+fn is_credential(value: &str) -> bool {
+    let has_later_capital = value.bytes().skip(1).any(|byte| byte.is_ascii_uppercase());
+    let is_mixed = has_later_capital && value.contains(char::is_lowercase);
+    value.len() >= MIN_CREDENTIAL_BYTES
+        && value.bytes().all(|byte| byte.is_ascii_graphic() && !b"(){}<>[]$".contains(&byte))
+        && (plausible::has_digit(value)
+            || (is_mixed && value.len() >= 2 * MIN_CREDENTIAL_BYTES)
+            || value.ends_with('='))
+        && plausible::password(value)
+        && !is_masked(value)
+}
+
+/// Returns what follows the scheme: one word, or a list of parameters.
+///
+/// Source: RFC 9110 §11.4.
+pub(crate) fn authorization(value: &str) -> Vec<Range<usize>> {
+    let Some((scheme, rest)) = value.split_once(' ') else { return Vec::new() };
+    let rest = rest.trim_ascii_start();
+    let start = value.len() - rest.len();
+    let word = rest.split([' ', ',', ';']).next().unwrap_or_default();
+    let has_parameters = word.trim_end_matches('=').contains('=');
+    let length = match word {
+        _ if !is_among(&SCHEMES, scheme) => None,
+        _ if has_parameters => {
+            (plausible::has_digit(rest) && plausible::password(rest)).then_some(rest.len())
+        }
+        _ => is_credential(word).then_some(word.len()),
+    };
+    Vec::from_iter(length.map(|length| start..start + length))
+}
+
+/// Returns the values of session cookies, without the other cookies and the attributes.
+///
+/// Source: RFC 6265 §4.1.1 and §4.2.1.
+pub(crate) fn session_cookies(header: &str) -> Vec<Range<usize>> {
+    let mut values = Vec::new();
+    let mut offset = 0;
+    for pair in header.split(';') {
+        if let Some((name, written)) = pair.split_once('=') {
+            let quoted = written.trim_start_matches('"');
+            let value = quoted.split([' ', ',', '"']).next().unwrap_or_default();
+            let start = offset + pair.len() - quoted.len();
+            if is_credential(value) && is_session(name.trim_ascii(), value) {
+                values.push(start..start + value.len());
+            }
+        }
+        offset += pair.len() + 1;
+    }
+    values
+}
+
+fn is_session(name: &str, value: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    // Analytics cookies, such as `_ga`, begin with an underscore.
+    let is_other = name.starts_with('_') || ["path", "domain", "expires"].contains(&name.as_str());
+    SESSION_WORDS.iter().any(|word| name.contains(word)) || (value.len() >= RANDOM_COOKIE_BYTES && !is_other)
+}

@@ -1,0 +1,158 @@
+//! Recognises by their surroundings the numbers and words that only look like evidence: parts of identifiers, constants, dumps.
+
+use crate::{
+    checksums,
+    keys::Role,
+    rule::{Rule, is_among},
+    text::Scan,
+    versions::is_version,
+    words::{run_end, run_start},
+};
+
+/// How far around a value its word or its neighbour is read.
+const AROUND_BYTES: usize = 64;
+/// A less confident form doesn't count as a part of a longer word.
+const DISTINCT: f32 = 0.6;
+/// A number of so many digits beside a card's is a constant too, unless it passes the checksum.
+const LONG_DIGITS: usize = 15;
+/// Context words that programs also use as names.
+#[rustfmt::skip]
+const AMBIGUOUS_WORDS: [&str; 21] = [
+    "cell", "call", "calling", "tel", "ring", "dial", "contact", "mobile", "sms", "card", "cc", "pan", "sin", "vin", "pps", "aba", "routing",
+    "dea", "avs", "born", "acct",
+];
+
+impl Scan<'_, '_> {
+    /// Returns whether a match of a rule's pattern `alone` is something else.
+    pub(crate) fn is_lookalike(&self, rule: &Rule, start: usize, end: usize) -> bool {
+        let number = Surrounded {
+            before: &self.bytes[start.saturating_sub(AROUND_BYTES)..start],
+            value: &self.bytes[start..end],
+            after: &self.bytes[end..self.bytes.len().min(end + AROUND_BYTES)],
+        };
+        match rule.row.name {
+            "IP_ADDRESS" => is_version(&self.detector.keys, self.text, start, end),
+            _ if self.is_in_identifier(rule, &number) => true,
+            "CREDIT_CARD" => number.is_constant() || number.is_in_dump(),
+            "PHONE_NUMBER" => number.is_operand() || (rule.row.confidence < DISTINCT && number.is_in_dump()),
+            _ => false,
+        }
+    }
+
+    /// Returns whether a value is joined to a word that is no file's name: `order_4111111111111111`, but not `scan_536-90-4399.pdf`.
+    fn is_in_identifier(&self, rule: &Rule, number: &Surrounded<'_>) -> bool {
+        let Surrounded { before, value, after } = *number;
+        let word_end = run_start(before, before.len(), 2, |byte| byte == b'_');
+        let follows_word =
+            word_end < before.len() && before[..word_end].last().is_some_and(u8::is_ascii_alphanumeric);
+        let follows_hyphen = matches!(before, [.., last, b'-'] if last.is_ascii_alphanumeric());
+        let precedes_word = matches!(after, [b'_', next, ..] if next.is_ascii_alphanumeric());
+        if !(follows_word || follows_hyphen || precedes_word) || matches!(value[0], b'+' | b'(') {
+            return false;
+        }
+        if rule.row.confidence < DISTINCT {
+            return true;
+        }
+        if number.is_in_file_name() {
+            // Photo services name their files by several long numbers.
+            let digits_before =
+                word_end - run_start(before, word_end, AROUND_BYTES, |byte| byte.is_ascii_digit());
+            return number.is_digits() && digits_before > "20260115".len();
+        }
+        let has_groups = value.iter().filter(|byte| !byte.is_ascii_alphanumeric()).count() >= 2;
+        let is_distinct = has_groups || (rule.row.confidence > DISTINCT && !number.is_digits());
+        let is_serial = follows_word && self.detector.keys.read(&before[..word_end]).role == Role::Serial;
+        follows_hyphen || !is_distinct || is_serial
+    }
+
+    /// Returns whether a context word is a name in source code: `row.cell`, `Cell::new`, `call(…)`.
+    pub(crate) fn is_name_in_code(&self, start: usize, end: usize) -> bool {
+        let is_member = match self.bytes[..start] {
+            [.., last, b'.'] => last.is_ascii_lowercase() && self.bytes[start].is_ascii_lowercase(),
+            [.., b':', b':'] | [.., b'-', b'>'] | [.., b'$' | b'&'] => true,
+            _ => false,
+        };
+        let after = &self.bytes[end..];
+        let is_used = match after {
+            [b'(', ..]
+            | [b'.', b'a'..=b'z', b'a'..=b'z', b'a'..=b'z', ..]
+            | [b':', b':', ..]
+            | [b' ', b'=', b' ', b'0'..=b'9', ..] => true,
+            _ => false,
+        };
+        let is_key = matches!(after, [b'=' | b'"' | b'\'', ..] | [b':', b' ', ..]);
+        (is_used || (is_member && !is_key)) && is_among(&AMBIGUOUS_WORDS, &self.text[start..end])
+    }
+}
+
+/// A value with the bytes around it.
+#[derive(Clone, Copy)]
+struct Surrounded<'t> {
+    before: &'t [u8],
+    value: &'t [u8],
+    after: &'t [u8],
+}
+
+impl Surrounded<'_> {
+    fn is_digits(&self) -> bool {
+        self.value.iter().all(u8::is_ascii_digit)
+    }
+
+    fn is_in_file_name(&self) -> bool {
+        let end = run_end(self.after, 0, |byte| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte));
+        let name = self.after[..end].strip_suffix(b".").unwrap_or(&self.after[..end]);
+        let Some(dot) = name.iter().rposition(|byte| *byte == b'.') else { return false };
+        let extension = &name[dot + 1..];
+        (2..=7).contains(&extension.len())
+            && extension.iter().all(u8::is_ascii_alphanumeric)
+            && extension.iter().any(u8::is_ascii_alphabetic)
+            && self.after.get(end) != Some(&b'(')
+    }
+
+    /// Returns whether a number without groups is a part of an arithmetic expression.
+    fn is_operand(&self) -> bool {
+        let has_operator = matches!(self.after, [b' ', b'*' | b'%' | b'^', b' ', b'0'..=b'9' | b'a'..=b'z' | b'(', ..] | [b' ', b'<', b'<', ..] | [b' ', b'>', b'>', ..])
+            || matches!(self.before, [.., b'0'..=b'9' | b'a'..=b'z' | b')', b' ', b'*' | b'%' | b'^', b' '] | [.., b'(' | b'[' | b'=', b'-'] | [.., b'=' | b',', b' ', b'-']);
+        has_operator && self.value[1..].iter().all(u8::is_ascii_digit)
+    }
+
+    /// Returns whether digits that pass a card's checksum are a constant, as one in ten of any table does.
+    fn is_constant(&self) -> bool {
+        if !self.is_digits() {
+            return false;
+        }
+        // Few cards have 17 to 19 digits, and most constants of 64 bits do.
+        let is_wide = self.value.len() > 16;
+        let is_argument =
+            matches!(self.before, [.., b'(' | b'['] | [.., b'=' | b',' | b' ' | b'\t', b' '] | [.., b'\t'])
+                && matches!(self.after, [b';' | b')' | b']' | b',', ..]);
+        let is_apart = |byte: &u8| b" \t\r\n,;()[]{}-".contains(byte);
+        let earlier = self.before.rsplit(is_apart).filter(|word| !word.is_empty()).take(2);
+        let later = self.after.split(is_apart).filter(|word| !word.is_empty()).take(2);
+        let others = earlier.chain(later).filter(|word| is_other_long_number(word)).count();
+        self.is_operand() || (is_wide && is_argument) || others >= if is_wide { 1 } else { 2 }
+    }
+
+    /// Returns whether groups of one width go on as hexadecimal digits or as a sequence: `01 02 03 04 05 0a`.
+    fn is_in_dump(&self) -> bool {
+        let mut groups = self.value.split(|byte| *byte == b' ');
+        let width = groups.next().map_or(0, <[u8]>::len);
+        if width == self.value.len() || groups.any(|group| group.len() != width) {
+            return false;
+        }
+        let is_apart = |byte: &u8| !byte.is_ascii_alphanumeric();
+        let earlier = self.before.strip_suffix(b" ").unwrap_or_default().rsplit(is_apart).take(2);
+        let later = self.after.strip_prefix(b" ").unwrap_or_default().split(is_apart).take(2);
+        let is_group = |word: &&[u8]| word.len() == width && word.iter().all(u8::is_ascii_hexdigit);
+        let neighbours: Vec<_> = earlier.take_while(is_group).chain(later.take_while(is_group)).collect();
+        // Two cards may follow each other, and `de` or `face` may be a word.
+        let has_letters = neighbours.iter().any(|group| group.iter().any(u8::is_ascii_alphabetic));
+        neighbours.len() >= 2 && (has_letters || width == 2)
+    }
+}
+
+fn is_other_long_number(word: &[u8]) -> bool {
+    word.len() >= LONG_DIGITS
+        && word.iter().all(u8::is_ascii_digit)
+        && !str::from_utf8(word).is_ok_and(checksums::luhn)
+}

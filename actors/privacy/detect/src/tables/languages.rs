@@ -1,0 +1,67 @@
+//! Keys in other languages. Each means what its English key means. Case and accents don't matter, but `ae` for `ä` must be listed.
+
+#[rustfmt::skip]
+pub(super) static TRANSLATIONS: &[(&str, &str)] = &[
+    ("first name", "Vorname|Vornamen|Rufname|prénom|nombre de pila|primer nombre|segundo nombre|primeiro nome|nome próprio|nome di battesimo|\
+        voornaam|voornamen|roepnaam|imię|imiona|förnamn|fornavn|etunimi|křestní jméno|keresztnév|prenume|отчество|по батькові|\
+        下の名前|名字"),
+    ("last name", "Nachname|Familienname|Zuname|Geburtsname|Mädchenname|nom de famille|nom de naissance|nom d'usage|nom de jeune fille|apellido|\
+        apellido paterno|apellido materno|sobrenome|apelido|último nome|cognome|achternaam|familienaam|nazwisko|nazwisko panieńskie|efternamn|\
+        efternavn|etternavn|sukunimi|příjmení|priezvisko|vezetéknév|nume de familie|επώνυμο|soyad|soyadı|soyisim|фамилия|прізвище|\
+        姓|苗字|姓氏"),
+    ("full name", "vollständiger Name|Kontoinhaber|Karteninhaber|nom complet|nombre completo|nome completo|volledige naam|teljes név|\
+        ονοματεπώνυμο|ФИО|полное имя|ПІБ|氏名|お名前|フリガナ|ふりがな|姓名|全名|성명|이름|성함"),
+    ("name", "nom|nombre|nome|naam|namn|navn|nimi|jméno|név|nume|όνομα|ad|adı|isim|имя|ім'я|名|名前|성"),
+    ("nickname", "Spitzname|surnom|apodo|soprannome|bijnaam|pseudonim|ニックネーム|昵称|暱稱|닉네임"),
+    ("date of birth", "Geburtsdatum|Geburtstag|Geb.-Datum|geboren|geboren am|date de naissance|date naissance|né le|née le|né(e) le|\
+        fecha de nacimiento|fecha nacimiento|fecha nac|cumpleaños|data de nascimento|data nascimento|dt nascimento|data di nascita|data nascita|\
+        geboortedatum|data urodzenia|födelsedatum|fødselsdato|foedselsdato|syntymäaika|datum narození|dátum narodenia|születési dátum|\
+        születési idő|data nașterii|ημερομηνία γέννησης|doğum tarihi|дата рождения|день рождения|дата народження|生年月日|誕生日|出生日期|\
+        出生年月|生日|생년월일|생일"),
+    ("street", "Straße|Straße und Hausnummer|Straße Hausnummer|Anschrift|Adresszeile|Adresszusatz|Postfach|rue|boîte postale|\
+        complément d'adresse|calle|calle y número|domicilio|apartado postal|rua|logradouro|morada|caixa postal|casella postale|straat|\
+        straatnaam|postbus|ulica|gatuadress|gateadresse|katuosoite|ulice|utca|strada|οδός|sokak|cadde|улица|вулиця|住所|番地|街道|\
+        详细地址|住址"),
+    ("address", "Adresse|Adressen|adresse postale|dirección|dirección postal|endereço|indirizzo|adres|adres zamieszkania|adress|osoite|adresa|\
+        lakcím|διεύθυνση|adresi|адрес|адрес проживания|адрес регистрации|адреса|地址|주소"),
+    ("city", "Stadt|Ort|ville|commune|ciudad|localidad|población|municipio|cidade|bairro|città|comune|località|plaats|stad|miasto|miejscowość|\
+        postort|poststed|kaupunki|město|obec|város|oraș|πόλη|şehir|ilçe|mahalle|город|місто|市区町村|城市|도시"),
+    ("home city", "Wohnort|Geburtsort|lieu de naissance|lugar de nacimiento|luogo di nascita|woonplaats|geboorteplaats|miejsce urodzenia|\
+        doğum yeri|место рождения"),
+    ("house number", "Hausnummer|Hausnr|huisnummer|numero civico|numer domu|husnummer|квартира"),
+    ("postal code", "PLZ|Postleitzahl|code postal|código postal|CEP|codice postale|kod pocztowy|postnummer|postnr|postinumero|\
+        irányítószám|cod poștal|ταχυδρομικός κώδικας|posta kodu|почтовый индекс|поштовий індекс|郵便番号|邮编|邮政编码|郵遞區號|우편번호"),
+    ("phone", "Telefon|Rufnummer|Festnetz|Mobilnummer|Handynummer|téléphone|teléfono|telefone|telemóvel|celular|cellulare|telefoon|telefonu|\
+        telefon komórkowy|puhelin|puhelinnumero|telefonszám|τηλέφωνο|телефон|телефона|телефону|電話|携帯|电话|手机|手機|手机号|전화|휴대폰|\
+        핸드폰|연락처"),
+    ("mobile", "Handy|mobil|Telefax|portable|móvil|mobiel|GSM|komórka|мобильный|тел|факс"),
+    ("email", "courriel|correo|correo electrónico|posta elettronica|e-posta|e-post|sähköposti|почта|メール|メールアドレス|邮箱|电子邮件|\
+        電子郵件|이메일"),
+    ("password", "Passwort|Kennwort|mot de passe|contraseña|clave de acceso|senha|palavra-passe|parola d'ordine|wachtwoord|hasło|lösenord|\
+        passord|adgangskode|salasana|heslo|jelszó|parola|κωδικός πρόσβασης|şifre|şifresi|пароль|пароля|パスワード|暗証番号|密码|密碼|口令|\
+        비밀번호|패스워드|암호"),
+    ("card", "Kreditkarte|Kartennummer|Kreditkartennummer|carte bancaire|carte de crédit|numéro de carte|tarjeta|tarjeta de crédito|cartão|\
+        cartão de crédito|carta di credito|numero carta|kaartnummer|numer karty|kortnummer|kart numarası|номер карты|カード番号|卡号|卡號|\
+        카드번호"),
+    ("bank account", "Kontonummer|numéro de compte|número de cuenta|número da conta|numero di conto|rekeningnummer|numer konta|\
+        hesap numarası|номер счёта|口座番号|银行账号|계좌번호"),
+    ("passport", "Passnummer|passaporte|passaporto|paspoort|paszport|paszportu|pasaport|паспорт|паспорта|パスポート|旅券|护照|護照|여권"),
+    ("national id", "Ausweisnummer|carte d'identité|cédula|documento de identidad|carta d'identità|dowód osobisty|rodné číslo|CPR-nummer|\
+        kimlik|TCKN|Sozialversicherungsnummer|СНИЛС|マイナンバー|個人番号|身份证|身份证号|身分證字號|주민등록번호|주민번호"),
+    ("tax id", "Steuernummer|numéro fiscal|vergi numarası|ИНН"),
+    ("drivers license", "Führerschein|Fuehrerschein|permis de conduire|permiso de conducir|licencia de conducir|rijbewijs|prawo jazdy|\
+        運転免許証|驾驶证|운전면허"),
+
+    ("customer", "Kunde|Kunden|Kundin|cliente|klant|klient|klienta|kund|asiakas|müşteri|клиент|клиента|顧客|お客様|客户|客戶|고객|\
+        Mitarbeiter|employé|salarié|empleado|funcionário|dipendente|medewerker|pracownik|pracownika|çalışan|сотрудник|сотрудника|従業員|社員|\
+        员工|직원|paciente|paziente|pacjent|pacjenta|hasta|пациент|пациента|患者|환자|Empfänger|destinataire|destinatario|получатель|\
+        получателя|收件人|收货人|Kontakt|contacto|contato|contatto|联系人|会員|会员|회원"),
+    ("manager", "Vorgesetzter|Ansprechpartner|Sachbearbeiter|Betreuer|Notfallkontakt|Arzt|Hausarzt|responsable|médecin|gerente|médico|\
+        responsável|responsabile|kierownik|lekarz|yönetici|менеджер|менеджера|руководитель|врач|担当者|上司|緊急連絡先|负责人|经理|紧急联系人|\
+        담당자"),
+    ("shipping", "facturation|livraison|facturación|envío|entrega|cobrança|fatturazione|spedizione|dostawy|teslimat|доставки"),
+    ("product", "Produkt|Artikel|Firma|Datei|produit|société|entreprise|fichier|producto|empresa|archivo|produto|prodotto|azienda|ürün|\
+        商品|会社|ファイル|产品|公司|文件|파일 이름|상품 이름|제품 이름|회사 이름|프로젝트 이름|그룹 이름"),
+    ("number", "Nummer|numéro|numer|numarası|номер|番号|号码|號碼|번호"),
+    ("confirmation", "Bestätigung|bestätigen|wiederholen|privat|geschäftlich|dienstlich|fixe|fijo|fixo|fisso|domicile|確認|確認用|カナ|漢字|확인"),
+];

@@ -1,0 +1,81 @@
+//! The words of keys that name no type, but say how the others are read.
+
+use super::languages::TRANSLATIONS;
+use crate::{
+    keys::{Keys, Role},
+    rule::list,
+};
+
+/// Keys whose value may be a person's name, and under which `name` is one.
+pub(super) const PERSONS: &str = "customer|user|author|committer|owner|person|people|patient|employee|member|contact|passenger|traveler|\
+    traveller|guest|student|teacher|doctor|physician|recipient|sender|assignee|reporter|reviewer|manager|holder|cardholder|applicant|\
+    candidate|buyer|payer|payee|beneficiary|subscriber|attendee|participant|organizer|spouse|guardian|mother|father|staff|signer|\
+    requester|approver|creator|created by|updated by|signed by|resident|insured|borrower|visitor|supervisor|assigned to|modified by|\
+    approved by|referred by|next of kin|sales rep|salesperson|emergency contact|nurse|recruiter|reports to|card owner|card member";
+
+/// Keys that name somebody else than the person whom a record is about.
+const THIRD_PARTIES: &str = "owner|manager|supervisor|assignee|assigned to|created by|updated by|modified by|approved by|signed by|\
+    referred by|reports to|creator|approver|reviewer|reporter|emergency|emergency contact|next of kin|doctor|physician|nurse|sales rep|\
+    salesperson|rep|representative|agent|advisor|adviser|recruiter|referrer|assistant|spouse|guardian|mother|father|teacher";
+
+const ROLES: [(Role, &str); 6] = [
+    (Role::Person, PERSONS),
+    (
+        Role::Person,
+        "billing|shipping|billing details|mailing|delivery|profile|individual|client|lead|driver|assistant|emergency|your|birth|bill to|\
+         ship to|rep|representative|advisor|adviser",
+    ),
+    (
+        Role::Thing,
+        "repository|repositories|repo|product|item|company|companies|organization|organisation|org|business|business profile|team|group|\
+         project|app|application|package|file|label|plan|tool|service|store|shop|vendor|merchant|brand|bank|hotel|restaurant|channel|\
+         event|table|column|enterprise|department|campaign|list|license",
+    ),
+    (
+        Role::Serial,
+        "id|uuid|guid|sku|ean|upc|gtin|isbn|barcode|order|invoice|tracking|serial|timestamp|time|ts|nonce|hash|sha|seq|sequence|offset|\
+         size|count|amount|balance|total|page token|next token|continuation token|sync token|pagination token|cancellation token|\
+         idempotency token|client request token|client token|cursor",
+    ),
+    (
+        Role::Version,
+        "version|ver|release|build|firmware|oid|section|chapter|clause|appendix|annex|revision|kernel",
+    ),
+    (Role::Filler, "number|no|num|nr|value|home|work|primary|secondary|formatted|raw"),
+];
+
+/// What systems add to the end of a key, and the words between a field and its owner.
+const SUFFIXES: &str = "c|pc|x|y|v|dt|txt|str|keyword|optional|confirm|confirmation|repeat|again|old|new|current|plain|plaintext|\
+    enc|encrypted|b64|base64|e164|yomi|kana|other|alt|alternate|personal|private|office|prod|production|staging|stage|dev|development|\
+    test|qa|uat|local|live|of|of the|for|de|del|de la|de l|du|do|da|di|della|des|der|van";
+
+/// What systems add to the beginning of a key.
+const PREFIXES: &str = "u|x|c|m|cf|tb|txt|str|fld|col|attr|input|field|custom|custrecord|custentity|custbody";
+
+/// The persons who may follow their field without a word between.
+const FOLLOWING_PERSONS: &str =
+    "customer|client|patient|employee|applicant|spouse|mother|father|billing|shipping|mailing|delivery";
+
+/// Keys that end like a field but mean something else.
+const HARMLESS: &str = "mem addr|mem address|memory address|base addr|base address|start addr|start address|end addr|end address|\
+    virtual address|load address|return addr|bind addr|bind address|listen addr|listen address|line no|line num|line number|\
+    font family name|user agent|sns|cps|test pass|tests pass|first pass|second pass|last pass|render pass|compute pass|boarding pass|\
+    high pass|low pass|band pass|proxy pass|fastcgi pass|uwsgi pass|grpc pass|by pass|magic cookie|syn cookie";
+
+/// Adds the words, and then the translations of all words and fields.
+pub(crate) fn add_words(keys: &mut Keys) {
+    for (role, words) in ROLES {
+        list(words).for_each(|word| keys.field(word).role = role);
+    }
+    list(THIRD_PARTIES).for_each(|word| keys.field(word).is_third_party = true);
+    list(SUFFIXES).for_each(|word| keys.field(word).is_suffix = true);
+    list(PREFIXES).for_each(|word| keys.field(word).is_prefix = true);
+    list(FOLLOWING_PERSONS).for_each(|word| keys.field(word).may_follow = true);
+    for word in list(HARMLESS) {
+        keys.field(word);
+    }
+    for (english, translations) in TRANSLATIONS {
+        let field = keys.field(english).clone();
+        list(translations).for_each(|word| *keys.field(word) = field.clone());
+    }
+}
