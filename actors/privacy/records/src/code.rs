@@ -1,7 +1,13 @@
 //! Source code, and the literals of programming languages amid other text.
 
-mod bytes;
+pub(crate) mod bytes;
+mod language;
+mod lines;
 mod literal;
 mod nesting;
+mod source;
+mod tokens;
 
+pub(crate) use language::{Language, Syntax, ends_in_string};
 pub(crate) use literal::{literal, literals};
+pub(crate) use source::{Passage, Role, source};

@@ -35,7 +35,6 @@ pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<R
 }
 
 /// Adds a record for the pairs of each line, as for the inside of a comment, a string or a cell.
-#[cfg_attr(not(test), expect(dead_code, reason = "the readers of code and tables call it"))]
 pub(crate) fn pairs<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
     if signs::has_known_key(input) {
         inline::read(input, lines::Lines::new(input).map(|line| line.start..line.end), records);

@@ -1,16 +1,207 @@
 //! Chooses the readers for a text.
+//!
+//! A text is split into sections (code fences, a diff's hunks, numbered lines), and each is source code or data. Values, strings and
+//! comments are then read as texts of their own. Readings may overlap.
 
-use crate::{Records, Vocabulary, code, config, documents, model::Input, tables};
+mod excerpt;
+mod passages;
+mod sections;
+#[cfg(test)]
+mod tests;
+
+use std::ops::Range;
+
+use self::{excerpt::Excerpt, sections::Section};
+use crate::{
+    Escapes, Event, Form, Records, Vocabulary,
+    code::{self, Language, Passage, Role, Syntax},
+    config, documents,
+    model::Input,
+    tables,
+};
+
+/// How deep texts are read in texts, as in a string in a diff in a code fence. Each level reads its bytes once more.
+const MAX_DEPTH: usize = 4;
 
 /// Returns the records of a text in any format, or of several amid prose.
 #[must_use]
 pub fn read<'t>(text: &'t str, vocabulary: &dyn Vocabulary) -> Records<'t> {
     let mut records = Records::default();
-    let input = Input { text, start: 0, vocabulary }.part(0..text.len());
-    tables::read(input, &mut records);
-    documents::read(input, &mut records);
-    code::literals(input, &mut records);
-    config::read(input, &mut records);
-    records.close_to(0, text.len());
+    read_text(Input { text, start: 0, vocabulary }, None, 0, &mut records);
     records
+}
+
+/// What the bytes of a text allow it to be.
+#[derive(PartialEq, Eq)]
+enum Shape {
+    Word,
+    /// Words on one line. They may still be a command.
+    Words,
+    Structured,
+}
+
+const SPACE: u8 = 1;
+const SIGN: u8 = 2;
+/// A sign that is also common in times and sentences.
+const WEAK_SIGN: u8 = 4;
+
+const CLASSES: [u8; 256] = {
+    let mut classes = [0; 256];
+    let mut byte = 0;
+    while byte < classes.len() {
+        classes[byte] = match byte as u8 {
+            b' ' => SPACE,
+            // The last is the first byte of a full-width colon.
+            b'=' | b'{' | b'<' | b'|' | b'\n' | b'\r' | b'\t' | 0xef => SIGN,
+            b':' | b'(' | b'[' | b'"' | b'\'' => WEAK_SIGN,
+            _ => 0,
+        };
+        byte += 1;
+    }
+    classes
+};
+
+fn shape(bytes: &[u8]) -> Shape {
+    let mut classes = 0;
+    for chunk in bytes.chunks(64) {
+        classes |= chunk.iter().fold(0, |any, byte| any | CLASSES[usize::from(*byte)]);
+        if classes & SIGN != 0 {
+            return Shape::Structured;
+        }
+    }
+    let is_sign = |run: &[u8]| match run {
+        [b'0'..=b'9', b':', b'0'..=b'9'] => false,
+        [_, b':', _] | [b' ' | b'(' | b'[' | b',', b'"' | b'\'', _] | [_, b'(', b'0'..=b'9'] => true,
+        _ => false,
+    };
+    if classes & WEAK_SIGN != 0 && bytes.windows(3).any(is_sign) {
+        Shape::Structured
+    } else if classes & SPACE != 0 {
+        Shape::Words
+    } else {
+        Shape::Word
+    }
+}
+
+/// Reads a text whose syntax a name may have given.
+fn read_text<'t>(input: Input<'t, '_>, named: Option<Syntax>, depth: usize, records: &mut Records<'t>) {
+    match shape(&input.text.as_bytes()[input.start..]) {
+        _ if depth > MAX_DEPTH => {}
+        Shape::Word => {}
+        Shape::Words => config::pairs(input, records),
+        Shape::Structured if named.is_some() => read_plain(input, named, depth, records),
+        Shape::Structured => read_sections(input, depth, records),
+    }
+}
+
+fn read_sections<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'t>) {
+    let sections = sections::find(input);
+    // Source code has fences and diffs in its strings.
+    let is_plain = sections.first().is_none_or(|first| {
+        let before = &input.text[input.start..first.range.start];
+        Syntax::of(before) != Syntax::Data && code::ends_in_string(before)
+    });
+    if is_plain {
+        return read_plain(input, None, depth, records);
+    }
+    let mut at = input.start;
+    for section in &sections {
+        read_plain(input.part(at..section.range.start), None, depth, records);
+        read_section(input, section, depth + 1, records);
+        at = section.range.end;
+    }
+    read_plain(input.part(at..input.text.len()), None, depth, records);
+}
+
+fn read_section<'t>(input: Input<'t, '_>, section: &Section, depth: usize, records: &mut Records<'t>) {
+    let part = input.part(section.range.clone());
+    let Some(margin) = section.margin else { return read_text(part, section.syntax, depth, records) };
+    let excerpt = Excerpt::new(part, margin);
+    let mut inner = Records::default();
+    read_text(
+        Input { text: excerpt.text(), start: 0, vocabulary: input.vocabulary },
+        section.syntax,
+        depth,
+        &mut inner,
+    );
+    excerpt.copy(&inner, records);
+}
+
+/// Reads a text that has one syntax.
+fn read_plain<'t>(input: Input<'t, '_>, named: Option<Syntax>, depth: usize, records: &mut Records<'t>) {
+    match named.unwrap_or_else(|| Syntax::of(&input.text[input.start..])) {
+        Syntax::Source(language) => read_source(input, language, depth, records),
+        Syntax::Data => read_data(input, depth, records),
+    }
+}
+
+fn read_source<'t>(input: Input<'t, '_>, language: Language, depth: usize, records: &mut Records<'t>) {
+    let passages = code::source(input, language, records);
+    let mut inner = Records::default();
+    match language {
+        Language::Sql => _ = tables::read(input, records),
+        // A script's unquoted words are values.
+        Language::Shell => _ = config::read(input, &mut inner),
+        Language::Rust | Language::Php | Language::Other => {}
+    }
+    let mut documentation = passages::Documentation::default();
+    for Passage { range, role } in passages {
+        match role {
+            Role::Text => read_text(input.part(range), None, depth + 1, &mut inner),
+            Role::Documentation => documentation.read(input.part(range), records),
+            Role::Data => read_data(input.part(range), depth + 1, &mut inner),
+        }
+    }
+    passages::copy_values(input.text, &inner, records);
+}
+
+fn read_data<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'t>) {
+    let text = input.text;
+    let first_event = records.events().len();
+    let mut ranges = documents::read(input, records);
+    ranges.extend(tables::read(input, records));
+    // An indented literal may be a setting's value, and `[[servers]]` is a heading.
+    let is_document = |range: &Range<usize>| {
+        (range.start == input.start || text[..range.start].ends_with('\n'))
+            && text[range.clone()].contains([':', ','])
+    };
+    ranges.extend(code::literals(input, records).into_iter().filter(is_document));
+    for inside in structured_values(text, &records.events()[first_event..]) {
+        read_text(input.part(inside), None, depth + 1, records);
+    }
+    ranges.sort_unstable_by_key(|range| range.start);
+    let mut at = input.start;
+    for range in ranges.into_iter().filter(|range| fills_lines(input, range)) {
+        if at < range.start {
+            config::read(input.part(at..range.start), records);
+        }
+        at = at.max(range.end);
+    }
+    config::read(input.part(at..text.len()), records);
+}
+
+/// Returns the values that may hold records, without those inside others.
+fn structured_values(text: &str, events: &[Event<'_>]) -> Vec<Range<usize>> {
+    let mut spans = Vec::new();
+    for event in events {
+        if let Event::Value(value) = event
+            && value.form != Form::Prose
+            && !matches!(value.escapes, Escapes::Encoded(_))
+            && value.span.len() >= "dob=1984".len()
+            && shape(text[value.span.clone()].as_bytes()) == Shape::Structured
+        {
+            spans.push(value.span.clone());
+        }
+    }
+    spans.sort_unstable_by_key(|span| (span.start, usize::MAX - span.end));
+    spans.dedup_by(|next, kept| next.end <= kept.end);
+    spans
+}
+
+/// Returns whether nothing stands beside a range on its first and last lines.
+fn fills_lines(input: Input<'_, '_>, range: &Range<usize>) -> bool {
+    let before = input.text[input.start..range.start].trim_end_matches([' ', '\t']);
+    let after = input.text[range.end..].trim_start_matches([' ', '\t', '\r', ';']);
+    let ends_line = after.is_empty() || after.starts_with('\n') || input.text[..range.end].ends_with('\n');
+    (before.is_empty() || before.ends_with('\n')) && ends_line
 }

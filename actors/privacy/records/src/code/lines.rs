@@ -1,0 +1,232 @@
+//! Tells a line of source code from a line of data or prose, by how it begins and ends.
+
+use super::{
+    Language,
+    bytes::{is_word_byte, run_end},
+};
+
+/// How much of a line's beginning is looked at.
+const HEAD_BYTES: usize = 200;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Line {
+    Code(Language),
+    /// A comment that only programming languages have.
+    Comment,
+    /// A string at the beginning, as in JSON.
+    Member,
+    /// Data or prose.
+    Data,
+    /// As common in code as in data.
+    Either,
+}
+
+const CODE: Line = Line::Code(Language::Other);
+
+pub(super) fn classify(line: &str) -> Line {
+    let line = line.trim_ascii();
+    let head = &line[..line.floor_char_boundary(HEAD_BYTES)];
+    let Some(&last) = line.as_bytes().last() else { return Line::Either };
+    let first = line.as_bytes()[0];
+    if !first.is_ascii_alphabetic() && !matches!(first, b'_' | b'$') {
+        return by_first_sign(head, last);
+    }
+    let (word, rest) = head.split_at(run_end(head.as_bytes(), 0, is_word_byte));
+    by_keyword(word, rest, last)
+        .or_else(|| is_sql(word, rest).then_some(Line::Code(Language::Sql)))
+        .or_else(|| by_statement(head, last))
+        .unwrap_or_else(|| by_end(head, last))
+}
+
+fn by_first_sign(line: &str, last: u8) -> Line {
+    let begins = |starts: &[&str]| starts.iter().any(|start| line.starts_with(start));
+    match line.as_bytes() {
+        [b'#', b'!', b'/', ..] if line.contains("sh") => Line::Code(Language::Shell),
+        [b'#', b'[', ..] | [b'#', b'!', b'[', ..] | [b'/', b'/', b'!', ..] => Line::Code(Language::Rust),
+        [b'#', ..] if begins(&["#!/", "#include", "#define", "#if", "#endif", "#pragma"]) => CODE,
+        [b'<', b'?', b'p', b'h', b'p', ..] => Line::Code(Language::Php),
+        [b'/', b'/' | b'*', ..] | [b'"', b'"', b'"', ..] | [b'\'', b'\'', b'\'', ..] => Line::Comment,
+        [b'#' | b'*', ..] | [b'-', b'-', b' ', ..] => Line::Either,
+        [b'"' | b'\'' | b'(' | b'!', ..]
+            if begins(&["\"use ", "'use ", "(function", "!function", "(() =>"]) =>
+        {
+            CODE
+        }
+        [b'"' | b'\'', ..] => Line::Member,
+        [b'}', ..] if line.contains("else") || line.contains("catch") || line.ends_with(");") => CODE,
+        [b'.' | b'@', b'A'..=b'z', ..] if matches!(last, b')' | b';' | b'(') && line.contains('(') => CODE,
+        [b'}' | b')' | b']' | b'.' | b'@', ..] | [b'{' | b'[' | b'('] => Line::Either,
+        _ if last == b',' => Line::Either,
+        _ => Line::Data,
+    }
+}
+
+fn by_keyword(word: &str, rest: &str, last: u8) -> Option<Line> {
+    let after = rest.trim_ascii_start();
+    let begins = |starts: &[&str]| starts.iter().any(|start| after.starts_with(start));
+    let is_code = match word {
+        "else" | "try" | "finally" | "except" if matches!(after, ":" | "{") => true,
+        "fi" | "esac" if after.is_empty() => return Some(Line::Code(Language::Shell)),
+        "pass" | "end" | "break" | "continue" | "return" if matches!(after, "" | ";") => {
+            return Some(Line::Either);
+        }
+        _ if !rest.starts_with([' ', '(']) || after.starts_with(['=', ':']) => false,
+        "if" | "elif" | "while" | "echo" | "set" | "local"
+            if begins(&["[ ", "[[ ", "\"", "-e"]) && last != b':' =>
+        {
+            return Some(Line::Code(Language::Shell));
+        }
+        "fn" | "pub" | "impl" | "mod" | "trait" | "unsafe" | "use" if is_punctuated(after, last) => {
+            return Some(Line::Code(if after.contains('\\') { Language::Php } else { Language::Rust }));
+        }
+        "let" if begins(&["mut "]) => return Some(Line::Code(Language::Rust)),
+        "export" => begins(&[
+            "const ",
+            "let ",
+            "default ",
+            "function",
+            "class ",
+            "async ",
+            "type ",
+            "interface ",
+            "{",
+            "*",
+        ]),
+        "resource" | "variable" | "provider" | "module" | "data" | "output" => {
+            begins(&["\""]) && after.contains('{')
+        }
+        "from" => after.contains(" import "),
+        "import" | "package" | "require" | "def" | "class" | "return" | "raise" => {
+            is_punctuated(after, last)
+                || !after.contains(' ')
+                || after.contains(['\'', '"'])
+                || after.contains(" as ")
+        }
+        "let" | "const" | "var" | "val" | "function" | "func" | "fun" | "public" | "private"
+        | "protected" | "static" | "final" | "void" | "int" | "char" | "struct" | "enum" | "interface"
+        | "type" | "typedef" | "namespace" | "using" | "extern" | "async" | "await" | "if" | "elif"
+        | "for" | "while" | "with" | "except" | "switch" | "match" | "throw" | "assert" | "yield" => {
+            is_punctuated(after, last)
+        }
+        _ => false,
+    };
+    is_code.then_some(CODE)
+}
+
+/// Returns whether what follows a keyword is no sentence.
+fn is_punctuated(rest: &str, last: u8) -> bool {
+    let has_call = rest.as_bytes().windows(2).any(|pair| is_word_byte(pair[0]) && pair[1] == b'(');
+    let is_short = rest.bytes().filter(|byte| *byte == b' ').count() < 5;
+    matches!(last, b'{' | b'(' | b'[')
+        || has_call
+        || rest.contains(" = ")
+        || (is_short && (matches!(last, b';' | b':' | b'}') || (last == b',' && rest.contains(':'))))
+}
+
+fn is_sql(word: &str, rest: &str) -> bool {
+    if !(4..=6).contains(&word.len()) || !(rest.is_empty() || rest.starts_with(' ')) {
+        return false;
+    }
+    let is_upper = word.bytes().all(|byte| byte.is_ascii_uppercase());
+    if !is_upper && !word.bytes().all(|byte| byte.is_ascii_lowercase()) {
+        return false;
+    }
+    let is = |keyword: &str| word.eq_ignore_ascii_case(keyword);
+    let has = |keyword: &str| rest.split(' ').any(|other| other.eq_ignore_ascii_case(keyword));
+    let is_punctuated = || rest.contains(['_', '=', '*', ';', '(']);
+    if is("select") || is("where") {
+        return is_upper || (is_punctuated() && !rest.ends_with('.'));
+    }
+    let defines = ["create", "alter", "drop"].into_iter().any(is);
+    let is_statement = (is("update") && has("set"))
+        || (is("insert") && has("into"))
+        || (is("delete") && has("from"))
+        || (defines && ["table", "user", "role", "index", "view"].into_iter().any(has));
+    is_statement && (is_upper || is_punctuated())
+}
+
+/// Returns the length of a path such as `self.user`, `$this->user` or `std::env`.
+fn path_length(text: &str) -> usize {
+    let bytes = text.as_bytes();
+    let mut at = 0;
+    loop {
+        at = run_end(bytes, at, |byte| is_word_byte(byte) || matches!(byte, b'.' | b'$'));
+        match bytes[at..] {
+            [b':', b':', ..] | [b'-', b'>', ..] | [b'?', b'.', ..] => at += 2,
+            [b'!', b'(' | b'[', ..] => return at + 1,
+            _ => return at,
+        }
+    }
+}
+
+/// Returns whether a text begins with a call or a subscript. `Decimal('1')` and `datetime.date(…)` are also how data is printed.
+fn is_call(text: &str) -> bool {
+    let (path, rest) = text.split_at(path_length(text));
+    let is_printed =
+        matches!(path, "array" | "object" | "string" | "int" | "float" | "bool" | "map" | "dict_items")
+            || path.starts_with("datetime.");
+    let is_function = path
+        .starts_with(|first: char| first.is_ascii_lowercase() || matches!(first, '_' | '$'))
+        || (path.starts_with(char::is_uppercase) && path.contains(['.', ':']));
+    let has_arguments = matches!(rest.as_bytes(), [b'(', ..] | [b'[', b'"' | b'\'', ..]);
+    is_function && has_arguments && !is_printed
+}
+
+/// Judges calls, assignments and members.
+fn by_statement(line: &str, last: u8) -> Option<Line> {
+    let (path, rest) = line.split_at(path_length(line));
+    let code = if path.starts_with('$') { Line::Code(Language::Php) } else { CODE };
+    if is_call(line) && b");,({:\"'".contains(&last) {
+        return Some(if has_printed_argument(rest) { Line::Data } else { code });
+    }
+    let operator = rest.trim_ascii_start();
+    if [":= ", "+= ", "||= "].iter().any(|sign| operator.starts_with(sign)) {
+        return Some(code);
+    }
+    let value = operator.strip_prefix(['=', ':'])?.trim_ascii_start();
+    let is_assignment = operator.starts_with('=');
+    let is_spaced = operator.len() < rest.len();
+    let is_member =
+        ["self.", "this.", "$", "exports.", "module.", "__"].iter().any(|start| path.starts_with(start));
+    let is_expression =
+        (is_call(value) && b");,(]".contains(&last) && (is_spaced || rest.starts_with(": ") || last == b','))
+            || ["await ", "new ", "lambda ", "function", "&str", "*mut "]
+                .iter()
+                .any(|start| value.starts_with(start) && is_spaced);
+    if is_expression || (is_assignment && is_member && !path.starts_with("$env")) {
+        return Some(code);
+    }
+    let value = value.trim_end_matches(';');
+    let is_name = value.bytes().all(|byte| byte.is_ascii_alphabetic() || matches!(byte, b'_' | b'.'));
+    let is_literal =
+        value.starts_with(['"', '\'', '[', '{', '(']) || value.bytes().all(|byte| byte.is_ascii_digit());
+    let is_open = matches!(last, b',' | b';' | b'(') && !value.contains([';', '=']);
+    let is_constructor = value[path_length(value)..].starts_with('(');
+    (is_open || (is_assignment && is_spaced && (is_name || is_literal || is_constructor)))
+        .then_some(Line::Either)
+}
+
+/// Returns whether a call has an argument such as `password=hunter22`, which a log has and code doesn't.
+fn has_printed_argument(arguments: &str) -> bool {
+    !arguments.contains(['"', '\''])
+        && arguments.split('=').skip(1).any(|rest| {
+            let value = rest.split([',', ')']).next().unwrap_or_default();
+            value.starts_with(char::is_alphabetic)
+                && value.len() >= 6
+                && value.contains(|sign: char| sign.is_ascii_digit())
+                && !value.contains(['_', '.', '(', '['])
+        })
+}
+
+fn by_end(line: &str, last: u8) -> Line {
+    let is_sized = matches!(line.as_bytes(), [.., b'0'..=b'9', b')', b' ', b'{']);
+    let is_declaration =
+        || line.split_once(" = ").is_some_and(|(left, _)| (1..4).contains(&left.matches(' ').count()));
+    match last {
+        b'{' if !is_sized && (line.ends_with(") {") || line.ends_with("=> {")) => CODE,
+        b';' if line.ends_with(");") || is_declaration() => CODE,
+        b'{' | b'(' | b'[' => Line::Either,
+        b',' | b';' if line.matches([',', ';']).count() == 1 && !line.contains('=') => Line::Either,
+        _ => Line::Data,
+    }
+}

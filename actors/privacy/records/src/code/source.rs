@@ -1,0 +1,409 @@
+//! Reads source code. Only its literals are values, each under the name that the code gives it.
+
+mod calls;
+mod clause;
+mod constants;
+#[cfg(test)]
+mod tests;
+
+use std::{borrow::Cow, ops::Range};
+
+use self::{
+    calls::{Call, call, callee},
+    clause::Clause,
+    constants::{Next, is_constant, is_telling, next},
+};
+use super::{
+    Language,
+    bytes::{after_spaces, closer_of, is_word_byte, line_end, run_end},
+    lines::{Line, classify},
+    nesting::Nesting,
+    tokens::{Kind, Token, Tokens},
+};
+use crate::{Container, Escapes, Form, MAX_NESTING, Records, Value, model::Input};
+
+/// A longer string is no key.
+const MAX_KEY_BYTES: usize = 64;
+
+/// A part of source code that is no code.
+pub(crate) struct Passage {
+    pub(crate) range: Range<usize>,
+    pub(crate) role: Role,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    /// The inside of a string or a comment.
+    Text,
+    /// The inside of a docstring or a documentation comment.
+    Documentation,
+    /// Lines of data or prose amid the code, such as a program's output or the next file.
+    Data,
+}
+
+/// Adds the literals of source code. Returns its passages, in the order of their beginnings.
+pub(crate) fn source<'t>(
+    input: Input<'t, '_>,
+    language: Language,
+    records: &mut Records<'t>,
+) -> Vec<Passage> {
+    let mut reader = Reader {
+        input,
+        language,
+        tokens: Tokens::new(input.text, input.start, language),
+        nesting: Nesting::new(records),
+        frame: Frame::default(),
+        outer: Vec::new(),
+        passages: Vec::new(),
+        data_end: input.start,
+    };
+    reader.nesting.push(None, Container::Record, input.start);
+    reader.find_data(input.start);
+    while let Some(token) = reader.tokens.next() {
+        reader.token(&token);
+    }
+    while !reader.outer.is_empty() {
+        reader.leave(input.text.len());
+    }
+    reader.nesting.pop(input.text.len());
+    reader.passages
+}
+
+/// What the positional items of a bracket are.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Items {
+    /// Statements, or arguments of unknown meaning.
+    #[default]
+    Unknown,
+    /// Values of the bracket's key.
+    Values,
+    /// One value of a key outside.
+    Sole,
+    /// A key and its value.
+    Pair,
+    /// Two of anything, of which the first may be a key.
+    Tuple,
+    /// Keys and values in turns.
+    Pairs,
+    /// The key of a subscript.
+    Index,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Frame<'t> {
+    closer: u8,
+    items: Items,
+    clause: Clause<'t>,
+    /// How many commas it has had.
+    commas: usize,
+    /// The string that is its first item.
+    first: Option<&'t str>,
+    /// What a `default` in it is the value of.
+    subject: Option<&'t str>,
+}
+
+impl Frame<'_> {
+    /// Returns whether its values belong to a container of their own.
+    fn is_container(&self) -> bool {
+        matches!(self.items, Items::Unknown | Items::Values)
+    }
+}
+
+struct Reader<'t, 'v, 'r> {
+    input: Input<'t, 'v>,
+    language: Language,
+    tokens: Tokens<'t>,
+    nesting: Nesting<'t, 'r>,
+    /// The innermost bracket, or the file.
+    frame: Frame<'t>,
+    outer: Vec<Frame<'t>>,
+    passages: Vec<Passage>,
+    /// Where the last lines of data end.
+    data_end: usize,
+}
+
+impl<'t> Reader<'t, '_, '_> {
+    fn token(&mut self, token: &Token) {
+        let spelled = &self.input.text[token.inside.clone()];
+        match token.kind {
+            Kind::LineBreak => return self.line_break(token.end),
+            Kind::Comment { is_documentation } => {
+                let role = if is_documentation { Role::Documentation } else { Role::Text };
+                return self.passages.push(Passage { range: token.inside.clone(), role });
+            }
+            Kind::Word => self.word(token),
+            Kind::Number => self.number(token),
+            Kind::Text { escapes, is_formatted } => self.string(token, escapes, is_formatted),
+            Kind::Pattern => self.frame.clause.set_name(None, false),
+            Kind::Sign => match spelled {
+                "(" | "[" | "{" => return self.enter(token.start),
+                ")" | "]" | "}" => return self.close(token.start),
+                "," => return self.comma(),
+                ";" => return self.frame.clause = Clause::default(),
+                ":" if self.is_symbol(token.end) => return,
+                // Between the parts of a string.
+                "+" if self.frame.clause.is_direct => {}
+                _ => self.frame.clause.sign(spelled, self.language, |key| self.input.vocabulary.knows(key)),
+            },
+        }
+        self.frame.clause.length += 1;
+    }
+
+    /// Returns whether the word at an offset is a symbol or a bind parameter: `:password`.
+    fn is_symbol(&self, at: usize) -> bool {
+        let bytes = self.input.text.as_bytes();
+        matches!(bytes[..at], [.., b' ' | b'(' | b'[' | b'{' | b',', b':'])
+            && bytes.get(at).is_some_and(u8::is_ascii_alphabetic)
+    }
+
+    fn line_break(&mut self, next_line: usize) {
+        let bytes = self.input.text.as_bytes();
+        let clause = &self.frame.clause;
+        let first = &bytes[after_spaces(bytes, next_line)..];
+        // In Python, whose statements stand in no bracket, a colon before a line break begins a block.
+        let expects_value = clause.key().is_some()
+            && (!self.outer.is_empty() || !bytes[..next_line].trim_ascii_end().ends_with(b":"));
+        let is_blank = matches!(first, [b'\r' | b'\n', ..]);
+        if is_blank || !(expects_value || matches!(first, [b'?' | b':' | b'|' | b'.', ..])) {
+            self.frame.clause = Clause::default();
+        }
+        // A paragraph of a file is a record of its own.
+        if is_blank && self.outer.is_empty() {
+            self.nesting.pop(next_line);
+            self.nesting.push(None, Container::Record, next_line);
+        }
+        self.find_data(next_line);
+    }
+
+    /// Notes the lines of data that begin at the margin, up to the next line of code.
+    fn find_data(&mut self, start: usize) {
+        let text = self.input.text;
+        let line = |from: usize| &text[from..line_end(text.as_bytes(), from)];
+        let is_at_margin = text.as_bytes().get(start).is_some_and(|first| !first.is_ascii_whitespace());
+        if start < self.data_end || !is_at_margin || classify(line(start)) != Line::Data {
+            return;
+        }
+        let lines = text[start..].split_inclusive('\n');
+        let data = lines.take_while(|line| !matches!(classify(line), Line::Code(_) | Line::Comment));
+        self.data_end = start + data.map(str::len).sum::<usize>();
+        self.passages.push(Passage { range: start..self.data_end, role: Role::Data });
+    }
+
+    fn word(&mut self, token: &Token) {
+        let text = self.input.text;
+        let word = &text[token.inside.clone()];
+        if self.is_symbol(token.start) {
+            return self.set_string(word);
+        }
+        let is_first = self.frame.clause.length == 0;
+        let name = &text[qualified_start(text, token.start)..token.end];
+        self.frame.clause.word(name, self.language, |key| self.input.vocabulary.knows(key));
+        // A call without brackets, as in Gradle's `storePassword 'x'`.
+        if is_first
+            && matches!(text.as_bytes()[token.end..], [b' ', b'"' | b'\'', ..])
+            && self.input.vocabulary.knows(word)
+        {
+            self.frame.clause.expect(Some(word));
+        }
+    }
+
+    fn set_string(&mut self, string: &'t str) {
+        let name = (string.len() <= MAX_KEY_BYTES).then_some(string);
+        if self.frame.clause.length == 0 && self.frame.commas == 0 {
+            self.frame.first = name;
+        }
+        self.frame.clause.set_name(name, true);
+    }
+
+    fn number(&mut self, token: &Token) {
+        let number = &self.input.text[token.inside.clone()];
+        let is_telling = match self.frame.clause.key() {
+            Some(key) => is_telling(number, key),
+            None => self.frame.items == Items::Values && number.len() >= 7 && is_telling(number, ""),
+        };
+        if is_telling {
+            self.literal(token, Escapes::None);
+        }
+        self.frame.clause.set_name(None, false);
+    }
+
+    fn string(&mut self, token: &Token, escapes: Escapes, is_formatted: bool) {
+        let text = self.input.text;
+        let string = &text[token.inside.clone()];
+        let is_statement = self.frame.clause.length == 0 && self.outer.is_empty();
+        let is_docstring = is_statement && token.inside.start - token.start >= 3;
+        let role = if is_docstring { Role::Documentation } else { Role::Text };
+        self.passages.push(Passage { range: token.inside.clone(), role });
+        let quote = text.as_bytes()[token.inside.start - 1];
+        let may_be_value = self.frame.clause.key().is_some() || self.frame.items == Items::Values;
+        if may_be_value
+            && is_constant(string, is_formatted, quote, self.language)
+            && self.literal(token, escapes) == Some(Next::Text)
+        {
+            return;
+        }
+        self.set_string(string);
+    }
+
+    /// Adds a literal if it is a whole value. Returns what follows it in that case.
+    fn literal(&mut self, token: &Token, escapes: Escapes) -> Option<Next> {
+        let clause = &self.frame.clause;
+        let next = next(self.input.text.as_bytes(), token.end);
+        let is_positional = clause.length == 0;
+        let is_whole = match (self.frame.items, next) {
+            (_, Next::Operator) => false,
+            (_, Next::Colon) => clause.is_conditional || clause.is_control(),
+            (Items::Sole | Items::Pair, _) if is_positional => next == Next::Closer,
+            (Items::Tuple, _) if is_positional => {
+                next == Next::Closer && self.input.text[token.inside.clone()].contains(char::is_numeric)
+            }
+            _ if clause.key().is_some() => true,
+            (Items::Values, _) => is_positional && next != Next::End,
+            _ => false,
+        };
+        let key = match clause.key() {
+            Some("default" | "Default" | "defaultValue" | "default_value") => self.frame.subject,
+            key => key,
+        };
+        if !is_whole || (key.is_none() && !is_positional) {
+            return None;
+        }
+        self.add(key, token.inside.clone(), escapes);
+        Some(next)
+    }
+
+    fn add(&mut self, key: Option<&'t str>, span: Range<usize>, escapes: Escapes) {
+        if !span.is_empty() {
+            self.nesting.value(Value { key: key.map(Cow::Borrowed), span, form: Form::Literal, escapes });
+        }
+    }
+
+    fn comma(&mut self) {
+        let frame = &mut self.frame;
+        let knows = |key: &str| self.input.vocabulary.knows(key);
+        let key = if frame.clause.length == 1 && frame.clause.is_quoted { frame.clause.name } else { None };
+        frame.commas += 1;
+        frame.clause = match frame.items {
+            Items::Pair if frame.commas == 1 => {
+                Clause::of(key.filter(|key| knows(key)).or(frame.subject).or(key))
+            }
+            Items::Tuple if frame.commas == 1 => Clause::of(key.filter(|key| knows(key))),
+            Items::Pairs if frame.commas % 2 == 1 => Clause::of(key),
+            _ => Clause::default(),
+        };
+        if frame.commas == 1 && key.is_some_and(knows) {
+            frame.subject = key;
+        }
+    }
+
+    fn enter(&mut self, opener: usize) {
+        if self.outer.len() == 4 * MAX_NESTING {
+            self.leave(opener);
+        }
+        let text = self.input.text;
+        let clause = self.frame.clause;
+        let before = text.as_bytes()[..opener].last().copied().unwrap_or(b' ');
+        let is_applied = !clause.is_direct && (is_word_byte(before) || b")]".contains(&before));
+        let mut frame = Frame { closer: closer_of(text.as_bytes()[opener]), ..Frame::default() };
+        let mut key = clause.target;
+        let mut container = Container::List;
+        frame.subject = clause.assigned.filter(|name| self.input.vocabulary.knows(name));
+        match frame.closer {
+            b')' if is_applied => frame = self.call(opener, frame),
+            b')' if key.is_none() => frame.items = Items::Tuple,
+            b']' if is_applied => frame.items = Items::Index,
+            // A block of statements, or one with a label as in Terraform.
+            b'}' if key.is_none() || text[..opener].trim_ascii_end().ends_with(')') => {
+                key = None;
+                container = Container::Record;
+                frame.subject = if clause.is_quoted { clause.name } else { None };
+            }
+            _ if key.is_some_and(|key| self.input.vocabulary.knows(key)) => frame.items = Items::Values,
+            _ => {}
+        }
+        if frame.is_container() {
+            self.nesting.push(key.map(Cow::Borrowed), container, opener);
+        }
+        self.outer.push(self.frame);
+        self.frame = frame;
+    }
+
+    /// Returns the frame of a call's arguments.
+    fn call(&mut self, opener: usize, frame: Frame<'t>) -> Frame<'t> {
+        let text = self.input.text;
+        let clause = self.frame.clause;
+        let knows = |key: &str| self.input.vocabulary.knows(key);
+        let sole = |key| Frame { items: Items::Sole, clause: Clause::of(key), ..frame };
+        match call(callee(text, opener)) {
+            Call::Wraps => sole(clause.target),
+            Call::Date => {
+                let end = run_end(text.as_bytes(), opener + 1, |byte| {
+                    byte.is_ascii_digit() || b", ".contains(&byte)
+                });
+                let numbers = text[opener + 1..end].trim_end_matches([',', ' ']);
+                if clause.target.is_some() && numbers.contains(',') {
+                    self.add(clause.target, opener + 1..opener + 1 + numbers.len(), Escapes::None);
+                    self.tokens.at = end;
+                }
+                sole(clause.target)
+            }
+            Call::Defaults => {
+                let closure = ["|_| ", "|| "].into_iter().find(|head| text[opener + 1..].starts_with(head));
+                self.tokens.at += closure.map_or(0, str::len);
+                sole(clause.fallback(clause.receiver, knows))
+            }
+            Call::Compares => sole(clause.receiver),
+            Call::Sets(field) if knows(field) => sole(Some(field)),
+            Call::Lists if clause.target.is_some_and(knows) => Frame { items: Items::Values, ..frame },
+            Call::Pairs => Frame { items: Items::Pair, ..frame },
+            Call::Maps => Frame { items: Items::Pairs, ..frame },
+            Call::Sets(_) | Call::Lists | Call::Unknown => frame,
+        }
+    }
+
+    /// Leaves the innermost bracket of a kind, and those in it that were left open. A fragment may lack the opening one.
+    fn close(&mut self, at: usize) {
+        let closer = self.input.text.as_bytes()[at];
+        let frames = std::iter::once(&self.frame).chain(self.outer.iter().rev().take(3));
+        let count =
+            frames.map(|frame| frame.closer).position(|other| other == closer).map_or(0, |inner| inner + 1);
+        for _ in 0..count {
+            self.leave(at + 1);
+        }
+    }
+
+    fn leave(&mut self, end: usize) {
+        let Some(outer) = self.outer.pop() else { return };
+        let inner = std::mem::replace(&mut self.frame, outer);
+        if inner.is_container() {
+            self.nesting.pop(end);
+        }
+        let clause = &mut self.frame.clause;
+        let is_conversion = clause
+            .name
+            .is_some_and(|name| ["lower", "upper", "trim"].iter().any(|one| name.eq_ignore_ascii_case(one)));
+        clause.is_direct = false;
+        clause.length += 1;
+        if inner.closer == b'}' {
+            // C# gives a property its value after its accessors.
+            let is_property = self.input.text[end..].starts_with(" = ");
+            *clause = if is_property { *clause } else { Clause::default() };
+        } else if inner.commas == 0 && inner.first.is_some() {
+            // `config["password"]` and `getenv("PASSWORD")` are named by their strings.
+            clause.set_name(inner.first, false);
+        } else if is_conversion && inner.clause.name.is_some() {
+            clause.set_name(inner.clause.name, false);
+        }
+    }
+}
+
+/// Returns where a field's name begins with the variable before it, if that says whose it is: `customer.name`.
+fn qualified_start(text: &str, start: usize) -> usize {
+    let Some(before) = text[..start].strip_suffix('.') else { return start };
+    if !text[start..].starts_with("name") {
+        return start;
+    }
+    let length = before.bytes().rev().take(MAX_KEY_BYTES).take_while(u8::is_ascii_alphabetic).count();
+    let receiver = &before[before.len() - length..];
+    if length <= 2 || matches!(receiver, "self" | "this" | "cls") { start } else { before.len() - length }
+}

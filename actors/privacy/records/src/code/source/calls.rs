@@ -1,0 +1,117 @@
+//! What the arguments of well-known functions are.
+
+use crate::code::bytes::is_word_byte;
+
+/// What a call does with its positional arguments.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Call<'t> {
+    /// It stands for its argument: `Some("x")`, `String::from("x")`.
+    Wraps,
+    /// Its arguments are a year, a month and a day, or a date as text.
+    Date,
+    /// It makes a list of them.
+    Lists,
+    /// Its argument replaces a missing value: `unwrap_or("x")`.
+    Defaults,
+    /// It compares its receiver with its argument.
+    Compares,
+    /// It sets the field of this name: `setPassword("x")`, `.password("x")`.
+    Sets(&'t str),
+    /// It takes a key and its value, or its default: `put("password", "x")`, `getenv("PASSWORD", "x")`.
+    Pairs,
+    /// It takes any number of keys, each with its value: `Map.of("a", "x", "b", "y")`.
+    Maps,
+    Unknown,
+}
+
+/// A method that begins with one of these isn't a builder's.
+#[rustfmt::skip]
+const VERBS: [&str; 26] = [
+    "get", "is", "has", "read", "prompt", "ask", "parse", "find", "load", "fetch", "lookup", "resolve", "validate", "require", "expect",
+    "create", "generate", "delete", "remove", "to", "from", "format", "print", "show", "request", "test",
+];
+const MAX_PATH_BYTES: usize = 64;
+
+/// Returns the path before an opening bracket, such as `os.getenv` or `vec!`.
+pub(super) fn callee(text: &str, opener: usize) -> &str {
+    let is_path_byte = |byte: &&u8| byte.is_ascii() && (is_word_byte(**byte) || b".:!->".contains(byte));
+    let length = text.as_bytes()[..opener].iter().rev().take(MAX_PATH_BYTES).take_while(is_path_byte).count();
+    &text[opener - length..opener]
+}
+
+pub(super) fn call(path: &str) -> Call<'_> {
+    let (owner, name) = path.split_at(path.rfind(['.', ':', '>']).map_or(0, |at| at + 1));
+    let is_owned_by = |types: &[&str]| types.iter().any(|listed| owner.contains(listed));
+    match name {
+        "date" | "datetime" | "Date" | "DateTime" | "DateOnly" | "Carbon" => Call::Date,
+        "of" | "new" | "parse" | "from_ymd" | "from_ymd_opt" | "fromisoformat"
+            if is_owned_by(&["Date", "date"]) =>
+        {
+            Call::Date
+        }
+        "of" if is_owned_by(&["Map"]) => Call::Maps,
+        "of" if is_owned_by(&["List", "Set"]) => Call::Lists,
+        "array" | "asList" | "listOf" | "setOf" | "arrayOf" => Call::Lists,
+        "new" | "from" | "of"
+            if is_owned_by(&["Str", "Secret", "Box", "Arc", "Vec", "Bytes", "Optional", "Zeroizing"]) =>
+        {
+            Call::Wraps
+        }
+        "Some" | "Ok" | "String" | "string" | "str" | "bytes" | "byte" | "SecretStr" | "SecretBytes"
+        | "Secret" | "Borrowed" | "Owned" | "ptr" | "Ptr" | "useState" | "ref" | "sensitive" | "md5"
+        | "MD5" | "crypt" | "bcrypt" | "PASSWORD" => Call::Wraps,
+        "unwrap_or" | "unwrap_or_else" | "orElse" | "getOrElse" | "default" | "default_value" => {
+            Call::Defaults
+        }
+        "equals" | "Equals" | "equalsIgnoreCase" => Call::Compares,
+        "put"
+        | "putString"
+        | "putIfAbsent"
+        | "set"
+        | "Set"
+        | "insert"
+        | "add"
+        | "Add"
+        | "append"
+        | "define"
+        | "setProperty"
+        | "setAttribute"
+        | "setParameter"
+        | "setItem"
+        | "setdefault"
+        | "setenv"
+        | "Setenv"
+        | "putenv"
+        | "set_var"
+        | "SetEnvironmentVariable"
+        | "AddWithValue"
+        | "header"
+        | "setHeader"
+        | "addHeader"
+        | "param"
+        | "where"
+        | "eq"
+        | "fill"
+        | "get"
+        | "getenv"
+        | "getEnv"
+        | "get_env"
+        | "env"
+        | "fetch"
+        | "getProperty"
+        | "getOrDefault"
+        | "config" => Call::Pairs,
+        _ => setter(name, !owner.is_empty()).map_or(Call::Unknown, Call::Sets),
+    }
+}
+
+fn setter(name: &str, is_method: bool) -> Option<&str> {
+    let after = |verb: &str| {
+        let rest = name.get(verb.len()..)?;
+        let is_prefix =
+            name[..verb.len()].eq_ignore_ascii_case(verb) && !rest.starts_with(char::is_lowercase);
+        is_prefix.then(|| rest.trim_start_matches('_'))
+    };
+    let field = after("set").or_else(|| after("with"));
+    field.or_else(|| (is_method && VERBS.into_iter().all(|verb| after(verb).is_none())).then_some(name))
+}

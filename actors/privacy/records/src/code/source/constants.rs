@@ -1,0 +1,92 @@
+//! Decides whether a string or number is a whole value, and not a template, a pattern or a part of an expression.
+
+use crate::code::{
+    Language,
+    bytes::{after_spaces, is_word_byte, run_end, window},
+};
+
+/// Methods that give a string another type.
+#[rustfmt::skip]
+const CONVERSIONS: [&str; 16] = [
+    "to_string", "to_owned", "into", "to_vec", "as_bytes", "as_ref", "parse", "try_into", "encode", "getBytes", "toCharArray", "toByteArray",
+    "freeze", "strip", "trim", "toString",
+];
+const PATTERN_MARKS: [&str; 9] = ["\\d", "\\w", "\\s", "\\S", "[a-z", "[A-Z", "[0-9", "[^", "(?"];
+
+/// What follows a literal.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Next {
+    /// A closing bracket, also after a comma.
+    Closer,
+    /// A comma, or the end of the line.
+    Item,
+    /// Another string, which continues it.
+    Text,
+    Colon,
+    /// The end of a statement, a keyword, or a logical operator.
+    End,
+    /// An operator or a method that makes something else of it.
+    Operator,
+}
+
+pub(super) fn next(bytes: &[u8], end: usize) -> Next {
+    let bytes = window(bytes, end, 160);
+    let mut at = after_spaces(bytes, end);
+    if bytes.get(at) == Some(&b'.') {
+        let name_end = run_end(bytes, at + 1, is_word_byte);
+        if !CONVERSIONS.iter().any(|name| name.as_bytes() == &bytes[at + 1..name_end]) {
+            return Next::Operator;
+        }
+        let has_arguments = bytes.get(name_end) == Some(&b'(');
+        at = if has_arguments {
+            bytes.len().min(run_end(bytes, name_end, |byte| byte != b')') + 1)
+        } else {
+            name_end
+        };
+    }
+    let following = run_end(bytes, at, |byte| byte.is_ascii_whitespace() || byte == b',');
+    match bytes[at..] {
+        _ if matches!(bytes.get(following), Some(b')' | b']' | b'}')) => Next::Closer,
+        [] | [b',' | b'\n' | b'\r' | b'#', ..] | [b'/', b'/' | b'*', ..] => Next::Item,
+        [b'"' | b'\'', ..] | [b'+', b' ', b'"' | b'\'', ..] | [b'+', b'"' | b'\'' | b'\n', ..] => Next::Text,
+        [b':', b':', ..] | [b'&', b'&', ..] | [b'|', b'|', ..] | [b'-', b'-', ..] | [b'/', b'>', ..] => {
+            Next::End
+        }
+        [b':', ..] => Next::Colon,
+        [b';' | b'?' | b'>' | b'\\' | b'.' | b'{', ..] => Next::End,
+        [byte, ..] if is_word_byte(byte) => Next::End,
+        _ => Next::Operator,
+    }
+}
+
+/// Returns whether a string has no interpolation, no field of a format and no regular expression.
+pub(super) fn is_constant(text: &str, is_formatted: bool, quote: u8, language: Language) -> bool {
+    let bytes = text.as_bytes();
+    let has_variables = quote == b'"' && matches!(language, Language::Php | Language::Shell);
+    let is_replaced = |at: usize| match bytes[at..] {
+        [b'{', ..] if is_formatted => true,
+        [b'$' | b'#' | b'{', b'{', ..] | [b'$' | b'%' | b'\\', b'(', ..] => true,
+        [b'{', ..] => {
+            let end = run_end(bytes, at + 1, |byte| is_word_byte(byte) || b":?.!#".contains(&byte));
+            bytes.get(end) == Some(&b'}')
+        }
+        [b'$', b'a'..=b'z' | b'A'..=b'Z' | b'_', ..] if has_variables => true,
+        [b'$', b'0'..=b'9'] => has_variables || at == 0,
+        [b'$', ..] => at == 0 && bytes[1..].iter().all(|byte| byte.is_ascii_alphabetic() || *byte == b'_'),
+        [b'%', b's' | b'd' | b'r' | b'v' | b'q', ..] => {
+            !bytes.get(at + 2).is_some_and(u8::is_ascii_alphanumeric)
+        }
+        _ => false,
+    };
+    let is_pattern = (text.starts_with('^') && text.ends_with('$'))
+        || (text.contains(['\\', '[', '(']) && PATTERN_MARKS.iter().any(|mark| text.contains(mark)));
+    !is_pattern && !(0..bytes.len()).any(is_replaced)
+}
+
+/// Returns whether a number can be a PIN, a postcode or an identifier.
+pub(super) fn is_telling(number: &str, key: &str) -> bool {
+    // Constants such as `ERROR_WRONG_PASSWORD = 1323` number things.
+    let is_constant = key.contains('_') && key.starts_with(char::is_uppercase);
+    let least = if is_constant { 8 } else { 3 };
+    number.len() >= least && number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-')
+}
