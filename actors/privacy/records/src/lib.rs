@@ -7,6 +7,8 @@ mod code;
 mod config;
 mod documents;
 mod encoding;
+#[cfg(any(test, fuzzing))]
+pub mod fuzzing;
 mod model;
 #[cfg(test)]
 mod outline;
