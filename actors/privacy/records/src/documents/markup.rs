@@ -15,7 +15,7 @@ use std::ops::Range;
 
 use memchr::memchr;
 
-use self::{kinds::Kind, tree::Tree};
+use self::tree::Tree;
 use super::writer::Writer;
 
 /// How deep comments, scripts and CDATA sections are opened. They often hold markup of their own.
@@ -45,8 +45,8 @@ fn read_embedded(writer: &mut Writer<'_, '_>, range: Range<usize>, depth: usize)
 fn mark_tags(writer: &mut Writer<'_, '_>, tree: &Tree<'_>) {
     for node in &tree.nodes {
         let is_closed = node.content.end < node.span.end;
-        if node.kind == Kind::Data && !is_closed && node.attributes.is_empty() {
-            // It may be a type's parameter or a placeholder.
+        if !is_closed && node.attributes.is_empty() && !node.kind.separates_texts() {
+            // It may be a type's parameter, a placeholder or a mention.
             continue;
         }
         let mut start = node.span.start;

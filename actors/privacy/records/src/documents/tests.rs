@@ -74,6 +74,8 @@ fn running_text_is_left_for_other_readers() {
     assert_eq!(unread("MSH|^~\\&|A\rPID|1\rNTE|1||dob: 1984"), ["NTE|1||dob: 1984"]);
     let code = "fn f<I, P>(a: Vec<String>, b: Option<I>, c: Box<P>) -> bool { a < b && c > d }";
     assert_eq!(unread(code), [code]);
+    let mentions = "run(name='<input>') # <HEADER>, then <style>";
+    assert_eq!(unread(mentions), [mentions]);
 }
 
 #[test]

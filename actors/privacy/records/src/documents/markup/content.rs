@@ -145,12 +145,12 @@ fn is_expression(value: &str) -> bool {
     let is_identifier =
         |name: &str| name.bytes().all(|byte| byte.is_ascii_alphabetic() || b"_./".contains(&byte));
     let begins_one = match value.as_bytes() {
-        [b'{', ..] => value.ends_with('}') || !value.contains('}'),
+        [b'{', ..] => value.ends_with('}') || value.contains([' ', '(']),
         // The string that holds the markup ends here.
         [b'"' | b'\'' | b'`', rest @ ..] => rest.first().is_none_or(|next| b" +.,;:)&|%\r\n".contains(next)),
         [b'%', b's' | b'd' | b'v'] | [b'%', b'(', ..] | [b'$' | b'@' | b'\\', b'(', ..] => true,
         [b'$', ..] => is_identifier(&value[1..]),
-        [b'@', ..] => value.contains('/') || (value.contains('.') && is_identifier(&value[1..])),
+        [b'@', ..] => value.contains(['/', '.']) && is_identifier(&value[1..]),
         _ => false,
     };
     let has =

@@ -153,13 +153,20 @@ impl<'t> Elements<'_, 't, '_> {
         pieces
     }
 
-    /// Returns the known key that an attribute or a child gives to an element's value.
+    /// Returns the key that an attribute or a child gives to an element's value.
     fn label(&self, index: usize, has_value_child: bool) -> Option<&'t str> {
         let tree = self.tree;
         let node = &tree.nodes[index];
         let attribute = self.known_attribute(node, &LABELS);
         if attribute.is_some() || !has_value_child {
             return attribute;
+        }
+        // The name of a pair is nobody's name, also if it is no known key.
+        if let Some(name) = tree.attribute_text(node, "name")
+            && name.len() <= MAX_KEY_BYTES
+            && !name.contains(' ')
+        {
+            return Some(dialects::label_key(name));
         }
         let child = tree.elements(index).find(|child| tree.nodes[*child].is_named(&NAMES))?;
         self.short_text(child).filter(|key| self.writer.knows(key) || node.tag == "member")

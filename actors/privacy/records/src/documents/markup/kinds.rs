@@ -84,6 +84,11 @@ impl Kind {
         matches!(self, Self::Input | Self::Break | Self::Void)
     }
 
+    /// Returns whether its start tag alone commonly stands between two texts.
+    pub(super) fn separates_texts(self) -> bool {
+        self.is_cell() || matches!(self, Self::Break | Self::Row | Self::Item | Self::Term | Self::Definition)
+    }
+
     /// Returns whether its start tag ends an open element whose end tag was omitted.
     pub(super) fn ends(self, open: Self) -> bool {
         match self {

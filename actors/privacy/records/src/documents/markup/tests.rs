@@ -13,6 +13,7 @@ fn elements_are_records() {
             "\u{feff}<?xml version=\"1.0\"?>\r\n<c:all>\r\n <c:one>\r\n  <c:name>\r\n   Ada\r\n  </c:name>\r\n </c:one>\r\n <c:one name='Tobias'/></c:all>",
             "{all={one=[{name=Ada}, {name=Tobias}]}}",
         ),
+        ("<pass>{x7Q</pass><pass>@b/7Q</pass><pass>$7Q</pass>", "{pass={x7Q, pass=@b/7Q, pass=$7Q}"),
         ("<password><![CDATA[a<b]]></password>", "{password=a<b}"),
         ("<name><!-- x -->O&apos;Neil</name>", "{name=O&apos;Neil}"),
         ("<address>Mill Lane<br>Leeds\n UK</address>", "{address=Mill Lane, address=Leeds, address=UK}"),
@@ -51,6 +52,10 @@ fn labels_name_their_values() {
         ),
         (r#"<property name="password"><value>Otter</value></property>"#, "{password=Otter}"),
         ("<property><value>Otter</value><name>db.password</name></property>", "{db.password=Otter}"),
+        (
+            r#"<Attribute Name="uid"><AttributeValue>a@b.example</AttributeValue></Attribute>"#,
+            "{uid=a@b.example}",
+        ),
         ("<member><name>ssn</name><value><string>5369</string></value></member>", "{ssn=5369}"),
         (r#"<secret name="city">Otter</secret>"#, "{secret=Otter, secret={name=city}}"),
         (r#"<option name="password" value="Otter"/>"#, "{password=Otter}"),
