@@ -61,7 +61,8 @@ pub(super) fn has_siblings<'t>(statement: Input<'t, '_>, head: &Head<'t>) -> boo
     if head.sign == Sign::TightEquals {
         // `DB_PASSWORD=a&b=c`
         let is_one_word = !text[head.value..next.start].contains([' ', '\t', '\\']);
-        return !(head.is_setting() && is_one_word && !next.is_setting() && !next.is_known(statement));
+        let is_one_setting = head.is_setting() && is_one_word && !next.is_setting();
+        return !is_one_setting || next.is_known(statement);
     }
     !first_value.contains('=') && (next.sign == head.sign || next.is_known(statement))
 }
@@ -145,7 +146,8 @@ fn is_whole(text: &str, head: &Head<'_>, value: &str, context: Context) -> bool 
         // People add remarks to a value. Capital letters show where a name ends.
         _ => {
             let is_remark = value.ends_with(['.', ')', '*', '>', '\\']) || head.key.split(' ').count() > 2;
-            !is_remark && !(value.contains(' ') && value.starts_with(char::is_uppercase))
+            let may_be_name = value.contains(' ') && value.starts_with(char::is_uppercase);
+            !is_remark && !may_be_name
         }
     }
 }

@@ -306,16 +306,12 @@ impl<'t, 'r> Reader<'t, 'r> {
         while is_bare && let Some(next) = self.text_below() {
             let is_long = last.end - last.start >= FOLDED_BYTES;
             let is_folded = next.indent > first.column() && (is_long || next.indent == column);
-            let is_indented_address =
-                is_street && column > 0 && column == first.indent && next.indent == column;
+            let is_aligned = column > 0 && column == first.indent && next.indent == column;
             let is_escaped = text[..last.end].ends_with('\\')
                 && head.key.contains(char::is_lowercase)
                 && head.sign != Sign::Colon;
-            if !is_folded
-                && !is_escaped
-                && !is_indented_address
-                && !(is_street && is_locality(&text[next.content..next.end]))
-            {
+            let is_address = is_street && (is_aligned || is_locality(&text[next.content..next.end]));
+            if !is_folded && !is_escaped && !is_address {
                 break;
             }
             self.lines.next();
