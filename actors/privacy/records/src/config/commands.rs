@@ -116,6 +116,16 @@ fn is_argument(rest: &str) -> bool {
     !is_prose && !is_placeholder && !word.starts_with(['-', '<', '[', '\\', '|', '>', '&', '='])
 }
 
+/// Reads `git config user.name "x"` at the quote.
+pub(super) fn quoted_setting<'t>(input: Input<'t, '_>, quote: usize) -> Option<Head<'t>> {
+    let before = markup::before(input.text, input.start, quote, NAME_BYTES).strip_suffix(' ')?;
+    let (command, key) = before.rsplit_once(' ')?;
+    let is_setting = ["config", "--global", "--local", "config set", "configure set"]
+        .iter()
+        .any(|word| command.ends_with(word));
+    is_setting.then(|| Head { key, start: quote - 1 - key.len(), sign: Sign::Space, value: quote })
+}
+
 /// Reads `PASSWORD 'x'`, `PASSWORD('x')` and `IDENTIFIED WITH plugin BY 'x'` at the quote.
 pub(super) fn quoted_sql_password(input: Input<'_, '_>, quote: usize) -> Option<Head<'static>> {
     let before = &input.text[input.start..quote];

@@ -146,7 +146,9 @@ fn is_whole(text: &str, head: &Head<'_>, value: &str, context: Context) -> bool 
         // People add remarks to a value. Capital letters show where a name ends.
         _ => {
             let is_remark = value.ends_with(['.', ')', '*', '>', '\\']) || head.key.split(' ').count() > 2;
-            let may_be_name = value.contains(' ') && value.starts_with(char::is_uppercase);
+            let is_password =
+                ["password", "passphrase", "passwort"].iter().any(|word| markup::ends_with(head.key, word));
+            let may_be_name = !is_password && value.contains(' ') && value.starts_with(char::is_uppercase);
             !is_remark && !may_be_name
         }
     }

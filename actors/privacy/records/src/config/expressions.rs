@@ -46,7 +46,12 @@ pub(super) fn is_code(input: Input<'_, '_>, head: &Head<'_>, span: Range<usize>,
     let is_whole = name.len() >= value.len();
     let is_keyword =
         markup::is_among(&KEYWORDS, name) && (is_whole || after.trim_start().starts_with(is_punctuation));
-    if is_reference(value) || is_keyword || is_call(name, after) {
+    // `First name: Any` is no type, and `DB_PASSWORD=Otter(x)` no call.
+    let is_keyword = is_keyword
+        && !(head.sign == Sign::Colon && head.key.contains(' ') && head.key.starts_with(char::is_uppercase));
+    let may_be_call =
+        !head.is_setting() || !name.starts_with(char::is_uppercase) || after.contains(['"', '\'']);
+    if is_reference(value) || is_keyword || (may_be_call && is_call(name, after)) {
         return true;
     }
     if is_setting || head.is_setting() {
@@ -120,7 +125,9 @@ fn is_call(name: &str, after: &str) -> bool {
         rest.is_empty() || rest.starts_with(|sign| is_punctuation(sign) || " .?\"'\\".contains(sign))
     });
     let has_arguments = inside.is_empty() || inside.starts_with(['"', '\'']) || inside.contains(", ");
-    (is_closed || has_arguments) && (!has_digit(name) || name.contains(['.', '_']))
+    let is_number = inside.strip_suffix(closer).is_some_and(|number| number.parse::<u32>().is_ok());
+    let is_password = has_digit(name) || (is_number && name.starts_with(char::is_uppercase));
+    (is_closed || has_arguments) && (!is_password || name.contains(['.', '_', ':']))
 }
 
 /// Returns whether a value that begins with a sign is a pointer, a YAML alias or a statement's parameter.
@@ -144,7 +151,8 @@ fn is_operation(name: &str, after: &str) -> bool {
     let is_conditional = after.starts_with(" if ") && after.contains(" else ");
     let is_default = operand == "or" && (is_variable(name) || name.contains(['.', '_']));
     let has_operator = OPERATORS.iter().any(|operator| after.starts_with(operator));
-    is_prefix || is_conditional || is_default || (has_operator && !has_digit(name))
+    let opens_block = after.trim_end().ends_with(" {");
+    is_prefix || opens_block || is_conditional || is_default || (has_operator && !has_digit(name))
 }
 
 /// Returns whether a line ends with a name and then `;` or `,`.

@@ -176,7 +176,9 @@ fn sign_span(input: Input<'_, '_>, at: usize) -> Option<Range<usize>> {
 fn is_other_colon(before: &str, key: &str, sign: Sign, value: &str) -> bool {
     if sign == Sign::TightColon {
         let is_format = before.ends_with('{') && value.starts_with(['<', '>', '^', '#', '?', '.', '+', '0']);
-        return is_format || key.contains('/') || before.ends_with([':', '/', '@']);
+        // The Host's own `[TYPE:hash]`.
+        let is_mask = before.ends_with('[') && !key.contains(char::is_lowercase);
+        return is_format || is_mask || key.contains('/') || before.ends_with([':', '/', '@']);
     }
     let word = || before.rsplit([' ', '\n', '\'', '"']).next().unwrap_or_default();
     let is_path = before.ends_with('/') && word().starts_with(['/', '.', '~']) && word() != "//";

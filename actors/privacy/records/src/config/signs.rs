@@ -25,7 +25,9 @@ pub(super) fn next(bytes: &[u8], from: usize) -> Option<usize> {
 pub(super) fn head<'t>(input: Input<'t, '_>, sign: usize) -> Option<Head<'t>> {
     match input.text.as_bytes()[sign] {
         b'-' => commands::option(input, sign),
-        b'\'' | b'"' => commands::quoted_sql_password(input, sign),
+        b'\'' | b'"' => {
+            commands::quoted_sql_password(input, sign).or_else(|| commands::quoted_setting(input, sign))
+        }
         b'Y' => commands::bare_sql_password(input, sign),
         b'\n' => commands::directive(Input { start: sign + 1, ..input }),
         _ => Head::around(input, sign),

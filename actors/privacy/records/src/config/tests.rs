@@ -153,6 +153,10 @@ fn settings_have_whole_values() {
             "password=None4you\npassword=null!x9\npassword=Wint3r.Otter\npassword: \")x9-Otter\"",
             "None4you | null!x9 | Wint3r.Otter | )x9-Otter",
         ),
+        (
+            "password: Summer[2024]\nDB_PASSWORD=Otter(x)\nPassword: Blue Heron 42!\nFirst name: Any",
+            "Summer[2024] | Otter(x) | Blue Heron 42! | Any",
+        ),
         ("PGPASSWORD=hunter psql -h db", "hunter"),
         ("export DB_PASSWORD=\"two words\" PORT=5432", "two words"),
         ("password: \"cut of", "cut of"),
@@ -278,6 +282,7 @@ fn commands_and_statements_have_passwords() {
         ("curl https://a.example \\\n  -u ada:hunter22 \\\n  -H \"X-Token: abc\"", "hunter22 | abc~"),
         ("mysql -uroot -pSecret9 shop; mkdir -pv a; mysql -p shop", "Secret9"),
         ("sshpass -p otter ssh -p 22 a.example\nredis-cli -a hunter ping", "otter | hunter"),
+        ("git config --global user.name \"Ada Byron\"", "Ada Byron"),
         ("java -Dpassword=hunter -jar a.jar", "hunter"),
         ("run \"--password\", \"hunter\"", "hunter"),
         ("CREATE USER a IDENTIFIED WITH sha2 BY 'x y'; alter role b password 'z';", "x y | z"),
@@ -310,6 +315,7 @@ fn code_and_documentation_have_no_values() {
         "if not password:\n    raise Missing\nEnter password:\nSorry",
         "Use --password to set it, --token TOKEN, or the --secret option.\nPassword reset",
         "cat: /etc/passwd: Permission denied\narn:aws:secret:prod and {name:>10}",
+        "address = Address {\naddress: Ipv4Addr::new(1, 2) [PASSWORD:0123456789abcdef]",
         "password: [PASSWORD], token: {token}, secret: %s",
     ];
     check_values(&texts.map(|text| (text, "")));
