@@ -151,7 +151,11 @@ fn is_mac(value: &str) -> bool {
 ///
 /// Source: RFC 4291 §2.4 and §2.5.5, RFC 4193 §3.1.
 fn is_ipv6(value: &str) -> bool {
-    if !value.split(':').any(|group| group.len() >= 3) || !plausible::has_digit(value) {
+    // What ends in `::` is a network or a path.
+    if value.ends_with("::")
+        || !value.split(':').any(|group| group.len() >= 3)
+        || !plausible::has_digit(value)
+    {
         return false;
     }
     let Ok(address) = value.parse::<Ipv6Addr>() else { return false };

@@ -57,7 +57,7 @@ pub(crate) struct Folded {
 impl Folded {
     /// Returns the plain spelling of a text, if that differs from it.
     pub(crate) fn new(text: &str) -> Option<Self> {
-        Self::with(text, any_fold)
+        if may_fold(text.as_bytes()) { Self::with(text, any_fold) } else { None }
     }
 
     /// Returns a text without its terminal control sequences, if it has any.
@@ -70,7 +70,7 @@ impl Folded {
         if !may_fold(text.as_bytes()) {
             return None;
         }
-        if data_type.is_secret() { Self::without_controls(text) } else { Self::new(text) }
+        if data_type.is_secret() { Self::without_controls(text) } else { Self::with(text, any_fold) }
     }
 
     fn with(text: &str, read: impl Fn(&str, usize) -> Option<Fold>) -> Option<Self> {
@@ -119,7 +119,8 @@ impl Folded {
 
 /// Checks quickly whether a text may have anything to fold.
 pub(crate) fn may_fold(text: &[u8]) -> bool {
-    text.iter().any(|byte| FIRST_BYTES[usize::from(*byte)])
+    // Most texts have nothing, and a loop without a branch reads them faster.
+    text.iter().fold(false, |found, byte| found | FIRST_BYTES[usize::from(*byte)])
 }
 
 fn any_fold(text: &str, at: usize) -> Option<Fold> {

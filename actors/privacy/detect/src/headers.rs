@@ -20,7 +20,9 @@ const RANDOM_COOKIE_BYTES: usize = 24;
 fn is_credential(value: &str) -> bool {
     let has_later_capital = value.bytes().skip(1).any(|byte| byte.is_ascii_uppercase());
     let is_mixed = has_later_capital && value.contains(char::is_lowercase);
+    let is_constant = ["_TOKEN", "_KEY"].iter().any(|ending| value.ends_with(ending));
     value.len() >= MIN_CREDENTIAL_BYTES
+        && !is_constant
         && value.bytes().all(|byte| byte.is_ascii_graphic() && !b"(){}<>[]$".contains(&byte))
         && (plausible::has_digit(value)
             || (is_mixed && value.len() >= 2 * MIN_CREDENTIAL_BYTES)

@@ -73,7 +73,6 @@ pub(crate) struct Key<'d> {
 impl Key<'_> {
     /// Returns whether the value, or the record under this key, is about somebody else than the person of the enclosing record: `manager`,
     /// `owner_email`.
-
     pub(crate) fn names_third_party(&self) -> bool {
         self.is_third_party
     }
@@ -202,7 +201,9 @@ impl Keys {
             }
         }
         let Some(reading) = reading else { return Key::default() };
-        Key { is_third_party: reading.field.is_third_party || self.has_third_party(key), ..reading.key() }
+        let is_personal = reading.field.has_type() || reading.field.role == Role::Person;
+        let is_third_party = reading.field.is_third_party || (is_personal && self.has_third_party(key));
+        Key { is_third_party, ..reading.key() }
     }
 
     /// Reads a key from its end, past the numbers and words that add nothing. Each call takes a shorter key.

@@ -73,13 +73,13 @@ impl Scan<'_, '_> {
             _ => false,
         };
         let after = &self.bytes[end..];
-        let is_used = match after {
+        let is_used = matches!(
+            after,
             [b'(', ..]
-            | [b'.', b'a'..=b'z', b'a'..=b'z', b'a'..=b'z', ..]
-            | [b':', b':', ..]
-            | [b' ', b'=', b' ', b'0'..=b'9', ..] => true,
-            _ => false,
-        };
+                | [b'.', b'a'..=b'z', b'a'..=b'z', b'a'..=b'z', ..]
+                | [b':', b':', ..]
+                | [b' ', b'=', b' ', b'0'..=b'9', ..]
+        );
         let is_key = matches!(after, [b'=' | b'"' | b'\'', ..] | [b':', b' ', ..]);
         (is_used || (is_member && !is_key)) && is_among(&AMBIGUOUS_WORDS, &self.text[start..end])
     }
@@ -130,11 +130,16 @@ impl Surrounded<'_> {
         let earlier = self.before.rsplit(is_apart).filter(|word| !word.is_empty()).take(2);
         let later = self.after.split(is_apart).filter(|word| !word.is_empty()).take(2);
         let others = earlier.chain(later).filter(|word| is_other_long_number(word)).count();
-        self.is_operand() || (is_wide && is_argument) || others >= if is_wide { 1 } else { 2 }
+        let is_round = self.value.ends_with(b"00000000");
+        self.is_operand() || is_round || (is_wide && is_argument) || others >= if is_wide { 1 } else { 2 }
     }
 
     /// Returns whether groups of one width go on as hexadecimal digits or as a sequence: `01 02 03 04 05 0a`.
     fn is_in_dump(&self) -> bool {
+        if matches!(self.after, [b'-', b'a'..=b'f', b'0'..=b'9' | b'a'..=b'f', next, ..] if !next.is_ascii_alphanumeric())
+        {
+            return true;
+        }
         let mut groups = self.value.split(|byte| *byte == b' ');
         let width = groups.next().map_or(0, <[u8]>::len);
         if width == self.value.len() || groups.any(|group| group.len() != width) {
@@ -147,7 +152,8 @@ impl Surrounded<'_> {
         let neighbours: Vec<_> = earlier.take_while(is_group).chain(later.take_while(is_group)).collect();
         // Two cards may follow each other, and `de` or `face` may be a word.
         let has_letters = neighbours.iter().any(|group| group.iter().any(u8::is_ascii_alphabetic));
-        neighbours.len() >= 2 && (has_letters || width == 2)
+        let is_announced = self.before.windows(3).any(|word| word == b"hex");
+        (neighbours.len() >= 2 && has_letters) || (width == 2 && (neighbours.len() >= 2 || is_announced))
     }
 }
 

@@ -115,7 +115,7 @@ pub(crate) fn date(value: &str) -> bool {
 pub(crate) fn ipv4(value: &str) -> bool {
     value
         .parse::<Ipv4Addr>()
-        .is_ok_and(|address| !address.is_loopback() && !matches!(address.octets()[0], 0 | 255))
+        .is_ok_and(|address| !address.is_loopback() && !matches!(address.octets()[0], 0 | 224..=239 | 255))
 }
 
 /// Returns a phone number without its extension.
@@ -237,7 +237,7 @@ pub(crate) fn password_not_word(value: &str) -> bool {
 /// For `pass`, which also counts tests and names a compiler's stages.
 pub(crate) fn password_not_count(value: &str) -> bool {
     let is_mixed = value.contains(char::is_alphabetic)
-        && value.contains(|sign: char| sign.is_ascii_digit() || "!@#$^&*".contains(sign));
+        && value.contains(|sign: char| sign.is_ascii_digit() || "!@#$^".contains(sign));
     value.len() >= 6 && is_mixed && password_not_path(value) && !value.contains(' ') && !value.contains("://")
 }
 

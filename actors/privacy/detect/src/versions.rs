@@ -26,7 +26,7 @@ pub(crate) fn is_version(keys: &Keys, text: &str, start: usize, end: usize) -> b
     let octets = address.octets();
     let before = &text.as_bytes()[start.saturating_sub(CONTEXT_BYTES)..start];
     let after = &text.as_bytes()[end..];
-    let word_end = run_start(before, before.len(), 4, |byte| b" :=\"'(-_#>".contains(&byte));
+    let word_end = run_start(before, before.len(), 4, |byte| b" :=\"'(-_#>!".contains(&byte));
     let word =
         &before[run_start(before, word_end, CONTEXT_BYTES, |byte| byte.is_ascii_alphabetic())..word_end];
     if is_network_word(word) {

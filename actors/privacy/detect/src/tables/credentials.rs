@@ -144,7 +144,7 @@ pub(super) static ROWS: &[Row] = &[
         .check(|value| value.bytes().filter(u8::is_ascii_uppercase).count() >= 4 && (value.ends_with('=') || plausible::has_digit(value)))
         .examples(&["Basic «{a27}=»", "Basic Configuration"]),
     row("HTTP_AUTHORIZATION", "", SECRET).at("authorization:").fields("authorization|authorization header|auth header").parts(headers::authorization)
-        .examples(&["Authorization: Token «{h12}»", "-H 'Authorization: Digest «user=\"a\", response=\"{h32}\"»' -v", "Authorization: Bearer $TOKEN", "Authorization: Bearer YOUR_TOKEN_1"]),
+        .examples(&["Authorization: Token «{h12}»", "-H 'Authorization: Digest «user=\"a\", response=\"{h32}\"»' -v", "Authorization: Bearer $TOKEN", "Authorization: Bearer OAUTH2_TOKEN"]),
     row("HTTP_AUTHORIZATION", "", SECRET).at("cookie:").fields("cookie|cookie header").parts(headers::session_cookies)
         .examples(&["> Cookie: theme=dark; sid=«{a20}»; _ga=GA1.2.{d10}.{d10}", "Set-Cookie: shop=«{a32}»; Path=/; HttpOnly", "Cookie: session=<id>; lang=en"]),
     // Passwords in URLs are found in `addresses`.

@@ -28,7 +28,7 @@ fn versions_and_sections_are_no_addresses() {
 #[test]
 fn paths_and_slices_are_no_addresses() {
     check_texts(&[
-        "a::b dead::beef f128::E c64::add(x) face::b00c feed::a1 rows[2000::2] 00:00:00:00:00:00",
+        "a::b dead::beef f128::E c64::add(x) face::b00c feed::a1 rows[2000::2] rust_2021::* 00:00:00:00:00:00",
         "«IP_ADDRESS fe80::1» «IP_ADDRESS fd00::a1» «IP_ADDRESS ::ffff:203.0.113.7» «IP_ADDRESS 2001:db8::1»",
     ]);
 }
@@ -40,6 +40,8 @@ fn constants_and_dumps_are_no_cards_or_phones() {
         "const P: u64 = 4111111111111111003; h = h * 4111111111111111; let low = -4111111111111111;",
         "00000010: 4111 1111 1111 1111 0a1f 77c2",
         "bytes 01 02 03 04 05 06 07 08 09 0a",
+        "hex!(\"09 03 80 02 01\") # 01-23-45-67-89-ab\n",
+        "assert_eq!(pretty(x), \"4614316600000000000\")",
         "[«CREDIT_CARD 4111111111111111», «CREDIT_CARD 5555555555554444», 4111111111111112]",
         "«CREDIT_CARD 4111 1111 1111 1111» «CREDIT_CARD 5555 5555 5555 4444», paid with «CREDIT_CARD 4111111111111111003».",
         "«PHONE_NUMBER 06 39 98 12 34» de 9h",
