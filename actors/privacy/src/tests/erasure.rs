@@ -9,7 +9,7 @@ const PHONE: &str = "+44 20 7946 0958";
 
 impl Fixture {
     /// Returns a result's tokens, once they are stored.
-    async fn read(&self, session: SessionId, document: &Value) -> Value {
+    async fn tokenized(&self, session: SessionId, document: &Value) -> Value {
         let mut data = self.call(session).await;
         let tokens = parsed(&masked(&mut data, document, None, Action::Tokenize));
         self.keep(&mut data).await;
@@ -55,7 +55,7 @@ async fn somebody_whom_a_record_names_is_erased_apart_from_it() {
         json!({ "email": "ada@example.org", "last_name": "Byron", "owner_email": "sales@example.com" });
     for (erased, is_hers) in [("ada@example.org", true), ("sales@example.com", false)] {
         let fixture = Fixture::new().await;
-        let tokens = fixture.read(SESSION, &record).await;
+        let tokens = fixture.tokenized(SESSION, &record).await;
         fixture.erase(erased).await.unwrap();
         assert_eq!(fixture.reverses(SESSION, &tokens["last_name"]).await, !is_hers, "{erased}");
         assert_eq!(fixture.reverses(SESSION, &tokens["owner_email"]).await, is_hers, "{erased}");
@@ -66,9 +66,9 @@ async fn somebody_whom_a_record_names_is_erased_apart_from_it() {
 async fn a_record_with_two_addresses_or_many_phones_keeps_its_owner() {
     let fixture = Fixture::new().await;
     let phones = Vec::from_iter((10..40).map(|end| format!("+44 20 7946 09{end}")));
-    let many = fixture.read(SESSION, &json!({ "email": "ada@example.org", "phones": phones })).await;
+    let many = fixture.tokenized(SESSION, &json!({ "email": "ada@example.org", "phones": phones })).await;
     let two = json!({ "from": "ada@example.org", "to": "bob@example.org", "dob": "1984-03-09" });
-    let two = fixture.read(SESSION, &two).await;
+    let two = fixture.tokenized(SESSION, &two).await;
     fixture.erase("ada@example.org").await.unwrap();
     for token in [&many["phones"][0], &many["phones"][29], &two["dob"]] {
         assert!(!fixture.reverses(SESSION, token).await, "{token}");
@@ -80,9 +80,11 @@ async fn a_record_with_two_addresses_or_many_phones_keeps_its_owner() {
 async fn her_value_goes_also_where_a_later_call_had_it_alone() {
     let fixture = Fixture::new().await;
     let later = SessionId::from_bytes([3; 16]);
-    fixture.read(SESSION, &json!({ "email": "ada@example.org", "last_name": "Byron", "phone": PHONE })).await;
-    let name = fixture.read(SESSION, &json!({ "last_name": "Byron" })).await;
-    let phone = fixture.read(later, &json!({ "phone": PHONE })).await;
+    fixture
+        .tokenized(SESSION, &json!({ "email": "ada@example.org", "last_name": "Byron", "phone": PHONE }))
+        .await;
+    let name = fixture.tokenized(SESSION, &json!({ "last_name": "Byron" })).await;
+    let phone = fixture.tokenized(later, &json!({ "phone": PHONE })).await;
     assert_eq!(fixture.erase("ada@example.org").await.unwrap().token_copies, 2);
     assert!(!fixture.reverses(SESSION, &name["last_name"]).await);
     assert!(!fixture.reverses(later, &phone["phone"]).await);
@@ -122,8 +124,8 @@ async fn content_about_very_many_people_is_not_captured() {
 async fn a_hold_keeps_the_sessions_that_concerned_its_subject() {
     let fixture = Fixture::new().await;
     let other = SessionId::from_bytes([3; 16]);
-    fixture.read(SESSION, &customers()[0]).await;
-    fixture.read(other, &customers()[1]).await;
+    fixture.tokenized(SESSION, &customers()[0]).await;
+    fixture.tokenized(other, &customers()[1]).await;
     fixture.hold("ada@example.org").await;
     let now = fixture.clock.now();
     for (id, expected) in [(SESSION, true), (other, false)] {
@@ -155,9 +157,9 @@ async fn an_export_has_her_whole_record_and_nothing_of_others() {
 async fn recipients_have_their_first_and_last_day() {
     let fixture = Fixture::new().await;
     let first = fixture.clock.now();
-    fixture.read(SESSION, &customers()).await;
+    fixture.tokenized(SESSION, &customers()).await;
     fixture.clock.advance(40 * DAY);
-    fixture.read(SESSION, &customers()).await;
+    fixture.tokenized(SESSION, &customers()).await;
     let now = fixture.clock.now();
     let bob = fixture.subject("bob@example.org").await;
     let found = fixture.store.run(move |tx| Box::pin(recipients(tx, TENANT, bob, now))).await.unwrap();
@@ -173,8 +175,8 @@ async fn recipients_have_their_first_and_last_day() {
 #[tokio::test]
 async fn a_token_names_its_subject_until_she_is_erased() {
     let fixture = Fixture::new().await;
-    fixture.read(SESSION, &customers()[1]).await;
-    let tokens = fixture.read(SessionId::from_bytes([3; 16]), &customers()[0]).await;
+    fixture.tokenized(SESSION, &customers()[1]).await;
+    let tokens = fixture.tokenized(SessionId::from_bytes([3; 16]), &customers()[0]).await;
     let token = tokens["email"].as_str().unwrap();
     for named in [token, token.trim_matches(['<', '>'])] {
         let name = SubjectName::resolve(&fixture.store, TENANT, named).await.unwrap();
