@@ -29,6 +29,7 @@ const PLACES: [&str; 5] = ["street", "city", "town", "apartment", "strasse"];
 const NAMING_WORDS: [&str; 16] = [
     "key", "field", "param", "attr", "attribute", "prop", "property", "header", "env", "column", "col", "label", "opt", "arg", "pref", "tag",
 ];
+const ACTIONS: [&str; 8] = ["show", "hide", "confirm", "repeat", "forgot", "reset", "change", "enter"];
 /// A constant that begins with one of these holds a message.
 const MESSAGE_KEYS: [&str; 7] = ["err", "error", "msg", "invalid", "missing", "wrong", "bad"];
 #[rustfmt::skip]
@@ -39,6 +40,10 @@ const EXTENSIONS: [&str; 24] = [
 const MAX_LABEL_BYTES: usize = 400;
 
 pub(super) fn is_label(key: &str, value: &str) -> bool {
+    // A document, which is read on its own.
+    if value.contains('\n') && (value.contains(" = ") || value.contains(": ")) {
+        return true;
+    }
     if value.len() > MAX_LABEL_BYTES {
         return false;
     }
@@ -54,11 +59,18 @@ pub(super) fn is_label(key: &str, value: &str) -> bool {
         || is_type(value)
         || is_file(value)
         || key_words.first().is_some_and(|first| is_among(&MESSAGE_KEYS, first))
+        || is_caption(&key_words, value)
         || if value.contains(' ') {
             is_message(&key_words, value, &value_words)
         } else {
             is_identifier(&key_words, value, &value_words)
         }
+}
+
+/// Returns whether a text is a prompt of one word, or stands on a button: `showPassword: "Show"`.
+fn is_caption(key: &[&str], value: &str) -> bool {
+    let is_action = key.len() > 1 && is_among(&ACTIONS, key[0]) && value.starts_with(char::is_uppercase);
+    (is_action || value.ends_with(':')) && is_letters_and(value, b" :")
 }
 
 /// Returns whether a text is a rule such as `min:8`.

@@ -19,6 +19,7 @@ fn keywords_types_variables_and_calls_are_names() {
         "token Option<Vec<u8>>", "addr *mut c_void", "first_name varchar(40) NOT NULL", "firstName string;", "password String!",
         "firstName firstName", "FirstName first_name", "fname filename", "password pw", "password db_password", "password $newPassword",
         "password DB_PASSWORD", "password :password", "password self.password2", "lastName user.lastName", "password options?.password",
+        "address a != null ? a : b", "last_name last",
         "password getpass()", "password os.environ[\"X\"]", "firstName z.string()", "password base64.b64decode(text)", "password read(path)",
     ];
     check(Form::Data, true, &pairs);
@@ -44,6 +45,7 @@ fn labels_messages_and_the_names_of_fields_are_names() {
         "password hashed", "password required|min:8", "password min:8", "password Must be at least 8 characters", "password Your password: ",
         "address Street address", "address the address to bind", "address Where the server listens for requests", "password Passwort",
         "api_key X-Api-Key", "PROP_PASSWORD javax.net.ssl.keyStorePassword", "forgotPassword /account/password", "private_key keys/a.pem",
+        "password Again: ", "NO_PASSWORD [db]\nuser = a", "showPassword Show",
         "fname report.txt", "name requests", "password VARCHAR(30)", "ERR_PASSWORD E1001", "first_name user_first_name", "password string",
     ];
     check(Form::Literal, true, &pairs);

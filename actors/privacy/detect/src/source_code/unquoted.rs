@@ -25,7 +25,9 @@ const QUALIFIERS: [&str; 14] =
     ["db", "new", "old", "user", "raw", "hashed", "plain", "current", "input", "entered", "stored", "proxy", "encoded", "encrypted"];
 /// Abbreviations, and the words that variables spell out for them.
 #[rustfmt::skip]
-const SYNONYMS: [&[&str]; 3] = [
+const SYNONYMS: [&[&str]; 5] = [
+    &["first_name", "firstname", "first"],
+    &["last_name", "lastname", "last"],
     &["password", "passwd", "pwd", "pw"],
     &["fname", "filename", "file_name", "filepath", "path", "name", "funcname", "fullname"],
     &["addr", "address"],
@@ -34,7 +36,8 @@ const MAX_NAME_BYTES: usize = 96;
 
 pub(super) fn is_code(key: &str, value: &str) -> bool {
     let value = value.trim_end_matches([',', ';']);
-    value.len() <= MAX_NAME_BYTES && (is_type(value) || is_call(value) || is_variable(key, value))
+    value.len() <= MAX_NAME_BYTES
+        && (is_type(value) || is_call(value) || is_operation(value) || is_variable(key, value))
 }
 
 /// Returns whether a text is a constant or a type, such as `None`, `&str`, `str | None`, `Option<String>` or `varchar(40) NOT NULL`.
@@ -73,6 +76,11 @@ fn is_call(text: &str) -> bool {
             arguments.as_bytes(),
             [_] | [b'(', b')'] | [b'(', b')', b'.', ..] | [_, b'"' | b'\'', ..]
         ) || (is_closed && (has_names || callee.contains('.'))))
+}
+
+fn is_operation(text: &str) -> bool {
+    text.contains(' ')
+        && [" != ", " == ", " && ", " || ", " ?? ", "\" + ", " + \""].iter().any(|sign| text.contains(sign))
 }
 
 fn is_variable(key: &str, value: &str) -> bool {

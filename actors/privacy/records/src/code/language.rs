@@ -67,6 +67,7 @@ struct Votes {
     languages: [usize; LANGUAGES.len()],
     data: usize,
     comments: usize,
+    /// Strings and assignments, which outweigh only comments.
     members: usize,
 }
 
@@ -96,7 +97,7 @@ impl Votes {
                 Line::Data => self.data += 1,
                 Line::Comment => self.comments += 1,
                 Line::Member => self.members += 1,
-                Line::Either => {}
+                Line::Either => self.members += usize::from(line.contains('=')),
             }
             counted += usize::from(!matches!(kind, Line::Comment | Line::Either));
             if counted == SAMPLE_LINES {

@@ -32,6 +32,10 @@ pub(super) fn classify(line: &str) -> Line {
         return by_first_sign(head, last);
     }
     let (word, rest) = head.split_at(run_end(head.as_bytes(), 0, is_word_byte));
+    // A row of a table, whatever its cells hold.
+    if matches!(rest.as_bytes(), [b',' | b';' | b'|', b'!'..=b'~' | 0x80.., ..]) && !head.contains(" = ") {
+        return Line::Data;
+    }
     by_keyword(word, rest, last)
         .or_else(|| is_sql(word, rest).then_some(Line::Code(Language::Sql)))
         .or_else(|| by_statement(head, last))
@@ -180,14 +184,16 @@ fn by_statement(line: &str, last: u8) -> Option<Line> {
         return Some(if has_printed_argument(rest) { Line::Data } else { code });
     }
     let operator = rest.trim_ascii_start();
-    if [":= ", "+= ", "||= "].iter().any(|sign| operator.starts_with(sign)) {
+    let is_element = rest.starts_with('[') && rest.contains("] = ") && (path.contains('.') || path == "this");
+    if is_element || [":= ", "+= ", "||= "].iter().any(|sign| operator.starts_with(sign)) {
         return Some(code);
     }
     let value = operator.strip_prefix(['=', ':'])?.trim_ascii_start();
     let is_assignment = operator.starts_with('=');
     let is_spaced = operator.len() < rest.len();
     let is_member =
-        ["self.", "this.", "$", "exports.", "module.", "__"].iter().any(|start| path.starts_with(start));
+        ["self.", "this.", "$", "exports.", "module."].iter().any(|start| path.starts_with(start))
+            || (is_spaced && path.starts_with('_'));
     let is_expression =
         (is_call(value) && b");,(]".contains(&last) && (is_spaced || rest.starts_with(": ") || last == b','))
             || ["await ", "new ", "lambda ", "function", "&str", "*mut "]
@@ -195,6 +201,9 @@ fn by_statement(line: &str, last: u8) -> Option<Line> {
                 .any(|start| value.starts_with(start) && is_spaced);
     if is_expression || (is_assignment && is_member && !path.starts_with("$env")) {
         return Some(code);
+    }
+    if value.ends_with("*/") {
+        return Some(Line::Comment);
     }
     let value = value.trim_end_matches(';');
     let is_name = value.bytes().all(|byte| byte.is_ascii_alphabetic() || matches!(byte, b'_' | b'.'));
@@ -206,15 +215,14 @@ fn by_statement(line: &str, last: u8) -> Option<Line> {
         .then_some(Line::Either)
 }
 
-/// Returns whether a call has an argument such as `password=hunter22`, which a log has and code doesn't.
+/// Returns whether a call has an argument such as `password=hunter22` or `name=Ada`, which a log has and code doesn't.
 fn has_printed_argument(arguments: &str) -> bool {
     !arguments.contains(['"', '\''])
         && arguments.split('=').skip(1).any(|rest| {
             let value = rest.split([',', ')']).next().unwrap_or_default();
-            value.starts_with(char::is_alphabetic)
-                && value.len() >= 6
-                && value.contains(|sign: char| sign.is_ascii_digit())
-                && !value.contains(['_', '.', '(', '['])
+            let is_random = value.starts_with(char::is_alphabetic) && value.len() >= 6 && value.contains(char::is_numeric);
+            let is_name = matches!(value.as_bytes(), [b'A'..=b'Z', rest @ ..] if rest.len() > 1 && rest.iter().all(u8::is_ascii_lowercase));
+            (is_random || is_name) && !value.contains(['_', '.', '(', '[']) && !matches!(value, "None" | "True" | "False")
         })
 }
 

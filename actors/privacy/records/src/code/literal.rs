@@ -2,6 +2,7 @@
 //!
 //! One tolerant grammar covers them all. A bracket holds items, an item is a value with or without a key, and what is neither is skipped.
 
+mod pairs;
 mod quoted;
 mod syntax;
 #[cfg(test)]
@@ -57,6 +58,7 @@ pub(crate) fn literals<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> V
         match first {
             Some(first) if holds_data(bytes, &first) && !is_aside(bytes, &first) => {
                 let reading = Reader::new(input.text, records).read(None, start, &first);
+                pairs::read(input.part(start..reading.end), records);
                 ranges.extend(reading.is_complete.then_some(start..reading.end));
                 at = reading.end;
             }

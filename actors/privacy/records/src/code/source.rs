@@ -56,6 +56,7 @@ pub(crate) fn source<'t>(
         outer: Vec::new(),
         passages: Vec::new(),
         data_end: input.start,
+        was_at_margin: false,
     };
     reader.nesting.push(None, Container::Record, input.start);
     reader.find_data(input.start);
@@ -120,6 +121,8 @@ struct Reader<'t, 'v, 'r> {
     passages: Vec<Passage>,
     /// Where the last lines of data end.
     data_end: usize,
+    /// Whether the last line began without indentation.
+    was_at_margin: bool,
 }
 
 impl<'t> Reader<'t, '_, '_> {
@@ -180,7 +183,14 @@ impl<'t> Reader<'t, '_, '_> {
         let text = self.input.text;
         let line = |from: usize| &text[from..line_end(text.as_bytes(), from)];
         let is_at_margin = text.as_bytes().get(start).is_some_and(|first| !first.is_ascii_whitespace());
-        if start < self.data_end || !is_at_margin || classify(line(start)) != Line::Data {
+        // Code is indented only inside a bracket or a block.
+        let follows_statement = std::mem::replace(&mut self.was_at_margin, is_at_margin)
+            && self.outer.is_empty()
+            && text[..start].trim_ascii_end().ends_with([')', ';']);
+        if start < self.data_end
+            || !(is_at_margin || follows_statement)
+            || classify(line(start)) != Line::Data
+        {
             return;
         }
         let lines = text[start..].split_inclusive('\n');

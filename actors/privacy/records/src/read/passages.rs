@@ -11,8 +11,11 @@ const TAGS: [&str; 5] = [">>>", "...", ":", "@", "\\"];
 
 /// Adds the records of strings and comments, without the values that are placeholders or sentences.
 pub(super) fn copy_values<'t>(text: &str, from: &Records<'t>, to: &mut Records<'t>) {
-    copy(text, from, to, |value, is_quoted| {
-        !is_placeholder(value) && (is_quoted || words(value).nth(1).is_none() || is_distinct(value))
+    copy(text, from, to, |value, before| match before {
+        [.., b'"' | b'\''] | [.., b'A'..=b'Z', b'='] => true,
+        // A name with its scope, such as `secrets:read`.
+        [.., b':'] if value.bytes().all(|byte| byte.is_ascii_alphabetic()) => false,
+        _ => words(value).nth(1).is_none() || is_distinct(value),
     });
 }
 
@@ -41,24 +44,33 @@ impl Documentation {
             }
             start += line.len();
         }
-        copy(input.text, &inner, records, |value, _| !is_placeholder(value) && is_distinct(value));
+        copy(input.text, &inner, records, |value, _| is_distinct(value));
     }
 }
 
-fn copy<'t>(text: &str, from: &Records<'t>, to: &mut Records<'t>, is_kept: impl Fn(&str, bool) -> bool) {
+/// Adds the values that are no placeholders, and pass a test of their text and of the text before them.
+fn copy<'t>(text: &str, from: &Records<'t>, to: &mut Records<'t>, test: impl Fn(&str, &[u8]) -> bool) {
     for event in from.events() {
         match event {
             Event::Open { key, container, start } => to.open(key.clone(), *container, *start),
             Event::Value(value) => {
-                let is_quoted = text[..value.span.start].ends_with(['"', '\'']);
-                let form = if is_quoted { Form::Literal } else { value.form };
-                if value.key.is_none() || is_kept(&text[value.span.clone()], is_quoted) {
+                let before = &text[..value.span.start];
+                let written = &text[value.span.clone()];
+                let form = if before.ends_with(['"', '\'']) { Form::Literal } else { value.form };
+                let is_field = before.ends_with('{') || is_placeholder(written);
+                let is_reason = value.key.as_deref().is_some_and(|key| is_reason(key, written));
+                if value.key.is_none() || (!is_field && !is_reason && test(written, before.as_bytes())) {
                     to.value(Value { form, ..value.clone() });
                 }
             }
             Event::Close { end } => to.close(*end),
         }
     }
+}
+
+/// Returns whether a pair is a message with its reason: `failed to read the password: Interrupted`.
+fn is_reason(key: &str, value: &str) -> bool {
+    key.split(' ').nth(3).is_some() && value.bytes().all(|byte| byte.is_ascii_alphabetic())
 }
 
 /// Returns the words of a value up to its first comma.

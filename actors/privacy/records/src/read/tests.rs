@@ -33,6 +33,9 @@ fn source_code_without_literals_has_no_values() {
         "UPDATE staff SET password = :secret WHERE id = 7;\nSELECT last_name, phone, email\nFROM staff, teams, sites\n",
         "def f(password):\n    \"\"\"Logs in.\n\n    :param password: hunter2\n    password: the user's password\n    address: Where to bind\n    last_name : str\n\n    >>> f(password='hunter2')\n    \"\"\"\n",
         "/**\n * @param {string} firstName: Given Name\n */\nfunction f(firstName) {}\n",
+        "print(f\"password={password!r}\")\nscopes = [\"secret:read\"]\nself._get_token(\"a\")\n",
+        "    self.cache[prefix + name] = module\n",
+        "fail(\"cannot read stored user password: Interrupted\");",
         "/// ```\n/// let password = \"hunter2\";\n/// ```\nfn f() {}\n",
         "log(\"bad address: no port given\");\nlog(\"password=%s name={}\", a, b);\nrun(\"UPDATE t SET password = ?\");\n",
     ];
@@ -74,6 +77,11 @@ fn each_fence_hunk_and_file_has_its_own_syntax() {
             "import os\npassword = entered\nprint(password)\n\n==> .env <==\nPASSWORD=hunter\n",
             "PASSWORD=hunter",
         ),
+        ("last_name,note\nByron,call(me);\nKing,x\n", "last_name=Byron | last_name=King"),
+        ("print(user)\n  last_name: Byron\n", "last_name=Byron"),
+        ("// settings\npassword = hunter\n", "password=hunter"),
+        ("users.create(last_name=Byron)", "last_name=Byron"),
+        ("```sh\n$ cat .env\nPASSWORD=correct horse\n```", "PASSWORD=correct horse"),
         ("id\tlast_name\n1\tByron\n2\tKing\n", "last_name=Byron | last_name=King"),
     ]);
 }

@@ -42,6 +42,7 @@ fn python_reprs_are_read() {
         ("<User name='Ada' id=3>", "{name=Ada, id=3}"),
         ("<User(name='Ada')>", "[{name=Ada}]"),
         ("<QuerySet [<Customer: Ada Byron>]>", "[[{Customer=Ada Byron}]]"),
+        ("[('token', 'x1'), ('name', 'age')]", "[[token, x1], [name, age]], {token=x1}"),
         ("Row(7, name='Ada')", "[7], {name=Ada}"),
         ("{'street': '12 Mill '\n           'Lane',\n 'n': 1}", "{street=12 Mill , street=Lane, n=1}"),
     ]);

@@ -106,6 +106,7 @@ pub(super) fn call(path: &str) -> Call<'_> {
 }
 
 fn setter(name: &str, is_method: bool) -> Option<&str> {
+    let name = name.trim_start_matches('_');
     let after = |verb: &str| {
         let rest = name.get(verb.len()..)?;
         let is_prefix =

@@ -1,0 +1,35 @@
+//! Finds the tuples of a key and its value, as in a list of headers: `[('X-Api-Key', 'k3y')]`.
+
+use std::borrow::Cow;
+
+use super::quoted::{Quoted, quoted};
+use crate::{Container, Form, Records, Value, code::bytes::after_spaces, model::Input};
+
+/// Adds a record for each tuple of two strings in a literal whose first is a known key.
+pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
+    let bytes = input.text.as_bytes();
+    let mut at = input.start;
+    while let Some(skipped) = memchr::memchr(b'(', &bytes[at..]) {
+        let start = at + skipped;
+        at = start + 1;
+        let Some(key) = quoted(bytes, at) else { continue };
+        at = key.end;
+        let name = &input.text[key.inside];
+        if bytes.get(at) != Some(&b',') || !input.vocabulary.knows(name) {
+            continue;
+        }
+        let Some(Quoted { inside, end, escapes }) = quoted(bytes, after_spaces(bytes, at + 1)) else {
+            continue;
+        };
+        at = end;
+        // `('name', 'age')` are headings.
+        let value = &input.text[inside.clone()];
+        let is_heading = value.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
+            || input.vocabulary.knows(value);
+        if bytes.get(end) == Some(&b')') && !is_heading {
+            records.open(None, Container::Record, start);
+            records.value(Value { key: Some(Cow::Borrowed(name)), span: inside, form: Form::Data, escapes });
+            records.close(end + 1);
+        }
+    }
+}
