@@ -36,9 +36,13 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     if index_name.is_some() {
         lines.next();
     }
-    let block = lines.clone().take(SAMPLE_ROWS).take_while(|next| !next.text.trim_ascii().is_empty());
-    let sample: Vec<_> =
-        block.filter(|next| looks_aligned(next.text, line.text) && !shape::is_rule(next.text)).collect();
+    let is_blank = |line: &Slice<'_>| line.text.trim_ascii().is_empty();
+    let block = lines.clone().take(SAMPLE_ROWS).skip_while(is_blank).take_while(|next| !is_blank(next));
+    let sample: Vec<_> = block
+        .filter(|next| {
+            looks_aligned(next.text, line.text) && !shape::is_rule(next.text) && !is_sentence(next.text)
+        })
+        .collect();
     let columns = Columns::new(lines.text, line, rule, &sample);
     let mut header = columns.header(line);
     if let (Some(name), Some(corner)) = (index_name, header.cells.first_mut())
@@ -68,11 +72,21 @@ fn has_gap(line: &str) -> bool {
     line.trim_ascii().contains("  ")
 }
 
+fn is_sentence(line: &str) -> bool {
+    line.trim_ascii_end().ends_with(['.', ':', '!', '?'])
+        && !line.contains("  ")
+        && !line.contains('@')
+        && !shape::has_digit(line)
+        && shape::is_prose(line)
+}
+
 /// Returns whether a line has a wide gap, or ends where the header does.
 fn looks_aligned(line: &str, header: &str) -> bool {
     let ends_alike = |measure: Measure| measure.width(line) == measure.width(header);
     let is_ascii = line.is_ascii() && header.is_ascii();
+    let is_indented_further = line.starts_with("  ") && !line.trim_ascii().contains(' ') && has_gap(header);
     has_gap(line)
+        || is_indented_further
         || if is_ascii {
             line.trim_ascii_end().len() == header.trim_ascii_end().len()
         } else {
@@ -106,7 +120,23 @@ fn is_promising(header: Slice<'_>, rest: &Lines<'_>, candidate: &Candidate<'_, '
             .split_once("  ")
             .is_some_and(|(first, _)| shape::is_key(first, candidate.vocabulary))
     };
-    phrases.any(names_key) || rest.clone().take(2).any(begins_with_key)
+    // pandas numbers the columns of a transposed frame.
+    let searched = if header.text.trim_ascii().starts_with('0') { SAMPLE_ROWS } else { 2 };
+    phrases.any(names_key) || rest.clone().take(searched).any(begins_with_key)
+}
+
+/// Returns whether a line of one cell is a footer or a note rather than a value.
+fn is_remark(text: &str) -> bool {
+    text.starts_with(['(', '[', '#', '}'])
+        || text.contains(':')
+        || text.ends_with(['.', '!'])
+        || shape::is_prose(text)
+}
+
+/// Returns whether a row of one cell is data at the end of a block.
+fn ends_data(row: &Row<'_>, rest: &Lines<'_>) -> bool {
+    row.filled().all(shape::is_data)
+        && rest.peek().is_none_or(|next| next.text.trim_ascii().is_empty() || shape::is_rule(next.text))
 }
 
 struct Body<'t, 'v> {
@@ -138,24 +168,22 @@ impl<'t> Body<'t, '_> {
             if !is_repeat && is_after_gap && self.is_next_header(&placed.row, &lines) {
                 break;
             }
+            let is_row = !is_repeat && !is_sentence(line.text);
             let fits = placed.is_aligned || (!is_after_gap && has_gap(line.text));
-            if fits && filled > 1 && !is_repeat {
+            // A short row, or a cell's second line.
+            let is_fragment =
+                filled == 1 && placed.is_aligned && !is_after_gap && !placed.row.filled().any(is_remark);
+            let is_whole =
+                filled > 1 || (is_fragment && (line.text.contains("  ") || ends_data(&placed.row, &lines)));
+            if is_row && fits && is_whole {
                 regular += usize::from(placed.is_aligned || placed.is_complete);
                 self.table.rows.append(&mut fragments);
                 self.table.rows.push(placed.row);
                 others = 0;
                 is_after_gap = false;
-                continue;
-            }
-            others += 1;
-            if filled == 1 && placed.is_aligned && !is_after_gap && placed.row.filled().all(shape::is_data) {
-                // A cell's second line, or a short row if more rows follow or the text was cut off there.
-                let is_certain = placed.row.cells.len() > 1 || line.end() == lines.text.len();
-                if is_certain && fragments.is_empty() {
-                    self.table.rows.push(placed.row);
-                } else {
-                    fragments.push(placed.row);
-                }
+            } else {
+                others += 1;
+                fragments.extend((is_row && is_fragment).then_some(placed.row));
             }
         }
         self.table.width() > 1 && regular > 0 && regular * 2 >= self.table.rows.len()
@@ -175,7 +203,7 @@ impl<'t> Body<'t, '_> {
         let table = &self.table;
         let header = &table.header;
         let odd = header.filled().filter(|text| !shape::is_plain_heading(text)).count();
-        let is_statement = header.first().split(' ').next().is_some_and(shape::is_keyword);
+        let is_statement = shape::is_keyword(header.first()) || shape::is_statement(header.first());
         if odd > table.width() / 4 || is_statement || table.is_list_of_statements() {
             return false;
         }
@@ -185,6 +213,9 @@ impl<'t> Body<'t, '_> {
             let is_word = |text: &str| !text.contains([' ', '_', '=', '(']) && !shape::is_type(text);
             row.count_keys(self.vocabulary) == 0 && row.texts().all(is_word)
         });
-        (has_only_words && keys > usize::from(!is_upper)) || table.holds_data(self.vocabulary)
+        let has_numbers = table.width() > 2
+            && table.rows.iter().all(|row| row.texts().any(|text| text.parse::<u64>().is_ok()));
+        let is_listing = has_numbers || (has_only_words && (is_upper || keys > 1));
+        (keys > 0 && is_listing) || table.holds_data(self.vocabulary)
     }
 }

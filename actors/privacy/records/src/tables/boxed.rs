@@ -14,6 +14,8 @@ use crate::Escapes;
 
 /// How many lines a cell with raw line breaks, or a header, has at most.
 const MAX_CELL_LINES: usize = 8;
+/// How many lines that are no rows may stand between two rows.
+const MAX_OTHER_LINES: usize = 3;
 
 pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let line = candidate.line.trim();
@@ -56,6 +58,11 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     (!table.rows.is_empty()).then_some(table)
 }
 
+/// Returns whether a line below the header is a rule, and not a row of dashes for missing values.
+fn is_rule(line: &str) -> bool {
+    shape::is_rule(line) && !line.contains(" - ")
+}
+
 fn has_bar(line: &str) -> bool {
     // The bars of box drawing begin with the byte 0xE2.
     memchr::memchr2(b'|', 0xE2, line.as_bytes()).is_some_and(|at| line[at..].contains(shape::is_bar))
@@ -94,44 +101,50 @@ impl<'t> Frame<'t> {
 
     fn read_rows(&self, table: &mut Table<'t>, mut lines: Lines<'t>) {
         let mut rules = 0;
-        let mut is_after_blank = false;
-        while let Some(line) = lines.next() {
+        let mut others = 0;
+        let mut is_after_gap = false;
+        while others <= MAX_OTHER_LINES
+            && let Some(line) = lines.next()
+        {
             let text = line.text.trim();
-            if text.is_empty() {
-                is_after_blank = true;
-                continue;
-            }
-            // A row of dashes is a row of missing values.
-            if shape::is_rule(text) && (table.rows.is_empty() || !text.contains(" - ")) {
+            if is_rule(text) || (table.rows.is_empty() && shape::is_rule(text)) {
                 rules += 1;
-                if rules > 1 || is_after_blank || text.starts_with(['└', '╰', '╚', '╘', '┗']) {
+                if rules > 1 || is_after_gap || text.starts_with(['└', '╰', '╚', '╘', '┗']) {
                     return;
                 }
                 continue;
             }
             if !has_bar(text) {
-                if self.is_markdown && text.starts_with("<!--") || shape::is_null(text) {
-                    continue;
+                let is_below_border = rules > 0 && !table.rows.is_empty();
+                if is_below_border || shape::is_fence(text) || shape::is_row_count(text) {
+                    return;
                 }
-                return;
+                others += usize::from(!text.is_empty());
+                is_after_gap = true;
+                continue;
             }
             let mut row = self.row(line, table.width());
-            let is_above_rule =
-                lines.peek().is_some_and(|next| shape::is_rule(next.text) && next.text.contains("--"));
             if table.repeats_header(&row) {
-                is_after_blank = false;
+                others += 1;
+                is_after_gap = false;
                 rules = 0;
                 continue;
             }
-            let is_other = is_after_blank && row.cells.len() != table.width();
-            if is_other || (is_above_rule && (is_after_blank || (self.is_markdown && rules == 0))) {
+            let is_above_rule = lines
+                .peek()
+                .is_some_and(|next| is_rule(next.text) && shape::count_dashed(next.text) >= row.cells.len());
+            let is_next_header = is_above_rule && (self.is_markdown || (is_after_gap && !self.has_border));
+            let is_alike =
+                row.cells.len() == table.width() && (!self.has_border || text.starts_with(shape::is_bar));
+            if (is_next_header && rules == 0) || (is_after_gap && !is_alike) {
                 return;
             }
             if self.has_border && !text.ends_with(shape::is_bar) {
                 self.continue_row(&mut row, &mut lines);
             }
             table.rows.push(row);
-            is_after_blank = false;
+            is_after_gap = false;
+            others = 0;
             rules = 0;
         }
     }

@@ -1,6 +1,7 @@
 //! Finds the columns of a table that is aligned by spaces, and puts a line's words into them.
 
 use super::{
+    shape,
     slice::Slice,
     table::{Cell, Row},
     words::{self, Measure, Word},
@@ -19,7 +20,7 @@ pub(super) struct Columns<'t> {
 /// A line's cells.
 pub(super) struct Placed<'t> {
     pub(super) row: Row<'t>,
-    /// Whether each cell begins or ends where its column does.
+    /// Whether each cell begins or ends where its column does, or lies inside it.
     pub(super) is_aligned: bool,
     /// Whether wide gaps alone split the line into as many cells as there are columns.
     pub(super) is_complete: bool,
@@ -33,25 +34,25 @@ impl<'t> Columns<'t> {
         rule: Option<Slice<'t>>,
         sample: &[Slice<'t>],
     ) -> Self {
-        let count = |line: &Slice<'_>| Measure::Characters.width(line.text);
-        let is_counted = sample.iter().all(|line| count(line) == count(&header));
-        let measure = if is_counted { Measure::Characters } else { Measure::Screen };
+        let measure = best_measure(rule.unwrap_or(header), sample);
         let header_words = measure.words(header);
         let rows: Vec<_> = sample.iter().map(|line| measure.words(*line)).collect();
+        let ends_at = |row: &[Word], phrase: &Word| {
+            words::within(row, phrase.left..phrase.right).last().is_none_or(|word| word.right == phrase.right)
+        };
+        let phrases = words::join(&header_words, Word::touches);
+        let is_right_aligned = rule.is_none()
+            && rows.iter().all(|row| phrases.iter().all(|phrase| ends_at(row, phrase)))
+            && rows
+                .iter()
+                .all(|row| row.last().map(|word| word.right) <= phrases.last().map(|word| word.right));
+        let gutters = Gutters { text, rows: &rows, is_right_aligned, is_narrow: phrases.len() == 1 };
         let mut headings = match rule {
             Some(rule) => above_dashes(&header_words, measure.words(rule), header.start),
             None => {
-                words::join(&header_words, |word, next| word.touches(next) && !is_gutter(word, next, &rows))
+                words::join(&header_words, |word, next| word.touches(next) && !gutters.separate(word, next))
             }
         };
-        let ends_at = |row: &[Word], heading: &Word| {
-            words::within(row, heading.left..heading.right)
-                .last()
-                .is_none_or(|word| word.right == heading.right)
-        };
-        let is_right_aligned = rule.is_none()
-            && rows.iter().all(|row| headings.iter().all(|heading| ends_at(row, heading)))
-            && sample.iter().all(|line| measure.width(line.text) <= measure.width(header.text));
         if let Some(first) = headings.first()
             && let Some(right) = index_end(text, *first, &rows)
         {
@@ -73,7 +74,11 @@ impl<'t> Columns<'t> {
             if is_complete { phrases.into_iter().map(Some).collect() } else { self.by_position(&words) };
         let is_aligned = placed.iter().zip(&self.headings).all(|(cell, heading)| {
             let is_index = heading.start == heading.end;
-            is_index || cell.is_none_or(|cell| cell.left == heading.left || cell.right == heading.right)
+            let is_inside = |cell: Word| heading.left <= cell.left && cell.right <= heading.right;
+            is_index
+                || cell.is_none_or(|cell| {
+                    cell.left == heading.left || cell.right == heading.right || is_inside(cell)
+                })
         });
         let cell = |word: Option<Word>| Cell::plain(word.map_or(line.take(0), |word| word.slice(self.text)));
         let row = Row { span: line.trim().span(), cells: placed.into_iter().map(cell).collect() };
@@ -118,20 +123,57 @@ fn above_dashes(header: &[Word], mut runs: Vec<Word>, line_start: usize) -> Vec<
     runs
 }
 
-/// Returns whether the one space between two words of a header separates columns.
-fn is_gutter(word: Word, next: Word, rows: &[Vec<Word>]) -> bool {
-    let is_clear = rows.iter().all(|row| words::within(row, word.right..next.left).is_empty());
-    let has_cells =
-        |heading: Word| rows.iter().any(|row| !words::within(row, heading.left..heading.right).is_empty());
-    // In a single row, the space may be one inside a value.
-    let is_chance = match rows {
-        [row] => match words::within(row, word.right.saturating_sub(1)..next.left + 1) {
-            [_, after] => after.right != next.right,
-            _ => false,
-        },
-        _ => false,
+/// Returns the measure by which more words of the rows begin or end where the header's do.
+fn best_measure(header: Slice<'_>, sample: &[Slice<'_>]) -> Measure {
+    if header.text.is_ascii() && sample.iter().all(|line| line.text.is_ascii()) {
+        return Measure::Screen;
+    }
+    let count_fitting = |measure: Measure| {
+        let headings = measure.words(header);
+        let fits = |word: &Word| {
+            let above = words::within(&headings, word.left..word.right);
+            above.iter().any(|heading| heading.left == word.left || heading.right == word.right)
+        };
+        sample.iter().flat_map(|line| measure.words(*line)).filter(fits).count()
     };
-    is_clear && has_cells(word) && has_cells(next) && !is_chance
+    if count_fitting(Measure::Characters) > count_fitting(Measure::Screen) {
+        Measure::Characters
+    } else {
+        Measure::Screen
+    }
+}
+
+/// Decides by the first rows whether a single space in a header stands between two columns, or inside a heading.
+struct Gutters<'a> {
+    text: &'a str,
+    rows: &'a [Vec<Word>],
+    is_right_aligned: bool,
+    /// Whether the header has no wider gap.
+    is_narrow: bool,
+}
+
+impl Gutters<'_> {
+    fn separate(&self, word: Word, next: Word) -> bool {
+        let below = |heading: Word| {
+            self.rows.iter().filter_map(move |row| words::within(row, heading.left..heading.right).last())
+        };
+        let is_clear = self.rows.iter().all(|row| words::within(row, word.right..next.left).is_empty());
+        if !is_clear || below(word).next().is_none() {
+            return false;
+        }
+        // Where every row has just one space too, it may be one inside the values.
+        let is_wide = self
+            .rows
+            .iter()
+            .any(|row| words::within(row, word.right.saturating_sub(1)..next.left + 1).len() < 2);
+        let is_compound = shape::is_compound_heading(word.slice(self.text).text, next.slice(self.text).text);
+        if self.is_right_aligned {
+            return below(word).all(|cell| cell.right == word.right) && !is_compound;
+        }
+        let has_numbers = below(word).all(|cell| cell.slice(self.text).text.parse::<f64>().is_ok());
+        let is_likely = is_wide || has_numbers || (self.is_narrow && self.rows.len() > 1);
+        below(next).next().is_some() && is_likely && !is_compound
+    }
 }
 
 /// Returns where the column of row labels ends that pandas and R print without a heading.

@@ -23,6 +23,11 @@ pub(super) fn is_keyword(word: &str) -> bool {
     )
 }
 
+/// Returns whether a text begins with such a word.
+pub(super) fn is_statement(text: &str) -> bool {
+    text.split_once(' ').is_some_and(|(word, _)| is_keyword(word))
+}
+
 /// Returns whether a word names a type of a programming language or a database.
 #[rustfmt::skip]
 pub(super) fn is_type(word: &str) -> bool {
@@ -130,6 +135,12 @@ pub(super) fn is_null(text: &str) -> bool {
     )
 }
 
+/// Returns whether a line is a footer such as `(2 rows)`.
+pub(super) fn is_row_count(line: &str) -> bool {
+    line.strip_prefix(['(', '['])
+        .is_some_and(|rest| rest.trim_start_matches(|c: char| c.is_ascii_digit()).starts_with(" row"))
+}
+
 pub(super) fn is_fence(line: &str) -> bool {
     let line = line.trim_ascii_start();
     line.starts_with("```") || line.starts_with("~~~")
@@ -165,4 +176,20 @@ pub(super) fn is_value_heading(heading: &str) -> bool {
     let last = heading.rsplit([' ', '_']).next().unwrap_or(heading);
     is_one_of(last, &["value", "values", "val", "wert", "valeur", "valor", "valore", "waarde", "值", "値"])
         || is_one_of(heading, &["answer", "response", "data", "old", "new", "before", "after"])
+}
+
+/// Returns whether a heading says that its cells are keys.
+#[rustfmt::skip]
+pub(super) fn is_key_heading(heading: &str) -> bool {
+    is_one_of(
+        heading,
+        &["field", "field name", "key", "name", "property", "attribute", "setting", "parameter", "variable", "variable_name", "option", "feld", "champ"],
+    )
+}
+
+/// Returns whether two words are usually one heading, as `Full Name` is.
+#[rustfmt::skip]
+pub(super) fn is_compound_heading(word: &str, next: &str) -> bool {
+    let is_qualifier = is_one_of(word, &["first", "last", "full", "given", "family", "middle", "customer", "contact", "home", "street", "card"]);
+    (is_qualifier && is_one_of(next, &["name", "address", "number"])) || word.eq_ignore_ascii_case("of") || next.eq_ignore_ascii_case("of")
 }

@@ -58,10 +58,9 @@ fn is_heading(text: &str) -> bool {
 }
 
 fn ends_table(line: &str) -> bool {
-    let is_footer = line.starts_with(['(', '[']) && line.contains(" row");
     let is_markup = line.starts_with("- ") || line.starts_with("* ") || line.starts_with("# ");
     line.is_empty()
-        || is_footer
+        || shape::is_row_count(line)
         || is_markup
         || line.contains(": ")
         || line.contains(" = ")

@@ -37,9 +37,22 @@ impl<'t> Slice<'t> {
         self.skip(self.text.len() - rest.len())
     }
 
+    /// Removes spaces and a terminal's colours from both ends.
     pub(super) fn trim(self) -> Self {
-        let rest = self.keep_end(self.text.trim_start());
-        rest.take(rest.text.trim_end().len())
+        let mut text = self.text.trim_start();
+        while let Some(rest) =
+            text.strip_prefix("\x1b[").and_then(|rest| rest.trim_start_matches(is_colour).strip_prefix('m'))
+        {
+            text = rest.trim_start();
+        }
+        let start = self.keep_end(text);
+        text = text.trim_end();
+        while let Some(rest) =
+            text.strip_suffix('m').and_then(|rest| rest.trim_end_matches(is_colour).strip_suffix("\x1b["))
+        {
+            text = rest.trim_end();
+        }
+        start.take(text.len())
     }
 
     /// Returns what stands between a prefix and a suffix.
@@ -51,4 +64,8 @@ impl<'t> Slice<'t> {
     pub(super) fn without_byte_order_mark(self) -> Self {
         self.between("\u{feff}", "").unwrap_or(self)
     }
+}
+
+fn is_colour(c: char) -> bool {
+    c.is_ascii_digit() || c == ';'
 }

@@ -139,7 +139,9 @@ impl<'t> Table<'t> {
                 return true;
             }
         }
-        let has_pairs = self.width() > 2 && self.keys.iter().any(|key| shape::is_value_heading(key));
+        let has_pairs = self.width() > 2
+            && self.keys.iter().any(|key| shape::is_key_heading(key))
+            && self.keys.iter().any(|key| shape::is_value_heading(key));
         if !(self.is_drawn || has_pairs || known.contains(&true)) {
             return false;
         }

@@ -6,11 +6,6 @@ use super::{
 };
 use crate::{Container, Records, Vocabulary};
 
-/// Headings of a column of keys.
-#[rustfmt::skip]
-const KEY_HEADINGS: [&str; 13] = [
-    "field", "field name", "key", "name", "property", "attribute", "setting", "parameter", "variable", "variable_name", "option", "feld", "champ",
-];
 /// Headings of columns that describe fields, as in a manual or a schema.
 #[rustfmt::skip]
 const DESCRIBING_HEADINGS: [&str; 20] = [
@@ -51,16 +46,22 @@ impl<'a, 't> Transposed<'a, 't> {
         if is_headless && table.rows.len() <= SAMPLE_ROWS / 2 {
             keyed.push(&table.header);
         }
-        if keyed.len() < 2 {
+        // pandas numbers the columns of a transposed frame.
+        let is_numbered = corner.is_empty() && headings.iter().all(|heading| heading.parse::<u32>().is_ok());
+        if keyed.len() < if is_numbered { 1 } else { 2 } {
             return None;
         }
-        let is_record = columns_of_data(&keyed, table.width(), vocabulary);
+        let is_record = if is_numbered {
+            (0..table.width()).map(|column| column > 0).collect()
+        } else {
+            columns_of_data(&keyed, table.width(), vocabulary)
+        };
         is_record.contains(&true).then_some(Self { table, is_record, is_headless })
     }
 
     /// Returns whether some headings are keys too, so that the rows must also be read as records.
     pub(super) fn leaves_keys(&self, known_columns: &[bool]) -> bool {
-        let names_keys = self.is_headless || shape::is_one_of(&self.table.keys[0], &KEY_HEADINGS);
+        let names_keys = self.is_headless || shape::is_key_heading(&self.table.keys[0]);
         known_columns[usize::from(names_keys)..].contains(&true)
     }
 

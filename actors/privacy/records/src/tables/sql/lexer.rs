@@ -15,6 +15,7 @@ use crate::{
 
 const MAX_NAME_BYTES: usize = 128;
 const MAX_COMMENT_BYTES: usize = 1_024;
+const MAX_DAMAGE_BYTES: usize = 512;
 /// How far before a statement its line may begin for the margin to be seen.
 const MAX_MARGIN_BYTES: usize = 128;
 
@@ -83,6 +84,32 @@ impl<'t> Lexer<'t> {
         }
     }
 
+    /// Returns whether a line begins here with a parenthesis and a literal, as rows do.
+    pub(super) fn is_at_row(&mut self) -> bool {
+        self.skip_blank();
+        matches!(self.rest(), [b'(', b'\'' | b'0'..=b'9', ..] | [b'(', b'N', b'\'', ..])
+            && self.text[..self.at].trim_end_matches([' ', '\t']).ends_with('\n')
+    }
+
+    /// Skips a comment or a damaged row, if another row follows soon. Returns whether one does.
+    pub(super) fn skip_to_row(&mut self) -> bool {
+        let rest = self.rest();
+        let near = &rest[..rest.len().min(MAX_DAMAGE_BYTES)];
+        // The next statement's rows have other columns.
+        let end = near.windows(5).position(|word| word.eq_ignore_ascii_case(b"value")).unwrap_or(near.len());
+        let text = &self.text[..self.text.floor_char_boundary(self.at + end)];
+        let mut starts = memchr::memchr_iter(b'\n', &near[..end]).map(|found| Self {
+            text,
+            at: self.at + found,
+            ..self.clone()
+        });
+        let Some(at) = starts.find_map(|mut ahead| ahead.is_at_row().then_some(ahead.at)) else {
+            return false;
+        };
+        self.at = at;
+        true
+    }
+
     /// Takes a sign if it comes next.
     pub(super) fn take_sign(&mut self, sign: u8) -> bool {
         self.skip_blank();
@@ -145,6 +172,11 @@ impl<'t> Lexer<'t> {
             [b'$', b'$', ..] => self.enclosed("$$"),
             // The statement is itself in a string of a program.
             [b'\\', b'\'', ..] => self.enclosed("\\'"),
+            [b'\\', b'"', ..] => self.enclosed("\\\""),
+            [b'\\', b'\\', ..] => {
+                self.at += 2;
+                Token::Sign(b'\\')
+            }
             [sign, ..] => {
                 self.at += 1;
                 Token::Sign(sign)

@@ -107,6 +107,10 @@ impl<'t> Statement<'t> {
         }
         let options = lexer.text[lexer.at..].split(['\n', '\r']).next()?;
         lexer.at += options.len();
+        // In a program's string, no rows follow.
+        if options.contains(['"', '`']) || options.matches('\'').count() % 2 == 1 {
+            return None;
+        }
         let options = options.to_ascii_lowercase();
         let is_csv = options.contains("csv");
         let width = (!columns.is_empty()).then_some(columns.len());
@@ -121,6 +125,15 @@ impl<'t> Statement<'t> {
             && !shape::is_fence(line.text)
         {
             let row = if is_csv { dialect.row(line, &mut lines) } else { tab_separated(line) };
+            // The block has lost its end mark.
+            let is_other = if width == Some(1) {
+                line.text.ends_with(';')
+            } else {
+                row.cells.len() == 1 && !line.text.is_empty()
+            };
+            if is_other {
+                break;
+            }
             lexer.at = row.span.end;
             if !line.text.is_empty() {
                 rows.push(row);

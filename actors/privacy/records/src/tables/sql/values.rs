@@ -17,25 +17,34 @@ const CONVERSIONS: [&str; 17] = [
 /// Takes the rows in parentheses.
 pub(super) fn rows<'t>(lexer: &mut Lexer<'t>) -> Vec<Row<'t>> {
     let mut rows = Vec::new();
+    let mut expects_row = true;
     loop {
         lexer.take_keyword(&["row"]);
-        if !lexer.take_sign(b'(') {
+        if !(lexer.take_sign(b'(') || (expects_row && lexer.skip_to_row() && lexer.take_sign(b'('))) {
             return rows;
         }
-        let start = lexer.at - 1;
-        let mut cells = Vec::new();
-        loop {
-            let mut depth = 0;
-            let nothing = Cell::plain(Slice::new(lexer.text, start..start));
-            cells.push(literal(lexer, &mut depth).unwrap_or(nothing));
-            if !skip_item(lexer, depth) {
-                break;
-            }
-        }
-        rows.push(Row { span: start..lexer.at, cells });
+        rows.push(row(lexer));
+
+        expects_row = lexer.take_sign(b',');
         // In a diff, the old last row stands before the new ones.
-        while lexer.take_sign(b',') || lexer.take_sign(b';') {}
+        lexer.take_sign(b';');
     }
+}
+
+/// Takes a row after its opening parenthesis.
+fn row<'t>(lexer: &mut Lexer<'t>) -> Row<'t> {
+    let start = lexer.at - 1;
+    let nothing = Cell::plain(Slice::new(lexer.text, start..start));
+    let mut cells = Vec::new();
+    // A row that was cut off ends where the next begins.
+    while !lexer.is_at_row() {
+        let mut depth = 0;
+        cells.push(literal(lexer, &mut depth).unwrap_or(nothing));
+        if !skip_item(lexer, depth) {
+            break;
+        }
+    }
+    Row { span: start..lexer.at, cells }
 }
 
 /// Takes the literal that an item begins with. Counts the parentheses that it opens on the way.
@@ -83,7 +92,7 @@ fn is_placeholder(text: &str) -> bool {
 pub(super) fn skip_item(lexer: &mut Lexer<'_>, mut depth: usize) -> bool {
     loop {
         // The list was cut off.
-        if shape::is_one_of(lexer.peek_word().text, &["insert", "create"]) {
+        if shape::is_one_of(lexer.peek_word().text, &["insert", "create"]) || lexer.is_at_row() {
             return false;
         }
         match lexer.token() {

@@ -32,6 +32,14 @@ fn cells_may_have_spaces_or_be_empty() {
             "name         n  city\n山田 太郎子     東京\nBo           2  Ulm\n",
             "[{name=山田 太郎子, city=東京}, {name=Bo, n=2, city=Ulm}]",
         ),
+        (
+            "Full Name  n\nIlse Berg  1\nPiet Haas  2\n",
+            "[{Full Name=Ilse Berg, n=1}, {Full Name=Piet Haas, n=2}]",
+        ),
+        (
+            "password  n\n--------  -\nletmein   1\nother      \n",
+            "[{password=letmein, n=1}, {password=other}]",
+        ),
         ("USER   PASSWORD\nadmin  letmein\n", "[{USER=admin, PASSWORD=letmein}]"),
     ]);
 }
@@ -44,6 +52,7 @@ fn data_frames_are_read() {
             "[{=0, first_name=Marit, last_name=Renner, address=Lindenweg 14}, {=1, first_name=Ann Lee, address=Elm Rd 7}]",
         ),
         ("              name  age\n0  Marit Oldenkamp   41\n", "[{=0, name=Marit Oldenkamp, age=41}]"),
+        ("     Id First Name Total\n0  7913      Marit  None\n", "[{=0, Id=7913, First Name=Marit}]"),
         ("first_name last_name\n     Marit Oldenkamp\n", "[{first_name=Marit, last_name=Oldenkamp}]"),
         ("             name  n\n1 Marit Oldenkamp 41\n", "[{=1, name=Marit Oldenkamp, n=41}]"),
         ("           age\nlast_name     \nOldenkamp   41\n", "[{last_name=Oldenkamp, age=41}]"),

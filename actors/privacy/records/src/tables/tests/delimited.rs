@@ -27,6 +27,7 @@ fn other_lines_are_left_out() {
         &[
             "Customers, by age\nname,dob\nMarit,1984-03-09\n\n\nTobias,1979-11-21\n\nThat is all, thanks.\n",
             "Customers,\nname,dob\nMarit,1984-03-09\n# checked by us, twice\nTobias,1979-11-21\n",
+            "name,dob\nMarit,1984-03-09\nTobias,1979-11-21\nTell me if you need more, thanks.\n",
             "Report,2024\nname,dob\nMarit,1984-03-09\nname,dob\nTobias,1979-11-21\n",
             "Here:\n```csv\nname,dob\nMarit,1984-03-09\nTobias,1979-11-21\n```\nOne,Two\n",
             "    name,dob\n    Marit,1984-03-09\n    ... 12 more rows ...\n    Tobias,1979-11-21\n",
@@ -85,6 +86,7 @@ fn rows_may_be_short_long_or_cut_off() {
             "name,city,n\nIlse,Ulm\nPiet\nMarit,NULL,1,2\nTobi",
             "[{name=Ilse, city=Ulm}, {name=Piet}, {name=Marit, n=1, =2}, {name=Tobi}]",
         ),
+        ("via,name\nfax,Ilse\n\nEmail,Marit\n", "[{via=fax, name=Ilse}, {via=Email, name=Marit}]"),
         ("name,city,n\nMarit,\"Pots", "[{name=Marit, city=Pots}]"),
         (
             "Name,City,N\nA,B,1\n\nIlse,Ulm\nC,D,2\n",
@@ -123,6 +125,8 @@ fn headings_may_be_anything() {
         ("\"First\nname\",\"a, b\"\nMarit,1\n", "[{First name=Marit, a, b=1}]"),
         ("Name, first;dob\nMarit;1984\n", "[{Name, first=Marit, dob=1984}]"),
         (",name\n0,Marit\n", "[{=0, name=Marit}]"),
+        ("return date,name\n2024,Marit\n", "[{return date=2024, name=Marit}]"),
+        ("note,name\nfor review,Marit\n", "[{note=for review, name=Marit}]"),
     ]);
     let wide = format!("{}name\n{}Marit\n", "c,".repeat(700), ",".repeat(700));
     check(&[(&wide, "[{name=Marit}]")]);
@@ -160,6 +164,7 @@ fn keys_may_be_in_the_first_column() {
         ("Field,Value\nplan,gold\npassword,letmein\n", "{plan=gold, password=letmein}"),
         ("name,Marit\ndob,1984-03-09\nplan,gold\n", "{name=Marit, dob=1984-03-09, plan=gold}"),
         (",0,1\nname,Marit,Tobias\ndob,1984-03-09,1979-11-21\n", BOTH),
+        (",0,1\nn,1,2\npassword,letmein,x\n", "[{n=1, password=letmein}, {n=2, password=x}]"),
         ("last_name,value\nOldenkamp,12\n", "[{last_name=Oldenkamp, value=12}]"),
     ]);
 }
@@ -185,6 +190,11 @@ fn code_and_prose_are_no_tables() {
             "#define\tNAME\t1\n#define\tOTHER\t2\n",
             "char\t*name;\nint\tcount;\n",
             "sku,price\nA1,30\n",
+            "// Copies |name| to |out|\n// from |In| to |Out|\n",
+            "It copies |name| to |out| and\nreads |In| from |Out| too\n",
+            "char *name;\t/* Password. */\nint Id;\t/* Group ID. */\n",
+            "r'name|break|'\nr'This|That|'\n",
+            "print('a',name)\nprint('B',Name1)\n",
             "name\nemail\nphone\n",
             "Password\n--------\nSet it in the settings.\n",
             "Intro\n\nAddress\nRequired\n\nMore\n",

@@ -1,13 +1,27 @@
 use proptest::prelude::*;
 
-use crate::{Event, Records, model::Input, outline::Common, tables};
+use crate::{
+    Event, Records,
+    model::Input,
+    outline::{Common, read_with},
+    tables,
+};
 
 #[rustfmt::skip]
-const PIECES: [&str; 40] = [
+const PIECES: [&str; 41] = [
     "name", "dob", "Value", "Marit", "1984", "山", "é", "\u{301}", "\u{feff}", "\u{a0}", ",", ";", "\t", "|", "│", " ", "   ", "\n", "\n", "\r", "\"", "'",
     "\\", "---", "+", "=", "(", ")", "*", "1:", "@@ ", "name,dob\n", "| name | dob |\n", "name   dob\n", "-[ RECORD 1 ]\n", "*** 1. row\n",
-    "INSERT INTO t (a) VALUES (", "COPY t (a) FROM stdin\n", "CREATE TABLE t (", "$$",
+    "INSERT INTO t (a) VALUES (", "COPY t (a) FROM stdin\n", "CREATE TABLE t (", "$$", "\n('",
 ];
+
+/// Each would take minutes if a reader searched the rest of the text from every line.
+#[test]
+fn lines_that_only_begin_tables_are_read_once() {
+    for line in ["| 1 | 2 |\n", "| a\n|--|--|\n", "name,dob\n", "into t values (\\\"?\\\")\n", "insert /* ("]
+    {
+        assert_eq!(read_with(tables::read, &line.repeat(3_000)), "", "{line:?}");
+    }
+}
 
 proptest! {
     #[test]

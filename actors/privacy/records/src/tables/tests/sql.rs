@@ -14,6 +14,8 @@ fn dialects_give_the_same_records() {
             "     1\tINSERT INTO users (name, dob) VALUES\n     2\t('Marit', '1984-03-09'),\n     3\t('Tobias', '1979-11-21');\n",
             "     1\tCOPY users (name, dob) FROM stdin;\n     2\tMarit\t1984-03-09\n     3\tTobias\t1979-11-21\n",
             " INSERT INTO users (name, dob) VALUES\n-('Marit', '1984-03-09');\n+($$Tobias$$, '1979-11-21');\n",
+            "INSERT INTO users (name, dob) VALUES\n('Marit', '1984-03-09\n('Tobias', '1979-11-21');",
+            "INSERT INTO users (name, dob) VALUES\n('Marit', '1984-03-09'),\n# page 2\n... more ...\n('Tobias', '1979-11-21');",
             "INSERT ALL INTO users (name, dob) VALUES ('Marit', '1984-03-09') INTO users (name, dob) VALUES ('Tobias', '1979-11-21')",
             "INSERT INTO users (name, dob) VALUES\n('Marit', '1984-03-09),\n('Tobias', '1979-11-21",
         ],
@@ -48,6 +50,8 @@ fn expressions_and_parameters_are_no_values() {
 fn each_table_has_its_list() {
     check(&[
         ("INSERT INTO a (x) VALUES (1); INSERT INTO b VALUES (2);", "a=[{x=1}], b=[{=2}]"),
+        ("copy(\"COPY t (name) FROM STDIN\");\nrun()\n", ""),
+        ("COPY t (name, n) FROM stdin;\nMarit\t1\nThe rest is cut off.\n", "t=[{name=Marit, n=1}]"),
         ("Insert the values (all) into a table (or two).", ""),
     ]);
 }

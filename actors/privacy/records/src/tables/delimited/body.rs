@@ -1,0 +1,189 @@
+//! Tells the rows of a delimited table from comments, prose and the next table.
+
+use crate::{
+    Vocabulary,
+    tables::{
+        dialect::Dialect,
+        lines::Lines,
+        shape,
+        table::{Row, SAMPLE_ROWS, Table},
+    },
+};
+
+/// How many comments and other lines may stand between two rows.
+const MAX_OTHER_LINES: usize = 8;
+
+/// What a line below the header is.
+enum Kind {
+    Row,
+    /// A row of one cell, if more rows follow or the text was cut off there.
+    Fragment,
+    /// A comment, a title or a sentence.
+    Other,
+    NextHeader,
+}
+
+/// What stands between a line and the row before it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Gap {
+    None,
+    Blank,
+    Text,
+}
+
+pub(super) struct Body<'t, 'v> {
+    pub(super) table: Table<'t>,
+    pub(super) dialect: Dialect,
+    /// How many headings aren't empty.
+    named: usize,
+    /// How many headings the vocabulary knows.
+    known: usize,
+    /// Whether a heading such as `Field` or `Value` shows that the first column has keys.
+    has_pairs: bool,
+    vocabulary: &'v dyn Vocabulary,
+}
+
+impl<'t, 'v> Body<'t, 'v> {
+    pub(super) fn new(table: Table<'t>, dialect: Dialect, vocabulary: &'v dyn Vocabulary) -> Self {
+        let known = table.known_columns(vocabulary).into_iter().filter(|is_known| *is_known).count();
+        let corner = table.header.first();
+        let is_transposed = known == 0 && (corner.is_empty() || shape::is_key_heading(corner));
+        Self {
+            dialect: Dialect { width: Some(table.width()), ..dialect },
+            named: table.header.filled().count(),
+            known,
+            has_pairs: is_transposed || table.keys.iter().any(|key| shape::is_value_heading(key)),
+            table,
+            vocabulary,
+        }
+    }
+
+    /// Reads the table's rows from its first on, until it has `limit`.
+    pub(super) fn read(&mut self, mut lines: Lines<'t>, limit: usize) {
+        self.table.rows.clear();
+        let mut fragments = Vec::new();
+        let mut others = 0;
+
+        let mut gap = Gap::None;
+        while self.table.rows.len() < limit
+            && others <= MAX_OTHER_LINES
+            && let Some(line) = lines.next()
+            && !shape::is_fence(line.text)
+        {
+            if line.text.trim_ascii().is_empty() || shape::is_rule(line.text) {
+                gap = gap.max(Gap::Blank);
+                continue;
+            }
+            let row = self.dialect.row(line.without_byte_order_mark(), &mut lines);
+            if self.table.repeats_header(&row) {
+                // The table begins with the last of several such lines.
+                if self.table.rows.is_empty() {
+                    break;
+                }
+                fragments.clear();
+                others += 1;
+                gap = Gap::None;
+                continue;
+            }
+            let has_breaks = row.span.end > line.end() && row.cells.len() > 1;
+            match if has_breaks { Kind::Row } else { self.kind(&row, gap, &lines) } {
+                Kind::Row => {
+                    self.table.rows.append(&mut fragments);
+                    self.table.rows.push(row);
+                    others = 0;
+                    gap = Gap::None;
+                }
+                Kind::Fragment if row.span.end == lines.text.len() => self.table.rows.push(row),
+                Kind::Fragment => {
+                    fragments.push(row);
+                    others += 1;
+                    gap = Gap::Blank;
+                }
+                Kind::Other => {
+                    others += 1;
+                    gap = if line.text.starts_with('#') { Gap::Blank } else { Gap::Text };
+                }
+                Kind::NextHeader => break,
+            }
+        }
+    }
+
+    fn kind(&self, row: &Row<'_>, gap: Gap, rest: &Lines<'_>) -> Kind {
+        let first = row.first();
+        if row.cells.len() == 1 {
+            let is_value = first.starts_with(char::is_alphanumeric) && shape::is_data(first);
+            return if gap == Gap::None && is_value { Kind::Fragment } else { Kind::Other };
+        }
+        if self.is_next_header(row, gap, rest) {
+            return Kind::NextHeader;
+        }
+        let is_full = row.cells.len() == self.table.width();
+        let is_tight =
+            !self.dialect.is_spaced && self.dialect.count_delimiters(&rest.text[row.span.clone()]) > 0;
+        let has_prose = || row.texts().any(shape::is_prose);
+        let is_row = if first.starts_with("# ") || first.starts_with("//") {
+            is_full && is_tight
+        } else if gap == Gap::Text {
+            is_full && shape::has_balanced_brackets(first) && (is_tight || !has_prose())
+        } else {
+            is_tight
+                || row.texts().skip(1).any(shape::is_data)
+                || (is_full && (shape::is_data(first) || (row.cells.len() > 2 && !shape::is_prose(first))))
+                || (gap == Gap::None && !has_prose())
+        };
+        if is_row { Kind::Row } else { Kind::Other }
+    }
+
+    /// Returns whether a row is the header of another table. In doubt it isn't, since the rows after it would lose their keys.
+    fn is_next_header(&self, row: &Row<'_>, gap: Gap, rest: &Lines<'_>) -> bool {
+        let is_heading =
+            |text: &str| !text.starts_with(|c: char| c.is_ascii_digit()) && shape::is_label(text);
+        let named = row.filled().count();
+        if named < 2 || !row.filled().all(is_heading) {
+            return false;
+        }
+        let known = row.count_keys(self.vocabulary);
+        let is_as_wide = row.cells.len() == self.table.width();
+        let begins_with_key = known > 0 && shape::is_key(row.first(), self.vocabulary);
+        if is_as_wide && begins_with_key && self.has_pairs {
+            return false;
+        }
+        let width_of = |line: &str| memchr::memchr_iter(self.dialect.delimiter, line.as_bytes()).count() + 1;
+        let sets_width =
+            !is_as_wide && rest.peek().is_some_and(|next| width_of(next.text) == row.cells.len());
+        let is_pair = begins_with_key && known == 1 && row.texts().skip(1).any(shape::is_data);
+        let follows_title = match self.known {
+            0 => !is_pair && (gap > Gap::None || self.table.rows.len() < SAMPLE_ROWS),
+            _ => self.table.rows.is_empty() && self.named < named,
+        };
+        let has_only_keys = known == named && !row.texts().any(shape::has_digit);
+        let is_new_version = known > 0 && row.first() == self.table.header.first();
+        let is_better = known > self.known && (follows_title || sets_width);
+        if has_only_keys || is_new_version || is_better || (known > 1 && sets_width) {
+            return true;
+        }
+        if gap == Gap::None || (is_pair && is_as_wide && self.known == 0) {
+            return false;
+        }
+        let is_styled_alike = row.filled().all(|text| is_lower(text) == is_lower(self.table.header.first()));
+        let stands_out = self.table.rows.last().is_some_and(|last| count_changes(last, row) * 2 >= named);
+        let has_keys = known * 2 >= named;
+        if is_styled_alike {
+            has_keys || sets_width || stands_out
+        } else {
+            (has_keys && !is_as_wide) || (known > 0 && sets_width)
+        }
+    }
+}
+
+fn is_lower(text: &str) -> bool {
+    text.starts_with(char::is_lowercase)
+}
+
+/// Returns in how many columns a row's cell is of another sort than the one above.
+fn count_changes(above: &Row<'_>, row: &Row<'_>) -> usize {
+    let has_digit =
+        |text: &str| text.bytes().take(shape::MAX_HEADING_BYTES).any(|byte| byte.is_ascii_digit());
+    let columns = above.texts().zip(row.texts()).filter(|(old, new)| !old.is_empty() && !new.is_empty());
+    columns.filter(|(old, new)| has_digit(old) != has_digit(new) || is_lower(old) != is_lower(new)).count()
+}
