@@ -10,6 +10,7 @@ use aesp_proto::{
     v1::{EventType, InvokeRequest, InvokeResponse, Outcome},
 };
 use futures::future::BoxFuture;
+use tracing::warn;
 
 use crate::{
     Caller, Calls, Work,
@@ -436,7 +437,16 @@ impl Calls {
         event.details.reason = format!("{}: {}", error.code().as_str_name(), error.message());
         captured::arguments(&mut event, admitted);
         if let Some(protection) = &admitted.protection {
-            protection.annotate(&mut event);
+            let content = protection.annotate(&mut event);
+            if !content.is_empty()
+                && let Some(compiled) = self.contract_of(admitted)
+            {
+                let recording =
+                    self.record_unsent_content(protection, &mut event, content, compiled.contract());
+                if let Err(cause) = Box::pin(recording).await {
+                    warn!(%cause, "failed to record a refused call's captured content");
+                }
+            }
             self.privacy().count(&protection.data, protection.enforced);
         } else if admitted.scanned {
             event.details.resource = without_uri(&request.tool);

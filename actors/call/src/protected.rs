@@ -2,6 +2,7 @@
 
 use aesp_catalog::{Compiled, MAX_ARGUMENTS_BYTES};
 use aesp_proto::{Error, ErrorCode};
+use aesp_tenant::Capture;
 
 use crate::{
     Calls,
@@ -40,6 +41,7 @@ impl Calls {
         let who = admitted.disclosure(self, contract);
         let mut request = admitted.request.clone();
         let mut protection = Protection::begin(who).await?;
+        protection.captures_content = admitted.capture() == Capture::Content;
         let masked = protection.arguments(who, &mut request, run_by == RunBy::Runtime).await;
         // Whom it is about isn't known yet, so nobody could have it erased.
         if masked.is_err() && contract.contract().subject_pointers().next().is_some() {

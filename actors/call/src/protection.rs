@@ -17,7 +17,6 @@ use aesp_proto::{
     Error, PrincipalId,
     v1::{FunctionResult, ResultStatus},
 };
-use aesp_tenant::Capture;
 use bytes::Bytes;
 use serde_json::Value;
 
@@ -52,6 +51,10 @@ pub(crate) struct Protection {
     pub(crate) released: Arc<Released>,
     /// What the audit log may capture.
     pub(crate) captured: Redacted,
+    /// Whether it does capture content.
+    pub(crate) captures_content: bool,
+    /// Whether the arguments are known to concern no subject. The call's own events then keep them.
+    has_anonymous_arguments: bool,
     /// What approvers see: the arguments with their tokens, and a part of the value behind each.
     pub(crate) for_approval: Option<(Bytes, HashMap<String, String>)>,
     /// Where tokens were reversed, the call's digest as it was sent. One of the real arguments would outlive an erasure, and can be guessed.
@@ -97,6 +100,8 @@ impl Protection {
             is_complete: false,
             released: Arc::default(),
             captured: Redacted::default(),
+            captures_content: false,
+            has_anonymous_arguments: false,
             for_approval: None,
             digest: None,
             notes: Vec::new(),
@@ -150,6 +155,7 @@ impl Protection {
         released.found = who.found(&self.data.report, Some(Direction::Arguments));
         released.subjects.clone_from(&self.data.named);
         self.released = Arc::new(released);
+        self.has_anonymous_arguments = !self.data.concerns_subjects();
         self.is_complete = true;
         Ok(())
     }
@@ -176,7 +182,7 @@ impl Protection {
         } else {
             HashMap::new()
         };
-        if schema.is_some() && who.view.tenant.config().capture(who.tool) == Capture::Content {
+        if schema.is_some() && self.captures_content {
             // Captured arguments are about the people behind their tokens too.
             let passed = unreversed_tokens(&findings, &restore);
             who.calls.privacy().note_tokens(&mut self.data, &passed).await?;

@@ -24,7 +24,6 @@ use crate::{
     paused::is_question,
     permitted::Permitted,
     price::Bill,
-    protection::remove_content,
 };
 
 /// Why a call's end isn't durable. The caller gets no result, and the Runtime no acknowledgement.
@@ -155,10 +154,11 @@ impl Running<'_> {
         let Some(protection) = &mut validated.admitted.protection else { return Ok(DataChange::default()) };
         let content = protection.annotate(event);
         self.calls.privacy().count(&protection.data, protection.enforced);
+        let contract = validated.contract.contract();
         if !self.sent {
+            self.calls.record_unsent_content(protection, event, content, contract).await?;
             return Ok(DataChange::default());
         }
-        let contract = validated.contract.contract();
         let events = protection.subject_events(event, content, contract, &self.calls.access().entropy);
         if let Ending::Answered(result) = ending
             && keeps_outcome
@@ -284,8 +284,6 @@ impl Calls {
     ) -> Event {
         let mut event = self.plain_event(permitted, kind, action, outcome);
         if let Some(protection) = &permitted.validated.admitted.protection {
-            // Whom the call concerns is known only at its end, so only its last record has content.
-            remove_content(&mut event);
             protection.annotate(&mut event);
         }
         event

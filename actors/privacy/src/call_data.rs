@@ -6,6 +6,7 @@ use std::{
     sync::Arc,
 };
 
+use aesp_audit::fields::VALUE_BYTES;
 use aesp_detect::{DataType, Detector, Finding, Place, TOKEN};
 use aesp_proto::{Error, ErrorCode, PrincipalId, SessionId, TenantId};
 use aesp_storage::TenantKeys;
@@ -15,7 +16,7 @@ use serde_json::Value;
 use crate::{
     Action, Direction, Report, Restored, Rules,
     hidden::{Hidden, MAX_HIDDEN},
-    mask::{dictated, escaped, partial, splice},
+    mask::{bytes_behind, dictated, escaped, partial, splice},
     owners::{Owners, Ownership},
     placeholder::form_of_partial,
     recipients::Received,
@@ -96,6 +97,8 @@ pub struct CallData {
     pub detector: Arc<Detector>,
     /// The owners of all values.
     pub(crate) subjects: BTreeSet<PrincipalId>,
+    /// Those of them whose records begin in the part of a document that the audit log captures.
+    pub(crate) early_subjects: BTreeSet<PrincipalId>,
     /// The most owners that one value has. If these are all the subjects, the call is about one person.
     pub(crate) most_owners: usize,
     /// Whose data were passed on, until that is stored.
@@ -121,6 +124,7 @@ impl CallData {
             keys,
             detector,
             subjects: BTreeSet::new(),
+            early_subjects: BTreeSet::new(),
             most_owners: 0,
             received: BTreeSet::new(),
             unsaved_members: Vec::new(),
@@ -166,11 +170,28 @@ impl CallData {
     pub fn has_given(&mut self, restored: &Restored) {
         let reversed = Reversed { token: restored.token.clone(), owners: restored.owners.clone() };
         self.note_reversed(&restored.data_type, &restored.value, reversed);
-        self.subjects.extend(&restored.owners);
-        self.most_owners = self.most_owners.max(restored.subjects.len());
+        self.note_token(restored);
         let received =
             restored.subjects.iter().map(|subject| (*subject, Direction::Arguments, Action::Record));
         self.received.extend(received);
+    }
+
+    /// Notes whom a token in the arguments concerns.
+    pub(crate) fn note_token(&mut self, restored: &Restored) {
+        self.subjects.extend(&restored.owners);
+        self.early_subjects.extend(&restored.owners);
+        self.most_owners = self.most_owners.max(restored.subjects.len());
+    }
+
+    /// Notes whom a value concerns. The audit log captures its document up to the offset `captured_end`.
+    fn note_owners(&mut self, finding: &Finding, owners: &Ownership, captured_end: usize) {
+        let all = owners.all();
+        let span = if finding.record_span.is_empty() { &finding.span } else { &finding.record_span };
+        if span.start < captured_end {
+            self.early_subjects.extend(&all);
+        }
+        self.subjects.extend(all);
+        self.most_owners = self.most_owners.max(owners.owners.len());
     }
 
     fn note_reversed(&mut self, data_type: &str, value: &str, reversed: Reversed) {
@@ -215,7 +236,8 @@ impl CallData {
         let keys = Arc::clone(&self.keys);
         let named = if let [only] = self.named[..] { Some(only) } else { None };
         let owners = Owners::new(&keys, raw, findings, named);
-        let mut received = BTreeSet::new();
+        let captured_end = bytes_behind(findings, VALUE_BYTES);
+        let mut received = BTreeSet::<Received>::new();
         let has_names = findings.iter().any(|finding| finding.place == Place::Name);
         let structure = if has_names { declared_names(plan.schema) } else { HashSet::new() };
         let mut refused = BTreeSet::new();
@@ -242,8 +264,7 @@ impl CallData {
             let owners = self.with_earlier_owners(finding, owners.of(finding));
             if finding.place != Place::Continuation {
                 self.report.add(plan.direction, data, action.as_str(), finding);
-                self.subjects.extend(owners.all());
-                self.most_owners = self.most_owners.max(owners.owners.len());
+                self.note_owners(finding, &owners, captured_end);
                 let form = if plan.enforce { action } else { Action::Record };
                 received.extend(owners.owners.iter().map(|owner| (*owner, plan.direction, form)));
             }
@@ -279,7 +300,7 @@ impl CallData {
             }
             return Err(refusal);
         }
-        self.received.append(&mut received);
+        self.received.extend(received);
         Ok(masked)
     }
 

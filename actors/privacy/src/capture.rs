@@ -3,17 +3,28 @@
 //! An event is sealed under the key of one subject. Content that concerns several identifiers is sealed under the key of their group, a
 //! pseudonym of its own. A row links each member to the group, and a member's erasure destroys the keys of its groups.
 
+mod search;
+
 use std::collections::BTreeSet;
 
-use aesp_audit::fields::BETWEEN;
+use aesp_audit::fields::{ARGUMENTS_CONTENT, BETWEEN, RESULT_CONTENT, STREAM_CONTENT};
 use aesp_proto::{Error, PrincipalId, TenantId, v1::AuditEvent};
 use aesp_storage::{Kind, Row, Scan, Transaction, encode};
 use serde::{Deserialize, Serialize};
 
-use crate::CallData;
+pub use self::search::add_captured_content;
+use crate::{CallData, Privacy};
 
-/// Content about more identifiers isn't kept. An event is found by its first 128 words, and each member is one.
-const MAX_MEMBERS: usize = 100;
+/// The fields of an event that hold captured content.
+pub const CONTENT: [&str; 3] = [ARGUMENTS_CONTENT, RESULT_CONTENT, STREAM_CONTENT];
+/// The field of a call's event that says where the captured content is that it lacks: `privacy.access`, or `nowhere`.
+pub const CONTENT_IN: &str = "content_in";
+/// The field of a `privacy.access` event with the id of the call's event.
+pub const CALL_EVENT: &str = "call_event";
+/// Content about more identifiers isn't kept. Each takes a row.
+const MAX_MEMBERS: usize = 1_000;
+/// How many members an event lists. It is found by its first 128 words, and each member is one.
+const LISTED_MEMBERS: usize = 100;
 /// How many groups are read, and their keys destroyed, in one transaction.
 pub(crate) const GROUPS_AT_ONCE: usize = 200;
 const SUBJECTS: &str = "subjects";
@@ -36,11 +47,13 @@ pub struct Captured {
     pub subject: PrincipalId,
     /// More fields for its event.
     pub fields: Vec<(String, String)>,
+    /// Empty unless it is a group.
+    members: Vec<PrincipalId>,
 }
 
 impl CallData {
     /// Returns the subjects whom the call names, or of whom it has a value.
-    pub(crate) fn concerned(&self) -> BTreeSet<PrincipalId> {
+    fn concerned(&self) -> BTreeSet<PrincipalId> {
         let all = self.subjects.iter().chain(&self.named).copied();
         all.filter(|subject| *subject != self.scope.account).collect()
     }
@@ -51,24 +64,58 @@ impl CallData {
         self.subjects.iter().chain(&self.named).any(|subject| *subject != self.scope.account)
     }
 
-    /// Returns whom captured content is to be sealed for; nothing if it concerns nobody, or too many. The call's rows must be stored no
-    /// later than the content.
+    /// Returns whom captured content is to be sealed for; nothing if it concerns nobody, or too many. Of many subjects only those count
+    /// whose records begin in the captured part. The call's rows must be stored no later than the content.
     pub fn capture(&mut self) -> Option<Captured> {
-        let members = Vec::from_iter(self.concerned());
+        let captured = self.captured()?;
+        self.unsaved_members.extend(captured.members.iter().map(|member| (*member, captured.subject)));
+        Some(captured)
+    }
+
+    fn captured(&self) -> Option<Captured> {
+        let mut members = Vec::from_iter(self.concerned());
+        let is_one_person = self.most_owners >= members.len();
+        if members.len() > LISTED_MEMBERS {
+            members.retain(|member| self.early_subjects.contains(member) || self.named.contains(member));
+        }
         if members.is_empty() || members.len() > MAX_MEMBERS {
             return None;
         }
         if let [subject] = members[..] {
-            return Some(Captured { subject, fields: Vec::new() });
+            return Some(Captured { subject, fields: Vec::new(), members: Vec::new() });
         }
-        let names: Vec<String> = members.iter().map(ToString::to_string).collect();
-        let names = names.join(BETWEEN);
-        let group = PrincipalId::from_bytes(self.keys.blind(Kind::SUBJECT_GROUP, &names).0);
-        let is_one_person = self.most_owners >= members.len();
-        self.unsaved_members.extend(members.into_iter().map(|member| (member, group)));
-        let fields = vec![(SUBJECTS.to_owned(), names), (ONE_PERSON.to_owned(), is_one_person.to_string())];
-        Some(Captured { subject: group, fields })
+        let mut names: Vec<String> = members.iter().map(ToString::to_string).collect();
+        let group = PrincipalId::from_bytes(self.keys.blind(Kind::SUBJECT_GROUP, &names.join(BETWEEN)).0);
+        names.truncate(LISTED_MEMBERS);
+        let fields = vec![
+            (SUBJECTS.to_owned(), names.join(BETWEEN)),
+            (ONE_PERSON.to_owned(), is_one_person.to_string()),
+        ];
+        Some(Captured { subject: group, fields, members })
     }
+}
+
+impl Privacy {
+    /// As [`CallData::capture`], for a call that stores no other rows.
+    ///
+    /// # Errors
+    /// The store's. Then the content must not be kept.
+    pub async fn capture_alone(&self, data: &CallData) -> Result<Option<Captured>, Error> {
+        let Some(captured) = data.captured() else { return Ok(None) };
+        if !captured.members.is_empty() {
+            let tenant = data.scope.tenant;
+            let group = &captured;
+            self.0.store.run_borrowing(move |tx| Box::pin(write_members(tx, tenant, group))).await?;
+        }
+        Ok(Some(captured))
+    }
+}
+
+async fn write_members(tx: &Transaction, tenant: TenantId, group: &Captured) -> Result<(), Error> {
+    for member in &group.members {
+        tx.put_over_whole(tenant, &(*member, group.subject), &GroupMember).await?;
+    }
+    Ok(())
 }
 
 /// Returns whether an event has content about one person, of whose identifiers this is one.

@@ -12,13 +12,21 @@ use crate::{Erasure, Linked, SubjectName, subject::normalised, token_in};
 pub const CERTIFICATE: &str = "aesp-erasure-certificate-v1";
 
 /// What no erasure reaches.
-const REMAINS: [(&str, &str); 9] = [
+const REMAINS: [(&str, &str); 11] = [
     ("tools", "the data that tools and agents hold"),
     ("sinks", "events that sinks and exports have received"),
     ("backups", "the destroyed keys in earlier backups, until these expire"),
     (
         "unscanned_calls",
         "outcomes and captured content of calls that weren't scanned, or in which no identifier was found",
+    ),
+    (
+        "arguments",
+        "captured arguments that had no identifier or token of the subject, whatever their result had",
+    ),
+    (
+        "earlier_releases",
+        "content that releases before 0.3.0 captured, unless the call named the subject, and tokens that they didn't link to the subject",
     ),
     ("approvals", "values that an agent wrote in clear into a call that needed approval"),
     ("other_identifiers", "data that the Host holds only under another identifier of the subject"),

@@ -2,10 +2,7 @@
 
 use std::ops::Range;
 
-use aesp_audit::{
-    DATA_SUBJECT,
-    fields::{ARGUMENTS_CONTENT, RESULT_CONTENT, STREAM_CONTENT},
-};
+use aesp_audit::DATA_SUBJECT;
 use aesp_detect::{BINARY, Finding, Place, TOKEN};
 use aesp_proto::{
     PrincipalId, actions,
@@ -14,10 +11,10 @@ use aesp_proto::{
 use aesp_storage::TenantKeys;
 use serde_json::Value;
 
-use crate::{capture::is_capture_of, mask::dictated, owners::Owners};
+use crate::{CONTENT, capture::is_capture_of, mask::dictated, owners::Owners};
 
 /// What every export lacks, and why.
-const LEFT_OUT: [(&str, &str); 6] = [
+const LEFT_OUT: [(&str, &str); 7] = [
     ("credentials in results", "they would give access to whoever reads the export"),
     ("other people's values, and captured content that is also about them", "they are not the subject's"),
     (
@@ -29,6 +26,10 @@ const LEFT_OUT: [(&str, &str); 6] = [
         "they are deleted unless a legal hold keeps them",
     ),
     ("calls that weren't scanned", "the Host doesn't know whom they concerned"),
+    (
+        "recipients of results about more than 10,000 identifiers, and of calls before release 0.3.0",
+        "the Host has no record of them for each subject",
+    ),
     ("the tools' own data", "the Host doesn't hold them"),
 ];
 /// What an account's export lacks besides.
@@ -163,7 +164,7 @@ pub fn is_about(event: &AuditEvent, id_or_name: &str) -> bool {
 /// Removes the captured content about data subjects from an event of the account that made the call.
 pub fn remove_subjects_content(event: &mut AuditEvent) {
     if event.action == actions::PRIVACY_ACCESS.as_str() {
-        for name in [ARGUMENTS_CONTENT, RESULT_CONTENT, STREAM_CONTENT] {
+        for name in CONTENT {
             event.metadata.remove(name);
         }
     }

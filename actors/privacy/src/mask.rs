@@ -43,6 +43,20 @@ pub fn redacted(raw: &[u8], findings: &[Finding]) -> Vec<u8> {
     })
 }
 
+/// Returns how many bytes of a document become the first `limit` bytes of its [`redacted`] copy, rounded up.
+pub(crate) fn bytes_behind(findings: &[Finding], limit: usize) -> usize {
+    let mut end = limit;
+    for finding in findings {
+        if finding.span.start >= end {
+            break;
+        }
+        let name = &finding.data_type.name;
+        let mask_bytes = dictated(finding).map_or(name.len() + "[]".len(), str::len);
+        end = (end + finding.span.len()).saturating_sub(mask_bytes).max(finding.span.end);
+    }
+    end
+}
+
 /// Returns an e-mail address with its first letter and domain, and of another value the last four letters or digits, if it is long.
 #[must_use]
 pub fn partial(type_name: &str, value: &str) -> String {

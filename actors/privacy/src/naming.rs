@@ -7,10 +7,12 @@ use aesp_proto::{
 };
 use aesp_storage::{Scan, Store, Transaction, encode};
 
-use crate::tokens::{self, TokenId, TokenRow};
+use crate::tokens::{self, TokenRow};
 
 /// How many sessions one transaction searches.
 const SESSIONS_AT_ONCE: usize = 100;
+/// How many are searched in all. Each takes two reads; an index would double the rows of every call with tokens.
+const MAX_SESSIONS: usize = 10_000;
 
 /// What a request names a subject by.
 #[derive(Clone)]
@@ -45,25 +47,35 @@ pub fn token_in(text: &str) -> Option<String> {
 }
 
 impl SubjectName {
-    /// Reads a name. A token is looked for in all of the tenant's sessions that have tokens.
+    /// Reads a name. A token is looked for in the tenant's sessions that have tokens; `TOKEN@SESSION` only in that one.
     ///
     /// # Errors
-    /// `NOT_FOUND` for a token that is unknown or was erased; the store's.
+    /// `NOT_FOUND` for a token that is unknown or was erased; `INVALID_REQUEST` if it needs its session; the store's.
     pub async fn resolve(store: &Store, tenant: TenantId, named: &str) -> Result<Self, Error> {
-        let Some(token) = token_in(named) else {
+        let (text, session) = split_session(named);
+        let Some(token) = token_in(text) else {
             return Ok(Self { identifier: named.to_owned(), token: None });
         };
         let wanted = token.as_str();
-        let mut after = None;
-        let cause = loop {
-            let found = store.run_borrowing(move |tx| Box::pin(search(tx, tenant, wanted, after))).await?;
-            match found {
-                Search::Found(identifier) => return Ok(Self { identifier, token: Some(wanted.to_owned()) }),
-                Search::Erased => break "its value was erased",
-                Search::Unknown => {
-                    break "it is mistyped, erased, another tenant's, or its session ended over 24 hours ago";
-                }
-                Search::GoOn(session) => after = session,
+        let found = match session {
+            Some(session) => {
+                store.run_borrowing(move |tx| Box::pin(search_session(tx, tenant, session, wanted))).await?
+            }
+            None => search_sessions(store, tenant, wanted).await?,
+        };
+        let cause = match found {
+            Search::Found(identifier) => return Ok(Self { identifier, token: Some(token) }),
+            Search::Erased => "its value was erased",
+            Search::Unknown => {
+                "it is mistyped, erased, from elsewhere, or its session ended over 24 hours ago"
+            }
+            Search::GoOn(_) => {
+                let message = format!(
+                    "the tenant has {MAX_SESSIONS} or more sessions with tokens, too many to search for {token}"
+                );
+                let remedy =
+                    format!("add the id of its session, as in {token}@SESSION, or give the identifier");
+                return Err(Error::invalid(message).remedy(remedy));
             }
         };
         Err(Error::new(ErrorCode::NotFound, format!("the token {token} names no subject: {cause}"))
@@ -89,34 +101,60 @@ impl std::fmt::Debug for SubjectName {
     }
 }
 
-async fn search(
+fn split_session(named: &str) -> (&str, Option<SessionId>) {
+    if let Some((text, session)) = named.rsplit_once('@')
+        && let Ok(session) = session.trim().parse::<SessionId>()
+    {
+        return (text, Some(session));
+    }
+    (named, None)
+}
+
+async fn search_sessions(store: &Store, tenant: TenantId, token: &str) -> Result<Search, Error> {
+    let mut after = None;
+    for _ in 0..MAX_SESSIONS / SESSIONS_AT_ONCE {
+        let found = store.run_borrowing(move |tx| Box::pin(search_some(tx, tenant, token, after))).await?;
+        let Search::GoOn(last) = found else { return Ok(found) };
+        after = last;
+    }
+    Ok(Search::GoOn(after))
+}
+
+async fn search_some(
     tx: &Transaction,
     tenant: TenantId,
     token: &str,
     mut after: Option<SessionId>,
 ) -> Result<Search, Error> {
-    let Some((data_type, id)) = tokens::parse(token) else { return Ok(Search::Unknown) };
+    if tokens::parse(token).is_none() {
+        return Ok(Search::Unknown);
+    }
     for _ in 0..SESSIONS_AT_ONCE {
         let behind = after.map(|session| encode(&(session, [u8::MAX; 17])));
         let mut next =
             tx.scan::<TokenRow>(tenant, Scan { after: behind, limit: 1, ..Scan::default() }).await?;
         let Some(((session, _, _), _)) = next.pop() else { return Ok(Search::Unknown) };
-        if has_token(tx, tenant, session, data_type, id).await? {
-            let restored = tokens::restore(tx, tenant, session, token).await?;
-            return Ok(restored.map_or(Search::Erased, |restored| Search::Found(restored.value)));
+        let found = search_session(tx, tenant, session, token).await?;
+        if !matches!(found, Search::Unknown) {
+            return Ok(found);
         }
         after = Some(session);
     }
     Ok(Search::GoOn(after))
 }
 
-async fn has_token(
+async fn search_session(
     tx: &Transaction,
     tenant: TenantId,
     session: SessionId,
-    data_type: &str,
-    id: TokenId,
-) -> Result<bool, Error> {
+    token: &str,
+) -> Result<Search, Error> {
+    let Some((data_type, id)) = tokens::parse(token) else { return Ok(Search::Unknown) };
     let scan = Scan { prefix: encode(&(session, id)), limit: 1, ..Scan::default() };
-    Ok(tx.scan::<TokenRow>(tenant, scan).await?.iter().any(|(_, row)| row.data_type == data_type))
+    let rows = tx.scan::<TokenRow>(tenant, scan).await?;
+    if !rows.iter().any(|(_, row)| row.data_type == data_type) {
+        return Ok(Search::Unknown);
+    }
+    let restored = tokens::restore(tx, tenant, session, token).await?;
+    Ok(restored.map_or(Search::Erased, |restored| Search::Found(restored.value)))
 }

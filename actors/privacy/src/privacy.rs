@@ -171,8 +171,7 @@ impl Privacy {
                 Box::pin(try_join_all(some.iter().map(|token| tokens::restore(tx, tenant, session, token))))
             });
             for restored in found.await?.into_iter().flatten() {
-                data.most_owners = data.most_owners.max(restored.subjects.len());
-                data.subjects.extend(restored.owners);
+                data.note_token(&restored);
             }
         }
         Ok(())

@@ -170,6 +170,7 @@ macro_rules! eventually {
 }
 
 mod clock;
+mod holds;
 mod moves;
 mod places;
 

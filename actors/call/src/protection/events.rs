@@ -2,25 +2,25 @@
 
 use aesp_audit::{
     DATA_SUBJECT, Event,
-    fields::{
-        ARGUMENT_CLASSIFICATION, ARGUMENT_LABELS, ARGUMENTS_CONTENT, BETWEEN, POLICY_ARGUMENTS,
-        RESULT_CONTENT, STREAM_CONTENT,
-    },
+    fields::{ARGUMENT_CLASSIFICATION, ARGUMENT_LABELS, ARGUMENTS_CONTENT, BETWEEN, POLICY_ARGUMENTS},
 };
 use aesp_catalog::{Classification, Contract};
-use aesp_proto::{Entropy, PrincipalId, actions, v1::EventType};
+use aesp_privacy::{CALL_EVENT, CONTENT, CONTENT_IN, Captured};
+use aesp_proto::{Entropy, Error, PrincipalId, actions, v1::EventType};
 
 use super::Protection;
-use crate::disclosure::classification;
+use crate::{Calls, disclosure::classification};
 
-const CONTENT: [&str; 3] = [ARGUMENTS_CONTENT, RESULT_CONTENT, STREAM_CONTENT];
-/// The field that says where a call's captured content is: `privacy.access`, or nowhere.
-const CONTENT_IN: &str = "content_in";
 const NOWHERE: &str = "nowhere";
 
-/// Removes an event's captured content.
+/// Removes an event's captured content, and says so.
 pub(crate) fn remove_content(event: &mut Event) {
-    event.details.fields.retain(|(name, _)| !CONTENT.contains(&name.as_str()));
+    let fields = &mut event.details.fields;
+    let before = fields.len();
+    fields.retain(|(name, _)| !CONTENT.contains(&name.as_str()));
+    if fields.len() < before {
+        fields.push((CONTENT_IN.into(), NOWHERE.into()));
+    }
 }
 
 impl Protection {
@@ -38,7 +38,8 @@ impl Protection {
             if name == "policy_errors" {
                 value = self.without_values(&value);
             }
-            let is_theirs = CONTENT.contains(&name.as_str()) && concerns_subjects;
+            let is_anonymous = name == ARGUMENTS_CONTENT && self.has_anonymous_arguments;
+            let is_theirs = CONTENT.contains(&name.as_str()) && concerns_subjects && !is_anonymous;
             if is_theirs { &mut theirs } else { &mut details.fields }.push((name, value));
         }
         if !theirs.is_empty() {
@@ -100,12 +101,47 @@ impl Protection {
             return None;
         }
         let captured = self.data.capture()?;
-        let mut event = access_event(call, captured.subject, contract, entropy);
-        event.details.fields.extend(captured.fields.into_iter().chain(content));
-        call.details.fields.retain(|(name, _)| name != CONTENT_IN);
-        call.details.fields.push((CONTENT_IN.into(), actions::PRIVACY_ACCESS.into()));
+        let event = holder_event(call, captured, content, contract, entropy);
+        point_to_holder(call);
         Some(event)
     }
+}
+
+impl Calls {
+    /// Records the captured content of a call that reached no tool. That of a call which names a subject isn't kept: it may lack consent.
+    pub(crate) async fn record_unsent_content(
+        &self,
+        protection: &Protection,
+        call: &mut Event,
+        content: Vec<(String, String)>,
+        contract: &Contract,
+    ) -> Result<(), Error> {
+        if content.is_empty() || !protection.data.named.is_empty() {
+            return Ok(());
+        }
+        let Some(captured) = self.privacy().capture_alone(&protection.data).await? else { return Ok(()) };
+        let event = holder_event(call, captured, content, contract, &self.access().entropy);
+        self.recorder().append(vec![event]).await?;
+        point_to_holder(call);
+        Ok(())
+    }
+}
+
+fn holder_event(
+    call: &Event,
+    captured: Captured,
+    content: Vec<(String, String)>,
+    contract: &Contract,
+    entropy: &Entropy,
+) -> Event {
+    let mut event = access_event(call, captured.subject, contract, entropy);
+    event.details.fields.extend(captured.fields.into_iter().chain(content));
+    event
+}
+
+fn point_to_holder(call: &mut Event) {
+    call.details.fields.retain(|(name, _)| name != CONTENT_IN);
+    call.details.fields.push((CONTENT_IN.into(), actions::PRIVACY_ACCESS.into()));
 }
 
 fn access_event(call: &Event, subject: PrincipalId, contract: &Contract, entropy: &Entropy) -> Event {
@@ -119,7 +155,7 @@ fn access_event(call: &Event, subject: PrincipalId, contract: &Contract, entropy
     event.details.fields = vec![
         ("tool".into(), contract.name().to_owned()),
         ("purposes".into(), Vec::from_iter(contract.purposes()).join(BETWEEN)),
-        ("call_event".into(), call.id.to_string()),
+        (CALL_EVENT.into(), call.id.to_string()),
     ];
     event
 }

@@ -112,12 +112,17 @@ async fn captured_content_goes_with_any_of_its_subjects_unless_another_is_held()
 }
 
 #[tokio::test]
-async fn content_about_very_many_people_is_not_captured() {
-    let mut data = Fixture::new().await.call(SESSION).await;
+async fn captured_content_of_a_long_list_goes_with_those_in_its_beginning() {
+    let fixture = Fixture::new().await;
+    let mut data = fixture.call(SESSION).await;
     let people =
-        Value::from_iter((0..101).map(|number| json!({ "email": format!("p{number}@example.org") })));
+        Value::from_iter((0..1_100).map(|number| json!({ "email": format!("p{number}@example.org") })));
     masked(&mut data, &people, None, Action::Redact);
-    assert!(data.concerns_subjects() && data.capture().is_none());
+    let group = fixture.privacy.capture_alone(&data).await.unwrap().unwrap().subject;
+    fixture.store.run(move |tx| Box::pin(tx.subject_sealer(TENANT, group))).await.unwrap();
+    // A redacted record has 28 bytes, so the log's 4,096 end in the 147th.
+    assert_eq!(fixture.erase("p150@example.org").await.unwrap().capture_keys, 0);
+    assert_eq!(fixture.erase("p145@example.org").await.unwrap().capture_keys, 1);
 }
 
 #[tokio::test]
@@ -182,6 +187,10 @@ async fn a_token_names_its_subject_until_she_is_erased() {
         let name = SubjectName::resolve(&fixture.store, TENANT, named).await.unwrap();
         assert_eq!(name.identifier, "ada@example.org");
     }
+    let in_session = |session: [u8; 16]| format!("{token}@{}", SessionId::from_bytes(session));
+    let name = SubjectName::resolve(&fixture.store, TENANT, &in_session([3; 16])).await.unwrap();
+    assert_eq!((name.identifier.as_str(), name.token.as_deref()), ("ada@example.org", Some(token)));
+    assert!(SubjectName::resolve(&fixture.store, TENANT, &in_session([2; 16])).await.is_err());
     fixture.erase("ada@example.org").await.unwrap();
     for (named, cause) in [(token, "was erased"), ("<EMAIL_ADDRESS_0123>", "mistyped")] {
         let refusal = SubjectName::resolve(&fixture.store, TENANT, named).await.unwrap_err();

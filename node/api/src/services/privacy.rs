@@ -32,9 +32,14 @@ impl Base {
     /// Returns the id of a data subject: the id itself, that of the account with this name, or a customer's pseudonym.
     pub(super) async fn data_subject(&self, tenant: TenantId, named: &str) -> Result<PrincipalId, Error> {
         let name = SubjectName::resolve(&self.store, tenant, named).await?;
+        self.subject_id(tenant, &name).await
+    }
+
+    async fn subject_id(&self, tenant: TenantId, name: &SubjectName) -> Result<PrincipalId, Error> {
+        let named = name.identifier.as_str();
         // A token stands for a value in a tool's data, never for an account.
         if name.token.is_some() {
-            return self.customer(tenant, &name.identifier).await;
+            return self.customer(tenant, named).await;
         }
         if let Ok(id) = named.trim().parse() {
             return Ok(id);
@@ -82,16 +87,16 @@ impl Privacy {
         &self,
         granted: &Granted,
         subject: PrincipalId,
-        asked: v1::EraseDataSubjectRequest,
+        name: SubjectName,
+        reason: String,
     ) -> Result<(Erasure, Erased), Error> {
         let base = &self.base;
         let tenant = granted.tenant();
-        let name = SubjectName::resolve(&base.store, tenant, &asked.subject).await?;
         // An erased event's charge can't be rolled up any more.
         aesp_cost::caught_up(&base.store, tenant).await?;
         let holds = aesp_session::check_holds(&base.store, tenant, subject).await?;
         let by = granted.caller().principal_id();
-        let erasure = Erasure { holds, reason: asked.reason, by, at: base.clock.now() };
+        let erasure = Erasure { holds, reason, by, at: base.clock.now() };
         let linked = erasure.erase_linked(&base.store).await?;
         let is_account = base.views.get(tenant).await?.identity.principal(subject).is_some();
         Ok((erasure, Erased { name, is_account, linked, salt: base.entropy.bytes() }))
@@ -295,11 +300,13 @@ impl PrivacyService for Privacy {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        let subject = self.base.data_subject(tenant, &entry.message.subject).await;
+        let name = SubjectName::resolve(&self.base.store, tenant, &entry.message.subject).await;
+        let name = self.base.checked(&granted, "subject:unknown", name).await?;
+        let subject = self.base.subject_id(tenant, &name).await;
         let subject = self.base.checked(&granted, "subject:unknown", subject).await?;
         // Not `data-subject:…`: the record of an erasure must not be erased with the subject.
         let resource = format!("subject:{subject}");
-        let begun = Box::pin(self.begin_erasure(&granted, subject, entry.message)).await;
+        let begun = Box::pin(self.begin_erasure(&granted, subject, name, entry.message.reason)).await;
         let (erasure, erased) = self.base.checked(&granted, &resource, begun).await?;
         let linked = erased.linked;
         let asked = Arc::new((erasure, erased));

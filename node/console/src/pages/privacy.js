@@ -27,27 +27,32 @@ const inventory = () =>
       ),
   );
 
+/** A token expires with its session, long before its request is due. */
+const TOKEN = /^<?[A-Z0-9_]+_[0-9a-f]{16}>?(@|$)/;
+
 /** @param {Api.SubjectRequest} request */
-const exportData = ({ subject, request_id }) =>
+const exportData = ({ subject, subject_id, request_id }) =>
   action({
     label: "Export",
     title: `Export the data of ${subject}`,
     needs: "privacy.export",
     about: "This saves all that the Host holds about the subject, unmasked, and closes the request.",
     run: async () => {
-      const pages = [await api("POST /v1/privacy/exports", { subject })];
+      const pages = [await api("POST /v1/privacy/exports", { subject: subject_id })];
       for (let cursor = pages[0]?.next_cursor; cursor; cursor = pages.at(-1)?.next_cursor)
-        pages.push(await api("POST /v1/privacy/exports", { subject, cursor }));
-      const lists = /** @type {const} */ (["consents", "requests", "values", "results", "events"]).map((name) => [
-        name,
-        pages.flatMap((page) => /** @type {unknown[]} */ (page[name])),
-      ]);
-      save(`${request_id}.json`, [pretty({ subject_id: pages[0]?.subject_id, account: pages[0]?.account, ...Object.fromEntries(lists) })]);
+        pages.push(await api("POST /v1/privacy/exports", { subject: subject_id, cursor }));
+      /** @type {Record<string, unknown>} */
+      const all = {};
+      for (const [name, part] of pages.flatMap((page) => Object.entries(page))) {
+        const earlier = all[name];
+        if (name !== "next_cursor") all[name] = Array.isArray(earlier) ? earlier.concat(part) : (earlier ?? part);
+      }
+      save(`${request_id}.json`, [pretty(all)]);
     },
   });
 
 /** @param {Api.SubjectRequest} request */
-const erase = ({ subject, request_id }) =>
+const erase = ({ subject, subject_id, request_id }) =>
   action({
     label: "Erase",
     title: `Erase the data of ${subject}`,
@@ -55,7 +60,8 @@ const erase = ({ subject, request_id }) =>
     tone: "danger",
     about: "This destroys the subject's key, and can't be undone. You get a signed certificate.",
     run: async () => {
-      const { certificate } = await api("POST /v1/privacy/erasures", { subject, reason: `request ${request_id}` });
+      const named = TOKEN.test(subject) ? subject_id : subject;
+      const { certificate } = await api("POST /v1/privacy/erasures", { subject: named, reason: `request ${request_id}` });
       save(`${request_id}-certificate.json`, [pretty(certificate)]);
     },
   });

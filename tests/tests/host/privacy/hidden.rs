@@ -7,7 +7,7 @@ use anyhow::ensure;
 use futures::future::join;
 use serde_json::{Value, json};
 
-use super::{Officer, import_stub, stub};
+use super::{Officer, call, import_stub, stub};
 use crate::mcp_servers::adopt_for;
 
 const LOG: &str = "Marit Oldenkamp tried Wint3r-Otter on marit_oldenkamp.pdf";
@@ -64,6 +64,14 @@ async fn hidden_values_stay_hidden_in_their_session_alone_and_allowed_ones_pass(
         let (log, error) = join(read(client, 3, "log"), read(client, 4, "fails")).await;
         assert!(log.starts_with(&expected) && error.contains(&expected), "{log}; {error}");
     }
+    let session = world.session().await.unwrap();
+    let log = async || session.call("log", json!({})).with_invocation_id("log").await.unwrap();
+    assert!(log().await.into_content().unwrap().to_string().contains(LOG));
+    call(&session, "customers", json!({})).await.unwrap();
+    let repeated = log().await;
+    assert!(repeated.replayed);
+    let repeated = repeated.into_content().unwrap().to_string();
+    assert!(repeated.contains("tried [PASSWORD] on <PERSON_") && !repeated.contains("Marit"), "{repeated}");
     let events = world.acme.events(QueryEventsRequest::default()).await.unwrap();
     let mut findings = events.iter().filter_map(|event| event.metadata.get("result_findings"));
     assert!(findings.any(|found| found.contains(r#""rules":["remembered"]"#)));

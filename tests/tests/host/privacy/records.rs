@@ -45,7 +45,16 @@ async fn a_record_is_exported_and_erased_with_its_captured_content() {
         ["assistant", "lookup", "tokenize"]
     );
     let found = officer.run(&format!("audit search --subject {ada}")).await.to_string();
-    assert!(found.contains("moved in May") && found.contains("her parcel"), "{found}");
+    assert!(found.contains("moved in May"), "{found}");
+    // The tool may not be sent a token, so this call is refused.
+    let refusal = client.call("lookup", json!({ "topic": format!("debts of {ada}") }), json!({})).await;
+    assert!(format!("{refusal:?}").contains("isn't reversed"), "{refusal:?}");
+    let calls = officer.run("audit search --action tool.invoke").await;
+    let answered = &calls["events"][0]["metadata"];
+    assert!(answered["result_content"].to_string().contains("moved in May"), "{calls:#}");
+    assert!(calls["events"][1]["metadata"]["arguments_content"].to_string().contains("debts"), "{calls:#}");
+    let intents = officer.run("audit search --action tool.intent").await.to_string();
+    assert!(intents.contains("her parcel"), "{intents}");
 
     let erase = format!("privacy erase --subject {ada}");
     let hold = officer.run("audit hold place --subject charles@example.org --reason lawsuit").await;
@@ -61,7 +70,7 @@ async fn a_record_is_exported_and_erased_with_its_captured_content() {
     }
 
     let events = format!("{:?}", world.acme.events(QueryEventsRequest::default()).await.unwrap());
-    assert!(!events.contains("moved in May") && !events.contains("her parcel"), "{events}");
+    assert!(!events.contains("moved in May") && !events.contains("debts"), "{events}");
     for token in [ada, tokens[0]["cards"][0]["number"].as_str().unwrap()] {
         assert!(
             fails(officer.command(&format!("privacy export --subject {token}"))).await.contains("was erased")

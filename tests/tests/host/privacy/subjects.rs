@@ -25,12 +25,14 @@ async fn a_call_without_a_basis_is_refused_and_a_withdrawal_holds_on_every_node_
     let trio = Trio::new().await.unwrap();
     let shop = Shop::open(&trio.acme, &MARKETING).await;
     let gate = Gate::new();
-    let mut slow = Contract::new("slow");
-    slow.0.tags = MARKETING.map(str::to_owned).into();
-    trio.offer(slow).await.unwrap();
+    for name in ["slow", "survey"] {
+        let mut contract = Contract::new(name);
+        contract.0.tags = MARKETING.map(str::to_owned).into();
+        trio.offer(contract).await.unwrap();
+    }
     let workers = trio.workers(|runtime| {
         let gate = gate.clone();
-        shop.serve(runtime).tool("slow", move |_, args| {
+        shop.serve(runtime).tool("survey", async |_, args| Ok(args)).tool("slow", move |_, args| {
             let gate = gate.clone();
             async move {
                 gate.pass().await;
@@ -76,6 +78,14 @@ async fn a_call_without_a_basis_is_refused_and_a_withdrawal_holds_on_every_node_
     assert_eq!(officer.run("privacy consent import consents.csv").await["still_withdrawn"], 1);
     officer.run("privacy consent give --subject ada@example.org --purpose marketing --basis contract").await;
     call(&sessions[1], "mail", mail("ada@example.org")).await.unwrap();
+
+    // `survey` may not reverse tokens. It gets the token, and the consent is that of its value.
+    officer.run("privacy enable --preset gdpr").await;
+    let tokens = call(&sessions[1], "customers", json!({})).await.unwrap();
+    let to = |customer: usize| json!({ "to": tokens["customers"][customer]["email"] });
+    assert_eq!(call(&sessions[1], "survey", to(0)).await.unwrap(), to(0));
+    refused(call(&sessions[1], "survey", to(1)).await, &no_basis);
+    refused(call(&sessions[2], "survey", to(0)).await, &[ErrorCode::InvalidRequest]);
 
     let mut unusable = Contract::new("unusable");
     unusable.0.tags = vec![MARKETING[0].into()];
