@@ -1,13 +1,13 @@
 //! An allow-list: values, patterns and places that are no findings.
 
-use std::{ops::Range, sync::Arc};
+use std::sync::Arc;
 
 use ahash::AHashSet;
 use regex::{Regex, RegexBuilder};
 
 use crate::{
     BINARY, Error, Finding, REPEATED, TOKEN,
-    json::{Leaf, Step, Visitor, shifted, walk},
+    json::{Leaf, Member, Visitor, walk},
     tenant,
 };
 
@@ -161,10 +161,10 @@ struct Places<'a> {
 impl Visitor for Places<'_> {
     type Scope = ();
 
-    fn enter(&mut self, (): &mut (), _: Step<'_>, _: &[u8]) {}
+    fn enter(&mut self, (): &mut (), _: Member<'_>) {}
 
     fn leaf(&mut self, (): &mut (), leaf: &Leaf<'_>) -> Result<(), Error> {
-        let span = span_of(leaf);
+        let span = leaf.in_input(0)..leaf.in_input(leaf.text.len());
         let mut pointer = None;
         while let Some(finding) = self.findings.get(self.next).filter(|finding| finding.span.start < span.end)
         {
@@ -178,13 +178,4 @@ impl Visitor for Places<'_> {
         }
         Ok(())
     }
-}
-
-/// Returns a leaf's bytes in the input.
-fn span_of(leaf: &Leaf<'_>) -> Range<usize> {
-    let place = |at| {
-        let (outer, at) = leaf.outermost(at);
-        outer.start + shifted(outer.shifts, at)
-    };
-    place(0)..place(leaf.text.len())
 }

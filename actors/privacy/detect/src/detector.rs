@@ -14,7 +14,8 @@ use crate::{
     evidence::{Evidence, Running},
     json::{Leaf, Visitor, walk},
     keys::Keys,
-    locate::{self, Known, Locate},
+    locate::{Known, Locate},
+    parts,
     rule::{Rule, ascii, list},
     tables,
     tenant::Tenant,
@@ -48,6 +49,7 @@ pub(crate) struct Builtin {
     pub(crate) ip: Arc<DataType>,
     pub(crate) mac: Arc<DataType>,
     pub(crate) password: Arc<DataType>,
+    pub(crate) secret: Arc<DataType>,
 }
 
 static BUILTIN: LazyLock<Builtin> = LazyLock::new(Builtin::new);
@@ -95,6 +97,7 @@ impl Builtin {
             ip: named("IP_ADDRESS"),
             mac: named("MAC_ADDRESS"),
             password: named("PASSWORD"),
+            secret: named("SECRET"),
             types,
         }
     }
@@ -206,15 +209,14 @@ impl Detector {
         known: &Known,
         is_chunk: bool,
     ) -> Result<(Vec<Finding>, Vec<Running>), Error> {
-        let (mut evidence, mut root) = Evidence::new(self, schema, json.len());
-        evidence.running = is_chunk.then(Vec::new);
-        walk(json, &mut evidence, &mut root)?;
-        evidence.finish(&root);
+        let evidence = Evidence::of_document(self, json, schema, is_chunk)?;
         let mut locate = Locate::new(self, &evidence, known);
         if !evidence.hits.is_empty() || !known.lexicon.is_empty() || self.remembers() {
-            walk(json, &mut locate, &mut locate::Scope::default())?;
+            walk(json, &mut locate, &mut ())?;
         }
-        Ok((locate.findings, evidence.running.unwrap_or_default()))
+        let mut findings = locate.findings;
+        parts::assign_records(evidence.parts, json.len(), &mut findings);
+        Ok((findings, evidence.running.unwrap_or_default()))
     }
 
     pub(crate) fn plain(
@@ -223,11 +225,11 @@ impl Detector {
         schema: Option<&Value>,
         known: &Known,
     ) -> Result<Vec<Finding>, Error> {
-        let (mut evidence, mut root) = Evidence::new(self, schema, text.len());
-        evidence.leaf(&mut root, &Leaf::plain(text))?;
-        evidence.finish(&root);
+        let evidence = Evidence::of_text(self, text, schema)?;
         let mut locate = Locate::new(self, &evidence, known);
-        locate.leaf(&mut locate::Scope::default(), &Leaf::plain(text))?;
-        Ok(locate.findings)
+        locate.leaf(&mut (), &Leaf::plain(text))?;
+        let mut findings = locate.findings;
+        parts::assign_records(evidence.parts, text.len(), &mut findings);
+        Ok(findings)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::{BINARY, DataType};
+use crate::{BINARY, DataType, REMEMBERED, REPEATED, rule_names};
 
 /// The confidence of a value that its key names.
 pub(crate) const BY_KEY: f32 = 0.9;
@@ -11,10 +11,8 @@ pub(crate) const BY_KEY: f32 = 0.9;
 pub(crate) enum Basis {
     /// Its form, which is the same wherever it stands.
     Form,
-    /// Its key, schema or context: the same value elsewhere in the document is a finding too.
+    /// Its key, schema or context. If it is certain, the same value elsewhere in the document is a finding too.
     Surroundings,
-    /// A key that counts only in a person's record.
-    Weak,
     /// It equals a certain finding of the same document.
     Repeated,
     /// It was hidden earlier in the session.
@@ -32,6 +30,9 @@ pub(crate) struct Hit<'d> {
     pub(crate) data_type: &'d Arc<DataType>,
     pub(crate) confidence: f32,
     pub(crate) basis: Basis,
+    /// One of [`rule_names`].
+    pub(crate) rule: &'static str,
+    pub(crate) is_certain: bool,
 }
 
 impl<'d> Hit<'d> {
@@ -42,10 +43,24 @@ impl<'d> Hit<'d> {
         confidence: f32,
         basis: Basis,
     ) -> Self {
-        Self { start, end, data_type, confidence, basis }
+        let rule = match basis {
+            Basis::Form if data_type.is_secret() => rule_names::PREFIX,
+            Basis::Form => rule_names::PATTERN,
+            Basis::Surroundings => rule_names::CONTEXT,
+            Basis::Repeated => REPEATED,
+            Basis::Remembered => REMEMBERED,
+            Basis::Token | Basis::Mask => rule_names::TOKEN,
+        };
+        let is_certain = matches!(basis, Basis::Repeated | Basis::Remembered);
+        Self { start, end, data_type, confidence, basis, rule, is_certain }
     }
 
-    fn is_shield(&self) -> bool {
+    /// Returns the hit as made by another rule.
+    pub(crate) fn by(self, rule: &'static str) -> Self {
+        Self { rule, ..self }
+    }
+
+    pub(crate) fn is_shield(&self) -> bool {
         matches!(self.basis, Basis::Token | Basis::Mask)
     }
 
@@ -57,7 +72,6 @@ impl<'d> Hit<'d> {
     pub(crate) fn is_personal(&self, text: &str) -> bool {
         let is_about_person = |name: &str| matches!(name, "PERSON" | "DATE_OF_BIRTH");
         match self.basis {
-            Basis::Weak => false,
             Basis::Token | Basis::Mask => ["EMAIL_ADDRESS", "PHONE_NUMBER", "PERSON"]
                 .iter()
                 .any(|name| text[self.start + 1..].starts_with(name)),
@@ -103,18 +117,19 @@ pub(crate) fn resolve(text: &str, hits: &mut Vec<Hit<'_>>) {
             kept.pop();
             let part = |start: usize, end: usize| {
                 let has_words = text.get(start..end).is_some_and(|part| part.contains(char::is_alphanumeric));
-                has_words.then_some(Hit { start, end, basis: Basis::Form, ..address })
+                has_words.then_some(Hit { start, end, basis: Basis::Form, is_certain: false, ..address })
             };
             kept.extend(
                 [part(address.start, hit.start), Some(hit), part(hit.end, address.end)].iter().flatten(),
             );
         } else if hit.end > last.end {
             let surer = if hit.confidence > last.confidence { hit } else { *last };
-            *last = Hit { start: last.start, end: hit.end, ..surer };
-        } else if (hit.start, hit.end, hit.basis) == (last.start, last.end, Basis::Surroundings)
-            && last.basis == Basis::Form
-        {
-            last.basis = hit.basis;
+            *last = Hit { start: last.start, end: hit.end, is_certain: false, ..surer };
+        } else if (hit.start, hit.end) == (last.start, last.end) {
+            last.is_certain |= hit.is_certain;
+            if (last.basis, hit.basis) == (Basis::Form, Basis::Surroundings) {
+                last.basis = hit.basis;
+            }
         }
     }
     *hits = kept;

@@ -2,6 +2,10 @@
 //!
 //! Source: RFC 8259, and RFC 6901 for pointers.
 
+use std::ops::Range;
+
+use aesp_records::{Escapes, Form};
+
 use crate::{Error, MAX_DEPTH, MAX_NESTING, Place};
 
 /// The way from a container to one of its values.
@@ -11,10 +15,47 @@ pub(crate) enum Step<'a> {
     Index(usize),
 }
 
+/// What a value is. A string is a scalar also if it holds a document.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Shape {
+    Record,
+    List,
+    Scalar,
+}
+
+/// A member of a record, or an item of a list.
+#[derive(Clone, Copy)]
+pub(crate) struct Member<'a> {
+    pub(crate) step: Step<'a>,
+    pub(crate) shape: Shape,
+}
+
+impl<'a> Member<'a> {
+    /// Returns the name, which is empty for an item.
+    pub(crate) fn name(self) -> &'a str {
+        if let Step::Name(name) = self.step { name } else { "" }
+    }
+}
+
+/// Where a member lies in the text that encloses it.
+pub(crate) struct Extent<'a> {
+    /// Where its name begins.
+    pub(crate) first: usize,
+    pub(crate) value: Range<usize>,
+    pub(crate) within: Option<&'a Leaf<'a>>,
+}
+
+impl Extent<'_> {
+    /// Returns where an offset of the enclosing text lies in the input.
+    pub(crate) fn in_input(&self, at: usize) -> usize {
+        self.within.map_or(at, |within| within.in_input(at))
+    }
+}
+
 /// The steps to a value of the outermost document, last first.
 pub(crate) struct Path<'a> {
     pub(crate) step: Step<'a>,
-    parent: Option<&'a Path<'a>>,
+    pub(crate) parent: Option<&'a Path<'a>>,
 }
 
 impl Path<'_> {
@@ -46,7 +87,19 @@ pub(crate) fn shifted(shifts: &[Shift], at: usize) -> usize {
     before.last().map_or(at, |shift| shift.encoded + at - shift.decoded)
 }
 
-/// A decoded string or name, or a number.
+/// How a value stands in a text that is no JSON.
+#[derive(Clone, Copy)]
+pub(crate) struct Written {
+    pub(crate) form: Form,
+    /// Where its encoded text ends.
+    pub(crate) end: usize,
+    pub(crate) escapes: Escapes,
+    /// Whether its encoding lets it be masked only as a whole.
+    pub(crate) is_opaque: bool,
+}
+
+/// A decoded string or name, a number, or a value of a text's records.
+#[derive(Clone, Copy)]
 pub(crate) struct Leaf<'a> {
     pub(crate) text: &'a str,
     pub(crate) place: Place,
@@ -55,13 +108,46 @@ pub(crate) struct Leaf<'a> {
     pub(crate) start: usize,
     pub(crate) shifts: &'a [Shift],
     pub(crate) path: Option<&'a Path<'a>>,
-    within: Option<&'a Leaf<'a>>,
+    pub(crate) within: Option<&'a Leaf<'a>>,
+    /// `None` in JSON.
+    pub(crate) written: Option<Written>,
 }
 
 impl<'a> Leaf<'a> {
     /// Returns plain text as a leaf.
     pub(crate) fn plain(text: &'a str) -> Self {
-        Self { text, place: Place::Text, depth: 0, start: 0, shifts: &[], path: None, within: None }
+        Self { text, place: Place::Text, depth: 0, start: 0, shifts: &[], path: None, within: None, written: None }
+    }
+
+    /// Returns its member's name, which is empty for an item.
+    pub(crate) fn name(&self) -> &'a str {
+        if let Some(Step::Name(name)) = self.path.map(|path| path.step) { name } else { "" }
+    }
+
+    /// JSON is data.
+    pub(crate) fn form(&self) -> Form {
+        self.written.map_or(Form::Data, |written| written.form)
+    }
+
+    /// Returns where an offset in this leaf lies in the input.
+    pub(crate) fn in_input(&self, at: usize) -> usize {
+        let at = self.start + shifted(self.shifts, at);
+        self.within.map_or(at, |within| within.in_input(at))
+    }
+
+    /// Returns the string that a text's value was read from, or else this leaf.
+    pub(crate) fn string(&self) -> &Leaf<'a> {
+        match (self.written, self.within) {
+            (Some(_), Some(within)) => within.string(),
+            _ => self,
+        }
+    }
+
+    /// Returns where a range of this leaf lies in [`Self::string`].
+    pub(crate) fn in_string(&self, range: Range<usize>) -> Range<usize> {
+        let (Some(written), Some(within)) = (self.written, self.within) else { return range };
+        let place = |at| self.start + shifted(self.shifts, at);
+        within.in_string(if written.is_opaque { self.start..written.end } else { place(range.start)..place(range.end) })
     }
 
     /// Returns the leaf of the outermost document that holds this one, and where an offset in this one lies there.
@@ -83,12 +169,11 @@ impl<'a> Leaf<'a> {
 pub(crate) trait Visitor {
     type Scope;
 
-    /// `rest` is the text from the value on.
-    fn enter(&mut self, parent: &mut Self::Scope, step: Step<'_>, rest: &[u8]) -> Self::Scope;
+    fn enter(&mut self, parent: &mut Self::Scope, member: Member<'_>) -> Self::Scope;
 
     fn leaf(&mut self, scope: &mut Self::Scope, leaf: &Leaf<'_>) -> Result<(), Error>;
 
-    fn leave(&mut self, _scope: &mut Self::Scope, _parent: &mut Self::Scope) {}
+    fn leave(&mut self, _scope: &mut Self::Scope, _parent: &mut Self::Scope, _member: Member<'_>, _extent: &Extent<'_>) {}
 
     /// Returns whether the visitor has dealt with a string, which is then neither opened nor a leaf.
     fn takes(&mut self, _scope: &Self::Scope, _string: &Leaf<'_>) -> Result<bool, Error> {
@@ -102,7 +187,7 @@ struct Syntax;
 impl Visitor for Syntax {
     type Scope = ();
 
-    fn enter(&mut self, (): &mut (), _: Step<'_>, _: &[u8]) {}
+    fn enter(&mut self, (): &mut (), _: Member<'_>) {}
 
     fn leaf(&mut self, (): &mut (), _: &Leaf<'_>) -> Result<(), Error> {
         Ok(())
@@ -131,9 +216,17 @@ struct Reader<'a> {
 
 /// The buffers of a string that has escapes.
 #[derive(Default)]
-struct Decoded {
-    text: String,
-    shifts: Vec<Shift>,
+pub(crate) struct Decoded {
+    pub(crate) text: String,
+    pub(crate) shifts: Vec<Shift>,
+}
+
+impl Decoded {
+    /// Adds the character of an escape that ends at an offset of the encoded text.
+    pub(crate) fn push(&mut self, character: char, encoded: usize) {
+        self.text.push(character);
+        self.shifts.push(Shift { decoded: self.text.len(), encoded });
+    }
 }
 
 impl<'a> Reader<'a> {
@@ -182,11 +275,13 @@ impl<'a> Reader<'a> {
                 let mut decoded = Decoded::default();
                 let string = Leaf { path, ..self.string(Place::Text, &mut decoded)? };
                 if visitor.takes(scope, &string)? {
-                    Ok(())
-                } else if is_json(&string)? {
-                    Reader { text: string.text, at: 0, within: Some(&string) }.values(visitor, scope)
-                } else {
-                    visitor.leaf(scope, &string)
+                    return Ok(());
+                }
+                let mut inner = Reader { text: string.text, at: 0, within: Some(&string) };
+                match count_documents(&string)? {
+                    0 => visitor.leaf(scope, &string),
+                    1 => inner.value(visitor, scope, None, 0),
+                    _ => inner.lines(visitor, scope).map(drop),
                 }
             }
             Some(b'-' | b'0'..=b'9') => {
@@ -197,7 +292,7 @@ impl<'a> Reader<'a> {
                 let within = self.within;
                 visitor.leaf(
                     scope,
-                    &Leaf { text, place: Place::Number, depth, start, shifts: &[], path, within },
+                    &Leaf { text, place: Place::Number, depth, start, shifts: &[], path, within, written: None },
                 )
             }
             _ => {
@@ -209,15 +304,30 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads the document inside a string, and those that follow it, as in JSON Lines.
-    fn values<V: Visitor>(&mut self, visitor: &mut V, scope: &mut V::Scope) -> Result<(), Error> {
-        self.value(visitor, scope, None, 0)?;
-        while let Some(b'{' | b'[') = self.peek() {
-            let mut next = visitor.enter(scope, Step::Index(1), self.rest());
-            self.value(visitor, &mut next, None, 0)?;
-            visitor.leave(&mut next, scope);
+    fn shape(&mut self) -> Shape {
+        match self.peek() {
+            Some(b'{') => Shape::Record,
+            Some(b'[') => Shape::List,
+            _ => Shape::Scalar,
         }
-        self.peek().map_or(Ok(()), |_| Err(self.malformed()))
+    }
+
+    /// Reads documents that follow each other, as in JSON Lines, like the items of a list. Returns how many there are.
+    fn lines<V: Visitor>(&mut self, visitor: &mut V, scope: &mut V::Scope) -> Result<usize, Error> {
+        let mut count = 0;
+        while self.peek().is_some() {
+            let member = Member { step: Step::Index(count), shape: self.shape() };
+            if count > 0 && member.shape == Shape::Scalar {
+                return Err(self.malformed());
+            }
+            let start = self.at;
+            let mut line = visitor.enter(scope, member);
+            self.value(visitor, &mut line, None, 0)?;
+            let extent = Extent { first: start, value: start..self.at, within: self.within };
+            visitor.leave(&mut line, scope, member, &extent);
+            count += 1;
+        }
+        Ok(count)
     }
 
     fn container<V: Visitor>(
@@ -241,13 +351,15 @@ impl<'a> Reader<'a> {
             }
             let step = name.as_ref().map_or(Step::Index(index), |name| Step::Name(name.text));
             let path = Path { step, parent };
-            self.peek();
-            let mut inner = visitor.enter(scope, step, self.rest());
+            let member = Member { step, shape: self.shape() };
+            let start = self.at;
+            let first = name.as_ref().map_or(start, |name| name.start);
+            let mut inner = visitor.enter(scope, member);
             if let Some(name) = name {
                 visitor.leaf(&mut inner, &Leaf { path: Some(&path), ..name })?;
             }
             self.value(visitor, &mut inner, Some(&path), nesting)?;
-            visitor.leave(&mut inner, scope);
+            visitor.leave(&mut inner, scope, member, &Extent { first, value: start..self.at, within: self.within });
             if !self.eat(b',') {
                 break;
             }
@@ -270,7 +382,7 @@ impl<'a> Reader<'a> {
             (decoded.text.as_str(), decoded.shifts.as_slice())
         };
         self.at += 1;
-        Ok(Leaf { text, place, depth: self.depth() + 1, start, shifts, path: None, within: self.within })
+        Ok(Leaf { text, place, depth: self.depth() + 1, start, shifts, path: None, within: self.within, written: None })
     }
 
     fn decode(&mut self, start: usize, decoded: &mut Decoded) -> Result<(), Error> {
@@ -279,8 +391,7 @@ impl<'a> Reader<'a> {
         while self.rest().first() != Some(&b'"') {
             let (character, length) = escape(self.rest()).ok_or_else(|| self.malformed())?;
             let from = self.at + length;
-            decoded.text.push(character);
-            decoded.shifts.push(Shift { decoded: decoded.text.len(), encoded: from - start });
+            decoded.push(character, from - start);
             self.at = from + plain_length(&self.text.as_bytes()[from..]);
             decoded.text.push_str(&self.text[from..self.at]);
         }
@@ -288,16 +399,16 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Returns whether a string holds objects or arrays, or a string that was encoded twice.
-fn is_json(string: &Leaf<'_>) -> Result<bool, Error> {
+/// Returns how many documents a string holds: objects, arrays, or a string that was encoded twice.
+fn count_documents(string: &Leaf<'_>) -> Result<usize, Error> {
     match string.text.as_bytes().trim_ascii() {
         [b'{' | b'[', .., b'}' | b']'] => {}
         [b'"', inner @ .., b'"'] if inner.contains(&b'\\') => {}
-        _ => return Ok(false),
+        _ => return Ok(0),
     }
-    match (Reader { text: string.text, at: 0, within: None }).values(&mut Syntax, &mut ()) {
-        Err(Error::Malformed { .. }) => Ok(false),
-        Ok(()) if string.depth < MAX_DEPTH => Ok(true),
+    match (Reader { text: string.text, at: 0, within: None }).lines(&mut Syntax, &mut ()) {
+        Err(Error::Malformed { .. }) => Ok(0),
+        Ok(count) if string.depth < MAX_DEPTH => Ok(count),
         _ => Err(Error::TooDeep),
     }
 }
@@ -320,7 +431,7 @@ fn plain_length(bytes: &[u8]) -> usize {
 }
 
 /// Returns the character of an escape and the escape's length. Half a surrogate pair is U+FFFD.
-fn escape(bytes: &[u8]) -> Option<(char, usize)> {
+pub(crate) fn escape(bytes: &[u8]) -> Option<(char, usize)> {
     let unit = |at: usize| {
         let digits = bytes.get(at..at + 6)?.strip_prefix(b"\\u")?;
         digits.iter().try_fold(0, |unit, digit| Some(unit << 4 | char::from(*digit).to_digit(16)? as u16))

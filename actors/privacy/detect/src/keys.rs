@@ -81,6 +81,16 @@ impl Key<'_> {
         !self.rules.is_empty() || self.weak.is_some()
     }
 
+    /// Returns whether its value only looks like an identifier.
+    pub(crate) fn is_serial(&self) -> bool {
+        matches!(self.role, Role::Serial | Role::Version)
+    }
+
+    /// Returns whether it changes what is found in its value.
+    pub(crate) fn matters(&self) -> bool {
+        self.is_field() || self.is_serial()
+    }
+
     /// Returns whether this key, as the parent's, settles a weak field: `customer.name` and `address.city` count, `product.name` doesn't.
     pub(crate) fn settles(&self, weak: &Arc<DataType>) -> Option<bool> {
         let mut rules = self.rules.iter().map(Arc::as_ref).chain(self.weak);

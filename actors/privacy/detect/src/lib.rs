@@ -1,8 +1,10 @@
 //! Finds personal data and credentials in JSON and text. No I/O and no clock; time is linear in the input.
 //!
-//! A [`Detector`] reads a document twice. The first pass (`evidence`) scans each string, number and name with what its key, its neighbours
-//! and the schema say. The second (`locate`) adds other occurrences of the values found, and maps each to bytes of the input. A
-//! [`StreamScanner`] does the same for chunks whose text runs on. The types are rows in `tables`; `docs/reference/data-types.md` has the rules.
+//! A [`Detector`] reads a document twice. The first pass (`evidence`) scans each string, number and name with what its key, its record, its
+//! column and the schema say. It judges the records of a text, which `aesp_records` reads, in the same way. If values turn out to be keys
+//! (`labels`), that pass is repeated with them. The second (`locate`) adds other occurrences of the certain values, and maps each to bytes of
+//! the input; `parts` then says whose record it lies in. A [`StreamScanner`] does the same for chunks whose text runs on. The types are rows
+//! in `tables`; `docs/reference/data-types.md` has the rules.
 
 mod addresses;
 mod allow;
@@ -10,25 +12,30 @@ mod checksums;
 mod credentials;
 mod detector;
 mod error;
+mod escapes;
 mod evidence;
 mod finding;
 mod fingerprint;
 mod folding;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
-mod groups;
 mod headers;
 mod hit;
 mod json;
 mod keys;
+mod labels;
+mod lead;
 mod lexicon;
 mod locate;
 mod lookalikes;
 mod masks;
-mod pairs;
+mod member_names;
+mod parts;
 mod plausible;
 mod remembered;
+mod replay;
 mod rule;
+mod rule_names;
 mod schema;
 mod source_code;
 mod spellings;
@@ -46,6 +53,7 @@ mod words;
 pub use allow::{AllowList, Allowance};
 pub use detector::Detector;
 pub use error::{Error, MAX_DEPTH, MAX_FINDINGS, MAX_HELD_BYTES, MAX_NESTING};
+pub use escapes::is_spelling;
 pub use finding::{BINARY, Classification, DataType, Finding, Hints, Place, REMEMBERED, REPEATED, TOKEN};
 pub use fingerprint::Fingerprint;
 pub use folding::{decode_references, plain_spelling};

@@ -3,15 +3,13 @@
 use std::sync::Arc;
 
 use crate::{
-    DataType, Detector, Error, Finding, MAX_FINDINGS, Place, REMEMBERED, REPEATED,
-    evidence::{Evidence, is_id},
+    DataType, Detector, Error, Finding, MAX_FINDINGS, Place,
+    evidence::{Evidence, is_running},
     folding::{Folded, plain_spelling},
-    groups::Groups,
     hit::{Basis, Hit, resolve},
-    json::{Leaf, Step, Visitor, shifted},
-    keys::Role,
+    json::{Leaf, Member, Visitor, shifted},
     lexicon::Lexicon,
-    remembered,
+    remembered, rule_names,
     spellings::unfold,
     words::stands_apart,
 };
@@ -45,17 +43,9 @@ pub(crate) struct Locate<'d> {
     /// The hits of the leaves to come.
     ahead: &'d [(usize, Hit<'d>)],
     leaves: usize,
-    last_record: u32,
     counted: Counted,
     scratch: Vec<Hit<'d>>,
     pub(crate) findings: Vec<Finding>,
-}
-
-#[derive(Default)]
-pub(crate) struct Scope {
-    record: u32,
-    /// A digest of the first name of the last member that was an object.
-    last_shape: u64,
 }
 
 impl<'d> Locate<'d> {
@@ -66,7 +56,6 @@ impl<'d> Locate<'d> {
             known,
             ahead: &evidence.hits,
             leaves: 0,
-            last_record: 0,
             counted: Counted::default(),
             scratch: Vec::new(),
             findings: Vec::new(),
@@ -104,16 +93,17 @@ impl<'d> Locate<'d> {
         let budget = &self.evidence.budget;
         let known = self.known;
         let hits = &mut self.scratch;
-        let mut add = |start, end, data_type, confidence, basis| {
-            if place != Place::Number || end - start == text.len() {
-                hits.push(Hit::new(start, end, data_type, confidence, basis));
+        let mut add = |hit: Hit<'d>| {
+            if place != Place::Number || hit.end - hit.start == text.len() {
+                hits.push(hit);
             }
         };
-        known
-            .lexicon
-            .find(text, budget, |start, end, index| add(start, end, &known.types[index], 1.0, Basis::Form))?;
+        known.lexicon.find(text, budget, |start, end, index| {
+            let hit = Hit::new(start, end, &known.types[index], 1.0, Basis::Form);
+            add(Hit { rule: rule_names::KNOWN, is_certain: true, ..hit });
+        })?;
         self.detector.find_remembered(text, place, budget, |range, data_type| {
-            add(range.start, range.end, data_type, remembered::CONFIDENCE, Basis::Remembered);
+            add(Hit::new(range.start, range.end, data_type, remembered::CONFIDENCE, Basis::Remembered));
         })?;
         // A member `Page` is not Ms Page, and masking it would break the schema.
         let is_plain_name =
@@ -123,7 +113,7 @@ impl<'d> Locate<'d> {
             budget,
             |start, end, (data_type, confidence)| {
                 if stands_apart(text.as_bytes(), start, end) {
-                    add(start, end, data_type, confidence, Basis::Repeated);
+                    add(Hit::new(start, end, data_type, confidence, Basis::Repeated));
                 }
             },
         )?;
@@ -132,38 +122,20 @@ impl<'d> Locate<'d> {
 }
 
 impl Visitor for Locate<'_> {
-    type Scope = Scope;
+    type Scope = ();
 
-    #[inline]
-    fn enter(&mut self, outer: &mut Scope, step: Step<'_>, rest: &[u8]) -> Scope {
-        let is_record = match (step, rest) {
-            (Step::Index(_), _) => true,
-            (Step::Name(name), [b'{', members @ ..]) => {
-                // Objects that begin alike are records of one kind, whatever their names are.
-                let first_name = members.iter().take(64).take_while(|byte| !b":}".contains(byte));
-                let shape = first_name.fold(1, |hash: u64, byte| hash.wrapping_mul(257) ^ u64::from(*byte));
-                let is_alike = std::mem::replace(&mut outer.last_shape, shape) == shape;
-                (is_alike || is_id(name, rest)) && {
-                    let key = self.detector.keys.read(name.as_bytes());
-                    !key.is_field() || key.role == Role::Person
-                }
-            }
-            _ => false,
-        };
-        self.last_record += u32::from(is_record);
-        Scope { record: if is_record { self.last_record } else { outer.record }, last_shape: 0 }
-    }
+    fn enter(&mut self, (): &mut (), _: Member<'_>) {}
 
-    fn leaf(&mut self, scope: &mut Scope, leaf: &Leaf<'_>) -> Result<(), Error> {
+    fn leaf(&mut self, (): &mut (), leaf: &Leaf<'_>) -> Result<(), Error> {
         self.leaves += 1;
         self.gather(leaf)?;
         if self.scratch.is_empty() {
             return Ok(());
         }
         let mut hits = std::mem::take(&mut self.scratch);
-        let mut groups = Groups::new(leaf.text.as_bytes());
         for hit in hits.drain(..).filter(|hit| hit.basis != Basis::Mask) {
-            let value = &leaf.text[hit.start..hit.end];
+            let decoded = self.evidence.decoded(self.leaves, hit.start..hit.end);
+            let value = decoded.unwrap_or(&leaf.text[hit.start..hit.end]);
             let value =
                 if hit.is_binary() { String::new() } else { plain_spelling(hit.data_type, value).into() };
             let pointer = leaf.outermost(0).0.pointer();
@@ -173,7 +145,6 @@ impl Visitor for Locate<'_> {
             }
             let (from, start) = self.place(leaf, hit.start);
             let (to, end) = self.place(leaf, hit.end);
-            let group = groups.at(hit.start).record;
             self.findings.push(Finding {
                 data_type: Arc::clone(hit.data_type),
                 value,
@@ -184,25 +155,19 @@ impl Visitor for Locate<'_> {
                 start,
                 end,
                 confidence: hit.confidence,
-                is_certain: hit.basis == Basis::Surroundings,
-                rule: match hit.basis {
-                    Basis::Repeated => REPEATED,
-                    Basis::Remembered => REMEMBERED,
-                    _ => "pattern",
-                },
+                is_certain: hit.is_certain,
+                rule: hit.rule,
+                record: 0,
                 record_span: 0..0,
                 is_third_party: false,
-                record: if group == 0 { scope.record } else { self.last_record + group },
             });
         }
-        self.last_record += groups.last_record;
         self.scratch = hits;
         Ok(())
     }
 
     #[inline]
-    fn takes(&mut self, _: &Scope, string: &Leaf<'_>) -> Result<bool, Error> {
-        let running = self.evidence.running.as_deref().unwrap_or_default();
-        Ok(string.depth == 1 && running.binary_search_by_key(&string.start, |part| part.start).is_ok())
+    fn takes(&mut self, (): &(), string: &Leaf<'_>) -> Result<bool, Error> {
+        Ok(is_running(self.evidence.running.as_deref().unwrap_or_default(), string))
     }
 }

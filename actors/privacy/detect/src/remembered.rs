@@ -202,8 +202,12 @@ fn is_distinctive(value: &str) -> bool {
     if !value.contains(char::is_alphabetic) {
         return signs >= MIN_DIGITS;
     }
+    signs > 1 && !is_everyday(value)
+}
+
+pub(crate) fn is_everyday(value: &str) -> bool {
     let is_word = value.bytes().all(|byte| byte.is_ascii_alphabetic());
-    signs > 1 && !(is_word && list(EVERYDAY).any(|word| word.eq_ignore_ascii_case(value)))
+    is_word && list(EVERYDAY).any(|word| word.eq_ignore_ascii_case(value))
 }
 
 impl Detector {

@@ -10,12 +10,15 @@ use crate::{DataType, Detector, json::Step, keys::Key};
 const MAX_APPLYING: usize = 64;
 
 /// What a schema says of a value and of everything in it.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub(crate) enum Declared<'d> {
+    #[default]
     Nothing,
     /// `"x-data-type": "NONE"`
     Harmless,
     Base64,
+    /// The data of a Kubernetes Secret, which its own `kind` declares.
+    Secrets,
     Type(&'d Arc<DataType>),
 }
 

@@ -191,6 +191,7 @@ impl Queue {
                         pointer,
                         start,
                         end,
+                        record_span: 0..0,
                         ..finding.clone()
                     });
                 }

@@ -15,6 +15,7 @@ use crate::{
     lexicon::Lexicon,
     plausible,
     rule::{Row, Rule, row},
+    rule_names,
 };
 
 const MAX_JSON_BYTES: usize = 1 << 20;
@@ -166,7 +167,7 @@ impl Tenant {
         budget: &Budget,
         hits: &mut Vec<Hit<'d>>,
     ) -> Result<(), Error> {
-        let mut add = |own: &'d Own, Range { start, end }| {
+        let mut add = |own: &'d Own, rule, Range { start, end }| {
             let around = text.floor_char_boundary(usize::saturating_sub(start, CONTEXT_BYTES))
                 ..text.ceil_char_boundary(end + CONTEXT_BYTES);
             let mut is_near = true;
@@ -178,18 +179,18 @@ impl Tenant {
                 own.context.find(&text[around], budget, |_, _, ()| is_near = true)?;
                 own.context.find(name, budget, |_, _, ()| is_near = true)?;
             }
-            hits.extend(is_near.then(|| Hit::new(start, end, &own.data_type, CONFIDENCE, basis)));
+            hits.extend(is_near.then(|| Hit::new(start, end, &own.data_type, CONFIDENCE, basis).by(rule)));
             if hits.len() > MAX_FINDINGS { Err(Error::TooManyFindings) } else { Ok(()) }
         };
         let mut words = Vec::new();
         self.words.find(text, budget, |start, end, index| words.push((index, start..end)))?;
-        words.into_iter().try_for_each(|(index, range)| add(&self.own[index], range))?;
+        words.into_iter().try_for_each(|(index, range)| add(&self.own[index], rule_names::TENANT_WORD, range))?;
         for own in &self.own {
             for pattern in &own.patterns {
                 let mut at = 0;
                 while let Some(range) = next_match(pattern, text, at, budget)? {
                     at = range.end;
-                    add(own, range)?;
+                    add(own, rule_names::TENANT_PATTERN, range)?;
                 }
             }
         }

@@ -29,7 +29,7 @@ const MISTYPED: f32 = 0.5;
 
 const SIGNS: [bool; 256] = {
     let mut table = [false; 256];
-    let signs = b"0123456789@:=<[\n";
+    let signs = b"0123456789@:<[";
     let mut at = 0;
     while at < signs.len() {
         table[signs[at] as usize] = true;
@@ -44,13 +44,11 @@ pub(crate) struct Scan<'d, 't> {
     pub(crate) text: &'t str,
     pub(crate) bytes: &'t [u8],
     pub(crate) hits: &'t mut Vec<Hit<'d>>,
-    /// Values whose keys say that their digits are no identifiers.
-    pub(crate) serials: Vec<(usize, usize, Role)>,
 }
 
 impl<'d, 't> Scan<'d, 't> {
     pub(crate) fn new(detector: &'d Detector, text: &'t str, hits: &'t mut Vec<Hit<'d>>) -> Self {
-        Self { detector, text, bytes: text.as_bytes(), hits, serials: Vec::new() }
+        Self { detector, text, bytes: text.as_bytes(), hits }
     }
 
     /// Leaves the hits of a text in order and without overlaps. `key` and `name` are its member's.
@@ -70,10 +68,7 @@ impl<'d, 't> Scan<'d, 't> {
                 self.literals(true);
             }
             self.signs();
-            if !self.hits.is_empty() {
-                self.drop_serials(key.role);
-                self.settle_weak();
-            }
+            self.drop_serials(key.role);
         }
         match &self.detector.tenant {
             Some(tenant) => tenant.find(self.text, name, budget, self.hits),
@@ -128,8 +123,6 @@ impl<'d, 't> Scan<'d, 't> {
         let mut at = 0;
         let mut no_mail = 0;
         let mut no_colons = 0;
-        let mut no_key = 0;
-        let mut has_lines = false;
         while let Some(skipped) = bytes[at..].iter().position(|byte| SIGNS[usize::from(*byte)]) {
             let sign = at + skipped;
             at = sign + 1;
@@ -137,25 +130,10 @@ impl<'d, 't> Scan<'d, 't> {
                 b'0'..=b'9' => at = self.identifier(sign),
                 b'@' if sign >= no_mail => self.mail(sign),
                 b':' if bytes[at..].starts_with(b"//") => no_mail = self.authority(at + 2),
-                b':' | b'=' => {
-                    if bytes[sign] == b':' && sign >= no_colons {
-                        no_colons = self.colons(sign);
-                    }
-                    if sign >= no_key {
-                        no_key = self.pair(sign);
-                    }
-                }
-                b'<' | b'[' => match self.shield(sign) {
-                    Some(end) => at = end,
-                    None if bytes[sign] == b'<' => self.element(sign),
-                    None => {}
-                },
-                b'\n' => has_lines = true,
+                b':' if sign >= no_colons => no_colons = self.colons(sign),
+                b'<' | b'[' => at = self.shield(sign).unwrap_or(at),
                 _ => {}
             }
-        }
-        if has_lines {
-            self.tables();
         }
     }
 
@@ -314,15 +292,11 @@ impl<'d, 't> Scan<'d, 't> {
     /// Drops what only looks like an identifier: the digits of an order number, the dots of a version.
     fn drop_serials(&mut self, role: Role) {
         let bytes = self.bytes;
-        let serials = &self.serials;
         self.hits.retain(|hit| {
-            let pair = serials[..serials.partition_point(|serial| serial.0 <= hit.start)].last();
-            let role = match pair {
-                _ if hit.basis != Basis::Form => return true,
-                Some((start, end, role)) if (*start, *end) == (hit.start, hit.end) => *role,
-                _ if hit.end - hit.start == bytes.len() => role,
-                _ => Role::None,
-            };
+            if hit.basis != Basis::Form {
+                return true;
+            }
+            let role = if hit.end - hit.start == bytes.len() { role } else { Role::None };
             let before = &bytes[..hit.start];
             let value = &bytes[hit.start..hit.end];
             if value.iter().all(u8::is_ascii_digit) {

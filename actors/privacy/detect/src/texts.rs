@@ -3,7 +3,7 @@
 use crate::{
     Detector, Error, Place,
     evidence::Evidence,
-    json::{Leaf, Step, Visitor, walk},
+    json::{Leaf, Member, Visitor, walk},
 };
 
 struct Texts {
@@ -16,7 +16,7 @@ struct Texts {
 impl Visitor for Texts {
     type Scope = ();
 
-    fn enter(&mut self, (): &mut (), _: Step<'_>, _: &[u8]) {}
+    fn enter(&mut self, (): &mut (), _: Member<'_>) {}
 
     fn leaf(&mut self, (): &mut (), leaf: &Leaf<'_>) -> Result<(), Error> {
         self.leaves += 1;
@@ -33,9 +33,7 @@ impl Visitor for Texts {
 /// As [`Detector::scan`].
 pub fn texts(json: &[u8]) -> Result<Vec<String>, Error> {
     let detector = Detector::builtin();
-    let (mut evidence, mut root) = Evidence::new(&detector, None, json.len());
-    walk(json, &mut evidence, &mut root)?;
-    evidence.finish(&root);
+    let evidence = Evidence::of_document(&detector, json, None, false)?;
     let binary = evidence.hits.iter().filter(|(_, hit)| hit.is_binary()).map(|(leaf, _)| *leaf).collect();
     let mut texts = Texts { binary, leaves: 0, found: Vec::new() };
     walk(json, &mut texts, &mut ())?;

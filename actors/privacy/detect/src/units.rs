@@ -6,6 +6,7 @@ use crate::{
     Detector, Error, Finding,
     credentials::{BODY_OFFSET, KEY_LINE_BYTES, is_base64},
     error::Budget,
+    lead::Lead,
     locate::Known,
 };
 
@@ -16,6 +17,8 @@ const MARGIN_BYTES: usize = 256;
 /// A unit is scanned with so many units before it, of at most so many bytes.
 const CONTEXT_UNITS: usize = 3;
 const CONTEXT_BYTES: usize = 256;
+/// A quote that isn't closed within so many bytes of a row begins no cell.
+const QUOTED_BYTES: usize = 2 << 10;
 
 /// What a stream's texts are scanned with.
 pub(crate) struct Tools<'a> {
@@ -44,6 +47,11 @@ pub(crate) struct Units {
     base64_run: usize,
     /// Whether the line has keys or cells, whose values may have full stops in them.
     is_structured: bool,
+    /// Whether the unit has an odd number of double quotes.
+    is_quoted: bool,
+    /// Whether the unit begins inside a line.
+    is_in_line: bool,
+    lead: Lead,
 }
 
 impl Units {
@@ -53,7 +61,7 @@ impl Units {
 
     /// Returns how much scanned text is kept.
     pub(crate) fn context_bytes(&self) -> usize {
-        self.scanned - self.base
+        self.scanned - self.base + self.lead.bytes()
     }
 
     fn context(&self) -> usize {
@@ -88,6 +96,7 @@ impl Units {
         self.base64_run = if u8::try_from(character).is_ok_and(is_base64) { self.base64_run + 1 } else { 0 };
         self.is_structured =
             character != '\n' && (self.is_structured || matches!(character, ':' | '=' | '{' | '|' | '\t'));
+        self.is_quoted ^= character == '"';
         if self.base64_run >= KEY_LINE_BYTES {
             self.pem = self.pem.map(|_| self.read);
         }
@@ -100,8 +109,8 @@ impl Units {
             return false;
         }
         let ends = match (character, unit.as_bytes()) {
-            ('\n', _) => true,
-            _ if self.is_structured => false,
+            ('\n', _) => !(self.lead.is_in_table() && self.is_quoted && unit.len() < QUOTED_BYTES),
+            _ if self.is_structured || self.lead.is_in_table() => false,
             ('。' | '！' | '？', _) | (' ', [.., b'!' | b'?', _]) => true,
             // A short word before a full stop may be an abbreviation: `Dr.`, `ext.`
             (' ', [.., a, b, c, d, b'.', _]) => {
@@ -121,11 +130,17 @@ impl Units {
 
     /// Returns the findings from the unit's start to what was read.
     fn scan(&self, tools: &Tools<'_>) -> Result<Vec<Finding>, Error> {
-        let context = self.context();
-        let mut findings = tools.detector.plain(self.slice(context, self.read), None, tools.known)?;
+        let unit = self.slice(self.scanned, self.read);
+        // After the kept lines, the context begins with a whole unit.
+        let whole = self.starts.into_iter().find(|start| *start >= self.context()).unwrap_or(self.scanned);
+        let mut text = self.lead.before(whole, unit);
+        let context = if text.is_empty() { self.context() } else { whole };
+        let lead_bytes = text.len();
+        text.push_str(self.slice(context, self.read));
+        let mut findings = tools.detector.plain(&text, None, tools.known)?;
         findings.retain_mut(|finding| {
-            let start = context + finding.span.start;
-            let end = context + finding.span.end;
+            let start = (context + finding.span.start).saturating_sub(lead_bytes);
+            let end = (context + finding.span.end).saturating_sub(lead_bytes);
             finding.span = start.max(self.scanned)..end;
             if start < self.scanned && end > self.scanned {
                 finding.value = self.slice(self.scanned, end).into();
@@ -136,6 +151,8 @@ impl Units {
     }
 
     fn advance(&mut self, end: usize) {
+        self.is_in_line = !self.slice(self.scanned, end).ends_with('\n');
+        self.is_quoted = false;
         self.starts.rotate_left(1);
         self.starts[CONTEXT_UNITS - 1] = self.scanned;
         self.scanned = end;
@@ -145,6 +162,10 @@ impl Units {
     /// Ends the unit with what was read.
     pub(crate) fn flush(&mut self, tools: &Tools<'_>) -> Result<Vec<Finding>, Error> {
         let findings = self.scan(tools)?;
+        let unit = &self.text[self.scanned - self.base..self.read - self.base];
+        if !self.is_in_line && unit.ends_with('\n') {
+            self.lead.note(&tools.detector.keys, self.scanned, unit, findings.len());
+        }
         self.advance(self.read);
         Ok(findings)
     }

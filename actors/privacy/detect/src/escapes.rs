@@ -1,0 +1,97 @@
+//! Decodes a value of a text's records, keeping the way back to the text's bytes.
+
+use aesp_records::{Encoding, Escapes};
+
+use crate::{
+    Finding, decode_references,
+    json::{self, Decoded},
+    plain_spelling,
+};
+
+const MAX_REFERENCE_BYTES: usize = 14;
+const ALL: [Escapes; 9] = [
+    Escapes::Backslash,
+    Escapes::Doubled(b'"'),
+    Escapes::Doubled(b'\''),
+    Escapes::Doubled(b'`'),
+    Escapes::References,
+    Escapes::Percent,
+    Escapes::Encoded(Encoding::Folded),
+    Escapes::Encoded(Encoding::QuotedPrintable),
+    Escapes::Encoded(Encoding::Words),
+];
+
+/// Returns whether a text is a finding's whole value in some spelling: `O''Neil`, `ada%40example.org`, `4111&nbsp;1111…`.
+#[must_use]
+pub fn is_spelling(finding: &Finding, written: &str) -> bool {
+    let is_value = |text: &str| plain_spelling(&finding.data_type, text) == finding.value;
+    // Only in a name or an address does a plus stand for a space.
+    let is_spaced_value = |text: &str| is_value(text) || is_value(&text.replace('+', " "));
+    is_spaced_value(written)
+        || ALL.iter().filter_map(|escapes| decode(written, *escapes)).any(|decoded| is_spaced_value(&decoded.text))
+}
+
+/// Returns a value's characters, if it has escapes.
+pub(crate) fn decode(written: &str, escapes: Escapes) -> Option<Decoded> {
+    match escapes {
+        Escapes::None => None,
+        Escapes::Backslash => with(written, b'\\', backslash),
+        Escapes::Doubled(quote) => {
+            with(written, quote, |rest| (rest.as_bytes().get(1) == Some(&quote)).then_some((char::from(quote), 2)))
+        }
+        Escapes::References => with(written, b'&', reference),
+        Escapes::Percent => with(written, b'%', percent),
+        Escapes::Encoded(encoding) => {
+            let text = encoding.decode(written);
+            (text != written).then_some(Decoded { text, shifts: Vec::new() })
+        }
+    }
+}
+
+/// Decodes the escapes that begin with an ASCII sign. `read` returns the character and the length of the one that a text begins with.
+fn with(written: &str, sign: u8, read: impl Fn(&str) -> Option<(char, usize)>) -> Option<Decoded> {
+    let mut decoded = Decoded::default();
+    let mut copied = 0;
+    for at in memchr::memchr_iter(sign, written.as_bytes()) {
+        if at >= copied
+            && let Some((character, length)) = read(&written[at..])
+        {
+            decoded.text.push_str(&written[copied..at]);
+            copied = at + length;
+            decoded.push(character, copied);
+        }
+    }
+    if copied == 0 {
+        return None;
+    }
+    decoded.text.push_str(&written[copied..]);
+    Some(decoded)
+}
+
+fn backslash(rest: &str) -> Option<(char, usize)> {
+    match rest.as_bytes() {
+        [_, sign @ (b'\'' | b',' | b';' | b'|' | b'`'), ..] => Some((char::from(*sign), 2)),
+        bytes => json::escape(bytes),
+    }
+}
+
+fn reference(rest: &str) -> Option<(char, usize)> {
+    let length = rest.bytes().take(MAX_REFERENCE_BYTES).position(|byte| byte == b';')? + 1;
+    let decoded = decode_references(&rest[..length]);
+    let character = decoded.chars().next()?;
+    (character.len_utf8() == decoded.len()).then_some((character, length))
+}
+
+/// Reads a character whose bytes of UTF-8 are each written as `%XX`.
+fn percent(rest: &str) -> Option<(char, usize)> {
+    let mut bytes = [0; 4];
+    for (index, escape) in rest.as_bytes().as_chunks::<3>().0.iter().take(bytes.len()).enumerate() {
+        let [b'%', high, low] = *escape else { return None };
+        let digit = |digit: u8| char::from(digit).to_digit(16);
+        bytes[index] = u8::try_from(digit(high)? * 16 + digit(low)?).ok()?;
+        if let Ok(text) = str::from_utf8(&bytes[..=index]) {
+            return Some((text.chars().next()?, 3 * (index + 1)));
+        }
+    }
+    None
+}

@@ -1,0 +1,49 @@
+//! Decides which findings leave so little doubt that their values are sought elsewhere, also without a key.
+
+use aesp_records::Form;
+
+use crate::{
+    hit::{Basis, Hit},
+    plausible, remembered, rule_names,
+};
+
+/// A less confident form is also that of other numbers.
+const WELL_FORMED: f32 = 0.6;
+/// A shorter secret of letters alone is likely a word.
+const MIN_SECRET_LETTERS: usize = 8;
+
+pub(super) fn is_certain(hit: &Hit<'_>, value: &str, form: Form) -> bool {
+    let data_type = hit.data_type;
+    if hit.is_shield() || hit.is_binary() || !plausible::is_distinctive(value) {
+        return false;
+    }
+    let is_person = data_type.name == "PERSON";
+    match hit.rule {
+        rule_names::SCHEMA | rule_names::TENANT_PATTERN | rule_names::TENANT_WORD => true,
+        _ if hit.basis == Basis::Form => hit.confidence >= WELL_FORMED && (data_type.identifies || data_type.is_secret()),
+        // A weak key is a guess, unless the value confirms it.
+        rule_names::RECORD | rule_names::COLUMN if is_person => plausible::full_name(value),
+        rule_names::PARENT if is_person => is_name(value, form),
+        rule_names::RECORD | rule_names::COLUMN | rule_names::PARENT => value.contains(' ') && plausible::has_digit(value),
+        _ if is_person => is_name(value, form),
+        _ if data_type.is_secret() => is_secret(value, form),
+        _ => form != Form::Literal || !is_identifier(value),
+    }
+}
+
+fn is_identifier(value: &str) -> bool {
+    value.bytes().all(|byte| byte.is_ascii_alphabetic() || matches!(byte, b'_' | b'-' | b'.'))
+}
+
+fn is_name(value: &str, form: Form) -> bool {
+    value.contains(' ') || !(value.starts_with(char::is_lowercase) || (form == Form::Literal && value.is_ascii()))
+}
+
+fn is_secret(value: &str, form: Form) -> bool {
+    match form {
+        _ if value.bytes().all(|byte| byte.is_ascii_digit()) => form != Form::Literal,
+        _ if !is_identifier(value) => true,
+        Form::Data => value.len() >= MIN_SECRET_LETTERS && !remembered::is_everyday(value),
+        Form::Literal | Form::Prose => false,
+    }
+}

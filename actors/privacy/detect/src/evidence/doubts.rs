@@ -1,0 +1,205 @@
+//! Values that are findings only if their record or their column says so.
+
+use std::{collections::BTreeMap, mem::take, ops::Range, sync::Arc};
+
+use aesp_records::Form;
+
+use super::{
+    Evidence, certainty,
+    scope::{ADDRESS, NAMES_PERSON, PAIR, PERSONAL, PERSONAL_KEY, Scope, THING},
+};
+use crate::{DataType, hit::Hit, json::Leaf, plausible, rule_names};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    /// Under a weak key: `Ada Byron`.
+    FullName,
+    /// Under a weak key: `Ada`.
+    Name,
+    /// Under a weak key: `ada`.
+    Word,
+    /// Under a weak key: `Leeds`.
+    Place,
+    /// Under a weak key, and without its form: `Test User`.
+    WeakOdd,
+    /// Under a key that is settled, and without its form.
+    Odd,
+    /// A long number without a key. It takes the type of its column.
+    Number,
+    /// Base64, in a record that has to show this.
+    Binary(u8),
+}
+
+impl Kind {
+    pub(super) fn of_weak(hit: &Hit<'_>, value: &str) -> Self {
+        if hit.is_location() {
+            Self::Place
+        } else if plausible::full_name(value) {
+            Self::FullName
+        } else if value.starts_with(char::is_lowercase) {
+            Self::Word
+        } else {
+            Self::Name
+        }
+    }
+
+    fn is_plausible(self) -> bool {
+        matches!(self, Self::FullName | Self::Name | Self::Word | Self::Place)
+    }
+
+    fn is_weak(self) -> bool {
+        self.is_plausible() || self == Self::WeakOdd
+    }
+
+    /// Returns whether a record that shows this is about the value's person.
+    fn counts_in(self, shows: u8) -> bool {
+        let has = |any: u8| shows & any != 0;
+        match self {
+            Self::FullName => has(PERSONAL | NAMES_PERSON),
+            Self::Place => has(PERSONAL | NAMES_PERSON | ADDRESS),
+            // The `name` beside a `value` is a setting's, and that beside a `version` a package's.
+            Self::Name | Self::WeakOdd => has(PERSONAL) && !has(PAIR),
+            Self::Word => has(PERSONAL) && !has(PAIR | THING),
+            Self::Binary(needed) => has(needed),
+            Self::Odd | Self::Number => false,
+        }
+    }
+}
+
+struct Doubt<'d> {
+    leaf: usize,
+    hit: Hit<'d>,
+    kind: Kind,
+    form: Form,
+    /// In [`Doubts::values`].
+    value: Range<usize>,
+    column: u64,
+    /// What its record showed.
+    shows: u8,
+}
+
+/// What the cells of one column have shown.
+#[derive(Default)]
+struct Column<'d> {
+    cells: usize,
+    /// The cells that have the key's form.
+    plausible: usize,
+    /// The cells that are findings, or stand in a person's record.
+    personal: usize,
+    /// The other cells whose record has the key of an identifier, as `"email": null` does.
+    keyed: usize,
+    /// The cells that read as a full name or a place, in a record that isn't a thing's.
+    alike: usize,
+    /// Whether a person's record has a member such as `price`, as in a table of orders.
+    has_things: bool,
+    /// That of the first finding.
+    data_type: Option<&'d Arc<DataType>>,
+}
+
+impl Column<'_> {
+    fn takes(&self, doubt: &Doubt<'_>) -> bool {
+        let is_thing = doubt.shows & (THING | PAIR) != 0 && !self.has_things;
+        let is_of_people = 2 * (self.personal + self.keyed) >= self.cells || 3 * self.alike >= 2 * self.cells;
+        // Paragraphs of prose need not be about things of one kind.
+        let fits = match doubt.kind {
+            Kind::FullName => true,
+            _ if doubt.form == Form::Prose => false,
+            kind => kind.is_plausible() || 2 * self.plausible >= self.cells,
+        };
+        self.personal > 0 && is_of_people && fits && !(is_thing && doubt.kind.is_weak())
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Doubts<'d> {
+    /// Those whose record hasn't ended.
+    waiting: Vec<Doubt<'d>>,
+    /// Those that wait for their column, which may go on to the document's end.
+    unsettled: Vec<Doubt<'d>>,
+    /// Their texts, in one buffer.
+    values: String,
+    columns: BTreeMap<u64, Column<'d>>,
+}
+
+impl<'d> Doubts<'d> {
+    pub(super) fn waiting(&self) -> usize {
+        self.waiting.len()
+    }
+
+    pub(super) fn count_finding(&mut self, column: u64, data_type: &'d Arc<DataType>) {
+        let column = self.columns.entry(column).or_default();
+        column.cells += 1;
+        if *column.data_type.get_or_insert(data_type) == data_type {
+            column.plausible += 1;
+            column.personal += 1;
+        }
+    }
+
+    fn count(&mut self, doubt: &Doubt<'d>, is_personal: bool) {
+        let is_thing = doubt.shows & THING != 0;
+        let column = self.columns.entry(doubt.column).or_default();
+        column.cells += 1;
+        column.plausible += usize::from(doubt.kind.is_plausible());
+        column.personal += usize::from(is_personal);
+        column.keyed += usize::from(!is_personal && doubt.kind.is_weak() && doubt.shows & PERSONAL_KEY != 0);
+        column.alike += usize::from(matches!(doubt.kind, Kind::FullName | Kind::Place) && (is_personal || !is_thing));
+        column.has_things |= is_personal && is_thing;
+    }
+}
+
+impl<'d> Evidence<'d> {
+    pub(super) fn doubt(&mut self, scope: &Scope<'d>, hit: Hit<'d>, kind: Kind, leaf: &Leaf<'_>) {
+        let values = &mut self.doubts.values;
+        let first = values.len();
+        if kind.is_plausible() {
+            values.push_str(&leaf.text[hit.start..hit.end]);
+        }
+        let value = first..values.len();
+        let hit = self.placed(leaf, hit);
+        let doubt = Doubt { leaf: self.leaves, hit, kind, form: leaf.form(), value, column: scope.column, shows: 0 };
+        self.doubts.waiting.push(doubt);
+        self.marks += 1;
+    }
+
+    /// Keeps the values that an ended record makes a person's, and leaves the others to their columns.
+    #[inline]
+    pub(super) fn settle_record(&mut self, record: &Scope<'d>) {
+        while self.doubts.waiting.len() > record.first_doubt
+            && let Some(mut doubt) = self.doubts.waiting.pop()
+        {
+            doubt.shows = record.shows;
+            let counts = doubt.kind.counts_in(record.shows);
+            if let Kind::Binary(_) = doubt.kind {
+                self.hits.extend(counts.then_some((doubt.leaf, doubt.hit)));
+                continue;
+            }
+            self.doubts.count(&doubt, counts);
+            if counts && doubt.kind.is_plausible() {
+                self.accept(&doubt, rule_names::RECORD);
+            } else {
+                self.doubts.unsettled.push(doubt);
+            }
+        }
+    }
+
+    pub(super) fn settle_columns(&mut self) {
+        for mut doubt in take(&mut self.doubts.unsettled) {
+            let Some(column) = self.doubts.columns.get(&doubt.column).filter(|column| column.takes(&doubt)) else { continue };
+            if doubt.kind == Kind::Number {
+                let is_number = |data_type: &&Arc<DataType>| data_type.identifies && data_type.name != "EMAIL_ADDRESS";
+                let Some(data_type) = column.data_type.filter(is_number) else { continue };
+                doubt.hit.data_type = data_type;
+            }
+            self.accept(&doubt, rule_names::COLUMN);
+        }
+    }
+
+    fn accept(&mut self, doubt: &Doubt<'d>, rule: &'static str) {
+        let values = take(&mut self.doubts.values);
+        let value = &values[doubt.value.clone()];
+        let mut hit = doubt.hit.by(rule);
+        hit.is_certain = certainty::is_certain(&hit, value, doubt.form);
+        self.keep(doubt.leaf, hit, value);
+        self.doubts.values = values;
+    }
+}

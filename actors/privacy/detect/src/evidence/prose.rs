@@ -1,0 +1,58 @@
+//! Finds where a value ends that only a label begins: `Patient: Ada Byron came in`.
+
+use crate::{keys::Key, plausible, rule::Rule, words::run_start};
+
+/// Returns the value that a text after a key begins with.
+pub(super) fn leading_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
+    match key.rules.first().map(|rule| &**rule).or(key.weak) {
+        None => text.split([' ', ',', ';']).next().unwrap_or_default().trim_end_matches('.'),
+        Some(rule) if rule.row.parts.is_some() => text,
+        Some(rule) if rule.data_type.is_secret() => secret(text),
+        Some(rule) => phrase(rule, text),
+    }
+}
+
+fn secret(text: &str) -> &str {
+    let word = text.split_ascii_whitespace().next().unwrap_or_default();
+    let value = word.trim_end_matches([',', ';', '.', '\'']);
+    let begins_sentence = word.len() < text.trim_ascii_end().len() && value.bytes().all(|byte| byte.is_ascii_alphabetic());
+    if begins_sentence || plausible::is_code(value) || !text.starts_with(word) { "" } else { value.trim_end_matches([')', '}']) }
+}
+
+fn phrase<'t>(rule: &Rule, text: &'t str) -> &'t str {
+    let is_address = rule.row.name == "LOCATION";
+    let ends = |sign: char| sign.is_ascii_control() || ";:=|{}[]<>".contains(sign) || (sign == ',' && !is_address);
+    // A shape finds its own end, and `March 3, 1990` has a comma.
+    if !rule.row.shape.is_empty() || rule.row.name == "DATE_OF_BIRTH" {
+        let end = text.find(|sign| ends(sign) && sign != ',').unwrap_or(text.len());
+        return if rule.row.shape.is_empty() { date(&text[..end]) } else { &text[..end] };
+    }
+    let (mut value, rest) = text.split_at(text.find(ends).unwrap_or(text.len()));
+    if rest.starts_with([':', '=']) {
+        // The last words are the next key.
+        value = value.rsplit_once(',').or(value.rsplit_once(' ')).map_or(value, |(value, _)| value);
+    }
+    value = if rule.row.name == "PERSON" { plausible::leading_name(value) } else { first_sentence(value) };
+    value.trim_end_matches([' ', ',', '.', ')', '\''])
+}
+
+/// A short word before a full stop may be an abbreviation: `St. John`.
+fn first_sentence(text: &str) -> &str {
+    let is_long_word = |end: usize| run_start(text.as_bytes(), end, 5, |byte| byte != b' ') + 5 == end;
+    text.match_indices(". ").find(|(at, _)| is_long_word(*at)).map_or(text, |(at, _)| &text[..at])
+}
+
+/// Returns the words up to the one that completes a date, if the text begins with one.
+fn date(text: &str) -> &str {
+    let mut end = 0;
+    let mut digits = 0;
+    for word in text.split(' ').take(4) {
+        end += word.len();
+        digits += word.bytes().filter(u8::is_ascii_digit).count();
+        if digits >= 4 {
+            return text[..end].trim_end_matches([',', '.', ')', '\'']);
+        }
+        end += 1;
+    }
+    ""
+}

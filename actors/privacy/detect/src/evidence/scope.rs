@@ -1,0 +1,340 @@
+//! What a member inherits from its container, and what it shows about the record around it.
+
+use ahash::RandomState;
+use serde_json::Value;
+
+use super::Evidence;
+use crate::{
+    json::{Extent, Member, Shape, Step},
+    keys::{Key, Role},
+    labels::{Headings, Note},
+    member_names::Uses,
+    parts::{Part, Relation},
+    schema::{self, Declared},
+};
+
+/// A value that makes its record a person's.
+pub(super) const PERSONAL: u8 = 1;
+/// A value of somebody whom the record names, such as its author.
+pub(super) const NAMES_PERSON: u8 = 1 << 1;
+pub(super) const ADDRESS: u8 = 1 << 2;
+/// The key of an identifier, whatever its value is.
+pub(super) const PERSONAL_KEY: u8 = 1 << 3;
+/// A member such as `price`.
+pub(super) const THING: u8 = 1 << 4;
+/// A member such as `value`.
+pub(super) const PAIR: u8 = 1 << 5;
+pub(super) const MEDIA: u8 = 1 << 6;
+pub(super) const RESOURCE: u8 = 1 << 7;
+/// What a wrapper passes on.
+const ABOUT_PERSON: u8 = PERSONAL | NAMES_PERSON | ADDRESS | PERSONAL_KEY;
+
+/// Its seeds are fixed, so that a stream's findings depend on the text alone. A collision only joins two columns.
+const COLUMNS: RandomState = RandomState::with_seeds(1, 2, 3, 4);
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Holds {
+    #[default]
+    Nothing,
+    Members,
+    Items,
+}
+
+#[derive(Clone, Copy, Default)]
+enum Table {
+    #[default]
+    None,
+    Rows(Headings),
+    Row(Headings),
+}
+
+/// Where a member's key comes from.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Source {
+    #[default]
+    Name,
+    /// The list or the map of which it is an entry, or the envelope's own key.
+    Container,
+    /// The wrapper around it.
+    Wrapper,
+    Pair,
+    Heading,
+}
+
+#[derive(Default)]
+pub(crate) struct Scope<'d> {
+    pub(super) key: Key<'d>,
+    /// The key of the enclosing record.
+    pub(super) parent: Key<'d>,
+    source: Source,
+    /// The number of the label that gave the key.
+    pub(super) label: Option<usize>,
+    pub(super) uses: Uses,
+    schemas: Vec<&'d Value>,
+    pub(super) declared: Declared<'d>,
+    table: Table,
+    /// A hash of the keys that lead here, which the same member of each row shares.
+    pub(super) column: u64,
+    /// Its place, if it is an entry of a list or of a map by ids.
+    pub(super) position: Option<usize>,
+    pub(super) shows: u8,
+    /// How many doubts were waiting for their records when it began.
+    pub(super) first_doubt: usize,
+    marks_before: usize,
+    holds: Holds,
+    length: usize,
+    /// Whether its members are the documents of a text.
+    is_text: bool,
+    /// Whether a member has its key from a wrapper or a pair.
+    has_wrapped: bool,
+    /// Whether any other member may be a finding.
+    has_own: bool,
+    /// The hash of its first member's name.
+    first_name: u64,
+    last_record: Option<Sibling>,
+}
+
+/// A record that is a member of a record.
+#[derive(Clone, Copy)]
+struct Sibling {
+    column: u64,
+    /// `None` unless it is personal.
+    first_name: Option<u64>,
+    part: usize,
+}
+
+fn is_secret(key: Key<'_>) -> bool {
+    key.rules.first().is_some_and(|rule| rule.data_type.is_secret())
+}
+
+/// Returns whether a record under this key is one value, as an `address` is and a `customer` is not.
+fn is_attribute(key: Key<'_>) -> bool {
+    key.is_field() && key.role != Role::Person
+}
+
+/// Returns the place of an item, also of a list that is written as a map from numbers.
+fn index(step: Step<'_>) -> Option<usize> {
+    match step {
+        Step::Index(index) => Some(index),
+        Step::Name(name) if name.starts_with(|first: char| first.is_ascii_digit()) => name.parse().ok(),
+        Step::Name(_) => None,
+    }
+}
+
+fn is_id(name: &str) -> bool {
+    name.bytes().any(|byte| byte.is_ascii_digit() || byte == b'@')
+}
+
+impl<'d> Scope<'d> {
+    /// Returns the scope of the records in a string, which hang below its key.
+    pub(super) fn text(&self, start: usize, first_doubt: usize) -> Self {
+        let Self { key, parent, declared, .. } = *self;
+        Self { key, parent, declared, column: COLUMNS.hash_one(start), first_doubt, is_text: true, ..Self::default() }
+    }
+
+    pub(super) fn is_pair_value(&self) -> bool {
+        self.source == Source::Pair
+    }
+
+    /// Returns whether it only wraps a value, as `{"S": …}` and `{"name": …, "value": …}` do.
+    fn is_wrapper(&self) -> bool {
+        self.has_wrapped && !self.has_own
+    }
+
+    /// Returns where the key of one of its members comes from, if no label gives it.
+    fn source_of(&self, member: Member<'_>, own: Key<'_>, uses: Uses) -> Source {
+        let is_wrapped = match member.shape {
+            _ if own.is_field() => return Source::Name,
+            Shape::Record if uses.has(Uses::OUTER_RECORD) || is_id(member.name()) => is_attribute(self.key) && !is_id(member.name()),
+            Shape::List if uses.has(Uses::OUTER_LIST) => is_attribute(self.key),
+            _ if uses.has(Uses::TYPED) => true,
+            _ if uses.has(Uses::VALUE) && !is_attribute(self.key) => false,
+            _ if !is_attribute(self.key) => return Source::Name,
+            // The `text` of a `password` is more often its prompt.
+            _ if uses.has(Uses::TEXT) && is_secret(self.key) && self.position.is_none() && !self.uses.has(Uses::TEXT) => {
+                return Source::Name;
+            }
+            _ if own.role == Role::Filler || uses.has(Uses::VALUE.and(Uses::TEXT).and(Uses::INNER)) => true,
+            _ => return Source::Name,
+        };
+        if is_wrapped { Source::Wrapper } else { Source::Container }
+    }
+
+    /// Returns what one of its members is in a table, and the label of its column if it is a cell.
+    fn cell(&self, member: Member<'_>, uses: Uses) -> (Table, Option<usize>) {
+        match (self.table, index(member.step)) {
+            (Table::Rows(headings), Some(_)) if member.shape != Shape::Scalar => (Table::Row(headings), None),
+            (Table::Rows(headings) | Table::Row(headings), Some(column)) => (Table::None, headings.label(column)),
+            (Table::Row(_), None) if member.shape == Shape::List && uses.has(Uses::CELLS) => (self.table, None),
+            _ => (Table::None, None),
+        }
+    }
+
+    /// Notes a member, and returns its place if it is an entry that may be a record of its own.
+    fn admit(&mut self, member: Member<'_>) -> Option<usize> {
+        let index = index(member.step);
+        if self.holds == Holds::Nothing {
+            self.first_name = COLUMNS.hash_one(member.name());
+        }
+        if self.holds != Holds::Members {
+            self.holds = if index.is_some() { Holds::Items } else { Holds::Members };
+        }
+        self.length += 1;
+        let is_scalar = member.shape == Shape::Scalar;
+        let is_cell = match self.table {
+            Table::None => is_scalar && self.position.is_some(),
+            Table::Rows(_) => is_scalar,
+            Table::Row(_) => true,
+        };
+        let is_entry = !is_scalar && (self.is_text || (member.shape == Shape::Record && is_id(member.name())));
+        if is_cell { None } else { index.or(is_entry.then_some(self.length)) }
+    }
+}
+
+impl<'d> Evidence<'d> {
+    pub(super) fn root(&self) -> Scope<'d> {
+        let mut root = Scope::default();
+        if !self.schema.is_null() {
+            root.schemas = schema::applying(self.schema, vec![self.schema]);
+            schema::annotate(self.detector, &root.schemas, &mut root.declared, &mut root.key);
+        }
+        if let Some(Note::Rows(headings)) = self.labels.note(0) {
+            root.table = Table::Rows(headings);
+        }
+        root
+    }
+
+    #[inline]
+    pub(super) fn scope_of(&self, outer: &mut Scope<'d>, member: Member<'_>) -> Scope<'d> {
+        let position = outer.admit(member);
+        let first_doubt = self.doubts.waiting();
+        let mut scope =
+            Scope { declared: outer.declared, position, first_doubt, marks_before: self.marks, ..Scope::default() };
+        self.name(&mut scope, outer, member);
+        if !self.labels.is_empty() {
+            self.apply_labels(&mut scope, outer, member);
+        }
+        if !outer.schemas.is_empty() {
+            scope.schemas = schema::below(self.schema, &outer.schemas, member.step);
+            schema::annotate(self.detector, &scope.schemas, &mut scope.declared, &mut scope.key);
+        }
+        outer.has_wrapped |= matches!(scope.source, Source::Wrapper | Source::Pair);
+        outer.shows |= if scope.uses.has(Uses::OF_THING) { THING } else { 0 };
+        outer.shows |= if scope.uses.has(Uses::VALUE) && member.shape == Shape::Scalar { PAIR } else { 0 };
+        if scope.key.rules.first().is_some_and(|rule| rule.data_type.identifies) {
+            outer.shows |= PERSONAL_KEY;
+        }
+        scope
+    }
+
+    /// Gives a member the key that its name or its container says.
+    #[inline]
+    fn name(&self, scope: &mut Scope<'d>, outer: &Scope<'d>, member: Member<'_>) {
+        if let Some(index) = index(member.step) {
+            scope.source = Source::Container;
+            let is_own_column = outer.is_text || scope.position.is_none();
+            scope.column = if is_own_column { COLUMNS.hash_one((outer.column, index)) } else { outer.column };
+        } else {
+            let name = member.name();
+            scope.key = self.detector.keys.read(name.as_bytes());
+            scope.uses = Uses::of(name);
+            scope.source = outer.source_of(member, scope.key, scope.uses);
+            let is_entry = scope.position.is_some() && scope.source == Source::Container;
+            scope.column = if is_entry { outer.column } else { COLUMNS.hash_one((outer.column, name)) };
+        }
+        if scope.source != Source::Name {
+            scope.key = outer.key;
+            scope.parent = outer.parent;
+            scope.label = outer.label;
+        } else if scope.uses.has(Uses::ITEMS) || (outer.uses.has(Uses::NAMES) && member.shape == Shape::List) {
+            scope.key = Key::default();
+        } else {
+            scope.parent = outer.key;
+        }
+    }
+
+    /// Gives a member the key that other members say.
+    fn apply_labels(&self, scope: &mut Scope<'d>, outer: &Scope<'d>, member: Member<'_>) {
+        let (table, heading) = outer.cell(member, scope.uses);
+        scope.table = table;
+        let mut label = heading.map(|number| (number, Source::Heading));
+        match self.labels.note(self.members) {
+            Some(Note::Label) => scope.key.weak = None,
+            Some(Note::Value(number)) if self.labels.label(number).key.is_field() || !scope.key.is_field() => {
+                label = Some((number, Source::Pair));
+            }
+            Some(Note::Rows(headings)) => scope.table = Table::Rows(headings),
+            Some(Note::Secrets) if matches!(scope.declared, Declared::Nothing) => scope.declared = Declared::Secrets,
+            _ => {}
+        }
+        if matches!(table, Table::Row(_)) {
+            scope.key = outer.key;
+        }
+        if let Some((number, source)) = label {
+            let label = self.labels.label(number);
+            scope.key = label.key;
+            scope.parent = outer.key;
+            scope.source = source;
+            scope.label = Some(number);
+            scope.uses = Uses::of(&label.text);
+            scope.column = COLUMNS.hash_one((outer.column, &label.text));
+        }
+    }
+
+    /// Settles what waited for a member's end, and passes on what it shows.
+    #[inline]
+    pub(super) fn close(&mut self, scope: &Scope<'d>, outer: &mut Scope<'d>, member: Member<'_>, extent: &Extent<'_>) {
+        let is_record = match scope.holds {
+            Holds::Nothing => false,
+            Holds::Members => true,
+            Holds::Items => scope.position.is_some(),
+        };
+        if !is_record {
+            outer.shows |= scope.shows;
+        } else if scope.is_wrapper() {
+            outer.shows |= scope.shows & ABOUT_PERSON;
+        } else {
+            self.settle_record(scope);
+            outer.shows |= if is_attribute(scope.key) { scope.shows & ABOUT_PERSON } else { 0 };
+        }
+        let is_marked = self.marks > scope.marks_before;
+        if is_marked || (is_record && scope.position.is_some()) {
+            outer.has_own |= is_marked && !matches!(scope.source, Source::Wrapper | Source::Pair);
+            self.add_part(scope, outer, member, extent);
+        }
+    }
+
+    fn add_part(&mut self, scope: &Scope<'d>, outer: &mut Scope<'d>, member: Member<'_>, extent: &Extent<'_>) {
+        let name = match (scope.source, scope.label) {
+            (Source::Pair | Source::Heading, Some(number)) => &self.labels.label(number).text,
+            _ => member.name(),
+        };
+        let is_entry = scope.position.is_some() && scope.source == Source::Container;
+        let is_list = scope.holds == Holds::Items;
+        let relation = if is_entry { Relation::None } else { Relation::of(&self.detector.keys, scope.key, name, is_list) };
+        if member.shape == Shape::Scalar && scope.position.is_none() && relation != Relation::ThirdParty && !is_list {
+            return;
+        }
+        let mut position = if scope.is_wrapper() { None } else { scope.position };
+        if scope.holds == Holds::Members && scope.position.is_none() && !scope.is_wrapper() {
+            // Records of one name, or of people that begin alike, are the entries of a list.
+            let is_personal = scope.shows & PERSONAL != 0 && relation != Relation::Detail && relation != Relation::ThirdParty;
+            let first_name = is_personal.then_some(scope.first_name);
+            let sibling = Sibling { column: scope.column, first_name, part: self.parts.len() };
+            if let Some(last) = outer.last_record.replace(sibling)
+                && (last.column == scope.column || (is_personal && last.first_name == first_name))
+            {
+                self.parts[last.part].position.get_or_insert(0);
+                position = Some(outer.length);
+            }
+        }
+        self.parts.push(Part {
+            first: extent.in_input(extent.first),
+            span: extent.in_input(extent.value.start)..extent.in_input(extent.value.end),
+            relation,
+            position,
+            is_record: scope.holds == Holds::Members && !scope.is_wrapper(),
+            is_column: is_list && scope.length > 1 && scope.position.is_none() && !Relation::is_plural(name),
+        });
+    }
+}

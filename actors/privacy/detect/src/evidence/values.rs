@@ -1,0 +1,218 @@
+//! Judges one value by its key, its parent and the schema.
+
+use aesp_records::Form;
+
+use super::{
+    Evidence,
+    doubts::Kind,
+    scope::{ADDRESS, MEDIA, NAMES_PERSON, PERSONAL, RESOURCE, Scope},
+};
+use crate::{
+    Error, Place,
+    credentials::is_base64,
+    hit::{Basis, Hit, resolve},
+    json::Leaf,
+    keys::{Key, Role},
+    labels::Labels,
+    masks::is_masked,
+    plausible,
+    rule::Rule,
+    rule_names,
+    schema::Declared,
+    source_code,
+    text::Scan,
+};
+
+/// The confidence of a value that only its column gives away.
+const ODD: f32 = 0.5;
+const MAX_ODD_BYTES: usize = 128;
+/// No shorter number is a mistyped identifier.
+const MIN_DIGITS: usize = 9;
+
+impl<'d> Evidence<'d> {
+    /// Judges a string or a number of JSON, or plain text.
+    #[inline]
+    pub(super) fn json_value(&mut self, scope: &mut Scope<'d>, leaf: &Leaf<'_>) -> Result<(), Error> {
+        let text = leaf.text;
+        if matches!(scope.declared, Declared::Harmless) {
+            let mut scan = Scan::new(self.detector, text, &mut self.scratch);
+            memchr::memchr2_iter(b'<', b'[', text.as_bytes()).for_each(|at| _ = scan.shield(at));
+            return self.keep_all(leaf);
+        }
+        let key = self.key_for(scope, leaf);
+        self.scan(scope, key, leaf)?;
+        self.weigh(scope, key, leaf, false);
+        if leaf.place == Place::Text {
+            let is_item = leaf.name().is_empty();
+            self.may_have_labels = self.may_have_labels || Labels::may_be(&self.detector.keys, scope.uses, is_item, text);
+            self.read_records(scope, leaf)?;
+        }
+        if self.scratch.is_empty() { Ok(()) } else { self.keep_all(leaf) }
+    }
+
+    /// Returns the text of the key that a value has.
+    fn key_text<'a>(labels: &'a Labels<'_>, scope: &Scope<'_>, leaf: &Leaf<'a>) -> &'a str {
+        scope.label.map_or(leaf.name(), |number| &labels.label(number).text)
+    }
+
+    /// Returns a value's key, without its types if the value only names one.
+    #[inline]
+    pub(super) fn key_for(&self, scope: &Scope<'d>, leaf: &Leaf<'_>) -> Key<'d> {
+        let key = scope.key;
+        if !key.is_field() {
+            return key;
+        }
+        let name = Self::key_text(&self.labels, scope, leaf);
+        let is_code = match leaf.written.map(|written| written.form) {
+            None => false,
+            Some(Form::Data) if leaf.string().text[..leaf.in_string(0..0).start].ends_with(['"', '\'']) => false,
+            Some(form) => source_code::is_name(name, leaf.text, form),
+        };
+        if is_code || is_echo(name, leaf.text) { Key { rules: &[], weak: None, ..key } } else { key }
+    }
+
+    /// Fills `scratch` with what a value's form and its key's rules give.
+    #[inline]
+    pub(super) fn scan(&mut self, scope: &Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) -> Result<(), Error> {
+        let text = leaf.text;
+        let name = Self::key_text(&self.labels, scope, leaf);
+        let mut scan = Scan::new(self.detector, text, &mut self.scratch);
+        if leaf.place == Place::Number {
+            scan.field(key.rules, 0, text.len());
+            if let Some(tenant) = &self.detector.tenant {
+                tenant.find(text, name, &self.budget, scan.hits)?;
+            }
+            scan.hits.retain(|hit| hit.end - hit.start == text.len());
+        } else {
+            scan.run(key, name, &self.budget)?;
+        }
+        for hit in &mut self.scratch {
+            let is_by_key = hit.rule == rule_names::CONTEXT && key.rules.iter().any(|rule| rule.data_type == *hit.data_type);
+            if is_by_key {
+                hit.rule = if scope.is_pair_value() { rule_names::PAIR } else { rule_names::KEY };
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds what a weak key and the schema give, and notes what the hits show. `has_patterns` says that a text's value has other hits.
+    #[inline]
+    pub(super) fn weigh(&mut self, scope: &mut Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>, has_patterns: bool) {
+        if self.scratch.is_empty() && !has_patterns {
+            match (key.weak, key.rules.first()) {
+                (Some(rule), _) => self.weak(scope, rule, leaf),
+                (None, Some(rule)) => self.odd(scope, rule, Kind::Odd, leaf),
+                (None, None) if leaf.place == Place::Text && !key.is_serial() && is_long_number(leaf.text) => {
+                    let untyped = Hit::new(0, leaf.text.len(), &self.detector.builtin.token, ODD, Basis::Surroundings);
+                    self.doubt(scope, untyped, Kind::Number, leaf);
+                }
+                (None, None) => {}
+            }
+        }
+        self.declared(scope, leaf);
+        if !self.scratch.is_empty() {
+            resolve(leaf.text, &mut self.scratch);
+            self.show(scope, key, leaf.text);
+        }
+    }
+
+    fn weak(&mut self, scope: &Scope<'d>, rule: &'d Rule, leaf: &Leaf<'_>) {
+        let settled = scope.parent.settles(&rule.data_type);
+        if settled == Some(false) {
+            return;
+        }
+        Scan::new(self.detector, leaf.text, &mut self.scratch).value(rule, 0, leaf.text.len(), Basis::Surroundings);
+        match (self.scratch.pop(), settled) {
+            (Some(hit), Some(_)) => self.scratch.push(hit.by(rule_names::PARENT)),
+            (Some(hit), None) => self.doubt(scope, hit, Kind::of_weak(&hit, &leaf.text[hit.start..hit.end]), leaf),
+            (None, Some(_)) => self.odd(scope, rule, Kind::Odd, leaf),
+            (None, None) => self.odd(scope, rule, Kind::WeakOdd, leaf),
+        }
+    }
+
+    /// Notes a value that doesn't have its key's form.
+    fn odd(&mut self, scope: &Scope<'d>, rule: &'d Rule, kind: Kind, leaf: &Leaf<'_>) {
+        let value = leaf.text.trim_ascii();
+        let could_be = match rule.row.name {
+            _ if value.len() > MAX_ODD_BYTES || leaf.form() == Form::Prose || rule.data_type.is_secret() => false,
+            "PERSON" => value.contains(char::is_alphabetic),
+            "LOCATION" => true,
+            "EMAIL_ADDRESS" => value.contains(['@', '.']),
+            _ => plausible::has_digit(value) && value.len() > 3,
+        };
+        if could_be && plausible::present(value) && !is_masked(value) && !value.contains("://") {
+            let start = leaf.text.len() - leaf.text.trim_ascii_start().len();
+            let hit = Hit::new(start, start + value.len(), &rule.data_type, ODD, Basis::Surroundings);
+            self.doubt(scope, hit, kind, leaf);
+        }
+    }
+
+    /// Adds what the schema or the document's own format says.
+    #[inline]
+    fn declared(&mut self, scope: &mut Scope<'d>, leaf: &Leaf<'_>) {
+        let text = leaf.text;
+        let builtin = self.detector.builtin;
+        let whole = |data_type, rule| Hit::new(0, text.len(), data_type, 1.0, Basis::Surroundings).by(rule);
+        let binary = || Hit { basis: Basis::Form, ..whole(&builtin.binary, rule_names::BINARY) };
+        match (scope.declared, leaf.name()) {
+            (Declared::Type(data_type), _) if !text.trim().is_empty() && !is_masked(text) => {
+                self.scratch.push(whole(data_type, rule_names::SCHEMA));
+            }
+            (Declared::Secrets, _) if plausible::password(text) && !is_masked(text) => {
+                // A key such as `password` knows the type better.
+                self.scratch.push(Hit { confidence: ODD, ..whole(&builtin.secret, rule_names::KUBERNETES_SECRET) });
+            }
+            _ if leaf.place == Place::Number || leaf.written.is_some() => {}
+            (Declared::Base64, _) if is_encoded(text) => self.scratch.push(binary()),
+            (_, "data") if is_encoded(text) => self.doubt(scope, binary(), Kind::Binary(MEDIA), leaf),
+            (_, "blob") if is_encoded(text) => self.doubt(scope, binary(), Kind::Binary(RESOURCE), leaf),
+            (_, "type") if matches!(text, "image" | "audio") => scope.shows |= MEDIA,
+            (_, "uri") => scope.shows |= RESOURCE,
+            _ => {}
+        }
+    }
+
+    /// Notes what the hits that are the value itself say about its record and its column.
+    fn show(&mut self, scope: &mut Scope<'d>, key: Key<'d>, text: &str) {
+        let is_value = |hit: &&Hit<'_>| {
+            hit.end - hit.start == text.trim_ascii().len() || matches!(hit.rule, rule_names::KEY | rule_names::PAIR)
+        };
+        let Some(hit) = self.scratch.iter().find(is_value) else { return };
+        if hit.is_personal(text) {
+            let is_other = key.names_third_party() || (key.role == Role::Person && !hit.data_type.identifies);
+            scope.shows |= if is_other { NAMES_PERSON } else { PERSONAL };
+        }
+        scope.shows |= if hit.is_location() { ADDRESS } else { 0 };
+        let mut types = key.rules.iter().map(|rule| &**rule).chain(key.weak).map(|rule| &rule.data_type);
+        if !hit.is_shield() && (!key.is_field() || types.any(|data_type| data_type == hit.data_type)) {
+            self.doubts.count_finding(scope.column, hit.data_type);
+        }
+    }
+}
+
+/// Returns whether a value only repeats its key, as a heading or a translation does.
+fn is_echo(key: &str, value: &str) -> bool {
+    fn letters(text: &str) -> impl Iterator<Item = u8> {
+        text.bytes().filter(|byte| !b" _-".contains(byte)).map(|byte| byte.to_ascii_lowercase())
+    }
+    letters(key).eq(letters(value))
+}
+
+/// Returns whether a text may be a mistyped card number, IBAN or the like.
+#[inline]
+fn is_long_number(text: &str) -> bool {
+    let is_sign = |byte: u8| byte.is_ascii_digit() || byte.is_ascii_uppercase() || b" -+()".contains(&byte);
+    (MIN_DIGITS..=MAX_ODD_BYTES).contains(&text.len())
+        && text.bytes().all(is_sign)
+        && text.bytes().filter(u8::is_ascii_digit).count() >= MIN_DIGITS.max(text.len() / 2)
+}
+
+fn is_encoded(text: &str) -> bool {
+    let content = text.trim_ascii_end().trim_end_matches('=');
+    let lines = content.lines();
+    let length: usize = lines.clone().map(str::len).sum();
+    // Words on lines of their own are not base64, whose lines are long.
+    let is_line = |line: &str| line.bytes().all(is_base64);
+    let is_wrapped = lines.clone().rev().skip(1).all(|line| line.len() >= 60);
+    length > 1 && length % 4 != 1 && is_wrapped && lines.clone().all(is_line)
+}

@@ -1,0 +1,217 @@
+//! Finds the values that are keys of other values: the name of a pair, the headings of a table, the `kind` of a Kubernetes Secret.
+//!
+//! A label may come after its value. So this is a pass of its own, whose notes the judging pass looks up by the number of each member.
+
+mod lists;
+mod records;
+
+use std::collections::BTreeMap;
+
+use aesp_records::Event;
+
+use self::{lists::Items, records::Members};
+use crate::{
+    Error, Place,
+    evidence::{Running, is_running},
+    json::{Extent, Leaf, Member, Shape, Step, Visitor, walk},
+    keys::{Key, Keys},
+    member_names::Uses,
+    replay::replay,
+};
+
+const MAX_LABEL_BYTES: usize = 128;
+const NAMING: Uses = Uses::LABEL.and(Uses::KIND);
+
+/// A value that is read as a key.
+#[derive(Clone, Default)]
+pub(crate) struct Label<'d> {
+    pub(crate) text: String,
+    pub(crate) key: Key<'d>,
+}
+
+/// A table's labels, which follow each other.
+#[derive(Clone, Copy)]
+pub(crate) struct Headings {
+    first: usize,
+    count: usize,
+}
+
+impl Headings {
+    /// Returns the number of a column's label. The rows of a single column may be bare values.
+    pub(crate) fn label(self, column: usize) -> Option<usize> {
+        match self.count {
+            1 => Some(self.first),
+            count => (column < count).then_some(self.first + column),
+        }
+    }
+}
+
+/// What other members say about a member.
+#[derive(Clone, Copy)]
+pub(crate) enum Note {
+    /// It is a pair's label, and so nobody's name.
+    Label,
+    /// It is the value of the label with this number.
+    Value(usize),
+    Rows(Headings),
+    Secrets,
+}
+
+/// The labels of one document or text.
+#[derive(Default)]
+pub(crate) struct Labels<'d> {
+    labels: Vec<Label<'d>>,
+    /// By the number of the member, in the order of entering. The root is 0.
+    notes: BTreeMap<usize, Note>,
+}
+
+impl<'d> Labels<'d> {
+    /// Returns whether a value may be a label. Without any, a document needs no pass for them.
+    pub(crate) fn may_be(keys: &Keys, uses: Uses, is_item: bool, text: &str) -> bool {
+        if !(is_item || uses.has(NAMING)) || text.len() > MAX_LABEL_BYTES {
+            return false;
+        }
+        let key = keys.read(text.as_bytes());
+        key.is_field() || (key.is_serial() && !uses.has(Uses::KIND)) || records::is_secret_kind(uses, text)
+    }
+
+    pub(crate) fn of_document(keys: &'d Keys, json: &[u8], running: &[Running]) -> Result<Self, Error> {
+        let mut finder = Finder { keys, running, members: 0, found: Self::default() };
+        let mut root = Scope::default();
+        walk(json, &mut finder, &mut root)?;
+        finder.close(&mut root, "");
+        Ok(finder.found)
+    }
+
+    pub(crate) fn of_text(keys: &'d Keys, events: &[Event<'_>], text: &Leaf<'_>) -> Result<Self, Error> {
+        let may_be_label = |event: &Event<'_>| {
+            let Event::Value(value) = event else { return false };
+            let uses = value.key.as_deref().map(Uses::of).unwrap_or_default();
+            Self::may_be(keys, uses, value.key.is_none(), &text.text[value.span.clone()])
+        };
+        let mut finder = Finder { keys, running: &[], members: 0, found: Self::default() };
+        if events.iter().any(may_be_label) {
+            replay(events, text, &mut finder, &mut Scope { is_text: true, ..Scope::default() })?;
+        }
+        Ok(finder.found)
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.notes.is_empty()
+    }
+
+    pub(crate) fn note(&self, member: usize) -> Option<Note> {
+        self.notes.get(&member).copied()
+    }
+
+    pub(crate) fn label(&self, number: usize) -> &Label<'d> {
+        &self.labels[number]
+    }
+
+    fn add_pair(&mut self, label: Label<'d>, values: impl IntoIterator<Item = usize>) {
+        let note = Note::Value(self.labels.len());
+        self.labels.push(label);
+        self.notes.extend(values.into_iter().map(|member| (member, note)));
+    }
+
+    fn add_table(&mut self, headings: Vec<Label<'d>>, rows: impl IntoIterator<Item = usize>) {
+        let note = Note::Rows(Headings { first: self.labels.len(), count: headings.len() });
+        self.labels.extend(headings);
+        self.notes.extend(rows.into_iter().map(|member| (member, note)));
+    }
+}
+
+struct Finder<'d, 'r> {
+    keys: &'d Keys,
+    running: &'r [Running],
+    members: usize,
+    found: Labels<'d>,
+}
+
+#[derive(Default)]
+struct Scope<'d> {
+    number: usize,
+    uses: Uses,
+    /// Its place in its list.
+    position: Option<usize>,
+    /// Whether its members are the documents of a text, which say nothing about each other.
+    is_text: bool,
+    /// Whether its lists are of the names of fields.
+    has_names: bool,
+    /// Whether its container wants to know what it would be as a label.
+    is_asked: bool,
+    /// A scalar as a label, or a record's label.
+    label: Option<Label<'d>>,
+    /// How many words a scalar has, up to a few.
+    words: usize,
+    members: Members<'d>,
+    items: Items<'d>,
+}
+
+impl Scope<'_> {
+    fn may_be_headings(&self) -> bool {
+        self.uses.has(Uses::HEADINGS) || self.position == Some(0)
+    }
+}
+
+impl<'d> Finder<'d, '_> {
+    fn close(&mut self, scope: &mut Scope<'d>, name: &str) {
+        if let Some(label) = scope.members.close(&mut self.found) {
+            scope.label = Some(label);
+        }
+        if scope.has_names || scope.uses.has(Uses::HEADINGS) {
+            return;
+        }
+        scope.items.close(scope.number, &mut self.found);
+        if scope.position.is_none()
+            && let Some(pair) = scope.items.lone_pair()
+            && !self.keys.read(name.as_bytes()).is_field()
+        {
+            self.found.add_pair(pair.label, [pair.value]);
+        }
+    }
+}
+
+impl<'d> Visitor for Finder<'d, '_> {
+    type Scope = Scope<'d>;
+
+    fn enter(&mut self, outer: &mut Scope<'d>, member: Member<'_>) -> Scope<'d> {
+        self.members += 1;
+        let uses = Uses::of(member.name());
+        let position = match member.step {
+            Step::Index(index) if !outer.is_text => Some(index),
+            _ => None,
+        };
+        let is_asked =
+            uses.has(NAMING) || position.is_some_and(|position| lists::asks(position, outer.may_be_headings()));
+        let has_names = uses.has(Uses::NAMES) || outer.uses.has(Uses::NAMES);
+        Scope { number: self.members, uses, position, has_names, is_asked, ..Scope::default() }
+    }
+
+    fn leaf(&mut self, scope: &mut Scope<'d>, leaf: &Leaf<'_>) -> Result<(), Error> {
+        if leaf.place == Place::Name {
+            return Ok(());
+        }
+        if scope.uses.has(Uses::TEXT) {
+            scope.words = leaf.text.split_ascii_whitespace().take(records::MAX_WORDS + 1).count();
+        }
+        if scope.is_asked && leaf.text.len() <= MAX_LABEL_BYTES {
+            scope.label = Some(Label { text: leaf.text.into(), key: self.keys.read(leaf.text.as_bytes()) });
+        }
+        Ok(())
+    }
+
+    fn leave(&mut self, scope: &mut Scope<'d>, outer: &mut Scope<'d>, member: Member<'_>, _: &Extent<'_>) {
+        let is_scalar = member.shape == Shape::Scalar;
+        self.close(scope, member.name());
+        if scope.position.is_some() {
+            outer.items.add(scope, is_scalar);
+        } else if !outer.is_text {
+            outer.members.add(scope, member.shape);
+        }
+    }
+
+    fn takes(&mut self, _: &Scope<'d>, string: &Leaf<'_>) -> Result<bool, Error> {
+        Ok(is_running(self.running, string))
+    }
+}

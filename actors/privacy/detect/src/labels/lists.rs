@@ -1,0 +1,126 @@
+//! What the items of a list say about each other: a first row may be headings, and two items may be a pair.
+
+use std::mem::take;
+
+use aesp_records::Form;
+
+use super::{Label, Labels, Scope};
+use crate::{keys::Role, source_code};
+
+const MAX_COLUMNS: usize = 2_048;
+const MAX_HEADING_DIGITS: usize = 2;
+
+/// Returns whether a list needs to know its item at a position as a label.
+pub(super) fn asks(position: usize, may_be_headings: bool) -> bool {
+    position < if may_be_headings { MAX_COLUMNS } else { 2 }
+}
+
+pub(super) struct Pair<'d> {
+    pub(super) label: Label<'d>,
+    /// The number of the value's member.
+    pub(super) value: usize,
+}
+
+#[derive(Default)]
+pub(super) struct Items<'d> {
+    length: usize,
+    /// Its first items as labels. An item that can't be one is blank.
+    labels: Vec<Label<'d>>,
+    /// The number of the second item, if the first two are scalars.
+    second: Option<usize>,
+    has_container: bool,
+    first_row: Vec<Label<'d>>,
+    /// How many lists follow the first row.
+    rows: usize,
+    /// How many of them begin with a field's name.
+    keyed_rows: usize,
+    /// How many begin with any identifier.
+    named_rows: usize,
+    pairs: Vec<Pair<'d>>,
+}
+
+fn is_identifier(text: &str) -> bool {
+    text.starts_with(|first: char| first.is_ascii_lowercase())
+        && text.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'_')
+}
+
+fn is_heading(label: &Label<'_>) -> bool {
+    let text = &label.text;
+    let digits = text.bytes().filter(u8::is_ascii_digit).count();
+    text.contains(char::is_alphabetic)
+        && !text.contains(['@', '=', '!'])
+        && !text.starts_with('/')
+        && digits <= if label.key.is_field() { MAX_HEADING_DIGITS } else { 0 }
+}
+
+/// Returns whether a label is a field's name. `Christopher Guest` only ends like one.
+fn is_field(label: &Label<'_>) -> bool {
+    label.key.is_field() && (label.key.role != Role::Person || !label.text.contains(' '))
+}
+
+impl<'d> Items<'d> {
+    pub(super) fn is_empty(&self) -> bool {
+        self.length == 0
+    }
+
+    pub(super) fn take_labels(&mut self) -> Vec<Label<'d>> {
+        take(&mut self.labels)
+    }
+
+    pub(super) fn add(&mut self, item: &mut Scope<'d>, is_scalar: bool) {
+        self.length += 1;
+        self.has_container |= !is_scalar;
+        if self.length == 2 && !self.has_container {
+            self.second = Some(item.number);
+        }
+        let first_cell = item.items.labels.first();
+        if item.is_asked {
+            // Python's database drivers describe a column by a tuple that begins with its name.
+            self.labels.push(item.label.take().or_else(|| first_cell.cloned()).unwrap_or_default());
+        }
+        let Some(first_cell) = first_cell else { return };
+        self.pairs.extend(item.items.pair());
+        if self.length > 1 {
+            self.rows += 1;
+            self.keyed_rows += usize::from(is_field(first_cell));
+            self.named_rows += usize::from(is_identifier(&first_cell.text));
+        } else if item.items.rows == 0 {
+            self.first_row = item.items.take_labels();
+        }
+    }
+
+    /// Returns the list as a key and its value, unless the value is another field's name or a type.
+    fn pair(&self) -> Option<Pair<'d>> {
+        let ([label, value], 2, Some(member)) = (&self.labels[..], self.length, self.second) else { return None };
+        let is_name = (is_field(value) && is_heading(value)) || source_code::is_name(&label.text, &value.text, Form::Data);
+        (is_field(label) && is_heading(label) && !is_name).then(|| Pair { label: label.clone(), value: member })
+    }
+
+    /// The same for a list that stands among no other pairs, and so may as well be two names.
+    pub(super) fn lone_pair(&self) -> Option<Pair<'d>> {
+        let value = self.labels.get(1)?;
+        if is_identifier(&value.text) { None } else { self.pair() }
+    }
+
+    /// Notes a list of lists as a table or as pairs. `member` is its own number.
+    pub(super) fn close(&mut self, member: usize, found: &mut Labels<'d>) {
+        if self.has_headings() {
+            found.add_table(take(&mut self.first_row), [member]);
+        } else {
+            self.pairs.drain(..).for_each(|pair| found.add_pair(pair.label, [pair.value]));
+        }
+    }
+
+    fn has_headings(&self) -> bool {
+        let headings = self.first_row.iter().filter(|label| is_heading(label));
+        if 3 * self.keyed_rows >= self.rows || !headings.clone().any(|label| label.key.matters()) {
+            return false;
+        }
+        match &self.first_row[..] {
+            [first, second] => {
+                is_heading(first) && is_heading(second) && (second.key.matters() || self.named_rows < self.rows)
+            }
+            all => 2 * headings.count() > all.len() && !all.iter().any(|label| label.text.contains('@')),
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! What the members of a record say about each other.
+
+use std::mem::take;
+
+use super::{Label, Labels, Note, Scope};
+use crate::{json::Shape, keys::Role, member_names::Uses};
+
+/// A `text` with more words is prose about its label.
+pub(super) const MAX_WORDS: usize = 8;
+
+/// The member that may be a pair's label.
+struct Naming<'d> {
+    label: Label<'d>,
+    member: usize,
+    is_kind: bool,
+}
+
+struct Value {
+    member: usize,
+    /// The words of a `text`; 0 for a member that is always a value.
+    words: usize,
+}
+
+#[derive(Default)]
+pub(super) struct Members<'d> {
+    naming: Option<Naming<'d>>,
+    values: Vec<Value>,
+    /// Its own or those of a record in it, such as `schema`.
+    headings: Vec<Label<'d>>,
+    rows: Vec<usize>,
+    is_secret: bool,
+    data: Vec<usize>,
+}
+
+/// Returns whether a `kind` or `type` is that of a Kubernetes Secret. The items of a list of them have only the type.
+pub(super) fn is_secret_kind(uses: Uses, text: &str) -> bool {
+    uses.has(Uses::KIND) && (matches!(text, "Secret" | "Opaque") || text.starts_with("kubernetes.io/"))
+}
+
+impl<'d> Members<'d> {
+    pub(super) fn add(&mut self, member: &mut Scope<'d>, shape: Shape) {
+        let uses = member.uses;
+        if shape == Shape::Scalar
+            && uses.has(Uses::LABEL.and(Uses::KIND))
+            && let Some(label) = member.label.take()
+        {
+            self.is_secret |= is_secret_kind(uses, &label.text);
+            self.offer(Naming { label, member: member.number, is_kind: uses.has(Uses::KIND) });
+        }
+        if uses.has(Uses::VALUE) || (uses.has(Uses::TEXT) && member.words > 0) {
+            self.values.push(Value { member: member.number, words: member.words });
+        }
+        if uses.has(Uses::DATA) && shape == Shape::Record {
+            self.data.push(member.number);
+        }
+        if uses.has(Uses::ROWS) && !member.items.is_empty() {
+            self.rows.push(member.number);
+        }
+        let headings =
+            if uses.has(Uses::HEADINGS) && !member.items.is_empty() { member.items.take_labels() } else { take(&mut member.members.headings) };
+        if headings.iter().any(|heading| heading.key.matters()) {
+            self.headings = headings;
+        }
+        self.rows.append(&mut member.members.rows);
+    }
+
+    /// Keeps the better label: a field before a serial number, and a `name` before a `type`.
+    fn offer(&mut self, naming: Naming<'d>) {
+        let key = naming.label.key;
+        // `"type": "user"` says who speaks, and not what the `text` is.
+        let counts = if naming.is_kind { key.is_field() && key.role != Role::Person } else { key.matters() };
+        let rank = |naming: &Naming<'_>| (naming.label.key.is_field(), !naming.is_kind);
+        if counts && self.naming.as_ref().is_none_or(|best| rank(&naming) > rank(best)) {
+            self.naming = Some(naming);
+        }
+    }
+
+    /// Notes what it has found. Returns its label if it has no value, as a column's description has none.
+    pub(super) fn close(&mut self, found: &mut Labels<'d>) -> Option<Label<'d>> {
+        if !self.headings.is_empty() && !self.rows.is_empty() {
+            found.add_table(take(&mut self.headings), take(&mut self.rows));
+            return None;
+        }
+        if self.is_secret && !self.data.is_empty() {
+            found.notes.extend(self.data.iter().map(|member| (*member, Note::Secrets)));
+            return None;
+        }
+        let naming = self.naming.take()?;
+        let is_secret = naming.label.key.rules.iter().any(|rule| rule.data_type.is_secret());
+        let is_sentence = naming.label.text.split(' ').count() > 3 || (naming.is_kind && naming.label.text.contains(' '));
+        let most_words = match (is_sentence, is_secret) {
+            (true, _) => 0,
+            (false, true) => 1,
+            (false, false) => MAX_WORDS,
+        };
+        self.values.retain(|value| value.words <= most_words);
+        if self.values.is_empty() {
+            return Some(naming.label);
+        }
+        found.notes.insert(naming.member, Note::Label);
+        found.add_pair(naming.label, self.values.iter().map(|value| value.member));
+        None
+    }
+}

@@ -1,0 +1,256 @@
+//! Says whose record each finding lies in.
+//!
+//! The first pass notes the containers that may be records. Which of them are depends on the findings: a list in a person's record holds her
+//! details, unless its items are other people.
+
+mod relations;
+
+use std::{cmp::Reverse, collections::BTreeMap, ops::Range};
+
+pub(crate) use self::relations::Relation;
+use crate::{Finding, TOKEN};
+
+/// A longer list is not of one person's addresses or cards.
+const MAX_DETAILS: usize = 16;
+const ROOT: usize = 0;
+
+/// A container, an item, a line of prose, or a third party's value. Offsets are the input's.
+pub(crate) struct Part {
+    /// Where its name begins.
+    pub(crate) first: usize,
+    pub(crate) span: Range<usize>,
+    pub(crate) relation: Relation,
+    /// Its place, if it is one of several of a kind.
+    pub(crate) position: Option<usize>,
+    pub(crate) is_record: bool,
+    /// Whether it is a list that may be one column of a table.
+    pub(crate) is_column: bool,
+}
+
+impl Part {
+    pub(crate) fn line(span: Range<usize>) -> Self {
+        Self { first: span.start, span, relation: Relation::None, position: Some(0), is_record: true, is_column: false }
+    }
+}
+
+/// What a part says about who it is about.
+#[derive(Clone, Copy, Default)]
+struct Person<'f> {
+    is_known: bool,
+    mail: Option<&'f str>,
+    name: Option<&'f str>,
+}
+
+impl<'f> Person<'f> {
+    fn of(finding: &'f Finding) -> Self {
+        let value = finding.value.as_str();
+        let type_name = finding.data_type.name.as_str();
+        let is = |name: &str| type_name == name || (type_name == TOKEN && value.get(1..).is_some_and(|token| token.starts_with(name)));
+        let mail = is("EMAIL_ADDRESS").then_some(value);
+        let name = is("PERSON").then_some(value);
+        let is_known = finding.data_type.identifies || mail.or(name).is_some() || is("DATE_OF_BIRTH") || is("PHONE_NUMBER");
+        Self { is_known, mail, name }
+    }
+
+    fn or(self, other: Self) -> Self {
+        Self { is_known: self.is_known || other.is_known, mail: self.mail.or(other.mail), name: self.name.or(other.name) }
+    }
+
+    /// Returns whether it is somebody else. If the two can't be compared, it is when it stands among others.
+    fn differs_from(self, other: Self, is_sole: bool) -> bool {
+        match (self.mail.zip(other.mail), self.name.zip(other.name)) {
+            (Some((own, theirs)), _) => !own.eq_ignore_ascii_case(theirs),
+            (None, Some((own, theirs))) => !own.contains(theirs) && !theirs.contains(own),
+            (None, None) => !is_sole && self.mail.or(self.name).is_some(),
+        }
+    }
+}
+
+/// A part that has findings.
+struct Node<'f> {
+    part: Part,
+    parent: usize,
+    /// In it and below it.
+    findings: usize,
+    children: usize,
+    /// How many of its children are columns, and their findings.
+    columns: usize,
+    in_columns: usize,
+    person: Person<'f>,
+    /// Whether somebody whom it names stands in for its own person.
+    has_stand_in: bool,
+}
+
+/// Where a node's findings belong.
+#[derive(Clone, Copy, Default)]
+struct Belonging {
+    /// The node of the record.
+    head: usize,
+    /// The number of the row, in a table that is written by columns.
+    row: Option<usize>,
+    is_third_party: bool,
+}
+
+enum Tie {
+    Joins,
+    ThirdParty,
+    Apart,
+    /// A cell in this row of a table that is written by columns.
+    Cell(usize),
+}
+
+/// Sets the record of each finding. `length` is the input's.
+pub(crate) fn assign_records(parts: Vec<Part>, length: usize, findings: &mut [Finding]) {
+    if findings.is_empty() {
+        return;
+    }
+    let mut tree = Tree::default();
+    let homes = tree.build(parts, length, findings);
+    tree.sum();
+    let belongings = tree.belongings();
+    let spans: Vec<_> = tree.nodes.into_iter().map(|node| node.part.span).collect();
+    for (finding, home) in findings.iter_mut().zip(homes) {
+        let Belonging { head, row, is_third_party } = belongings[home];
+        finding.record = u32::try_from(row.unwrap_or(head)).unwrap_or(u32::MAX - 1);
+        finding.record_span = if row.is_some() { 0..0 } else { spans[head].clone() };
+        finding.is_third_party = is_third_party;
+    }
+}
+
+/// A parent comes before its children.
+#[derive(Default)]
+struct Tree<'f> {
+    nodes: Vec<Node<'f>>,
+}
+
+impl<'f> Tree<'f> {
+    fn add(&mut self, part: Part, parent: usize) -> usize {
+        let person = Person::default();
+        self.nodes.push(Node { part, parent, findings: 0, children: 0, columns: 0, in_columns: 0, person, has_stand_in: false });
+        self.nodes.len() - 1
+    }
+
+    /// Returns the innermost of a node and its ancestors that reaches an offset.
+    fn reaching(&self, mut node: usize, end: usize) -> usize {
+        while node != ROOT && self.nodes[node].part.span.end < end {
+            node = self.nodes[node].parent;
+        }
+        node
+    }
+
+    /// Nests the parts by their spans. Returns the node of each finding.
+    fn build(&mut self, mut parts: Vec<Part>, length: usize, findings: &'f [Finding]) -> Vec<usize> {
+        // Of two with one span, the outer one ended later.
+        parts.reverse();
+        parts.sort_by_key(|part| (part.first, Reverse(part.span.end)));
+        let mut parts = parts.into_iter().peekable();
+        let mut node = self.add(Part { position: None, ..Part::line(0..length) }, ROOT);
+        let mut homes = Vec::with_capacity(findings.len());
+        for finding in findings {
+            while let Some(part) = parts.next_if(|part| part.first <= finding.span.start) {
+                if part.span.end >= finding.span.end {
+                    let parent = self.reaching(node, part.span.end);
+                    node = self.add(part, parent);
+                }
+            }
+            node = self.reaching(node, finding.span.end);
+            let home = &mut self.nodes[node];
+            home.findings += 1;
+            home.person = home.person.or(Person::of(finding));
+            homes.push(node);
+        }
+        homes
+    }
+
+    /// Returns a node's relation, which an item has from its list.
+    fn relation(&self, node: &Node<'_>) -> Relation {
+        match (node.part.relation, self.nodes[node.parent].part.relation) {
+            (Relation::Detail | Relation::ThirdParty, _) => node.part.relation,
+            (_, Relation::People) if self.is_item(node) => Relation::People,
+            (Relation::None, inherited @ (Relation::Detail | Relation::ThirdParty)) if self.is_item(node) => inherited,
+            (Relation::People, _) => Relation::Person,
+            (own, _) => own,
+        }
+    }
+
+    fn is_item(&self, node: &Node<'_>) -> bool {
+        let is_among_people = self.nodes[node.parent].part.relation == Relation::People;
+        node.part.position.is_some() || (node.part.is_record && is_among_people)
+    }
+
+    /// Adds what each node has to its parent.
+    fn sum(&mut self) {
+        for index in (ROOT + 1..self.nodes.len()).rev() {
+            let node = &self.nodes[index];
+            let is_own = match self.relation(node) {
+                Relation::ThirdParty => false,
+                Relation::Detail => true,
+                _ => !self.is_item(node),
+            };
+            let Node { parent, findings, person, part: Part { is_column, .. }, .. } = *node;
+            let parent = &mut self.nodes[parent];
+            parent.findings += findings;
+            parent.children += 1;
+            parent.columns += usize::from(is_column);
+            parent.in_columns += if is_column { findings } else { 0 };
+            if is_own {
+                parent.person = parent.person.or(person);
+            }
+        }
+    }
+
+    fn belongings(&mut self) -> Vec<Belonging> {
+        let mut belongings = vec![Belonging::default()];
+        let mut rows = BTreeMap::new();
+        for index in ROOT + 1..self.nodes.len() {
+            let parent = self.nodes[index].parent;
+            let outer = belongings[parent];
+            belongings.push(match self.tie(index, outer) {
+                Tie::Joins => outer,
+                Tie::ThirdParty => Belonging { is_third_party: true, ..outer },
+                Tie::Apart => Belonging { head: index, ..Belonging::default() },
+                Tie::Cell(position) => {
+                    let next = self.nodes.len() + rows.len();
+                    let row = *rows.entry((self.nodes[parent].parent, position)).or_insert(next);
+                    let is_third_party = self.nodes[parent].part.relation == Relation::ThirdParty;
+                    Belonging { head: index, row: Some(row), is_third_party }
+                }
+            });
+        }
+        belongings
+    }
+
+    /// Returns how a node is tied to the record around it.
+    fn tie(&mut self, index: usize, outer: Belonging) -> Tie {
+        let node = &self.nodes[index];
+        let list = &self.nodes[node.parent];
+        let table = &self.nodes[list.parent];
+        let record = &self.nodes[outer.head];
+        if let Some(position) = node.part.position
+            && list.part.is_column
+            && table.columns > 1
+            && table.in_columns == table.findings
+        {
+            return Tie::Cell(position);
+        }
+        let is_item = self.is_item(node);
+        let is_sole = node.findings == list.findings;
+        // Details are somebody's only if the record has more than them.
+        let has_more = list.part.relation != Relation::Detail || record.findings > list.findings;
+        let is_apart = match self.relation(node) {
+            _ if outer.is_third_party => false,
+            Relation::ThirdParty if record.person.is_known => return Tie::ThirdParty,
+            // Without a person of its own, a record is about the first whom it names.
+            Relation::ThirdParty if !is_item && node.part.is_record && node.person.is_known => {
+                std::mem::replace(&mut self.nodes[outer.head].has_stand_in, true)
+            }
+            _ if !is_item => false,
+            Relation::People => true,
+            Relation::Person if !is_sole => true,
+            Relation::Detail if list.children > MAX_DETAILS => node.person.mail.or(node.person.name).is_some() || !has_more,
+            Relation::Detail => !has_more,
+            _ => !record.person.is_known || node.person.differs_from(record.person, is_sole),
+        };
+        if is_apart { Tie::Apart } else { Tie::Joins }
+    }
+}

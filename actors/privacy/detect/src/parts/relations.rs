@@ -1,0 +1,58 @@
+//! What a key says about whose its value is.
+
+use crate::keys::{Key, Keys, MAX_KEY_BYTES, Role};
+
+/// What one person has several of, besides the values that have a type. They are singular, and end a key.
+#[rustfmt::skip]
+const DETAILS: [&str; 18] = [
+    "billing", "shipping", "mailing", "delivery", "home", "work", "telecom", "identifier", "identitie", "profile", "detail", "method", "device",
+    "passport", "wallet", "location", "credential", "contactpoint",
+];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Relation {
+    None,
+    /// Something that the record's person has: `phones`, `billing`.
+    Detail,
+    /// `customer`
+    Person,
+    /// `customers`
+    People,
+    /// `manager`, `owner_email`
+    ThirdParty,
+}
+
+impl Relation {
+    /// `key` is the reading of `name`, or the key that the member inherits.
+    pub(crate) fn of(keys: &Keys, key: Key<'_>, name: &str, is_list: bool) -> Self {
+        if key.names_third_party() || (!key.is_field() && begins_with_third_party(keys, name)) {
+            Self::ThirdParty
+        } else if (key.is_field() && key.role != Role::Person) || is_detail(name) {
+            Self::Detail
+        } else if key.role != Role::Person || name.eq_ignore_ascii_case("contacts") {
+            // A person's `contacts` may be her numbers or her friends.
+            Self::None
+        } else if is_list || Self::is_plural(name) || name.eq_ignore_ascii_case("people") {
+            Self::People
+        } else {
+            Self::Person
+        }
+    }
+
+    pub(crate) fn is_plural(name: &str) -> bool {
+        name.ends_with(['s', 'S']) && !name.ends_with("ss") && !name.ends_with("SS")
+    }
+}
+
+/// Reads `manager_info` and `ownerDetails`.
+fn begins_with_third_party(keys: &Keys, name: &str) -> bool {
+    let name = &name.as_bytes()[..name.len().min(MAX_KEY_BYTES)];
+    let ends_word = |end: &usize| name[end - 1].is_ascii_alphabetic() && !name[*end].is_ascii_lowercase();
+    (1..name.len()).filter(ends_word).any(|end| keys.read(&name[..end]).names_third_party())
+}
+
+fn is_detail(name: &str) -> bool {
+    let singular = name.strip_suffix(['s', 'S']).unwrap_or(name).as_bytes();
+    let ends_with = |word: &&str| singular.len().checked_sub(word.len()).is_some_and(|at| singular[at..].eq_ignore_ascii_case(word.as_bytes()));
+    DETAILS.iter().any(ends_with)
+}
