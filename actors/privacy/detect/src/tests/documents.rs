@@ -5,24 +5,16 @@ use std::sync::Arc;
 use proptest::prelude::*;
 use serde_json::json;
 
-use super::{drawn, mask, mask_with, tricky_text};
+use super::{check_marked, drawn, mask, mask_with, tricky_text};
 use crate::{Detector, Error, Finding, Hints, MAX_DEPTH, MAX_FINDINGS, MAX_NESTING, Place, fuzzing, texts};
 
 fn scan(json: &str) -> Result<Vec<Finding>, Error> {
     Detector::builtin().scan(json.as_bytes(), &Hints::default())
 }
 
-/// Each case marks its findings as `«TYPE value»`.
 #[track_caller]
 fn check(cases: &[&str], hints: &Hints<'_>) {
-    let marks = regex::Regex::new("«([A-Z_0]+) ([^»]*)»").unwrap();
-    let found: Vec<_> = cases
-        .iter()
-        .map(|case| mask_with(&Detector::builtin(), &marks.replace_all(case, "$2"), hints))
-        .collect();
-    let expected: Vec<_> =
-        cases.iter().map(|case| marks.replace_all(case, "[$1]").replace("[0]", "0")).collect();
-    found.iter().zip(&expected).for_each(|(found, expected)| assert_eq!(found, expected));
+    check_marked(cases, |json| mask_with(&Detector::builtin(), json, hints));
 }
 
 #[test]

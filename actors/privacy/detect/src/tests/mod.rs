@@ -3,10 +3,14 @@
 mod allowed;
 mod characters;
 mod documents;
+mod formats;
 mod free_text;
 mod lookalikes;
+mod records;
 mod remembered;
+mod rules;
 mod streams;
+mod structures;
 mod tables;
 mod tenants;
 
@@ -54,6 +58,21 @@ fn check_texts(cases: &[&str]) {
             masked(text.as_bytes(), &Detector::builtin().scan_text(&text, &Hints::default()).unwrap());
         if found != marks.replace_all(&case, "[$1]") {
             wrong.push(format!("{case:?} gave {found:?}"));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// Checks texts that mark their findings as `«TYPE value»`, and reports all that differ. A number's type is `0`.
+#[track_caller]
+fn check_marked(cases: &[&str], mask: impl Fn(&str) -> String) {
+    let marks = Regex::new("«([A-Z_0]+) ([^»]*)»").unwrap();
+    let mut wrong = Vec::new();
+    for case in cases {
+        let expected = marks.replace_all(case, "[$1]").replace("[0]", "0");
+        let found = mask(&marks.replace_all(case, "$2"));
+        if found != expected {
+            wrong.push(format!("expected {expected:?}\n   found {found:?}"));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));

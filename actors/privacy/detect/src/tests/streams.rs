@@ -58,6 +58,43 @@ fn values_over_lines_and_windows_are_found_whole() {
     }
 }
 
+/// Returns what a text that arrives in small pieces still shows of these values.
+fn shown<'v>(text: &str, values: &[&'v str]) -> Vec<&'v str> {
+    let (masked, _) = streamed(&cut(text, 23)).unwrap();
+    assert_eq!(masked, streamed(&[text]).unwrap().0);
+    values.iter().copied().filter(|value| masked.contains(value)).collect()
+}
+
+#[test]
+fn a_header_applies_to_every_later_row() {
+    let row = "7,Marit Oldenkamp,marit@post.example,1984-03-09,paid. Thanks\n";
+    let damage = "8,Ilse Brandvold,,1990-02-01,\"called twice\nwants a refund\"\n\n9,Piet Haverkorn\n";
+    let csv = format!("id,name,email,dob,note\n{}{damage}10,Tobias Renner,,1979-11-21,fine\n", row.repeat(40));
+    let values = ["Oldenkamp", "1984", "Brandvold", "1990", "Haverkorn", "Renner", "1979", "refund", "fine"];
+    assert_eq!(shown(&csv, &values), ["refund", "fine"]);
+    for (head, row) in [
+        ("| Surname | Plan |\n|---|---|\n", "| Oldenkamp | gold |\n"),
+        ("plan\tlast_name\n", "gold\tOldenkamp\n"),
+        ("SURNAME      PLAN\n", "Oldenkamp    gold\n"),
+        ("INSERT INTO people (plan, last_name) VALUES\n", "('gold', 'Oldenkamp'),\n"),
+    ] {
+        assert_eq!(shown(&format!("{head}{}", row.repeat(12)), &["Oldenkamp", "gold"]), ["gold"], "{head}");
+    }
+}
+
+#[test]
+fn the_keys_of_a_block_apply_to_its_later_lines() {
+    let filler = |line: &str| line.repeat(6);
+    for text in [
+        format!("customer:\n{}  name: Oldenkamp\n", filler("  plan: gold\n")),
+        format!("passwords:\n{}  - Oldenkamp\nplan: gold\n", filler("  - Wint3r-Otter\n")),
+        format!("kind: Secret\nmetadata:\n{}stringData:\n  dsn: Oldenkamp\n", filler("  tier: gold\n")),
+        format!("BEGIN:VCARD\r\n{}N:Oldenkamp;Marit;;;\r\nEND:VCARD\r\n", filler("CATEGORIES:gold\r\n")),
+    ] {
+        assert_eq!(shown(&text, &["Oldenkamp", "Otter", "gold"]), ["gold"], "{text}");
+    }
+}
+
 #[test]
 fn a_stream_holds_only_so_much_and_stays_failed() {
     let mut scanner = scanner();

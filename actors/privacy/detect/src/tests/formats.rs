@@ -1,0 +1,108 @@
+//! Records in the formats of text.
+
+use serde_json::json;
+
+use super::{check_marked, mask};
+use crate::{Detector, Finding, Hints, is_spelling};
+
+fn scan(text: &str) -> Vec<Finding> {
+    Detector::builtin().scan_text(text, &Hints::default()).unwrap()
+}
+
+/// Checks each text as a tool returns it, inside a string.
+#[track_caller]
+fn check(cases: &[&str]) {
+    check_marked(cases, |text| {
+        let masked: serde_json::Value = serde_json::from_str(&mask(&json!({ "text": text }).to_string())).unwrap();
+        masked["text"].as_str().unwrap().into()
+    });
+}
+
+#[test]
+fn damage_to_a_table_exposes_no_later_row() {
+    let head = "first_name,last_name,dob,note\n";
+    let first = "«PERSON Marit»,«PERSON Oldenkamp»,«DATE_OF_BIRTH 1984-03-09»";
+    let last = "«PERSON Tobias»,«PERSON Renner»,«DATE_OF_BIRTH 1979-11-21»,fine\n";
+    check(&[
+        &format!("{head}{first},\"called twice\nwants a refund\"\n{last}"),
+        &format!("{head}{first}\n{last}"),
+        &format!("{head}{first},ok\n\n{last}"),
+        &format!("\u{feff}{}{last}", head.replace("note", "Manager's note?")),
+        &format!("{head}{first},ok\n{head}{last}"),
+    ]);
+}
+
+#[test]
+fn columns_are_judged_as_wholes() {
+    check(&[
+        "name,email\n«PERSON Marit Oldenkamp»,«EMAIL_ADDRESS m@post.example»\n«PERSON Tobias Renner»,\n«PERSON Ilse Brandvold»,\n",
+        "| name | phone |\n|---|---|\n| «PERSON Marit Oldenkamp» | «PHONE_NUMBER 5550132» |\n| «PERSON Test User» | «PHONE_NUMBER 5550133» |\n",
+        "[{'id': 1, 'name': '«PERSON Marit Oldenkamp»', 'email': '«EMAIL_ADDRESS m@post.example»'}, {'id': 2, 'name': '«PERSON Tobias Renner»', 'email': None}]",
+        "{'columns': ['plan', 'surname'], 'rows': [(None, '«PERSON Oldenkamp»'), ('Gold', '«PERSON Renner»')]}",
+        "order_id,total\n4111111111111111,12\n",
+        "name,price\nDesk Lamp,12\nOffice Chair,80\n",
+    ]);
+}
+
+#[test]
+fn keys_pairs_and_wrappers_count_in_every_format() {
+    check(&[
+        "<user><password encrypted=\"false\">«PASSWORD Wint3r-Otter»</password><lastName lang=\"de\">«PERSON Oldenkamp»</lastName></user>",
+        "<add key=\"DbPassword\" value=\"«PASSWORD Wint3r-Otter»\"/>",
+        "<property><value>«PASSWORD Wint3r-Otter»</value><name>db.password</name></property>",
+        "<field name=\"ssn\">«US_SSN 536904399»</field>",
+        "env:\n  - name: DB_PASSWORD\n    value: «PASSWORD Wint3r-Otter»\n  - name: MODE\n    value: fast\n",
+        "- key: db_password\n  value: «PASSWORD Wint3r-Otter»\n",
+        "apiVersion: v1\ndata:\n  dsn: «SECRET b3R0ZXI=»\nkind: Secret\nmetadata:\n  name: db\n",
+        "apiVersion: v1\nkind: Secret\nstringData:\n  dsn: «SECRET Wint3r-Otter»\n",
+        "SMTP_PASS=«PASSWORD Wint3r-Otter»\n",
+        "[[customers]]\nname = \"«PERSON Marit»\"\n[[products]]\nname = \"Lamp\"\n",
+        "id,setting,value\n1,smtp_password,«PASSWORD Wint3r-Otter»\n2,mode,fast\n",
+        "INSERT INTO people (id, surname) VALUES (1, '«PERSON O''Neil»'), (2, '«PERSON Renner»');",
+        "id,email,extra\n1,«EMAIL_ADDRESS m@post.example»,\"{\"\"surname\"\": \"\"«PERSON Renner»\"\"}\"\n",
+        "From: \"«PERSON Oldenkamp, Marit»\" <«EMAIL_ADDRESS marit@post.example»>\r\n",
+        "BEGIN:VEVENT\r\nATTENDEE;CN=«PERSON Tobias Renner»;RSVP=TRUE:mailto:«EMAIL_ADDRESS tobias@post.example»\r\nEND:VEVENT\r\n",
+        "BEGIN:VCARD\r\nN:«PERSON Oldenkamp»;«PERSON Marit»;;;\r\nTEL;TYPE=HOME,VOICE:«PHONE_NUMBER 4155550132»\r\n\
+         ADR;TYPE=HOME:;;«LOCATION Lindenweg 14»;«LOCATION Potsdam»;;«LOCATION 14467»;\r\nBDAY:«DATE_OF_BIRTH 1984-03-09»\r\nEND:VCARD\r\n",
+    ]);
+}
+
+#[test]
+fn a_value_in_prose_ends_where_its_type_does() {
+    check(&[
+        "Seen today. Patient: «PERSON Marit Oldenkamp» came in early",
+        "She gave DOB: «DATE_OF_BIRTH March 9, 1984» and left",
+        "Then use password: «PASSWORD Wint3r-Otter», and log in",
+        "The form says password: must be long",
+        "Name: «PERSON Marit Oldenkamp»\nwrite to «EMAIL_ADDRESS m@post.example»",
+        "Shipped with order_id: 4111111111111111 today",
+    ]);
+}
+
+#[test]
+fn source_code_is_unchanged() {
+    check(&[
+        "pub struct Region {\n    pub addr: *mut c_void,\n    pub next: *mut c_void,\n}\n\nfn prefix(addr: u32) -> u8 { 0 }\n",
+        "const User = z.object({\n  firstName: z.string(),\n  title: z.string(),\n});\n",
+        "def load(filename):\n    fname = filename\n    return open(filename).read()\n",
+        "public void setFirstName(String firstName) {\n    this.firstName = firstName;\n    String lastName = request.getParameter(\"lastName\");\n}\n",
+        "UPDATE users SET password = :password WHERE id = 1;\nSELECT first_name, last_name, email\nFROM users, orders, items\n",
+        "See https://rfc.example/rfc5280#section-4.2.1.13 on kernel 5.15.153.1-standard.\n",
+    ]);
+}
+
+#[test]
+fn a_value_is_decoded_and_its_spelling_is_recognised() {
+    for (text, written, value) in [
+        ("INSERT INTO people (surname) VALUES ('O''Neil');", "O''Neil", "O'Neil"),
+        ("<password>a&amp;b&lt;c9</password>", "a&amp;b&lt;c9", "a&b<c9"),
+        ("{'surname': 'O\\'Neil'}", "O\\'Neil", "O'Neil"),
+        ("https://a.example/?full_name=Ren%C3%A9+Quill&p=2", "Ren%C3%A9+Quill", "René Quill"),
+        ("https://a.example/?api_key=ab+cd%2Fef9&p=2", "ab+cd%2Fef9", "ab+cd/ef9"),
+        ("From: =?UTF-8?Q?J=C3=BCrgen_Renner?= <j@post.example>\r\n", "=?UTF-8?Q?J=C3=BCrgen_Renner?=", "Jürgen Renner"),
+    ] {
+        let found = &scan(text)[0];
+        assert_eq!((&text[found.span.clone()], &*found.value), (written, value));
+        assert!(is_spelling(found, written) && !is_spelling(found, &written[..4]), "{text}");
+    }
+}
