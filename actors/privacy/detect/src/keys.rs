@@ -273,9 +273,12 @@ impl Keys {
         ends.any(|end| self.longest(&key[..end]).is_some_and(|word| word.field.is_third_party))
     }
 
-    /// Also reads `emails` and `manager's`.
+    /// Also reads `emails`, `addresses` and `manager's`.
     fn inflected<'k>(&self, key: &'k [u8]) -> Option<Ending<'_, 'k>> {
         self.longest(key).or_else(|| match key {
+            [.., b's', b's', b'e', b's'] | [.., b'S', b'S', b'E', b'S'] => {
+                self.longest(&key[..key.len() - 1]).or_else(|| self.longest(&key[..key.len() - 2]))
+            }
             [stem @ .., b's' | b'S'] => self.longest(stem),
             _ => None,
         })

@@ -89,6 +89,8 @@ struct Belonging {
     /// The number of the row, in a table that is written by columns.
     row: Option<usize>,
     is_third_party: bool,
+    /// Whether it lies in one of several items of the record.
+    is_among_others: bool,
 }
 
 enum Tie {
@@ -110,7 +112,7 @@ pub(crate) fn assign_records(parts: Vec<Part>, length: usize, findings: &mut [Fi
     let belongings = tree.belongings();
     let spans: Vec<_> = tree.nodes.into_iter().map(|node| node.part.span).collect();
     for (finding, home) in findings.iter_mut().zip(homes) {
-        let Belonging { head, row, is_third_party } = belongings[home];
+        let Belonging { head, row, is_third_party, .. } = belongings[home];
         finding.record = u32::try_from(row.unwrap_or(head)).unwrap_or(u32::MAX - 1);
         finding.record_span = if row.is_some() { 0..0 } else { spans[head].clone() };
         finding.is_third_party = is_third_party;
@@ -143,6 +145,10 @@ impl<'f> Tree<'f> {
         // Of two with one span, the outer one ended later.
         parts.reverse();
         parts.sort_by_key(|part| (part.first, Reverse(part.span.end)));
+        // Two readers may have read the same literal.
+        parts.dedup_by(|inner, outer| {
+            (&inner.span, inner.position, inner.is_record) == (&outer.span, outer.position, outer.is_record) && inner.relation == outer.relation
+        });
         let mut parts = parts.into_iter().peekable();
         let mut node = self.add(Part { position: None, ..Part::line(0..length) }, ROOT);
         let mut homes = Vec::with_capacity(findings.len());
@@ -178,6 +184,10 @@ impl<'f> Tree<'f> {
         node.part.position.is_some() || (node.part.is_record && is_among_people)
     }
 
+    fn is_sole(&self, node: &Node<'_>, outer: Belonging) -> bool {
+        !outer.is_among_others && (!self.is_item(node) || node.findings == self.nodes[node.parent].findings)
+    }
+
     /// Adds what each node has to its parent.
     fn sum(&mut self) {
         for index in (ROOT + 1..self.nodes.len()).rev() {
@@ -206,14 +216,14 @@ impl<'f> Tree<'f> {
             let parent = self.nodes[index].parent;
             let outer = belongings[parent];
             belongings.push(match self.tie(index, outer) {
-                Tie::Joins => outer,
+                Tie::Joins => Belonging { is_among_others: !self.is_sole(&self.nodes[index], outer), ..outer },
                 Tie::ThirdParty => Belonging { is_third_party: true, ..outer },
                 Tie::Apart => Belonging { head: index, ..Belonging::default() },
                 Tie::Cell(position) => {
                     let next = self.nodes.len() + rows.len();
                     let row = *rows.entry((self.nodes[parent].parent, position)).or_insert(next);
                     let is_third_party = self.nodes[parent].part.relation == Relation::ThirdParty;
-                    Belonging { head: index, row: Some(row), is_third_party }
+                    Belonging { head: index, row: Some(row), is_third_party, is_among_others: false }
                 }
             });
         }
@@ -234,7 +244,7 @@ impl<'f> Tree<'f> {
             return Tie::Cell(position);
         }
         let is_item = self.is_item(node);
-        let is_sole = node.findings == list.findings;
+        let is_sole = self.is_sole(node, outer);
         // Details are somebody's only if the record has more than them.
         let has_more = list.part.relation != Relation::Detail || record.findings > list.findings;
         let is_apart = match self.relation(node) {

@@ -23,15 +23,26 @@ use std::ops::Range;
 
 use crate::{Records, model::Input};
 
-/// Adds the records that it finds. Returns the ranges that it has read, in order.
-pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {
-    if !signs::has_known_key(input) {
-        return Vec::new();
+/// Adds the records that it finds. `literals` are the ranges, in order, whose pairs are already read.
+pub(crate) fn read<'t>(input: Input<'t, '_>, literals: &[Range<usize>], records: &mut Records<'t>) {
+    if signs::has_known_key(input) {
+        let unread = file::read(input, records);
+        inline::read(input, unread.into_iter().flat_map(|line| around(line, literals)), records);
     }
-    let unread = file::read(input, records);
-    inline::read(input, unread, records);
-    let whole = input.start..input.text.len();
-    vec![whole]
+}
+
+/// Returns the parts of a line that lie outside the literals. Read as a line's pairs, the records of one would run together.
+fn around(line: Range<usize>, literals: &[Range<usize>]) -> Vec<Range<usize>> {
+    let first = literals.partition_point(|literal| literal.end <= line.start);
+    let mut parts = Vec::new();
+    let mut start = line.start;
+    for literal in literals[first..].iter().take_while(|literal| literal.start < line.end) {
+        parts.push(start..literal.start);
+        start = literal.end;
+    }
+    parts.push(start..line.end);
+    parts.retain(|part| !part.is_empty());
+    parts
 }
 
 /// Adds a record for the pairs of each line, as for the inside of a comment, a string or a cell.

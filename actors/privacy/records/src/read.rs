@@ -141,7 +141,7 @@ fn read_source<'t>(input: Input<'t, '_>, language: Language, depth: usize, recor
     match language {
         Language::Sql => _ = tables::read(input, records),
         // A script's unquoted words are values.
-        Language::Shell => _ = config::read(input, &mut inner),
+        Language::Shell => config::read(input, &[], &mut inner),
         Language::Rust | Language::Php | Language::Other => {}
     }
     let mut documentation = passages::Documentation::default();
@@ -165,7 +165,10 @@ fn read_data<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'t>) 
         (range.start == input.start || text[..range.start].ends_with('\n'))
             && text[range.clone()].contains([':', ','])
     };
-    ranges.extend(code::literals(input, records).into_iter().filter(is_document));
+    let mut literals = code::literals(input, records);
+    ranges.extend(literals.iter().cloned().filter(is_document));
+    // Without quotes, brackets may as well be a part of a value.
+    literals.retain(|range| text[range.clone()].contains([':', '=']) && text[range.clone()].contains(['"', '\'']));
     for inside in structured_values(text, &records.events()[first_event..]) {
         read_text(input.part(inside), None, depth + 1, records);
     }
@@ -173,11 +176,11 @@ fn read_data<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'t>) 
     let mut at = input.start;
     for range in ranges.into_iter().filter(|range| fills_lines(input, range)) {
         if at < range.start {
-            config::read(input.part(at..range.start), records);
+            config::read(input.part(at..range.start), &literals, records);
         }
         at = at.max(range.end);
     }
-    config::read(input.part(at..text.len()), records);
+    config::read(input.part(at..text.len()), &literals, records);
 }
 
 /// Returns the values that may hold records, without those inside others.

@@ -1,6 +1,7 @@
 //! Judges the records that a string holds as text: a table, a configuration file, markup, source code.
 
 use std::{
+    cell::OnceCell,
     mem::{replace, take},
     ops::Range,
 };
@@ -20,6 +21,7 @@ use crate::{
     parts::Part,
     replay::replay,
     schema::Declared,
+    text::Scan,
 };
 
 /// No shorter text has a key and a value: `pw=abc`.
@@ -29,16 +31,27 @@ const NEIGHBOUR_BYTES: usize = 300;
 /// With how many hits in its written form a decoded value is compared.
 const MAX_COMPARED: usize = 16;
 
-struct KnownKeys<'d> {
-    keys: &'d Keys,
+struct KnownKeys<'a> {
+    keys: &'a Keys,
+    text: &'a str,
     /// A key such as `order_id` matters only if the text has a hit that it could disprove.
     has_hits: bool,
+    /// Whether a `kind` may be that of a Kubernetes Secret.
+    has_secret: OnceCell<bool>,
+}
+
+impl<'a> KnownKeys<'a> {
+    fn new(keys: &'a Keys, text: &'a str, has_hits: bool) -> Self {
+        Self { keys, text, has_hits, has_secret: OnceCell::new() }
+    }
 }
 
 impl Vocabulary for KnownKeys<'_> {
-    fn knows(&self, key: &str) -> bool {
-        let key = self.keys.read(key.as_bytes());
-        key.is_field() || (self.has_hits && key.is_serial())
+    fn knows(&self, name: &str) -> bool {
+        let key = self.keys.read(name.as_bytes());
+        key.is_field()
+            || (self.has_hits && key.is_serial())
+            || (name == "kind" && *self.has_secret.get_or_init(|| self.text.contains("Secret")))
     }
 }
 
@@ -85,7 +98,7 @@ impl<'d> Evidence<'d> {
         if string.text.len() < MIN_BYTES || !matches!(scope.declared, Declared::Nothing) {
             return Ok(());
         }
-        let vocabulary = KnownKeys { keys: &self.detector.keys, has_hits: !self.scratch.is_empty() };
+        let vocabulary = KnownKeys::new(&self.detector.keys, string.text, !self.scratch.is_empty());
         let records = aesp_records::read(string.text, &vocabulary);
         let events = records.events();
         if !events.is_empty() {
@@ -130,17 +143,22 @@ impl<'d> Evidence<'d> {
         let is_decoded = value.text != &string[span.clone()];
         let overlapping = self.patterns.overlapping(&span);
         let whole = self.patterns.take(&span).map(|hit| Hit { start: 0, end: value.text.len(), ..hit });
-        if key.matters() || is_decoded || self.detector.tenant.is_some() {
-            self.scan(scope, key, &value)?;
+        self.scan_by_key(scope, key, &value)?;
+        self.scratch.retain(|hit| hit.basis == Basis::Surroundings);
+        if is_decoded {
+            let seen = &self.patterns.hits[overlapping.clone()];
+            let is_new = |hit: &Hit<'_>| {
+                let found = &value.text[hit.start..hit.end];
+                !hit.is_shield() && !seen.iter().take(MAX_COMPARED).any(|other| &string[other.start..other.end] == found)
+            };
+            let forms = self.forms(key, value.text)?;
+            self.scratch.extend(forms.into_iter().filter(is_new));
         }
-        let is_disproved = key.is_serial() && self.scratch.is_empty() && whole.is_some_and(|hit| hit.basis == Basis::Form);
-        let seen = &self.patterns.hits[overlapping.clone()];
-        self.scratch.retain(|hit| {
-            let found = &value.text[hit.start..hit.end];
-            let is_seen = || seen.iter().take(MAX_COMPARED).any(|other| &string[other.start..other.end] == found);
-            hit.basis == Basis::Surroundings || (is_decoded && !hit.is_shield() && !is_seen())
-        });
-        self.scratch.extend(if is_disproved { None } else { whole });
+        if let Some(whole) = whole
+            && !(key.is_serial() && whole.basis == Basis::Form && self.forms(key, value.text)?.is_empty())
+        {
+            self.scratch.push(whole);
+        }
         self.marks += usize::from(!overlapping.is_empty());
         self.weigh(scope, key, &value, !overlapping.is_empty());
         if is_prose && key.weak.is_some() && self.patterns.has_personal_neighbour(string, &span) {
@@ -150,6 +168,13 @@ impl<'d> Evidence<'d> {
         if is_decoded { self.read_quoted(scope, &value) } else { Ok(()) }
     }
 
+    /// Returns what the forms give in a value that stands alone, less the lookalikes that its key disproves.
+    fn forms(&self, key: Key<'d>, value: &str) -> Result<Vec<Hit<'d>>, Error> {
+        let mut hits = Vec::new();
+        Scan::new(self.detector, value, &mut hits).run(Key { role: key.role, ..Key::default() }, "", &self.budget)?;
+        Ok(hits)
+    }
+
     /// Reads the records in a value whose quotes hid them from the readers, such as JSON in a cell.
     fn read_quoted(&mut self, scope: &Scope<'d>, value: &Leaf<'_>) -> Result<(), Error> {
         let is_outermost = value.within.is_some_and(|within| within.written.is_none());
@@ -157,7 +182,7 @@ impl<'d> Evidence<'d> {
         if !is_outermost || value.form() != Form::Data || !value.written.is_some_and(is_escaped) {
             return Ok(());
         }
-        let vocabulary = KnownKeys { keys: &self.detector.keys, has_hits: false };
+        let vocabulary = KnownKeys::new(&self.detector.keys, value.text, false);
         self.judge_events(scope, aesp_records::read(value.text, &vocabulary).events(), value)
     }
 

@@ -40,7 +40,14 @@ impl<'d> Evidence<'d> {
             return self.keep_all(leaf);
         }
         let key = self.key_for(scope, leaf);
-        self.scan(scope, key, leaf)?;
+        if leaf.place == Place::Number {
+            self.scan_by_key(scope, key, leaf)?;
+            self.scratch.retain(|hit| hit.end - hit.start == text.len());
+        } else {
+            let name = Self::key_text(&self.labels, scope, leaf);
+            Scan::new(self.detector, text, &mut self.scratch).run(key, name, &self.budget)?;
+            self.credit_key(scope, key);
+        }
         self.weigh(scope, key, leaf, false);
         if leaf.place == Place::Text {
             let is_item = leaf.name().is_empty();
@@ -71,28 +78,22 @@ impl<'d> Evidence<'d> {
         if is_code || is_echo(name, leaf.text) { Key { rules: &[], weak: None, ..key } } else { key }
     }
 
-    /// Fills `scratch` with what a value's form and its key's rules give.
+    /// Adds to `scratch` what a value's key and the tenant's types give, without the built-in forms.
+    pub(super) fn scan_by_key(&mut self, scope: &Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) -> Result<(), Error> {
+        Scan::new(self.detector, leaf.text, &mut self.scratch).field(key.rules, 0, leaf.text.len());
+        self.credit_key(scope, key);
+        let Some(tenant) = &self.detector.tenant else { return Ok(()) };
+        tenant.find(leaf.text, Self::key_text(&self.labels, scope, leaf), &self.budget, &mut self.scratch)
+    }
+
+    /// Names the rule of the hits that a key has made.
     #[inline]
-    pub(super) fn scan(&mut self, scope: &Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) -> Result<(), Error> {
-        let text = leaf.text;
-        let name = Self::key_text(&self.labels, scope, leaf);
-        let mut scan = Scan::new(self.detector, text, &mut self.scratch);
-        if leaf.place == Place::Number {
-            scan.field(key.rules, 0, text.len());
-            if let Some(tenant) = &self.detector.tenant {
-                tenant.find(text, name, &self.budget, scan.hits)?;
-            }
-            scan.hits.retain(|hit| hit.end - hit.start == text.len());
-        } else {
-            scan.run(key, name, &self.budget)?;
-        }
+    fn credit_key(&mut self, scope: &Scope<'d>, key: Key<'d>) {
         for hit in &mut self.scratch {
-            let is_by_key = hit.rule == rule_names::CONTEXT && key.rules.iter().any(|rule| rule.data_type == *hit.data_type);
-            if is_by_key {
+            if hit.rule == rule_names::CONTEXT && key.rules.iter().any(|rule| rule.data_type == *hit.data_type) {
                 hit.rule = if scope.is_pair_value() { rule_names::PAIR } else { rule_names::KEY };
             }
         }
-        Ok(())
     }
 
     /// Adds what a weak key and the schema give, and notes what the hits show. `has_patterns` says that a text's value has other hits.

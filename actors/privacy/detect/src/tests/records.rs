@@ -44,6 +44,7 @@ fn a_record_has_its_lists_and_names_third_parties() {
     ];
     check(&cases, str::to_owned);
     check(&cases, |json| json!(format!("Found: {json}")).to_string());
+    check(&cases, |json| json!(format!("12:30:01 INFO fetched {json} in 3 ms")).to_string());
 }
 
 #[test]
@@ -61,6 +62,7 @@ fn each_person_of_a_list_has_a_record() {
     ];
     check(&cases, str::to_owned);
     check(&cases, |json| json!(format!("Found: {json}")).to_string());
+    check(&cases, |json| json!(format!("12:30:01 INFO fetched {json} in 3 ms")).to_string());
 }
 
 #[test]

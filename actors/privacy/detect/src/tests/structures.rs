@@ -64,7 +64,7 @@ fn a_wrapper_passes_its_key_to_its_value() {
 fn headings_are_the_keys_of_their_rows() {
     check(&[
         r#"{"columns":["id","last_name","dob"],"rows":[[1,"«PERSON Oldenkamp»","«DATE_OF_BIRTH 1984-03-09»"],[2,null,"«DATE_OF_BIRTH 1979-11-21»"],[3,"«PERSON Renner»"]]}"#,
-        r#"{"data":[["Gold","«PERSON Oldenkamp»"]],"index":[0],"columns":["plan","last_name"]}"#,
+        r#"{"data":[["Gold","«PERSON Oldenkamp»"]],"index":[7],"columns":["plan","last_name"]}"#,
         r#"{"fields":[{"name":"plan","type":"text"},{"name":"password","type":"text"}],"values":[["Gold","«PASSWORD otter»"]]}"#,
         r#"{"rows":[{"f":[{"v":"«PERSON Marit»"},{"v":"«EMAIL_ADDRESS m@post.example»"},{"v":"Gold"}]}],"schema":{"fields":[{"name":"name"},{"name":"email"},{"name":"plan"}]}}"#,
         r#"{"manifest":{"schema":{"columns":[{"name":"ssn"},{"name":"total"}]}},"result":{"data_array":[["«US_SSN 536904399»","536904398"]]}}"#,

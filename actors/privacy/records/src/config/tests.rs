@@ -11,7 +11,7 @@ use crate::{
 
 fn records(text: &str) -> Records<'_> {
     let mut records = Records::default();
-    read(Input { text, start: 0, vocabulary: &Common }, &mut records);
+    read(Input { text, start: 0, vocabulary: &Common }, &[], &mut records);
     assert_eq!(records.depth(), 0);
     records
 }
