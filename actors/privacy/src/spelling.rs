@@ -1,10 +1,9 @@
 //! How a value was written in a file, so that a file that is written back keeps its bytes.
 //!
 //! A tool returns a JSON file as JSON inside a JSON string, and the detector decodes both levels. `"Ren\u00e9"` and `"René"` are then one
-//! value, but the file must get back what it had. The same holds for `ada%40example.org` in a URL.
+//! value, but the file must get back what it had. The same holds for `ada%40example.org` in a URL, and `O''Neil` in SQL.
 
-use aesp_detect::Finding;
-use percent_encoding::percent_decode_str;
+use aesp_detect::{Finding, is_spelling};
 use serde::{Deserialize, Serialize};
 
 use crate::mask::escaped;
@@ -24,9 +23,8 @@ pub(crate) struct Spelling {
 #[serde(rename_all = "snake_case")]
 enum Encoding {
     /// JSON's escapes, inside this many strings.
-    Json {
-        depth: u8,
-    },
+    Json { depth: u8 },
+    /// Percent-encoding, or the escapes or typesetting of any other text.
     Percent,
 }
 
@@ -38,14 +36,16 @@ impl Spelling {
             return None;
         }
         let decoded = (0..finding.depth).try_fold(written.to_owned(), |text, _| unescaped(&text))?;
-        if decoded != finding.value {
-            // Otherwise it is the part of a value that one chunk of a stream has.
-            let is_percent_encoded = percent_decode_str(&decoded).decode_utf8_lossy() == finding.value;
-            return is_percent_encoded.then_some(Self { text: decoded, encoding: Encoding::Percent });
+        if decoded != finding.value && !is_spelling(finding, &decoded) {
+            // It is the part of a value that one chunk of a stream has.
+            return None;
         }
         let text = unescaped(written)?;
-        // In a piece of JSON, which is read as plain text, the value still has its escapes.
+        // In a piece of JSON, which is read as plain text, the text still has its escapes.
         let is_undecoded = text.contains('\\') && has_member_name(&raw[..finding.span.start]);
+        if decoded != finding.value && text == decoded && !is_undecoded {
+            return Some(Self { text, encoding: Encoding::Percent });
+        }
         let encoding = Encoding::Json { depth: finding.depth };
         (text != finding.value || is_undecoded).then_some(Self { text, encoding })
     }

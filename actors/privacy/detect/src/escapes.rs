@@ -27,8 +27,12 @@ pub fn is_spelling(finding: &Finding, written: &str) -> bool {
     let is_value = |text: &str| plain_spelling(&finding.data_type, text) == finding.value;
     // Only in a name or an address does a plus stand for a space.
     let is_spaced_value = |text: &str| is_value(text) || is_value(&text.replace('+', " "));
-    is_spaced_value(written)
-        || ALL.iter().filter_map(|escapes| decode(written, *escapes)).any(|decoded| is_spaced_value(&decoded.text))
+    let decodings =
+        |text: &str| ALL.iter().filter_map(|escapes| Some(decode(text, *escapes)?.text)).collect::<Vec<_>>();
+    // A value inside a quoted one has two levels of escapes.
+    let spells =
+        |once: &String| is_spaced_value(once) || decodings(once).iter().any(|twice| is_spaced_value(twice));
+    is_spaced_value(written) || decodings(written).iter().any(spells)
 }
 
 /// Returns a value's characters, if it has escapes.
@@ -36,9 +40,9 @@ pub(crate) fn decode(written: &str, escapes: Escapes) -> Option<Decoded> {
     match escapes {
         Escapes::None => None,
         Escapes::Backslash => with(written, b'\\', backslash),
-        Escapes::Doubled(quote) => {
-            with(written, quote, |rest| (rest.as_bytes().get(1) == Some(&quote)).then_some((char::from(quote), 2)))
-        }
+        Escapes::Doubled(quote) => with(written, quote, |rest| {
+            (rest.as_bytes().get(1) == Some(&quote)).then_some((char::from(quote), 2))
+        }),
         Escapes::References => with(written, b'&', reference),
         Escapes::Percent => with(written, b'%', percent),
         Escapes::Encoded(encoding) => {

@@ -93,11 +93,16 @@ impl<'d> Evidence<'d> {
         if !evidence.may_have_labels {
             return Ok(evidence);
         }
-        let labels = Labels::of_document(&detector.keys, json, evidence.running.as_deref().unwrap_or_default())?;
+        let labels =
+            Labels::of_document(&detector.keys, json, evidence.running.as_deref().unwrap_or_default())?;
         if labels.is_empty() { Ok(evidence) } else { judge(labels) }
     }
 
-    pub(crate) fn of_text(detector: &'d Detector, text: &str, schema: Option<&'d Value>) -> Result<Self, Error> {
+    pub(crate) fn of_text(
+        detector: &'d Detector,
+        text: &str,
+        schema: Option<&'d Value>,
+    ) -> Result<Self, Error> {
         let mut evidence = Self::new(detector, schema, text.len(), Labels::default());
         let mut root = evidence.root();
         evidence.leaf(&mut root, &Leaf::plain(text))?;
@@ -201,7 +206,13 @@ impl<'d> Visitor for Evidence<'d> {
     }
 
     #[inline]
-    fn leave(&mut self, scope: &mut Scope<'d>, outer: &mut Scope<'d>, member: Member<'_>, extent: &Extent<'_>) {
+    fn leave(
+        &mut self,
+        scope: &mut Scope<'d>,
+        outer: &mut Scope<'d>,
+        member: Member<'_>,
+        extent: &Extent<'_>,
+    ) {
         self.close(scope, outer, member, extent);
     }
 

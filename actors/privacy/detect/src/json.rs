@@ -116,7 +116,16 @@ pub(crate) struct Leaf<'a> {
 impl<'a> Leaf<'a> {
     /// Returns plain text as a leaf.
     pub(crate) fn plain(text: &'a str) -> Self {
-        Self { text, place: Place::Text, depth: 0, start: 0, shifts: &[], path: None, within: None, written: None }
+        Self {
+            text,
+            place: Place::Text,
+            depth: 0,
+            start: 0,
+            shifts: &[],
+            path: None,
+            within: None,
+            written: None,
+        }
     }
 
     /// Returns its member's name, which is empty for an item.
@@ -147,7 +156,11 @@ impl<'a> Leaf<'a> {
     pub(crate) fn in_string(&self, range: Range<usize>) -> Range<usize> {
         let (Some(written), Some(within)) = (self.written, self.within) else { return range };
         let place = |at| self.start + shifted(self.shifts, at);
-        within.in_string(if written.is_opaque { self.start..written.end } else { place(range.start)..place(range.end) })
+        within.in_string(if written.is_opaque {
+            self.start..written.end
+        } else {
+            place(range.start)..place(range.end)
+        })
     }
 
     /// Returns the leaf of the outermost document that holds this one, and where an offset in this one lies there.
@@ -173,7 +186,14 @@ pub(crate) trait Visitor {
 
     fn leaf(&mut self, scope: &mut Self::Scope, leaf: &Leaf<'_>) -> Result<(), Error>;
 
-    fn leave(&mut self, _scope: &mut Self::Scope, _parent: &mut Self::Scope, _member: Member<'_>, _extent: &Extent<'_>) {}
+    fn leave(
+        &mut self,
+        _scope: &mut Self::Scope,
+        _parent: &mut Self::Scope,
+        _member: Member<'_>,
+        _extent: &Extent<'_>,
+    ) {
+    }
 
     /// Returns whether the visitor has dealt with a string, which is then neither opened nor a leaf.
     fn takes(&mut self, _scope: &Self::Scope, _string: &Leaf<'_>) -> Result<bool, Error> {
@@ -292,7 +312,16 @@ impl<'a> Reader<'a> {
                 let within = self.within;
                 visitor.leaf(
                     scope,
-                    &Leaf { text, place: Place::Number, depth, start, shifts: &[], path, within, written: None },
+                    &Leaf {
+                        text,
+                        place: Place::Number,
+                        depth,
+                        start,
+                        shifts: &[],
+                        path,
+                        within,
+                        written: None,
+                    },
                 )
             }
             _ => {
@@ -359,7 +388,12 @@ impl<'a> Reader<'a> {
                 visitor.leaf(&mut inner, &Leaf { path: Some(&path), ..name })?;
             }
             self.value(visitor, &mut inner, Some(&path), nesting)?;
-            visitor.leave(&mut inner, scope, member, &Extent { first, value: start..self.at, within: self.within });
+            visitor.leave(
+                &mut inner,
+                scope,
+                member,
+                &Extent { first, value: start..self.at, within: self.within },
+            );
             if !self.eat(b',') {
                 break;
             }
@@ -382,7 +416,16 @@ impl<'a> Reader<'a> {
             (decoded.text.as_str(), decoded.shifts.as_slice())
         };
         self.at += 1;
-        Ok(Leaf { text, place, depth: self.depth() + 1, start, shifts, path: None, within: self.within, written: None })
+        Ok(Leaf {
+            text,
+            place,
+            depth: self.depth() + 1,
+            start,
+            shifts,
+            path: None,
+            within: self.within,
+            written: None,
+        })
     }
 
     fn decode(&mut self, start: usize, decoded: &mut Decoded) -> Result<(), Error> {

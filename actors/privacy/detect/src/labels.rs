@@ -182,8 +182,8 @@ impl<'d> Visitor for Finder<'d, '_> {
             Step::Index(index) if !outer.is_text => Some(index),
             _ => None,
         };
-        let is_asked =
-            uses.has(NAMING) || position.is_some_and(|position| lists::asks(position, outer.may_be_headings()));
+        let is_asked = uses.has(NAMING)
+            || position.is_some_and(|position| lists::asks(position, outer.may_be_headings()));
         let has_names = uses.has(Uses::NAMES) || outer.uses.has(Uses::NAMES);
         Scope { number: self.members, uses, position, has_names, is_asked, ..Scope::default() }
     }

@@ -90,7 +90,8 @@ impl Lead {
             return String::new();
         }
         let indent = indent(unit);
-        let mut lines: Vec<_> = self.parents.iter().filter(|parent| parent.indent() < indent).chain(&self.opener).collect();
+        let mut lines: Vec<_> =
+            self.parents.iter().filter(|parent| parent.indent() < indent).chain(&self.opener).collect();
         if let Some(table) = self.table.as_ref().filter(|table| table.is_row(unit)) {
             lines.extend(&table.head);
             lines.extend(table.example.iter().filter(|row| row.text.len() <= MAX_RATIO * unit.len()));
@@ -112,7 +113,8 @@ impl Lead {
         if line.len() > MAX_PARENT_BYTES {
             return;
         }
-        let is_section = indent == 0 && content.starts_with('[') && content.ends_with(']') && !content.contains(',');
+        let is_section =
+            indent == 0 && content.starts_with('[') && content.ends_with(']') && !content.contains(',');
         if is_section || OPENERS.iter().any(|opener| content.starts_with(opener)) {
             self.opener = Some(Line { start, text: line.into() });
         } else if CLOSERS.contains(&content) {
@@ -128,7 +130,9 @@ impl Lead {
     fn note_table(&mut self, keys: &Keys, start: usize, line: &str, findings: usize) {
         // A row may have one cell that reads as a key.
         let least_keys = if self.is_in_table() { 2 } else { 1 };
-        if findings == 0 && let Some(delimiter) = header_delimiter(keys, line, least_keys) {
+        if findings == 0
+            && let Some(delimiter) = header_delimiter(keys, line, least_keys)
+        {
             let head = vec![Line { start, text: line.into() }];
             self.table = Some(Table { head, delimiter, example: None, example_findings: 0, misses: 0 });
             return;
@@ -137,7 +141,8 @@ impl Lead {
         let content = line.trim_ascii();
         let is_rule = content.contains(['-', '=', '─']) && !content.contains(char::is_alphanumeric);
         if is_rule || content.eq_ignore_ascii_case("values") {
-            if table.example.is_none() && table.head.len() == 1 && line.len() <= 4 * table.head[0].text.len() {
+            if table.example.is_none() && table.head.len() == 1 && line.len() <= 4 * table.head[0].text.len()
+            {
                 table.head.push(Line { start, text: line.into() });
             }
         } else if table.is_row(line) {
@@ -154,11 +159,16 @@ impl Lead {
 /// Returns what separates a line's cells, if so many of them are known keys and all may be headings.
 fn header_delimiter(keys: &Keys, line: &str, least_keys: usize) -> Option<&'static str> {
     let line = line.trim_ascii();
-    if line.len() > MAX_HEADER_BYTES || line.contains(['=', '{', '<', '@']) || line.contains(": ") || line.ends_with(['.', ':']) {
+    if line.len() > MAX_HEADER_BYTES
+        || line.contains(['=', '{', '<', '@'])
+        || line.contains(": ")
+        || line.ends_with(['.', ':'])
+    {
         return None;
     }
     let is_single = !line.contains(' ');
-    let delimiter = DELIMITERS.into_iter().find(|delimiter| line.contains(delimiter)).or(is_single.then_some(""))?;
+    let delimiter =
+        DELIMITERS.into_iter().find(|delimiter| line.contains(delimiter)).or(is_single.then_some(""))?;
     let mut known = 0;
     let separator = if delimiter.is_empty() { "\n" } else { delimiter };
     // The columns of an `INSERT` stand in brackets.

@@ -50,7 +50,9 @@ impl Uses {
     pub(crate) fn of(name: &str) -> Self {
         match name {
             // DynamoDB's types, and the text of an element that has attributes.
-            "S" | "N" | "B" | "SS" | "NS" | "#text" | "_text" | "_" | "$" | "$t" => return Self::VALUE.and(Self::TYPED),
+            "S" | "N" | "B" | "SS" | "NS" | "#text" | "_text" | "_" | "$" | "$t" => {
+                return Self::VALUE.and(Self::TYPED);
+            }
             "M" => return Self::OUTER_RECORD,
             "L" => return Self::OUTER_LIST,
             _ if name.len() > MAX_LETTERS || name.ends_with("url") => return Self::default(),

@@ -29,7 +29,14 @@ pub(crate) struct Part {
 
 impl Part {
     pub(crate) fn line(span: Range<usize>) -> Self {
-        Self { first: span.start, span, relation: Relation::None, position: Some(0), is_record: true, is_column: false }
+        Self {
+            first: span.start,
+            span,
+            relation: Relation::None,
+            position: Some(0),
+            is_record: true,
+            is_column: false,
+        }
     }
 }
 
@@ -45,15 +52,25 @@ impl<'f> Person<'f> {
     fn of(finding: &'f Finding) -> Self {
         let value = finding.value.as_str();
         let type_name = finding.data_type.name.as_str();
-        let is = |name: &str| type_name == name || (type_name == TOKEN && value.get(1..).is_some_and(|token| token.starts_with(name)));
+        let is = |name: &str| {
+            type_name == name
+                || (type_name == TOKEN && value.get(1..).is_some_and(|token| token.starts_with(name)))
+        };
         let mail = is("EMAIL_ADDRESS").then_some(value);
         let name = is("PERSON").then_some(value);
-        let is_known = finding.data_type.identifies || mail.or(name).is_some() || is("DATE_OF_BIRTH") || is("PHONE_NUMBER");
+        let is_known = finding.data_type.identifies
+            || mail.or(name).is_some()
+            || is("DATE_OF_BIRTH")
+            || is("PHONE_NUMBER");
         Self { is_known, mail, name }
     }
 
     fn or(self, other: Self) -> Self {
-        Self { is_known: self.is_known || other.is_known, mail: self.mail.or(other.mail), name: self.name.or(other.name) }
+        Self {
+            is_known: self.is_known || other.is_known,
+            mail: self.mail.or(other.mail),
+            name: self.name.or(other.name),
+        }
     }
 
     /// Returns whether it is somebody else. If the two can't be compared, it is when it stands among others.
@@ -128,7 +145,16 @@ struct Tree<'f> {
 impl<'f> Tree<'f> {
     fn add(&mut self, part: Part, parent: usize) -> usize {
         let person = Person::default();
-        self.nodes.push(Node { part, parent, findings: 0, children: 0, columns: 0, in_columns: 0, person, has_stand_in: false });
+        self.nodes.push(Node {
+            part,
+            parent,
+            findings: 0,
+            children: 0,
+            columns: 0,
+            in_columns: 0,
+            person,
+            has_stand_in: false,
+        });
         self.nodes.len() - 1
     }
 
@@ -147,7 +173,8 @@ impl<'f> Tree<'f> {
         parts.sort_by_key(|part| (part.first, Reverse(part.span.end)));
         // Two readers may have read the same literal.
         parts.dedup_by(|inner, outer| {
-            (&inner.span, inner.position, inner.is_record) == (&outer.span, outer.position, outer.is_record) && inner.relation == outer.relation
+            (&inner.span, inner.position, inner.is_record) == (&outer.span, outer.position, outer.is_record)
+                && inner.relation == outer.relation
         });
         let mut parts = parts.into_iter().peekable();
         let mut node = self.add(Part { position: None, ..Part::line(0..length) }, ROOT);
@@ -173,7 +200,9 @@ impl<'f> Tree<'f> {
         match (node.part.relation, self.nodes[node.parent].part.relation) {
             (Relation::Detail | Relation::ThirdParty, _) => node.part.relation,
             (_, Relation::People) if self.is_item(node) => Relation::People,
-            (Relation::None, inherited @ (Relation::Detail | Relation::ThirdParty)) if self.is_item(node) => inherited,
+            (Relation::None, inherited @ (Relation::Detail | Relation::ThirdParty)) if self.is_item(node) => {
+                inherited
+            }
             (Relation::People, _) => Relation::Person,
             (own, _) => own,
         }
@@ -216,7 +245,9 @@ impl<'f> Tree<'f> {
             let parent = self.nodes[index].parent;
             let outer = belongings[parent];
             belongings.push(match self.tie(index, outer) {
-                Tie::Joins => Belonging { is_among_others: !self.is_sole(&self.nodes[index], outer), ..outer },
+                Tie::Joins => {
+                    Belonging { is_among_others: !self.is_sole(&self.nodes[index], outer), ..outer }
+                }
                 Tie::ThirdParty => Belonging { is_third_party: true, ..outer },
                 Tie::Apart => Belonging { head: index, ..Belonging::default() },
                 Tie::Cell(position) => {
@@ -257,7 +288,9 @@ impl<'f> Tree<'f> {
             _ if !is_item => false,
             Relation::People => true,
             Relation::Person if !is_sole => true,
-            Relation::Detail if list.children > MAX_DETAILS => node.person.mail.or(node.person.name).is_some() || !has_more,
+            Relation::Detail if list.children > MAX_DETAILS => {
+                node.person.mail.or(node.person.name).is_some() || !has_more
+            }
             Relation::Detail => !has_more,
             _ => !record.person.is_known || node.person.differs_from(record.person, is_sole),
         };

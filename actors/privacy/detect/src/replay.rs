@@ -62,7 +62,12 @@ impl<V: Visitor> Replay<'_, '_, V> {
             shifts: decoded.as_ref().map_or(&[], |decoded| &decoded.shifts),
             path: Some(&Path { step: member.step, parent: None }),
             within: Some(self.text),
-            written: Some(Written { form: value.form, end: value.span.end, escapes: value.escapes, is_opaque }),
+            written: Some(Written {
+                form: value.form,
+                end: value.span.end,
+                escapes: value.escapes,
+                is_opaque,
+            }),
             ..*self.text
         };
         let mut inner = self.visitor.enter(scope, member);

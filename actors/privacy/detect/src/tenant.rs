@@ -184,7 +184,9 @@ impl Tenant {
         };
         let mut words = Vec::new();
         self.words.find(text, budget, |start, end, index| words.push((index, start..end)))?;
-        words.into_iter().try_for_each(|(index, range)| add(&self.own[index], rule_names::TENANT_WORD, range))?;
+        words
+            .into_iter()
+            .try_for_each(|(index, range)| add(&self.own[index], rule_names::TENANT_WORD, range))?;
         for own in &self.own {
             for pattern in &own.patterns {
                 let mut at = 0;

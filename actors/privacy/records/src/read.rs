@@ -168,7 +168,9 @@ fn read_data<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'t>) 
     let mut literals = code::literals(input, records);
     ranges.extend(literals.iter().cloned().filter(is_document));
     // Without quotes, brackets may as well be a part of a value.
-    literals.retain(|range| text[range.clone()].contains([':', '=']) && text[range.clone()].contains(['"', '\'']));
+    literals.retain(|range| {
+        text[range.clone()].contains([':', '=']) && text[range.clone()].contains(['"', '\''])
+    });
     for inside in structured_values(text, &records.events()[first_event..]) {
         read_text(input.part(inside), None, depth + 1, records);
     }

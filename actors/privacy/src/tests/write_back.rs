@@ -30,6 +30,8 @@ async fn a_file_comes_back_byte_for_byte() {
         r#"[{"last_name": "Renée"}, {"last_name": "Ren\u00E9e"}, {"last_name": "Ren\u00e9e"}]"#,
         r#"{"marit@post.example": {"plan": "gold"}}"#,
         "https://shop.example/leave?email=marit%2Bnews%40post.example&x=1",
+        "INSERT INTO people (last_name) VALUES ('O''Renner');",
+        "<password>Wint3r&amp;Otter</password>",
         r#"{"link": "mailto:marit%40post.example"}"#,
         r#"{"inner": "{\"password\": \"Wint3r\\\"Otter\"}"}"#,
     ] {

@@ -20,11 +20,15 @@ pub(super) fn is_certain(hit: &Hit<'_>, value: &str, form: Form) -> bool {
     let is_person = data_type.name == "PERSON";
     match hit.rule {
         rule_names::SCHEMA | rule_names::TENANT_PATTERN | rule_names::TENANT_WORD => true,
-        _ if hit.basis == Basis::Form => hit.confidence >= WELL_FORMED && (data_type.identifies || data_type.is_secret()),
+        _ if hit.basis == Basis::Form => {
+            hit.confidence >= WELL_FORMED && (data_type.identifies || data_type.is_secret())
+        }
         // A weak key is a guess, unless the value confirms it.
         rule_names::RECORD | rule_names::COLUMN if is_person => plausible::full_name(value),
         rule_names::PARENT if is_person => is_name(value, form),
-        rule_names::RECORD | rule_names::COLUMN | rule_names::PARENT => value.contains(' ') && plausible::has_digit(value),
+        rule_names::RECORD | rule_names::COLUMN | rule_names::PARENT => {
+            value.contains(' ') && plausible::has_digit(value)
+        }
         _ if is_person => is_name(value, form),
         _ if data_type.is_secret() => is_secret(value, form),
         _ => form != Form::Literal || !is_identifier(value),
@@ -36,7 +40,8 @@ fn is_identifier(value: &str) -> bool {
 }
 
 fn is_name(value: &str, form: Form) -> bool {
-    value.contains(' ') || !(value.starts_with(char::is_lowercase) || (form == Form::Literal && value.is_ascii()))
+    value.contains(' ')
+        || !(value.starts_with(char::is_lowercase) || (form == Form::Literal && value.is_ascii()))
 }
 
 fn is_secret(value: &str, form: Form) -> bool {

@@ -142,7 +142,8 @@ impl<'d> Doubts<'d> {
         column.plausible += usize::from(doubt.kind.is_plausible());
         column.personal += usize::from(is_personal);
         column.keyed += usize::from(!is_personal && doubt.kind.is_weak() && doubt.shows & PERSONAL_KEY != 0);
-        column.alike += usize::from(matches!(doubt.kind, Kind::FullName | Kind::Place) && (is_personal || !is_thing));
+        column.alike +=
+            usize::from(matches!(doubt.kind, Kind::FullName | Kind::Place) && (is_personal || !is_thing));
         column.has_things |= is_personal && is_thing;
     }
 }
@@ -156,7 +157,8 @@ impl<'d> Evidence<'d> {
         }
         let value = first..values.len();
         let hit = self.placed(leaf, hit);
-        let doubt = Doubt { leaf: self.leaves, hit, kind, form: leaf.form(), value, column: scope.column, shows: 0 };
+        let doubt =
+            Doubt { leaf: self.leaves, hit, kind, form: leaf.form(), value, column: scope.column, shows: 0 };
         self.doubts.waiting.push(doubt);
         self.marks += 1;
     }
@@ -184,9 +186,13 @@ impl<'d> Evidence<'d> {
 
     pub(super) fn settle_columns(&mut self) {
         for mut doubt in take(&mut self.doubts.unsettled) {
-            let Some(column) = self.doubts.columns.get(&doubt.column).filter(|column| column.takes(&doubt)) else { continue };
+            let Some(column) = self.doubts.columns.get(&doubt.column).filter(|column| column.takes(&doubt))
+            else {
+                continue;
+            };
             if doubt.kind == Kind::Number {
-                let is_number = |data_type: &&Arc<DataType>| data_type.identifies && data_type.name != "EMAIL_ADDRESS";
+                let is_number =
+                    |data_type: &&Arc<DataType>| data_type.identifies && data_type.name != "EMAIL_ADDRESS";
                 let Some(data_type) = column.data_type.filter(is_number) else { continue };
                 doubt.hit.data_type = data_type;
             }

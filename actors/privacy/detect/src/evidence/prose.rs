@@ -15,13 +15,19 @@ pub(super) fn leading_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
 fn secret(text: &str) -> &str {
     let word = text.split_ascii_whitespace().next().unwrap_or_default();
     let value = word.trim_end_matches([',', ';', '.', '\'']);
-    let begins_sentence = word.len() < text.trim_ascii_end().len() && value.bytes().all(|byte| byte.is_ascii_alphabetic());
-    if begins_sentence || plausible::is_code(value) || !text.starts_with(word) { "" } else { value.trim_end_matches([')', '}']) }
+    let begins_sentence =
+        word.len() < text.trim_ascii_end().len() && value.bytes().all(|byte| byte.is_ascii_alphabetic());
+    if begins_sentence || plausible::is_code(value) || !text.starts_with(word) {
+        ""
+    } else {
+        value.trim_end_matches([')', '}'])
+    }
 }
 
 fn phrase<'t>(rule: &Rule, text: &'t str) -> &'t str {
     let is_address = rule.row.name == "LOCATION";
-    let ends = |sign: char| sign.is_ascii_control() || ";:=|{}[]<>".contains(sign) || (sign == ',' && !is_address);
+    let ends =
+        |sign: char| sign.is_ascii_control() || ";:=|{}[]<>".contains(sign) || (sign == ',' && !is_address);
     // A shape finds its own end, and `March 3, 1990` has a comma.
     if !rule.row.shape.is_empty() || rule.row.name == "DATE_OF_BIRTH" {
         let end = text.find(|sign| ends(sign) && sign != ',').unwrap_or(text.len());

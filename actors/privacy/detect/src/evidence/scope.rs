@@ -129,7 +129,15 @@ impl<'d> Scope<'d> {
     /// Returns the scope of the records in a string, which hang below its key.
     pub(super) fn text(&self, start: usize, first_doubt: usize) -> Self {
         let Self { key, parent, declared, .. } = *self;
-        Self { key, parent, declared, column: COLUMNS.hash_one(start), first_doubt, is_text: true, ..Self::default() }
+        Self {
+            key,
+            parent,
+            declared,
+            column: COLUMNS.hash_one(start),
+            first_doubt,
+            is_text: true,
+            ..Self::default()
+        }
     }
 
     pub(super) fn is_pair_value(&self) -> bool {
@@ -145,13 +153,19 @@ impl<'d> Scope<'d> {
     fn source_of(&self, member: Member<'_>, own: Key<'_>, uses: Uses) -> Source {
         let is_wrapped = match member.shape {
             _ if own.is_field() => return Source::Name,
-            Shape::Record if uses.has(Uses::OUTER_RECORD) || is_id(member.name()) => is_attribute(self.key) && !is_id(member.name()),
+            Shape::Record if uses.has(Uses::OUTER_RECORD) || is_id(member.name()) => {
+                is_attribute(self.key) && !is_id(member.name())
+            }
             Shape::List if uses.has(Uses::OUTER_LIST) => is_attribute(self.key),
             _ if uses.has(Uses::TYPED) => true,
             _ if uses.has(Uses::VALUE) && !is_attribute(self.key) => false,
             _ if !is_attribute(self.key) => return Source::Name,
             // The `text` of a `password` is more often its prompt.
-            _ if uses.has(Uses::TEXT) && is_secret(self.key) && self.position.is_none() && !self.uses.has(Uses::TEXT) => {
+            _ if uses.has(Uses::TEXT)
+                && is_secret(self.key)
+                && self.position.is_none()
+                && !self.uses.has(Uses::TEXT) =>
+            {
                 return Source::Name;
             }
             _ if own.role == Role::Filler || uses.has(Uses::VALUE.and(Uses::TEXT).and(Uses::INNER)) => true,
@@ -164,8 +178,12 @@ impl<'d> Scope<'d> {
     fn cell(&self, member: Member<'_>, uses: Uses) -> (Table, Option<usize>) {
         match (self.table, index(member.step)) {
             (Table::Rows(headings), Some(_)) if member.shape != Shape::Scalar => (Table::Row(headings), None),
-            (Table::Rows(headings) | Table::Row(headings), Some(column)) => (Table::None, headings.label(column)),
-            (Table::Row(_), None) if member.shape == Shape::List && uses.has(Uses::CELLS) => (self.table, None),
+            (Table::Rows(headings) | Table::Row(headings), Some(column)) => {
+                (Table::None, headings.label(column))
+            }
+            (Table::Row(_), None) if member.shape == Shape::List && uses.has(Uses::CELLS) => {
+                (self.table, None)
+            }
             _ => (Table::None, None),
         }
     }
@@ -186,7 +204,8 @@ impl<'d> Scope<'d> {
             Table::Rows(_) => is_scalar,
             Table::Row(_) => true,
         };
-        let is_entry = !is_scalar && (self.is_text || (member.shape == Shape::Record && is_id(member.name())));
+        let is_entry =
+            !is_scalar && (self.is_text || (member.shape == Shape::Record && is_id(member.name())));
         if is_cell { None } else { index.or(is_entry.then_some(self.length)) }
     }
 }
@@ -208,8 +227,13 @@ impl<'d> Evidence<'d> {
     pub(super) fn scope_of(&self, outer: &mut Scope<'d>, member: Member<'_>) -> Scope<'d> {
         let position = outer.admit(member);
         let first_doubt = self.doubts.waiting();
-        let mut scope =
-            Scope { declared: outer.declared, position, first_doubt, marks_before: self.marks, ..Scope::default() };
+        let mut scope = Scope {
+            declared: outer.declared,
+            position,
+            first_doubt,
+            marks_before: self.marks,
+            ..Scope::default()
+        };
         self.name(&mut scope, outer, member);
         if !self.labels.is_empty() {
             self.apply_labels(&mut scope, outer, member);
@@ -246,7 +270,8 @@ impl<'d> Evidence<'d> {
             scope.key = outer.key;
             scope.parent = outer.parent;
             scope.label = outer.label;
-        } else if scope.uses.has(Uses::ITEMS) || (outer.uses.has(Uses::NAMES) && member.shape == Shape::List) {
+        } else if scope.uses.has(Uses::ITEMS) || (outer.uses.has(Uses::NAMES) && member.shape == Shape::List)
+        {
             scope.key = Key::default();
         } else {
             scope.parent = outer.key;
@@ -260,11 +285,15 @@ impl<'d> Evidence<'d> {
         let mut label = heading.map(|number| (number, Source::Heading));
         match self.labels.note(self.members) {
             Some(Note::Label) => scope.key.weak = None,
-            Some(Note::Value(number)) if self.labels.label(number).key.is_field() || !scope.key.is_field() => {
+            Some(Note::Value(number))
+                if self.labels.label(number).key.is_field() || !scope.key.is_field() =>
+            {
                 label = Some((number, Source::Pair));
             }
             Some(Note::Rows(headings)) => scope.table = Table::Rows(headings),
-            Some(Note::Secrets) if matches!(scope.declared, Declared::Nothing) => scope.declared = Declared::Secrets,
+            Some(Note::Secrets) if matches!(scope.declared, Declared::Nothing) => {
+                scope.declared = Declared::Secrets
+            }
             _ => {}
         }
         if matches!(table, Table::Row(_)) {
@@ -283,7 +312,13 @@ impl<'d> Evidence<'d> {
 
     /// Settles what waited for a member's end, and passes on what it shows.
     #[inline]
-    pub(super) fn close(&mut self, scope: &Scope<'d>, outer: &mut Scope<'d>, member: Member<'_>, extent: &Extent<'_>) {
+    pub(super) fn close(
+        &mut self,
+        scope: &Scope<'d>,
+        outer: &mut Scope<'d>,
+        member: Member<'_>,
+        extent: &Extent<'_>,
+    ) {
         let is_record = match scope.holds {
             Holds::Nothing => false,
             Holds::Members => true,
@@ -304,21 +339,37 @@ impl<'d> Evidence<'d> {
         }
     }
 
-    fn add_part(&mut self, scope: &Scope<'d>, outer: &mut Scope<'d>, member: Member<'_>, extent: &Extent<'_>) {
+    fn add_part(
+        &mut self,
+        scope: &Scope<'d>,
+        outer: &mut Scope<'d>,
+        member: Member<'_>,
+        extent: &Extent<'_>,
+    ) {
         let name = match (scope.source, scope.label) {
             (Source::Pair | Source::Heading, Some(number)) => &self.labels.label(number).text,
             _ => member.name(),
         };
         let is_entry = scope.position.is_some() && scope.source == Source::Container;
         let is_list = scope.holds == Holds::Items;
-        let relation = if is_entry { Relation::None } else { Relation::of(&self.detector.keys, scope.key, name, is_list) };
-        if member.shape == Shape::Scalar && scope.position.is_none() && relation != Relation::ThirdParty && !is_list {
+        let relation = if is_entry {
+            Relation::None
+        } else {
+            Relation::of(&self.detector.keys, scope.key, name, is_list)
+        };
+        if member.shape == Shape::Scalar
+            && scope.position.is_none()
+            && relation != Relation::ThirdParty
+            && !is_list
+        {
             return;
         }
         let mut position = if scope.is_wrapper() { None } else { scope.position };
         if scope.holds == Holds::Members && scope.position.is_none() && !scope.is_wrapper() {
             // Records of one name, or of people that begin alike, are the entries of a list.
-            let is_personal = scope.shows & PERSONAL != 0 && relation != Relation::Detail && relation != Relation::ThirdParty;
+            let is_personal = scope.shows & PERSONAL != 0
+                && relation != Relation::Detail
+                && relation != Relation::ThirdParty;
             let first_name = is_personal.then_some(scope.first_name);
             let sibling = Sibling { column: scope.column, first_name, part: self.parts.len() };
             if let Some(last) = outer.last_record.replace(sibling)

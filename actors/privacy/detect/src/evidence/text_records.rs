@@ -82,7 +82,10 @@ impl<'d> Patterns<'d> {
         let next = self.overlapping(span).start;
         self.hits[next.saturating_sub(2)..].iter().take(4).any(|hit| {
             let between = &text[hit.start.min(span.start)..hit.start.max(span.start)];
-            between.len() <= NEIGHBOUR_BYTES && hit.is_personal(text) && !between.contains("\n\n") && !between.contains("\n\r\n")
+            between.len() <= NEIGHBOUR_BYTES
+                && hit.is_personal(text)
+                && !between.contains("\n\n")
+                && !between.contains("\n\r\n")
         })
     }
 
@@ -113,7 +116,12 @@ impl<'d> Evidence<'d> {
         Ok(())
     }
 
-    fn judge_events(&mut self, scope: &Scope<'d>, events: &[Event<'_>], text: &Leaf<'_>) -> Result<(), Error> {
+    fn judge_events(
+        &mut self,
+        scope: &Scope<'d>,
+        events: &[Event<'_>],
+        text: &Leaf<'_>,
+    ) -> Result<(), Error> {
         let detector = self.detector;
         let outer_labels = replace(&mut self.labels, Labels::of_text(&detector.keys, events, text)?);
         let outer_members = take(&mut self.members);
@@ -149,7 +157,8 @@ impl<'d> Evidence<'d> {
             let seen = &self.patterns.hits[overlapping.clone()];
             let is_new = |hit: &Hit<'_>| {
                 let found = &value.text[hit.start..hit.end];
-                !hit.is_shield() && !seen.iter().take(MAX_COMPARED).any(|other| &string[other.start..other.end] == found)
+                !hit.is_shield()
+                    && !seen.iter().take(MAX_COMPARED).any(|other| &string[other.start..other.end] == found)
             };
             let forms = self.forms(key, value.text)?;
             self.scratch.extend(forms.into_iter().filter(is_new));
@@ -171,14 +180,20 @@ impl<'d> Evidence<'d> {
     /// Returns what the forms give in a value that stands alone, less the lookalikes that its key disproves.
     fn forms(&self, key: Key<'d>, value: &str) -> Result<Vec<Hit<'d>>, Error> {
         let mut hits = Vec::new();
-        Scan::new(self.detector, value, &mut hits).run(Key { role: key.role, ..Key::default() }, "", &self.budget)?;
+        Scan::new(self.detector, value, &mut hits).run(
+            Key { role: key.role, ..Key::default() },
+            "",
+            &self.budget,
+        )?;
         Ok(hits)
     }
 
     /// Reads the records in a value whose quotes hid them from the readers, such as JSON in a cell.
     fn read_quoted(&mut self, scope: &Scope<'d>, value: &Leaf<'_>) -> Result<(), Error> {
         let is_outermost = value.within.is_some_and(|within| within.written.is_none());
-        let is_escaped = |written: Written| matches!(written.escapes, Escapes::Backslash | Escapes::Doubled(_) | Escapes::References);
+        let is_escaped = |written: Written| {
+            matches!(written.escapes, Escapes::Backslash | Escapes::Doubled(_) | Escapes::References)
+        };
         if !is_outermost || value.form() != Form::Data || !value.written.is_some_and(is_escaped) {
             return Ok(());
         }

@@ -51,7 +51,8 @@ impl<'d> Evidence<'d> {
         self.weigh(scope, key, leaf, false);
         if leaf.place == Place::Text {
             let is_item = leaf.name().is_empty();
-            self.may_have_labels = self.may_have_labels || Labels::may_be(&self.detector.keys, scope.uses, is_item, text);
+            self.may_have_labels =
+                self.may_have_labels || Labels::may_be(&self.detector.keys, scope.uses, is_item, text);
             self.read_records(scope, leaf)?;
         }
         if self.scratch.is_empty() { Ok(()) } else { self.keep_all(leaf) }
@@ -72,14 +73,21 @@ impl<'d> Evidence<'d> {
         let name = Self::key_text(&self.labels, scope, leaf);
         let is_code = match leaf.written.map(|written| written.form) {
             None => false,
-            Some(Form::Data) if leaf.string().text[..leaf.in_string(0..0).start].ends_with(['"', '\'']) => false,
+            Some(Form::Data) if leaf.string().text[..leaf.in_string(0..0).start].ends_with(['"', '\'']) => {
+                false
+            }
             Some(form) => source_code::is_name(name, leaf.text, form),
         };
         if is_code || is_echo(name, leaf.text) { Key { rules: &[], weak: None, ..key } } else { key }
     }
 
     /// Adds to `scratch` what a value's key and the tenant's types give, without the built-in forms.
-    pub(super) fn scan_by_key(&mut self, scope: &Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) -> Result<(), Error> {
+    pub(super) fn scan_by_key(
+        &mut self,
+        scope: &Scope<'d>,
+        key: Key<'d>,
+        leaf: &Leaf<'_>,
+    ) -> Result<(), Error> {
         Scan::new(self.detector, leaf.text, &mut self.scratch).field(key.rules, 0, leaf.text.len());
         self.credit_key(scope, key);
         let Some(tenant) = &self.detector.tenant else { return Ok(()) };
@@ -90,7 +98,9 @@ impl<'d> Evidence<'d> {
     #[inline]
     fn credit_key(&mut self, scope: &Scope<'d>, key: Key<'d>) {
         for hit in &mut self.scratch {
-            if hit.rule == rule_names::CONTEXT && key.rules.iter().any(|rule| rule.data_type == *hit.data_type) {
+            if hit.rule == rule_names::CONTEXT
+                && key.rules.iter().any(|rule| rule.data_type == *hit.data_type)
+            {
                 hit.rule = if scope.is_pair_value() { rule_names::PAIR } else { rule_names::KEY };
             }
         }
@@ -103,8 +113,11 @@ impl<'d> Evidence<'d> {
             match (key.weak, key.rules.first()) {
                 (Some(rule), _) => self.weak(scope, rule, leaf),
                 (None, Some(rule)) => self.odd(scope, rule, Kind::Odd, leaf),
-                (None, None) if leaf.place == Place::Text && !key.is_serial() && is_long_number(leaf.text) => {
-                    let untyped = Hit::new(0, leaf.text.len(), &self.detector.builtin.token, ODD, Basis::Surroundings);
+                (None, None)
+                    if leaf.place == Place::Text && !key.is_serial() && is_long_number(leaf.text) =>
+                {
+                    let untyped =
+                        Hit::new(0, leaf.text.len(), &self.detector.builtin.token, ODD, Basis::Surroundings);
                     self.doubt(scope, untyped, Kind::Number, leaf);
                 }
                 (None, None) => {}
@@ -122,10 +135,17 @@ impl<'d> Evidence<'d> {
         if settled == Some(false) {
             return;
         }
-        Scan::new(self.detector, leaf.text, &mut self.scratch).value(rule, 0, leaf.text.len(), Basis::Surroundings);
+        Scan::new(self.detector, leaf.text, &mut self.scratch).value(
+            rule,
+            0,
+            leaf.text.len(),
+            Basis::Surroundings,
+        );
         match (self.scratch.pop(), settled) {
             (Some(hit), Some(_)) => self.scratch.push(hit.by(rule_names::PARENT)),
-            (Some(hit), None) => self.doubt(scope, hit, Kind::of_weak(&hit, &leaf.text[hit.start..hit.end]), leaf),
+            (Some(hit), None) => {
+                self.doubt(scope, hit, Kind::of_weak(&hit, &leaf.text[hit.start..hit.end]), leaf)
+            }
             (None, Some(_)) => self.odd(scope, rule, Kind::Odd, leaf),
             (None, None) => self.odd(scope, rule, Kind::WeakOdd, leaf),
         }
@@ -135,7 +155,9 @@ impl<'d> Evidence<'d> {
     fn odd(&mut self, scope: &Scope<'d>, rule: &'d Rule, kind: Kind, leaf: &Leaf<'_>) {
         let value = leaf.text.trim_ascii();
         let could_be = match rule.row.name {
-            _ if value.len() > MAX_ODD_BYTES || leaf.form() == Form::Prose || rule.data_type.is_secret() => false,
+            _ if value.len() > MAX_ODD_BYTES || leaf.form() == Form::Prose || rule.data_type.is_secret() => {
+                false
+            }
             "PERSON" => value.contains(char::is_alphabetic),
             "LOCATION" => true,
             "EMAIL_ADDRESS" => value.contains(['@', '.']),
@@ -161,7 +183,8 @@ impl<'d> Evidence<'d> {
             }
             (Declared::Secrets, _) if plausible::password(text) && !is_masked(text) => {
                 // A key such as `password` knows the type better.
-                self.scratch.push(Hit { confidence: ODD, ..whole(&builtin.secret, rule_names::KUBERNETES_SECRET) });
+                self.scratch
+                    .push(Hit { confidence: ODD, ..whole(&builtin.secret, rule_names::KUBERNETES_SECRET) });
             }
             _ if leaf.place == Place::Number || leaf.written.is_some() => {}
             (Declared::Base64, _) if is_encoded(text) => self.scratch.push(binary()),
@@ -176,7 +199,8 @@ impl<'d> Evidence<'d> {
     /// Notes what the hits that are the value itself say about its record and its column.
     fn show(&mut self, scope: &mut Scope<'d>, key: Key<'d>, text: &str) {
         let is_value = |hit: &&Hit<'_>| {
-            hit.end - hit.start == text.trim_ascii().len() || matches!(hit.rule, rule_names::KEY | rule_names::PAIR)
+            hit.end - hit.start == text.trim_ascii().len()
+                || matches!(hit.rule, rule_names::KEY | rule_names::PAIR)
         };
         let Some(hit) = self.scratch.iter().find(is_value) else { return };
         if hit.is_personal(text) {

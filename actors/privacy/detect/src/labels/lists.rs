@@ -91,9 +91,13 @@ impl<'d> Items<'d> {
 
     /// Returns the list as a key and its value, unless the value is another field's name or a type.
     fn pair(&self) -> Option<Pair<'d>> {
-        let ([label, value], 2, Some(member)) = (&self.labels[..], self.length, self.second) else { return None };
-        let is_name = (is_field(value) && is_heading(value)) || source_code::is_name(&label.text, &value.text, Form::Data);
-        (is_field(label) && is_heading(label) && !is_name).then(|| Pair { label: label.clone(), value: member })
+        let ([label, value], 2, Some(member)) = (&self.labels[..], self.length, self.second) else {
+            return None;
+        };
+        let is_name = (is_field(value) && is_heading(value))
+            || source_code::is_name(&label.text, &value.text, Form::Data);
+        (is_field(label) && is_heading(label) && !is_name)
+            .then(|| Pair { label: label.clone(), value: member })
     }
 
     /// The same for a list that stands among no other pairs, and so may as well be two names.
@@ -118,7 +122,9 @@ impl<'d> Items<'d> {
         }
         match &self.first_row[..] {
             [first, second] => {
-                is_heading(first) && is_heading(second) && (second.key.matters() || self.named_rows < self.rows)
+                is_heading(first)
+                    && is_heading(second)
+                    && (second.key.matters() || self.named_rows < self.rows)
             }
             all => 2 * headings.count() > all.len() && !all.iter().any(|label| label.text.contains('@')),
         }

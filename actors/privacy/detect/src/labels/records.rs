@@ -56,8 +56,11 @@ impl<'d> Members<'d> {
         if uses.has(Uses::ROWS) && !member.items.is_empty() {
             self.rows.push(member.number);
         }
-        let headings =
-            if uses.has(Uses::HEADINGS) && !member.items.is_empty() { member.items.take_labels() } else { take(&mut member.members.headings) };
+        let headings = if uses.has(Uses::HEADINGS) && !member.items.is_empty() {
+            member.items.take_labels()
+        } else {
+            take(&mut member.members.headings)
+        };
         if headings.iter().any(|heading| heading.key.matters()) {
             self.headings = headings;
         }
@@ -87,7 +90,8 @@ impl<'d> Members<'d> {
         }
         let naming = self.naming.take()?;
         let is_secret = naming.label.key.rules.iter().any(|rule| rule.data_type.is_secret());
-        let is_sentence = naming.label.text.split(' ').count() > 3 || (naming.is_kind && naming.label.text.contains(' '));
+        let is_sentence =
+            naming.label.text.split(' ').count() > 3 || (naming.is_kind && naming.label.text.contains(' '));
         let most_words = match (is_sentence, is_secret) {
             (true, _) => 0,
             (false, true) => 1,

@@ -53,6 +53,11 @@ fn begins_with_third_party(keys: &Keys, name: &str) -> bool {
 
 fn is_detail(name: &str) -> bool {
     let singular = name.strip_suffix(['s', 'S']).unwrap_or(name).as_bytes();
-    let ends_with = |word: &&str| singular.len().checked_sub(word.len()).is_some_and(|at| singular[at..].eq_ignore_ascii_case(word.as_bytes()));
+    let ends_with = |word: &&str| {
+        singular
+            .len()
+            .checked_sub(word.len())
+            .is_some_and(|at| singular[at..].eq_ignore_ascii_case(word.as_bytes()))
+    };
     DETAILS.iter().any(ends_with)
 }

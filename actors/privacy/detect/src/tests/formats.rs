@@ -13,7 +13,8 @@ fn scan(text: &str) -> Vec<Finding> {
 #[track_caller]
 fn check(cases: &[&str]) {
     check_marked(cases, |text| {
-        let masked: serde_json::Value = serde_json::from_str(&mask(&json!({ "text": text }).to_string())).unwrap();
+        let masked: serde_json::Value =
+            serde_json::from_str(&mask(&json!({ "text": text }).to_string())).unwrap();
         masked["text"].as_str().unwrap().into()
     });
 }
@@ -99,7 +100,11 @@ fn a_value_is_decoded_and_its_spelling_is_recognised() {
         ("{'surname': 'O\\'Neil'}", "O\\'Neil", "O'Neil"),
         ("https://a.example/?full_name=Ren%C3%A9+Quill&p=2", "Ren%C3%A9+Quill", "René Quill"),
         ("https://a.example/?api_key=ab+cd%2Fef9&p=2", "ab+cd%2Fef9", "ab+cd/ef9"),
-        ("From: =?UTF-8?Q?J=C3=BCrgen_Renner?= <j@post.example>\r\n", "=?UTF-8?Q?J=C3=BCrgen_Renner?=", "Jürgen Renner"),
+        (
+            "From: =?UTF-8?Q?J=C3=BCrgen_Renner?= <j@post.example>\r\n",
+            "=?UTF-8?Q?J=C3=BCrgen_Renner?=",
+            "Jürgen Renner",
+        ),
     ] {
         let found = &scan(text)[0];
         assert_eq!((&text[found.span.clone()], &*found.value), (written, value));

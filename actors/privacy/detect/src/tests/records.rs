@@ -24,21 +24,34 @@ fn letters(findings: &[Finding]) -> String {
 #[track_caller]
 fn check(cases: &[(&str, &str)], as_json: impl Fn(&str) -> String) {
     let found = cases.iter().map(|(case, expected)| (case, expected, letters(&scan(&as_json(case)))));
-    let wrong: Vec<_> = found.filter(|(_, expected, found)| found != *expected).map(|case| format!("{case:?}")).collect();
+    let wrong: Vec<_> =
+        found.filter(|(_, expected, found)| found != *expected).map(|case| format!("{case:?}")).collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
 #[test]
 fn a_record_has_its_lists_and_names_third_parties() {
     let cases = [
-        (r#"{"email":"a@x.org","cards":[{"number":"5555555555554444"},{"number":"4111111111111111"}],"phones":["+44 20 7946 0958"]}"#, "aaaa"),
-        (r#"{"addresses":[{"street":"1 Elm Rd","zip":"14467"},{"street":"2 Oak Rd"}],"emails":[{"address":"a@x.org"}]}"#, "aaaa"),
-        (r#"{"email":"a@x.org","orders":[{"paid":"5555555555554444"},{"ship":{"street":"1 Elm Rd"}}]}"#, "aaa"),
+        (
+            r#"{"email":"a@x.org","cards":[{"number":"5555555555554444"},{"number":"4111111111111111"}],"phones":["+44 20 7946 0958"]}"#,
+            "aaaa",
+        ),
+        (
+            r#"{"addresses":[{"street":"1 Elm Rd","zip":"14467"},{"street":"2 Oak Rd"}],"emails":[{"address":"a@x.org"}]}"#,
+            "aaaa",
+        ),
+        (
+            r#"{"email":"a@x.org","orders":[{"paid":"5555555555554444"},{"ship":{"street":"1 Elm Rd"}}]}"#,
+            "aaa",
+        ),
         (r#"{"customer":{"id":1,"email":"a@x.org"},"card":{"id":2,"number":"5555555555554444"}}"#, "aa"),
         (r#"[{"name":"surname","value":"Renner"},{"name":"email","value":"a@x.org"}]"#, "aa"),
         (r#"{"email":"a@x.org","surname":"Renner","owner_email":"b@x.org"}"#, "aaA"),
         (r#"{"manager":{"email":"b@x.org","phones":["5550132"]},"customer":{"email":"a@x.org"}}"#, "AAa"),
-        (r#"{"ssn":"536-90-4399","emergency_contacts":[{"name":"Ilse Brandvold","phone":"5550132"}],"doctor_info":{"mail":"b@x.org"}}"#, "aAAA"),
+        (
+            r#"{"ssn":"536-90-4399","emergency_contacts":[{"name":"Ilse Brandvold","phone":"5550132"}],"doctor_info":{"mail":"b@x.org"}}"#,
+            "aAAA",
+        ),
         (r#"{"owner":{"email":"a@x.org"},"iban":null,"assignee":{"email":"b@x.org"}}"#, "ab"),
         (r#"{"owner_name":"Ilse Brandvold","owner_email":"a@x.org"}"#, "aa"),
     ];
@@ -50,14 +63,29 @@ fn a_record_has_its_lists_and_names_third_parties() {
 #[test]
 fn each_person_of_a_list_has_a_record() {
     let cases = [
-        (r#"{"email":"w@x.org","customers":[{"phone":"5550132"},{"phone":"5550133","cards":["5555555555554444"]}]}"#, "abcc"),
-        (r#"{"email":"w@x.org","found":[{"email":"a@x.org","dob":"1984-03-09"},{"surname":"Renner"}]}"#, "abbc"),
+        (
+            r#"{"email":"w@x.org","customers":[{"phone":"5550132"},{"phone":"5550133","cards":["5555555555554444"]}]}"#,
+            "abcc",
+        ),
+        (
+            r#"{"email":"w@x.org","found":[{"email":"a@x.org","dob":"1984-03-09"},{"surname":"Renner"}]}"#,
+            "abbc",
+        ),
         (r#"{"email":"w@x.org","by_id":{"u1":{"email":"a@x.org"},"u2":{"email":"b@x.org"}}}"#, "abc"),
         (r#"{"email":"w@x.org","people":{"ada":{"phone":"5550132"},"bo":{"phone":"5550133"}}}"#, "abc"),
-        (r#"{"cards":[{"number":"5555555555554444","zip":"14467"},{"number":"4111111111111111","zip":"14468"}]}"#, "aabb"),
-        (r#"{"columns":["email","surname","owner_email"],"rows":[["a@x.org","Renner","w@x.org"],["b@x.org","Quill"]]}"#, "aaAbb"),
+        (
+            r#"{"cards":[{"number":"5555555555554444","zip":"14467"},{"number":"4111111111111111","zip":"14468"}]}"#,
+            "aabb",
+        ),
+        (
+            r#"{"columns":["email","surname","owner_email"],"rows":[["a@x.org","Renner","w@x.org"],["b@x.org","Quill"]]}"#,
+            "aaAbb",
+        ),
         (r#"{"email":{"0":"a@x.org","1":"b@x.org"},"surname":{"0":"Renner","1":"Quill"}}"#, "abab"),
-        (r#"{"Items":[{"email":{"S":"a@x.org"},"surname":{"S":"Renner"}},{"email":{"S":"b@x.org"}}]}"#, "aab"),
+        (
+            r#"{"Items":[{"email":{"S":"a@x.org"},"surname":{"S":"Renner"}},{"email":{"S":"b@x.org"}}]}"#,
+            "aab",
+        ),
         (r#"{"to":["a@x.org","b@x.org"]}"#, "ab"),
     ];
     check(&cases, str::to_owned);
@@ -67,17 +95,27 @@ fn each_person_of_a_list_has_a_record() {
 
 #[test]
 fn blocks_rows_and_cards_are_records() {
-    let card = |name: &str| format!("BEGIN:VCARD\r\nFN:{name} Quill\r\nEMAIL:{name}@x.org\r\nBDAY:1984-03-09\r\nEND:VCARD\r\n");
+    let card = |name: &str| {
+        format!("BEGIN:VCARD\r\nFN:{name} Quill\r\nEMAIL:{name}@x.org\r\nBDAY:1984-03-09\r\nEND:VCARD\r\n")
+    };
     let cases = [
         ("name: Piet Haverkorn\nemail: a@x.org\ndob: 1971-01-05\n", "aaa"),
-        ("Name: Piet Haverkorn\nEmail: a@x.org\nManager: Ilse Brandvold\n\nName: Tobias Renner\nEmail: b@x.org\n", "aaAbb"),
+        (
+            "Name: Piet Haverkorn\nEmail: a@x.org\nManager: Ilse Brandvold\n\nName: Tobias Renner\nEmail: b@x.org\n",
+            "aaAbb",
+        ),
         ("email,surname,created_by\na@x.org,Renner,w@x.org\nb@x.org,Quill,w@x.org\n", "aaAbbB"),
         ("customers:\n- email: a@x.org\n  phones:\n  - 555 0132\n- email: b@x.org\n", "aab"),
-        ("<all><c><email>a@x.org</email><cards><card>5555555555554444</card></cards></c><c><email>b@x.org</email></c></all>", "aab"),
+        (
+            "<all><c><email>a@x.org</email><cards><card>5555555555554444</card></cards></c><c><email>b@x.org</email></c></all>",
+            "aab",
+        ),
         (&(card("Ada") + &card("Bo")), "aaabbb"),
     ];
     check(&cases, |text| json!({ "content": [{ "type": "text", "text": text }] }).to_string());
-    check(&[("dob: 1971-01-05\nphone: 555 0132\n", "aaa")], |text| json!({ "email": "a@x.org", "notes": text }).to_string());
+    check(&[("dob: 1971-01-05\nphone: 555 0132\n", "aaa")], |text| {
+        json!({ "email": "a@x.org", "notes": text }).to_string()
+    });
 }
 
 #[test]

@@ -7,7 +7,8 @@ use crate::{Detector, Hints};
 
 #[test]
 fn a_finding_names_its_rule_and_says_whether_it_is_certain() {
-    let source = |line: &str| json!(format!("import os\n\ndef main():\n    {line}\n    return 0\n")).to_string();
+    let source =
+        |line: &str| json!(format!("import os\n\ndef main():\n    {line}\n    return 0\n")).to_string();
     let cases = [
         (r#""to a@x.org""#.to_owned(), "pattern", true),
         (r#""from 203.0.113.7""#.into(), "pattern", false),
@@ -28,7 +29,8 @@ fn a_finding_names_its_rule_and_says_whether_it_is_certain() {
         (r#"{"kind":"Secret","data":{"dsn":"b3R0ZXI="}}"#.into(), "kubernetes-secret", true),
         (r#"{"note":"Renner","surname":"Renner"}"#.into(), "repeated", true),
     ];
-    let page = std::fs::read_to_string(concat!(env!("AESP_REPOSITORY"), "/docs/reference/data-types.md")).unwrap();
+    let page =
+        std::fs::read_to_string(concat!(env!("AESP_REPOSITORY"), "/docs/reference/data-types.md")).unwrap();
     for (json, rule, is_certain) in cases {
         let found = &Detector::builtin().scan(json.as_bytes(), &Hints::default()).unwrap()[0];
         assert_eq!((found.rule, found.is_certain), (rule, is_certain), "{json}");

@@ -69,7 +69,8 @@ fn shown<'v>(text: &str, values: &[&'v str]) -> Vec<&'v str> {
 fn a_header_applies_to_every_later_row() {
     let row = "7,Marit Oldenkamp,marit@post.example,1984-03-09,paid. Thanks\n";
     let damage = "8,Ilse Brandvold,,1990-02-01,\"called twice\nwants a refund\"\n\n9,Piet Haverkorn\n";
-    let csv = format!("id,name,email,dob,note\n{}{damage}10,Tobias Renner,,1979-11-21,fine\n", row.repeat(40));
+    let csv =
+        format!("id,name,email,dob,note\n{}{damage}10,Tobias Renner,,1979-11-21,fine\n", row.repeat(40));
     let values = ["Oldenkamp", "1984", "Brandvold", "1990", "Haverkorn", "Renner", "1979", "refund", "fine"];
     assert_eq!(shown(&csv, &values), ["refund", "fine"]);
     for (head, row) in [
