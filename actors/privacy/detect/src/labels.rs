@@ -34,6 +34,8 @@ pub(crate) struct Label<'d> {
 pub(crate) struct Headings {
     first: usize,
     count: usize,
+    /// The position of the first row below them.
+    pub(crate) first_row: usize,
 }
 
 impl Headings {
@@ -114,8 +116,13 @@ impl<'d> Labels<'d> {
         self.notes.extend(values.into_iter().map(|member| (member, note)));
     }
 
-    fn add_table(&mut self, headings: Vec<Label<'d>>, rows: impl IntoIterator<Item = usize>) {
-        let note = Note::Rows(Headings { first: self.labels.len(), count: headings.len() });
+    fn add_table(
+        &mut self,
+        headings: Vec<Label<'d>>,
+        first_row: usize,
+        rows: impl IntoIterator<Item = usize>,
+    ) {
+        let note = Note::Rows(Headings { first: self.labels.len(), count: headings.len(), first_row });
         self.labels.extend(headings);
         self.notes.extend(rows.into_iter().map(|member| (member, note)));
     }
@@ -150,7 +157,8 @@ struct Scope<'d> {
 
 impl Scope<'_> {
     fn may_be_headings(&self) -> bool {
-        self.uses.has(Uses::HEADINGS) || self.position == Some(0)
+        self.uses.has(Uses::HEADINGS)
+            || self.position.is_some_and(|position| position <= lists::MAX_TITLE_ROWS)
     }
 }
 

@@ -36,6 +36,8 @@ impl Uses {
     pub(crate) const OF_THING: Self = Self(1 << 13);
     /// It says nothing about what it holds, though the word names a thing.
     pub(crate) const ITEMS: Self = Self(1 << 14);
+    /// It holds the addresses and numbers of the record around it.
+    pub(crate) const CONTACT: Self = Self(1 << 15);
 
     pub(crate) const fn and(self, other: Self) -> Self {
         Self(self.0 | other.0)
@@ -80,7 +82,7 @@ impl Uses {
             b"text" | b"content" => Self::TEXT,
             b"stringvalue" | b"integervalue" | b"intvalue" | b"longvalue" | b"timestampvalue" | b"varcharvalue" | b"plaintext"
             | b"numberlong" | b"numberint" => Self::VALUE.and(Self::TYPED),
-            b"date" | b"start" | b"string" => Self::INNER,
+            b"date" | b"start" | b"string" | b"old" | b"new" | b"from" | b"to" | b"before" | b"after" | b"previous" | b"current" => Self::INNER,
             b"mapvalue" | b"arrayvalue" | b"node" | b"attributes" | b"properties" | b"record" | b"entry" | b"source" => Self::OUTER_RECORD,
             b"richtext" | b"edges" | b"nodes" | b"elements" => Self::OUTER_LIST,
             b"fields" => Self::HEADINGS.and(Self::OUTER_RECORD),
@@ -94,6 +96,7 @@ impl Uses {
             b"required" | b"enum" | b"dependentrequired" | b"dependencies" => Self::NAMES,
             b"price" | b"unitprice" | b"cost" | b"sku" | b"stock" | b"instock" | b"quantity" | b"qty" | b"brand" | b"category" | b"isbn" | b"ean"
             | b"upc" | b"color" | b"colour" | b"model" | b"size" | b"version" | b"license" => Self::OF_THING,
+            b"contact" | b"contactinfo" | b"contactdetails" => Self::CONTACT,
             b"item" | b"items" | b"list" | b"table" => Self::ITEMS,
             _ => Self::of_compound(name),
         }

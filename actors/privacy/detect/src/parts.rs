@@ -94,6 +94,11 @@ struct Node<'f> {
     columns: usize,
     in_columns: usize,
     person: Person<'f>,
+    /// The first person in its members, who counts after its own values.
+    nested: Person<'f>,
+    /// The name in its items, and how many of them have it.
+    item_name: Option<&'f str>,
+    namesakes: usize,
     /// Whether somebody whom it names stands in for its own person.
     has_stand_in: bool,
 }
@@ -153,6 +158,9 @@ impl<'f> Tree<'f> {
             columns: 0,
             in_columns: 0,
             person,
+            nested: person,
+            item_name: None,
+            namesakes: 0,
             has_stand_in: false,
         });
         self.nodes.len() - 1
@@ -219,7 +227,12 @@ impl<'f> Tree<'f> {
 
     /// Adds what each node has to its parent.
     fn sum(&mut self) {
-        for index in (ROOT + 1..self.nodes.len()).rev() {
+        for index in (ROOT..self.nodes.len()).rev() {
+            let node = &mut self.nodes[index];
+            node.person = node.person.or(node.nested);
+            if index == ROOT {
+                return;
+            }
             let node = &self.nodes[index];
             let is_own = match self.relation(node) {
                 Relation::ThirdParty => false,
@@ -233,7 +246,9 @@ impl<'f> Tree<'f> {
             parent.columns += usize::from(is_column);
             parent.in_columns += if is_column { findings } else { 0 };
             if is_own {
-                parent.person = parent.person.or(person);
+                parent.nested = person.or(parent.nested);
+            } else if let (Some(name), None) = (person.name, person.mail) {
+                parent.namesakes += usize::from(*parent.item_name.get_or_insert(name) == name);
             }
         }
     }
@@ -276,6 +291,7 @@ impl<'f> Tree<'f> {
         }
         let is_item = self.is_item(node);
         let is_sole = self.is_sole(node, outer);
+        let is_one_name = list.namesakes == list.children && !outer.is_among_others;
         // Details are somebody's only if the record has more than them.
         let has_more = list.part.relation != Relation::Detail || record.findings > list.findings;
         let is_apart = match self.relation(node) {
@@ -285,6 +301,9 @@ impl<'f> Tree<'f> {
             Relation::ThirdParty if !is_item && node.part.is_record && node.person.is_known => {
                 std::mem::replace(&mut self.nodes[outer.head].has_stand_in, true)
             }
+            Relation::Person if !is_item => {
+                node.person.mail.is_some() && node.person.differs_from(record.person, true)
+            }
             _ if !is_item => false,
             Relation::People => true,
             Relation::Person if !is_sole => true,
@@ -292,7 +311,7 @@ impl<'f> Tree<'f> {
                 node.person.mail.or(node.person.name).is_some() || !has_more
             }
             Relation::Detail => !has_more,
-            _ => !record.person.is_known || node.person.differs_from(record.person, is_sole),
+            _ => !record.person.is_known || node.person.differs_from(record.person, is_sole || is_one_name),
         };
         if is_apart { Tie::Apart } else { Tie::Joins }
     }

@@ -61,7 +61,20 @@ const CLASSES: [u8; 256] = {
     classes
 };
 
+/// Returns whether a text is one URL without a query. Most strings of an API's answer are.
+fn is_bare_url(bytes: &[u8]) -> bool {
+    let is_sign =
+        |byte: u8| (byte <= b' ') | (byte == b'=') | (byte == b'"') | (byte == b'<') | (byte == b',');
+    (bytes.starts_with(b"https://") || bytes.starts_with(b"http://"))
+        && bytes.iter().fold(0, |any, byte| any | u8::from(is_sign(*byte))) == 0
+}
+
 fn shape(bytes: &[u8]) -> Shape {
+    if is_bare_url(bytes) {
+        return Shape::Word;
+    }
+    // The padding of base64 assigns nothing.
+    let bytes = bytes.strip_suffix(b"==").or(bytes.strip_suffix(b"=")).unwrap_or(bytes);
     let mut classes = 0;
     for chunk in bytes.chunks(64) {
         classes |= chunk.iter().fold(0, |any, byte| any | CLASSES[usize::from(*byte)]);

@@ -177,6 +177,7 @@ impl<'d> Scope<'d> {
     /// Returns what one of its members is in a table, and the label of its column if it is a cell.
     fn cell(&self, member: Member<'_>, uses: Uses) -> (Table, Option<usize>) {
         match (self.table, index(member.step)) {
+            (Table::Rows(headings), Some(row)) if row < headings.first_row => (Table::None, None),
             (Table::Rows(headings), Some(_)) if member.shape != Shape::Scalar => (Table::Row(headings), None),
             (Table::Rows(headings) | Table::Row(headings), Some(column)) => {
                 (Table::None, headings.label(column))
@@ -256,13 +257,18 @@ impl<'d> Evidence<'d> {
     fn name(&self, scope: &mut Scope<'d>, outer: &Scope<'d>, member: Member<'_>) {
         if let Some(index) = index(member.step) {
             scope.source = Source::Container;
-            let is_own_column = outer.is_text || scope.position.is_none();
+            // The lines of a log have columns in common, and two tables don't.
+            let is_own_column = (outer.is_text && member.shape == Shape::List) || scope.position.is_none();
             scope.column = if is_own_column { COLUMNS.hash_one((outer.column, index)) } else { outer.column };
         } else {
             let name = member.name();
             scope.key = self.detector.keys.read(name.as_bytes());
             scope.uses = Uses::of(name);
             scope.source = outer.source_of(member, scope.key, scope.uses);
+            if is_attribute(scope.key) && !outer.is_text {
+                // The digit of `address1` is no id.
+                scope.position = None;
+            }
             let is_entry = scope.position.is_some() && scope.source == Source::Container;
             scope.column = if is_entry { outer.column } else { COLUMNS.hash_one((outer.column, name)) };
         }
@@ -330,6 +336,8 @@ impl<'d> Evidence<'d> {
             outer.shows |= scope.shows & ABOUT_PERSON;
         } else {
             self.settle_record(scope);
+            outer.shows |=
+                if scope.uses.has(Uses::CONTACT) && scope.shows & PERSONAL != 0 { NAMES_PERSON } else { 0 };
             outer.shows |= if is_attribute(scope.key) { scope.shows & ABOUT_PERSON } else { 0 };
         }
         let is_marked = self.marks > scope.marks_before;

@@ -51,6 +51,7 @@ impl Vocabulary for KnownKeys<'_> {
         let key = self.keys.read(name.as_bytes());
         key.is_field()
             || (self.has_hits && key.is_serial())
+            || name.eq_ignore_ascii_case("columns")
             || (name == "kind" && *self.has_secret.get_or_init(|| self.text.contains("Secret")))
     }
 }

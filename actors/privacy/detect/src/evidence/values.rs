@@ -76,6 +76,7 @@ impl<'d> Evidence<'d> {
             Some(Form::Data) if leaf.string().text[..leaf.in_string(0..0).start].ends_with(['"', '\'']) => {
                 false
             }
+            Some(Form::Literal) if is_person(key) && !is_written_as_name(leaf.text) => true,
             Some(form) => source_code::is_name(name, leaf.text, form),
         };
         if is_code || is_echo(name, leaf.text) { Key { rules: &[], weak: None, ..key } } else { key }
@@ -213,6 +214,17 @@ impl<'d> Evidence<'d> {
             self.doubts.count_finding(scope.column, hit.data_type);
         }
     }
+}
+
+fn is_person(key: Key<'_>) -> bool {
+    key.rules.first().map(|rule| &**rule).or(key.weak).is_some_and(|rule| rule.row.name == "PERSON")
+}
+
+/// In source code, one word such as `root` or `TestUserName` is a login or an identifier.
+fn is_written_as_name(literal: &str) -> bool {
+    let capitals = literal.bytes().filter(u8::is_ascii_uppercase).count();
+    !literal.bytes().all(|byte| byte.is_ascii_alphabetic())
+        || (literal.starts_with(char::is_uppercase) && capitals <= 2)
 }
 
 /// Returns whether a value only repeats its key, as a heading or a translation does.

@@ -8,6 +8,8 @@ use super::{Label, Labels, Scope};
 use crate::{keys::Role, source_code};
 
 const MAX_COLUMNS: usize = 2_048;
+/// How many rows above a sheet's headings may be empty or hold a title.
+pub(super) const MAX_TITLE_ROWS: usize = 3;
 const MAX_HEADING_DIGITS: usize = 2;
 
 /// Returns whether a list needs to know its item at a position as a label.
@@ -30,6 +32,8 @@ pub(super) struct Items<'d> {
     second: Option<usize>,
     has_container: bool,
     first_row: Vec<Label<'d>>,
+    /// The position of the row after it.
+    second_row: usize,
     /// How many lists follow the first row.
     rows: usize,
     /// How many of them begin with a field's name.
@@ -80,12 +84,17 @@ impl<'d> Items<'d> {
         }
         let Some(first_cell) = first_cell else { return };
         self.pairs.extend(item.items.pair());
-        if self.length > 1 {
+        let follows_title = self.length <= MAX_TITLE_ROWS + 1
+            && self.rows == 0
+            && self.first_row.len() == 1
+            && item.items.length > 1;
+        if self.second_row > 0 && !follows_title {
             self.rows += 1;
             self.keyed_rows += usize::from(is_field(first_cell));
             self.named_rows += usize::from(is_identifier(&first_cell.text));
         } else if item.items.rows == 0 {
             self.first_row = item.items.take_labels();
+            self.second_row = self.length;
         }
     }
 
@@ -109,7 +118,7 @@ impl<'d> Items<'d> {
     /// Notes a list of lists as a table or as pairs. `member` is its own number.
     pub(super) fn close(&mut self, member: usize, found: &mut Labels<'d>) {
         if self.has_headings() {
-            found.add_table(take(&mut self.first_row), [member]);
+            found.add_table(take(&mut self.first_row), self.second_row, [member]);
         } else {
             self.pairs.drain(..).for_each(|pair| found.add_pair(pair.label, [pair.value]));
         }

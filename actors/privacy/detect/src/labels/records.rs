@@ -40,8 +40,7 @@ pub(super) fn is_secret_kind(uses: Uses, text: &str) -> bool {
 impl<'d> Members<'d> {
     pub(super) fn add(&mut self, member: &mut Scope<'d>, shape: Shape) {
         let uses = member.uses;
-        if shape == Shape::Scalar
-            && uses.has(Uses::LABEL.and(Uses::KIND))
+        if (uses.has(Uses::LABEL) || (uses.has(Uses::KIND) && shape == Shape::Scalar))
             && let Some(label) = member.label.take()
         {
             self.is_secret |= is_secret_kind(uses, &label.text);
@@ -81,7 +80,7 @@ impl<'d> Members<'d> {
     /// Notes what it has found. Returns its label if it has no value, as a column's description has none.
     pub(super) fn close(&mut self, found: &mut Labels<'d>) -> Option<Label<'d>> {
         if !self.headings.is_empty() && !self.rows.is_empty() {
-            found.add_table(take(&mut self.headings), take(&mut self.rows));
+            found.add_table(take(&mut self.headings), 0, take(&mut self.rows));
             return None;
         }
         if self.is_secret && !self.data.is_empty() {

@@ -1,6 +1,9 @@
 //! What a key says about whose its value is.
 
-use crate::keys::{Key, Keys, MAX_KEY_BYTES, Role};
+use crate::{
+    keys::{Key, Keys, MAX_KEY_BYTES, Role},
+    rule::is_among,
+};
 
 /// What one person has several of, besides the values that have a type. They are singular, and end a key.
 #[rustfmt::skip]
@@ -29,7 +32,7 @@ impl Relation {
             Self::ThirdParty
         } else if (key.is_field() && key.role != Role::Person) || is_detail(name) {
             Self::Detail
-        } else if key.role != Role::Person || name.eq_ignore_ascii_case("contacts") {
+        } else if key.role != Role::Person || is_among(&["contact", "contacts"], name) {
             // A person's `contacts` may be her numbers or her friends.
             Self::None
         } else if is_list || Self::is_plural(name) || name.eq_ignore_ascii_case("people") {

@@ -33,9 +33,9 @@ const ACTIONS: [&str; 8] = ["show", "hide", "confirm", "repeat", "forgot", "rese
 /// A constant that begins with one of these holds a message.
 const MESSAGE_KEYS: [&str; 7] = ["err", "error", "msg", "invalid", "missing", "wrong", "bad"];
 #[rustfmt::skip]
-const EXTENSIONS: [&str; 24] = [
+const EXTENSIONS: [&str; 27] = [
     "pem", "key", "crt", "der", "p12", "pub", "txt", "json", "yaml", "yml", "toml", "xml", "html", "csv", "py", "js", "rs", "c", "h", "log",
-    "zip", "gz", "png", "dat",
+    "zip", "gz", "png", "dat", "bin", "p8", "pk8",
 ];
 const MAX_LABEL_BYTES: usize = 400;
 

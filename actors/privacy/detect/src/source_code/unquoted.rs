@@ -59,7 +59,10 @@ pub(super) fn is_type(text: &str) -> bool {
         && !word.is_empty()
         && is_letters_and(word, b"_")
         && is_letters_and(&rest.replace("u8", ""), b"<>[]&'_:., |");
-    is_generic || ["*mut", "*const", "&mut", "&'", "&[", "[]byte"].iter().any(|start| text.starts_with(start))
+    let is_path = name.contains("::") && is_letters_and(name, b"_:");
+    is_generic
+        || is_path
+        || ["*mut", "*const", "&mut", "&'", "&[", "[]byte"].iter().any(|start| text.starts_with(start))
 }
 
 /// Returns whether a text is like `getpass()`, `os.environ["KEY"]` or `read(path)`.

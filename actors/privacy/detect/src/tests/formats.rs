@@ -40,6 +40,9 @@ fn columns_are_judged_as_wholes() {
         "| name | phone |\n|---|---|\n| «PERSON Marit Oldenkamp» | «PHONE_NUMBER 5550132» |\n| «PERSON Test User» | «PHONE_NUMBER 5550133» |\n",
         "[{'id': 1, 'name': '«PERSON Marit Oldenkamp»', 'email': '«EMAIL_ADDRESS m@post.example»'}, {'id': 2, 'name': '«PERSON Tobias Renner»', 'email': None}]",
         "{'columns': ['plan', 'surname'], 'rows': [(None, '«PERSON Oldenkamp»'), ('Gold', '«PERSON Renner»')]}",
+        "columns: [id, surname]\nrows:\n- [1, «PERSON Renner»]\n- [2, «PERSON Quill»]\n",
+        "Columns: ['id', 'surname']\nRows: [(1, '«PERSON Renner»'), (2, '«PERSON Quill»')]",
+        "INFO got {\"name\": \"«PERSON Marit»\", \"phone\": \"«PHONE_NUMBER 5550132»\"}\nINFO got {\"name\": \"«PERSON Tobias»\"}\n",
         "order_id,total\n4111111111111111,12\n",
         "name,price\nDesk Lamp,12\nOffice Chair,80\n",
     ]);
@@ -87,6 +90,7 @@ fn source_code_is_unchanged() {
         "const User = z.object({\n  firstName: z.string(),\n  title: z.string(),\n});\n",
         "def load(filename):\n    fname = filename\n    return open(filename).read()\n",
         "public void setFirstName(String firstName) {\n    this.firstName = firstName;\n    String lastName = request.getParameter(\"lastName\");\n}\n",
+        "import os\n\ndef main():\n    user_name = \"root\"\n    return user_name\n",
         "UPDATE users SET password = :password WHERE id = 1;\nSELECT first_name, last_name, email\nFROM users, orders, items\n",
         "See https://rfc.example/rfc5280#section-4.2.1.13 on kernel 5.15.153.1-standard.\n",
     ]);
@@ -97,6 +101,7 @@ fn a_value_is_decoded_and_its_spelling_is_recognised() {
     for (text, written, value) in [
         ("INSERT INTO people (surname) VALUES ('O''Neil');", "O''Neil", "O'Neil"),
         ("<password>a&amp;b&lt;c9</password>", "a&amp;b&lt;c9", "a&b<c9"),
+        (r#"app.json: {"body": "{\"password\": \"q\\\"Zx81\"}"}"#, r#"q\\\"Zx81"#, "q\"Zx81"),
         ("{'surname': 'O\\'Neil'}", "O\\'Neil", "O'Neil"),
         ("https://a.example/?full_name=Ren%C3%A9+Quill&p=2", "Ren%C3%A9+Quill", "René Quill"),
         ("https://a.example/?api_key=ab+cd%2Fef9&p=2", "ab+cd%2Fef9", "ab+cd/ef9"),

@@ -53,6 +53,10 @@ fn a_record_has_its_lists_and_names_third_parties() {
             "aAAA",
         ),
         (r#"{"owner":{"email":"a@x.org"},"iban":null,"assignee":{"email":"b@x.org"}}"#, "ab"),
+        (
+            r#"{"email":"a@x.org","accounts":[{"holder":"Ilse Brandvold"},{"holder":"Ilse Brandvold"}]}"#,
+            "aaa",
+        ),
         (r#"{"owner_name":"Ilse Brandvold","owner_email":"a@x.org"}"#, "aa"),
     ];
     check(&cases, str::to_owned);
@@ -81,11 +85,12 @@ fn each_person_of_a_list_has_a_record() {
             r#"{"columns":["email","surname","owner_email"],"rows":[["a@x.org","Renner","w@x.org"],["b@x.org","Quill"]]}"#,
             "aaAbb",
         ),
-        (r#"{"email":{"0":"a@x.org","1":"b@x.org"},"surname":{"0":"Renner","1":"Quill"}}"#, "abab"),
+        (r#"{"email":{"0":"a@x.org","1":"b@x.org"},"address1":{"0":"1 Elm Rd","1":"2 Oak Rd"}}"#, "abab"),
         (
             r#"{"Items":[{"email":{"S":"a@x.org"},"surname":{"S":"Renner"}},{"email":{"S":"b@x.org"}}]}"#,
             "aab",
         ),
+        (r#"{"email":"w@x.org","customer":{"email":"a@x.org","dob":"1984-03-09"}}"#, "abb"),
         (r#"{"to":["a@x.org","b@x.org"]}"#, "ab"),
     ];
     check(&cases, str::to_owned);

@@ -136,6 +136,9 @@ impl<'t, 'r> Reader<'t, 'r> {
             return false;
         };
         let head = Head { key: &key, start: line.content, sign: Sign::Colon, value: line.content };
+        if is_collection(&self.input.text[line.content..line.end]) && self.collection(&head, None, line) {
+            return true;
+        }
         if let Some(value) = self.scalar(self.input.part(line.content..line.end), &head, Context::Block) {
             self.blocks.value(value);
         }
@@ -154,7 +157,7 @@ impl<'t, 'r> Reader<'t, 'r> {
             head.value = statement.text.len() - rest.len();
         }
         let written = rest[..entries::comment_start(rest).unwrap_or(rest.len())].trim_end();
-        if is_collection(written) && self.collection(&head, key.clone(), line) {
+        if is_collection(written) && self.collection(&head, Some(key.clone()), line) {
             return;
         }
         let is_block_scalar = head.sign == Sign::Colon && is_block_indicator(written);
@@ -201,13 +204,13 @@ impl<'t, 'r> Reader<'t, 'r> {
     }
 
     /// Reads YAML's flow collections, and TOML's arrays and inline tables. Returns whether the value is one.
-    fn collection(&mut self, head: &Head<'t>, key: Cow<'t, str>, line: &Line) -> bool {
+    fn collection(&mut self, head: &Head<'_>, key: Option<Cow<'t, str>>, line: &Line) -> bool {
         if head.value < self.collection_end {
             return false;
         }
         let first_event = self.blocks.records.events().len();
         let input = Input { start: head.value, ..self.input };
-        let Some(end) = code::literal(input, Some(key), self.blocks.records) else { return false };
+        let Some(end) = code::literal(input, key, self.blocks.records) else { return false };
         self.collection_end = end;
         self.blocks.end = self.blocks.end.max(end);
         for event in &self.blocks.records.events()[first_event..] {
