@@ -113,7 +113,7 @@ pub struct Finding {
     pub rule: &'static str,
     /// Equal for the findings of one person's record, with its nested lists and records.
     pub record: u32,
-    /// The record's bytes in the raw input; empty in a stream's running text.
+    /// The record's bytes in the raw input; empty in a stream's running text, and in a table that is written by columns.
     pub record_span: Range<usize>,
     /// Whether its key says that it belongs to somebody else whom the record names, as `manager_email` does.
     pub is_third_party: bool,

@@ -12,6 +12,8 @@ use crate::{Finding, TOKEN};
 
 /// A longer list is not of one person's addresses or cards.
 const MAX_DETAILS: usize = 16;
+/// A longer name isn't compared, so that time stays linear.
+const MAX_NAME_BYTES: usize = 128;
 const ROOT: usize = 0;
 
 /// A container, an item, a line of prose, or a third party's value. Offsets are the input's.
@@ -57,7 +59,7 @@ impl<'f> Person<'f> {
                 || (type_name == TOKEN && value.get(1..).is_some_and(|token| token.starts_with(name)))
         };
         let mail = is("EMAIL_ADDRESS").then_some(value);
-        let name = is("PERSON").then_some(value);
+        let name = (is("PERSON") && value.len() <= MAX_NAME_BYTES).then_some(value);
         let is_known = finding.data_type.identifies
             || mail.or(name).is_some()
             || is("DATE_OF_BIRTH")

@@ -179,7 +179,7 @@ fn read_data<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'t>) 
             && text[range.clone()].contains([':', ','])
     };
     let mut literals = code::literals(input, records);
-    ranges.extend(literals.iter().cloned().filter(is_document));
+    ranges.extend(literals.iter().filter(|range| is_document(range)).cloned());
     // Without quotes, brackets may as well be a part of a value.
     literals.retain(|range| {
         text[range.clone()].contains([':', '=']) && text[range.clone()].contains(['"', '\''])
