@@ -19,7 +19,7 @@ use crate::{
     hit::{Basis, Hit},
     json::{Extent, Leaf, Member, Shift, Step, Visitor, walk},
     keys::Key,
-    labels::Labels,
+    labels::{Labels, Signs},
     lexicon::Lexicon,
     parts::Part,
     schema::Declared,
@@ -65,7 +65,7 @@ pub(crate) struct Evidence<'d> {
     labels: Labels<'d>,
     /// How many of its members were entered.
     members: usize,
-    may_have_labels: bool,
+    signs: Signs,
     patterns: Patterns<'d>,
     doubts: Doubts<'d>,
     /// Grows with each value that is or may be a finding.
@@ -90,7 +90,7 @@ impl<'d> Evidence<'d> {
             Ok(evidence)
         };
         let evidence = judge(Labels::default())?;
-        if !evidence.may_have_labels {
+        if !evidence.signs.suggest_labels() {
             return Ok(evidence);
         }
         let labels =
@@ -123,7 +123,7 @@ impl<'d> Evidence<'d> {
             running: None,
             labels,
             members: 0,
-            may_have_labels: false,
+            signs: Signs::default(),
             patterns: Patterns::default(),
             doubts: Doubts::default(),
             marks: 0,
@@ -193,7 +193,9 @@ impl<'d> Visitor for Evidence<'d> {
     #[inline]
     fn enter(&mut self, outer: &mut Scope<'d>, member: Member<'_>) -> Scope<'d> {
         self.members += 1;
-        self.scope_of(outer, member)
+        let scope = self.scope_of(outer, member);
+        self.signs.note_member(scope.uses);
+        scope
     }
 
     #[inline]

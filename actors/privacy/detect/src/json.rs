@@ -28,6 +28,8 @@ pub(crate) enum Shape {
 pub(crate) struct Member<'a> {
     pub(crate) step: Step<'a>,
     pub(crate) shape: Shape,
+    /// Whether it is `true` or `false`, which no key makes a finding.
+    pub(crate) is_boolean: bool,
 }
 
 impl<'a> Member<'a> {
@@ -333,19 +335,22 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn shape(&mut self) -> Shape {
-        match self.peek() {
+    /// Returns the member whose value comes next.
+    fn member<'s>(&mut self, step: Step<'s>) -> Member<'s> {
+        let first = self.peek();
+        let shape = match first {
             Some(b'{') => Shape::Record,
             Some(b'[') => Shape::List,
             _ => Shape::Scalar,
-        }
+        };
+        Member { step, shape, is_boolean: matches!(first, Some(b't' | b'f')) }
     }
 
     /// Reads documents that follow each other, as in JSON Lines, like the items of a list. Returns how many there are.
     fn lines<V: Visitor>(&mut self, visitor: &mut V, scope: &mut V::Scope) -> Result<usize, Error> {
         let mut count = 0;
         while self.peek().is_some() {
-            let member = Member { step: Step::Index(count), shape: self.shape() };
+            let member = self.member(Step::Index(count));
             if count > 0 && member.shape == Shape::Scalar {
                 return Err(self.malformed());
             }
@@ -380,7 +385,7 @@ impl<'a> Reader<'a> {
             }
             let step = name.as_ref().map_or(Step::Index(index), |name| Step::Name(name.text));
             let path = Path { step, parent };
-            let member = Member { step, shape: self.shape() };
+            let member = self.member(step);
             let start = self.at;
             let first = name.as_ref().map_or(start, |name| name.start);
             let mut inner = visitor.enter(scope, member);

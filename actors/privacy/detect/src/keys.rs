@@ -3,7 +3,7 @@
 mod normalised;
 #[cfg(test)]
 mod tests;
-mod trie;
+pub(crate) mod trie;
 
 use std::sync::Arc;
 

@@ -7,7 +7,7 @@ mod records;
 
 use std::collections::BTreeMap;
 
-use aesp_records::Event;
+use aesp_records::{Event, Value};
 
 use self::{lists::Items, records::Members};
 use crate::{
@@ -59,6 +59,38 @@ pub(crate) enum Note {
     Secrets,
 }
 
+/// Whether a document may have labels. Most have none, and need no pass for them.
+#[derive(Default)]
+pub(crate) struct Signs {
+    /// A key is an item of a list.
+    has_listed_key: bool,
+    /// A key is the value of a member such as `name`.
+    has_named_key: bool,
+    /// Those of all members.
+    uses: Uses,
+}
+
+impl Signs {
+    #[inline]
+    pub(crate) fn note_member(&mut self, uses: Uses) {
+        self.uses = self.uses.and(uses);
+    }
+
+    #[inline]
+    pub(crate) fn note_value(&mut self, keys: &Keys, uses: Uses, is_item: bool, text: &str) {
+        let seen = if is_item { &mut self.has_listed_key } else { &mut self.has_named_key };
+        if !*seen && (is_item || uses.has(NAMING)) && text.len() <= MAX_LABEL_BYTES {
+            *seen =
+                records::may_label(uses, keys.read(text.as_bytes())) || records::is_secret_kind(uses, text);
+        }
+    }
+
+    pub(crate) fn suggest_labels(&self) -> bool {
+        const LABELLED: Uses = Uses::VALUE.and(Uses::TEXT).and(Uses::ROWS).and(Uses::DATA);
+        self.has_listed_key || (self.has_named_key && self.uses.has(LABELLED))
+    }
+}
+
 /// The labels of one document or text.
 #[derive(Default)]
 pub(crate) struct Labels<'d> {
@@ -68,15 +100,6 @@ pub(crate) struct Labels<'d> {
 }
 
 impl<'d> Labels<'d> {
-    /// Returns whether a value may be a label. Without any, a document needs no pass for them.
-    pub(crate) fn may_be(keys: &Keys, uses: Uses, is_item: bool, text: &str) -> bool {
-        if !(is_item || uses.has(NAMING)) || text.len() > MAX_LABEL_BYTES {
-            return false;
-        }
-        let key = keys.read(text.as_bytes());
-        key.is_field() || (key.is_serial() && !uses.has(Uses::KIND)) || records::is_secret_kind(uses, text)
-    }
-
     pub(crate) fn of_document(keys: &'d Keys, json: &[u8], running: &[Running]) -> Result<Self, Error> {
         let mut finder = Finder { keys, running, members: 0, found: Self::default() };
         let mut root = Scope::default();
@@ -86,13 +109,17 @@ impl<'d> Labels<'d> {
     }
 
     pub(crate) fn of_text(keys: &'d Keys, events: &[Event<'_>], text: &Leaf<'_>) -> Result<Self, Error> {
-        let may_be_label = |event: &Event<'_>| {
-            let Event::Value(value) = event else { return false };
-            let uses = value.key.as_deref().map(Uses::of).unwrap_or_default();
-            Self::may_be(keys, uses, value.key.is_none(), &text.text[value.span.clone()])
-        };
+        let mut signs = Signs::default();
+        for event in events {
+            let (Event::Open { key, .. } | Event::Value(Value { key, .. })) = event else { continue };
+            let uses = key.as_deref().map(Uses::of).unwrap_or_default();
+            signs.note_member(uses);
+            if let Event::Value(value) = event {
+                signs.note_value(keys, uses, key.is_none(), &text.text[value.span.clone()]);
+            }
+        }
         let mut finder = Finder { keys, running: &[], members: 0, found: Self::default() };
-        if events.iter().any(may_be_label) {
+        if signs.suggest_labels() {
             replay(events, text, &mut finder, &mut Scope { is_text: true, ..Scope::default() })?;
         }
         Ok(finder.found)

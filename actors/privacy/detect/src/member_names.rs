@@ -1,7 +1,69 @@
 //! The names that formats and APIs give to the members of their own structures: pairs, wrappers and tables.
 
-/// No longer name is listed.
-const MAX_LETTERS: usize = 20;
+use std::sync::LazyLock;
+
+use crate::{
+    keys::trie::{Trie, is_separator},
+    rule::list,
+};
+
+/// Whole names, which match in any case and with any separators.
+const NAMES: [(Uses, &str); 17] = [
+    (
+        Uses::LABEL,
+        "name|key|k|label|field|field id|question|variable|parameter|param|attribute|property|setting|column|itemprop|header",
+    ),
+    (Uses::KIND, "type|kind|system|path|title"),
+    (Uses::VALUE, "value|values|val|v|answer|answers|from string|to string|value string|value date"),
+    (Uses::TEXT, "text|content"),
+    (
+        Uses::VALUE.and(Uses::TYPED),
+        "string value|integer value|int value|long value|timestamp value|varchar value|plain text|number long|number int",
+    ),
+    (Uses::INNER, "date|start|string|old|new|from|to|before|after|previous|current"),
+    (
+        Uses::OUTER_RECORD,
+        "map value|array value|node|attributes|properties|record|entry|source|fields|row|data",
+    ),
+    (Uses::OUTER_LIST, "rich text|title|edges|nodes|elements|data"),
+    (
+        Uses::HEADINGS,
+        "columns|cols|column names|fields|field names|header|headers|headings|schema|keys|description|meta|metadata|column info|\
+         column metadata|column headers|row type",
+    ),
+    (Uses::ROWS.and(Uses::OUTER_LIST), "rows|records|results|result|data array|data rows|rowset"),
+    (Uses::ROWS.and(Uses::CELLS), "values|row|data"),
+    (Uses::CELLS, "f|c|cells"),
+    (Uses::DATA, "data|string data"),
+    (Uses::NAMES, "required|enum|dependent required|dependencies"),
+    (
+        Uses::OF_THING,
+        "price|unit price|cost|sku|stock|quantity|qty|brand|category|isbn|ean|upc|color|colour|model|size|version|license",
+    ),
+    (Uses::ITEMS, "item|items|list|table"),
+    (Uses::CONTACT, "contact|contact info|contact details"),
+];
+/// The first words of pairs such as `ParameterKey` and `ParameterValue`.
+const PAIRS: &str = "parameter|param|attribute|attr|property|prop|field|custom field|option|setting|config|meta|tag|output|variable|var|\
+    env|header|column|claim";
+/// The first words of values such as `old_value`.
+const VALUES: &str = "str|text|number|date|old|new|default|current|previous|display|formatted|raw|scalar|effective|user entered";
+
+/// The number of a word is the bits of its uses.
+static TRIE: LazyLock<Trie> = LazyLock::new(|| {
+    let mut trie = Trie::new();
+    let mut add = |name: &str, uses: Uses| *trie.entry(name.as_bytes()) |= uses.0;
+    for (uses, names) in NAMES {
+        list(names).for_each(|name| add(name, uses));
+    }
+    for word in list(PAIRS) {
+        list("name|key|label").for_each(|ending| add(&format!("{word} {ending}"), Uses::LABEL));
+    }
+    for word in list(PAIRS).chain(list(VALUES)) {
+        add(&format!("{word} value"), Uses::VALUE);
+    }
+    trie
+});
 
 /// What a member may be for. Most names have no use, and some have several.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -48,79 +110,23 @@ impl Uses {
         self.0 & uses.0 != 0
     }
 
-    /// Reads a name without its case and separators.
+    #[inline]
     pub(crate) fn of(name: &str) -> Self {
-        match name {
+        let mut uses = match name {
             // DynamoDB's types, and the text of an element that has attributes.
             "S" | "N" | "B" | "SS" | "NS" | "#text" | "_text" | "_" | "$" | "$t" => {
                 return Self::VALUE.and(Self::TYPED);
             }
             "M" => return Self::OUTER_RECORD,
             "L" => return Self::OUTER_LIST,
-            _ if name.len() > MAX_LETTERS || name.ends_with("url") => return Self::default(),
-            _ => {}
-        }
-        let mut letters = [0; MAX_LETTERS];
-        let mut length = 0;
-        for byte in name.bytes().filter(|byte| !matches!(byte, b'_' | b'-' | b' ' | b'@' | b'$')) {
-            letters[length] = byte.to_ascii_lowercase();
-            length += 1;
-        }
-        Self::of_letters(&letters[..length])
-    }
-
-    #[rustfmt::skip]
-    fn of_letters(name: &[u8]) -> Self {
-        match name {
-            b"name" | b"key" | b"k" | b"label" | b"field" | b"fieldid" | b"question" | b"variable" | b"parameter" | b"param" | b"attribute"
-            | b"property" | b"setting" | b"column" | b"itemprop" => Self::LABEL,
-            b"header" => Self::LABEL.and(Self::HEADINGS),
-            b"type" | b"kind" | b"system" | b"path" => Self::KIND,
-            b"title" => Self::KIND.and(Self::OUTER_LIST),
-            b"value" | b"val" | b"v" | b"answer" | b"answers" | b"fromstring" | b"tostring" | b"valuestring" | b"valuedate" => Self::VALUE,
-            b"values" => Self::VALUE.and(Self::ROWS).and(Self::CELLS),
-            b"text" | b"content" => Self::TEXT,
-            b"stringvalue" | b"integervalue" | b"intvalue" | b"longvalue" | b"timestampvalue" | b"varcharvalue" | b"plaintext"
-            | b"numberlong" | b"numberint" => Self::VALUE.and(Self::TYPED),
-            b"date" | b"start" | b"string" | b"old" | b"new" | b"from" | b"to" | b"before" | b"after" | b"previous" | b"current" => Self::INNER,
-            b"mapvalue" | b"arrayvalue" | b"node" | b"attributes" | b"properties" | b"record" | b"entry" | b"source" => Self::OUTER_RECORD,
-            b"richtext" | b"edges" | b"nodes" | b"elements" => Self::OUTER_LIST,
-            b"fields" => Self::HEADINGS.and(Self::OUTER_RECORD),
-            b"columns" | b"cols" | b"columnnames" | b"fieldnames" | b"headers" | b"headings" | b"schema" | b"keys" | b"description" | b"meta"
-            | b"metadata" | b"columninfo" | b"columnmetadata" | b"columnheaders" | b"rowtype" => Self::HEADINGS,
-            b"rows" | b"records" | b"results" | b"result" | b"dataarray" | b"datarows" | b"rowset" => Self::ROWS.and(Self::OUTER_LIST),
-            b"row" => Self::ROWS.and(Self::CELLS).and(Self::OUTER_RECORD),
-            b"data" => Self::ROWS.and(Self::CELLS).and(Self::DATA).and(Self::OUTER_RECORD).and(Self::OUTER_LIST),
-            b"f" | b"c" | b"cells" => Self::CELLS,
-            b"stringdata" => Self::DATA,
-            b"required" | b"enum" | b"dependentrequired" | b"dependencies" => Self::NAMES,
-            b"price" | b"unitprice" | b"cost" | b"sku" | b"stock" | b"instock" | b"quantity" | b"qty" | b"brand" | b"category" | b"isbn" | b"ean"
-            | b"upc" | b"color" | b"colour" | b"model" | b"size" | b"version" | b"license" => Self::OF_THING,
-            b"contact" | b"contactinfo" | b"contactdetails" => Self::CONTACT,
-            b"item" | b"items" | b"list" | b"table" => Self::ITEMS,
-            _ => Self::of_compound(name),
-        }
-    }
-
-    /// Reads `ParameterKey`, `option_name` and `old_value`.
-    #[rustfmt::skip]
-    fn of_compound(name: &[u8]) -> Self {
-        let is_of_pair = |word: &[u8]| matches!(
-            word,
-            b"parameter" | b"param" | b"attribute" | b"attr" | b"property" | b"prop" | b"field" | b"customfield" | b"option" | b"setting"
-            | b"config" | b"meta" | b"tag" | b"output" | b"variable" | b"var" | b"env" | b"header" | b"column" | b"claim"
-        );
-        let is_of_value = |word: &[u8]| matches!(
-            word,
-            b"str" | b"text" | b"number" | b"date" | b"old" | b"new" | b"default" | b"current" | b"previous" | b"display" | b"formatted" | b"raw"
-            | b"scalar" | b"effective" | b"userentered"
-        );
-        if [&b"name"[..], b"key", b"label"].iter().any(|ending| name.strip_suffix(*ending).is_some_and(is_of_pair)) {
-            Self::LABEL
-        } else if name.strip_suffix(b"value").is_some_and(|word| is_of_pair(word) || is_of_value(word)) {
-            Self::VALUE
-        } else {
-            Self::default()
-        }
+            _ => Self::default(),
+        };
+        let name = name.as_bytes();
+        TRIE.endings(name, |bits, start| {
+            if name[..start].iter().rev().all(|byte| is_separator(*byte)) {
+                uses = Self(u16::try_from(bits).unwrap_or_default());
+            }
+        });
+        uses
     }
 }

@@ -40,7 +40,7 @@ impl<V: Visitor> Replay<'_, '_, V> {
                 Some(Event::Value(value)) => self.value(scope, value, index)?,
                 Some(Event::Open { key, container, start }) => {
                     let shape = if *container == Container::List { Shape::List } else { Shape::Record };
-                    let member = Member { step: step(key, index), shape };
+                    let member = Member { step: step(key, index), shape, is_boolean: false };
                     let mut inner = self.visitor.enter(scope, member);
                     let end = self.members(&mut inner)?;
                     let extent = Extent { first: *start, value: *start..end, within: Some(self.text) };
@@ -52,7 +52,7 @@ impl<V: Visitor> Replay<'_, '_, V> {
     }
 
     fn value(&mut self, scope: &mut V::Scope, value: &Value<'_>, index: usize) -> Result<(), Error> {
-        let member = Member { step: step(&value.key, index), shape: Shape::Scalar };
+        let member = Member { step: step(&value.key, index), shape: Shape::Scalar, is_boolean: false };
         let encoded = &self.text.text[value.span.clone()];
         let decoded = escapes::decode(encoded, value.escapes);
         let is_opaque = matches!(value.escapes, Escapes::Encoded(_)) && decoded.is_some();

@@ -35,7 +35,7 @@ pub fn read<'t>(text: &'t str, vocabulary: &dyn Vocabulary) -> Records<'t> {
 #[derive(PartialEq, Eq)]
 enum Shape {
     Word,
-    /// Words on one line. They may still be a command.
+    /// Words on one line. They may still be a command, or a URL with a query.
     Words,
     Structured,
 }
@@ -61,17 +61,16 @@ const CLASSES: [u8; 256] = {
     classes
 };
 
-/// Returns whether a text is one URL without a query. Most strings of an API's answer are.
-fn is_bare_url(bytes: &[u8]) -> bool {
-    let is_sign =
-        |byte: u8| (byte <= b' ') | (byte == b'=') | (byte == b'"') | (byte == b'<') | (byte == b',');
+/// Returns whether a text is one URL, as most strings of an API's answer are.
+fn is_url(bytes: &[u8]) -> bool {
+    let is_outside = |byte: u8| (byte <= b' ') | (byte == b'"') | (byte == b'<');
     (bytes.starts_with(b"https://") || bytes.starts_with(b"http://"))
-        && bytes.iter().fold(0, |any, byte| any | u8::from(is_sign(*byte))) == 0
+        && bytes.iter().fold(0, |any, byte| any | u8::from(is_outside(*byte))) == 0
 }
 
 fn shape(bytes: &[u8]) -> Shape {
-    if is_bare_url(bytes) {
-        return Shape::Word;
+    if is_url(bytes) {
+        return if memchr::memchr(b'=', bytes).is_some() { Shape::Words } else { Shape::Word };
     }
     // The padding of base64 assigns nothing.
     let bytes = bytes.strip_suffix(b"==").or(bytes.strip_suffix(b"=")).unwrap_or(bytes);

@@ -235,6 +235,9 @@ impl<'d> Evidence<'d> {
             marks_before: self.marks,
             ..Scope::default()
         };
+        if member.is_boolean {
+            return scope;
+        }
         self.name(&mut scope, outer, member);
         if !self.labels.is_empty() {
             self.apply_labels(&mut scope, outer, member);

@@ -50,9 +50,7 @@ impl<'d> Evidence<'d> {
         }
         self.weigh(scope, key, leaf, false);
         if leaf.place == Place::Text {
-            let is_item = leaf.name().is_empty();
-            self.may_have_labels =
-                self.may_have_labels || Labels::may_be(&self.detector.keys, scope.uses, is_item, text);
+            self.signs.note_value(&self.detector.keys, scope.uses, leaf.name().is_empty(), text);
             self.read_records(scope, leaf)?;
         }
         if self.scratch.is_empty() { Ok(()) } else { self.keep_all(leaf) }

@@ -6,7 +6,7 @@ use ahash::AHashMap;
 const CLASSES: usize = 36;
 
 #[derive(Clone)]
-pub(super) struct Trie {
+pub(crate) struct Trie {
     /// For each node, the next node by the class of a byte; 0 for none.
     next: Vec<[u16; CLASSES]>,
     /// The next node by a node and a byte beyond ASCII.
@@ -23,17 +23,17 @@ fn class(byte: u8) -> Option<usize> {
     }
 }
 
-pub(super) fn is_separator(byte: u8) -> bool {
+pub(crate) fn is_separator(byte: u8) -> bool {
     byte.is_ascii() && !byte.is_ascii_alphanumeric()
 }
 
 impl Trie {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self { next: vec![[0; CLASSES]], beyond_ascii: AHashMap::new(), words: vec![0] }
     }
 
     /// Returns the place for a word's number, which is 0 if the word is new.
-    pub(super) fn entry(&mut self, word: &[u8]) -> &mut u16 {
+    pub(crate) fn entry(&mut self, word: &[u8]) -> &mut u16 {
         let mut node = 0;
         for byte in word.iter().rev().filter(|byte| !is_separator(**byte)) {
             let new = u16::try_from(self.next.len()).expect("the tables and a tenant's fields are bounded");
@@ -55,7 +55,7 @@ impl Trie {
 
     /// Reports the number and start of each word that ends a key, from the shortest to the longest.
     #[inline]
-    pub(super) fn endings(&self, key: &[u8], mut found: impl FnMut(usize, usize)) {
+    pub(crate) fn endings(&self, key: &[u8], mut found: impl FnMut(usize, usize)) {
         let mut node = 0;
         for (start, byte) in key.iter().enumerate().rev() {
             node = match class(*byte) {

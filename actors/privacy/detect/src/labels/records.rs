@@ -3,7 +3,11 @@
 use std::mem::take;
 
 use super::{Label, Labels, Note, Scope};
-use crate::{json::Shape, keys::Role, member_names::Uses};
+use crate::{
+    json::Shape,
+    keys::{Key, Role},
+    member_names::Uses,
+};
 
 /// A `text` with more words is prose about its label.
 pub(super) const MAX_WORDS: usize = 8;
@@ -37,6 +41,11 @@ pub(super) fn is_secret_kind(uses: Uses, text: &str) -> bool {
     uses.has(Uses::KIND) && (matches!(text, "Secret" | "Opaque") || text.starts_with("kubernetes.io/"))
 }
 
+/// Returns whether a member's value, read as a key, says what another value is. `"type": "user"` only says who speaks.
+pub(super) fn may_label(uses: Uses, key: Key<'_>) -> bool {
+    if uses.has(Uses::KIND) { key.is_field() && key.role != Role::Person } else { key.matters() }
+}
+
 impl<'d> Members<'d> {
     pub(super) fn add(&mut self, member: &mut Scope<'d>, shape: Shape) {
         let uses = member.uses;
@@ -44,7 +53,9 @@ impl<'d> Members<'d> {
             && let Some(label) = member.label.take()
         {
             self.is_secret |= is_secret_kind(uses, &label.text);
-            self.offer(Naming { label, member: member.number, is_kind: uses.has(Uses::KIND) });
+            if may_label(uses, label.key) {
+                self.offer(Naming { label, member: member.number, is_kind: uses.has(Uses::KIND) });
+            }
         }
         if uses.has(Uses::VALUE) || (uses.has(Uses::TEXT) && member.words > 0) {
             self.values.push(Value { member: member.number, words: member.words });
@@ -68,11 +79,8 @@ impl<'d> Members<'d> {
 
     /// Keeps the better label: a field before a serial number, and a `name` before a `type`.
     fn offer(&mut self, naming: Naming<'d>) {
-        let key = naming.label.key;
-        // `"type": "user"` says who speaks, and not what the `text` is.
-        let counts = if naming.is_kind { key.is_field() && key.role != Role::Person } else { key.matters() };
         let rank = |naming: &Naming<'_>| (naming.label.key.is_field(), !naming.is_kind);
-        if counts && self.naming.as_ref().is_none_or(|best| rank(&naming) > rank(best)) {
+        if self.naming.as_ref().is_none_or(|best| rank(&naming) > rank(best)) {
             self.naming = Some(naming);
         }
     }
