@@ -1,7 +1,7 @@
 //! Keeps placeholders from tools that change things: written back, they would replace the values that they stand for.
 
 use aesp_catalog::Effects;
-use aesp_privacy::{CallData, Placeholder};
+use aesp_privacy::{CallData, Placeholder, with_blobs_decoded};
 use aesp_proto::{Error, ErrorCode};
 
 use crate::disclosure::Disclosure;
@@ -19,7 +19,10 @@ impl Disclosure<'_> {
         if !self.view.masks() || only_reads || self.rules()?.takes_placeholders(self.tool) {
             return Ok(());
         }
-        match self.calls.privacy().returned_placeholder(data, sent, outgoing).await? {
+        let schema = self.contract.map(|compiled| compiled.contract().parameters());
+        let sent = with_blobs_decoded(sent, schema);
+        let outgoing = with_blobs_decoded(outgoing, schema);
+        match self.calls.privacy().returned_placeholder(data, &sent, &outgoing).await? {
             Some(placeholder) => Err(refusal(self.tool, &placeholder)),
             None => Ok(()),
         }

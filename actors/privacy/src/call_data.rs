@@ -7,7 +7,7 @@ use std::{
 };
 
 use aesp_audit::fields::VALUE_BYTES;
-use aesp_detect::{DataType, Detector, Finding, Place, TOKEN};
+use aesp_detect::{DataType, Detector, Finding, Place, TOKEN, as_scanned, escaped, splice};
 use aesp_proto::{Error, ErrorCode, PrincipalId, SessionId, TenantId};
 use aesp_storage::TenantKeys;
 use data_encoding::HEXLOWER;
@@ -16,7 +16,7 @@ use serde_json::Value;
 use crate::{
     Action, Direction, Report, Restored, Rules,
     hidden::{Hidden, MAX_HIDDEN},
-    mask::{bytes_behind, dictated, escaped, partial, splice},
+    mask::{bytes_behind, dictated, partial},
     owners::{Owners, Ownership},
     placeholder::form_of_partial,
     recipients::Received,
@@ -235,7 +235,8 @@ impl CallData {
     pub fn mask(&mut self, raw: &[u8], findings: &[Finding], plan: Plan<'_>) -> Result<Vec<u8>, Error> {
         let keys = Arc::clone(&self.keys);
         let named = if let [only] = self.named[..] { Some(only) } else { None };
-        let owners = Owners::new(&keys, raw, findings, named);
+        let scanned = as_scanned(raw, findings);
+        let owners = Owners::new(&keys, scanned, findings, named);
         let captured_end = bytes_behind(findings, VALUE_BYTES);
         let mut received = BTreeSet::<Received>::new();
         let has_names = findings.iter().any(|finding| finding.place == Place::Name);
@@ -252,7 +253,7 @@ impl CallData {
                 let restored = plan.restore.get(&finding.value)?;
                 restored_bytes += restored.value.len();
                 return (restored_bytes <= MAX_RESTORED_BYTES)
-                    .then(|| self.restore(raw, finding, restored))?;
+                    .then(|| self.restore(scanned, finding, restored))?;
             }
             if is_structure(finding, &structure) {
                 return None;
@@ -281,7 +282,7 @@ impl CallData {
                 return Some(text.to_owned());
             }
             if action == Action::Tokenize && finding.value.len() <= MAX_TOKEN_VALUE_BYTES {
-                return Some(self.token(raw, finding, owners));
+                return Some(self.token(scanned, finding, owners));
             }
             Some(self.irreversible(finding, action, plan.direction))
         });

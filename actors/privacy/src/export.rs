@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use aesp_audit::DATA_SUBJECT;
-use aesp_detect::{BINARY, Finding, Place, TOKEN};
+use aesp_detect::{BINARY, Finding, Place, TOKEN, as_scanned};
 use aesp_proto::{
     PrincipalId, actions,
     v1::{AuditEvent, SubjectOmission},
@@ -71,7 +71,7 @@ struct Cut {
 }
 
 /// Returns the subject's part of a result, without credentials and without other people's values and records. `is_named` says whether the
-/// call named the subject alone.
+/// call named the subject alone. Text blobs are decoded, if the result has findings.
 #[must_use]
 pub fn part_of<'a>(
     keys: &TenantKeys,
@@ -80,6 +80,7 @@ pub fn part_of<'a>(
     subject: PrincipalId,
     is_named: bool,
 ) -> SubjectPart<'a> {
+    let json = as_scanned(json, findings);
     let owners = Owners::new(keys, json, findings, is_named.then_some(subject));
     let is_theirs = |finding: &Finding| owners.of(finding).owners.contains(&subject);
     let theirs: Vec<&Finding> = findings.iter().filter(|finding| is_theirs(finding)).collect();

@@ -41,7 +41,7 @@ mod tokens;
 
 pub use aesp_detect::{
     AllowList, BINARY, Classification, DataType, Detector, Finding, Hints, Scanned, StreamScanner, TOKEN,
-    texts,
+    texts, with_blobs_decoded,
 };
 pub use call_data::{CallData, Plan, Scope};
 pub use capture::{CALL_EVENT, CONTENT, CONTENT_IN, Captured, add_captured_content};

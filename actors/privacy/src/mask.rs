@@ -1,29 +1,12 @@
 //! The texts that replace values. They are printable ASCII without quotes or backslashes, so JSON stays valid at any depth.
 
-use aesp_detect::{BINARY, Finding, Place, TOKEN};
+use aesp_detect::{BINARY, Finding, Place, TOKEN, splice};
 
 /// A value shows a part of itself only if it has so many letters and digits.
 const PARTIAL_FROM: usize = 9;
 const SHOWN: usize = 4;
-
-/// Returns `raw` with the span of each finding replaced, where `replace` gives a text. Findings are in order and don't overlap.
-pub(crate) fn splice(
-    raw: &[u8],
-    findings: &[Finding],
-    mut replace: impl FnMut(&Finding) -> Option<String>,
-) -> Vec<u8> {
-    let mut out = Vec::with_capacity(raw.len());
-    let mut copied = 0;
-    for finding in findings {
-        if let Some(text) = replace(finding) {
-            out.extend_from_slice(&raw[copied..finding.span.start]);
-            out.extend_from_slice(text.as_bytes());
-            copied = finding.span.end;
-        }
-    }
-    out.extend_from_slice(&raw[copied..]);
-    out
-}
+/// How many times longer than its base64 the text of a blob can be, with its escapes.
+const BLOB_GROWTH: usize = 6;
 
 /// Returns the replacement that the place of a finding dictates, whatever the action.
 pub(crate) fn dictated(finding: &Finding) -> Option<&'static str> {
@@ -45,7 +28,8 @@ pub fn redacted(raw: &[u8], findings: &[Finding]) -> Vec<u8> {
 
 /// Returns how many bytes of a document become the first `limit` bytes of its [`redacted`] copy, rounded up.
 pub(crate) fn bytes_behind(findings: &[Finding], limit: usize) -> usize {
-    let mut end = limit;
+    let has_blobs = findings.first().is_some_and(|finding| finding.opened.is_some());
+    let mut end = if has_blobs { limit * BLOB_GROWTH } else { limit };
     for finding in findings {
         if finding.span.start >= end {
             break;
@@ -74,12 +58,4 @@ pub fn partial(type_name: &str, value: &str) -> String {
     std::iter::repeat_n('*', hidden.clamp(SHOWN, 12))
         .chain(letters[hidden..].iter().copied().map(safe))
         .collect()
-}
-
-/// Returns a value as it is written inside `depth` JSON strings.
-pub(crate) fn escaped(value: &str, depth: u8) -> String {
-    (0..depth).fold(value.to_owned(), |text, _| {
-        let quoted = serde_json::Value::from(text).to_string();
-        quoted[1..quoted.len() - 1].to_owned()
-    })
 }

@@ -3,10 +3,8 @@
 //! A tool returns a JSON file as JSON inside a JSON string, and the detector decodes both levels. `"Ren\u00e9"` and `"René"` are then one
 //! value, but the file must get back what it had. The same holds for `ada%40example.org` in a URL, and `O''Neil` in SQL.
 
-use aesp_detect::{Finding, is_spelling};
+use aesp_detect::{Finding, escaped, is_spelling};
 use serde::{Deserialize, Serialize};
-
-use crate::mask::escaped;
 
 /// How far before a token the name of its member may end.
 const LOOK_BACK_BYTES: usize = 1_024;

@@ -6,7 +6,7 @@ use ahash::AHashSet;
 use regex::{Regex, RegexBuilder};
 
 use crate::{
-    BINARY, Error, Finding, REPEATED, TOKEN,
+    BINARY, Error, Finding, REPEATED, TOKEN, as_scanned,
     json::{Leaf, Member, Visitor, walk},
     tenant,
 };
@@ -130,7 +130,7 @@ impl AllowList {
             Places { list: self, findings, next: 0, is_allowed: findings.iter().map(has_value).collect() };
         if self.0.iter().any(|entry| !entry.pointers.is_empty()) {
             // The scan has walked the same document. Were it malformed, the findings would stay.
-            let _ = walk(json, &mut places, &mut ());
+            let _ = walk(as_scanned(json, findings), &mut places, &mut ());
         }
         let mut is_allowed = places.is_allowed.into_iter();
         let mut allowed_values = AHashSet::new();

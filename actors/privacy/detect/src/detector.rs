@@ -210,6 +210,8 @@ impl Detector {
         is_chunk: bool,
     ) -> Result<(Vec<Finding>, Vec<Running>), Error> {
         let evidence = Evidence::of_document(self, json, schema, is_chunk)?;
+        let opened = evidence.opened.clone();
+        let json = opened.as_ref().map_or(json, |opened| &opened.json);
         let mut locate = Locate::new(self, &evidence, known);
         if !evidence.hits.is_empty() || !known.lexicon.is_empty() || self.remembers() {
             walk(json, &mut locate, &mut ())?;

@@ -1,6 +1,7 @@
 //! The first pass over a document: scans each leaf with what its key, its record, its column and the schema say of it.
 
 mod certainty;
+mod colours;
 mod doubts;
 mod prose;
 mod scope;
@@ -13,7 +14,7 @@ use serde_json::Value;
 
 use self::{doubts::Doubts, scope::Scope, text_records::Patterns};
 use crate::{
-    DataType, Detector, Error, MAX_FINDINGS, Place,
+    DataType, Detector, Error, MAX_FINDINGS, Opened, Place,
     error::Budget,
     folding::plain_spelling,
     hit::{Basis, Hit},
@@ -39,6 +40,8 @@ pub(crate) struct Running {
     pub(crate) text: String,
     pub(crate) start: usize,
     pub(crate) shifts: Vec<Shift>,
+    /// The chunk that `start` refers to, if it has text blobs.
+    pub(crate) opened: Option<Arc<Opened>>,
 }
 
 /// Returns whether the first pass took a string as running text.
@@ -61,6 +64,10 @@ pub(crate) struct Evidence<'d> {
     pub(crate) parts: Vec<Part>,
     /// `None` outside streams.
     pub(crate) running: Option<Vec<Running>>,
+    /// The document that was judged, if the input has text blobs.
+    pub(crate) opened: Option<Arc<Opened>>,
+    /// Whether a string has the name or the schema of a blob.
+    may_have_blob: bool,
     /// Those of the text that is being read, or else of the document.
     labels: Labels<'d>,
     /// How many of its members were entered.
@@ -74,16 +81,33 @@ pub(crate) struct Evidence<'d> {
 }
 
 impl<'d> Evidence<'d> {
-    /// Judges a document. The running text of a stream's chunk is set aside.
+    /// Judges a document, with its text blobs decoded. The running text of a stream's chunk is set aside.
     pub(crate) fn of_document(
         detector: &'d Detector,
         json: &[u8],
         schema: Option<&'d Value>,
         is_chunk: bool,
     ) -> Result<Self, Error> {
+        let evidence = Self::of_json(detector, json, schema, is_chunk, None)?;
+        if !evidence.may_have_blob {
+            return Ok(evidence);
+        }
+        let running = evidence.running.as_deref().unwrap_or_default();
+        let Some(opened) = Opened::of(json, schema, running)?.map(Arc::new) else { return Ok(evidence) };
+        Self::of_json(detector, &opened.json, schema, is_chunk, Some(&opened))
+    }
+
+    fn of_json(
+        detector: &'d Detector,
+        json: &[u8],
+        schema: Option<&'d Value>,
+        is_chunk: bool,
+        opened: Option<&Arc<Opened>>,
+    ) -> Result<Self, Error> {
         let judge = |labels| {
             let mut evidence = Self::new(detector, schema, json.len(), labels);
             evidence.running = is_chunk.then(Vec::new);
+            evidence.opened = opened.cloned();
             let mut root = evidence.root();
             walk(json, &mut evidence, &mut root)?;
             evidence.finish(&root);
@@ -121,6 +145,8 @@ impl<'d> Evidence<'d> {
             decoded: BTreeMap::new(),
             parts: Vec::new(),
             running: None,
+            opened: None,
+            may_have_blob: false,
             labels,
             members: 0,
             signs: Signs::default(),
@@ -233,6 +259,7 @@ impl<'d> Visitor for Evidence<'d> {
             text: string.text.into(),
             start: string.start,
             shifts: string.shifts.into(),
+            opened: self.opened.clone(),
         });
         Ok(true)
     }

@@ -4,6 +4,8 @@ use std::{ops::Range, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
+use crate::Opened;
+
 /// The type of the Host's own tokens, such as `<EMAIL_ADDRESS_0123456789abcdef>`.
 pub const TOKEN: &str = "TOKEN";
 /// The type of binary content, which isn't scanned.
@@ -92,8 +94,8 @@ pub struct Finding {
     pub data_type: Arc<DataType>,
     /// The value, decoded through all levels of escapes; whole also where a stream cut it; empty for [`BINARY`].
     pub value: String,
-    /// Bytes of the raw input. Replacing them by printable ASCII without quote or backslash (by `0` for [`Place::Number`]) leaves valid
-    /// JSON at every level.
+    /// Bytes of the input [`as_scanned`](crate::as_scanned). Replacing them by printable ASCII without quote or backslash (by `0` for
+    /// [`Place::Number`]) leaves valid JSON at every level.
     pub span: Range<usize>,
     /// How many JSON strings enclose it: 0 for a number of the document or plain text, 1 for an ordinary string.
     pub depth: u8,
@@ -113,10 +115,12 @@ pub struct Finding {
     pub rule: &'static str,
     /// Equal for the findings of one person's record, with its nested lists and records.
     pub record: u32,
-    /// The record's bytes in the raw input; empty in a stream's running text, and in a table that is written by columns.
+    /// The record's bytes, counted as `span` is; empty in a stream's running text, and in a table that is written by columns.
     pub record_span: Range<usize>,
     /// Whether its key says that it belongs to somebody else whom the record names, as `manager_email` does.
     pub is_third_party: bool,
+    /// The input with its text blobs decoded, if it has any. All findings of one input share it.
+    pub opened: Option<Arc<Opened>>,
 }
 
 /// What the caller knows about the input.

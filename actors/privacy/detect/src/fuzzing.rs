@@ -2,9 +2,10 @@
 
 use std::sync::{Arc, LazyLock};
 
+use data_encoding::BASE64;
 use serde_json::{Value, json};
 
-use crate::{DataType, Detector, Error, Finding, Hints, Place, StreamScanner};
+use crate::{DataType, Detector, Error, Finding, Hints, Place, StreamScanner, splice};
 
 static DETECTOR: LazyLock<Arc<Detector>> = LazyLock::new(|| {
     let types =
@@ -19,23 +20,18 @@ fn known() -> Vec<(Arc<DataType>, String)> {
 
 /// Returns the input with each finding replaced by its type's name.
 pub(crate) fn masked(input: &[u8], findings: &[Finding]) -> String {
-    let mut output = Vec::new();
-    let mut at = 0;
-    for finding in findings {
+    let output = splice(input, findings, |finding| {
         assert!(!finding.span.is_empty(), "{finding:?}");
-        output.extend(&input[at..finding.span.start]);
-        match finding.place {
-            Place::Number => output.push(b'0'),
-            Place::Continuation => {}
-            Place::Text | Place::Name => output.extend(format!("[{}]", finding.data_type.name).bytes()),
-        }
-        at = finding.span.end;
-    }
-    output.extend(&input[at..]);
+        Some(match finding.place {
+            Place::Number => "0".into(),
+            Place::Continuation => String::new(),
+            Place::Text | Place::Name => format!("[{}]", finding.data_type.name),
+        })
+    });
     String::from_utf8(output).expect("findings don't split characters")
 }
 
-/// Scans the bytes as a document and as text, and as a string of a document inside a string.
+/// Scans the bytes as a document and as text, as a blob, and as a string of a document inside a string.
 ///
 /// # Panics
 /// If findings overlap, split a character or an escape, or leave invalid JSON when they are masked.
@@ -47,6 +43,11 @@ pub fn detect(bytes: &[u8]) {
     match mask(bytes) {
         Ok(masked) => assert!(!is_json || serde_json::from_str::<Value>(&masked).is_ok(), "{masked}"),
         Err(error) => assert!(!is_json || !matches!(error, Error::Malformed { .. })),
+    }
+    if let Ok(masked) =
+        mask(json!({ "mimeType": "text/plain", "blob": BASE64.encode(bytes) }).to_string().as_bytes())
+    {
+        serde_json::from_str::<Value>(&masked).expect("the resource");
     }
     let Ok(text) = str::from_utf8(bytes) else { return };
     assert!(DETECTOR.certain_credentials(text).iter().all(|data_type| data_type.is_secret()));

@@ -3,11 +3,12 @@
 //! A label may come after its value. So this is a pass of its own, whose notes the judging pass looks up by the number of each member.
 
 mod lists;
+mod printed;
 mod records;
 
 use std::collections::BTreeMap;
 
-use aesp_records::{Event, Value};
+use aesp_records::{Event, Form, Value};
 
 use self::{lists::Items, records::Members};
 use crate::{
@@ -56,6 +57,8 @@ pub(crate) enum Note {
     /// It is the value of the label with this number.
     Value(usize),
     Rows(Headings),
+    /// It is one row, printed on its own.
+    Row(Headings),
     Secrets,
 }
 
@@ -149,9 +152,14 @@ impl<'d> Labels<'d> {
         first_row: usize,
         rows: impl IntoIterator<Item = usize>,
     ) {
-        let note = Note::Rows(Headings { first: self.labels.len(), count: headings.len(), first_row });
-        self.labels.extend(headings);
+        let note = Note::Rows(self.add_headings(headings, first_row));
         self.notes.extend(rows.into_iter().map(|member| (member, note)));
+    }
+
+    fn add_headings(&mut self, labels: Vec<Label<'d>>, first_row: usize) -> Headings {
+        let headings = Headings { first: self.labels.len(), count: labels.len(), first_row };
+        self.labels.extend(labels);
+        headings
     }
 }
 
@@ -168,8 +176,14 @@ struct Scope<'d> {
     uses: Uses,
     /// Its place in its list.
     position: Option<usize>,
-    /// Whether its members are the documents of a text, which say nothing about each other.
+    /// Whether its members are the documents of a text.
     is_text: bool,
+    /// Whether it is such a document, and a list without a name.
+    is_printed: bool,
+    /// In a text, those of the lists that were printed last.
+    headings: Option<Headings>,
+    /// Whether it is or holds a literal of source code.
+    has_literal: bool,
     /// Whether its lists are of the names of fields.
     has_names: bool,
     /// Whether its container wants to know what it would be as a label.
@@ -185,6 +199,7 @@ struct Scope<'d> {
 impl Scope<'_> {
     fn may_be_headings(&self) -> bool {
         self.uses.has(Uses::HEADINGS)
+            || self.is_printed
             || self.position.is_some_and(|position| position <= lists::MAX_TITLE_ROWS)
     }
 }
@@ -220,13 +235,15 @@ impl<'d> Visitor for Finder<'d, '_> {
         let is_asked = uses.has(NAMING)
             || position.is_some_and(|position| lists::asks(position, outer.may_be_headings()));
         let has_names = uses.has(Uses::NAMES) || outer.uses.has(Uses::NAMES);
-        Scope { number: self.members, uses, position, has_names, is_asked, ..Scope::default() }
+        let is_printed = outer.is_text && member.shape == Shape::List && member.name().is_empty();
+        Scope { number: self.members, uses, position, is_printed, has_names, is_asked, ..Scope::default() }
     }
 
     fn leaf(&mut self, scope: &mut Scope<'d>, leaf: &Leaf<'_>) -> Result<(), Error> {
         if leaf.place == Place::Name {
             return Ok(());
         }
+        scope.has_literal = leaf.form() == Form::Literal;
         if scope.uses.has(Uses::TEXT) {
             scope.words = leaf.text.split_ascii_whitespace().take(records::MAX_WORDS + 1).count();
         }
@@ -239,7 +256,10 @@ impl<'d> Visitor for Finder<'d, '_> {
     fn leave(&mut self, scope: &mut Scope<'d>, outer: &mut Scope<'d>, member: Member<'_>, _: &Extent<'_>) {
         let is_scalar = member.shape == Shape::Scalar;
         self.close(scope, member.name());
-        if scope.position.is_some() {
+        outer.has_literal |= scope.has_literal;
+        if scope.is_printed {
+            outer.headings = printed::add(scope, outer.headings, &mut self.found);
+        } else if scope.position.is_some() {
             outer.items.add(scope, is_scalar);
         } else if !outer.is_text {
             outer.members.add(scope, member.shape);

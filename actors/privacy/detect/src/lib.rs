@@ -4,10 +4,11 @@
 //! column and the schema say. It judges the records of a text, which `aesp_records` reads, in the same way. If values turn out to be keys
 //! (`labels`), that pass is repeated with them. The second (`locate`) adds other occurrences of the certain values, and maps each to bytes of
 //! the input; `parts` then says whose record it lies in. A [`StreamScanner`] does the same for chunks whose text runs on. The types are rows
-//! in `tables`; `docs/reference/data-types.md` has the rules.
+//! in `tables`; `docs/reference/data-types.md` has the rules. A document with text in base64 is read with that text decoded (`blobs`).
 
 mod addresses;
 mod allow;
+mod blobs;
 mod checksums;
 mod credentials;
 mod detector;
@@ -39,6 +40,7 @@ mod rule_names;
 mod schema;
 mod source_code;
 mod spellings;
+mod splice;
 mod stream;
 mod tables;
 mod tenant;
@@ -51,6 +53,7 @@ mod versions;
 mod words;
 
 pub use allow::{AllowList, Allowance};
+pub use blobs::{Opened, as_scanned, escaped, with_blobs_decoded};
 pub use detector::Detector;
 pub use error::{Error, MAX_DEPTH, MAX_FINDINGS, MAX_HELD_BYTES, MAX_NESTING};
 pub use escapes::is_spelling;
@@ -58,5 +61,6 @@ pub use finding::{BINARY, Classification, DataType, Finding, Hints, Place, REMEM
 pub use fingerprint::Fingerprint;
 pub use folding::{decode_references, plain_spelling};
 pub use remembered::Remembered;
+pub use splice::splice;
 pub use stream::{Scanned, StreamScanner};
 pub use texts::texts;

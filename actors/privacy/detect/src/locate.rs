@@ -160,6 +160,7 @@ impl Visitor for Locate<'_> {
                 record: 0,
                 record_span: 0..0,
                 is_third_party: false,
+                opened: self.evidence.opened.clone(),
             });
         }
         self.scratch = hits;

@@ -13,7 +13,7 @@ const NAMES: [(Uses, &str); 17] = [
         Uses::LABEL,
         "name|key|k|label|field|field id|question|variable|parameter|param|attribute|property|setting|column|itemprop|header",
     ),
-    (Uses::KIND, "type|kind|system|path|title"),
+    (Uses::KIND, "type|kind|system|path|title|id"),
     (Uses::VALUE, "value|values|val|v|answer|answers|from string|to string|value string|value date"),
     (Uses::TEXT, "text|content"),
     (

@@ -44,6 +44,11 @@ pub(crate) fn below<'s>(root: &'s Value, schemas: &[&'s Value], step: Step<'_>) 
     applying(root, inner.collect())
 }
 
+/// Returns whether a `contentEncoding` is base64, in either alphabet.
+pub(crate) fn is_base64(encoding: &str) -> bool {
+    encoding.eq_ignore_ascii_case("base64") || encoding.eq_ignore_ascii_case("base64url")
+}
+
 /// Reads the annotations. A `format` counts as a key would, because it may stand beside values such as "n/a".
 pub(crate) fn annotate<'d>(
     detector: &'d Detector,
@@ -63,7 +68,7 @@ pub(crate) fn annotate<'d>(
         || schemas.iter().any(|schema| schema["writeOnly"] == true)
     {
         *declared = Declared::Type(&detector.builtin.password);
-    } else if said("contentEncoding").any(|encoding| encoding == "base64") {
+    } else if said("contentEncoding").any(is_base64) {
         *declared = Declared::Base64;
     } else if let Some(format) =
         said("format").map(|format| detector.keys.read(format.as_bytes())).find(|key| !key.rules.is_empty())

@@ -192,6 +192,7 @@ impl Queue {
                         start,
                         end,
                         record_span: 0..0,
+                        opened: part.running.opened.clone(),
                         ..finding.clone()
                     });
                 }

@@ -27,7 +27,7 @@ impl Visitor for Texts {
     }
 }
 
-/// Returns the decoded string values of a document, with JSON inside strings opened and binary content left out.
+/// Returns the decoded string values of a document, with JSON inside strings and text blobs opened, and binary content left out.
 ///
 /// # Errors
 /// As [`Detector::scan`].
@@ -36,6 +36,7 @@ pub fn texts(json: &[u8]) -> Result<Vec<String>, Error> {
     let evidence = Evidence::of_document(&detector, json, None, false)?;
     let binary = evidence.hits.iter().filter(|(_, hit)| hit.is_binary()).map(|(leaf, _)| *leaf).collect();
     let mut texts = Texts { binary, leaves: 0, found: Vec::new() };
+    let json = evidence.opened.as_ref().map_or(json, |opened| &opened.json);
     walk(json, &mut texts, &mut ())?;
     Ok(texts.found)
 }

@@ -125,3 +125,23 @@ async fn text_that_only_looks_like_a_placeholder_passes() {
     fixture.clock.advance(DAY);
     assert_eq!(fixture.placeholder_in(&seen).await, None);
 }
+
+#[tokio::test]
+async fn a_file_in_a_text_blob_comes_back_byte_for_byte() {
+    let fixture = Fixture::new().await;
+    for file in
+        ["ADMIN=marit@post.example\r\nDB_PASSWORD=Wint3r\\Otter\r\n", r#"{"last_name": "Ren\u00e9e"}"#]
+    {
+        let blob = data_encoding::BASE64.encode(file.as_bytes());
+        let resource = json!({ "uri": "file:///a", "mimeType": "text/plain", "blob": blob });
+        let mut data = fixture.call(SESSION).await;
+        let seen = masked(&mut data, &resource, None, Action::Tokenize);
+        fixture.keep(&mut data).await;
+        let text = String::from_utf8_lossy(&with_blobs_decoded(&seen, None)).into_owned();
+        assert!(
+            text.contains('<') && !["Otter", "Ren", "marit"].iter().any(|value| text.contains(value)),
+            "{text}"
+        );
+        assert_eq!(fixture.restored(SESSION, &seen).await.unwrap(), resource);
+    }
+}

@@ -1,9 +1,23 @@
 //! Finds where a value ends that only a label begins: `Patient: Ada Byron came in`.
 
+use super::colours;
 use crate::{keys::Key, plausible, rule::Rule, words::run_start};
+
+/// How much of a text is searched for colours.
+const COLOURED_BYTES: usize = 512;
 
 /// Returns the value that a text after a key begins with.
 pub(super) fn leading_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
+    let Some(plain) = colours::removed(&text[..text.floor_char_boundary(COLOURED_BYTES)]) else {
+        return plain_value(key, text);
+    };
+    match plain_value(key, &plain.text).len() {
+        0 => "",
+        length => &text[..plain.written(0..length).end],
+    }
+}
+
+fn plain_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
     match key.rules.first().map(|rule| &**rule).or(key.weak) {
         None => text.split([' ', ',', ';']).next().unwrap_or_default().trim_end_matches('.'),
         Some(rule) if rule.row.parts.is_some() => text,

@@ -300,6 +300,10 @@ impl<'d> Evidence<'d> {
                 label = Some((number, Source::Pair));
             }
             Some(Note::Rows(headings)) => scope.table = Table::Rows(headings),
+            Some(Note::Row(headings)) => {
+                scope.table = Table::Row(headings);
+                scope.column = outer.column;
+            }
             Some(Note::Secrets) if matches!(scope.declared, Declared::Nothing) => {
                 scope.declared = Declared::Secrets
             }

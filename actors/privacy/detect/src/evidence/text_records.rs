@@ -9,7 +9,7 @@ use std::{
 use aesp_records::{Escapes, Event, Form, Vocabulary};
 
 use super::{
-    Evidence, prose,
+    Evidence, colours, prose,
     scope::{PERSONAL, Scope},
 };
 use crate::{
@@ -103,8 +103,11 @@ impl<'d> Evidence<'d> {
             return Ok(());
         }
         let vocabulary = KnownKeys::new(&self.detector.keys, string.text, !self.scratch.is_empty());
-        let records = aesp_records::read(string.text, &vocabulary);
-        let events = records.events();
+        let plain = colours::removed(string.text);
+        let records =
+            aesp_records::read(plain.as_ref().map_or(string.text, |plain| &plain.text), &vocabulary);
+        let restored = plain.as_ref().map(|plain| colours::restored(records.events(), plain));
+        let events = restored.as_deref().unwrap_or(records.events());
         if !events.is_empty() {
             let hits = take(&mut self.scratch);
             self.patterns = Patterns { is_taken: vec![false; hits.len()], hits };

@@ -9,6 +9,7 @@ use super::{
 };
 use crate::{
     Error, Place,
+    blobs::Content,
     credentials::is_base64,
     hit::{Basis, Hit, resolve},
     json::Leaf,
@@ -175,7 +176,6 @@ impl<'d> Evidence<'d> {
         let text = leaf.text;
         let builtin = self.detector.builtin;
         let whole = |data_type, rule| Hit::new(0, text.len(), data_type, 1.0, Basis::Surroundings).by(rule);
-        let binary = || Hit { basis: Basis::Form, ..whole(&builtin.binary, rule_names::BINARY) };
         match (scope.declared, leaf.name()) {
             (Declared::Type(data_type), _) if !text.trim().is_empty() && !is_masked(text) => {
                 self.scratch.push(whole(data_type, rule_names::SCHEMA));
@@ -186,11 +186,30 @@ impl<'d> Evidence<'d> {
                     .push(Hit { confidence: ODD, ..whole(&builtin.secret, rule_names::KUBERNETES_SECRET) });
             }
             _ if leaf.place == Place::Number || leaf.written.is_some() => {}
-            (Declared::Base64, _) if is_encoded(text) => self.scratch.push(binary()),
-            (_, "data") if is_encoded(text) => self.doubt(scope, binary(), Kind::Binary(MEDIA), leaf),
-            (_, "blob") if is_encoded(text) => self.doubt(scope, binary(), Kind::Binary(RESOURCE), leaf),
+            (Declared::Base64, _) | (_, "data" | "blob") => self.blob(scope, leaf),
             (_, "type") if matches!(text, "image" | "audio") => scope.shows |= MEDIA,
             (_, "uri") => scope.shows |= RESOURCE,
+            _ => {}
+        }
+    }
+
+    /// Judges a string that its name or the schema calls encoded.
+    fn blob(&mut self, scope: &mut Scope<'d>, leaf: &Leaf<'_>) {
+        self.may_have_blob = true;
+        let content =
+            self.opened.as_ref().map_or(Content::Other, |opened| opened.content_at(leaf.in_input(0)));
+        if matches!(content, Content::Decoded | Content::Inside) && matches!(scope.declared, Declared::Base64)
+        {
+            scope.declared = Declared::Nothing;
+        }
+        let binary = Hit::new(0, leaf.text.len(), &self.detector.builtin.binary, 1.0, Basis::Form);
+        let binary = binary.by(rule_names::BINARY);
+        match (content, scope.declared, leaf.name()) {
+            (Content::Unreadable, ..) => self.scratch.push(binary),
+            _ if content == Content::Decoded || !is_encoded(leaf.text) => {}
+            (_, Declared::Base64, _) => self.scratch.push(binary),
+            (_, _, "data") => self.doubt(scope, binary, Kind::Binary(MEDIA), leaf),
+            (_, _, "blob") => self.doubt(scope, binary, Kind::Binary(RESOURCE), leaf),
             _ => {}
         }
     }

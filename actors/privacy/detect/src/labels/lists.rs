@@ -41,6 +41,8 @@ pub(super) struct Items<'d> {
     /// How many begin with any identifier.
     named_rows: usize,
     pairs: Vec<Pair<'d>>,
+    /// The number of the last item, if it is a list of rows.
+    nested_rows: Option<usize>,
 }
 
 fn is_identifier(text: &str) -> bool {
@@ -77,6 +79,7 @@ impl<'d> Items<'d> {
         if self.length == 2 && !self.has_container {
             self.second = Some(item.number);
         }
+        self.nested_rows = item.items.is_list_of_rows().then_some(item.number);
         let first_cell = item.items.labels.first();
         if item.is_asked {
             // Python's database drivers describe a column by a tuple that begins with its name.
@@ -96,6 +99,25 @@ impl<'d> Items<'d> {
             self.first_row = item.items.take_labels();
             self.second_row = self.length;
         }
+    }
+
+    pub(super) fn is_list_of_rows(&self) -> bool {
+        self.second_row > 0 && self.rows + 1 == self.length
+    }
+
+    /// Returns whether the list may be a row of so many columns, and is no other list of names.
+    pub(super) fn is_row(&self, columns: usize) -> bool {
+        let are_names = self.labels.iter().all(|label| is_identifier(&label.text))
+            || self.labels.first().is_some_and(|first| is_field(first) && is_heading(first));
+        self.length <= columns && 2 * self.length > columns && !are_names
+    }
+
+    pub(super) fn are_headings(&self) -> bool {
+        !self.has_container
+            && self.labels.iter().all(is_heading)
+            && self.labels.iter().any(is_field)
+            && self.length > 1
+            && self.lone_pair().is_none()
     }
 
     /// Returns the list as a key and its value, unless the value is another field's name or a type.
@@ -118,7 +140,11 @@ impl<'d> Items<'d> {
     /// Notes a list of lists as a table or as pairs. `member` is its own number.
     pub(super) fn close(&mut self, member: usize, found: &mut Labels<'d>) {
         if self.has_headings() {
-            found.add_table(take(&mut self.first_row), self.second_row, [member]);
+            let headings = take(&mut self.first_row);
+            match self.nested_rows {
+                Some(rows) if self.length == 2 => found.add_table(headings, 0, [rows]),
+                _ => found.add_table(headings, self.second_row, [member]),
+            }
         } else {
             self.pairs.drain(..).for_each(|pair| found.add_pair(pair.label, [pair.value]));
         }

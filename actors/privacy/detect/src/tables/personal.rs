@@ -56,6 +56,9 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["street: «12 St. John Road, Flat 3»", "city: Paris"]),
     LOCATION.check(plausible::street).fields("address|addresses|addr|adr").examples(&["Address: «12 Mill Lane, Leeds»", "address: 0x7ffe12"]),
     LOCATION.check(plausible::postcode).fields("zip|zip code|postal code|postcode|pincode|eircode").examples(&["zip=«78750»", "zip: true"]),
+    // Alone it identifies nobody, so it is a place and not a phone number.
+    LOCATION.check(|value| (2..=5).contains(&value.len()) && checksums::digits(value).len() == value.len()).weak_fields("area code")
+        .examples(&["phone: 555 0132\narea_code: «415»\n", "area_code: 415"]),
     // The code postal and the codice di avviamento postale, or else a code page and a limit.
     LOCATION.check(|value| value.len() == 5 && checksums::digits(value).len() == 5).fields("cp").weak_fields("cap").examples(&["CP: «75011»", "cp: 1252"]),
     BIRTH.shape(r"(?i)\b(?:\d{4}[-/.]\d\d?[-/.]\d\d?|\d\d?[-/.]\d\d?[-/.](?:\d{4}|\d\d)|\d\d?(?:st|nd|rd|th|\.)?(?: of)?[ -](?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[.,]?[ -]\d{4}|(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.? \d\d?(?:st|nd|rd|th)?,? \d{4})")

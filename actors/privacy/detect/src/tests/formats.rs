@@ -91,6 +91,8 @@ fn source_code_is_unchanged() {
         "def load(filename):\n    fname = filename\n    return open(filename).read()\n",
         "public void setFirstName(String firstName) {\n    this.firstName = firstName;\n    String lastName = request.getParameter(\"lastName\");\n}\n",
         "import os\n\ndef main():\n    user_name = \"root\"\n    return user_name\n",
+        "import unittest\n\nclass Login(unittest.TestCase):\n    USER_NAME = \"CryptSHATestUser\"\n",
+        "def open_database(url, password=None):\n    pass\n",
         "UPDATE users SET password = :password WHERE id = 1;\nSELECT first_name, last_name, email\nFROM users, orders, items\n",
         "See https://rfc.example/rfc5280#section-4.2.1.13 on kernel 5.15.153.1-standard.\n",
     ]);
@@ -115,4 +117,82 @@ fn a_value_is_decoded_and_its_spelling_is_recognised() {
         assert_eq!((&text[found.span.clone()], &*found.value), (written, value));
         assert!(is_spelling(found, written) && !is_spelling(found, &written[..4]), "{text}");
     }
+}
+
+#[test]
+fn an_encoded_value_is_judged_decoded_and_masked_whole() {
+    for (text, written, value) in [
+        ("BEGIN:VCARD\r\nFN:Ilse Brand\r\n vold\r\nEND:VCARD\r\n", "Ilse Brand\r\n vold", "Ilse Brandvold"),
+        (
+            "BEGIN:VCARD\r\nEMAIL:ilse@po\r\n st.example\r\nEND:VCARD\r\n",
+            "ilse@po\r\n st.example",
+            "ilse@post.example",
+        ),
+        (
+            "BEGIN:VCARD\r\nFN;ENCODING=QUOTED-PRINTABLE:J=C3=BCrgen =\r\nQuill\r\nEND:VCARD\r\n",
+            "J=C3=BCrgen =\r\nQuill",
+            "Jürgen Quill",
+        ),
+        (
+            "To: =?utf-8?B?Wm/DqyBRdWlsbA==?= <z@post.example>\r\n",
+            "=?utf-8?B?Wm/DqyBRdWlsbA==?=",
+            "Zoë Quill",
+        ),
+    ] {
+        let found = &scan(text)[0];
+        assert_eq!((&text[found.span.clone()], &*found.value), (written, value));
+    }
+}
+
+#[test]
+fn colours_hide_no_cell_and_no_key() {
+    check(&[
+        "\x1b[1msurname\x1b[0m     \x1b[1mplan\x1b[0m\n\x1b[32m«PERSON Haverkorn»\x1b[0m   Gold\n«PERSON Quill»       \x1b[31mTin\x1b[0m\n",
+        "| \x1b[36mid\x1b[39m | \x1b[36msurname\x1b[39m |\n|----|---------|\n| 1  | \x1b[33m«PERSON Quill»\x1b[39m   |\n",
+        "\x1b[35m\x1b[K.env\x1b[m\x1b[K\x1b[36m\x1b[K:\x1b[m\x1b[KDB_\x1b[01;31m\x1b[KPASS\x1b[m\x1b[KWORD=«PASSWORD Heron-77x»\n",
+        "id,\x1b[01;31m\x1b[Ksurname\x1b[m\x1b[K\n1,«PERSON Ha\x1b[01;31m\x1b[Kver\x1b[m\x1b[Kkorn»\n2,«PERSON Quill»\n",
+        "Seen today. Patient: «PERSON Piet \x1b[31mHaverkorn»\x1b[0m came in early",
+    ]);
+}
+
+#[test]
+fn hl7_has_whole_phone_numbers_and_third_parties() {
+    check(&["PID|1||||«PERSON Quill»^«PERSON Ada»||||||||^PRN^PH^^1^«LOCATION 415»^«PHONE_NUMBER 5550132»"]);
+    let message = "PID|1||||Quill^Ada\rGT1|1||Haverkorn^Piet\rIN1|1|||||||||||||||Brandvold^Ilse\r";
+    let are_third_parties: Vec<_> = scan(message).iter().map(|found| found.is_third_party).collect();
+    assert_eq!(are_third_parties, [false, false, true, true, true, true]);
+}
+
+#[test]
+fn headings_and_rows_may_be_printed_apart() {
+    check(&[
+        "['id', 'surname']\n[(1, '«PERSON Haverkorn»'), (2, '«PERSON Quill»')]\n",
+        "('id', 'surname', 'plan')\n(1, '«PERSON Haverkorn»', 'Gold')\n(2, '«PERSON Quill»', None)\n",
+        "['name', 'email']\n['«PERSON Piet Haverkorn»', '«EMAIL_ADDRESS p@post.example»']\n['«PERSON Ada Quill»', '']\n",
+        "[\"id\", \"surname\"]\n[[1, \"«PERSON Haverkorn»\"], [2, \"«PERSON Quill»\"]]\n",
+        "[\"id\", \"surname\"]\n[1, \"«PERSON Haverkorn»\"]\n[2, \"«PERSON Quill»\"]\n",
+        "['id', 'surname', 'plan']\n['id', 'topic', 'body']\n",
+    ]);
+}
+
+#[test]
+fn ordinary_files_are_masked() {
+    let card = "5555 5555 5555 4444".replace(' ', "\u{a0}");
+    let iban = "GB82 WEST 1234 5698 7654 32".replace(' ', "\u{a0}");
+    let phone = "+1\u{a0}(212)\u{a0}555\u{2011}0147";
+    check(&[
+        "given_name,surname,birthday,Opted in?\n«PERSON Piet»,«PERSON Haverkorn»,«DATE_OF_BIRTH 1971-01-05»,yes\n",
+        "\u{feff}first_name,plan\n«PERSON Piet»,Gold\n",
+        "Cc: «PERSON Piet Haverkorn» <«EMAIL_ADDRESS piet@post.example»>\r\n",
+        "BEGIN:VCARD\r\nVERSION:3.0\r\nN:«PERSON Quill»;«PERSON Ada»;;;\r\nFN:«PERSON Ada Quill»\r\nEND:VCARD\r\n",
+        "<ssn>«US_SSN 536904399»</ssn> <password>«PASSWORD Heron-77x»</password>",
+        r#"{"SSN__c": "«US_SSN 536904399»", "Date_of_Birth__c": "«DATE_OF_BIRTH 1971-01-05»"}"#,
+        r#"{"Item": {"ssn": {"S": "«US_SSN 536904399»"}, "password": {"S": "«PASSWORD Heron-77x»"}}}"#,
+        r#"{"surname": "«PERSON Quill»", "address_line_1": "«LOCATION Oak Rd 2»"}"#,
+        r#"[{"id": "password", "value": "«PASSWORD Heron-77x»"}, {"id": "theme", "value": "Dark"}]"#,
+        &format!(
+            r#"{{"card_number": "«CREDIT_CARD {card}»", "iban": "«IBAN_CODE {iban}»", "phone": "«PHONE_NUMBER {phone}»"}}"#
+        ),
+        &format!("card «CREDIT_CARD {card}», IBAN «IBAN_CODE {iban}», phone «PHONE_NUMBER {phone}»"),
+    ]);
 }

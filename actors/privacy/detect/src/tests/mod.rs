@@ -1,6 +1,7 @@
 //! What callers of the detector see.
 
 mod allowed;
+mod blobs;
 mod characters;
 mod documents;
 mod formats;

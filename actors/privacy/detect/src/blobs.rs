@@ -1,0 +1,134 @@
+//! Opens the base64 blobs whose media type says that they are text.
+//!
+//! The opened document is the input with each such blob replaced by its text, as an ordinary JSON string. It is scanned like any other, so
+//! keys, records and repeated values reach into a blob and out of it. [`splice`](crate::splice) encodes the masked texts again.
+
+mod base64;
+mod search;
+
+use std::{borrow::Cow, fmt, ops::Range};
+
+use aesp_records::Escapes;
+use serde_json::Value;
+
+use self::base64::Dialect;
+use crate::{Error, Finding, escapes, evidence::Running};
+
+/// A document whose text blobs are decoded.
+pub struct Opened {
+    pub(crate) json: Vec<u8>,
+    /// In order.
+    pub(crate) blobs: Vec<Blob>,
+    /// Where the blobs begin that are said to be text, and can't be read. In order.
+    unreadable: Vec<usize>,
+}
+
+pub(crate) struct Blob {
+    /// Its base64 in the input.
+    pub(crate) encoded: Range<usize>,
+    /// Its text in the opened document.
+    pub(crate) decoded: Range<usize>,
+    /// How many JSON strings enclose it.
+    depth: u8,
+    dialect: Dialect,
+}
+
+/// What a string of an opened document is.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Content {
+    /// A blob's text.
+    Decoded,
+    /// A value of the JSON in a blob.
+    Inside,
+    Unreadable,
+    Other,
+}
+
+impl Opened {
+    /// Opens a document, if it has a blob that is said to be text. A stream's running text is left as it is.
+    pub(crate) fn of(
+        json: &[u8],
+        schema: Option<&Value>,
+        running: &[Running],
+    ) -> Result<Option<Self>, Error> {
+        let mut opened = Self { json: Vec::new(), blobs: Vec::new(), unreadable: Vec::new() };
+        let mut copied = 0;
+        for found in search::text_blobs(json, schema, running)? {
+            let Some((bytes, dialect)) = base64::decode(&found.text) else { continue };
+            opened.json.extend_from_slice(&json[copied..found.span.start]);
+            copied = found.span.start;
+            let start = opened.json.len();
+            if found.is_shallow()
+                && let Some(text) = base64::text(&bytes)
+            {
+                opened.json.extend_from_slice(escaped(text, found.depth).as_bytes());
+                copied = found.span.end;
+                let decoded = start..opened.json.len();
+                opened.blobs.push(Blob { encoded: found.span, decoded, depth: found.depth, dialect });
+            } else if found.is_surely_base64() {
+                opened.unreadable.push(start);
+            }
+        }
+        if opened.blobs.is_empty() && opened.unreadable.is_empty() {
+            return Ok(None);
+        }
+        opened.json.extend_from_slice(&json[copied..]);
+        Ok(Some(opened))
+    }
+
+    /// Returns what the string is whose text begins at an offset.
+    pub(crate) fn content_at(&self, start: usize) -> Content {
+        let next = self.blobs.partition_point(|blob| blob.decoded.end <= start);
+        match self.blobs.get(next) {
+            Some(blob) if blob.decoded.start == start => Content::Decoded,
+            Some(blob) if blob.decoded.start < start => Content::Inside,
+            _ if self.unreadable.binary_search(&start).is_ok() => Content::Unreadable,
+            _ => Content::Other,
+        }
+    }
+}
+
+/// Without the content.
+impl fmt::Debug for Opened {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Opened").field("blobs", &self.blobs.len()).finish_non_exhaustive()
+    }
+}
+
+impl Blob {
+    /// Returns the base64 of a text that is written as the blob's is in the opened document.
+    pub(crate) fn encode(&self, written: &[u8]) -> String {
+        let mut text = String::from_utf8_lossy(written).into_owned();
+        for _ in 0..self.depth {
+            if let Some(decoded) = escapes::decode(&text, Escapes::Backslash) {
+                text = decoded.text;
+            }
+        }
+        self.dialect.encode(&text)
+    }
+}
+
+/// Returns a text as it is written inside `depth` JSON strings.
+#[must_use]
+pub fn escaped(text: &str, depth: u8) -> String {
+    (0..depth).fold(text.to_owned(), |text, _| {
+        let quoted = Value::from(text).to_string();
+        quoted[1..quoted.len() - 1].to_owned()
+    })
+}
+
+/// Returns the bytes that the spans of an input's findings refer to: the input, with its text blobs decoded.
+#[must_use]
+pub fn as_scanned<'a>(input: &'a [u8], findings: &'a [Finding]) -> &'a [u8] {
+    let opened = findings.first().and_then(|finding| finding.opened.as_deref());
+    opened.map_or(input, |opened| &opened.json)
+}
+
+/// Returns a document with its text blobs decoded. What is no JSON stays as it is.
+#[must_use]
+pub fn with_blobs_decoded<'a>(json: &'a [u8], schema: Option<&Value>) -> Cow<'a, [u8]> {
+    match Opened::of(json, schema, &[]) {
+        Ok(Some(opened)) => opened.json.into(),
+        Ok(None) | Err(_) => json.into(),
+    }
+}

@@ -1,0 +1,138 @@
+//! Finds the strings that a member beside them, or the schema, declares to be encoded text.
+
+use std::{mem::take, ops::Range};
+
+use serde_json::Value;
+
+use crate::{
+    Error, Place,
+    evidence::{Running, is_running},
+    json::{Extent, Leaf, Member, Visitor, walk},
+    rule::list,
+    schema,
+};
+
+/// In lower case, and without separators.
+const MEDIA_TYPE_NAMES: &str = "mimetype|contenttype|mediatype|mime";
+/// The subtypes and suffixes that are text under any type, without an `x-` before them.
+const TEXT_SUBTYPES: &str = "json|jsonl|ndjson|jsonlines|json5|json-seq|xml|yaml|yml|toml|csv|tsv|sql|vcard|ics|calendar|rfc822|mbox|\
+    javascript|ecmascript|typescript|graphql|sh|shellscript|python|ruby|perl|php|httpd-php|www-form-urlencoded|hl7-v2|er7|ldif|pem-file|\
+    ini|properties|markdown|tex|latex|subrip|text";
+/// Each string around a blob doubles the backslashes in its text.
+const MAX_DEPTH: u8 = 2;
+/// Shorter `data` without padding may as well be a word.
+const MIN_DATA_BYTES: usize = 16;
+
+/// A string that may be base64.
+pub(super) struct Candidate {
+    pub(super) text: String,
+    /// Its bytes in the input, without quotes.
+    pub(super) span: Range<usize>,
+    pub(super) depth: u8,
+    /// Whether its name or its schema says that it is base64.
+    is_declared: bool,
+}
+
+impl Candidate {
+    pub(super) fn is_shallow(&self) -> bool {
+        self.depth <= MAX_DEPTH
+    }
+
+    pub(super) fn is_surely_base64(&self) -> bool {
+        let has_both_cases = self.text.contains(char::is_uppercase) && self.text.contains(char::is_lowercase);
+        self.is_declared || self.text.ends_with('=') || (self.text.len() >= MIN_DATA_BYTES && has_both_cases)
+    }
+}
+
+/// Returns the candidates whose media type is one of text, in order.
+pub(super) fn text_blobs(
+    json: &[u8],
+    schema: Option<&Value>,
+    running: &[Running],
+) -> Result<Vec<Candidate>, Error> {
+    let mut search = Search { schema: schema.unwrap_or(&Value::Null), running, found: Vec::new() };
+    let schemas = schema::applying(search.schema, Vec::from_iter(schema));
+    let mut root = Scope { schemas, ..Scope::default() };
+    walk(json, &mut search, &mut root)?;
+    search.close(&mut root);
+    search.found.sort_by_key(|candidate| candidate.span.start);
+    Ok(search.found)
+}
+
+/// Source: RFC 6838 §4.2, and §4.2.8 for suffixes.
+fn is_text(media_type: &str) -> bool {
+    let essence = media_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
+    let Some((kind, subtype)) = essence.split_once('/') else { return false };
+    let format = subtype.rsplit('+').next().unwrap_or_default().trim_start_matches("x-");
+    kind == "text" || list(TEXT_SUBTYPES).any(|known| known == format)
+}
+
+fn names_media_type(name: &str) -> bool {
+    let letters = name.bytes().filter(|byte| !b"_-".contains(byte)).map(|byte| byte.to_ascii_lowercase());
+    list(MEDIA_TYPE_NAMES).any(|known| known.bytes().eq(letters.clone()))
+}
+
+struct Search<'a> {
+    schema: &'a Value,
+    running: &'a [Running],
+    found: Vec<Candidate>,
+}
+
+#[derive(Default)]
+struct Scope<'a> {
+    schemas: Vec<&'a Value>,
+    /// The value itself, if it waits for a media type beside it.
+    candidate: Option<Candidate>,
+    /// Whether the value itself is a media type of text.
+    is_text_type: bool,
+    /// The candidates among its members.
+    members: Vec<Candidate>,
+    has_text_type: bool,
+}
+
+impl Search<'_> {
+    fn close(&mut self, scope: &mut Scope<'_>) {
+        if scope.has_text_type {
+            self.found.extend(take(&mut scope.members));
+        }
+    }
+}
+
+impl<'a> Visitor for Search<'a> {
+    type Scope = Scope<'a>;
+
+    fn enter(&mut self, outer: &mut Scope<'a>, member: Member<'_>) -> Scope<'a> {
+        Scope { schemas: schema::below(self.schema, &outer.schemas, member.step), ..Scope::default() }
+    }
+
+    fn leaf(&mut self, scope: &mut Scope<'a>, leaf: &Leaf<'_>) -> Result<(), Error> {
+        if leaf.place != Place::Text {
+            return Ok(());
+        }
+        let name = leaf.name();
+        let said = |word: &str| scope.schemas.iter().find_map(|schema| schema[word].as_str());
+        let is_declared = name == "blob" || said("contentEncoding").is_some_and(schema::is_base64);
+        if !is_declared && name != "data" {
+            scope.is_text_type = names_media_type(name) && is_text(leaf.text);
+            return Ok(());
+        }
+        let span = leaf.in_input(0)..leaf.in_input(leaf.text.len());
+        let candidate = Candidate { text: leaf.text.into(), span, depth: leaf.depth, is_declared };
+        if is_declared && said("contentMediaType").is_some_and(is_text) {
+            self.found.push(candidate);
+        } else {
+            scope.candidate = Some(candidate);
+        }
+        Ok(())
+    }
+
+    fn leave(&mut self, scope: &mut Scope<'a>, outer: &mut Scope<'a>, _: Member<'_>, _: &Extent<'_>) {
+        self.close(scope);
+        outer.members.extend(scope.candidate.take());
+        outer.has_text_type |= scope.is_text_type;
+    }
+
+    fn takes(&mut self, _: &Scope<'a>, string: &Leaf<'_>) -> Result<bool, Error> {
+        Ok(is_running(self.running, string))
+    }
+}

@@ -1,0 +1,159 @@
+//! Text in base64.
+
+use std::sync::Arc;
+
+use data_encoding::{BASE64, BASE64_MIME, BASE64_NOPAD, BASE64URL_NOPAD};
+use serde_json::{Value, json};
+
+use super::{mask, mask_with};
+use crate::{
+    AllowList, Allowance, Detector, Finding, Hints, Remembered, StreamScanner, as_scanned, escaped,
+    fuzzing::masked, splice, texts, with_blobs_decoded,
+};
+
+const FILE: &str = "surname,dob,note\r\nMüller,1984-03-09,\"a \\ b??? >>>\"\r\nRenner,1979-11-21,yes\r\n";
+const MASKED: &str =
+    "surname,dob,note\r\n[PERSON],[DATE_OF_BIRTH],\"a \\ b??? >>>\"\r\n[PERSON],[DATE_OF_BIRTH],yes\r\n";
+
+fn encoded(text: &str) -> String {
+    BASE64.encode(text.as_bytes())
+}
+
+fn resource(media_type: &str, blob: &str) -> Value {
+    json!({ "uri": "file:///a", "mimeType": media_type, "blob": blob })
+}
+
+fn file(text: &str) -> String {
+    resource("text/plain", &encoded(text)).to_string()
+}
+
+fn scan(json: &str) -> Vec<Finding> {
+    Detector::builtin().scan(json.as_bytes(), &Hints::default()).unwrap()
+}
+
+#[test]
+fn the_media_type_decides() {
+    let types = "text/csv|Text/Plain; charset=UTF-8|application/json|application/fhir+json|application/atom+xml|application/x-yaml|\
+        application/sql|application/x-ndjson|message/rfc822";
+    for media_type in types.split('|') {
+        let json = resource(media_type, &encoded(FILE)).to_string();
+        assert_eq!(mask(&json), resource(media_type, &encoded(MASKED)).to_string());
+    }
+    for media_type in ["application/pdf", "image/png", "text", ""] {
+        let json = resource(media_type, &encoded(FILE)).to_string();
+        assert_eq!(mask(&json), resource(media_type, "[BINARY]").to_string());
+    }
+}
+
+#[test]
+fn the_media_type_stands_beside_the_blob_or_in_the_schema() {
+    let schema = json!({ "properties": {
+        "body": { "contentEncoding": "base64", "contentMediaType": "text/csv" },
+        "other": { "contentEncoding": "base64" },
+    } });
+    let hints = Hints { schema: Some(&schema), known: &[] };
+    for template in [
+        r#"{"blob":"@","mimeType":"text/csv","uri":"a:b"}"#,
+        r#"[{"mime_type":"text/csv","data":"@"},{"data":"@","contentType":"text/csv"}]"#,
+        r#"{"text":"{\"mimeType\":\"text/csv\",\"blob\":\"@\"}"}"#,
+        r#"{"body":"@"}"#,
+        r#"{"other":"@","Content-Type":"text/csv"}"#,
+    ] {
+        let json = template.replace('@', &encoded(FILE));
+        assert_eq!(mask_with(&Detector::builtin(), &json, &hints), template.replace('@', &encoded(MASKED)));
+    }
+    let apart = json!({ "a": { "mimeType": "text/csv" }, "b": { "uri": "a:b", "blob": encoded(FILE) } });
+    assert!(mask(&apart.to_string()).contains("[BINARY]"));
+}
+
+#[test]
+fn base64_is_read_as_programs_write_it() {
+    let url_safe = BASE64URL_NOPAD.encode(FILE.as_bytes());
+    assert!(url_safe.contains('_') && !url_safe.len().is_multiple_of(4));
+    for (blob, expected) in [
+        (BASE64_MIME.encode(FILE.as_bytes()), encoded(MASKED)),
+        (BASE64_NOPAD.encode(FILE.as_bytes()), encoded(MASKED)),
+        (url_safe, BASE64URL_NOPAD.encode(MASKED.as_bytes())),
+        (encoded(&format!("\u{feff}{FILE}")), encoded(&format!("\u{feff}{MASKED}"))),
+    ] {
+        let json = resource("text/csv", &blob).to_string().replace('/', "\\/");
+        let seen: Value = serde_json::from_str(&mask(&json)).unwrap();
+        assert_eq!(seen, resource("text/csv", &expected));
+        assert_eq!(splice(json.as_bytes(), &scan(&json), |_| None), json.as_bytes());
+    }
+}
+
+#[test]
+fn what_is_not_utf8_is_binary() {
+    let utf16: Vec<u8> = "ada@example.org".bytes().flat_map(|byte| [byte, 0]).collect();
+    for blob in [BASE64.encode(&utf16), BASE64URL_NOPAD.encode(b"surname\nM\xfcller\xff\xff\xff\n")] {
+        for name in ["blob", "data"] {
+            let json = json!({ "mimeType": "text/csv", name: blob }).to_string();
+            assert_eq!(mask(&json), json.replace(&blob, "[BINARY]"));
+        }
+    }
+    for (data, expected) in
+        [("OK", "OK"), ("4111111111111111", "[CREDIT_CARD]"), ("to a@x.org", "to [EMAIL_ADDRESS]")]
+    {
+        let json = json!({ "contentType": "text/plain", "data": data }).to_string();
+        assert_eq!(mask(&json), json.replace(data, expected));
+    }
+}
+
+#[test]
+fn a_blob_is_scanned_like_any_string() {
+    for (text, expected) in [
+        ("Hello1", "Hello1"),
+        ("4111111111111111\n", "[CREDIT_CARD]\n"),
+        (r#"{"ssn": 536904399, "surname": "Ren\u00e9e"}"#, r#"{"ssn": 0, "surname": "[PERSON]"}"#),
+        (
+            r#"{"uri":"a:b","mimeType":"text/plain","blob":"aGk="}"#,
+            r#"{"uri":"a:b","mimeType":"text/plain","blob":"[BINARY]"}"#,
+        ),
+    ] {
+        assert_eq!(mask(&file(text)), file(expected));
+    }
+    let both =
+        |table: &str, note: &str| format!(r#"[{},"{note}",{},{}]"#, file(table), file("fine"), file(note));
+    assert_eq!(mask(&both(FILE, "ask Renner")), both(MASKED, "ask [PERSON]"));
+    let json = file(FILE);
+    let findings = scan(&json);
+    assert_eq!(&as_scanned(json.as_bytes(), &findings)[findings[0].span.clone()], "Müller".as_bytes());
+    assert_ne!(findings[0].record, findings[2].record);
+    assert!(texts(json.as_bytes()).unwrap().contains(&FILE.to_owned()));
+}
+
+#[test]
+fn a_token_in_a_blob_is_seen_and_can_be_reversed() {
+    let json = file("password=<PASSWORD_0123456789abcdef>\n");
+    let value = "Wint3r\\\"Otter";
+    let restored = splice(json.as_bytes(), &scan(&json), |token| Some(escaped(value, token.depth)));
+    assert_eq!(restored, file(&format!("password={value}\n")).as_bytes());
+    assert!(String::from_utf8_lossy(&with_blobs_decoded(json.as_bytes(), None)).contains("<PASSWORD_"));
+}
+
+#[test]
+fn remembered_and_allowed_values_count_in_a_blob() {
+    let remembered = Arc::new(Remembered::new([7; 16]));
+    remembered.insert(&remembered.fingerprint("Oldenkamp").unwrap(), "PERSON");
+    let detector = Detector::builtin().remembering(remembered);
+    assert_eq!(mask_with(&detector, &file("ask Oldenkamp"), &Hints::default()), file("ask [PERSON]"));
+
+    let json = file(r#"{"a": "help@x.org", "b": "desk@x.org", "c": "ada@x.org"}"#);
+    let entry = Allowance::new(Vec::new(), vec!["help@x.org".into()], &[], vec!["/b".into()]).unwrap();
+    let mut findings = scan(&json);
+    AllowList::from_iter([Arc::new(entry)]).apply(json.as_bytes(), &mut findings, |_| false);
+    let expected = file(r#"{"a": "help@x.org", "b": "desk@x.org", "c": "[EMAIL_ADDRESS]"}"#);
+    assert_eq!(masked(json.as_bytes(), &findings), expected);
+}
+
+#[test]
+fn a_chunk_may_have_a_blob_beside_running_text() {
+    let chunk = |blob: &str, text: &str| format!(r#"{{"file":{},"text":"{text}"}}"#, file(blob));
+    for (blob, expected) in [(FILE, MASKED), ("fine\n", "fine\n")] {
+        let mut scanner = StreamScanner::new(Detector::builtin(), None, Vec::new());
+        let mut chunks = scanner.push(chunk(blob, "to ada@x.org").into_bytes()).unwrap();
+        chunks.extend(scanner.finish().unwrap());
+        assert_eq!(masked(&chunks[0].json, &chunks[0].findings), chunk(expected, "to [EMAIL_ADDRESS]"));
+    }
+}
