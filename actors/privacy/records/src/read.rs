@@ -64,7 +64,7 @@ const CLASSES: [u8; 256] = {
 /// Returns whether a text is one URL, as most strings of an API's answer are.
 fn is_url(bytes: &[u8]) -> bool {
     let is_outside = |byte: u8| (byte <= b' ') | (byte == b'"') | (byte == b'<');
-    (bytes.starts_with(b"https://") || bytes.starts_with(b"http://"))
+    ["https://", "http://", "git://", "git@"].iter().any(|start| bytes.starts_with(start.as_bytes()))
         && bytes.iter().fold(0, |any, byte| any | u8::from(is_outside(*byte))) == 0
 }
 

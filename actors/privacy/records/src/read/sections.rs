@@ -70,12 +70,19 @@ fn number_length(line: &str) -> Option<usize> {
 
 /// Returns the sections of a text, in order.
 pub(super) fn find(input: Input<'_, '_>) -> Vec<Section> {
-    let mut finder = Finder { text: input.text, at: input.start, file: None };
+    let mut finder = Finder { text: input.text, at: input.start, file: None, follows_row: false };
     let mut sections = Vec::new();
     let mut previous = "";
     while finder.at < input.text.len() {
         let line = finder.line();
-        match finder.fence(line).or_else(|| finder.hunks(line)).or_else(|| finder.listing(line, previous)) {
+        let section =
+            finder.fence(line).or_else(|| finder.hunks(line)).or_else(|| finder.listing(line, previous));
+        let content = line.trim_ascii();
+        if !content.is_empty() {
+            finder.follows_row =
+                section.is_none() && memchr::memchr2(b'\t', b'|', content.as_bytes()).is_some();
+        }
+        match section {
             Some(section) => sections.push(section),
             None => finder.at += line.len(),
         }
@@ -90,6 +97,8 @@ struct Finder<'t> {
     at: usize,
     /// The syntax of the file that a diff has named last.
     file: Option<Syntax>,
+    /// Whether the last line that isn't blank may be a table's.
+    follows_row: bool,
 }
 
 impl<'t> Finder<'t> {
@@ -158,9 +167,10 @@ impl<'t> Finder<'t> {
             let range = self.lines(|line, _| line.starts_with(path) && margin.length(line).is_some());
             return Some(Section { range, syntax: syntax_of_file(path), margin: Some(margin) });
         }
-        // The rows of a table are numbered too, but they follow its heading.
+        // The rows of a table are numbered too, but they follow its heading or another row.
         let title = previous.trim_ascii();
-        let may_begin = title.is_empty() || (title.ends_with(':') && title.contains('.'));
+        let may_begin =
+            (title.is_empty() && !self.follows_row) || (title.ends_with(':') && title.contains('.'));
         if !may_begin || number_length(line).is_none() {
             return None;
         }

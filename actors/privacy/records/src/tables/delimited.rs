@@ -25,7 +25,7 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     }
     let bytes = line.as_bytes();
     memchr::memchr3(b',', b';', b'\t', bytes).or_else(|| memchr::memchr(b'|', bytes))?;
-    if is_code(line) {
+    if is_code(line) || is_card_property(line) {
         return None;
     }
     let mut guesses = DELIMITERS.map(|delimiter| Guess::of(line, delimiter));
@@ -37,6 +37,12 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
 fn is_code(line: &str) -> bool {
     matches!(line.as_bytes(), [b'/', b'/' | b'*', ..] | [b'*' | b'-', b' ', ..] | [b'>', b'>', ..])
         || matches!(line.as_bytes(), [.., b'*', b'/'] | [.., b'|', b'\'' | b'"'])
+}
+
+/// Returns whether a line's semicolons are those of a vCard.
+fn is_card_property(line: &str) -> bool {
+    let Some((first, rest)) = line.split_once(';') else { return false };
+    rest.starts_with("TYPE=") || ["N:", "ADR:", "ORG:"].iter().any(|name| first.starts_with(name))
 }
 
 /// A dialect that a header may be written in.

@@ -69,7 +69,15 @@ fn escaped(bytes: &[u8], start: usize, quote: u8, backslashes: usize) -> Quoted 
             // `'O'Neil'` from a careless `toString`, and SQL's `'O''Neil'`.
             [b'\'', next, ..] if next.is_ascii_alphabetic() => at += 1,
             [b'\'', b'\'', next, ..] if next.is_ascii_alphabetic() => at += 2,
+            _ if is_stray(bytes, at) => at += 1,
             _ => return until(at - backslashes, at + 1),
         }
     }
+}
+
+/// Returns whether only words stand between a quote and another that ends the item: `"the 27" screen",`.
+fn is_stray(bytes: &[u8], at: usize) -> bool {
+    let end = run_end(bytes, at + 1, |byte| byte.is_ascii_alphanumeric() || byte == b' ');
+    bytes[end - 1].is_ascii_alphanumeric()
+        && matches!(bytes[end..], [quote, b',' | b']' | b'}', ..] if quote == bytes[at])
 }

@@ -163,6 +163,10 @@ impl<'t> Tokens<'t> {
         if span.is_empty() || span.len() > MAX_NAME_BYTES {
             return None;
         }
+        // A stray quote ended the last value early: `note="the 27" screen" name="…"`.
+        if self.take("\" ") {
+            return Some(Quoting::Other);
+        }
         let name = &self.text[span.clone()];
         self.skip_blanks();
         if !self.take("=") {
