@@ -152,7 +152,8 @@ impl Surrounded<'_> {
         let neighbours: Vec<_> = earlier.take_while(is_group).chain(later.take_while(is_group)).collect();
         // Two cards may follow each other, and `de` or `face` may be a word.
         let has_letters = neighbours.iter().any(|group| group.iter().any(u8::is_ascii_alphabetic));
-        let is_announced = self.before.windows(3).any(|word| word == b"hex");
+        let is_announced =
+            self.before.windows(3).any(|word| word == b"hex") || self.before.ends_with(b"<Buffer ");
         (neighbours.len() >= 2 && has_letters) || (width == 2 && (neighbours.len() >= 2 || is_announced))
     }
 }

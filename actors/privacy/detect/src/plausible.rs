@@ -11,9 +11,9 @@ const ABSENT: [&str; 22] = [
     "redacted", "hidden", "empty", "not set", "not provided", "anonymous", "tbd",
 ];
 #[rustfmt::skip]
-const NOT_IN_NAMES: [&str; 27] = [
+const NOT_IN_NAMES: [&str; 28] = [
     "inc", "llc", "ltd", "gmbh", "corp", "corporation", "company", "plc", "team", "support", "bot", "admin", "administrator", "service",
-    "services", "system", "github", "group", "university", "department", "sales", "user", "account", "name", "the", "and", "for",
+    "services", "system", "github", "group", "university", "department", "sales", "user", "client", "account", "name", "the", "and", "for",
 ];
 const PARTICLES: [&str; 14] =
     ["van", "von", "der", "den", "de", "del", "della", "di", "da", "dos", "la", "le", "bin", "al"];
@@ -100,6 +100,9 @@ pub(crate) fn street(value: &str) -> bool {
         && value.contains(char::is_alphabetic)
         && (value.contains(' ') || !value.is_ascii())
         && !value.contains('<')
+        && !value.contains("::")
+        && !value.contains("()")
+        && value.split(' ').next().is_some_and(|first| first.parse::<Ipv4Addr>().is_err())
 }
 
 pub(crate) fn postcode(value: &str) -> bool {

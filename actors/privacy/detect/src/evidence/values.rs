@@ -237,11 +237,15 @@ fn is_person(key: Key<'_>) -> bool {
     key.rules.first().map(|rule| &**rule).or(key.weak).is_some_and(|rule| rule.row.name == "PERSON")
 }
 
-/// In source code, one word such as `root` or `TestUserName` is a login or an identifier.
+/// In source code, one word such as `root`, `TestUserName` or `typing.Any` is a login or an identifier.
 fn is_written_as_name(literal: &str) -> bool {
+    if !literal.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'.') {
+        return true;
+    }
     let capitals = literal.bytes().filter(u8::is_ascii_uppercase).count();
-    !literal.bytes().all(|byte| byte.is_ascii_alphabetic())
-        || (literal.starts_with(char::is_uppercase) && capitals <= 2)
+    // A name's second capital comes early: `McDonald`, `MaryAnn`.
+    let is_camel_case = literal.bytes().skip("MaryA".len()).any(|byte| byte.is_ascii_uppercase());
+    literal.starts_with(char::is_uppercase) && (literal.contains('.') || (capitals <= 2 && !is_camel_case))
 }
 
 /// Returns whether a value only repeats its key, as a heading or a translation does.

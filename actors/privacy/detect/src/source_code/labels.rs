@@ -37,6 +37,8 @@ const EXTENSIONS: [&str; 27] = [
     "pem", "key", "crt", "der", "p12", "pub", "txt", "json", "yaml", "yml", "toml", "xml", "html", "csv", "py", "js", "rs", "c", "h", "log",
     "zip", "gz", "png", "dat", "bin", "p8", "pk8",
 ];
+/// No value of a key that ends with one of these is a number of 32 bits.
+const FLAG_WORDS: [&str; 4] = ["key", "token", "secret", "born"];
 const MAX_LABEL_BYTES: usize = 400;
 
 pub(super) fn is_label(key: &str, value: &str) -> bool {
@@ -56,6 +58,7 @@ pub(super) fn is_label(key: &str, value: &str) -> bool {
         || ends_with(&key_words, &value_words)
         || is_among(&TERMS, value.split('|').next().unwrap_or_default())
         || is_rule(value)
+        || is_flag(key, &key_words, value)
         || is_type(value)
         || is_file(value)
         || key_words.first().is_some_and(|first| is_among(&MESSAGE_KEYS, first))
@@ -73,6 +76,13 @@ fn is_caption(key: &[&str], value: &str) -> bool {
     (is_action || value.ends_with(':')) && is_letters_and(value, b" :")
 }
 
+/// Returns whether a constant numbers a flag or a request: `IOC_ADD_ENCRYPTION_KEY = 3226494487`.
+fn is_flag(key: &str, words: &[&str], value: &str) -> bool {
+    is_constant(key)
+        && words.last().is_some_and(|last| is_among(&FLAG_WORDS, last))
+        && value.parse::<u32>().is_ok()
+}
+
 /// Returns whether a text is a rule such as `min:8`.
 fn is_rule(value: &str) -> bool {
     value.split_once(':').is_some_and(|(rule, _)| ["min", "max", "size", "unique", "regex"].contains(&rule))
@@ -85,7 +95,7 @@ fn is_file(value: &str) -> bool {
     (has_extension || is_path) && !value.contains([' ', '@'])
 }
 
-/// Returns whether a text without spaces names a field, a header, a setting, a route or an environment variable.
+/// Returns whether a text without spaces names a field, a header, a cookie, a module, a setting, a route or an environment variable.
 fn is_identifier(key: &[&str], value: &str, words: &[&str]) -> bool {
     if !is_letters_and(value, b"_-./:=?") {
         return false;
@@ -95,7 +105,13 @@ fn is_identifier(key: &[&str], value: &str, words: &[&str]) -> bool {
     let is_marked = value.contains(['.', '/', ':', '=']) || value.starts_with(['-', '_']);
     let is_variable = is_constant(value) && words.len() > 1;
     let is_long_name = key.len() > 1 && ends_with(words, key) && !value.contains('-');
-    is_variable || is_long_name || ((is_naming || is_header || is_marked) && echoes(key, words))
+    let is_module = value.starts_with('.');
+    let is_cookie = key.last().is_some_and(|last| last.eq_ignore_ascii_case("cookie")) && words.len() == 1;
+    is_variable
+        || is_long_name
+        || is_module
+        || is_cookie
+        || ((is_naming || is_header || is_marked) && echoes(key, words))
 }
 
 fn is_message(key: &[&str], value: &str, words: &[&str]) -> bool {

@@ -45,7 +45,7 @@ fn labels_messages_and_the_names_of_fields_are_names() {
         "password hashed", "password required|min:8", "password min:8", "password Must be at least 8 characters", "password Your password: ",
         "address Street address", "address the address to bind", "address Where the server listens for requests", "password Passwort",
         "api_key X-Api-Key", "PROP_PASSWORD javax.net.ssl.keyStorePassword", "forgotPassword /account/password", "private_key keys/a.pem",
-        "password Again: ", "NO_PASSWORD [db]\nuser = a", "showPassword Show",
+        "password Again: ", "NO_PASSWORD [db]\nuser = a", "showPassword Show", "IOC_ADD_KEY 3226494487", "Secret .types", "session_cookie session",
         "fname report.txt", "name requests", "password VARCHAR(30)", "ERR_PASSWORD E1001", "first_name user_first_name", "password string",
     ];
     check(Form::Literal, true, &pairs);

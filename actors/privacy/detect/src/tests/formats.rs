@@ -94,6 +94,8 @@ fn source_code_is_unchanged() {
         "import unittest\n\nclass Login(unittest.TestCase):\n    USER_NAME = \"CryptSHATestUser\"\n",
         "def open_database(url, password=None):\n    pass\n",
         "UPDATE users SET password = :password WHERE id = 1;\nSELECT first_name, last_name, email\nFROM users, orders, items\n",
+        "import typing\n\ndef main():\n    fullname = \"typing.Any\"\n    client_name = \"Example Client\"\n",
+        "fn main() {\n    // address: 127.0.0.1 (ignored)\n    // Prints: <Buffer 01 02 03 04 05>\n}\n",
         "See https://rfc.example/rfc5280#section-4.2.1.13 on kernel 5.15.153.1-standard.\n",
     ]);
 }
