@@ -15,6 +15,7 @@ use serde_json::Value;
 use self::{doubts::Doubts, scope::Scope, text_records::Patterns};
 use crate::{
     DataType, Detector, Error, MAX_FINDINGS, Opened, Place,
+    classes::Classes,
     error::Budget,
     folding::plain_spelling,
     hit::{Basis, Hit},
@@ -204,7 +205,7 @@ impl<'d> Evidence<'d> {
         let text = name.text;
         if self.detector.tenant.is_none()
             && text.len() < PLAIN_NAME_BYTES
-            && text.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'_')
+            && Classes::of(text.as_bytes()).is_plain_name()
         {
             return Ok(());
         }

@@ -11,7 +11,7 @@ mod tests;
 
 use std::{borrow::Cow, ops::Range};
 
-use crate::DataType;
+use crate::{DataType, classes::Classes};
 
 /// The bytes that a fold can begin with: the signs of escapes, and the first bytes of the characters that `characters` knows.
 const FIRST_BYTES: [bool; 256] = {
@@ -56,6 +56,7 @@ pub(crate) struct Folded {
 
 impl Folded {
     /// Returns the plain spelling of a text, if that differs from it.
+    #[inline]
     pub(crate) fn new(text: &str) -> Option<Self> {
         if may_fold(text.as_bytes()) { Self::with(text, any_fold) } else { None }
     }
@@ -117,10 +118,10 @@ impl Folded {
     }
 }
 
-/// Checks quickly whether a text may have anything to fold.
+/// Checks quickly whether a text may have anything to fold. Any text beyond ASCII may.
+#[inline]
 pub(crate) fn may_fold(text: &[u8]) -> bool {
-    // Most texts have nothing, and a loop without a branch reads them faster.
-    text.iter().fold(false, |found, byte| found | FIRST_BYTES[usize::from(*byte)])
+    Classes::of(text).has(Classes::FOLDING)
 }
 
 fn any_fold(text: &str, at: usize) -> Option<Fold> {

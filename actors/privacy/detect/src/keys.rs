@@ -167,6 +167,9 @@ fn without_number(key: &[u8]) -> Option<&[u8]> {
 
 /// Returns a heading without the note at its end, if it has one: `Date of birth (DD/MM/YYYY)`.
 fn without_note(key: &[u8]) -> Option<&[u8]> {
+    if !is_separator(*key.last()?) {
+        return None;
+    }
     let open = match key[trimmed(key).len()..].iter().find(|byte| matches!(byte, b')' | b']'))? {
         b')' => key.iter().rposition(|byte| *byte == b'('),
         // Without the space it is a member: `address[country]`.
@@ -192,10 +195,10 @@ impl Keys {
 
     pub(crate) fn read(&self, key: &[u8]) -> Key<'_> {
         let tail = &key[key.len().saturating_sub(MAX_KEY_BYTES)..];
-        if tail.is_ascii() && !may_fold(tail) {
-            self.read_normalised(tail)
-        } else {
+        if may_fold(tail) {
             self.read_normalised(Normalised::new(key).as_bytes())
+        } else {
+            self.read_normalised(tail)
         }
     }
 

@@ -10,6 +10,7 @@ mod addresses;
 mod allow;
 mod blobs;
 mod checksums;
+mod classes;
 mod credentials;
 mod detector;
 mod error;

@@ -40,6 +40,8 @@ pub(crate) struct Locate<'d> {
     detector: &'d Detector,
     evidence: &'d Evidence<'d>,
     known: &'d Known,
+    /// Whether any value is known, remembered or repeated.
+    has_sought_values: bool,
     /// The hits of the leaves to come.
     ahead: &'d [(usize, Hit<'d>)],
     leaves: usize,
@@ -54,6 +56,9 @@ impl<'d> Locate<'d> {
             detector,
             evidence,
             known,
+            has_sought_values: !known.lexicon.is_empty()
+                || !evidence.repeated.is_empty()
+                || detector.remembers(),
             ahead: &evidence.hits,
             leaves: 0,
             counted: Counted::default(),
@@ -78,11 +83,13 @@ impl<'d> Locate<'d> {
             self.scratch.push(*hit);
             self.ahead = ahead;
         }
-        self.seek(leaf.text, leaf.place)?;
-        if let Some(folded) = Folded::new(leaf.text) {
-            let first = self.scratch.len();
-            self.seek(&folded.text, leaf.place)?;
-            self.scratch[first..].iter_mut().for_each(|hit| unfold(hit, &folded, 0));
+        if self.has_sought_values {
+            self.seek(leaf.text, leaf.place)?;
+            if let Some(folded) = Folded::new(leaf.text) {
+                let first = self.scratch.len();
+                self.seek(&folded.text, leaf.place)?;
+                self.scratch[first..].iter_mut().for_each(|hit| unfold(hit, &folded, 0));
+            }
         }
         resolve(leaf.text, &mut self.scratch);
         Ok(())

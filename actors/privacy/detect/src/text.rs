@@ -4,6 +4,7 @@ use std::{convert::Infallible, sync::Arc};
 
 use crate::{
     Detector, Error,
+    classes::Classes,
     detector::Trigger,
     error::Budget,
     folding::Folded,
@@ -27,16 +28,8 @@ const BY_CONTEXT: f32 = 0.65;
 /// The confidence of a value that has its key's shape, but a wrong checksum: a mistyped card number is still sensitive.
 const MISTYPED: f32 = 0.5;
 
-const SIGNS: [bool; 256] = {
-    let mut table = [false; 256];
-    let signs = b"0123456789@:<[";
-    let mut at = 0;
-    while at < signs.len() {
-        table[signs[at] as usize] = true;
-        at += 1;
-    }
-    table
-};
+/// The bytes at which [`Scan::signs`] stops.
+const SIGNS: Classes = Classes::DIGIT.and(Classes::SIGN);
 
 /// The scan of one text.
 pub(crate) struct Scan<'d, 't> {
@@ -54,7 +47,12 @@ impl<'d, 't> Scan<'d, 't> {
     /// Leaves the hits of a text in order and without overlaps. `key` and `name` are its member's.
     pub(crate) fn run(&mut self, key: Key<'d>, name: &str, budget: &Budget) -> Result<(), Error> {
         if self.bytes.len() >= MIN_BYTES || self.detector.tenant.is_some() {
-            self.in_both_spellings(|scan| scan.forms(key, name, budget))?;
+            let classes = Classes::of(self.bytes);
+            if classes.has(Classes::FOLDING) {
+                self.in_both_spellings(|scan| scan.forms(Classes::of(scan.bytes), key, name, budget))?;
+            } else {
+                self.forms(classes, key, name, budget)?;
+            }
         }
         self.field(key.rules, 0, self.bytes.len());
         resolve(self.text, self.hits);
@@ -62,13 +60,17 @@ impl<'d, 't> Scan<'d, 't> {
     }
 
     /// Finds what needs no key.
-    fn forms(&mut self, key: Key<'d>, name: &str, budget: &Budget) -> Result<(), Error> {
-        if self.bytes.len() >= MIN_BYTES {
-            if may_have_literal(self.bytes) {
+    fn forms(&mut self, classes: Classes, key: Key<'d>, name: &str, budget: &Budget) -> Result<(), Error> {
+        if self.bytes.len() >= MIN_BYTES && !is_timestamp(self.bytes) {
+            if may_have_literal(self.bytes, classes) {
                 self.literals(true);
             }
-            self.signs();
-            self.drop_serials(key.role);
+            if classes.has(Classes::DIGIT) || (classes.has(Classes::SIGN) && !is_bare_url(self.bytes)) {
+                self.signs();
+            }
+            if !self.hits.is_empty() {
+                self.drop_serials(key.role);
+            }
         }
         match &self.detector.tenant {
             Some(tenant) => tenant.find(self.text, name, budget, self.hits),
@@ -123,7 +125,7 @@ impl<'d, 't> Scan<'d, 't> {
         let mut at = 0;
         let mut no_mail = 0;
         let mut no_colons = 0;
-        while let Some(skipped) = bytes[at..].iter().position(|byte| SIGNS[usize::from(*byte)]) {
+        while let Some(skipped) = bytes[at..].iter().position(|byte| Classes::of(&[*byte]).has(SIGNS)) {
             let sign = at + skipped;
             at = sign + 1;
             match bytes[sign] {
@@ -311,11 +313,27 @@ impl<'d, 't> Scan<'d, 't> {
 }
 
 /// Checks quickly whether a text can hold a credential or a number. Most URLs and names of things cannot.
-fn may_have_literal(text: &[u8]) -> bool {
-    let weight = |byte: &u8| {
-        3 * u32::from(byte.is_ascii_digit() | (*byte == b' ')) + u32::from(byte.is_ascii_uppercase())
-    };
-    text.len() > FIELD_BYTES || text.iter().map(weight).sum::<u32>() >= 3
+fn may_have_literal(text: &[u8], classes: Classes) -> bool {
+    let capitals = || text.iter().filter(|byte| byte.is_ascii_uppercase()).count();
+    text.len() > FIELD_BYTES
+        || classes.has(Classes::DIGIT.and(Classes::SPACE))
+        || (classes.has(Classes::CAPITAL) && capitals() >= 3)
+}
+
+/// Returns whether a text is only a time as RFC 3339 writes it.
+fn is_timestamp(text: &[u8]) -> bool {
+    matches!(text, [_, _, _, _, b'-', _, _, b'-', _, _, b'T', _, _, b':', _, _, b':', ..])
+        && text.len() <= "2025-03-03T10:00:00.000+01:00".len()
+        && text
+            .iter()
+            .all(|byte| byte.is_ascii_digit() || matches!(byte, b'-' | b'+' | b':' | b'.' | b'T' | b'Z'))
+}
+
+/// Returns whether the only sign of a text is the colon of a URL's scheme.
+fn is_bare_url(text: &[u8]) -> bool {
+    text.strip_prefix(b"https://").is_some_and(|rest| {
+        memchr::memchr3(b'@', b':', b'<', rest).is_none() && memchr::memchr(b'[', rest).is_none()
+    })
 }
 
 /// Checks quickly whether an identifier can begin with a word of this length: a short word must have more groups behind it.

@@ -113,6 +113,7 @@ fn is_attribute(key: Key<'_>) -> bool {
 }
 
 /// Returns the place of an item, also of a list that is written as a map from numbers.
+#[inline]
 fn index(step: Step<'_>) -> Option<usize> {
     match step {
         Step::Index(index) => Some(index),
@@ -150,6 +151,7 @@ impl<'d> Scope<'d> {
     }
 
     /// Returns where the key of one of its members comes from, if no label gives it.
+    #[inline]
     fn source_of(&self, member: Member<'_>, own: Key<'_>, uses: Uses) -> Source {
         let is_wrapped = match member.shape {
             _ if own.is_field() => return Source::Name,
@@ -190,6 +192,7 @@ impl<'d> Scope<'d> {
     }
 
     /// Notes a member, and returns its place if it is an entry that may be a record of its own.
+    #[inline]
     fn admit(&mut self, member: Member<'_>) -> Option<usize> {
         let index = index(member.step);
         if self.holds == Holds::Nothing {

@@ -15,12 +15,25 @@ pub(crate) struct Trie {
     words: Vec<u16>,
 }
 
-fn class(byte: u8) -> Option<usize> {
-    match byte {
-        b'a'..=b'z' | b'A'..=b'Z' => Some(usize::from((byte | 0x20) - b'a')),
-        b'0'..=b'9' => Some(usize::from(byte - b'0') + 26),
-        _ => None,
+/// The class of each byte, or [`CLASSES`] if it has none.
+const CLASS_OF: [u8; 256] = {
+    let mut table = [0; 256];
+    let mut byte = 0;
+    while byte < table.len() {
+        table[byte] = match byte as u8 {
+            letter @ (b'a'..=b'z' | b'A'..=b'Z') => (letter | 0x20) - b'a',
+            digit @ b'0'..=b'9' => digit - b'0' + 26,
+            _ => CLASSES as u8,
+        };
+        byte += 1;
     }
+    table
+};
+
+#[inline]
+fn class(byte: u8) -> Option<usize> {
+    let class = usize::from(CLASS_OF[usize::from(byte)]);
+    (class < CLASSES).then_some(class)
 }
 
 pub(crate) fn is_separator(byte: u8) -> bool {

@@ -1,0 +1,60 @@
+//! Says in one pass what kinds of bytes a text has, so that the searches that can't succeed are skipped.
+
+/// A set of kinds of bytes.
+#[derive(Clone, Copy)]
+pub(crate) struct Classes(u8);
+
+const TABLE: [u8; 256] = {
+    let mut table = [0; 256];
+    let mut byte = 0;
+    while byte < table.len() {
+        table[byte] = Classes::of_byte(byte as u8).0;
+        byte += 1;
+    }
+    table
+};
+
+impl Classes {
+    pub(crate) const DIGIT: Self = Self(1);
+    pub(crate) const CAPITAL: Self = Self(1 << 1);
+    pub(crate) const SPACE: Self = Self(1 << 2);
+    /// An address, a token or a mask may stand at it.
+    pub(crate) const SIGN: Self = Self(1 << 3);
+    /// It may begin an escape or a terminal sequence, or lies beyond ASCII.
+    pub(crate) const FOLDING: Self = Self(1 << 4);
+    /// Any other byte but a small letter or `_`.
+    const OTHER: Self = Self(1 << 5);
+
+    const fn of_byte(byte: u8) -> Self {
+        match byte {
+            b'a'..=b'z' | b'_' => Self(0),
+            b'0'..=b'9' => Self::DIGIT,
+            b'A'..=b'Z' => Self::CAPITAL,
+            b' ' => Self::SPACE,
+            b'@' | b':' | b'<' | b'[' => Self::SIGN,
+            b'\\' | b'%' | b'&' | b'=' | 0x1b | 0x80.. => Self::FOLDING,
+            _ => Self::OTHER,
+        }
+    }
+
+    #[inline]
+    pub(crate) fn of(text: &[u8]) -> Self {
+        Self(text.iter().fold(0, |classes, byte| classes | TABLE[usize::from(*byte)]))
+    }
+
+    pub(crate) const fn and(self, other: Self) -> Self {
+        Self(self.0 | other.0)
+    }
+
+    /// Returns whether it has any of these.
+    #[inline]
+    pub(crate) fn has(self, classes: Self) -> bool {
+        self.0 & classes.0 != 0
+    }
+
+    /// Returns whether the text has only ASCII's letters and `_`.
+    #[inline]
+    pub(crate) fn is_plain_name(self) -> bool {
+        self.0 & !Self::CAPITAL.0 == 0
+    }
+}
