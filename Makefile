@@ -188,9 +188,10 @@ bench-directory: peers ## Measures logins at OpenLDAP, and how fast a node follo
 	$(BENCH_BUILD) --bin aesp-bench-directory
 	$(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench-directory --out $(OUT)
 
-bench-privacy: ## Measures how well and how fast personal data is found. DATA=folder names the labelled data.
+bench-privacy: ## Measures how well and how fast personal data is found. DATA=folder names the labelled data; CODE="folder …" lists findings in source code.
 	$(RELEASE_BUILD) -p aesp-detect --example detection
 	$(EXAMPLES)/detection "$(or $(DATA),$(error DATA names no folder; docs/reference/benchmarks.md describes its files))"
+	$(if $(CODE),$(EXAMPLES)/detection --code $(CODE))
 
 bench-mcp: peers ## Measures MCP calls through the Host beside the same server alone and behind a proxy; with PEER=binary, beside that gateway.
 	@[ -n "$(PEER)" ] || scripts/install-mcp-proxy

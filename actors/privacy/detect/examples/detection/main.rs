@@ -3,7 +3,12 @@
 //! `docs/reference/benchmarks.md` describes the folder's files. Time is the thread's CPU time, the least of several rounds.
 #![expect(clippy::print_stdout, reason = "a benchmark prints its figures")]
 
-use std::{collections::BTreeMap, error::Error, fs, hint::black_box, path::PathBuf};
+mod code;
+mod formats;
+#[path = "../../src/tests/rendering/mod.rs"]
+mod rendering;
+
+use std::{collections::BTreeMap, error::Error, fs, hint::black_box, path::Path};
 
 use aesp_detect::{Detector, Finding, Hints, StreamScanner};
 use rustix::time::{ClockId, clock_gettime};
@@ -171,8 +176,7 @@ fn slow() {
     }
 }
 
-fn main() -> Result<(), Box<dyn Error>> {
-    let folder = PathBuf::from(std::env::args().nth(1).ok_or("usage: detection FOLDER")?);
+fn measure(folder: &Path) -> Result<(), Box<dyn Error>> {
     let read = |name: &str| {
         fs::read_to_string(folder.join(name))
             .map_err(|error| format!("{}: {error}", folder.join(name).display()))
@@ -189,6 +193,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     sentences(&labelled);
     ordinary(&documents);
     customers(&customer_map)?;
+    let finds_formats = formats::measure(&customer_map)?;
     phones(&lines("phones.jsonl")?);
     speed("ordinary documents", &documents);
     speed(
@@ -197,5 +202,16 @@ fn main() -> Result<(), Box<dyn Error>> {
     );
     speed("customers", &[customer_map]);
     slow();
-    Ok(())
+    if finds_formats { Ok(()) } else { Err("a format is below the goal".into()) }
+}
+
+fn main() -> Result<(), Box<dyn Error>> {
+    let arguments: Vec<_> = std::env::args().skip(1).collect();
+    match &arguments[..] {
+        [option, folders @ ..] if option == "--code" => {
+            Ok(folders.iter().try_for_each(|folder| code::list(Path::new(folder)))?)
+        }
+        [folder] => measure(Path::new(folder)),
+        _ => Err("usage: detection FOLDER, or detection --code FOLDER...".into()),
+    }
 }
