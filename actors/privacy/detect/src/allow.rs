@@ -7,7 +7,7 @@ use regex::{Regex, RegexBuilder};
 
 use crate::{
     BINARY, Error, Finding, REPEATED, TOKEN, as_scanned,
-    json::{Leaf, Member, Visitor, walk},
+    json::{Leaf, Visitor, walk},
     tenant,
 };
 
@@ -160,8 +160,6 @@ struct Places<'a> {
 
 impl Visitor for Places<'_> {
     type Scope = ();
-
-    fn enter(&mut self, (): &mut (), _: Member<'_>) {}
 
     fn leaf(&mut self, (): &mut (), leaf: &Leaf<'_>) -> Result<(), Error> {
         let span = leaf.in_input(0)..leaf.in_input(leaf.text.len());

@@ -22,8 +22,11 @@ impl Classes {
     pub(crate) const SIGN: Self = Self(1 << 3);
     /// It may begin an escape or a terminal sequence, or lies beyond ASCII.
     pub(crate) const FOLDING: Self = Self(1 << 4);
+    /// A control character, a quote, `(` or `|`, which may set a value off.
+    const DELIMITER: Self = Self(1 << 5);
+    const BRACE: Self = Self(1 << 6);
     /// Any other byte but a small letter or `_`.
-    const OTHER: Self = Self(1 << 5);
+    const OTHER: Self = Self(1 << 7);
 
     const fn of_byte(byte: u8) -> Self {
         match byte {
@@ -33,6 +36,8 @@ impl Classes {
             b' ' => Self::SPACE,
             b'@' | b':' | b'<' | b'[' => Self::SIGN,
             b'\\' | b'%' | b'&' | b'=' | 0x1b | 0x80.. => Self::FOLDING,
+            ..b' ' | b'"' | b'\'' | b'(' | b'|' => Self::DELIMITER,
+            b'{' => Self::BRACE,
             _ => Self::OTHER,
         }
     }
@@ -40,6 +45,21 @@ impl Classes {
     #[inline]
     pub(crate) fn of(text: &[u8]) -> Self {
         Self(text.iter().fold(0, |classes, byte| classes | TABLE[usize::from(*byte)]))
+    }
+
+    /// Leaves out the colon of a URL's scheme and the braces of its template, which are signs of nothing.
+    #[inline]
+    pub(crate) fn of_value(text: &[u8]) -> Self {
+        match text.strip_prefix(b"https://") {
+            Some(rest) => Self(Self::of(rest).0 & !Self::BRACE.0).and(Self::OTHER),
+            None => Self::of(text),
+        }
+    }
+
+    /// Returns whether the text is more than one word or a URL without a query, in which the readers find nothing.
+    #[inline]
+    pub(crate) fn may_have_records(self) -> bool {
+        self.has(Self::SPACE.and(Self::SIGN).and(Self::FOLDING).and(Self::DELIMITER).and(Self::BRACE))
     }
 
     pub(crate) const fn and(self, other: Self) -> Self {
@@ -56,5 +76,40 @@ impl Classes {
     #[inline]
     pub(crate) fn is_plain_name(self) -> bool {
         self.0 & !Self::CAPITAL.0 == 0
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use aesp_records::Vocabulary;
+
+    use super::Classes;
+
+    struct EveryName;
+
+    impl Vocabulary for EveryName {
+        fn knows(&self, _: &str) -> bool {
+            true
+        }
+    }
+
+    #[test]
+    fn no_text_is_skipped_in_which_the_readers_find_records() {
+        let forms = [
+            "password?hunter22",
+            "email?ada?bo?",
+            "?password?'hunter22'?",
+            "https://example.org/?password?x1",
+        ];
+        let mut read = 0;
+        for sign in (0..0x80).map(char::from).chain(['：']) {
+            for text in forms.map(|form| form.replace('?', &sign.to_string())) {
+                if !aesp_records::read(&text, &EveryName).events().is_empty() {
+                    assert!(Classes::of_value(text.as_bytes()).may_have_records(), "{text:?}");
+                    read += 1;
+                }
+            }
+        }
+        assert!(read > 0);
     }
 }

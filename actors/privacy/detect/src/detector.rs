@@ -5,7 +5,6 @@ use std::{
     sync::{Arc, LazyLock, OnceLock},
 };
 
-use aho_corasick::{AhoCorasick, AhoCorasickKind};
 use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
 use serde_json::Value;
 
@@ -14,6 +13,7 @@ use crate::{
     evidence::{Evidence, Running},
     json::{Leaf, Visitor, walk},
     keys::Keys,
+    literals::Literals,
     locate::{Known, Locate},
     parts,
     rule::{Rule, ascii, list},
@@ -34,8 +34,8 @@ pub(crate) enum Trigger {
 /// The built-in types, which all detectors share.
 pub(crate) struct Builtin {
     types: Vec<Arc<DataType>>,
-    keys: Arc<Keys>,
-    pub(crate) literals: AhoCorasick,
+    pub(crate) keys: Arc<Keys>,
+    pub(crate) literals: Literals,
     /// By the index of the literal.
     pub(crate) triggers: Vec<Trigger>,
     /// The rules that are tried at words with a digit.
@@ -80,12 +80,10 @@ impl Builtin {
             }
         }
         tables::add_words(&mut keys);
-        let mut builder = AhoCorasick::builder();
-        builder.ascii_case_insensitive(true).prefilter(false).kind(Some(AhoCorasickKind::DFA));
         let named = |name| Arc::clone(types.iter().find(|one| one.name == name).expect("in the tables"));
         Self {
             keys: Arc::new(keys),
-            literals: builder.build(literals).expect("a few hundred short literals"),
+            literals: Literals::new(literals),
             triggers,
             alone,
             any_alone: OnceLock::new(),

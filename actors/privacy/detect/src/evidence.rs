@@ -3,6 +3,7 @@
 mod certainty;
 mod colours;
 mod doubts;
+mod names;
 mod prose;
 mod scope;
 mod text_records;
@@ -15,7 +16,6 @@ use serde_json::Value;
 use self::{doubts::Doubts, scope::Scope, text_records::Patterns};
 use crate::{
     DataType, Detector, Error, MAX_FINDINGS, Opened, Place,
-    classes::Classes,
     error::Budget,
     folding::plain_spelling,
     hit::{Basis, Hit},
@@ -30,8 +30,6 @@ use crate::{
 
 /// The members whose strings continue from chunk to chunk of a stream.
 const RUNNING: [&str; 8] = ["text", "delta", "content", "chunk", "token", "output", "stdout", "stderr"];
-/// A name of letters alone that is shorter holds no built-in type.
-const PLAIN_NAME_BYTES: usize = 32;
 /// The confidence of a repeated value, at most.
 const REPEATED: f32 = 0.6;
 
@@ -201,15 +199,12 @@ impl<'d> Evidence<'d> {
         if self.hits.len() > MAX_FINDINGS { Err(Error::TooManyFindings) } else { Ok(()) }
     }
 
-    fn member_name(&mut self, name: &Leaf<'_>) -> Result<(), Error> {
-        let text = name.text;
-        if self.detector.tenant.is_none()
-            && text.len() < PLAIN_NAME_BYTES
-            && Classes::of(text.as_bytes()).is_plain_name()
-        {
+    #[inline]
+    fn member_name(&mut self, scope: &Scope<'d>, name: &Leaf<'_>) -> Result<(), Error> {
+        if scope.has_plain_name && self.detector.tenant.is_none() {
             return Ok(());
         }
-        Scan::new(self.detector, text, &mut self.scratch).run(Key::default(), "", &self.budget)?;
+        Scan::new(self.detector, name.text, &mut self.scratch).run(Key::default(), "", &self.budget)?;
         self.keep_all(name)
     }
 }
@@ -218,11 +213,9 @@ impl<'d> Visitor for Evidence<'d> {
     type Scope = Scope<'d>;
 
     #[inline]
-    fn enter(&mut self, outer: &mut Scope<'d>, member: Member<'_>) -> Scope<'d> {
+    fn enter(&mut self, scope: &mut Scope<'d>, outer: &mut Scope<'d>, member: &Member<'_>) {
         self.members += 1;
-        let scope = self.scope_of(outer, member);
-        self.signs.note_member(scope.uses);
-        scope
+        self.open(scope, outer, member);
     }
 
     #[inline]
@@ -231,7 +224,7 @@ impl<'d> Visitor for Evidence<'d> {
             return self.text_value(scope, leaf);
         }
         self.leaves += 1;
-        if leaf.place == Place::Name { self.member_name(leaf) } else { self.json_value(scope, leaf) }
+        if leaf.place == Place::Name { self.member_name(scope, leaf) } else { self.json_value(scope, leaf) }
     }
 
     #[inline]

@@ -86,10 +86,14 @@ impl<'d> Hit<'d> {
 
 /// Sorts hits and removes their overlaps. Nothing overlaps a token. Otherwise the longer hit wins, then the more confident one, and hits
 /// that overlap in part are joined, so that nothing of either is left out.
+#[inline]
 pub(crate) fn resolve(text: &str, hits: &mut Vec<Hit<'_>>) {
-    if hits.len() < 2 {
-        return;
+    if hits.len() > 1 {
+        resolve_several(text, hits);
     }
+}
+
+fn resolve_several(text: &str, hits: &mut Vec<Hit<'_>>) {
     // A card number is valid base64.
     let rank = |hit: &Hit<'_>| if hit.is_binary() { 0.0 } else { hit.confidence };
     hits.sort_by(|a, b| {

@@ -182,9 +182,10 @@ impl<'a> Leaf<'a> {
 
 /// Sees a document's values in order. Each value has a scope, which a member's name shares.
 pub(crate) trait Visitor {
-    type Scope;
+    type Scope: Default;
 
-    fn enter(&mut self, parent: &mut Self::Scope, member: Member<'_>) -> Self::Scope;
+    /// Fills a member's empty scope, which may be too large to return cheaply.
+    fn enter(&mut self, _scope: &mut Self::Scope, _parent: &mut Self::Scope, _member: &Member<'_>) {}
 
     fn leaf(&mut self, scope: &mut Self::Scope, leaf: &Leaf<'_>) -> Result<(), Error>;
 
@@ -208,8 +209,6 @@ struct Syntax;
 
 impl Visitor for Syntax {
     type Scope = ();
-
-    fn enter(&mut self, (): &mut (), _: Member<'_>) {}
 
     fn leaf(&mut self, (): &mut (), _: &Leaf<'_>) -> Result<(), Error> {
         Ok(())
@@ -355,7 +354,8 @@ impl<'a> Reader<'a> {
                 return Err(self.malformed());
             }
             let start = self.at;
-            let mut line = visitor.enter(scope, member);
+            let mut line = V::Scope::default();
+            visitor.enter(&mut line, scope, &member);
             self.value(visitor, &mut line, None, 0)?;
             let extent = Extent { first: start, value: start..self.at, within: self.within };
             visitor.leave(&mut line, scope, member, &extent);
@@ -388,7 +388,8 @@ impl<'a> Reader<'a> {
             let member = self.member(step);
             let start = self.at;
             let first = name.as_ref().map_or(start, |name| name.start);
-            let mut inner = visitor.enter(scope, member);
+            let mut inner = V::Scope::default();
+            visitor.enter(&mut inner, scope, &member);
             if let Some(name) = name {
                 visitor.leaf(&mut inner, &Leaf { path: Some(&path), ..name })?;
             }
@@ -406,7 +407,7 @@ impl<'a> Reader<'a> {
         self.expect(close)
     }
 
-    #[inline]
+    #[inline(always)]
     fn string<'b>(&mut self, place: Place, decoded: &'b mut Decoded) -> Result<Leaf<'b>, Error>
     where
         'a: 'b,
@@ -433,6 +434,7 @@ impl<'a> Reader<'a> {
         })
     }
 
+    #[cold]
     fn decode(&mut self, start: usize, decoded: &mut Decoded) -> Result<(), Error> {
         decoded.shifts.clear();
         self.text[start..self.at].clone_into(&mut decoded.text);
@@ -448,6 +450,7 @@ impl<'a> Reader<'a> {
 }
 
 /// Returns how many documents a string holds: objects, arrays, or a string that was encoded twice.
+#[inline]
 fn count_documents(string: &Leaf<'_>) -> Result<usize, Error> {
     match string.text.as_bytes().trim_ascii() {
         [b'{' | b'[', .., b'}' | b']'] => {}

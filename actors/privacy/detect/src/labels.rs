@@ -225,18 +225,20 @@ impl<'d> Finder<'d, '_> {
 impl<'d> Visitor for Finder<'d, '_> {
     type Scope = Scope<'d>;
 
-    fn enter(&mut self, outer: &mut Scope<'d>, member: Member<'_>) -> Scope<'d> {
+    fn enter(&mut self, scope: &mut Scope<'d>, outer: &mut Scope<'d>, member: &Member<'_>) {
         self.members += 1;
         let uses = Uses::of(member.name());
         let position = match member.step {
             Step::Index(index) if !outer.is_text => Some(index),
             _ => None,
         };
-        let is_asked = uses.has(NAMING)
+        scope.is_asked = uses.has(NAMING)
             || position.is_some_and(|position| lists::asks(position, outer.may_be_headings()));
-        let has_names = uses.has(Uses::NAMES) || outer.uses.has(Uses::NAMES);
-        let is_printed = outer.is_text && member.shape == Shape::List && member.name().is_empty();
-        Scope { number: self.members, uses, position, is_printed, has_names, is_asked, ..Scope::default() }
+        scope.has_names = uses.has(Uses::NAMES) || outer.uses.has(Uses::NAMES);
+        scope.is_printed = outer.is_text && member.shape == Shape::List && member.name().is_empty();
+        scope.number = self.members;
+        scope.uses = uses;
+        scope.position = position;
     }
 
     fn leaf(&mut self, scope: &mut Scope<'d>, leaf: &Leaf<'_>) -> Result<(), Error> {

@@ -39,7 +39,8 @@ fn word_end(text: &str, at: usize) -> usize {
 
 impl<T: Copy> Lexicon<T> {
     pub(crate) fn new(ignores_case: bool) -> Self {
-        Self { nodes: AHashMap::new(), hasher: RandomState::new(), seconds: Vec::new(), ignores_case }
+        let hasher = RandomState::new();
+        Self { nodes: AHashMap::with_hasher(hasher.clone()), hasher, seconds: Vec::new(), ignores_case }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -122,6 +123,7 @@ impl<T: Copy> Lexicon<T> {
 }
 
 /// Returns a bit for the second byte of a text, which doesn't depend on its case, or all bits if there is none.
+#[inline]
 fn second_bit(text: &[u8]) -> u32 {
     text.get(1).map_or(u32::MAX, |byte| 1 << (byte % 32))
 }

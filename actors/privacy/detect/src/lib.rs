@@ -28,6 +28,7 @@ mod keys;
 mod labels;
 mod lead;
 mod lexicon;
+mod literals;
 mod locate;
 mod lookalikes;
 mod masks;

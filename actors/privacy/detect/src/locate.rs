@@ -7,7 +7,7 @@ use crate::{
     evidence::{Evidence, is_running},
     folding::{Folded, plain_spelling},
     hit::{Basis, Hit, resolve},
-    json::{Leaf, Member, Visitor, shifted},
+    json::{Leaf, Visitor, shifted},
     lexicon::Lexicon,
     remembered, rule_names,
     spellings::unfold,
@@ -130,8 +130,6 @@ impl<'d> Locate<'d> {
 
 impl Visitor for Locate<'_> {
     type Scope = ();
-
-    fn enter(&mut self, (): &mut (), _: Member<'_>) {}
 
     fn leaf(&mut self, (): &mut (), leaf: &Leaf<'_>) -> Result<(), Error> {
         self.leaves += 1;

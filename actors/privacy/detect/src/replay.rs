@@ -41,7 +41,8 @@ impl<V: Visitor> Replay<'_, '_, V> {
                 Some(Event::Open { key, container, start }) => {
                     let shape = if *container == Container::List { Shape::List } else { Shape::Record };
                     let member = Member { step: step(key, index), shape, is_boolean: false };
-                    let mut inner = self.visitor.enter(scope, member);
+                    let mut inner = V::Scope::default();
+                    self.visitor.enter(&mut inner, scope, &member);
                     let end = self.members(&mut inner)?;
                     let extent = Extent { first: *start, value: *start..end, within: Some(self.text) };
                     self.visitor.leave(&mut inner, scope, member, &extent);
@@ -70,7 +71,8 @@ impl<V: Visitor> Replay<'_, '_, V> {
             }),
             ..*self.text
         };
-        let mut inner = self.visitor.enter(scope, member);
+        let mut inner = V::Scope::default();
+        self.visitor.enter(&mut inner, scope, &member);
         self.visitor.leaf(&mut inner, &leaf)?;
         let extent = Extent { first: value.span.start, value: value.span.clone(), within: Some(self.text) };
         self.visitor.leave(&mut inner, scope, member, &extent);

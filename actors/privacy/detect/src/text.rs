@@ -1,6 +1,6 @@
 //! Scans one text: a pass for literals (prefixes of credentials, context words), and one for digits and signs.
 
-use std::{convert::Infallible, sync::Arc};
+use std::{convert::Infallible, ops::Range, sync::Arc};
 
 use crate::{
     Detector, Error,
@@ -40,16 +40,28 @@ pub(crate) struct Scan<'d, 't> {
 }
 
 impl<'d, 't> Scan<'d, 't> {
+    #[inline]
     pub(crate) fn new(detector: &'d Detector, text: &'t str, hits: &'t mut Vec<Hit<'d>>) -> Self {
         Self { detector, text, bytes: text.as_bytes(), hits }
     }
 
     /// Leaves the hits of a text in order and without overlaps. `key` and `name` are its member's.
     pub(crate) fn run(&mut self, key: Key<'d>, name: &str, budget: &Budget) -> Result<(), Error> {
+        self.run_classified(Classes::of_value(self.bytes), key, name, budget)
+    }
+
+    /// Does the same for a caller that has the text's [`Classes::of_value`].
+    #[inline]
+    pub(crate) fn run_classified(
+        &mut self,
+        classes: Classes,
+        key: Key<'d>,
+        name: &str,
+        budget: &Budget,
+    ) -> Result<(), Error> {
         if self.bytes.len() >= MIN_BYTES || self.detector.tenant.is_some() {
-            let classes = Classes::of(self.bytes);
             if classes.has(Classes::FOLDING) {
-                self.in_both_spellings(|scan| scan.forms(Classes::of(scan.bytes), key, name, budget))?;
+                self.in_both_spellings(|scan| scan.forms(Classes::of_value(scan.bytes), key, name, budget))?;
             } else {
                 self.forms(classes, key, name, budget)?;
             }
@@ -63,9 +75,10 @@ impl<'d, 't> Scan<'d, 't> {
     fn forms(&mut self, classes: Classes, key: Key<'d>, name: &str, budget: &Budget) -> Result<(), Error> {
         if self.bytes.len() >= MIN_BYTES && !is_timestamp(self.bytes) {
             if may_have_literal(self.bytes, classes) {
-                self.literals(true);
+                // A context word stands beside a number.
+                self.literals(classes.has(Classes::DIGIT));
             }
-            if classes.has(Classes::DIGIT) || (classes.has(Classes::SIGN) && !is_bare_url(self.bytes)) {
+            if classes.has(SIGNS) {
                 self.signs();
             }
             if !self.hits.is_empty() {
@@ -94,10 +107,8 @@ impl<'d, 't> Scan<'d, 't> {
         let builtin = self.detector.builtin;
         // How far each rule has read, so that no run of characters is read again for each prefix in it.
         let mut read: Vec<(&Rule, usize)> = Vec::new();
-        for found in builtin.literals.find_overlapping_iter(self.bytes) {
-            let start = found.start();
-            let end = found.end();
-            match &builtin.triggers[found.pattern()] {
+        builtin.literals.find(self.bytes, |index, Range { start, end }| {
+            match &builtin.triggers[index] {
                 Trigger::Context(rule) => {
                     let is_word = begins_word(self.bytes, start) && !is_letter_at(self.bytes, end);
                     if with_context && is_word && !self.is_name_in_code(start, end) {
@@ -116,7 +127,7 @@ impl<'d, 't> Scan<'d, 't> {
                     }
                 }
             }
-        }
+        });
     }
 
     fn signs(&mut self) {
@@ -232,6 +243,7 @@ impl<'d, 't> Scan<'d, 't> {
     }
 
     /// Looks at the value of a field that has these rules.
+    #[inline]
     pub(crate) fn field(&mut self, rules: &'d [Arc<Rule>], start: usize, end: usize) {
         for rule in rules {
             self.value(rule, start, end, Basis::Surroundings);
@@ -314,7 +326,7 @@ impl<'d, 't> Scan<'d, 't> {
 
 /// Checks quickly whether a text can hold a credential or a number. Most URLs and names of things cannot.
 fn may_have_literal(text: &[u8], classes: Classes) -> bool {
-    let capitals = || text.iter().filter(|byte| byte.is_ascii_uppercase()).count();
+    let capitals = || text.iter().map(|byte| u16::from(byte.is_ascii_uppercase())).sum::<u16>();
     text.len() > FIELD_BYTES
         || classes.has(Classes::DIGIT.and(Classes::SPACE))
         || (classes.has(Classes::CAPITAL) && capitals() >= 3)
@@ -327,13 +339,6 @@ fn is_timestamp(text: &[u8]) -> bool {
         && text
             .iter()
             .all(|byte| byte.is_ascii_digit() || matches!(byte, b'-' | b'+' | b':' | b'.' | b'T' | b'Z'))
-}
-
-/// Returns whether the only sign of a text is the colon of a URL's scheme.
-fn is_bare_url(text: &[u8]) -> bool {
-    text.strip_prefix(b"https://").is_some_and(|rest| {
-        memchr::memchr3(b'@', b':', b'<', rest).is_none() && memchr::memchr(b'[', rest).is_none()
-    })
 }
 
 /// Checks quickly whether an identifier can begin with a word of this length: a short word must have more groups behind it.

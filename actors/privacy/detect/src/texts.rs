@@ -3,7 +3,7 @@
 use crate::{
     Detector, Error, Place,
     evidence::Evidence,
-    json::{Leaf, Member, Visitor, walk},
+    json::{Leaf, Visitor, walk},
 };
 
 struct Texts {
@@ -15,8 +15,6 @@ struct Texts {
 
 impl Visitor for Texts {
     type Scope = ();
-
-    fn enter(&mut self, (): &mut (), _: Member<'_>) {}
 
     fn leaf(&mut self, (): &mut (), leaf: &Leaf<'_>) -> Result<(), Error> {
         self.leaves += 1;

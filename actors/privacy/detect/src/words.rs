@@ -1,6 +1,7 @@
 //! Where words begin and end in text.
 
 /// Returns whether a byte belongs to a word of an alphabet that is written with spaces: ASCII, or two bytes of UTF-8 from U+00C0 on.
+#[inline]
 pub(crate) fn is_letter_at(text: &[u8], at: usize) -> bool {
     match text.get(at) {
         Some(0x80..=0xbf) => matches!(text[..at].last(), Some(0xc3..=0xdf)),
@@ -10,6 +11,7 @@ pub(crate) fn is_letter_at(text: &[u8], at: usize) -> bool {
 }
 
 /// Returns how many bytes at an offset are the rest of an escape that text carries undecoded, such as `\n` or `%20`.
+#[inline]
 pub(crate) fn escape_rest(text: &[u8], at: usize) -> usize {
     match (text[..at].last(), &text[at..]) {
         (Some(b'\\'), [b'n' | b'r' | b't', ..]) => 1,
@@ -20,6 +22,7 @@ pub(crate) fn escape_rest(text: &[u8], at: usize) -> usize {
 }
 
 /// Returns whether no word continues from before an offset.
+#[inline]
 pub(crate) fn begins_word(text: &[u8], at: usize) -> bool {
     at == 0
         || !is_letter_at(text, at - 1)

@@ -101,8 +101,8 @@ impl Search<'_> {
 impl<'a> Visitor for Search<'a> {
     type Scope = Scope<'a>;
 
-    fn enter(&mut self, outer: &mut Scope<'a>, member: Member<'_>) -> Scope<'a> {
-        Scope { schemas: schema::below(self.schema, &outer.schemas, member.step), ..Scope::default() }
+    fn enter(&mut self, scope: &mut Scope<'a>, outer: &mut Scope<'a>, member: &Member<'_>) {
+        scope.schemas = schema::below(self.schema, &outer.schemas, member.step);
     }
 
     fn leaf(&mut self, scope: &mut Scope<'a>, leaf: &Leaf<'_>) -> Result<(), Error> {

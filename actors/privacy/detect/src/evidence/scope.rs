@@ -1,9 +1,11 @@
 //! What a member inherits from its container, and what it shows about the record around it.
 
-use ahash::RandomState;
 use serde_json::Value;
 
-use super::Evidence;
+use super::{
+    Evidence,
+    names::{self, HASHER, Name},
+};
 use crate::{
     json::{Extent, Member, Shape, Step},
     keys::{Key, Role},
@@ -28,9 +30,6 @@ pub(super) const MEDIA: u8 = 1 << 6;
 pub(super) const RESOURCE: u8 = 1 << 7;
 /// What a wrapper passes on.
 const ABOUT_PERSON: u8 = PERSONAL | NAMES_PERSON | ADDRESS | PERSONAL_KEY;
-
-/// Its seeds are fixed, so that a stream's findings depend on the text alone. A collision only joins two columns.
-const COLUMNS: RandomState = RandomState::with_seeds(1, 2, 3, 4);
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 enum Holds {
@@ -70,6 +69,8 @@ pub(crate) struct Scope<'d> {
     /// The number of the label that gave the key.
     pub(super) label: Option<usize>,
     pub(super) uses: Uses,
+    /// Whether its name is known to hold no built-in type.
+    pub(super) has_plain_name: bool,
     schemas: Vec<&'d Value>,
     pub(super) declared: Declared<'d>,
     table: Table,
@@ -134,7 +135,7 @@ impl<'d> Scope<'d> {
             key,
             parent,
             declared,
-            column: COLUMNS.hash_one(start),
+            column: HASHER.hash_one(start),
             first_doubt,
             is_text: true,
             ..Self::default()
@@ -196,7 +197,7 @@ impl<'d> Scope<'d> {
     fn admit(&mut self, member: Member<'_>) -> Option<usize> {
         let index = index(member.step);
         if self.holds == Holds::Nothing {
-            self.first_name = COLUMNS.hash_one(member.name());
+            self.first_name = HASHER.hash_one(member.name());
         }
         if self.holds != Holds::Members {
             self.holds = if index.is_some() { Holds::Items } else { Holds::Members };
@@ -227,35 +228,31 @@ impl<'d> Evidence<'d> {
         root
     }
 
-    #[inline]
-    pub(super) fn scope_of(&self, outer: &mut Scope<'d>, member: Member<'_>) -> Scope<'d> {
-        let position = outer.admit(member);
-        let first_doubt = self.doubts.waiting();
-        let mut scope = Scope {
-            declared: outer.declared,
-            position,
-            first_doubt,
-            marks_before: self.marks,
-            ..Scope::default()
-        };
+    /// Fills the empty scope of a member.
+    pub(super) fn open(&mut self, scope: &mut Scope<'d>, outer: &mut Scope<'d>, member: &Member<'_>) {
+        scope.declared = outer.declared;
+        scope.position = outer.admit(*member);
+        scope.first_doubt = self.doubts.waiting();
+        scope.marks_before = self.marks;
         if member.is_boolean {
-            return scope;
+            scope.has_plain_name = names::is_plain(member.name());
+            return;
         }
-        self.name(&mut scope, outer, member);
+        self.name(scope, outer, *member);
         if !self.labels.is_empty() {
-            self.apply_labels(&mut scope, outer, member);
+            self.apply_labels(scope, outer, *member);
         }
         if !outer.schemas.is_empty() {
             scope.schemas = schema::below(self.schema, &outer.schemas, member.step);
             schema::annotate(self.detector, &scope.schemas, &mut scope.declared, &mut scope.key);
         }
+        self.signs.note_member(scope.uses);
         outer.has_wrapped |= matches!(scope.source, Source::Wrapper | Source::Pair);
         outer.shows |= if scope.uses.has(Uses::OF_THING) { THING } else { 0 };
         outer.shows |= if scope.uses.has(Uses::VALUE) && member.shape == Shape::Scalar { PAIR } else { 0 };
         if scope.key.rules.first().is_some_and(|rule| rule.data_type.identifies) {
             outer.shows |= PERSONAL_KEY;
         }
-        scope
     }
 
     /// Gives a member the key that its name or its container says.
@@ -265,18 +262,19 @@ impl<'d> Evidence<'d> {
             scope.source = Source::Container;
             // The lines of a log have columns in common, and two tables don't.
             let is_own_column = (outer.is_text && member.shape == Shape::List) || scope.position.is_none();
-            scope.column = if is_own_column { COLUMNS.hash_one((outer.column, index)) } else { outer.column };
+            scope.column = if is_own_column { HASHER.hash_one((outer.column, index)) } else { outer.column };
         } else {
-            let name = member.name();
-            scope.key = self.detector.keys.read(name.as_bytes());
-            scope.uses = Uses::of(name);
+            let name = Name::of(self.detector, member.name());
+            scope.key = name.key;
+            scope.uses = name.uses;
+            scope.has_plain_name = name.is_plain;
             scope.source = outer.source_of(member, scope.key, scope.uses);
             if is_attribute(scope.key) && !outer.is_text {
                 // The digit of `address1` is no id.
                 scope.position = None;
             }
             let is_entry = scope.position.is_some() && scope.source == Source::Container;
-            scope.column = if is_entry { outer.column } else { COLUMNS.hash_one((outer.column, name)) };
+            scope.column = if is_entry { outer.column } else { HASHER.hash_one((outer.column, name.hash)) };
         }
         if scope.source != Source::Name {
             scope.key = outer.key;
@@ -322,7 +320,7 @@ impl<'d> Evidence<'d> {
             scope.source = source;
             scope.label = Some(number);
             scope.uses = Uses::of(&label.text);
-            scope.column = COLUMNS.hash_one((outer.column, &label.text));
+            scope.column = HASHER.hash_one((outer.column, HASHER.hash_one(&label.text)));
         }
     }
 

@@ -10,6 +10,7 @@ use super::{
 use crate::{
     Error, Place,
     blobs::Content,
+    classes::Classes,
     credentials::is_base64,
     hit::{Basis, Hit, resolve},
     json::Leaf,
@@ -44,15 +45,22 @@ impl<'d> Evidence<'d> {
         if leaf.place == Place::Number {
             self.scan_by_key(scope, key, leaf)?;
             self.scratch.retain(|hit| hit.end - hit.start == text.len());
+            self.weigh(scope, key, leaf, false);
         } else {
             let name = Self::key_text(&self.labels, scope, leaf);
-            Scan::new(self.detector, text, &mut self.scratch).run(key, name, &self.budget)?;
+            let classes = Classes::of_value(text.as_bytes());
+            Scan::new(self.detector, text, &mut self.scratch).run_classified(
+                classes,
+                key,
+                name,
+                &self.budget,
+            )?;
             self.credit_key(scope, key);
-        }
-        self.weigh(scope, key, leaf, false);
-        if leaf.place == Place::Text {
+            self.weigh(scope, key, leaf, false);
             self.signs.note_value(&self.detector.keys, scope.uses, leaf.name().is_empty(), text);
-            self.read_records(scope, leaf)?;
+            if classes.may_have_records() {
+                self.read_records(scope, leaf)?;
+            }
         }
         if self.scratch.is_empty() { Ok(()) } else { self.keep_all(leaf) }
     }
