@@ -301,7 +301,8 @@ async fn a_model_finds_names_for_the_chosen_tools_and_without_it_their_calls_are
     assert_eq!(call(&session, "notes", text.clone()).await.unwrap()["text"], "Café with [PERSON]");
     drop(stop);
     model.await.unwrap().unwrap();
-    assert_eq!(call(&session, "echo", text.clone()).await.unwrap(), text);
+    let both = json!({ "text": "Grace Hopper met Alan Turing" });
+    assert_eq!(call(&session, "echo", both).await.unwrap()["text"], "[PERSON] met Alan Turing");
     let request = aesp_sdk::v1::InvokeRequest {
         session_id: session.id().into(),
         invocation_id: "unscanned".into(),
