@@ -128,11 +128,14 @@ pub(crate) fn cause_of_unknown(error: &Error) -> &str {
 
 /// The answer for a call that may have had its effect. It names the call, because the Host may have drawn its id.
 pub(crate) fn outcome_unknown(what: &str, session: SessionId, invocation: &str) -> Error {
-    Error::new(ErrorCode::OutcomeUnknown, format!("{UNKNOWN}{what}")).remedy(
-        "retry with the same invocation id, or check with aesp call outcome; an operator settles it with: aesp call resolve",
-    )
-    .detail("session_id", session)
-    .detail("invocation_id", invocation)
+    let remedy = format!(
+        "retry with the same invocation id, or check with aesp call outcome --session {session} {invocation}; \
+         an operator settles it with: aesp call resolve"
+    );
+    Error::new(ErrorCode::OutcomeUnknown, format!("{UNKNOWN}{what}"))
+        .remedy(remedy)
+        .detail("session_id", session)
+        .detail("invocation_id", invocation)
 }
 
 /// What is kept of a failure that the Host found: no tool's name, the code as type.

@@ -118,6 +118,6 @@ pub use late::Late;
 pub use metrics::{LabelBounds, Metrics};
 pub use names::{McpNames, Route};
 pub use request::{CallRequest, InvocationId, session_id};
-pub use unrecorded::UNRECORDED;
+pub use unrecorded::{MAY_HAVE_RUN, unknown_if_begun};
 pub use view::{View, subject};
 pub use views::Views;

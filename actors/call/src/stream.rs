@@ -19,6 +19,8 @@ type Ended = Result<(String, String, Reply), Error>;
 /// A call and its parts, as they are read.
 struct Flow<F> {
     calls: Calls,
+    caller: Caller,
+    request: InvokeRequest,
     invocation_id: String,
     correlation_id: String,
     parts: mpsc::Receiver<Part>,
@@ -50,10 +52,16 @@ impl Calls {
         let invocation_id = request.invocation_id.clone();
         let correlation_id = request.correlation_id.clone();
         let calls = self.clone();
-        let call = async move { calls.start(caller, request, Some(sender)).await };
+        let call = {
+            let caller = caller.clone();
+            let request = request.clone();
+            async move { calls.start(caller, request, Some(sender)).await }
+        };
         let calls = self.clone();
         let flow = Flow {
             calls,
+            caller,
+            request,
             invocation_id,
             correlation_id,
             parts,
@@ -98,7 +106,7 @@ impl<F: Future<Output = Ended>> Flow<F> {
             Err(error) => {
                 self.over = true;
                 self.call = None;
-                Err(error.correlated(&self.correlation_id))
+                Err(self.withheld(error).correlated(&self.correlation_id))
             }
         }
     }
@@ -113,7 +121,7 @@ impl<F: Future<Output = Ended>> Flow<F> {
                     && let Err(error) = standing.recheck_output(&self.calls, view).await
                 {
                     self.over = true;
-                    return Some(Err(error.correlated(&correlation_id)));
+                    return Some(Err(self.withheld(error).correlated(&correlation_id)));
                 }
                 if let Some(last) = reply.last.pop_front() {
                     self.ended = Some(Ok((invocation_id, correlation_id, reply)));
@@ -135,6 +143,10 @@ impl<F: Future<Output = Ended>> Flow<F> {
                 Some(Err(error))
             }
         }
+    }
+
+    fn withheld(&self, error: Error) -> Error {
+        self.calls.unfinished(&self.caller, self.request.clone(), error)
     }
 
     fn response(&self, chunk: StreamChunk) -> InvokeStreamResponse {

@@ -5,31 +5,50 @@
 use std::error::Error as _;
 
 use aesp_catalog::Effects;
-use aesp_proto::{Error, v1::InvokeRequest};
+use aesp_proto::{Error, ErrorCode, v1::InvokeRequest};
 use aesp_session::MOVING;
 
 use crate::{Caller, Calls, ending::outcome_unknown, permitted::Permitted, request::CallRequest};
 
-/// The detail of an unknown outcome that a failure of the Host has caused. A repeat with the same id may find the outcome.
-pub const UNRECORDED: &str = "unrecorded";
+/// The detail of an error that came after a tool that isn't idempotent may have run. A repeat with the same id may find the outcome.
+pub const MAY_HAVE_RUN: &str = "may_have_run";
 
 impl Permitted {
     /// Returns the answer for a call that a Runtime may have run, and whose end or answer could not be recorded.
     pub(crate) fn unrecorded(&self, error: Error) -> Error {
-        let request = &self.validated.admitted.request;
-        let is_harmless = self.validated.contract.contract().effects() != Effects::NonIdempotent;
-        // The SDKs repeat a call with its id, and a store that works then has the truth.
-        let repeat_finds_outcome = !request.unnamed && !is_outage(&error);
-        if is_harmless || repeat_finds_outcome {
+        if self.validated.contract.contract().effects() != Effects::NonIdempotent {
             return error;
         }
-        let mut unknown = outcome_unknown(error.message(), request.session, request.invocation.as_str())
-            .detail(UNRECORDED, true);
-        if error.told(MOVING).is_some() {
-            unknown = unknown.detail(MOVING, true);
-        }
-        unknown.because(error)
+        after_effect(&self.validated.admitted.request, error)
     }
+}
+
+impl Calls {
+    /// Returns the answer for a call that may have begun, and that then failed with `error`. That stays the answer if it invites no
+    /// retry, or if the tool is known to be idempotent.
+    #[must_use]
+    pub fn unfinished(&self, caller: &Caller, request: InvokeRequest, error: Error) -> Error {
+        let Ok(request) = CallRequest::parse(request, "") else { return error };
+        let effects = self.views().peek(caller.tenant()).and_then(|view| {
+            let found = view.catalog.find_for(request.session, &request.tool, request.version.as_deref())?;
+            Some(found.contract().effects())
+        });
+        if !error.is_retryable() || effects.is_some_and(|effects| effects != Effects::NonIdempotent) {
+            return error;
+        }
+        after_effect(&request, error)
+    }
+}
+
+fn after_effect(request: &CallRequest, error: Error) -> Error {
+    // The SDKs repeat a call with its id, and a store that works then has the truth.
+    let repeat_finds_outcome = !request.unnamed && !is_outage(&error);
+    let error = error
+        .remedy("the tool may have run: call again only with the same invocation_id")
+        .detail(MAY_HAVE_RUN, true)
+        .detail("session_id", request.session)
+        .detail("invocation_id", request.invocation.as_str());
+    if repeat_finds_outcome { error } else { unknown_if_begun(error) }
 }
 
 /// Returns whether something failed, as opposed to another attempt or owner having taken over.
@@ -39,19 +58,17 @@ fn is_outage(error: &Error) -> bool {
         .is_some_and(|cause| !matches!(cause.downcast_ref(), Some(aesp_storage::Error::Fenced { .. })))
 }
 
-impl Calls {
-    /// Returns the answer for a call that a former owner may have begun, and whose repeat failed with `error`. That stays the answer if
-    /// the tool is known to be idempotent.
-    #[must_use]
-    pub fn unfinished(&self, caller: &Caller, request: InvokeRequest, error: Error) -> Error {
-        let Ok(request) = CallRequest::parse(request, "") else { return error };
-        let effects = self.views().peek(caller.tenant()).and_then(|view| {
-            let found = view.catalog.find_for(request.session, &request.tool, request.version.as_deref())?;
-            Some(found.contract().effects())
-        });
-        if effects.is_some_and(|effects| effects != Effects::NonIdempotent) {
-            return error;
-        }
-        outcome_unknown(error.message(), request.session, request.invocation.as_str())
+/// Turns an error with [`MAY_HAVE_RUN`] into `OUTCOME_UNKNOWN`, for a client whose retry would be a new call.
+#[must_use]
+pub fn unknown_if_begun(error: Error) -> Error {
+    if error.code() == ErrorCode::OutcomeUnknown || error.told(MAY_HAVE_RUN).is_none() {
+        return error;
     }
+    let Some(session) = error.told("session_id").and_then(|id| id.parse().ok()) else { return error };
+    let invocation = error.told("invocation_id").unwrap_or_default();
+    let mut unknown = outcome_unknown(error.message(), session, invocation).detail(MAY_HAVE_RUN, true);
+    if error.told(MOVING).is_some() {
+        unknown = unknown.detail(MOVING, true);
+    }
+    unknown.correlated(error.to_details().correlation_id).because(error)
 }

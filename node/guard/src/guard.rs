@@ -9,7 +9,7 @@ use std::{
     task::{Context as TaskContext, Poll},
 };
 
-use aesp_call::{Authenticator, Caller, Calls, Source, Views};
+use aesp_call::{Authenticator, Caller, Calls, MAY_HAVE_RUN, Source, Views};
 use aesp_cluster::Lease;
 use aesp_identity::Tokens;
 use aesp_node_tls::PeerInfo;
@@ -87,18 +87,7 @@ impl Guard {
     ///
     /// INVARIANT R1: a revocation may return during that wait, so the answer goes out only if the permissions are still the same.
     pub async fn release(&self, tenant: TenantId) -> Result<(), Error> {
-        if self.lease.is_held() {
-            return Ok(());
-        }
-        let before = self.views.peek(tenant);
-        self.lease.admit().await?;
-        match (before, self.views.peek(tenant)) {
-            (Some(before), Some(now)) if before.same_revisions(&now) => Ok(()),
-            _ => {
-                let message = "permissions changed while the answer waited for this node's lease";
-                Err(Error::new(ErrorCode::ServiceUnavailable, message).remedy("repeat the request"))
-            }
-        }
+        release(&self.lease, &self.views, tenant).await
     }
 
     async fn admit(&self, request: &mut Request<Body>) -> Result<(), Error> {
@@ -188,7 +177,9 @@ impl Guard {
             }
             let tenant = caller.tenant();
             let answer = self.calls.invoke(caller, request).await;
-            self.release(tenant).await?;
+            if !answer.as_ref().is_err_and(warns_of_effect) {
+                self.release(tenant).await?;
+            }
             answer
         };
         self.forward.invoke(request, here, forward).await
@@ -238,7 +229,9 @@ impl Guard {
         // Only an operation that must be authorized has a caller.
         let tenant = request.extensions().get::<Caller>().map(Caller::tenant);
         let response = self.forward.pass(request, inner).await?;
+        let status = Status::from_header_map(response.headers());
         if let Some(tenant) = tenant
+            && !status.is_some_and(|status| warns_of_effect(&Error::from_status(&status)))
             && let Err(error) = self.release(tenant).await
         {
             return Ok(Status::from(error).into_http());
@@ -260,6 +253,27 @@ impl Guard {
             trace: headers.get(TRACE_HEADER).and_then(|value| TraceContext::parse(value.to_str().ok()?)),
         }
     }
+}
+
+/// As [`Guard::release`].
+pub(crate) async fn release(lease: &Lease, views: &Views, tenant: TenantId) -> Result<(), Error> {
+    if lease.is_held() {
+        return Ok(());
+    }
+    let before = views.peek(tenant);
+    lease.admit().await?;
+    match (before, views.peek(tenant)) {
+        (Some(before), Some(now)) if before.same_revisions(&now) => Ok(()),
+        _ => {
+            let message = "permissions changed while the answer waited for this node's lease";
+            Err(Error::new(ErrorCode::ServiceUnavailable, message).remedy("repeat the request"))
+        }
+    }
+}
+
+/// Returns whether an error says that a tool may have run. It discloses nothing, and a refusal in its place would invite a new call.
+fn warns_of_effect(error: &Error) -> bool {
+    error.code() == ErrorCode::OutcomeUnknown || error.told(MAY_HAVE_RUN).is_some()
 }
 
 /// Returns the token that a request brings, if it does.

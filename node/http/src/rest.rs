@@ -2,7 +2,7 @@
 
 use std::{convert::Infallible, error::Error as _, pin::pin, sync::Arc, time::Duration};
 
-use aesp_call::Caller;
+use aesp_call::{Caller, unknown_if_begun};
 use aesp_node_api::services::UNAUTHENTICATED_BYTES;
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{Error, ErrorCode, Id, kind, stall, warning};
@@ -138,8 +138,8 @@ impl Rest {
             let codec = Dynamic(output);
             if found.route.is_stream() {
                 return match services.server_streaming(request, path, codec).await {
-                    Ok(answers) => self.events(answers.into_inner()),
-                    Err(status) => problem(&Error::from_status(&status)),
+                    Ok(answers) => self.events(answers.into_inner(), fresh_key),
+                    Err(status) => problem(&for_client(&status, &fresh_key)),
                 };
             }
             services.unary(request, path, codec).await
@@ -153,7 +153,7 @@ impl Rest {
                 response.map(Body::from)
             }
             Err(status) => {
-                let error = Error::from_status(&status);
+                let error = for_client(&status, &fresh_key);
                 if error.code() == ErrorCode::StateConflict && headers.contains_key(header::IF_MATCH) {
                     return problem_as(StatusCode::PRECONDITION_FAILED, &error);
                 }
@@ -180,11 +180,20 @@ impl Rest {
     }
 
     /// Sends each part as an event; then one named `end`, or `error` with what a refusal would have said.
-    fn events(&self, answers: Streaming<DynamicMessage>) -> Response {
+    fn events(&self, answers: Streaming<DynamicMessage>, fresh_key: String) -> Response {
         let api = Arc::clone(&self.api);
-        let parts = answers.map(move |part| part.map(|message| api.event(&message)));
+        let parts = answers.map(move |part| match part {
+            Ok(message) => Ok(api.event(&message)),
+            Err(status) => Err(Status::from(for_client(&status, &fresh_key))),
+        });
         Sse::new(ended(parts)).keep_alive(KeepAlive::default()).into_response()
     }
+}
+
+/// Reads a refusal. A client that gave no `Idempotency-Key` would make a new call by retrying.
+fn for_client(status: &Status, fresh_key: &str) -> Error {
+    let error = Error::from_status(status);
+    if error.told("invocation_id") == Some(fresh_key) { unknown_if_begun(error) } else { error }
 }
 
 type Part = Result<(String, Option<String>), Status>;

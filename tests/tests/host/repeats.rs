@@ -10,7 +10,7 @@ use aesp_sdk::{
     ErrorCode,
     v1::{self, Effects, InvocationStatus},
 };
-use aesp_tests::{Contract, HttpsClient, Worker, World, object, soon};
+use aesp_tests::{Contract, HostOptions, HttpsClient, Postgres, Worker, World, object, soon};
 use serde_json::json;
 
 use crate::support::{Gate, refused};
@@ -163,4 +163,35 @@ async fn an_answer_too_large_to_be_kept_is_not_made_again_in_silence() {
     call().await.unwrap().into_content().unwrap();
     let error = refused(call().await, &[ErrorCode::StateConflict]);
     assert!(error.remediation().is_some(), "it says no next step: {error:?}");
+}
+
+#[tokio::test]
+async fn a_write_that_runs_when_the_database_stops_is_not_told_to_try_again() {
+    let mut database = Box::pin(Postgres::start()).await.unwrap();
+    let set = vec![format!("store.path={}", database.url())];
+    let world = World::with(HostOptions { set, ..HostOptions::default() }).await.unwrap();
+    world.acme.offer(Contract::new("pay").effects(Effects::NonIdempotent)).await.unwrap();
+    let gate = Gate::new();
+    let inside = gate.clone();
+    let runtime = world.runtime().unwrap().tool("pay", move |_, args| {
+        let gate = inside.clone();
+        async move {
+            gate.pass().await;
+            Ok(args)
+        }
+    });
+    let _worker = Worker::start(runtime).await.unwrap();
+    let mut calls = Vec::new();
+    for endpoint in HttpsClient::ALL {
+        let guest = endpoint.enter(&world.host, &world.agent).await.unwrap();
+        let key = format!("payment-{}", calls.len());
+        calls.push(tokio::spawn(async move { guest.call("pay", &json!({}), &key).await }));
+        gate.arrival().await;
+    }
+    database.kill().await.unwrap();
+    calls.iter().for_each(|_| gate.open());
+    for call in calls {
+        let error = refused(call.await.unwrap(), &[ErrorCode::OutcomeUnknown]);
+        assert!(error.remediation().unwrap().contains(" payment-"), "{error:?}");
+    }
 }

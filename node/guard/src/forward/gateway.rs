@@ -1,6 +1,6 @@
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
-use aesp_call::{Caller, Drain, Source, View, Work};
+use aesp_call::{Caller, Drain, Source, View, Work, unknown_if_begun};
 use aesp_cluster::{
     Ownership,
     peer::{Answer, NotSent, PeerError, Topic},
@@ -34,10 +34,13 @@ use super::{
     about::{About, Method, PREFIX_BYTES, about, call, method},
     answer::{Gathered, Passing, continuation},
     encoding::plain,
-    route::{Ground, Route, is_unrecorded, route},
+    route::{Ground, Route, may_have_run, route},
     wire,
 };
-use crate::{forward::Handles, guard::bearer};
+use crate::{
+    forward::Handles,
+    guard::{bearer, release},
+};
 
 /// How long a request waits for an owner: longer than a dead node's shards need to find one.
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(25);
@@ -85,7 +88,7 @@ impl Forward {
             {
                 self.0.metrics.again.with_label_values(&["moved"]).inc();
                 Box::pin(there(*again)).await.map_err(|second| {
-                    let keeps_first = is_unrecorded(&status) && second.code() == Code::Unavailable;
+                    let keeps_first = may_have_run(&status) && second.code() == Code::Unavailable;
                     let mut status = if keeps_first { status } else { second };
                     status.metadata_mut().insert(REPEATED_HEADER, MetadataValue::from_static("true"));
                     status
@@ -154,7 +157,7 @@ impl Again {
 
     /// Returns whether an owner had the request.
     fn may_have_begun(&self) -> bool {
-        matches!(self.reason, "lost" | "moved")
+        matches!(self.reason, "lost" | "moved" | "rights")
     }
 }
 
@@ -178,15 +181,15 @@ where
                 Route::Here => self.here(ground).await,
                 Route::There(owner) => tokio::select! {
                     biased;
-                    cut = self.gateway.drain().cut() => Ok(self.refusal(cut)),
+                    cut = self.gateway.drain().cut() => Ok(self.refusal(self.unfinished(cut))),
                     tried = self.there(owner) => tried,
                 },
                 Route::Nowhere => Err(Again::because("no_owner")),
             };
             let again = match tried {
                 Ok(mut response) => {
-                    if may_have_begun && let Some(error) = self.outage_of_unnamed_call(response.headers()) {
-                        response = self.refusal(self.unfinished(error));
+                    if self.method.is_call {
+                        response = self.release_call(response, may_have_begun).await;
                     }
                     if limit.is_some() {
                         response.headers_mut().insert(REPEATED_HEADER, HeaderValue::from_static("true"));
@@ -194,14 +197,19 @@ where
                     let is_own_stream = target == Route::Here && self.method.streams;
                     return if is_own_stream { self.follow_move(ground, response) } else { response };
                 }
-                Err(_) if self.gateway.drain().is_cut() => return self.refusal(Drain::cut_error()),
+                Err(_) if self.gateway.drain().is_cut() => {
+                    return self.refusal(self.unfinished(Drain::cut_error()));
+                }
                 Err(again) => again,
             };
             may_have_begun |= again.may_have_begun();
             self.gateway.metrics.again.with_label_values(&[again.reason]).inc();
             if limit.get_or_insert_with(|| TimeLimit::start(FORWARD_TIMEOUT)).is_over() {
                 self.count("unreachable");
-                let error = if may_have_begun { self.unfinished(unreachable()) } else { unreachable() };
+                let mut error = unreachable();
+                if may_have_begun {
+                    error = unknown_if_begun(self.unfinished(error));
+                }
                 if self.method.is_call {
                     self.gateway.handles.calls.metrics().refused(error.code());
                 }
@@ -218,14 +226,23 @@ where
         }
     }
 
-    /// Returns the error of an answer that tells a client to try again which can't name its call.
-    fn outage_of_unnamed_call(&self, headers: &HeaderMap) -> Option<Error> {
-        let error = Error::from_status(&Status::from_header_map(headers)?);
-        let is_outage = self.method.is_call && error.code() == ErrorCode::ServiceUnavailable;
-        (is_outage && call(&self.body)?.unnamed).then_some(error)
+    /// Returns a call's answer if it may go out. An error in its place says whether the tool may have run.
+    async fn release_call(&self, response: Response, may_have_begun: bool) -> Response {
+        let Some(status) = Status::from_header_map(response.headers()) else {
+            let Handles { cluster, views, .. } = &self.gateway.handles;
+            return match release(&cluster.lease(), views, self.caller.tenant()).await {
+                Ok(()) => response,
+                Err(error) => self.refusal(self.unfinished(error)),
+            };
+        };
+        let error = Error::from_status(&status);
+        if may_have_begun && error.code() == ErrorCode::ServiceUnavailable {
+            return self.refusal(self.unfinished(error));
+        }
+        response
     }
 
-    /// Returns the answer for a request that an owner may have begun, and whose repeat failed.
+    /// Returns the answer for a request that an owner may have begun, and that then failed.
     fn unfinished(&self, error: Error) -> Error {
         match call(&self.body) {
             Some(request) if self.method.is_call => {

@@ -1,4 +1,4 @@
-use aesp_call::UNRECORDED;
+use aesp_call::MAY_HAVE_RUN;
 use aesp_cluster::{Held, Ownership, Shard};
 use aesp_proto::{Entropy, Error, Incarnation};
 use aesp_session::MOVING;
@@ -61,7 +61,7 @@ impl Ground {
     pub(super) fn has_moved(self, ownership: &Ownership, about: About, status: &Status) -> bool {
         let is_interrupted = match status.code() {
             Code::Unavailable => true,
-            Code::Unknown => is_unrecorded(status),
+            Code::Unknown => may_have_run(status),
             _ => false,
         };
         // A shard that was too busy to leave looks as it did before.
@@ -92,9 +92,9 @@ impl Ground {
     }
 }
 
-/// Returns whether a call may have run, and its node failed to record that.
-pub(super) fn is_unrecorded(status: &Status) -> bool {
-    Error::from_status(status).told(UNRECORDED).is_some()
+/// Returns whether a node failed after a tool that isn't idempotent may have run.
+pub(super) fn may_have_run(status: &Status) -> bool {
+    Error::from_status(status).told(MAY_HAVE_RUN).is_some()
 }
 
 #[cfg(test)]
