@@ -1,4 +1,4 @@
-//! Opens the base64 blobs whose media type says that they are text.
+//! Opens the base64 blobs whose media type says that they are text, or says nothing while their content is plainly text.
 //!
 //! The opened document is the input with each such blob replaced by its text, as an ordinary JSON string. It is scanned like any other, so
 //! keys, records and repeated values reach into a blob and out of it. [`splice`](crate::splice) encodes the masked texts again.
@@ -11,7 +11,7 @@ use std::{borrow::Cow, fmt, ops::Range};
 use aesp_records::Escapes;
 use serde_json::Value;
 
-use self::base64::Dialect;
+use self::{base64::Dialect, search::MediaType};
 use crate::{Error, Finding, escapes, evidence::Running};
 
 /// A document whose text blobs are decoded.
@@ -58,14 +58,16 @@ impl Opened {
             opened.json.extend_from_slice(&json[copied..found.span.start]);
             copied = found.span.start;
             let start = opened.json.len();
+            let is_said_to_be_text = found.media_type == MediaType::Text;
             if found.is_shallow()
                 && let Some(text) = base64::text(&bytes)
+                && (is_said_to_be_text || is_plain(text))
             {
                 opened.json.extend_from_slice(escaped(text, found.depth).as_bytes());
                 copied = found.span.end;
                 let decoded = start..opened.json.len();
                 opened.blobs.push(Blob { encoded: found.span, decoded, depth: found.depth, dialect });
-            } else if found.is_surely_base64() {
+            } else if is_said_to_be_text && found.is_surely_base64() {
                 opened.unreadable.push(start);
             }
         }
@@ -86,6 +88,12 @@ impl Opened {
             _ => Content::Other,
         }
     }
+}
+
+/// Returns whether a text has no control characters but tabs and line breaks. PDF and RTF may be ASCII, but encode their text.
+fn is_plain(text: &str) -> bool {
+    let is_control = |character: char| character.is_control() && !matches!(character, '\t' | '\n' | '\r');
+    !text.starts_with("%PDF-") && !text.starts_with("{\\rtf") && !text.contains(is_control)
 }
 
 /// Without the content.

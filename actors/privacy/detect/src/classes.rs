@@ -20,7 +20,7 @@ impl Classes {
     pub(crate) const SPACE: Self = Self(1 << 2);
     /// An address, a token or a mask may stand at it.
     pub(crate) const SIGN: Self = Self(1 << 3);
-    /// It may begin an escape or a terminal sequence, or lies beyond ASCII.
+    /// It may begin an escape or a terminal sequence, is a NUL, or lies beyond ASCII.
     pub(crate) const FOLDING: Self = Self(1 << 4);
     /// A control character, a quote, `(` or `|`, which may set a value off.
     const DELIMITER: Self = Self(1 << 5);
@@ -35,8 +35,8 @@ impl Classes {
             b'A'..=b'Z' => Self::CAPITAL,
             b' ' => Self::SPACE,
             b'@' | b':' | b'<' | b'[' => Self::SIGN,
-            b'\\' | b'%' | b'&' | b'=' | 0x1b | 0x80.. => Self::FOLDING,
-            ..b' ' | b'"' | b'\'' | b'(' | b'|' => Self::DELIMITER,
+            b'\\' | b'%' | b'&' | b'=' | 0 | 0x1b | 0x80.. => Self::FOLDING,
+            1..b' ' | b'"' | b'\'' | b'(' | b'|' => Self::DELIMITER,
             b'{' => Self::BRACE,
             _ => Self::OTHER,
         }

@@ -4,6 +4,7 @@ use aesp_records::{Encoding, Escapes};
 
 use crate::{
     Finding, decode_references,
+    folding::is_utf16,
     json::{self, Decoded},
     plain_spelling,
 };
@@ -50,6 +51,17 @@ pub(crate) fn decode(written: &str, escapes: Escapes) -> Option<Decoded> {
             (text != written).then_some(Decoded { text, shifts: Vec::new() })
         }
     }
+}
+
+/// Returns a value of UTF-16 without its NULs.
+pub(crate) fn without_nuls(written: &str) -> Option<Decoded> {
+    if !is_utf16(written) {
+        return None;
+    }
+    with(written, 0, |rest| {
+        let character = rest[1..].chars().next()?;
+        Some((character, 1 + character.len_utf8()))
+    })
 }
 
 /// Decodes the escapes that begin with an ASCII sign. `read` returns the character and the length of the one that a text begins with.

@@ -1,5 +1,7 @@
 //! The first pass over a document: scans each leaf with what its key, its record, its column and the schema say of it.
 
+mod attributes;
+mod captions;
 mod certainty;
 mod colours;
 mod doubts;

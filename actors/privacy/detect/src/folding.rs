@@ -1,22 +1,25 @@
 //! A copy of a text in its plain spelling, with a map back to the text's offsets.
 //!
 //! Patterns know only ASCII's spaces, hyphens and digits. Folding turns other forms of those into ASCII, decodes the escapes that a text
-//! still has, and removes invisible characters and terminal control sequences. A text without any of these isn't copied.
+//! still has, and removes invisible characters, terminal control sequences and the NULs of UTF-16.
+//! A text without any of these isn't copied.
 
 mod characters;
 mod escapes;
 mod terminal;
 #[cfg(test)]
 mod tests;
+mod utf16;
 
 use std::{borrow::Cow, ops::Range};
 
+pub(crate) use self::utf16::is_utf16;
 use crate::{DataType, classes::Classes};
 
 /// The bytes that a fold can begin with: the signs of escapes, and the first bytes of the characters that `characters` knows.
 const FIRST_BYTES: [bool; 256] = {
     let mut table = [false; 256];
-    let bytes = b"\\%&=\x1b\xc2\xcd\xd8\xd9\xdb\xe0\xe1\xe2\xe3\xef";
+    let bytes = b"\0\\%&=\x1b\xc2\xcd\xd8\xd9\xdb\xe0\xe1\xe2\xe3\xef";
     let mut at = 0;
     while at < bytes.len() {
         table[bytes[at] as usize] = true;
@@ -61,9 +64,11 @@ impl Folded {
         if may_fold(text.as_bytes()) { Self::with(text, any_fold) } else { None }
     }
 
-    /// Returns a text without its terminal control sequences, if it has any.
+    /// Returns a text without its terminal control sequences and the NULs of UTF-16, if it has any.
     pub(crate) fn without_controls(text: &str) -> Option<Self> {
-        Self::with(text, |text, at| terminal::sequence(&text.as_bytes()[at..]))
+        Self::with(text, |text, at| {
+            utf16::fold(text, at).or_else(|| terminal::sequence(&text.as_bytes()[at..]))
+        })
     }
 
     /// Returns the plain spelling of a value of this type. Any character may be a part of a secret, so that loses only its colours.
@@ -133,7 +138,7 @@ fn any_fold(text: &str, at: usize) -> Option<Fold> {
         b'%' => escapes::percent(rest)?,
         b'&' => escapes::repeated_reference(rest)?,
         b'=' => escapes::quoted_printable(bytes, at)?,
-        _ => return characters::fold(text, at),
+        _ => return utf16::fold(text, at).or_else(|| characters::fold(text, at)),
     };
     Some(Fold { plain: decoded.plain.and_then(characters::plain), ..decoded })
 }

@@ -1,5 +1,6 @@
 //! Determines what a member's name, a key in text or a column's heading says about its value.
 
+pub(crate) mod damaged;
 mod normalised;
 #[cfg(test)]
 mod tests;
@@ -178,6 +179,12 @@ fn without_note(key: &[u8]) -> Option<&[u8]> {
     Some(&key[..open?])
 }
 
+/// Returns whether a heading is the German `Str.` or `Str./Nr.`. Without its dot, `str` is a type.
+fn abbreviates_street(key: &[u8]) -> bool {
+    let [b'S' | b's', b'T' | b't', b'R' | b'r', b'.', rest @ ..] = key else { return false };
+    matches!(trimmed(rest), [] | [.., b'N' | b'n', b'R' | b'r'])
+}
+
 impl Keys {
     pub(crate) fn new() -> Self {
         Self { trie: Trie::new(), fields: vec![Field::default()] }
@@ -195,14 +202,30 @@ impl Keys {
 
     pub(crate) fn read(&self, key: &[u8]) -> Key<'_> {
         let tail = &key[key.len().saturating_sub(MAX_KEY_BYTES)..];
-        if may_fold(tail) {
-            self.read_normalised(Normalised::new(key).as_bytes())
+        if !may_fold(tail) {
+            return self.read_normalised(tail);
+        }
+        if let Some(marked) = damaged::marked(tail) {
+            let restored = self.read_normalised(Normalised::new(marked.as_bytes()).as_bytes());
+            if restored.is_field() || restored.role != Role::None {
+                return restored;
+            }
+        }
+        self.read_normalised(Normalised::new(key).as_bytes())
+    }
+
+    /// Returns the field whose name ends a text, and whether that name is all of the text.
+    pub(crate) fn field_ending(&self, text: &str) -> Option<(&Field, bool)> {
+        let ending = |text: &[u8]| self.longest(text).map(|word| (word.field, !has_letters(word.before)));
+        if text.is_ascii() {
+            ending(text.as_bytes())
         } else {
-            self.read_normalised(tail)
+            ending(Normalised::new(text.as_bytes()).as_bytes())
         }
     }
 
     fn read_normalised(&self, key: &[u8]) -> Key<'_> {
+        let key = if abbreviates_street(key) { b"street".as_slice() } else { key };
         let mut reading = self.words(key);
         if let Some(heading) = without_note(key) {
             // A note counts if it names a field or a thing: `Address (city)`, `Name (product)`.

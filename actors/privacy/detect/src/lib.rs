@@ -24,6 +24,7 @@ pub mod fuzzing;
 mod headers;
 mod hit;
 mod json;
+mod key_position;
 mod keys;
 mod labels;
 mod lead;

@@ -8,6 +8,7 @@ use crate::{
     folding::{Folded, plain_spelling},
     hit::{Basis, Hit, resolve},
     json::{Leaf, Visitor, shifted},
+    key_position::is_in_key,
     lexicon::Lexicon,
     remembered, rule_names,
     spellings::unfold,
@@ -101,7 +102,8 @@ impl<'d> Locate<'d> {
         let known = self.known;
         let hits = &mut self.scratch;
         let mut add = |hit: Hit<'d>| {
-            if place != Place::Number || hit.end - hit.start == text.len() {
+            let is_key = hit.rule != rule_names::KNOWN && is_in_key(text, place, &hit);
+            if !is_key && (place != Place::Number || hit.end - hit.start == text.len()) {
                 hits.push(hit);
             }
         };

@@ -2,7 +2,7 @@
 
 use std::net::Ipv4Addr;
 
-use crate::{checksums::digits, rule::is_among};
+use crate::{checksums::digits, rule::is_among, source_code};
 
 /// What stands in a field that has no value.
 #[rustfmt::skip]
@@ -218,7 +218,28 @@ pub(crate) fn password(value: &str) -> bool {
         || PLACEHOLDER_ENDINGS.iter().any(|ending| lower.ends_with(ending))
         || (lower.starts_with("your") && is_secret_name(&lower))
         || matches!(lower.as_str(), "password" | "todo" | "fixme");
-    value.len() >= 3 && present(value) && !(is_reference || is_bracketed || is_crossed_out || is_placeholder)
+    let is_other =
+        is_reference || is_bracketed || is_crossed_out || is_placeholder || is_version_range(value);
+    value.len() >= 3 && present(value) && !is_other
+}
+
+/// Returns whether a value is what a manifest asks of a package such as `generate-password`: `^1.7.1`, `>=2.0 <3`, `workspace:*`.
+fn is_version_range(value: &str) -> bool {
+    let most_digits = if value.starts_with(['^', '~', '<', '>']) { 3 } else { 2 };
+    let is_number = |part: &str| {
+        matches!(part, "x" | "*")
+            || (part.len() <= most_digits && part.bytes().all(|byte| byte.is_ascii_digit()))
+    };
+    let is_bound = |bound: &str| {
+        let version = bound.trim_start_matches(['^', '~', '<', '>', '=']);
+        let (numbers, stage) = version.split_once('-').unwrap_or((version, ""));
+        let is_stage =
+            ["alpha", "beta", "rc", "next", "dev", "canary"].iter().any(|name| stage.starts_with(name));
+        (stage.is_empty() || is_stage) && numbers.split('.').all(is_number) && numbers.split('.').count() <= 3
+    };
+    let is_range =
+        (value.contains('.') || value.starts_with('^')) && value.split([' ', '|', ',']).all(is_bound);
+    is_range || value == "latest" || value.starts_with("workspace:")
 }
 
 /// Returns whether words in lower case name a secret: `dbpassword`, `api key`.
@@ -256,6 +277,26 @@ pub(crate) fn secret(value: &str) -> bool {
         && !value.contains(' ')
         && !value.contains("://")
         && !value.starts_with("arn:")
+}
+
+/// For `secrets`, under which Compose and CI files list the names of secrets.
+pub(crate) fn secret_not_name(value: &str) -> bool {
+    let is_numbered_name = value.contains(['_', '-', '.']) && !value.contains(char::is_uppercase);
+    let is_name = source_code::is_identifier(value) && (!has_digit(value) || is_numbered_name);
+    secret(value) && !is_name
+}
+
+/// The seed of one-time passwords: base32, also in groups of four.
+///
+/// Source: RFC 4648 §6.
+pub(crate) fn otp_seed(value: &str) -> bool {
+    let digits = value.trim_end_matches('=');
+    let is_grouped = !digits.contains(' ') || digits.split(' ').all(|group| group.len() <= 4);
+    let is_base32 =
+        digits.bytes().all(|byte| byte.is_ascii_alphabetic() || matches!(byte, b'2'..=b'7' | b' '));
+    let has_lower_case = digits.contains(char::is_lowercase);
+    let is_random = !has_lower_case || (has_digit(digits) && !digits.contains(char::is_uppercase));
+    digits.len() >= 16 && is_grouped && is_base32 && is_random && password(value)
 }
 
 /// For keys such as `token`, which have other meanings too.

@@ -55,7 +55,7 @@ impl<V: Visitor> Replay<'_, '_, V> {
     fn value(&mut self, scope: &mut V::Scope, value: &Value<'_>, index: usize) -> Result<(), Error> {
         let member = Member { step: step(&value.key, index), shape: Shape::Scalar, is_boolean: false };
         let encoded = &self.text.text[value.span.clone()];
-        let decoded = escapes::decode(encoded, value.escapes);
+        let decoded = escapes::without_nuls(encoded).or_else(|| escapes::decode(encoded, value.escapes));
         let is_opaque = matches!(value.escapes, Escapes::Encoded(_)) && decoded.is_some();
         let leaf = Leaf {
             text: decoded.as_ref().map_or(encoded, |decoded| &decoded.text),

@@ -8,6 +8,8 @@ mod unquoted;
 
 use aesp_records::Form;
 
+pub(crate) use self::identifiers::is_identifier;
+
 /// How much of a key's end is looked at.
 const NAME_BYTES: usize = 128;
 

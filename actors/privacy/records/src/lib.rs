@@ -5,6 +5,7 @@
 
 mod code;
 mod config;
+mod database_logs;
 mod documents;
 mod encoding;
 #[cfg(any(test, fuzzing))]

@@ -15,7 +15,7 @@ use self::{excerpt::Excerpt, sections::Section};
 use crate::{
     Escapes, Event, Form, Records, Vocabulary,
     code::{self, Language, Passage, Role, Syntax},
-    config, documents,
+    config, database_logs, documents,
     model::Input,
     tables,
 };
@@ -141,6 +141,7 @@ fn read_section<'t>(input: Input<'t, '_>, section: &Section, depth: usize, recor
 
 /// Reads a text that has one syntax.
 fn read_plain<'t>(input: Input<'t, '_>, named: Option<Syntax>, depth: usize, records: &mut Records<'t>) {
+    database_logs::violated_keys(input, records);
     match named.unwrap_or_else(|| Syntax::of(&input.text[input.start..])) {
         Syntax::Source(language) => read_source(input, language, depth, records),
         Syntax::Data => read_data(input, depth, records),
@@ -149,6 +150,8 @@ fn read_plain<'t>(input: Input<'t, '_>, named: Option<Syntax>, depth: usize, rec
 
 fn read_source<'t>(input: Input<'t, '_>, language: Language, depth: usize, records: &mut Records<'t>) {
     let passages = code::source(input, language, records);
+    // A log of statements reads as source code.
+    database_logs::binds(input, records);
     let mut inner = Records::default();
     match language {
         Language::Sql => _ = tables::read(input, records),

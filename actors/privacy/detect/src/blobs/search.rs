@@ -1,4 +1,4 @@
-//! Finds the strings that a member beside them, or the schema, declares to be encoded text.
+//! Finds the strings that a member beside them, or the schema, declares to be encoded text, and the blobs of no certain type.
 
 use std::{mem::take, ops::Range};
 
@@ -23,6 +23,17 @@ const MAX_DEPTH: u8 = 2;
 /// Shorter `data` without padding may as well be a word.
 const MIN_DATA_BYTES: usize = 16;
 
+/// What a media type says about its content. Of several, the last in this order counts.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum MediaType {
+    #[default]
+    Missing,
+    /// `application/octet-stream`, which servers give to every file that they don't know.
+    Generic,
+    Other,
+    Text,
+}
+
 /// A string that may be base64.
 pub(super) struct Candidate {
     pub(super) text: String,
@@ -31,6 +42,7 @@ pub(super) struct Candidate {
     pub(super) depth: u8,
     /// Whether its name or its schema says that it is base64.
     is_declared: bool,
+    pub(super) media_type: MediaType,
 }
 
 impl Candidate {
@@ -44,7 +56,7 @@ impl Candidate {
     }
 }
 
-/// Returns the candidates whose media type is one of text, in order.
+/// Returns the candidates whose media type is one of text or leaves that open, in order.
 pub(super) fn text_blobs(
     json: &[u8],
     schema: Option<&Value>,
@@ -60,11 +72,19 @@ pub(super) fn text_blobs(
 }
 
 /// Source: RFC 6838 §4.2, and §4.2.8 for suffixes.
-fn is_text(media_type: &str) -> bool {
+fn media_type(media_type: &str) -> MediaType {
     let essence = media_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
-    let Some((kind, subtype)) = essence.split_once('/') else { return false };
+    let Some((kind, subtype)) = essence.split_once('/') else {
+        return if essence.is_empty() { MediaType::Missing } else { MediaType::Other };
+    };
     let format = subtype.rsplit('+').next().unwrap_or_default().trim_start_matches("x-");
-    kind == "text" || list(TEXT_SUBTYPES).any(|known| known == format)
+    if kind == "text" || list(TEXT_SUBTYPES).any(|known| known == format) {
+        MediaType::Text
+    } else if subtype == "octet-stream" {
+        MediaType::Generic
+    } else {
+        MediaType::Other
+    }
 }
 
 fn names_media_type(name: &str) -> bool {
@@ -83,17 +103,24 @@ struct Scope<'a> {
     schemas: Vec<&'a Value>,
     /// The value itself, if it waits for a media type beside it.
     candidate: Option<Candidate>,
-    /// Whether the value itself is a media type of text.
-    is_text_type: bool,
+    /// The value itself, if it is a media type.
+    media_type: MediaType,
     /// The candidates among its members.
     members: Vec<Candidate>,
-    has_text_type: bool,
+    /// The media type among its members.
+    stated_type: MediaType,
 }
 
 impl Search<'_> {
     fn close(&mut self, scope: &mut Scope<'_>) {
-        if scope.has_text_type {
-            self.found.extend(take(&mut scope.members));
+        for mut candidate in take(&mut scope.members) {
+            candidate.media_type = candidate.media_type.max(scope.stated_type);
+            let may_be_text = match candidate.media_type {
+                MediaType::Missing => candidate.is_declared,
+                MediaType::Generic | MediaType::Text => true,
+                MediaType::Other => false,
+            };
+            self.found.extend(may_be_text.then_some(candidate));
         }
     }
 }
@@ -113,12 +140,19 @@ impl<'a> Visitor for Search<'a> {
         let said = |word: &str| scope.schemas.iter().find_map(|schema| schema[word].as_str());
         let is_declared = name == "blob" || said("contentEncoding").is_some_and(schema::is_base64);
         if !is_declared && name != "data" {
-            scope.is_text_type = names_media_type(name) && is_text(leaf.text);
+            if names_media_type(name) {
+                scope.media_type = media_type(leaf.text);
+            }
             return Ok(());
         }
         let span = leaf.in_input(0)..leaf.in_input(leaf.text.len());
-        let candidate = Candidate { text: leaf.text.into(), span, depth: leaf.depth, is_declared };
-        if is_declared && said("contentMediaType").is_some_and(is_text) {
+        let media_type = match said("contentMediaType") {
+            Some(stated) if is_declared => media_type(stated),
+            _ => MediaType::Missing,
+        };
+        let candidate =
+            Candidate { text: leaf.text.into(), span, depth: leaf.depth, is_declared, media_type };
+        if media_type == MediaType::Text {
             self.found.push(candidate);
         } else {
             scope.candidate = Some(candidate);
@@ -129,7 +163,7 @@ impl<'a> Visitor for Search<'a> {
     fn leave(&mut self, scope: &mut Scope<'a>, outer: &mut Scope<'a>, _: Member<'_>, _: &Extent<'_>) {
         self.close(scope);
         outer.members.extend(scope.candidate.take());
-        outer.has_text_type |= scope.is_text_type;
+        outer.stated_type = outer.stated_type.max(scope.media_type);
     }
 
     fn takes(&mut self, _: &Scope<'a>, string: &Leaf<'_>) -> Result<bool, Error> {

@@ -4,7 +4,7 @@ use aesp_records::Form;
 
 use crate::{
     hit::{Basis, Hit},
-    plausible, remembered, rule_names,
+    plausible, remembered, rule_names, source_code,
 };
 
 /// A less confident form is also that of other numbers.
@@ -39,6 +39,13 @@ fn is_identifier(value: &str) -> bool {
     value.bytes().all(|byte| byte.is_ascii_alphabetic() || matches!(byte, b'_' | b'-' | b'.'))
 }
 
+/// Returns whether letters are a word in lower case, or a name in snake or camel case. Images, services and variables have such names too.
+fn is_plain_word(value: &str) -> bool {
+    (value.starts_with(char::is_lowercase) || value.contains('_'))
+        && !value.contains(['-', '.'])
+        && source_code::is_identifier(value)
+}
+
 fn is_name(value: &str, form: Form) -> bool {
     value.contains(' ')
         || !(value.starts_with(char::is_lowercase) || (form == Form::Literal && value.is_ascii()))
@@ -48,6 +55,7 @@ fn is_secret(value: &str, form: Form) -> bool {
     match form {
         _ if value.bytes().all(|byte| byte.is_ascii_digit()) => form != Form::Literal,
         _ if !is_identifier(value) => true,
+        Form::Data if is_plain_word(value) => false,
         Form::Data => value.len() >= MIN_SECRET_LETTERS && !remembered::is_everyday(value),
         Form::Literal | Form::Prose => false,
     }

@@ -1,4 +1,4 @@
-//! Reads the records of a terminal's output, whose colours would hide its cells and keys from the readers.
+//! Reads the records of a terminal's output, whose colours would hide its cells and keys from the readers, as the NULs of UTF-16 would.
 
 use std::ops::Range;
 
@@ -9,7 +9,7 @@ use crate::folding::Folded;
 /// Returns a text without its control sequences, if it has real ones. Those that source code spells out are parts of its strings.
 #[inline]
 pub(super) fn removed(text: &str) -> Option<Folded> {
-    memchr::memchr(0x1b, text.as_bytes())?;
+    memchr::memchr2(0x1b, 0, text.as_bytes())?;
     Folded::without_controls(text)
 }
 

@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, mem::take, ops::Range, sync::Arc};
 use aesp_records::Form;
 
 use super::{
-    Evidence, certainty,
-    scope::{ADDRESS, NAMES_PERSON, PAIR, PERSONAL, PERSONAL_KEY, Scope, THING},
+    Evidence, attributes, certainty,
+    scope::{ADDRESS, NAMES_PERSON, OF_OBJECT, OF_PERSON, PAIR, PERSONAL, PERSONAL_KEY, Scope, THING},
 };
 use crate::{DataType, hit::Hit, json::Leaf, plausible, rule_names};
 
@@ -27,7 +27,7 @@ pub(super) enum Kind {
     /// A long number without a key. It takes the type of its column.
     Number,
     /// Base64, in a record that has to show this.
-    Binary(u8),
+    Binary(u16),
 }
 
 impl Kind {
@@ -52,8 +52,8 @@ impl Kind {
     }
 
     /// Returns whether a record that shows this is about the value's person.
-    fn counts_in(self, shows: u8) -> bool {
-        let has = |any: u8| shows & any != 0;
+    fn counts_in(self, shows: u16) -> bool {
+        let has = |any: u16| shows & any != 0;
         match self {
             Self::FullName => has(PERSONAL | NAMES_PERSON),
             Self::Place => has(PERSONAL | NAMES_PERSON | ADDRESS),
@@ -75,7 +75,7 @@ struct Doubt<'d> {
     value: Range<usize>,
     column: u64,
     /// What its record showed.
-    shows: u8,
+    shows: u16,
 }
 
 /// What the cells of one column have shown.
@@ -90,6 +90,8 @@ struct Column<'d> {
     keyed: usize,
     /// The cells that read as a full name or a place, in a record that isn't a thing's.
     alike: usize,
+    /// The cells that read as a person's full name, beside a member such as `salary`.
+    described: usize,
     /// Whether a person's record has a member such as `price`, as in a table of orders.
     has_things: bool,
     /// That of the first finding.
@@ -106,7 +108,8 @@ impl Column<'_> {
             _ if doubt.form == Form::Prose => false,
             kind => kind.is_plausible() || 2 * self.plausible >= self.cells,
         };
-        self.personal > 0 && is_of_people && fits && !(is_thing && doubt.kind.is_weak())
+        let is_described = self.described > 0 && 3 * self.described >= 2 * self.cells;
+        ((self.personal > 0 && is_of_people) || is_described) && fits && !(is_thing && doubt.kind.is_weak())
     }
 }
 
@@ -137,8 +140,12 @@ impl<'d> Doubts<'d> {
 
     fn count(&mut self, doubt: &Doubt<'d>, is_personal: bool) {
         let is_thing = doubt.shows & THING != 0;
+        let is_described = doubt.kind == Kind::FullName
+            && doubt.shows & (OF_PERSON | OF_OBJECT | THING | PAIR) == OF_PERSON
+            && !attributes::names_thing(&self.values[doubt.value.clone()]);
         let column = self.columns.entry(doubt.column).or_default();
         column.cells += 1;
+        column.described += usize::from(is_described);
         column.plausible += usize::from(doubt.kind.is_plausible());
         column.personal += usize::from(is_personal);
         column.keyed += usize::from(!is_personal && doubt.kind.is_weak() && doubt.shows & PERSONAL_KEY != 0);

@@ -6,6 +6,7 @@ use std::{cell::RefCell, sync::Arc};
 
 use ahash::RandomState;
 
+use super::attributes;
 use crate::{
     Detector,
     classes::Classes,
@@ -42,6 +43,8 @@ impl Kept {
 pub(super) struct Name<'d> {
     pub(super) key: Key<'d>,
     pub(super) uses: Uses,
+    /// What it shows about the enclosing record.
+    pub(super) attribute: u16,
     pub(super) hash: u64,
     pub(super) is_plain: bool,
 }
@@ -79,7 +82,13 @@ impl<'d> Name<'d> {
     }
 
     fn read(keys: &'d Keys, text: &str, hash: u64) -> Self {
-        Self { key: keys.read(text.as_bytes()), uses: Uses::of(text), hash, is_plain: is_plain(text) }
+        Self {
+            key: keys.read(text.as_bytes()),
+            uses: Uses::of(text),
+            attribute: attributes::shown_by(text),
+            hash,
+            is_plain: is_plain(text),
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::{
-    Evidence,
+    Evidence, attributes,
     names::{self, HASHER, Name},
 };
 use crate::{
@@ -16,20 +16,24 @@ use crate::{
 };
 
 /// A value that makes its record a person's.
-pub(super) const PERSONAL: u8 = 1;
+pub(super) const PERSONAL: u16 = 1;
 /// A value of somebody whom the record names, such as its author.
-pub(super) const NAMES_PERSON: u8 = 1 << 1;
-pub(super) const ADDRESS: u8 = 1 << 2;
+pub(super) const NAMES_PERSON: u16 = 1 << 1;
+pub(super) const ADDRESS: u16 = 1 << 2;
 /// The key of an identifier, whatever its value is.
-pub(super) const PERSONAL_KEY: u8 = 1 << 3;
+pub(super) const PERSONAL_KEY: u16 = 1 << 3;
 /// A member such as `price`.
-pub(super) const THING: u8 = 1 << 4;
+pub(super) const THING: u16 = 1 << 4;
 /// A member such as `value`.
-pub(super) const PAIR: u8 = 1 << 5;
-pub(super) const MEDIA: u8 = 1 << 6;
-pub(super) const RESOURCE: u8 = 1 << 7;
+pub(super) const PAIR: u16 = 1 << 5;
+pub(super) const MEDIA: u16 = 1 << 6;
+pub(super) const RESOURCE: u16 = 1 << 7;
+/// A member such as `salary`.
+pub(super) const OF_PERSON: u16 = 1 << 8;
+/// A member such as `cpu`, which outweighs one such as `department`.
+pub(super) const OF_OBJECT: u16 = 1 << 9;
 /// What a wrapper passes on.
-const ABOUT_PERSON: u8 = PERSONAL | NAMES_PERSON | ADDRESS | PERSONAL_KEY;
+const ABOUT_PERSON: u16 = PERSONAL | NAMES_PERSON | ADDRESS | PERSONAL_KEY;
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 enum Holds {
@@ -69,6 +73,8 @@ pub(crate) struct Scope<'d> {
     /// The number of the label that gave the key.
     pub(super) label: Option<usize>,
     pub(super) uses: Uses,
+    /// What its name shows about the enclosing record.
+    attribute: u16,
     /// Whether its name is known to hold no built-in type.
     pub(super) has_plain_name: bool,
     schemas: Vec<&'d Value>,
@@ -78,7 +84,7 @@ pub(crate) struct Scope<'d> {
     pub(super) column: u64,
     /// Its place, if it is an entry of a list or of a map by ids.
     pub(super) position: Option<usize>,
-    pub(super) shows: u8,
+    pub(super) shows: u16,
     /// How many doubts were waiting for their records when it began.
     pub(super) first_doubt: usize,
     marks_before: usize,
@@ -247,6 +253,7 @@ impl<'d> Evidence<'d> {
             schema::annotate(self.detector, &scope.schemas, &mut scope.declared, &mut scope.key);
         }
         self.signs.note_member(scope.uses);
+        outer.shows |= scope.attribute;
         outer.has_wrapped |= matches!(scope.source, Source::Wrapper | Source::Pair);
         outer.shows |= if scope.uses.has(Uses::OF_THING) { THING } else { 0 };
         outer.shows |= if scope.uses.has(Uses::VALUE) && member.shape == Shape::Scalar { PAIR } else { 0 };
@@ -267,6 +274,7 @@ impl<'d> Evidence<'d> {
             let name = Name::of(self.detector, member.name());
             scope.key = name.key;
             scope.uses = name.uses;
+            scope.attribute = name.attribute;
             scope.has_plain_name = name.is_plain;
             scope.source = outer.source_of(member, scope.key, scope.uses);
             if is_attribute(scope.key) && !outer.is_text {
@@ -320,6 +328,7 @@ impl<'d> Evidence<'d> {
             scope.source = source;
             scope.label = Some(number);
             scope.uses = Uses::of(&label.text);
+            scope.attribute = attributes::shown_by(&label.text);
             scope.column = HASHER.hash_one((outer.column, HASHER.hash_one(&label.text)));
         }
     }

@@ -3,7 +3,7 @@
 use aesp_records::Form;
 
 use super::{
-    Evidence,
+    Evidence, captions,
     doubts::Kind,
     scope::{ADDRESS, MEDIA, NAMES_PERSON, PERSONAL, RESOURCE, Scope},
 };
@@ -80,13 +80,14 @@ impl<'d> Evidence<'d> {
         let name = Self::key_text(&self.labels, scope, leaf);
         let is_code = match leaf.written.map(|written| written.form) {
             None => false,
-            Some(Form::Data) if leaf.string().text[..leaf.in_string(0..0).start].ends_with(['"', '\'']) => {
-                false
-            }
+            Some(Form::Data) if is_quoted(leaf) => false,
             Some(Form::Literal) if is_person(key) && !is_written_as_name(leaf.text) => true,
             Some(form) => source_code::is_name(name, leaf.text, form),
         };
-        if is_code || is_echo(name, leaf.text) { Key { rules: &[], weak: None, ..key } } else { key }
+        let is_about_field = is_code
+            || is_echo(name, leaf.text)
+            || captions::is_caption(&self.detector.keys, key, name, leaf.text, leaf.form());
+        if is_about_field { Key { rules: &[], weak: None, ..key } } else { key }
     }
 
     /// Adds to `scratch` what a value's key and the tenant's types give, without the built-in forms.
@@ -239,6 +240,11 @@ impl<'d> Evidence<'d> {
             self.doubts.count_finding(scope.column, hit.data_type);
         }
     }
+}
+
+fn is_quoted(value: &Leaf<'_>) -> bool {
+    let before = &value.string().text[..value.in_string(0..0).start];
+    before.strip_suffix('\0').unwrap_or(before).ends_with(['"', '\''])
 }
 
 fn is_person(key: Key<'_>) -> bool {

@@ -43,6 +43,8 @@ pub(super) struct Items<'d> {
     pairs: Vec<Pair<'d>>,
     /// The number of the last item, if it is a list of rows.
     nested_rows: Option<usize>,
+    /// Whether it has turned out to be names with their values.
+    pub(super) are_pairs: bool,
 }
 
 fn is_identifier(text: &str) -> bool {
@@ -94,7 +96,9 @@ impl<'d> Items<'d> {
         if self.second_row > 0 && !follows_title {
             self.rows += 1;
             self.keyed_rows += usize::from(is_field(first_cell));
-            self.named_rows += usize::from(is_identifier(&first_cell.text));
+            // Rails logs these among a statement's parameters.
+            let is_clause = matches!(first_cell.text.as_str(), "LIMIT" | "OFFSET");
+            self.named_rows += usize::from(is_identifier(&first_cell.text) || is_clause);
         } else if item.items.rows == 0 {
             self.first_row = item.items.take_labels();
             self.second_row = self.length;
@@ -146,6 +150,9 @@ impl<'d> Items<'d> {
                 _ => found.add_table(headings, self.second_row, [member]),
             }
         } else {
+            let is_named =
+                |pair: &Pair<'_>| is_identifier(&pair.label.text) && pair.label.key.role != Role::Person;
+            self.are_pairs = self.named_rows == self.rows && self.pairs.iter().any(is_named);
             self.pairs.drain(..).for_each(|pair| found.add_pair(pair.label, [pair.value]));
         }
     }

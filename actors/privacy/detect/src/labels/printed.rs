@@ -8,7 +8,7 @@ pub(super) fn add<'d>(
     above: Option<Headings>,
     found: &mut Labels<'d>,
 ) -> Option<Headings> {
-    if list.has_literal || found.notes.contains_key(&list.number) {
+    if list.has_literal || list.items.are_pairs || found.notes.contains_key(&list.number) {
         return None;
     }
     if let Some(headings) = above {

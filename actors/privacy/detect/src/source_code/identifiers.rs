@@ -8,6 +8,26 @@ const CREDENTIALS: [&str; 10] = ["password", "passwd", "passphrase", "pass", "pw
 
 /// How many words at the end of an identifier are compared.
 const MAX_WORDS: usize = 8;
+/// A longer run of letters is random, or a passphrase.
+const MAX_WORD_LETTERS: usize = 15;
+const MAX_IDENTIFIER_BYTES: usize = 64;
+
+/// Returns whether a text is made of words, as `rabbitmq`, `s3_key` and `dbPassword` are, and a random text isn't.
+pub(crate) fn is_identifier(text: &str) -> bool {
+    if text.len() > MAX_IDENTIFIER_BYTES || !is_letters_and(text, b"_-.0123456789") {
+        return false;
+    }
+    let is_mixed = text.contains(char::is_uppercase) && text.contains(char::is_lowercase);
+    let is_word = |word: &&str| {
+        let letters = word.trim_end_matches(|sign: char| sign.is_ascii_digit());
+        let least = if is_mixed { 2 } else { 1 };
+        (least..=MAX_WORD_LETTERS).contains(&letters.len())
+            && is_letters_and(letters, b"")
+            && word.len() - letters.len() <= if is_mixed { 0 } else { 2 }
+    };
+    let words = words(text);
+    !words.is_empty() && words.iter().all(is_word) && text.len() >= 3 * words.len()
+}
 
 /// Returns the words of an identifier in snake, kebab or camel case, or of a phrase.
 pub(super) fn words(text: &str) -> Vec<&str> {

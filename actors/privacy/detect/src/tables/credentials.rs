@@ -162,4 +162,9 @@ pub(super) static ROWS: &[Row] = &[
             jsessionid|phpsessid|asp.net sessionid|connect.sid")
         .examples(&["client_secret: «{a20}»", "?api_key=«{h32}»&page=2", "api_key: YOUR_API_KEY"]),
     GENERIC.check(plausible::random_secret).fields("token|auth|authorization|credential|session key").examples(&["token=«{h24}»", "token: hello", "next_page_token={h24}"]),
+    GENERIC.check(plausible::secret_not_name).fields("secrets").examples(&["secrets: «{h24}»", "secrets: inherit"]),
+    GENERIC.check(plausible::otp_seed).fields("totp|hotp|otp|mfa|2fa|otp auth|totp seed|totp key|otp seed|otp key|mfa seed|mfa key|2fa seed|2fa key|authenticator key")
+        .examples(&["login_totp=«{B32}»", "totp: enabled", "otp: 492817"]),
+    GENERIC.at("otpauth://").alone(0.9, r#"otpauth://[^\s"<>]{0,200}?[?&;]secret=(?<v>[A-Za-z2-7]{16,}=*)"#)
+        .examples(&["otpauth://totp/Shop:ada?secret=«{B32}»&issuer=Shop", "otpauth://totp/Shop?issuer=Shop&amp;secret=«{B16}»"]),
 ];

@@ -52,6 +52,14 @@ pub(super) static TRANSLATIONS: &[(&str, &str)] = &[
     ("drivers license", "Führerschein|Fuehrerschein|permis de conduire|permiso de conducir|licencia de conducir|rijbewijs|prawo jazdy|\
         運転免許証|驾驶证|운전면허"),
 
+    // The elements of ISO 20022.
+    ("name", "Nm"),
+    ("first name", "FrstNm|GvnNm|MddlNm|Srnm"),
+    ("street", "StrtNm|AdrLine|BldgNb|BldgNm|PstBx"),
+    ("home city", "TwnNm|TwnLctnNm"),
+    ("postal code", "PstCd"),
+    ("phone", "PhneNb|MobNb|FaxNb"),
+
     ("customer", "Kunde|Kunden|Kundin|cliente|klant|klient|klienta|kund|asiakas|müşteri|клиент|клиента|顧客|お客様|客户|客戶|고객|\
         Mitarbeiter|employé|salarié|empleado|funcionário|dipendente|medewerker|pracownik|pracownika|çalışan|сотрудник|сотрудника|従業員|社員|\
         员工|직원|paciente|paziente|pacjent|pacjenta|hasta|пациент|пациента|患者|환자|Empfänger|destinataire|destinatario|получатель|\

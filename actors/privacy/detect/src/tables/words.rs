@@ -2,7 +2,7 @@
 
 use super::languages::TRANSLATIONS;
 use crate::{
-    keys::{Keys, Role},
+    keys::{Keys, Role, damaged},
     rule::list,
 };
 
@@ -24,7 +24,7 @@ const ROLES: [(Role, &str); 6] = [
     (
         Role::Person,
         "billing|shipping|billing details|mailing|delivery|profile|individual|client|lead|driver|assistant|emergency|your|birth|bill to|\
-         ship to|rep|representative|advisor|adviser",
+         ship to|rep|representative|advisor|adviser|cdtr|dbtr|initg pty|ctct dtls|ownr|invcr|invcee",
     ),
     (
         Role::Thing,
@@ -77,6 +77,11 @@ pub(crate) fn add_words(keys: &mut Keys) {
     }
     for (english, translations) in TRANSLATIONS {
         let field = keys.field(english).clone();
-        list(translations).for_each(|word| *keys.field(word) = field.clone());
+        for word in list(translations) {
+            *keys.field(word) = field.clone();
+            if let Some(remains) = damaged::remains(word) {
+                *keys.field(&remains) = field.clone();
+            }
+        }
     }
 }

@@ -39,7 +39,7 @@ fn the_media_type_decides() {
         let json = resource(media_type, &encoded(FILE)).to_string();
         assert_eq!(mask(&json), resource(media_type, &encoded(MASKED)).to_string());
     }
-    for media_type in ["application/pdf", "image/png", "text", ""] {
+    for media_type in ["application/pdf", "image/png", "text"] {
         let json = resource(media_type, &encoded(FILE)).to_string();
         assert_eq!(mask(&json), resource(media_type, "[BINARY]").to_string());
     }
@@ -62,8 +62,24 @@ fn the_media_type_stands_beside_the_blob_or_in_the_schema() {
         let json = template.replace('@', &encoded(FILE));
         assert_eq!(mask_with(&Detector::builtin(), &json, &hints), template.replace('@', &encoded(MASKED)));
     }
-    let apart = json!({ "a": { "mimeType": "text/csv" }, "b": { "uri": "a:b", "blob": encoded(FILE) } });
+    let apart = json!({ "a": { "mimeType": "text/csv" }, "b": { "uri": "a:b", "blob": encoded("\u{1}a") } });
     assert!(mask(&apart.to_string()).contains("[BINARY]"));
+}
+
+#[test]
+fn plain_text_needs_no_media_type() {
+    for template in [
+        r#"{"uri":"a:b","mimeType":"application/octet-stream","blob":"@"}"#,
+        r#"{"type":"blob","data":"@","mimeType":"application/octet-stream"}"#,
+        r#"{"uri":"a:b","blob":"@"}"#,
+    ] {
+        assert_eq!(mask(&template.replace('@', &encoded(FILE))), template.replace('@', &encoded(MASKED)));
+    }
+    for content in [b"a\x01b".as_slice(), b"M\xfcller", b"%PDF-1.4\n"] {
+        let json = resource("application/octet-stream", &BASE64.encode(content)).to_string();
+        assert_eq!(mask(&json), resource("application/octet-stream", "[BINARY]").to_string());
+    }
+    assert!(scan(&json!({ "data": encoded(FILE) }).to_string()).is_empty());
 }
 
 #[test]

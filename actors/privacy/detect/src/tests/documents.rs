@@ -69,7 +69,7 @@ fn binary_content_is_one_finding() {
     check(
         &[
             &image,
-            r#"{"resource":{"blob":"«BINARY aGk=»","uri":"file:///a"},"data":"aGk="}"#,
+            r#"{"resource":{"blob":"«BINARY AAE=»","uri":"file:///a"},"data":"aGk="}"#,
             r#"{"type":"audio","data":"to «EMAIL_ADDRESS a@example.org»"}"#,
             r#"{"type":"image","data":"«CREDIT_CARD 4111111111111111»"}"#,
         ],
@@ -91,7 +91,7 @@ fn schemas_are_evidence() {
         },
         "$defs": { "who": { "anyOf": [{ "type": "null" }, { "x-data-type": "PERSON" }] } },
     });
-    let case = r#"{"a":"«PASSWORD x»","b":"«EMAIL_ADDRESS a@lan»","c":"«BINARY aGk=»","email":"help@example.org","map":{"k":«0 7»},"who":["«PERSON r2d2»"],"z":"«PERSON r2d2»!"}"#;
+    let case = r#"{"a":"«PASSWORD x»","b":"«EMAIL_ADDRESS a@lan»","c":"«BINARY AAE=»","email":"help@example.org","map":{"k":«0 7»},"who":["«PERSON r2d2»"],"z":"«PERSON r2d2»!"}"#;
     check(&[case], &Hints { schema: Some(&schema), known: &[] });
 }
 

@@ -5,6 +5,7 @@ mod blobs;
 mod characters;
 mod documents;
 mod every_format;
+mod files;
 mod formats;
 mod free_text;
 mod lookalikes;

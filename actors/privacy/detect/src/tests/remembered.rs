@@ -60,6 +60,35 @@ fn everyday_words_short_numbers_and_parts_of_words_are_not() {
 }
 
 #[test]
+fn a_secret_that_is_a_word_or_an_identifier_needs_no_memory() {
+    for secret in ["rabbitmq", "queue_worker", "queueWorker"] {
+        let document = json!({ "password": secret, "image": format!("{secret}:3") });
+        let masked = mask_with(&Detector::builtin(), &document.to_string(), &Hints::default());
+        assert!(masked.contains("[PASSWORD]") && masked.contains(&format!("{secret}:3")), "{masked}");
+        assert!(!after(&document).remembers(), "{secret}");
+    }
+    assert!(after(&json!({ "password": "qhzkwmvbtrplxncd" })).remembers());
+}
+
+#[test]
+fn a_value_is_not_found_in_a_key() {
+    let detector = after(&json!({ "password": "queue-worker2", "full_name": "Zoë Quillon" }));
+    for (text, expected) in [
+        ("QUEUE_WORKER2=on\n", "QUEUE_WORKER2=on\n"),
+        (
+            "services:\n  queue-worker2:\n    user: queue-worker2\n",
+            "services:\n  queue-worker2:\n    user: [PASSWORD]\n",
+        ),
+        (r#"{"queue-worker2":"queue-worker2"}"#, r#"{"queue-worker2":"[PASSWORD]"}"#),
+        ("refused queue-worker2: too short", "refused [PASSWORD]: too short"),
+        ("Zoë Quillon: hello", "[PERSON]: hello"),
+    ] {
+        let masked = mask_with(&detector, &json!(text).to_string(), &Hints::default());
+        assert_eq!(masked, json!(expected).to_string());
+    }
+}
+
+#[test]
 fn a_value_that_its_form_gives_away_needs_no_memory() {
     assert!(!after(&json!({ "email": "ada@example.org", "card_number": "4111 1111 1111 1111" })).remembers());
 }

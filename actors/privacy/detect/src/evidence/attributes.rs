@@ -1,0 +1,59 @@
+//! The members that say whether a record without an identifier is a person's: `salary` does, and `cpu` says that it isn't.
+
+use std::sync::LazyLock;
+
+use super::scope::{OF_OBJECT, OF_PERSON};
+use crate::{
+    keys::trie::{Trie, is_separator},
+    rule::{is_among, list},
+};
+
+/// These count at the end of any name: `annual_salary`.
+const PERSONAL_ENDINGS: &str = "salary|job title|hire date|hired at|hired on|date of hire|date hired|gender|employee id|employee no|\
+    employee number|emp id|emp no|staff id|staff number|student id|marital status|nationality|occupation|hourly rate|hourly wage|\
+    gross pay|net pay|gehalt|personalnummer|eintrittsdatum|geschlecht|familienstand|salaire|salario|salário|sueldo|stipendio|salaris";
+/// These count as whole names: a `max_age` is a cache's.
+const PERSONAL_NAMES: &str = "age|sex|department|dept|department name|wage|hired|profession|abteilung|alter|beruf|âge|sexe|département|\
+    edad|sexo|departamento|idade|età|leeftijd|afdeling";
+const OBJECT_NAMES: &str = "host|hostname|ip|ip address|cpu|cpus|cores|memory|ram|disk|os|uptime|port|replicas|namespace|ready|cluster|\
+    serial|serial number|asset tag|manufacturer|supplier|aisle|product id|item id|material|budget|headcount|species|breed|vintage";
+/// Capitalised words with one of these name a thing, a unit or a job.
+#[rustfmt::skip]
+const NOUNS: [&str; 44] = [
+    "server", "database", "cluster", "node", "gateway", "router", "switch", "proxy", "backup", "storage", "printer", "laptop", "monitor",
+    "desk", "chair", "table", "lamp", "shirt", "shoes", "jacket", "kit", "pack", "project", "report", "policy", "plan", "office", "room",
+    "resources", "operations", "marketing", "engineering", "finance", "engineer", "developer", "manager", "analyst", "director",
+    "assistant", "specialist", "officer", "designer", "senior", "intern",
+];
+/// Beside the bits that a word shows.
+const IS_ENDING: u16 = 1;
+
+static TRIE: LazyLock<Trie> = LazyLock::new(|| {
+    let mut trie = Trie::new();
+    for (bits, names) in
+        [(OF_PERSON | IS_ENDING, PERSONAL_ENDINGS), (OF_PERSON, PERSONAL_NAMES), (OF_OBJECT, OBJECT_NAMES)]
+    {
+        list(names).for_each(|name| *trie.entry(name.as_bytes()) = bits);
+    }
+    trie
+});
+
+/// Returns what a member's name shows about its record.
+pub(super) fn shown_by(name: &str) -> u16 {
+    // `Salary (EUR)`
+    let noted = name.strip_suffix(')').and_then(|rest| rest.rsplit_once('('));
+    let name = noted.map_or(name, |(name, _)| name).as_bytes();
+    let mut shows = 0;
+    TRIE.endings(name, |bits, start| {
+        let bits = u16::try_from(bits).unwrap_or_default();
+        if bits & IS_ENDING != 0 || name[..start].iter().rev().all(|byte| is_separator(*byte)) {
+            shows = bits & !IS_ENDING;
+        }
+    });
+    shows
+}
+
+/// Returns whether capitalised words are rather a thing's name: `Mail Server`.
+pub(super) fn names_thing(value: &str) -> bool {
+    value.split(' ').any(|word| is_among(&NOUNS, word))
+}
