@@ -1,4 +1,4 @@
-use std::{collections::HashMap, sync::OnceLock};
+use std::{collections::HashMap, sync::OnceLock, time::Duration};
 
 use aesp_audit::Event;
 use aesp_cost::Used;
@@ -10,6 +10,7 @@ use aesp_runtime::{LateResults, Settled as LateSettled};
 use aesp_session::{Outcome, OutcomeRow, OutcomeState, Settled};
 use async_trait::async_trait;
 use bytes::Bytes;
+use tokio::time::sleep;
 use tracing::warn;
 
 use crate::{
@@ -20,6 +21,10 @@ use crate::{
     price::{Bill, is_same_attempt, post},
     screened::ToolOutput,
 };
+
+/// How often, and after how long, a result that could not be recorded is tried again: for about an hour.
+const RECORD_ATTEMPTS: u32 = 1_800;
+const RECORD_AFTER: Duration = Duration::from_secs(2);
 
 /// Settles calls whose outcome is unknown from what Runtimes report after the fact. Made before the pipeline, which needs the
 /// Runtimes, which need this.
@@ -69,6 +74,31 @@ fn explain(result: Option<&mut FunctionResult>) -> &'static str {
 }
 
 impl Calls {
+    /// Records a result once the store takes it, unless the session moves or the node stops first. Its Runtime keeps it for that case.
+    pub(crate) fn settle_later(
+        &self,
+        identity: String,
+        dispatch: DispatchId,
+        result: FunctionResult,
+        reported: HashMap<String, u64>,
+    ) {
+        let calls = self.clone();
+        self.tasks().spawn(async move {
+            for _ in 0..RECORD_ATTEMPTS {
+                tokio::select! {
+                    () = calls.drain().stopping() => return,
+                    () = sleep(RECORD_AFTER) => {}
+                }
+                let settled =
+                    Box::pin(calls.settle(&identity, dispatch, Some(result.clone()), reported.clone())).await;
+                if settled.is_ok_and(|settled| settled != LateSettled::Later) {
+                    return;
+                }
+            }
+            warn!(%dispatch, "gave up recording a result; the runtime keeps it");
+        });
+    }
+
     /// Settles the call of a dispatch by its late result, or by the report that it was never received, if this node owns its
     /// session. No connection has the dispatch any more, so it is decided here whether the Runtime with this certificate
     /// identity may.

@@ -57,7 +57,13 @@ impl Running<'_> {
                 Some((inspection.provenance.clone()?, inspection.learn(result, Some(event_id))))
             });
         }
-        let receipt = self.commit_end(&ending, event).await.map_err(Unrecorded)?;
+        let receipt = match self.commit_end(&ending, event).await {
+            Ok(receipt) => receipt,
+            Err(error) => {
+                self.record_later(ending);
+                return Err(Unrecorded(error));
+            }
+        };
         self.track_question(&ending);
         self.cancel_lost_attempts(&ending);
         if let Some((provenance, version)) = learned {
@@ -67,6 +73,17 @@ impl Running<'_> {
             Ending::Answered(result) => Ok(self.reply(result, masked, event_id, receipt)),
             Ending::Refused(error) | Ending::Failed(error) | Ending::Unknown(error) => Err(error),
         })
+    }
+
+    /// Keeps trying to settle an open intent by its result. A Runtime that stays connected doesn't deliver that again.
+    fn record_later(&mut self, ending: Ending) {
+        if let Ending::Answered(result) = ending
+            && let Some(dispatch) = self.intended
+            && let Some(identity) = self.runtime()
+        {
+            let reported = std::mem::take(&mut self.used.reported);
+            self.calls.settle_later(identity, dispatch, result, reported);
+        }
     }
 
     fn closing_event(&self, ending: &Ending) -> Event {

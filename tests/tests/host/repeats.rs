@@ -10,7 +10,7 @@ use aesp_sdk::{
     ErrorCode,
     v1::{self, Effects, InvocationStatus},
 };
-use aesp_tests::{Contract, HostOptions, HttpsClient, Postgres, Worker, World, object, soon};
+use aesp_tests::{Contract, HostOptions, HttpsClient, Postgres, Worker, World, object, soon, until};
 use serde_json::json;
 
 use crate::support::{Gate, refused};
@@ -166,7 +166,7 @@ async fn an_answer_too_large_to_be_kept_is_not_made_again_in_silence() {
 }
 
 #[tokio::test]
-async fn a_write_that_runs_when_the_database_stops_is_not_told_to_try_again() {
+async fn a_write_that_runs_when_the_database_stops_is_not_told_to_try_again_and_is_recorded_afterwards() {
     let mut database = Box::pin(Postgres::start()).await.unwrap();
     let set = vec![format!("store.path={}", database.url())];
     let world = World::with(HostOptions { set, ..HostOptions::default() }).await.unwrap();
@@ -181,10 +181,12 @@ async fn a_write_that_runs_when_the_database_stops_is_not_told_to_try_again() {
         }
     });
     let _worker = Worker::start(runtime).await.unwrap();
+    let mut guests = Vec::new();
     let mut calls = Vec::new();
     for endpoint in HttpsClient::ALL {
         let guest = endpoint.enter(&world.host, &world.agent).await.unwrap();
         let key = format!("payment-{}", calls.len());
+        guests.push((guest.clone(), key.clone()));
         calls.push(tokio::spawn(async move { guest.call("pay", &json!({}), &key).await }));
         gate.arrival().await;
     }
@@ -193,5 +195,10 @@ async fn a_write_that_runs_when_the_database_stops_is_not_told_to_try_again() {
     for call in calls {
         let error = refused(call.await.unwrap(), &[ErrorCode::OutcomeUnknown]);
         assert!(error.remediation().unwrap().contains(" payment-"), "{error:?}");
+    }
+    database.restart().await.unwrap();
+    for (guest, key) in guests {
+        let repeat = until("it is recorded", async || Ok(guest.call("pay", &json!({}), &key).await?));
+        assert!(repeat.await.unwrap().replayed);
     }
 }

@@ -55,6 +55,8 @@ async fn a_result_that_a_full_audit_queue_refuses_is_not_acknowledged() {
         ..Default::default()
     };
     let again = ToolResult { result: Some(result), ..Default::default() };
-    assert_eq!(pipeline.late.settle("spiffe://test/runtime", dispatches[0], again).await, Settled::Recorded);
+    // The Host may have recorded its own copy by now.
+    let settled = pipeline.late.settle("spiffe://test/runtime", dispatches[0], again).await;
+    assert!(matches!(settled, Settled::Recorded | Settled::Unwanted), "{settled:?}");
     assert_eq!(pipeline.status("first").await, InvocationStatus::InvocationSucceeded);
 }
