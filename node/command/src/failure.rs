@@ -346,7 +346,7 @@ fn store_remedy(error: &aesp_storage::Error) -> String {
              without it the store can't be read"
                 .into()
         }
-        Store::Full => "make room on the store's disk, or raise store.map_size_gib".into(),
+        Store::Full => "make room on the store's disk, or on LMDB raise store.map_size_gib".into(),
         Store::CommitUnknown => {
             "check the store's server, and on PostgreSQL its synchronous standbys; the change may have been made".into()
         }

@@ -61,6 +61,7 @@ async def test_refusals_arrive_whole_and_are_not_repeated(pki, nodes):
         with pytest.raises(AespError, match="SERVICE_UNAVAILABLE") as caught:
             await session.call("echo")
         assert caught.value.retry_after == 0.02
+        assert caught.value.next_step.endswith(node.heard["invoke"][-1][1]), "it names the id to repeat"
         assert len(node.heard["invoke"]) == 5, "attempts are bounded"
 
         failed = await session.call("broken")

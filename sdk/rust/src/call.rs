@@ -140,7 +140,7 @@ impl CallBuilder {
             async move { agent.invoke(request).await }
         });
         let answer = match self.request.timeout_ms {
-            0 => sent.await?,
+            0 => sent.await,
             ms => timeout(
                 Duration::from_millis(ms.saturating_add(self.request.approval_wait_ms).into()) + GRACE,
                 sent,
@@ -149,8 +149,9 @@ impl CallBuilder {
             .map_err(|_| {
                 Error::new(ErrorCode::DeadlineExceeded, "the Host did not answer within the call's time")
                     .remedy("ask for the outcome with the same invocation id")
-            })??,
+            })?,
         };
+        let answer = answer.map_err(|error| self.given_up(error))?;
         Ok(CallResult {
             invocation_id: answer.invocation_id,
             correlation_id: answer.correlation_id,
@@ -180,8 +181,23 @@ impl CallBuilder {
                     Ok(tonic::Response::new((parts, first)))
                 }
             })
-            .await?;
+            .await
+            .map_err(|error| self.given_up(error))?;
         Ok(CallStream::new(parts, first))
+    }
+
+    /// Adds the call's ids to an outage that outlasted its attempts. Only a repeat with the same id can't run the tool twice.
+    fn given_up(&self, error: Error) -> Error {
+        if !matches!(error.code(), ErrorCode::TransportError | ErrorCode::ServiceUnavailable) {
+            return error;
+        }
+        let id = &self.request.invocation_id;
+        let warning = format!("the tool may have run, so call again only with the invocation id {id}");
+        let remedy = match error.remediation() {
+            Some(step) => format!("{step}; {warning}"),
+            None => warning,
+        };
+        error.remedy(remedy).detail("session_id", &self.request.session_id).detail("invocation_id", id)
     }
 
     fn traced(&self, request: &InvokeRequest) -> tonic::Request<InvokeRequest> {

@@ -95,6 +95,15 @@ function outcome(result: FunctionResult | undefined): JsonValue | ToolFailure {
   return result?.contentJson.length ? decode(result.contentJson) : null;
 }
 
+/** Adds the call's ids to an outage that outlasted its attempts. Only a repeat with the same id can't run the tool twice. */
+function givenUp(error: unknown, request: InvokeRequest): unknown {
+  if (!(error instanceof AespError) || !["TRANSPORT_ERROR", "SERVICE_UNAVAILABLE"].includes(error.code)) return error;
+  const warning = `the tool may have run, so call again only with the invocation id ${request.invocationId}`;
+  const nextStep = error.nextStep ? `${error.nextStep}; ${warning}` : warning;
+  const details = { ...error.details, session_id: request.sessionId, invocation_id: request.invocationId };
+  return new AespError(error.code, error.message, { ...error, nextStep, details, cause: error.cause });
+}
+
 /** A session of the Host: bound to one tenant and one principal for life. */
 export class Session {
   readonly id: string;
@@ -159,7 +168,7 @@ export class Session {
     try {
       return CallResult.fromWire(await this.client.repeated(AgentService.method.invoke, request, late.signal, options.traceparent));
     } catch (error) {
-      if (!late.signal.aborted) throw error;
+      if (!late.signal.aborted) throw givenUp(error, request);
       if (signal?.aborted) throw new AespError("CANCELLED", "the call was cancelled here", { cause: error });
       const nextStep = `ask for the outcome with the same invocation id, ${request.invocationId}`;
       throw new AespError("DEADLINE_EXCEEDED", "the Host did not answer within the call's time", { nextStep });

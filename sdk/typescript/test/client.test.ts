@@ -66,7 +66,8 @@ test("refusals arrive whole and are not repeated", async () => {
   assert.deepEqual(error.details, { url: "u" });
   assert.equal(host.of("Invoke").length, 1);
   host.refusals.set("Invoke", [busy(), busy(), busy(), busy(), busy()]);
-  await assert.rejects(session.call("echo"), { code: "SERVICE_UNAVAILABLE", retryAfterMs: 20 });
+  const outage = { code: "SERVICE_UNAVAILABLE", retryAfterMs: 20, nextStep: /invocation id mine$/ };
+  await assert.rejects(session.call("echo", {}, { invocationId: "mine" }), outage);
   assert.equal(host.of("Invoke").length, 5, "attempts are bounded");
 });
 

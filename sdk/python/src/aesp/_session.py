@@ -193,6 +193,12 @@ class Session:
         except asyncio.TimeoutError:
             step = f"ask for the outcome with the same invocation id, {request.invocation_id}"
             raise AespError("DEADLINE_EXCEEDED", "the Host did not answer within the call's time", next_step=step) from None
+        except AespError as error:
+            if error.code in ("TRANSPORT_ERROR", "SERVICE_UNAVAILABLE"):
+                warning = f"the tool may have run, so call again only with the invocation id {request.invocation_id}"
+                error.next_step = f"{error.next_step}; {warning}" if error.next_step else warning
+                error.details.update(session_id=self.id, invocation_id=request.invocation_id)
+            raise
         return CallResult.from_wire(answer)
 
     def stream(
