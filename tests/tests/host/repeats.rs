@@ -168,8 +168,8 @@ async fn an_answer_too_large_to_be_kept_is_not_made_again_in_silence() {
 #[tokio::test]
 async fn a_write_that_runs_when_the_database_stops_is_not_told_to_try_again_and_is_recorded_afterwards() {
     let mut database = Box::pin(Postgres::start()).await.unwrap();
-    let set = vec![format!("store.path={}", database.url())];
-    let world = World::with(HostOptions { set, ..HostOptions::default() }).await.unwrap();
+    let init = vec![format!("store.path={}", database.url())];
+    let world = World::with(HostOptions { init, ..HostOptions::default() }).await.unwrap();
     world.acme.offer(Contract::new("pay").effects(Effects::NonIdempotent)).await.unwrap();
     let gate = Gate::new();
     let inside = gate.clone();
