@@ -1,6 +1,6 @@
-//! What a client is told when the Host fails after a tool may have had its effect.
+//! The error that a client gets when the Host fails after a tool may have had its effect.
 //!
-//! INVARIANT I1: it is not told to try again if that could run a tool twice that isn't idempotent.
+//! INVARIANT I1: it invites no retry that could run a tool twice that isn't idempotent.
 
 use std::error::Error as _;
 
