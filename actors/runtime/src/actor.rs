@@ -275,6 +275,10 @@ impl Connection {
         let now = Instant::now();
         let mut effects: VecDeque<_> = self.state.step(now, event).into();
         while let Some(effect) = effects.pop_front() {
+            // Before an effect withdraws its servers: whoever misses them must not find it serving.
+            if self.state.phase() == Phase::Closed {
+                self.link.draining.store(true, Ordering::Release);
+            }
             if let Some(event) = self.perform(myself, effect) {
                 effects.extend(self.state.step(now, event));
             }

@@ -28,6 +28,8 @@ pub(crate) const HIGH_WATER_BYTES: usize = 8 << 20;
 pub(crate) const LOW_WATER_BYTES: usize = 2 << 20;
 /// With so many frames unsent the Runtime does not read, and is cut off.
 pub(crate) const MAX_BACKLOG_FRAMES: usize = 65_536;
+/// The listed state of a connection that is about to end.
+pub(crate) const DRAINING: &str = "draining";
 
 /// What is on its way to the Runtime.
 pub(crate) enum Outgoing {
@@ -143,7 +145,7 @@ impl Link {
 
     pub(crate) fn state(&self) -> &'static str {
         let leaves = self.draining.load(Ordering::Relaxed) || self.leaving.load(Ordering::Relaxed);
-        if leaves { "draining" } else { "serving" }
+        if leaves { DRAINING } else { "serving" }
     }
 
     /// Returns whether it is worth nothing to look further: a call begins here at once, and the Runtime stays.

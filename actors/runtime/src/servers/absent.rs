@@ -7,7 +7,7 @@ use std::{
 
 use aesp_proto::{TenantId, v1::ConnectedRuntime};
 
-use crate::{Registration, Registrations};
+use crate::{Registration, Registrations, link::DRAINING};
 
 /// How many bridges a cause names.
 const NAMED: usize = 3;
@@ -20,7 +20,9 @@ impl AbsentBridges {
     /// Finds them, given the tenant's connections at all nodes.
     #[must_use]
     pub fn new(tenant: TenantId, registrations: &Registrations, connected: &[ConnectedRuntime]) -> Self {
-        let connected: HashSet<&str> = connected.iter().map(|runtime| runtime.runtime_id.as_str()).collect();
+        // A connection that drains or ends is still listed, but reports no servers.
+        let staying = connected.iter().filter(|runtime| runtime.state != DRAINING);
+        let connected: HashSet<&str> = staying.map(|runtime| runtime.runtime_id.as_str()).collect();
         let mut absent: Vec<_> = registrations.bridges_of(tenant).cloned().collect();
         absent.retain(|bridge| !connected.contains(bridge.runtime_id.as_str()));
         absent.sort_by(|left, right| left.runtime_id.cmp(&right.runtime_id));
