@@ -77,6 +77,10 @@ impl Sides {
         Ok(Self { lmdb, postgres, database })
     }
 
+    pub(crate) async fn on_lmdb(&self, length: Duration) -> anyhow::Result<Round> {
+        self.lmdb.measure(length).await.context("on LMDB")
+    }
+
     /// Measures the node on PostgreSQL, and the server's processor time with it.
     pub(crate) async fn on_postgres(&self, length: Duration) -> anyhow::Result<Round> {
         let begun = Instant::now();
@@ -95,7 +99,7 @@ impl Sides {
             let is_lmdb_first = round.is_multiple_of(2);
             for is_lmdb in [is_lmdb_first, !is_lmdb_first] {
                 if is_lmdb {
-                    on_lmdb.push(self.lmdb.measure(length).await.context("on LMDB")?);
+                    on_lmdb.push(self.on_lmdb(length).await?);
                 } else {
                     on_postgres.push(self.on_postgres(length).await?);
                 }

@@ -12,14 +12,15 @@ use crate::sides::{Round, Sides};
 
 /// With its warm-up, a minute.
 const MEASURED: Duration = Duration::from_secs(50);
+/// How long LMDB is measured after each minute. Its rate shows how fast the machine was then.
+const CONTROL: Duration = Duration::from_secs(3);
 /// Dead rows rise and fall with each vacuum, so one sample a minute could miss every peak.
 const SAMPLE: Duration = Duration::from_secs(5);
-/// The least share of the first quarter's rate that the last quarter must have.
+/// The least share of the first quarter's ratio to LMDB that the last quarter must have.
 const LEAST_KEPT: f64 = 0.9;
-/// How much higher the peak of dead rows may be in the second half. Rows that pile up steadily double it.
-const MOST_GROWTH: f64 = 1.5;
-/// So many more dead rows are no growth, because vacuum starts only at a threshold.
-const SLACK_ROWS: f64 = 10_000.0;
+/// Vacuum starts at a number of dead rows plus a share of the live ones, so their bound has the same two parts.
+const MOST_DEAD_ROWS: u64 = 30_000;
+const LIVE_ROWS_PER_DEAD_ROW: u64 = 200;
 
 const TOTALS: &str = "SELECT json_build_object('live_rows', sum(n_live_tup), 'dead_rows', sum(n_dead_tup), \
     'mib', sum(pg_total_relation_size(relid))::bigint >> 20) FROM pg_stat_user_tables";
@@ -38,6 +39,7 @@ struct Totals {
 struct Minute {
     #[serde(flatten)]
     round: Round,
+    lmdb_calls_per_second: f64,
     live_rows: u64,
     /// The most that any sample had.
     dead_rows: u64,
@@ -54,12 +56,15 @@ pub(crate) struct Run {
 
 /// Runs the load, and prints each minute.
 pub(crate) async fn run(sides: &Sides, count: u16) -> anyhow::Result<Run> {
-    say(&format!("minute {}   live rows  most dead rows      MiB", Round::HEADING));
+    say(&format!("minute {}  LMDB calls/s   live rows  most dead rows      MiB", Round::HEADING));
     let mut minutes = Vec::new();
     for number in 1..=count {
         let minute = Box::pin(minute(sides)).await?;
-        let Minute { round, live_rows, dead_rows, mib } = &minute;
-        say(&format!("{number:6} {} {live_rows:11} {dead_rows:15} {mib:8}", round.columns()));
+        let Minute { round, lmdb_calls_per_second, live_rows, dead_rows, mib } = &minute;
+        let columns = round.columns();
+        say(&format!(
+            "{number:6} {columns} {lmdb_calls_per_second:13.0} {live_rows:11} {dead_rows:15} {mib:8}"
+        ));
         minutes.push(minute);
     }
     let tables: Vec<Value> = serde_json::from_str(&sides.database.sql(TABLES).await?)?;
@@ -77,7 +82,8 @@ async fn minute(sides: &Sides) -> anyhow::Result<Minute> {
         error = watch_dead_rows(&sides.database, &mut dead_rows) => return Err(error),
     };
     let Totals { live_rows, mib, .. } = totals(&sides.database).await?;
-    Ok(Minute { round, live_rows, dead_rows, mib })
+    let lmdb_calls_per_second = sides.on_lmdb(CONTROL).await?.calls_per_second;
+    Ok(Minute { round, lmdb_calls_per_second, live_rows, dead_rows, mib })
 }
 
 /// Keeps the peak in `most`. Returns only if the server can't be asked.
@@ -100,28 +106,27 @@ impl Run {
     pub(crate) fn unmet(&self) -> Vec<String> {
         let count = self.minutes.len();
         let mut unmet = Vec::new();
-        let first = median_rate(&self.minutes[..count / 4]);
-        let last = median_rate(&self.minutes[count - count / 4..]);
+        let first = median_ratio(&self.minutes[..count / 4]);
+        let last = median_ratio(&self.minutes[count - count / 4..]);
         if last < first * LEAST_KEPT {
             unmet.push(format!(
-                "the rate fell from {first:.0} calls/s in the first quarter to {last:.0} in the last"
+                "the rate fell from {first:.2} of LMDB's in the first quarter to {last:.2} in the last"
             ));
         }
-        let earlier = most_dead_rows(&self.minutes[..count / 2]);
-        let later = most_dead_rows(&self.minutes[count / 2..]);
-        if later > earlier * MOST_GROWTH + SLACK_ROWS {
-            unmet.push(format!(
-                "dead rows rose from at most {earlier:.0} in the first half to {later:.0} in the second"
-            ));
+        if let Some(minute) = self.minutes.iter().find(|minute| minute.has_too_many_dead_rows()) {
+            unmet.push(format!("{} rows were dead beside {} live ones", minute.dead_rows, minute.live_rows));
         }
         unmet
     }
 }
 
-fn median_rate(minutes: &[Minute]) -> f64 {
-    Spread::of(minutes.iter().map(|minute| minute.round.calls_per_second)).median
+impl Minute {
+    fn has_too_many_dead_rows(&self) -> bool {
+        self.dead_rows > MOST_DEAD_ROWS + self.live_rows / LIVE_ROWS_PER_DEAD_ROW
+    }
 }
 
-fn most_dead_rows(minutes: &[Minute]) -> f64 {
-    Spread::of(minutes.iter().map(|minute| minute.dead_rows as f64)).most
+fn median_ratio(minutes: &[Minute]) -> f64 {
+    let ratio = |minute: &Minute| minute.round.calls_per_second / minute.lmdb_calls_per_second;
+    Spread::of(minutes.iter().map(ratio)).median
 }
