@@ -10,7 +10,7 @@ use crate::{
     Approval, Artifact, Error, NewRequest, Status, Wish,
     rejections::call_key,
     requests::{file, get, last, put},
-    workflows::{Demand, demanded},
+    workflows::{Demand, THREAT_WORKFLOW, demanded, demanded_for_threat},
 };
 
 /// A call that waits for an approval.
@@ -25,7 +25,7 @@ pub struct HeldCall {
     /// Of its principal, tool and arguments: the same in every session.
     pub digest: [u8; 32],
     /// What the policies say; all must be met. Each is the name of a workflow, or a text for people. Without a workflow, somebody must
-    /// agree who may decide on approvals.
+    /// agree who may decide on approvals; for [`THREAT_WORKFLOW`], an administrator.
     pub requirements: Vec<String>,
 }
 
@@ -55,8 +55,12 @@ pub async fn request_call(
     let HeldCall { artifact, content, requester, digest, requirements } = call;
     let mut all: Option<Demand> = None;
     for requirement in requirements {
-        let demand = demanded(tx, tenant, artifact, Some(requirement.as_str())).await?;
-        let demand = demand.unwrap_or_else(|| Demand::anybody(artifact.sort, requirement));
+        let demand = if requirement == THREAT_WORKFLOW {
+            demanded_for_threat(tx, tenant, artifact).await?
+        } else {
+            let named = demanded(tx, tenant, artifact, Some(requirement.as_str())).await?;
+            named.unwrap_or_else(|| Demand::anybody(artifact.sort, requirement))
+        };
         match &mut all {
             Some(all) => all.add(demand),
             None => all = Some(demand),

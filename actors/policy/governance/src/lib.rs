@@ -69,4 +69,6 @@ pub use reviews::{
 pub use sweep::{Happening, is_due, sweep};
 pub use view::{TenantView, TenantViews, email_address};
 pub use workflow::{Approver, Condition, Stage, Workflow};
-pub use workflows::{create_workflow, delete_workflow, guarded_roles, list_workflows, update_workflow};
+pub use workflows::{
+    THREAT_WORKFLOW, create_workflow, delete_workflow, guarded_roles, list_workflows, update_workflow,
+};

@@ -210,6 +210,39 @@ async fn the_approval_of_a_call_is_for_one_call_though_it_is_cut_off() {
 }
 
 #[tokio::test]
+async fn without_a_threat_workflow_only_an_administrator_decides_on_a_suspect_call() {
+    let store = store().await;
+    let hold = |number: u8| {
+        let session = SessionId::from_bytes([number; 16]);
+        let held = HeldCall {
+            artifact: Artifact::call(&contract("1.0.0"), session, "one", [5; 32]),
+            content: json!({}),
+            requester: person(1),
+            digest: [number; 32],
+            requirements: vec![THREAT_WORKFLOW.into()],
+        };
+        run(&store, move |tx| {
+            let held = held.clone();
+            Box::pin(async move { Ok(request_call(tx, ACME, id(number), &held, NOW).await?) })
+        })
+    };
+    let is_released_by = async |number: u8, role: &str| {
+        let decided = approve(&store, id(number), approver(2, &[role])).await;
+        decided.is_ok_and(|approval| approval.status(NOW) == Status::Approved)
+    };
+    demand(&store, ACME, workflow("payments", &["call"], &["role:finance"])).await;
+    hold(1).await.unwrap();
+    assert!(!is_released_by(1, "role:approver").await);
+    assert!(!is_released_by(1, "role:finance").await, "that workflow is about other calls");
+    assert!(is_released_by(1, "role:tenant-admin").await);
+
+    demand(&store, ACME, workflow(THREAT_WORKFLOW, &["call"], &["role:security"])).await;
+    hold(2).await.unwrap();
+    assert!(!is_released_by(2, "role:tenant-admin").await);
+    assert!(is_released_by(2, "role:security").await);
+}
+
+#[tokio::test]
 async fn what_is_over_is_swept_out_of_the_open_ones() {
     let store = store().await;
     let artifact = Artifact::change(Sort::Configuration, "key", "key", b"1");

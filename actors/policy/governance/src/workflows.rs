@@ -1,11 +1,17 @@
 //! Changes workflows and finds those that apply, in the caller's transaction.
 
-use std::{collections::HashSet, time::Duration};
+use std::{
+    collections::{BTreeSet, HashSet},
+    time::Duration,
+};
 
 use aesp_proto::TenantId;
 use aesp_storage::{Kind, Transaction};
 
-use crate::{Artifact, Error, Sort, Stage, Workflow};
+use crate::{Artifact, Error, Sort, Stage, Workflow, access::administrators};
+
+/// The name of the workflow that says who decides on the calls that threat detection holds.
+pub const THREAT_WORKFLOW: &str = "threat";
 
 /// How many workflows a tenant may have.
 const MAX_WORKFLOWS: usize = 100;
@@ -80,6 +86,30 @@ pub(crate) async fn demanded(
     workflows.extend(own);
     let somebody = || artifact.always.then(|| Demand::anybody(artifact.sort, ""));
     Ok(Demand::of(workflows, artifact).or_else(somebody))
+}
+
+/// Returns what is demanded for a call that threat detection holds: the platform's workflows, and the one named `threat` or else an
+/// administrator. The tenant's other workflows are about other calls, so their approvers have no say.
+pub(crate) async fn demanded_for_threat(
+    tx: &Transaction,
+    tenant: TenantId,
+    artifact: &Artifact,
+) -> Result<Demand, Error> {
+    let mut workflows = everywhere(tx, tenant).await?;
+    let key = tx.blind(tenant, Kind::APPROVAL_WORKFLOW, THREAT_WORKFLOW).await?;
+    workflows.extend(tx.get::<Workflow>(tenant, &key).await?);
+    let names_approvers = workflows.iter().any(|workflow| {
+        let has_stage = workflow.stages.iter().any(|stage| stage.when.holds(artifact));
+        workflow.name == THREAT_WORKFLOW && workflow.demands(artifact) && has_stage
+    });
+    let approvers = BTreeSet::from([administrators(tenant)]);
+    let stage = Stage { name: "administrators".into(), approvers, ..Stage::anybody() };
+    let by_default = Demand { stages: vec![stage], ..Demand::anybody(artifact.sort, THREAT_WORKFLOW) };
+    let Some(mut demand) = Demand::of(workflows, artifact) else { return Ok(by_default) };
+    if !names_approvers {
+        demand.add(by_default);
+    }
+    Ok(demand)
 }
 
 /// Returns those of the roles for which an approval is demanded; of several with the same stages only the first, so that nobody

@@ -1,14 +1,12 @@
 //! Warns of a workflow for calls that holds none. Its `when` selects no calls by itself: a policy or a budget has to name it.
 
 use aesp_call::View;
-use aesp_governance::{Sort, Workflow};
+use aesp_governance::{Sort, THREAT_WORKFLOW, Workflow};
 use aesp_policy::{NameKind, Reference};
 use aesp_proto::{Error, v1::ListBudgetsRequest};
 
 use super::Base;
 
-/// Decides on the calls that are held as threats.
-const THREAT_WORKFLOW: &str = "threat";
 /// How many budgets are searched. A tenant with more gets no warning.
 const MAX_BUDGETS: usize = 1_000;
 
