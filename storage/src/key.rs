@@ -377,7 +377,7 @@ kinds! {
     /// The idempotency key of usage from outside.
     USAGE_KEY = 0x015A;
 
-    /// Where the destinations that a session has seen came from.
+    /// Where the destinations that a session has seen came from. Only releases up to 0.2.0 write it.
     SESSION_PROVENANCE = 0x0160;
     /// A tenant's risk scores, and the actions in force.
     THREAT_RESTRICTIONS = 0x0161;
@@ -397,6 +397,10 @@ kinds! {
     THREAT_SIGHTING = 0x0168;
     /// How far the log is searched for sightings.
     THREAT_SIGHTING_CURSOR = 0x0169;
+    /// The values that one call showed a principal, as keyed hashes.
+    THREAT_SEEN = 0x016A;
+    /// Lists a principal's rows of that kind in the order of their commits.
+    THREAT_SEEN_INDEX = 0x016B;
 
     /// A tenant's compliance profiles, limits and exceptions.
     COMPLIANCE_SETTINGS = 0x0170;
