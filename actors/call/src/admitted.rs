@@ -2,7 +2,7 @@ use std::{sync::Arc, time::Duration};
 
 use aesp_audit::{
     Event,
-    fields::{AUTHENTICATION, BEHALF_AUTHENTICATION, CREDENTIAL, DEPTH},
+    fields::{AUTHENTICATION, BEHALF_AUTHENTICATION, CREDENTIAL, DEPTH, PRINCIPAL_RISK},
 };
 use aesp_catalog::{Compiled, Role};
 use aesp_cost::{Covered, Quote};
@@ -238,6 +238,7 @@ fn on_circumstances(event: &mut Event, admitted: &Admitted) {
     let principal = admitted.caller.principal_id();
     if let score @ 1.. = threats.risk(principal, admitted.at) {
         event.details.risk_score = f64::from(score) / 100.0;
+        event.details.fields.push((PRINCIPAL_RISK.into(), score.to_string()));
         event
             .details
             .fields

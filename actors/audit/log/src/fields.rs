@@ -53,6 +53,8 @@ pub const RESULT_BYTES: &str = "result_bytes";
 pub const CREDENTIAL: &str = "credential";
 /// What threat detection flagged a call for, with [`BETWEEN`] between them.
 pub const THREAT_FLAGS: &str = "threat_flags";
+/// The risk score that policies saw for the caller, 1 to 100; absent for 0.
+pub const PRINCIPAL_RISK: &str = "principal_risk";
 /// What an event is charged, as JSON.
 pub const CHARGE: &str = "charge";
 /// The total of that, in millionths of the tenant's currency.

@@ -224,6 +224,10 @@ impl Call {
             labels: labels.into_iter().flatten().map(str::to_owned).collect(),
             classification: event.metadata.get(fields::ARGUMENT_CLASSIFICATION).cloned(),
         };
+        let flags = event.metadata.get(fields::THREAT_FLAGS).map(|flags| flags.split(fields::BETWEEN));
+        let flags = aesp_policy::threat_flags(flags.into_iter().flatten()).ok()?;
+        let score: u8 =
+            event.metadata.get(fields::PRINCIPAL_RISK).map_or(Ok(0), |score| score.parse()).ok()?;
         let by = |principal: &Principal, on_behalf_of, authentication| Question {
             principal: principal.id,
             principal_kind: principal.kind.as_str_name().to_owned(),
@@ -238,6 +242,8 @@ impl Call {
             arguments: arguments.clone(),
             history: None,
             found: found.clone(),
+            threat_flags: flags.clone(),
+            risk_score: 0,
             authentication,
         };
         let principal = view.identity.principal(event.principal_id.parse().ok()?)?;
@@ -249,7 +255,8 @@ impl Call {
             }
         };
         Some(Self {
-            own,
+            // The record has only the caller's score.
+            own: Question { risk_score: score, ..own },
             theirs,
             tool: name.to_owned(),
             contract: Arc::clone(compiled),

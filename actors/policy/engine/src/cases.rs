@@ -19,7 +19,9 @@ use crate::{
     Act, Assignment, CallName, Data, Deadline, Decision, Error, Found, Full, History, OwnedResource, Parts,
     PolicyArguments, PolicyValue, Question, Role, Snapshot, StoredPolicy, Tool, authorize,
     enumerations::{BUDGET_STATES, CLASSIFICATIONS, EFFECTS, ENVIRONMENTS, RISKS, canonicalize},
+    risk_score,
     schema::{Target, vocabulary},
+    threat_flags,
 };
 
 /// The longest table, and the most tests in it.
@@ -79,6 +81,10 @@ struct Case {
     environment: Option<String>,
     #[serde(default)]
     budget: Option<String>,
+    #[serde(default, alias = "threatFlags")]
+    threat_flags: Vec<String>,
+    #[serde(default, alias = "riskScore")]
+    risk_score: i64,
     /// What is to become of the data of a question about them.
     #[serde(default)]
     data: Data,
@@ -327,6 +333,11 @@ impl Case {
         let arguments = arguments.ok_or_else(|| {
             wrong("an argument is a text, a number, true or false, or a list of texts".into())
         })?;
+        let flags = threat_flags(self.threat_flags.iter().map(String::as_str)).map_err(wrong)?;
+        if !flags.is_empty() && action.target != Target::Tool {
+            return Err(wrong("threat_flags go with an action on a tool".into()));
+        }
+        let score = risk_score(self.risk_score).ok_or_else(|| wrong("risk_score is from 0 to 100".into()))?;
         Ok(Question {
             principal,
             principal_kind: self.principal_kind.clone(),
@@ -341,6 +352,8 @@ impl Case {
             arguments: Some(arguments),
             history: Some(self.history(now).map_err(|full| wrong(full.to_string()))?),
             found: Found { labels: self.labels.clone(), classification: self.data_classification.clone() },
+            threat_flags: flags,
+            risk_score: score,
             authentication: None,
         })
     }
@@ -445,6 +458,33 @@ mod tests {
             tool = "send"
             expect = "forbid""#;
         assert_eq!(run_tests(policy, table).expect("well-formed"), Vec::<String>::new());
+    }
+
+    #[test]
+    fn a_table_gives_threat_flags_and_a_risk_score() {
+        let policy = r#"
+            forbid (principal, action == AESP::Action::"tool.invoke", resource)
+            when { context.threatFlags.contains("exfiltration") || context.riskScore >= 80 };"#;
+        let run = |keys: &str, expect: &str| {
+            run_tests(policy, &format!("[[test]]\nname = \"x\"\nexpect = \"{expect}\"\n{keys}"))
+        };
+        for (keys, expect) in [
+            (r#"threat_flags = ["destination", "Exfiltration"]"#, "forbid"),
+            (r#"threat_flags = ["destructive"]"#, "nothing"),
+            ("risk_score = 80", "forbid"),
+            ("risk_score = 79", "nothing"),
+        ] {
+            assert_eq!(run(keys, expect).unwrap(), Vec::<String>::new(), "{keys}");
+        }
+        for (keys, cause) in [
+            (r#"threat_flags = ["exfil"]"#, "exfiltration, indicator"),
+            ("risk_score = 101", "0 to 100"),
+            ("risk_score = -1", "0 to 100"),
+            ("action = \"session.read\"\nthreat_flags = [\"indicator\"]", "on a tool"),
+        ] {
+            let error = run(keys, "forbid").unwrap_err().to_string();
+            assert!(error.contains(cause), "{keys}: {error}");
+        }
     }
 
     #[test]

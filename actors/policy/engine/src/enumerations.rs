@@ -26,6 +26,26 @@ pub(crate) fn values_of(attribute: &str) -> Option<&'static [&'static str]> {
     }
 }
 
+/// Returns the threat flags that `names` spell.
+///
+/// # Errors
+/// Which name is no flag, and which flags there are.
+pub fn threat_flags<'a>(names: impl IntoIterator<Item = &'a str>) -> Result<Vec<&'static str>, String> {
+    let flag = |name: &str| {
+        choice::find(name.trim(), THREAT_FLAGS).ok_or_else(|| {
+            let name: String = name.chars().take(64).collect();
+            format!("{name:?} is no threat flag; there are {}", THREAT_FLAGS.join(", "))
+        })
+    };
+    names.into_iter().map(flag).collect()
+}
+
+/// Returns `number` as a risk score, if it is one: 0 to 100.
+#[must_use]
+pub fn risk_score(number: i64) -> Option<u8> {
+    u8::try_from(number).ok().filter(|score| *score <= 100)
+}
+
 /// Replaces `text` with the one of `values` that it spells, if any.
 pub(crate) fn canonicalize(text: &mut String, values: &[&str]) {
     if let Some(value) = choice::find(text, values) {

@@ -72,6 +72,7 @@ pub use cases::{Contracts, run_tests, run_tests_against};
 pub use decision::{Basis, Decision, Demand, Denied, Obligation, Pending, Permit, StepUp, Verdict};
 pub use definition::is_definition;
 pub use engine::{Deadline, Inquiries, Inquiry, Remote};
+pub use enumerations::{risk_score, threat_flags};
 pub use error::Error;
 pub use groups::{GroupAssignment, Subject, assign_group_role, list_group_assignments, revoke_group_role};
 pub use history::{Act, CallName, Full, History, Window};

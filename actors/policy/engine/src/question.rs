@@ -36,6 +36,10 @@ pub struct Question {
     pub history: Option<History>,
     /// What is in the arguments.
     pub found: Found,
+    /// What threat detection flagged the call for.
+    pub threat_flags: Vec<&'static str>,
+    /// The principal's risk score, 0 to 100.
+    pub risk_score: u8,
     /// How the principal proved who it is, when an identity provider said so.
     pub authentication: Option<OwnedAuthentication>,
 }
@@ -118,8 +122,8 @@ impl Question {
                 history: self.history.as_ref(),
                 found: Some(&self.found),
                 spending: Spending::default(),
-                threat_flags: &[],
-                risk_score: 0,
+                threat_flags: &self.threat_flags,
+                risk_score: self.risk_score,
                 depth: self.depth,
                 approved: &[],
                 emergency: None,

@@ -1,5 +1,6 @@
 use std::collections::HashMap;
 
+use aesp_audit::fields;
 use aesp_proto::v1;
 use clap::Args;
 
@@ -33,7 +34,7 @@ pub(crate) struct Explain {
     /// The tool's arguments as JSON, for policies that read them; @FILE reads a file, and - standard input.
     #[arg(long, default_value = "")]
     args: String,
-    /// A context value: now, sourceIp, session or depth; may be repeated.
+    /// A context value: now, sourceIp, session, depth, threatFlags (separated by commas) or riskScore; may be repeated.
     #[arg(long = "context", value_name = "NAME=VALUE", value_parser = pair)]
     circumstances: Vec<(String, String)>,
 }
@@ -80,6 +81,8 @@ fn hint(tenant: &str, event: &v1::AuditEvent) -> Option<String> {
     }
     // Everything else is decided about the tenant.
     let named = matches!(event.resource.split_once(':'), Some(("tool" | "session" | "tenant" | "data", _)));
+    let field = |name: &str| event.metadata.get(name).map_or("", String::as_str);
+    let threat_flags = field(fields::THREAT_FLAGS).replace(fields::BETWEEN, ",");
     let flags = [
         ("--tenant ", tenant),
         ("--principal ", event.principal_id.as_str()),
@@ -87,17 +90,19 @@ fn hint(tenant: &str, event: &v1::AuditEvent) -> Option<String> {
         ("--resource ", if named { event.resource.as_str() } else { "" }),
         ("--context sourceIp=", event.source_ip.as_str()),
         ("--context session=", event.session_id.as_str()),
-        ("--context depth=", event.metadata.get(aesp_audit::fields::DEPTH).map_or("", String::as_str)),
+        ("--context depth=", field(fields::DEPTH)),
+        ("--context threatFlags=", threat_flags.as_str()),
+        ("--context riskScore=", field(fields::PRINCIPAL_RISK)),
     ];
     let mut text = "what would have to change, under current permissions:\n  aesp policy explain".to_owned();
     for (flag, value) in flags.into_iter().filter(|(_, value)| !value.is_empty()) {
         // Whoever was refused chose some of these, and the line is pasted into a shell.
-        if !value.chars().all(|one| one.is_ascii_alphanumeric() || "_-.:@+/".contains(one)) {
+        if !value.chars().all(|one| one.is_ascii_alphanumeric() || "_-.:@+/,".contains(one)) {
             return None;
         }
         text.extend([" ", flag, value]);
     }
-    if event.metadata.contains_key(aesp_audit::fields::POLICY_ARGUMENTS) {
+    if event.metadata.contains_key(fields::POLICY_ARGUMENTS) {
         text.push_str("\nadd the call's --args: the record has only those that are visible and not redacted");
     } else if event.resource.starts_with("tool:") && !event.policy_violations.is_empty() {
         text.push_str("\nadd the call's --args if the policy reads them: the record doesn't have them");

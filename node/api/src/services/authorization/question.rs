@@ -50,7 +50,11 @@ impl Authorization {
             (None, false) => return Err(Error::invalid("args_json goes with a tool or data only")),
         };
         let arguments = given.as_ref().map(|(compiled, json)| compiled.policy_arguments(json)).transpose()?;
-        let circumstances = circumstances(&asked.context, self.base.clock.now())?;
+        let now = self.base.clock.now();
+        let flags = threat_flags(&asked.context, contract.is_some())?;
+        let risk_score = view.threats.risk(principal.id, now);
+        let current = Circumstances { threat_flags: &flags, risk_score, ..Circumstances::at(now) };
+        let circumstances = circumstances(&asked.context, current)?;
         let resource = match (resource.split_once(':'), contract) {
             (Some(("tool", _)), Some(compiled)) => compiled.resource(tenant),
             (Some(("tool", _)), None) => {
@@ -142,9 +146,20 @@ fn data(classification: &str, json: &[u8]) -> Result<Data, Error> {
     Ok(Data { classification: classification.to_owned(), ..said })
 }
 
+/// Reads the context's `threatFlags`, which are separated by commas.
+fn threat_flags(context: &HashMap<String, String>, is_tool: bool) -> Result<Vec<&'static str>, Error> {
+    match context.get("threatFlags").filter(|names| !names.is_empty()) {
+        None => Ok(Vec::new()),
+        Some(names) if is_tool => aesp_policy::threat_flags(names.split(',')).map_err(Error::invalid),
+        Some(_) => Err(Error::invalid("context threatFlags goes with a tool that is in service")),
+    }
+}
+
 /// Reads the circumstances that a question is asked under: those that policies know, by the names of the published schema.
-fn circumstances(context: &HashMap<String, String>, now: Timestamp) -> Result<Circumstances<'static>, Error> {
-    let mut known = Circumstances::at(now);
+fn circumstances<'a>(
+    context: &HashMap<String, String>,
+    mut known: Circumstances<'a>,
+) -> Result<Circumstances<'a>, Error> {
     let malformed = |name: &str, form: &str| Error::invalid(format!("context {name} must be {form}"));
     for (name, value) in context {
         match name.as_str() {
@@ -157,11 +172,17 @@ fn circumstances(context: &HashMap<String, String>, now: Timestamp) -> Result<Ci
             }
             "session" => known.session = Some(value.parse().map_err(|_| malformed(name, "a session id"))?),
             "depth" => known.depth = value.parse().map_err(|_| malformed(name, "a number from 0"))?,
+            "riskScore" => {
+                let score = value.parse().ok().and_then(aesp_policy::risk_score);
+                known.risk_score = score.ok_or_else(|| malformed(name, "a number from 0 to 100"))?;
+            }
+            // `known` borrows them.
+            "threatFlags" => {}
             // A circumstance that nobody looks at would make the answer a wrong one.
             _ => {
                 let name: String = name.chars().take(64).collect();
                 return Err(Error::invalid(format!("unknown policy context key {name:?}"))
-                    .remedy("give now, sourceIp, session or depth"));
+                    .remedy("give now, sourceIp, session, depth, threatFlags or riskScore"));
             }
         }
     }
@@ -198,7 +219,7 @@ mod tests {
     use super::*;
 
     fn of(name: &str, value: &str) -> Result<Circumstances<'static>, Error> {
-        circumstances(&HashMap::from([(name.to_owned(), value.to_owned())]), Timestamp(7))
+        circumstances(&HashMap::from([(name.to_owned(), value.to_owned())]), Circumstances::at(Timestamp(7)))
     }
 
     #[test]
@@ -207,6 +228,11 @@ mod tests {
         assert_eq!(of("depth", "2").unwrap().now, Timestamp(7));
         assert_eq!(of("now", "5").unwrap().now, Timestamp(5));
         assert_eq!(of("sourceIp", "192.0.2.1").unwrap().source_ip.unwrap().to_string(), "192.0.2.1");
+        assert_eq!(of("riskScore", "80").unwrap().risk_score, 80);
+        assert!(of("riskScore", "101").is_err());
+        let flagged = HashMap::from([("threatFlags".to_owned(), "indicator, Destination".to_owned())]);
+        assert_eq!(threat_flags(&flagged, true).unwrap(), ["indicator", "destination"]);
+        assert!(threat_flags(&flagged, false).is_err());
         for (name, value) in
             [("source_ip", "192.0.2.1"), ("sourceIp", "x"), ("depth", "-1"), ("session", "s")]
         {
