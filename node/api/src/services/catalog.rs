@@ -20,7 +20,6 @@ use aesp_proto::{
     },
 };
 use aesp_runtime::Runtimes;
-use aesp_search::Index;
 use aesp_session::Sessions;
 use tonic::{Request, Response, Status};
 
@@ -34,7 +33,6 @@ pub struct Catalog {
     pub(super) calls: Calls,
     pub(super) security_tests: Arc<aesp_screening::Settings>,
     pub(super) runtimes: Runtimes,
-    pub(super) index: Index,
 }
 
 impl Catalog {

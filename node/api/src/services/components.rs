@@ -177,7 +177,6 @@ impl Components {
             calls: self.calls.calls.clone(),
             security_tests: self.policy.security_tests.clone(),
             runtimes: self.calls.runtimes.clone(),
-            index: self.audit.index.clone(),
         }
     }
 

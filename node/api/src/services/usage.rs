@@ -1,36 +1,14 @@
-//! Tool usage and quality statistics. Counts come from the audit log's index; quality is measured on the most recent calls.
+//! Tool usage and quality statistics.
 
-mod quality;
+use std::collections::BTreeSet;
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use aesp_audit::{Filter, Query};
-use aesp_governance::Artifact;
+use aesp_governance::TenantView;
 use aesp_proto::{
-    Error, PrincipalId, TenantId, Timestamp, actions,
-    v1::{EventType, GetToolUsageRequest, GetToolUsageResponse, Outcome, ToolUsage},
+    Error, TenantId,
+    v1::{EventType, GetToolUsageRequest, GetToolUsageResponse, Outcome},
 };
-use aesp_search::{GroupBy, Question};
 
-use self::quality::Quality;
 use super::{Entry, catalog::Catalog};
-
-/// Parts of a count that one answer adds up.
-const PARTS: usize = 200;
-/// How many of the last calls are looked at one by one.
-const SAMPLE: usize = 1_000;
-/// A tool of whose calls more fail than this part, in percent, is unhealthy; from so many calls on.
-const UNHEALTHY_PERCENT: u64 = 10;
-const JUDGED_FROM: u64 = 10;
-
-/// Calls of one tool.
-#[derive(Default)]
-struct Count {
-    callers: BTreeSet<PrincipalId>,
-    succeeded: u64,
-    failed: u64,
-    denied: u64,
-}
 
 impl Catalog {
     pub(super) async fn tool_usage(
@@ -52,160 +30,13 @@ impl Catalog {
         tenant: TenantId,
         asked: &GetToolUsageRequest,
     ) -> Result<GetToolUsageResponse, Error> {
-        let view = self.base.views.get(tenant).await?;
-        let mut counts = self.counted(tenant, asked).await?;
-        let in_service: BTreeSet<String> =
-            view.catalog.all().map(|compiled| compiled.contract().name().to_owned()).collect();
-        // Those that nobody called, too.
-        for name in in_service.iter().filter(|name| asked.tool.is_empty() || asked.tool == **name) {
-            counts.entry(name.clone()).or_default();
-        }
-        let mut samples = self.sampled(tenant, asked).await?;
-        let mut served: Vec<_> = view.catalog.all().collect();
-        served.retain(|compiled| counts.contains_key(compiled.contract().name()));
-        for compiled in served {
-            let contract = compiled.contract();
-            if let Some(took) = self.time_to_approve_ms(tenant, Artifact::contract(contract)).await? {
-                samples
-                    .entry(contract.name().to_owned())
-                    .or_default()
-                    .approved(contract.version().to_string(), took);
-            }
-        }
+        let view = TenantView::from(&*self.base.views.get(tenant).await?);
         let offered: BTreeSet<String> = self
             .runtimes
             .fulfilled(tenant)
             .into_iter()
             .filter_map(|offered| Some(offered.split_once('@')?.0.to_owned()))
             .collect();
-        let tools = counts.into_iter().map(|(tool, count)| {
-            let available = offered.contains(&tool);
-            let (versions, hours) = samples.remove(&tool).unwrap_or_default().into_wire();
-            ToolUsage {
-                state: state(&count, in_service.contains(&tool), available).into(),
-                callers: u32::try_from(count.callers.len()).unwrap_or(u32::MAX),
-                succeeded: count.succeeded,
-                failed: count.failed,
-                denied: count.denied,
-                available,
-                versions,
-                hours,
-                tool,
-            }
-        });
-        Ok(GetToolUsageResponse { tools: tools.collect() })
-    }
-
-    async fn time_to_approve_ms(&self, tenant: TenantId, artifact: Artifact) -> Result<Option<u64>, Error> {
-        let now = self.base.clock.now();
-        let found = self.base.store.run(move |tx| {
-            let artifact = artifact.clone();
-            Box::pin(async move {
-                Ok::<_, Error>(aesp_governance::time_to_approve_ms(tx, tenant, &artifact, now).await?)
-            })
-        });
-        found.await
-    }
-
-    async fn counted(
-        &self,
-        tenant: TenantId,
-        asked: &GetToolUsageRequest,
-    ) -> Result<BTreeMap<String, Count>, Error> {
-        let mut question = Question {
-            tenant,
-            start: moment(asked.start_ms),
-            end: moment(asked.end_ms),
-            filter: filter(asked),
-            by: vec![GroupBy::Principal, GroupBy::Tool, GroupBy::Outcome],
-            cursor: String::new(),
-        };
-        let mut counts = BTreeMap::<String, Count>::new();
-        for _ in 0..PARTS {
-            let counted = self.index.statistics(&question).await?;
-            for group in counted.groups {
-                let Some(tool) = group.tool.filter(|tool| !tool.is_empty()) else { continue };
-                let count = counts.entry(tool).or_default();
-                count.callers.extend(group.principal);
-                *match group.outcome {
-                    Some(Outcome::Success) => &mut count.succeeded,
-                    Some(Outcome::Denied) => &mut count.denied,
-                    _ => &mut count.failed,
-                } += group.tally.occurrences;
-            }
-            question.cursor = counted.next_cursor;
-            if question.cursor.is_empty() {
-                return Ok(counts);
-            }
-        }
-        Err(Error::invalid("the range has too many events for one response")
-            .remedy("use a shorter time range"))
-    }
-
-    /// Looks at the last calls, each version of a tool for itself.
-    async fn sampled(
-        &self,
-        tenant: TenantId,
-        asked: &GetToolUsageRequest,
-    ) -> Result<BTreeMap<String, Quality>, Error> {
-        let query = Query {
-            start: moment(asked.start_ms),
-            end: moment(asked.end_ms),
-            filter: filter(asked),
-            newest_first: true,
-            limit: SAMPLE,
-            ..Query::new(tenant)
-        };
-        let mut samples = BTreeMap::<String, Quality>::new();
-        for event in self.index.search(&query).await?.page.events {
-            let Some((tool, version)) =
-                event.resource.strip_prefix("tool:").and_then(|it| it.split_once('@'))
-            else {
-                continue;
-            };
-            samples.entry(tool.to_owned()).or_default().add(version, &event);
-        }
-        Ok(samples)
-    }
-}
-
-fn moment(ms: i64) -> Option<Timestamp> {
-    (ms != 0).then_some(Timestamp(ms))
-}
-
-fn filter(asked: &GetToolUsageRequest) -> Filter {
-    Filter {
-        kinds: vec![EventType::ToolInvocation],
-        actions: vec![actions::TOOL_INVOKE.into()],
-        tools: Some(asked.tool.clone()).filter(|tool| !tool.is_empty()).into_iter().collect(),
-        ..Filter::default()
-    }
-}
-
-/// Says what somebody should know who looks after tools.
-fn state(count: &Count, in_service: bool, available: bool) -> &'static str {
-    let made = count.succeeded + count.failed;
-    match () {
-        () if !in_service => "retired",
-        () if !available => "unavailable",
-        () if made == 0 => "unused",
-        () if made >= JUDGED_FROM && count.failed * 100 > made * UNHEALTHY_PERCENT => "unhealthy",
-        () => "healthy",
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_tool_is_judged_by_its_calls_and_not_by_refusals() {
-        let count = |succeeded, failed| Count { succeeded, failed, denied: 99, ..Count::default() };
-        assert_eq!(state(&count(0, 0), true, true), "unused");
-        assert_eq!(state(&count(1, 8), true, true), "healthy", "too few to tell");
-        assert_eq!(state(&count(88, 12), true, true), "unhealthy");
-        assert_eq!(state(&count(90, 10), true, true), "healthy");
-        assert_eq!(state(&count(90, 10), true, false), "unavailable");
-        assert_eq!(state(&count(90, 10), false, false), "retired");
+        self.analyser.tool_usage(&view, asked, &offered, self.base.clock.now()).await
     }
 }
