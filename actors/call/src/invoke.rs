@@ -441,8 +441,7 @@ impl Calls {
             if !content.is_empty()
                 && let Some(compiled) = self.contract_of(admitted)
             {
-                let recording =
-                    self.record_unsent_content(protection, &mut event, content, compiled.contract());
+                let recording = self.record_unsent_content(protection, &event, content, compiled.contract());
                 if let Err(cause) = Box::pin(recording).await {
                     warn!(%cause, "failed to record a refused call's captured content");
                 }

@@ -47,6 +47,7 @@ impl Calls {
         if masked.is_err() && contract.contract().subject_pointers().next().is_some() {
             protection.captured = Default::default();
         }
+        let linked = Box::pin(protection.link_captured_arguments(self)).await;
         admitted.protection = Some(protection);
         if let Err(error) = masked {
             // What is no JSON gets the answer that it gets without a scan.
@@ -55,6 +56,7 @@ impl Calls {
                 _ => error,
             });
         }
+        linked?;
         if run_by == RunBy::Agent && request.arguments != admitted.request.arguments {
             return Err(Error::new(
                 ErrorCode::PolicyViolation,

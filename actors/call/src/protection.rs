@@ -10,8 +10,8 @@ use std::{
 use aesp_catalog::Contract;
 use aesp_policy::Found;
 use aesp_privacy::{
-    Action, CallData, DataType, Direction, Finding, HiddenValues, Hints, Plan, Restored, Rules, TOKEN,
-    partial, redacted, token_in,
+    Action, CallData, Captured, DataType, Direction, Finding, HiddenValues, Hints, Plan, Restored, Rules,
+    TOKEN, partial, redacted, token_in,
 };
 use aesp_proto::{
     Error, PrincipalId,
@@ -55,6 +55,8 @@ pub(crate) struct Protection {
     pub(crate) captures_content: bool,
     /// Whether the arguments are known to concern no subject. The call's own events then keep them.
     has_anonymous_arguments: bool,
+    /// Whom the captured arguments are erased with, if they concern somebody and name nobody.
+    arguments_capture: Option<Captured>,
     /// What approvers see: the arguments with their tokens, and a part of the value behind each.
     pub(crate) for_approval: Option<(Bytes, HashMap<String, String>)>,
     /// Where tokens were reversed, the call's digest as it was sent. One of the real arguments would outlive an erasure, and can be guessed.
@@ -102,6 +104,7 @@ impl Protection {
             captured: Redacted::default(),
             captures_content: false,
             has_anonymous_arguments: false,
+            arguments_capture: None,
             for_approval: None,
             digest: None,
             notes: Vec::new(),

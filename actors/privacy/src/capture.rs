@@ -3,8 +3,6 @@
 //! An event is sealed under the key of one subject. Content that concerns several identifiers is sealed under the key of their group, a
 //! pseudonym of its own. A row links each member to the group, and a member's erasure destroys the keys of its groups.
 
-mod search;
-
 use std::collections::BTreeSet;
 
 use aesp_audit::fields::{ARGUMENTS_CONTENT, BETWEEN, RESULT_CONTENT, STREAM_CONTENT};
@@ -12,12 +10,11 @@ use aesp_proto::{Error, PrincipalId, TenantId, v1::AuditEvent};
 use aesp_storage::{Kind, Row, Scan, Transaction, encode};
 use serde::{Deserialize, Serialize};
 
-pub use self::search::add_captured_content;
 use crate::{CallData, Privacy};
 
 /// The fields of an event that hold captured content.
 pub const CONTENT: [&str; 3] = [ARGUMENTS_CONTENT, RESULT_CONTENT, STREAM_CONTENT];
-/// The field of a call's event that says where the captured content is that it lacks: `privacy.access`, or `nowhere`.
+/// The field of a call's event that says where its captured content about subjects is: in the `event`, in `privacy.access`, or `nowhere`.
 pub const CONTENT_IN: &str = "content_in";
 /// The field of a `privacy.access` event with the id of the call's event.
 pub const CALL_EVENT: &str = "call_event";
@@ -96,16 +93,18 @@ impl CallData {
 }
 
 impl Privacy {
-    /// As [`CallData::capture`], for a call that stores no other rows.
+    /// As [`CallData::capture`], for content that is recorded before the call's rows, or without any.
     ///
     /// # Errors
     /// The store's. Then the content must not be kept.
     pub async fn capture_alone(&self, data: &CallData) -> Result<Option<Captured>, Error> {
         let Some(captured) = data.captured() else { return Ok(None) };
-        if !captured.members.is_empty() {
+        let digest = data.keys.digest(&[b"group\0".as_slice(), captured.subject.as_bytes()].concat());
+        if !captured.members.is_empty() && self.0.written.get(&digest).is_none() {
             let tenant = data.scope.tenant;
             let group = &captured;
             self.0.store.run_borrowing(move |tx| Box::pin(write_members(tx, tenant, group))).await?;
+            self.0.written.insert(digest, ());
         }
         Ok(Some(captured))
     }

@@ -11,7 +11,7 @@ use aesp_proto::{
 use aesp_storage::TenantKeys;
 use serde_json::Value;
 
-use crate::{CONTENT, capture::is_capture_of, mask::dictated, owners::Owners};
+use crate::{CONTENT, CONTENT_IN, capture::is_capture_of, mask::dictated, owners::Owners};
 
 /// What every export lacks, and why.
 const LEFT_OUT: [(&str, &str); 7] = [
@@ -164,7 +164,7 @@ pub fn is_about(event: &AuditEvent, id_or_name: &str) -> bool {
 
 /// Removes the captured content about data subjects from an event of the account that made the call.
 pub fn remove_subjects_content(event: &mut AuditEvent) {
-    if event.action == actions::PRIVACY_ACCESS.as_str() {
+    if event.action == actions::PRIVACY_ACCESS.as_str() || event.metadata.contains_key(CONTENT_IN) {
         for name in CONTENT {
             event.metadata.remove(name);
         }

@@ -44,7 +44,7 @@ pub use aesp_detect::{
     texts, with_blobs_decoded,
 };
 pub use call_data::{CallData, Plan, Scope};
-pub use capture::{CALL_EVENT, CONTENT, CONTENT_IN, Captured, add_captured_content};
+pub use capture::{CALL_EVENT, CONTENT, CONTENT_IN, Captured};
 pub use certificate::{CERTIFICATE, Erased, certificate, is_certificate_of};
 pub use consent::{MAX_CONSENTS, check_consent, consents, missing_basis, purpose, put_consents, withdraw};
 pub use erasure::{Erasure, Linked, forget};

@@ -7,7 +7,7 @@ use std::{
 
 use aesp_merkle::{Hash, leaf_hash};
 use aesp_proto::{Clock, TenantId, Timestamp, WriterId};
-use aesp_storage::{AuditKey, Error as StoreError, Rehearsal, TenantKeys, Transaction};
+use aesp_storage::{Error as StoreError, Rehearsal, TenantKeys, Transaction};
 use bytes::Bytes;
 use data_encoding::BASE64;
 use futures::{StreamExt, future::join_all, stream::FuturesUnordered};
@@ -16,7 +16,7 @@ use prost::Message;
 use crate::{
     Error,
     batch::{self, Link},
-    draft::Draft,
+    draft::{Draft, SealingKeys},
     feed,
     key::NodeKey,
     leaf::LeafContext,
@@ -194,10 +194,8 @@ impl<'a> Growth<'a> {
             let index = index.ok_or(Refusal::Event(Error::TooManyEvents(grown.leaves.len())))?;
             let place =
                 LeafContext { writer, sequence: grown.link.next_sequence + u64::from(index), timestamp };
-            let keys = grown.key(tx, draft, timestamp).await?;
-            let leaf = draft
-                .leaf(place, keys.as_ref().map(|(keys, key)| (*keys, &**key)))
-                .map_err(Refusal::Event)?;
+            let keys = grown.sealing_keys(tx, draft, timestamp).await?;
+            let leaf = draft.leaf(place, keys.as_ref()).map_err(Refusal::Event)?;
             let size = leaf.len();
             grown.leaves.push(leaf_hash(&leaf));
             tx.set_versionstamped_key(&grown.prefix, &index.to_be_bytes(), &leaf).map_err(
@@ -272,24 +270,29 @@ impl<'a> Growth<'a> {
 
 impl Grown {
     /// Returns what seals the event's details, if it has any.
-    async fn key(
+    async fn sealing_keys(
         &self,
         tx: &Transaction,
         draft: &Draft,
         at: Timestamp,
-    ) -> Result<Option<(&TenantKeys, Arc<AuditKey>)>, Refusal> {
+    ) -> Result<Option<SealingKeys<'_>>, Refusal> {
         if !draft.needs_key() {
             return Ok(None);
         }
         let (keys, rules) = self.keys.as_ref().map_err(|error| Refusal::Event(error.clone().into()))?;
         let period = rules.period_of(&draft.event, at);
-        let key = tx.audit_sealer(self.tenant, period, draft.subject).await;
-        match key {
-            Ok(key) => Ok(Some((keys, key))),
-            Err(error) if concerns_all(&error) => Err(Refusal::Store(error)),
-            Err(error) => Err(Refusal::Event(error.into())),
+        let details = tx.audit_sealer(self.tenant, period, draft.subject).await.map_err(refusal_for_key)?;
+        let mut subject_fields = None;
+        if let Some(theirs) = &draft.event.details.subject_fields {
+            let key = Box::pin(tx.audit_sealer(self.tenant, period, Some(theirs.subject))).await;
+            subject_fields = Some(key.map_err(refusal_for_key)?);
         }
+        Ok(Some(SealingKeys { tenant: keys.as_ref(), details, subject_fields }))
     }
+}
+
+fn refusal_for_key(error: StoreError) -> Refusal {
+    if concerns_all(&error) { Refusal::Store(error) } else { Refusal::Event(error.into()) }
 }
 
 async fn keys(

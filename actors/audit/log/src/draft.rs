@@ -24,14 +24,22 @@ pub(crate) struct Draft {
     sealed: Option<(Arc<AuditKey>, Vec<u8>)>,
 }
 
+/// What seals one event.
+pub(crate) struct SealingKeys<'a> {
+    pub(crate) tenant: &'a TenantKeys,
+    pub(crate) details: Arc<AuditKey>,
+    pub(crate) subject_fields: Option<Arc<AuditKey>>,
+}
+
 impl Draft {
-    /// Seals the details if their key is in memory. Whatever fails here, the writer tries again and reports.
+    /// Seals the details if they need one key, and that is in memory. Whatever fails here, the writer tries again and reports.
     pub(crate) fn seal_ahead(&mut self, store: &Store, now: Timestamp) {
         if self.needs_key()
+            && self.event.details.subject_fields.is_none()
             && let Some(keys) = store.last_tenant_keys(self.event.tenant)
             && let Some(rules) = keys.remembered::<RetentionPolicy>()
             && let Some(key) = keys.last_audit_sealer(rules.period_of(&self.event, now), self.subject)
-            && let Ok(sealed) = leaf::seal(&self.event, &keys, &key)
+            && let Ok(sealed) = leaf::seal(&self.event, &keys, &key, None)
         {
             self.sealed = Some((key, sealed));
             self.event.details = Details::default();
@@ -43,14 +51,11 @@ impl Draft {
         self.sealed.is_some() || !self.event.details.is_empty()
     }
 
-    /// Returns the leaf, its details sealed under the key that the batch's transaction has found.
-    pub(crate) fn leaf(
-        &self,
-        place: LeafContext,
-        keys: Option<(&TenantKeys, &AuditKey)>,
-    ) -> Result<Vec<u8>, Error> {
+    /// Returns the leaf, its details sealed under the keys that the batch's transaction has found.
+    pub(crate) fn leaf(&self, place: LeafContext, keys: Option<&SealingKeys<'_>>) -> Result<Vec<u8>, Error> {
         let event = &self.event;
-        let Some((keys, key)) = keys else { return leaf::encode(event, place, &[], &[]) };
+        let Some(keys) = keys else { return leaf::encode(event, place, &[], &[]) };
+        let key = &keys.details;
         let sealed = match &self.sealed {
             Some((used, sealed)) if used.id() == key.id() => sealed,
             // INVARIANT: nothing is written under a key that was destroyed, or whose period has ended, since the event was sealed.
@@ -58,7 +63,7 @@ impl Draft {
                 let bound_to = leaf::sealed_aad(&event.id, &event.tenant);
                 &key.seal(&bound_to, &used.open(&bound_to, sealed)?)?
             }
-            None => &leaf::seal(event, keys, key)?,
+            None => &leaf::seal(event, keys.tenant, key, keys.subject_fields.as_deref())?,
         };
         leaf::encode(event, place, sealed, key.id())
     }

@@ -60,6 +60,8 @@ pub struct Details {
     pub invocation_id: String,
     /// Whatever else belongs to the record, as names and values.
     pub fields: Vec<(String, String)>,
+    /// Fields that are also erased with somebody whom the event as a whole isn't about.
+    pub subject_fields: Option<Box<SubjectFields>>,
     /// The policies that were violated.
     pub policy_violations: Vec<String>,
     /// An estimate of the risk, 0 to 1.
@@ -68,6 +70,16 @@ pub struct Details {
     pub arguments: Option<Bytes>,
     /// The result of a call; only its digest is written.
     pub result: Option<Bytes>,
+}
+
+/// Fields that are sealed once more, under a data subject's key. Readers get them among the other fields until that key is destroyed.
+/// They must be fields whose words aren't indexed, because the subject's erasure doesn't remove those.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SubjectFields {
+    /// Whose key seals them.
+    pub subject: PrincipalId,
+    /// Names and values.
+    pub fields: Vec<(String, String)>,
 }
 
 impl Event {

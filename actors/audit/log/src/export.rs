@@ -373,7 +373,7 @@ impl Export {
                     };
                     let rows = commits.iter().flat_map(|(_, leaves)| leaves);
                     let leaves = rows.filter_map(|(_, leaf)| AuditLeaf::decode(leaf.as_ref()).ok());
-                    keys.learn(tx, &leaves.collect::<Vec<_>>()).await?;
+                    keys.learn_all(tx, &leaves.collect::<Vec<_>>()).await?;
                     Ok(Part { commits, keys, more })
                 })
             })

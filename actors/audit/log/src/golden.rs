@@ -41,6 +41,7 @@ fn event() -> Event {
         invocation_id: "i".into(),
         trace: None,
         fields: vec![("k".into(), "v".into())],
+        subject_fields: None,
         policy_violations: vec!["p".into()],
         risk_score: 0.5,
         arguments: Some(Bytes::from_static(b"{}")),

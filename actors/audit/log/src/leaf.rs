@@ -38,13 +38,27 @@ pub(crate) fn sealed_aad(event: &EventId, tenant: &TenantId) -> [u8; 32] {
     aad
 }
 
-/// Returns the event's details, sealed under the key.
+/// Returns the event's details, sealed under `key`. Its subject's fields are sealed under `subject_key` first, and left out without one.
 ///
 /// # Errors
 /// The store's when they can't be sealed.
-pub(crate) fn seal(event: &Event, keys: &TenantKeys, key: &AuditKey) -> Result<Vec<u8>, Error> {
-    let plaintext = plaintext(&event.details, |bytes| keys.digest(bytes));
-    Ok(key.seal(&sealed_aad(&event.id, &event.tenant), &plaintext)?)
+pub(crate) fn seal(
+    event: &Event,
+    keys: &TenantKeys,
+    key: &AuditKey,
+    subject_key: Option<&AuditKey>,
+) -> Result<Vec<u8>, Error> {
+    let bound_to = sealed_aad(&event.id, &event.tenant);
+    let mut outer = Message(plaintext(&event.details, |bytes| keys.digest(bytes)));
+    if let Some(theirs) = &event.details.subject_fields
+        && let Some(subject_key) = subject_key
+    {
+        let details = Details { fields: theirs.fields.clone(), ..Details::default() };
+        let inner = plaintext(&details, |bytes| keys.digest(bytes));
+        outer.bytes(12, subject_key.id());
+        outer.bytes(13, &subject_key.seal(&bound_to, &inner)?);
+    }
+    Ok(key.seal(&bound_to, &outer.0)?)
 }
 
 /// Returns the `AuditLeaf` of the event. An event of one has no `count`.

@@ -71,7 +71,7 @@ mod writers;
 pub use aesp_merkle::Hash;
 pub use aesp_trace::TraceId;
 pub use error::Error;
-pub use event::{Details, Event};
+pub use event::{Details, Event, SubjectFields};
 pub use export::{Export, Seals, Section};
 pub use filter::{Filter, policies_of, tool, words, words_of};
 pub use key::{KeyId, PublicKey, adopt_keys, batch_keys};

@@ -191,7 +191,7 @@ pub async fn query_in(tx: &Transaction, query: &Query, span: Span) -> Result<Pag
         let last = rows.len() < READ_ROWS;
         let leaves = rows.iter().map(|(_, value)| AuditLeaf::decode(value.clone()));
         let leaves = leaves.collect::<Result<Vec<_>, _>>().map_err(|_| Error::Damaged("an event"))?;
-        keys.learn(tx, leaves.iter().filter(|leaf| query.filter.admits_leaf(leaf))).await?;
+        keys.learn_all(tx, leaves.iter().filter(|leaf| query.filter.admits_leaf(leaf))).await?;
         for ((key, value), leaf) in rows.iter().zip(leaves) {
             if in_order && query.is_past(Timestamp(leaf.timestamp_ms)) {
                 return Ok(page);

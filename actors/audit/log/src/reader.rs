@@ -38,7 +38,7 @@ impl Opener {
         Ok(Self(Keys::load(tx, tenant).await?))
     }
 
-    /// Finds the keys of these events, so that they can be opened.
+    /// Finds the keys of these events, so that they can be opened, but for their [`SubjectFields`](crate::SubjectFields).
     ///
     /// # Errors
     /// The store's.
@@ -48,6 +48,18 @@ impl Opener {
         leaves: impl IntoIterator<Item = &'l AuditLeaf> + Send,
     ) -> Result<(), Error> {
         Ok(self.0.learn(tx, leaves).await?)
+    }
+
+    /// As [`learn`](Self::learn), for a reader that shows all fields.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn learn_all<'l>(
+        &mut self,
+        tx: &Transaction,
+        leaves: impl IntoIterator<Item = &'l AuditLeaf> + Send,
+    ) -> Result<(), Error> {
+        Ok(self.0.learn_all(tx, leaves).await?)
     }
 
     /// Returns whether the tenant has keys.

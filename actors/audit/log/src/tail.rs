@@ -62,7 +62,7 @@ pub async fn tail(
         (position, AuditLeaf::decode(leaf).map_err(|_| Error::Damaged("an event")))
     };
     let found: Vec<_> = found.into_iter().map(decode).collect();
-    opener.learn(tx, found.iter().filter_map(|(_, leaf)| leaf.as_ref().ok())).await?;
+    opener.learn_all(tx, found.iter().filter_map(|(_, leaf)| leaf.as_ref().ok())).await?;
     let open = |(position, leaf): (Position, Result<AuditLeaf, Error>)| {
         (position, leaf.map(|leaf| opener.event(&leaf)))
     };
@@ -80,7 +80,7 @@ pub async fn find(
 ) -> Result<Option<AuditEvent>, Error> {
     let mut opener = Opener::load(tx, tenant).await?;
     let stored = read_at(tx, tenant, &[*position]).await?.pop().flatten();
-    opener.learn(tx, stored.iter().map(|stored| &stored.leaf)).await?;
+    opener.learn_all(tx, stored.iter().map(|stored| &stored.leaf)).await?;
     Ok(stored.map(|stored| opener.event(&stored.leaf)))
 }
 

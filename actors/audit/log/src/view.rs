@@ -64,6 +64,30 @@ impl Keys {
                 wanted.push(&leaf.sealed_key_id);
             }
         }
+        self.find(tx, wanted).await
+    }
+
+    /// As [`Keys::learn`], and finds the keys of their subjects' fields. That decrypts each leaf once more.
+    pub(crate) async fn learn_all<'l>(
+        &mut self,
+        tx: &Transaction,
+        leaves: impl IntoIterator<Item = &'l AuditLeaf> + Send,
+    ) -> Result<(), StoreError> {
+        let leaves: Vec<&AuditLeaf> = leaves.into_iter().collect();
+        self.learn(tx, leaves.clone()).await?;
+        let mut ids = Vec::new();
+        for leaf in leaves {
+            if let Some(id) = subject_key_id(leaf, self)
+                && !self.known.contains_key(&id)
+            {
+                ids.push(id);
+            }
+        }
+        let wanted: Vec<&[u8]> = ids.iter().map(Vec::as_slice).collect();
+        self.find(tx, wanted).await
+    }
+
+    async fn find(&mut self, tx: &Transaction, mut wanted: Vec<&[u8]>) -> Result<(), StoreError> {
         wanted.sort_unstable();
         wanted.dedup();
         let tenant = self.tenant;
@@ -80,6 +104,13 @@ impl Keys {
         }
         Ok(())
     }
+}
+
+/// The one field of an `AuditSealed` that names a key.
+#[derive(Clone, PartialEq, Message)]
+struct SubjectKey {
+    #[prost(bytes = "vec", tag = "12")]
+    id: Vec<u8>,
 }
 
 /// Why the sensitive part of an event can't be read.
@@ -150,7 +181,26 @@ fn text<K: IdKind>(id: Result<Id<K>, aesp_proto::InvalidId>) -> String {
 
 fn open(leaf: &AuditLeaf, keys: &Keys) -> Result<AuditSealed, Shut> {
     debug_assert!(!keys.usable || keys.known.contains_key(&leaf.sealed_key_id), "a leaf that was not shown");
-    let key = match keys.known.get(&leaf.sealed_key_id) {
+    let plaintext = decrypt(leaf, keys, &leaf.sealed_key_id, &leaf.sealed)?;
+    let mut details = AuditSealed::decode(plaintext.as_slice()).map_err(|_| Shut::Damaged)?;
+    if !details.subject_sealed.is_empty()
+        && let Ok(inner) = decrypt(leaf, keys, &details.subject_key_id, &details.subject_sealed)
+    {
+        let theirs = AuditSealed::decode(inner.as_slice()).map_err(|_| Shut::Damaged)?;
+        details.fields.extend(theirs.fields);
+    }
+    Ok(details)
+}
+
+/// Returns the name of the key of a leaf's subject's fields, if it has any and can be opened.
+fn subject_key_id(leaf: &AuditLeaf, keys: &Keys) -> Option<Vec<u8>> {
+    let plaintext = decrypt(leaf, keys, &leaf.sealed_key_id, &leaf.sealed).ok()?;
+    let id = SubjectKey::decode(plaintext.as_slice()).ok()?.id;
+    (!id.is_empty()).then_some(id)
+}
+
+fn decrypt(leaf: &AuditLeaf, keys: &Keys, key_id: &[u8], sealed: &[u8]) -> Result<Vec<u8>, Shut> {
+    let key = match keys.known.get(key_id) {
         Some(Opened::Key(key)) => key,
         Some(Opened::Destroyed(row)) => {
             return Err(Shut::Erased { at_ms: row.at.0, rule: row.rule.clone() });
@@ -159,8 +209,7 @@ fn open(leaf: &AuditLeaf, keys: &Keys) -> Result<AuditSealed, Shut> {
     };
     let event = EventId::from_slice(&leaf.event_id).map_err(|_| Shut::Damaged)?;
     let tenant = TenantId::from_slice(&leaf.tenant_id).map_err(|_| Shut::Damaged)?;
-    let plaintext = key.open(&sealed_aad(&event, &tenant), &leaf.sealed).map_err(|_| Shut::Damaged)?;
-    AuditSealed::decode(plaintext.as_slice()).map_err(|_| Shut::Damaged)
+    key.open(&sealed_aad(&event, &tenant), sealed).map_err(|_| Shut::Damaged)
 }
 
 fn fill(event: &mut AuditEvent, details: AuditSealed) {

@@ -73,7 +73,7 @@ impl Follow {
             Box::pin(async move {
                 let mut opener = Opener::load(tx, query.tenant).await?;
                 let stored = read_span(tx, query.tenant, span, ROWS).await?;
-                opener.learn(tx, stored.iter().map(|one| &one.leaf)).await?;
+                opener.learn_all(tx, stored.iter().map(|one| &one.leaf)).await?;
                 let mut events = Vec::new();
                 let mut bytes = 0;
                 let mut after = span.after;

@@ -176,7 +176,7 @@ impl Reading<'_> {
             let (now, later) = hits.split_at(hits.len().min(limit - page.events.len()));
             hits = later;
             let found = read_at(tx, query.tenant, now).await?;
-            self.opener.learn(tx, found.iter().flatten().map(|stored| &stored.leaf)).await?;
+            self.opener.learn_all(tx, found.iter().flatten().map(|stored| &stored.leaf)).await?;
             for (position, stored) in now.iter().zip(found) {
                 // The log has nothing there: the index is wrong.
                 let stored = stored.ok_or(Error::Segment(number))?;

@@ -1,7 +1,7 @@
 //! Builds the audit events of a scanned call: adds what was found, and keeps the values out.
 
 use aesp_audit::{
-    DATA_SUBJECT, Event,
+    DATA_SUBJECT, Event, SubjectFields,
     fields::{ARGUMENT_CLASSIFICATION, ARGUMENT_LABELS, ARGUMENTS_CONTENT, BETWEEN, POLICY_ARGUMENTS},
 };
 use aesp_catalog::{Classification, Contract};
@@ -12,6 +12,7 @@ use super::Protection;
 use crate::{Calls, disclosure::classification};
 
 const NOWHERE: &str = "nowhere";
+const IN_EVENT: &str = "event";
 
 /// Removes an event's captured content, and says so.
 pub(crate) fn remove_content(event: &mut Event) {
@@ -24,7 +25,16 @@ pub(crate) fn remove_content(event: &mut Event) {
 }
 
 impl Protection {
-    /// Adds the findings to a finished event, and takes out what may hold a value. Returns captured content that concerns a subject.
+    /// Links the captured arguments to their subjects, before any event has them. Those that name a subject wait for its consent.
+    pub(crate) async fn link_captured_arguments(&mut self, calls: &Calls) -> Result<(), Error> {
+        if self.captures_content && !self.captured.arguments.is_empty() && self.data.named.is_empty() {
+            self.arguments_capture = calls.privacy().capture_alone(&self.data).await?;
+        }
+        Ok(())
+    }
+
+    /// Adds the findings to a finished event, and takes out what may hold a value. Returns captured content that concerns a subject. Of
+    /// that, the event keeps the arguments, under their subjects' key.
     pub(crate) fn annotate(&self, event: &mut Event) -> Vec<(String, String)> {
         let report = &self.data.report;
         let found = &self.released.found;
@@ -65,6 +75,11 @@ impl Protection {
             }
             raise(event, found);
         }
+        if let Some(captured) = &self.arguments_capture
+            && let Some(arguments) = theirs.iter().find(|(name, _)| name == ARGUMENTS_CONTENT)
+        {
+            keep_content(event, captured.subject, vec![arguments.clone()]);
+        }
         theirs
     }
 
@@ -89,7 +104,8 @@ impl Protection {
         events
     }
 
-    /// Returns the event that holds captured content, sealed so that it is erased with anyone whom it concerns.
+    /// Returns the subjects' own event with captured content, sealed so that it is erased with anyone whom it concerns. The call's event
+    /// has the content under the same key, unless the call named a subject.
     pub(crate) fn content_event(
         &mut self,
         call: &mut Event,
@@ -101,28 +117,30 @@ impl Protection {
             return None;
         }
         let captured = self.data.capture()?;
-        let event = holder_event(call, captured, content, contract, entropy);
-        point_to_holder(call);
-        Some(event)
+        if self.data.named.is_empty() {
+            keep_content(call, captured.subject, content.clone());
+        } else {
+            set_content_in(call, actions::PRIVACY_ACCESS.as_str());
+        }
+        Some(holder_event(call, captured, content, contract, entropy))
     }
 }
 
 impl Calls {
-    /// Records the captured content of a call that reached no tool. That of a call which names a subject isn't kept: it may lack consent.
+    /// Records the captured arguments of a call that reached no tool, for their subjects' export.
     pub(crate) async fn record_unsent_content(
         &self,
         protection: &Protection,
-        call: &mut Event,
+        call: &Event,
         content: Vec<(String, String)>,
         contract: &Contract,
     ) -> Result<(), Error> {
-        if content.is_empty() || !protection.data.named.is_empty() {
+        if content.is_empty() {
             return Ok(());
         }
-        let Some(captured) = self.privacy().capture_alone(&protection.data).await? else { return Ok(()) };
+        let Some(captured) = protection.arguments_capture.clone() else { return Ok(()) };
         let event = holder_event(call, captured, content, contract, &self.access().entropy);
         self.recorder().append(vec![event]).await?;
-        point_to_holder(call);
         Ok(())
     }
 }
@@ -139,9 +157,15 @@ fn holder_event(
     event
 }
 
-fn point_to_holder(call: &mut Event) {
+/// Keeps content in the call's own event, until the subject is erased.
+fn keep_content(call: &mut Event, subject: PrincipalId, fields: Vec<(String, String)>) {
+    call.details.subject_fields = Some(Box::new(SubjectFields { subject, fields }));
+    set_content_in(call, IN_EVENT);
+}
+
+fn set_content_in(call: &mut Event, place: &str) {
     call.details.fields.retain(|(name, _)| name != CONTENT_IN);
-    call.details.fields.push((CONTENT_IN.into(), actions::PRIVACY_ACCESS.into()));
+    call.details.fields.push((CONTENT_IN.into(), place.into()));
 }
 
 fn access_event(call: &Event, subject: PrincipalId, contract: &Contract, entropy: &Entropy) -> Event {

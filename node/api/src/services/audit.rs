@@ -9,7 +9,6 @@ use aesp_audit::{Export, Query};
 use aesp_call::Granted;
 use aesp_cluster::{Lease, Ownership};
 use aesp_node_guard::Slots;
-use aesp_privacy::add_captured_content;
 use aesp_proto::{
     Error, TenantId,
     v1::{
@@ -100,8 +99,7 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
             ..Query::new(granted.tenant())
         };
         let query = filter::in_time(query, asked.start_ms, asked.end_ms);
-        let mut found = self.index.search(&query).await.map_err(Error::from)?;
-        Box::pin(add_captured_content(&self.index, query.tenant, &mut found.page.events)).await?;
+        let found = self.index.search(&query).await.map_err(Error::from)?;
         self.reads(&granted, "audit log").await?;
         self.base.access.still(&granted).await?;
         Ok(Response::new(QueryEventsResponse {

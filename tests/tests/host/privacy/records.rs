@@ -55,6 +55,11 @@ async fn a_record_is_exported_and_erased_with_its_captured_content() {
     assert!(calls["events"][1]["metadata"]["arguments_content"].to_string().contains("debts"), "{calls:#}");
     let intents = officer.run("audit search --action tool.intent").await.to_string();
     assert!(intents.contains("her parcel"), "{intents}");
+    officer.run("audit export --file log.jsonl").await;
+    let log = std::fs::read_to_string(world.host.folder().join("log.jsonl")).unwrap();
+    let is_her_call =
+        |line: &str| line.contains(r#""action":"tool.invoke""#) && line.contains("moved in May");
+    assert!(log.lines().any(is_her_call), "{log}");
 
     let erase = format!("privacy erase --subject {ada}");
     let hold = officer.run("audit hold place --subject charles@example.org --reason lawsuit").await;

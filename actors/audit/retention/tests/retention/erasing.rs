@@ -1,7 +1,10 @@
 use std::time::Duration;
 
-use aesp_audit::{Filter, words};
-use aesp_proto::{Clock, HoldId};
+use aesp_audit::{Event, Export, Filter, ReadFrom, SubjectFields, fields::RESULT_CONTENT, tail, words};
+use aesp_proto::{
+    Clock, HoldId,
+    v1::{EventType, Outcome},
+};
 use aesp_retention::{Enforcer, Error, HoldScope, Limits, NewRule, Released, due, erase, release_hold};
 use aesp_search::{GroupBy, Question};
 use aesp_storage::AuditKeyName;
@@ -70,6 +73,40 @@ async fn a_person_is_erased_and_nobody_else() {
     assert_eq!(erased(&world, 0).await.unwrap(), 1);
     assert!(world.events(of(0)).await.iter().all(is_erased));
     assert_eq!(world.sweep().await, 1);
+}
+
+/// Returns whether searches, sinks and exports show a text.
+async fn shown(world: &World, text: &str) -> [bool; 3] {
+    let tenant = world.tenant;
+    let searched = world.events(Filter::default()).await;
+    let read = world.store.run(move |tx| Box::pin(tail(tx, tenant, ReadFrom::Beginning, 100, usize::MAX)));
+    let delivered = read.await.unwrap();
+    let mut export = Export::open(&world.store, world.clock.as_ref(), tenant).await.unwrap();
+    let mut exported = String::new();
+    while let Some(part) = export.next().await.unwrap() {
+        exported.push_str(&String::from_utf8_lossy(&part));
+    }
+    [format!("{searched:?}"), format!("{delivered:?}"), exported].map(|all| all.contains(text))
+}
+
+#[tokio::test]
+async fn a_subjects_fields_go_with_the_subject_or_with_their_event() {
+    for (who, event_stays) in [(0, false), (1, true)] {
+        let world = World::new().await;
+        let kind = EventType::ToolInvocation;
+        let mut event = Event::new(&world.entropy, world.tenant, kind, "tool.invoke", Outcome::Success);
+        event.principal = Some(world.people[0]);
+        event.details.reason = "of the caller".into();
+        let fields = vec![(RESULT_CONTENT.to_owned(), "moved in May".to_owned())];
+        event.details.subject_fields = Some(Box::new(SubjectFields { subject: world.people[1], fields }));
+        world.recorder.append(vec![event]).await.unwrap();
+        assert_eq!(shown(&world, "moved in May").await, [true; 3]);
+
+        erased(&world, who).await.unwrap();
+        assert_eq!(shown(&world, "moved in May").await, [false; 3]);
+        assert_eq!(shown(&world, "of the caller").await, [event_stays; 3]);
+        assert!(world.verified().await.trusted);
+    }
 }
 
 #[tokio::test]

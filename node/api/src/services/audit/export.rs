@@ -5,7 +5,6 @@ use std::sync::Arc;
 use aesp_audit::{Asked, ManifestSigner, Part, Query, TimeRange, checkpoints};
 use aesp_audit_formats::Format;
 use aesp_call::Granted;
-use aesp_privacy::add_captured_content;
 use aesp_proto::{
     Error, Timestamp,
     v1::{AuditFormat, ExportAuditLogsRequest, ExportAuditLogsResponse},
@@ -130,8 +129,7 @@ impl Exporting {
     async fn read(&mut self) -> Result<(), Error> {
         let place = |query: &Query| Ok::<_, Error>(query.after()?.map(|place| HEXLOWER.encode(&place)));
         let after = place(&self.query)?;
-        let mut found = self.audit.index.search(&self.query).await?;
-        Box::pin(add_captured_content(&self.audit.index, self.query.tenant, &mut found.page.events)).await?;
+        let found = self.audit.index.search(&self.query).await?;
         self.query.cursor = found.page.next_cursor;
         let upto = place(&self.query)?;
         let mut bytes = Vec::new();
