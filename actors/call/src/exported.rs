@@ -5,10 +5,11 @@ use std::sync::Arc;
 use aesp_privacy::{Hints, part_of};
 use aesp_proto::{
     Error, PrincipalId, SessionId, TenantId,
-    v1::{ExportDataSubjectResponse, SubjectResult, SubjectValue},
+    v1::{ExportDataSubjectResponse, FunctionResult, SubjectResult, SubjectValue},
 };
-use aesp_session::next_outcome;
+use aesp_session::{OutcomeRow, OutcomeState, next_outcome};
 use aesp_storage::Blind;
+use bytes::Bytes;
 use prost::Message;
 
 use crate::Calls;
@@ -35,7 +36,7 @@ impl Calls {
         let keys = store.run(move |tx| Box::pin(tx.tenant_keys(tenant))).await?;
         let detector = Arc::clone(view.tenant.config().privacy().rules()?.detector());
         for _ in 0..OUTCOMES {
-            let Some((key, row)) =
+            let Some((key, mut row)) =
                 store.run(move |tx| Box::pin(next_outcome(tx, tenant, session, after))).await?
             else {
                 return Ok(None);
@@ -43,14 +44,15 @@ impl Calls {
             after = Some(key);
             let tool = row.tool.clone();
             let recorded_at_ms = row.written_at.0;
-            let is_theirs = row.subjects == [subject];
+            let is_named = row.subjects == [subject];
             let contract = view.catalog.find(&row.tool, Some(&row.version));
-            let Some(result) = self.unmasked(tenant, session, row).await? else { continue };
+            let known = self.unseal(tenant, session, &mut row).await?;
+            let Some(content) = content_of(&row)? else { continue };
             let session_id = session.to_string();
             let hints = Hints { schema: contract.map(|compiled| compiled.contract().result()), known: &[] };
             // What can't be scanned may be about anybody.
-            let Ok(findings) = detector.scan(&result.content_json, &hints) else { continue };
-            let part = part_of(&keys, &result.content_json, &findings, subject, is_theirs);
+            let Ok(findings) = detector.scan(&content, &hints) else { continue };
+            let part = part_of(&keys, &content, &findings, subject, is_named, &known.look_up);
             page.values.extend(part.values.into_iter().map(|finding| SubjectValue {
                 data_type: finding.data_type.name.clone(),
                 value: finding.value.clone(),
@@ -58,7 +60,7 @@ impl Calls {
                 tool: tool.clone(),
             }));
             if let Some(content_json) = part.content_json {
-                let records_only = !is_theirs;
+                let records_only = part.records_only;
                 page.results.push(SubjectResult {
                     session_id,
                     tool,
@@ -73,4 +75,14 @@ impl Calls {
         }
         Ok(after)
     }
+}
+
+/// Returns the content of an unsealed outcome; nothing if it was erased or not kept, or has none.
+fn content_of(row: &OutcomeRow) -> Result<Option<Bytes>, Error> {
+    let (OutcomeState::Recorded(outcome) | OutcomeState::Resolved(outcome)) = &row.state else {
+        return Ok(None);
+    };
+    let Some(kept) = outcome.payload.kept() else { return Ok(None) };
+    let content = FunctionResult::decode(kept.clone()).map_err(Error::internal)?.content_json;
+    Ok((!content.is_empty()).then_some(content))
 }

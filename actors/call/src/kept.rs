@@ -1,9 +1,12 @@
 //! Outcomes of calls that are scanned. They are stored unmasked and sealed under erasable keys, and masked again for each reader.
 
-use std::{collections::HashMap, sync::Arc};
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::Arc,
+};
 
 use aesp_audit::Event;
-use aesp_privacy::{Action, DataRows, Direction, Plan, Scope, Unsealed, redacted};
+use aesp_privacy::{Action, DataRows, Direction, LookUp, Plan, Scope, Unsealed, redacted};
 use aesp_proto::{Error, SessionId, TenantId, v1::FunctionResult};
 use aesp_session::{OutcomeRow, OutcomeState, Payload};
 use bytes::Bytes;
@@ -24,12 +27,55 @@ struct Kept {
     /// An encoded `FunctionResult`.
     #[prost(bytes = "bytes", tag = "1")]
     result: Bytes,
-    /// The types of the values that were put into the arguments, by value. The result may repeat them where no pattern finds them.
+    /// [`Known::values`].
     #[prost(map = "string, string", tag = "2")]
-    known: Known,
+    values: HashMap<String, String>,
+    /// [`Known::look_up`] as JSON; empty for nobody.
+    #[prost(bytes = "vec", tag = "3")]
+    look_up: Vec<u8>,
+    /// [`Known::unreversed`].
+    #[prost(string, repeated, tag = "4")]
+    unreversed: Vec<String>,
 }
 
-pub(crate) type Known = HashMap<String, String>;
+/// What masking a call's result needs to know of its arguments.
+#[derive(Clone, Default)]
+pub(crate) struct Known {
+    /// The types of the values that were put into them, by value. The result may repeat them where no pattern finds them.
+    values: HashMap<String, String>,
+    /// Whom they identify.
+    pub(crate) look_up: LookUp,
+    /// The types of the tokens that the tool got as they were.
+    unreversed: BTreeSet<String>,
+}
+
+impl Known {
+    /// Adds the values of a later call, which answered this one's question.
+    pub(crate) fn extend(&mut self, later: Self) {
+        self.values.extend(later.values);
+    }
+}
+
+impl Kept {
+    fn new(result: Bytes, known: Known) -> Self {
+        let look_up = if known.look_up == LookUp::default() {
+            Vec::new()
+        } else {
+            serde_json::to_vec(&known.look_up).expect("a look-up is plain data")
+        };
+        Self { result, values: known.values, look_up, unreversed: Vec::from_iter(known.unreversed) }
+    }
+
+    fn into_parts(self) -> Result<(Bytes, Known), Error> {
+        let look_up = if self.look_up.is_empty() {
+            LookUp::default()
+        } else {
+            serde_json::from_slice(&self.look_up).map_err(Error::internal)?
+        };
+        let unreversed = self.unreversed.into_iter().collect();
+        Ok((self.result, Known { values: self.values, look_up, unreversed }))
+    }
+}
 
 /// A result as its outcome row keeps it, and the rows that must be stored with it.
 pub(crate) struct SealedResult {
@@ -43,7 +89,8 @@ fn place(session: SessionId, invocation: &str) -> Vec<u8> {
 
 impl Protection {
     pub(crate) fn known(&self) -> Known {
-        self.data.known.iter().map(|(data, value)| (value.clone(), data.name.clone())).collect()
+        let values = self.data.known.iter().map(|(data, value)| (value.clone(), data.name.clone())).collect();
+        Known { values, look_up: self.data.look_up.clone(), unreversed: self.unreversed.clone() }
     }
 }
 
@@ -57,9 +104,7 @@ impl Calls {
         result: &FunctionResult,
     ) -> Result<SealedResult, Error> {
         let plain = Payload::of(result.encode_to_vec().into());
-        let kept = plain
-            .kept()
-            .map(|result| Kept { result: result.clone(), known: protection.known() }.encode_to_vec());
+        let kept = plain.kept().map(|result| Kept::new(result.clone(), protection.known()).encode_to_vec());
         let place = place(protection.data.scope.session, invocation);
         let outcome = kept.as_deref().map(|plaintext| Unsealed { place: &place, plaintext });
         let prepared =
@@ -79,34 +124,16 @@ impl Calls {
         row: &mut OutcomeRow,
     ) -> Result<Known, Error> {
         let (OutcomeState::Recorded(outcome) | OutcomeState::Resolved(outcome)) = &mut row.state else {
-            return Ok(Known::new());
+            return Ok(Known::default());
         };
-        let Payload::Sealed(sealed) = &outcome.payload else { return Ok(Known::new()) };
+        let Payload::Sealed(sealed) = &outcome.payload else { return Ok(Known::default()) };
         let place = place(session, &row.invocation);
         let opened =
             self.store().run_borrowing(|tx| Box::pin(aesp_privacy::open(tx, tenant, &place, sealed)));
-        let Some(opened) = opened.await? else { return Ok(Known::new()) };
-        let Kept { result, known } = Kept::decode(Bytes::from(opened)).map_err(Error::internal)?;
+        let Some(opened) = opened.await? else { return Ok(Known::default()) };
+        let (result, known) = Kept::decode(Bytes::from(opened)).map_err(Error::internal)?.into_parts()?;
         outcome.payload = Payload::Kept(result);
         Ok(known)
-    }
-
-    /// Returns a recorded result unsealed and unmasked, for its subject's export. Returns nothing if it was erased or not kept.
-    pub(crate) async fn unmasked(
-        &self,
-        tenant: TenantId,
-        session: SessionId,
-        mut row: OutcomeRow,
-    ) -> Result<Option<FunctionResult>, Error> {
-        self.unseal(tenant, session, &mut row).await?;
-        let (OutcomeState::Recorded(outcome) | OutcomeState::Resolved(outcome)) = row.state else {
-            return Ok(None);
-        };
-        outcome
-            .payload
-            .kept()
-            .map(|kept| FunctionResult::decode(kept.clone()).map_err(Error::internal))
-            .transpose()
     }
 
     /// Masks a recorded result for a reader, and notes the findings in the event of that read.
@@ -120,7 +147,11 @@ impl Calls {
     ) -> Result<FunctionResult, Error> {
         let mut protection = Protection::begin(who).await?;
         protection.data.named = named.to_vec();
-        known.iter().for_each(|(value, name)| protection.data.was_restored(name, value));
+        for (value, name) in &known.values {
+            protection.data.was_restored(name, value);
+        }
+        protection.data.look_up = known.look_up;
+        protection.unreversed = known.unreversed;
         let masked = protection.result(who, result).await;
         protection.annotate(event);
         let masked = masked?;

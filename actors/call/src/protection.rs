@@ -1,6 +1,7 @@
 //! The personal data of a call that is scanned: masks its arguments, its result and its errors. [`events`] builds its audit events.
 
 mod events;
+mod unreversed;
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -61,6 +62,8 @@ pub(crate) struct Protection {
     pub(crate) for_approval: Option<(Bytes, HashMap<String, String>)>,
     /// Where tokens were reversed, the call's digest as it was sent. One of the real arguments would outlive an erasure, and can be guessed.
     pub(crate) digest: Option<[u8; 32]>,
+    /// The types of the tokens that the tool gets in place of their values.
+    pub(crate) unreversed: BTreeSet<String>,
     /// More fields for its events.
     pub(crate) notes: Vec<(String, String)>,
     /// What its session has hidden. A stream's scanner keeps the first that it gets, so the call does too.
@@ -107,6 +110,7 @@ impl Protection {
             arguments_capture: None,
             for_approval: None,
             digest: None,
+            unreversed: BTreeSet::new(),
             notes: Vec::new(),
             hidden: None,
         }
@@ -185,10 +189,9 @@ impl Protection {
         } else {
             HashMap::new()
         };
-        if schema.is_some() && self.captures_content {
-            // Captured arguments are about the people behind their tokens too.
-            let passed = unreversed_tokens(&findings, &restore);
-            who.calls.privacy().note_tokens(&mut self.data, &passed).await?;
+        if schema.is_some() {
+            self.data.note_look_up(&findings, &restore);
+            self.note_unreversed(who, &unreversed_tokens(&findings, &restore)).await?;
         }
         let mut actions =
             who.actions(findings.iter().map(|finding| &finding.data_type), Direction::Arguments)?;
@@ -221,6 +224,19 @@ impl Protection {
             self.for_approval = Some((sent.clone(), shown.collect()));
         }
         Ok(outgoing)
+    }
+
+    /// Notes the tokens in the arguments that the tool gets as they are.
+    async fn note_unreversed(&mut self, who: Disclosure<'_>, tokens: &[&str]) -> Result<(), Error> {
+        if self.enforced && !self.rules.takes_placeholders(who.tool) {
+            let types = tokens.iter().filter_map(|token| self.data.type_of_token(token));
+            self.unreversed = types.map(|data| data.name.clone()).collect();
+        }
+        if self.captures_content {
+            // Captured arguments are about the people behind their tokens too.
+            who.calls.privacy().note_tokens(&mut self.data, tokens).await?;
+        }
+        Ok(())
     }
 
     /// Returns the values behind those tokens whose types the tool is entitled to.
@@ -296,6 +312,7 @@ impl Protection {
             }
         }
         self.data.known.truncate(restored);
+        unreversed::explain(&mut masked, who.tool, &self.unreversed);
         Ok(masked)
     }
 

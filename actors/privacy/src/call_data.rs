@@ -14,7 +14,7 @@ use data_encoding::HEXLOWER;
 use serde_json::Value;
 
 use crate::{
-    Action, Direction, Report, Restored, Rules,
+    Action, Direction, LookUp, Report, Restored, Rules,
     hidden::{Hidden, MAX_HIDDEN},
     mask::{bytes_behind, dictated, partial},
     owners::{Owners, Ownership},
@@ -90,6 +90,8 @@ pub struct CallData {
     pub report: Report,
     /// The pseudonyms of the subjects whom the arguments name, as the contract says.
     pub named: Vec<PrincipalId>,
+    /// Whom the arguments identify, unless they name subjects.
+    pub look_up: LookUp,
     /// Values that are findings wherever they come back: those that were put into the arguments.
     pub known: Vec<(Arc<DataType>, String)>,
     pub(crate) keys: Arc<TenantKeys>,
@@ -120,6 +122,7 @@ impl CallData {
             scope,
             report: Report::default(),
             named: Vec::new(),
+            look_up: LookUp::default(),
             known: Vec::new(),
             keys,
             detector,
@@ -144,6 +147,7 @@ impl CallData {
         if !self.named.contains(&subject) {
             self.named.push(subject);
         }
+        self.look_up = LookUp::default();
         self.received.insert((subject, Direction::Arguments, form));
         Ok(())
     }
@@ -233,10 +237,8 @@ impl CallData {
     /// # Errors
     /// `POLICY_VIOLATION` if the plan refuses a type that is there, or past the limit of tokens or of hidden values.
     pub fn mask(&mut self, raw: &[u8], findings: &[Finding], plan: Plan<'_>) -> Result<Vec<u8>, Error> {
-        let keys = Arc::clone(&self.keys);
-        let named = if let [only] = self.named[..] { Some(only) } else { None };
         let scanned = as_scanned(raw, findings);
-        let owners = Owners::new(&keys, scanned, findings, named);
+        let owners = self.owners_of(scanned, findings, plan.direction);
         let captured_end = bytes_behind(findings, VALUE_BYTES);
         let mut received = BTreeSet::<Received>::new();
         let has_names = findings.iter().any(|finding| finding.place == Place::Name);
@@ -262,7 +264,7 @@ impl CallData {
             if plan.direction == Direction::Results && self.restored.contains_key(&finding.value) {
                 action = action.max(Action::Tokenize);
             }
-            let owners = self.with_earlier_owners(finding, owners.of(finding));
+            let owners = owners.or_looked_up(self.with_earlier_owners(finding, owners.of(finding)));
             if finding.place != Place::Continuation {
                 self.report.add(plan.direction, data, action.as_str(), finding);
                 self.note_owners(finding, &owners, captured_end);
@@ -303,6 +305,13 @@ impl CallData {
         }
         self.received.extend(received);
         Ok(masked)
+    }
+
+    fn owners_of(&self, scanned: &[u8], findings: &[Finding], direction: Direction) -> Owners {
+        let named = if let [only] = self.named[..] { Some(only) } else { None };
+        let nobody = LookUp::default();
+        let look_up = if direction == Direction::Results { &self.look_up } else { &nobody };
+        Owners::new(&self.keys, scanned, findings, named, look_up)
     }
 
     /// Returns why the document that was just masked may not be passed on.

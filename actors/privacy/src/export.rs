@@ -11,7 +11,7 @@ use aesp_proto::{
 use aesp_storage::TenantKeys;
 use serde_json::Value;
 
-use crate::{CONTENT, CONTENT_IN, capture::is_capture_of, mask::dictated, owners::Owners};
+use crate::{CONTENT, CONTENT_IN, LookUp, capture::is_capture_of, mask::dictated, owners::Owners};
 
 /// What every export lacks, and why.
 const LEFT_OUT: [(&str, &str); 7] = [
@@ -60,8 +60,10 @@ const LEFT_OUT_OF_ACCOUNT: [(&str, &str); 7] = [
 pub struct SubjectPart<'a> {
     /// The subject's values, unless the call named the subject.
     pub values: Vec<&'a Finding>,
-    /// The result if the call named the subject, otherwise a list of the subject's records; nothing if there is none.
+    /// The result if the call named or looked up the subject, otherwise a list of the subject's records; nothing if there is none.
     pub content_json: Option<Vec<u8>>,
+    /// Whether that is such a list.
+    pub records_only: bool,
 }
 
 /// Bytes of a result that are replaced.
@@ -79,9 +81,10 @@ pub fn part_of<'a>(
     findings: &'a [Finding],
     subject: PrincipalId,
     is_named: bool,
+    look_up: &LookUp,
 ) -> SubjectPart<'a> {
     let json = as_scanned(json, findings);
-    let owners = Owners::new(keys, json, findings, is_named.then_some(subject));
+    let owners = Owners::new(keys, json, findings, is_named.then_some(subject), look_up);
     let is_theirs = |finding: &Finding| owners.of(finding).owners.contains(&subject);
     let theirs: Vec<&Finding> = findings.iter().filter(|finding| is_theirs(finding)).collect();
     let mut cuts = Vec::new();
@@ -100,10 +103,13 @@ pub fn part_of<'a>(
         }
     }
     cuts.sort_by_key(|cut| (cut.span.start, std::cmp::Reverse(cut.span.end)));
-    if is_named {
-        return SubjectPart { values: Vec::new(), content_json: Some(with_cuts(json, 0..json.len(), &cuts)) };
+    let mut values = if is_named { Vec::new() } else { theirs.clone() };
+    values.retain(|finding| is_value(finding));
+    if is_named || owners.is_answer_about(subject) {
+        let content_json = Some(with_cuts(json, 0..json.len(), &cuts));
+        return SubjectPart { values, content_json, records_only: false };
     }
-    let mut in_records = theirs.clone();
+    let mut in_records = theirs;
     in_records
         .retain(|finding| owners.of_record(finding).contains(&subject) && !finding.record_span.is_empty());
     in_records.sort_by_key(|finding| (finding.record_span.start, std::cmp::Reverse(finding.record_span.end)));
@@ -116,7 +122,7 @@ pub fn part_of<'a>(
         }
     }
     let content_json = (!records.is_empty()).then(|| Value::Array(records).to_string().into_bytes());
-    SubjectPart { values: theirs.into_iter().filter(|finding| is_value(finding)).collect(), content_json }
+    SubjectPart { values, content_json, records_only: true }
 }
 
 fn is_value(finding: &Finding) -> bool {

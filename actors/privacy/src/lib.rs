@@ -20,6 +20,7 @@ mod hidden;
 mod holds;
 mod inventory;
 mod jobs;
+mod look_up;
 mod mask;
 mod names;
 mod naming;
@@ -52,6 +53,7 @@ pub use export::{SubjectPart, is_about, left_out, part_of, remove_subjects_conte
 pub use hidden::HiddenValues;
 pub use holds::{EndedSession, Holds, is_session_held};
 pub use inventory::flows;
+pub use look_up::LookUp;
 pub use mask::{partial, redacted};
 pub use names::NameModel;
 pub use naming::{SubjectName, token_in};

@@ -3,13 +3,13 @@
 //! The detector says which findings form a record. A record's values belong to every identifier in it, so any of these erases them all.
 //! Somebody else whom the record names, such as a manager, is a party of his own.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use aesp_detect::Finding;
 use aesp_proto::PrincipalId;
 use aesp_storage::TenantKeys;
 
-use crate::pseudonym;
+use crate::{LookUp, pseudonym};
 
 /// How many of a record's identifiers seal its values. Each adds a key's name to every token of the record.
 const MAX_OWNERS: usize = 16;
@@ -55,6 +55,10 @@ pub(crate) struct Owners {
     /// By the start of the finding.
     values: HashMap<usize, Ownership>,
     records: HashMap<u32, Vec<PrincipalId>>,
+    /// The identifiers of the person whom the call looked up.
+    looked_up: Vec<PrincipalId>,
+    /// Whether the document is about that person alone.
+    is_answer: bool,
 }
 
 impl Owners {
@@ -64,10 +68,12 @@ impl Owners {
         raw: &[u8],
         findings: &[Finding],
         named: Option<PrincipalId>,
+        look_up: &LookUp,
     ) -> Self {
         let parties = parties(keys, raw, findings);
-        let people = parties.iter().filter(|party| party.is_main).map(|party| party.people).sum::<usize>();
-        let mut owners = Self::default();
+        let people = count_people(&parties);
+        let is_answer = is_answer_to(look_up, &parties);
+        let mut owners = Self { looked_up: look_up.subjects.clone(), is_answer, ..Self::default() };
         let mut main: Option<&Party<'_>> = None;
         for party in &parties {
             if party.is_main {
@@ -86,6 +92,11 @@ impl Owners {
                     Some(subject) if party.is_main || is_unowned => ownership.add_eraser(subject),
                     _ => {}
                 }
+                if is_answer && party.is_main {
+                    for subject in &look_up.subjects {
+                        ownership.add_owner(*subject);
+                    }
+                }
                 owners.values.insert(member.finding.span.start, ownership);
             }
             if party.owns_record(raw) {
@@ -101,6 +112,19 @@ impl Owners {
 
     pub(crate) fn of(&self, finding: &Finding) -> Ownership {
         self.values.get(&finding.span.start).cloned().unwrap_or_default()
+    }
+
+    /// Has a value that is nobody's erased with the person whom the call looked up.
+    pub(crate) fn or_looked_up(&self, mut ownership: Ownership) -> Ownership {
+        if ownership == Ownership::default() {
+            ownership.erasers.clone_from(&self.looked_up);
+        }
+        ownership
+    }
+
+    /// Returns whether the whole document answers a look-up of the subject.
+    pub(crate) fn is_answer_about(&self, subject: PrincipalId) -> bool {
+        self.is_answer && self.looked_up.contains(&subject)
     }
 
     /// Returns whom the finding's record is about, with what else it holds; nobody if that isn't clear.
@@ -213,6 +237,45 @@ fn parties<'a>(keys: &TenantKeys, raw: &[u8], findings: &'a [Finding]) -> Vec<Pa
     members.into_iter().map(|((record, party), members)| Party::new(record, party == MAIN, members)).collect()
 }
 
+/// Returns how many people with an identifier the records are about at least. An MCP result often has each record twice.
+fn count_people(parties: &[Party<'_>]) -> usize {
+    let mut counted = HashSet::new();
+    let mut people = 0;
+    for party in parties.iter().filter(|party| party.is_main && party.people > 0) {
+        if party.people > 1 || counted.insert(party.identifiers.first()) {
+            people += party.people;
+        }
+    }
+    people
+}
+
+/// Returns whether the records show at most one person, who can be the one that was looked up.
+fn is_answer_to(look_up: &LookUp, parties: &[Party<'_>]) -> bool {
+    if look_up.subjects.is_empty() || look_up.is_streamed {
+        return false;
+    }
+    let is_known = |identifier: &PrincipalId| look_up.subjects.contains(identifier);
+    let mut names = HashSet::new();
+    let mut new_identifiers = HashSet::<PrincipalId>::new();
+    for party in parties.iter().filter(|party| party.is_main) {
+        let is_somebody_else = party.members.iter().any(|member| {
+            look_up.types.contains(&member.finding.data_type.name)
+                && member.identifier.is_some_and(|identifier| !is_known(&identifier))
+        });
+        if is_somebody_else || party.shape != Shape::Person || count_names(&party.members) > 1 {
+            return false;
+        }
+        let own_names = names_of(&party.members);
+        if !own_names.is_empty() {
+            names.insert(own_names);
+        }
+        if !party.identifiers.iter().any(is_known) {
+            new_identifiers.extend(party.identifiers.first().copied());
+        }
+    }
+    names.len() <= 1 && new_identifiers.len() <= 1
+}
+
 /// Stops one past the most that are used, so that time stays linear.
 fn add_distinct<'m, 'a: 'm>(
     identifiers: &mut Vec<PrincipalId>,
@@ -225,10 +288,14 @@ fn add_distinct<'m, 'a: 'm>(
     }
 }
 
+fn names_of<'a>(members: &[Member<'a>]) -> BTreeSet<&'a str> {
+    let names = members.iter().filter(|member| member.finding.data_type.name == "PERSON");
+    names.map(|member| member.finding.value.as_str()).collect()
+}
+
 /// Returns of how many people there are names: 0, 1, or 2 for more.
 fn count_names(members: &[Member<'_>]) -> usize {
-    let names = members.iter().filter(|member| member.finding.data_type.name == "PERSON");
-    let names: HashSet<&str> = names.map(|member| member.finding.value.as_str()).collect();
+    let names = names_of(members);
     let full_names = names.iter().filter(|name| name.contains(' ')).count();
     if full_names > 1 || names.len() - full_names > NAME_PARTS { 2 } else { usize::from(!names.is_empty()) }
 }

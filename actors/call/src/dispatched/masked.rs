@@ -89,6 +89,7 @@ impl Running<'_> {
         end: bool,
     ) -> Result<Vec<StreamChunk>, Error> {
         let who = self.permitted.disclosure(self.calls);
+        protection.data.look_up.is_streamed = true;
         if protection.enforced {
             protection.recall(self.calls).await?;
         }

@@ -9,19 +9,19 @@ const PHONE: &str = "+44 20 7946 0958";
 
 impl Fixture {
     /// Returns a result's tokens, once they are stored.
-    async fn tokenized(&self, session: SessionId, document: &Value) -> Value {
+    pub(super) async fn tokenized(&self, session: SessionId, document: &Value) -> Value {
         let mut data = self.call(session).await;
         let tokens = parsed(&masked(&mut data, document, None, Action::Tokenize));
         self.keep(&mut data).await;
         tokens
     }
 
-    async fn reverses(&self, session: SessionId, token: &Value) -> bool {
+    pub(super) async fn reverses(&self, session: SessionId, token: &Value) -> bool {
         assert!(token.as_str().is_some_and(|token| token_in(token).is_some()), "{token} is no token");
         self.restored(session, token.to_string().as_bytes()).await.is_ok()
     }
 
-    async fn erase(&self, identifier: &str) -> Result<Linked, aesp_proto::Error> {
+    pub(super) async fn erase(&self, identifier: &str) -> Result<Linked, aesp_proto::Error> {
         let subject = self.subject(identifier).await;
         let holds = Holds::check(&self.store, TENANT, subject).await?;
         let erasure = Erasure { holds, reason: "asked".into(), by: AGENT, at: self.clock.now() };
@@ -44,7 +44,7 @@ impl Fixture {
         let json = document.to_string().into_bytes();
         let findings = data.detector.scan(&json, &Hints::default()).unwrap();
         let subject = self.subject(identifier).await;
-        let part = part_of(&data.keys, &json, &findings, subject, is_named);
+        let part = part_of(&data.keys, &json, &findings, subject, is_named, &LookUp::default());
         parsed(&part.content_json.unwrap())
     }
 }
@@ -156,6 +156,9 @@ async fn an_export_has_her_whole_record_and_nothing_of_others() {
         assert_eq!(fixture.exported(&result, "ada@example.org", false).await, json!([hers]));
     }
     assert_eq!(fixture.exported(&customers()[0], "C-17", true).await, customers()[0]);
+    let text = json!({ "type": "text", "text": customers()[0].to_string() });
+    let twice = json!({ "content": [text], "structuredContent": customers()[0] });
+    assert_eq!(fixture.exported(&twice, "C-17", true).await, twice);
 }
 
 #[tokio::test]

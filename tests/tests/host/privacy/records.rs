@@ -90,3 +90,34 @@ async fn a_record_is_exported_and_erased_with_its_captured_content() {
         assert!(part.as_array().is_some_and(|part| !part.is_empty()), "{account:#}");
     }
 }
+
+#[tokio::test]
+async fn a_look_up_concerns_its_subject_and_a_tool_that_got_a_token_says_so() {
+    let world = World::new().await.unwrap();
+    let tools = json!({ "tools": [
+        { "name": "lookup", "inputSchema": { "type": "object" } },
+        { "name": "open", "inputSchema": { "type": "object" }, "annotations": { "readOnlyHint": true } },
+    ] });
+    let record = json!({ "last_name": "Lovelace", "notes": "moved in May" });
+    let found = json!({ "content": [{ "type": "text", "text": record.to_string() }] });
+    let missing = json!({ "content": [{ "type": "text", "text": "ENOENT" }], "isError": true });
+    let results = json!({ "lookup": found.to_string(), "open": missing.to_string() });
+    import_stub(&world, &json!({ "lists": { "tools/list": tools }, "results": results })).await;
+    let officer = Officer::of(&world.host, &world.acme).await;
+    officer.run("privacy enable --preset gdpr").await;
+    let client = McpClient::new(&world.host, Some(&world.agent.api_key), None).unwrap();
+    let answer = client.call_as(1, "lookup", json!({ "email": "ada@example.org" }), json!({})).await.unwrap();
+    let tokens: Value = serde_json::from_str(answer["content"][0]["text"].as_str().unwrap()).unwrap();
+    let name = tokens["last_name"].as_str().unwrap();
+
+    let failed =
+        client.call_as(2, "open", json!({ "path": format!("{name}.txt") }), json!({})).await.unwrap();
+    assert_eq!(failed["content"][0]["text"], "ENOENT");
+    assert!(failed["content"][1]["text"].to_string().contains("data.detokenize for open"), "{failed:#}");
+
+    let export = officer.run("privacy export --subject ada@example.org").await;
+    assert_eq!(export["values"][0]["value"], "Lovelace");
+    assert!(export.to_string().contains("moved in May"), "{export:#}");
+    officer.run("privacy erase --subject ada@example.org").await;
+    assert!(fails(officer.command(&format!("privacy export --subject {name}"))).await.contains("was erased"));
+}

@@ -1,0 +1,90 @@
+//! The answer to a look-up concerns the person whom its arguments identify.
+
+use super::*;
+
+const ADA: &str = "ada@example.org";
+const PHONE: &str = "+44 20 7946 0958";
+
+/// What became of a look-up's answer.
+struct Answer {
+    tokens: Value,
+    outcome: Vec<u8>,
+    /// What Ada's export has of it.
+    exported: Option<Value>,
+}
+
+async fn look_up(fixture: &Fixture, arguments: &Value, result: &Value) -> Answer {
+    let mut data = fixture.call(SESSION).await;
+    let findings = data.detector.scan(arguments.to_string().as_bytes(), &Hints::default()).unwrap();
+    let tokens = findings.iter().filter(|finding| finding.data_type.name == TOKEN);
+    let tokens = Vec::from_iter(tokens.map(|finding| finding.value.as_str()));
+    let restored = fixture.privacy.restore(&data.scope, &tokens).await.unwrap();
+    data.note_look_up(&findings, &restored);
+    let tokens = parsed(&masked(&mut data, result, None, Action::Tokenize));
+    let outcome = fixture.keep(&mut data).await;
+
+    let ada = fixture.subject(ADA).await;
+    let json = result.to_string().into_bytes();
+    let findings = data.detector.scan(&json, &Hints::default()).unwrap();
+    let part = part_of(&data.keys, &json, &findings, ada, false, &data.look_up);
+    Answer { tokens, outcome, exported: part.content_json.as_deref().map(parsed) }
+}
+
+async fn exported_values(fixture: &Fixture) -> Vec<String> {
+    let ada = fixture.subject(ADA).await;
+    let found = fixture.store.run(move |tx| Box::pin(tokens_of(tx, TENANT, SESSION, ada, None))).await;
+    found.unwrap().0.into_iter().map(|one| one.value).collect()
+}
+
+#[tokio::test]
+async fn an_answer_without_her_identifier_is_exported_and_erased_with_her() {
+    let record = json!({ "last_name": "Byron", "notes": "moved in May" });
+    let with_phone = json!({ "last_name": "Byron", "phone": PHONE });
+    let by_query = json!({ "sql": format!("SELECT * FROM customers WHERE email = '{ADA}'") });
+    for (arguments, result) in [(json!({ "email": ADA }), &with_phone), (by_query, &record)] {
+        let fixture = Fixture::new().await;
+        let answer = look_up(&fixture, &arguments, result).await;
+        assert_eq!(answer.exported.as_ref(), Some(result));
+        assert!(exported_values(&fixture).await.contains(&"Byron".to_owned()));
+        assert!(fixture.reverses(SESSION, &answer.tokens["last_name"]).await);
+
+        fixture.erase(ADA).await.unwrap();
+        assert!(!fixture.reverses(SESSION, &answer.tokens["last_name"]).await);
+        assert!(!fixture.opens(&answer.outcome).await);
+    }
+}
+
+#[tokio::test]
+async fn a_token_links_the_answer_to_every_identifier_of_its_record() {
+    let fixture = Fixture::new().await;
+    let hers = fixture.tokenized(SESSION, &json!({ "email": ADA, "phone": PHONE })).await;
+    let result = json!({ "last_name": "Byron" });
+    let answer = look_up(&fixture, &json!({ "phone": hers["phone"] }), &result).await;
+    assert_eq!(answer.exported, Some(result));
+    fixture.erase(ADA).await.unwrap();
+    assert!(!fixture.reverses(SESSION, &answer.tokens["last_name"]).await);
+}
+
+#[tokio::test]
+async fn an_answer_with_several_names_is_erased_with_her_but_not_exported() {
+    let fixture = Fixture::new().await;
+    let friends = json!([{ "last_name": "Babbage" }, { "last_name": "Somerville" }]);
+    let answer = look_up(&fixture, &json!({ "email": ADA }), &friends).await;
+    assert_eq!(answer.exported, None);
+    assert!(exported_values(&fixture).await.is_empty());
+    fixture.erase(ADA).await.unwrap();
+    assert!(!fixture.reverses(SESSION, &answer.tokens[1]["last_name"]).await);
+}
+
+#[tokio::test]
+async fn an_answer_is_not_hers_if_it_or_the_arguments_identify_somebody_else() {
+    let his = json!({ "last_name": "Babbage", "email": "charles@example.org" });
+    let both = json!({ "emails": [ADA, "charles@example.org"] });
+    for (arguments, result) in [(json!({ "email": ADA }), his), (both, json!({ "last_name": "Babbage" }))] {
+        let fixture = Fixture::new().await;
+        let answer = look_up(&fixture, &arguments, &result).await;
+        assert_eq!(answer.exported, None);
+        fixture.erase(ADA).await.unwrap();
+        assert!(fixture.reverses(SESSION, &answer.tokens["last_name"]).await);
+    }
+}
