@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use aesp_audit::fields::{ARGUMENTS_CONTENT, BETWEEN, RESULT_CONTENT, STREAM_CONTENT};
 use aesp_proto::{Error, PrincipalId, TenantId, v1::AuditEvent};
 use aesp_storage::{Kind, Row, Scan, Transaction, encode};
+use futures::future::try_join_all;
 use serde::{Deserialize, Serialize};
 
 use crate::{CallData, Privacy};
@@ -136,4 +137,15 @@ pub(crate) async fn groups_of(
     let scan = Scan { prefix: encode(&subject), after, limit: GROUPS_AT_ONCE, reverse: false };
     let rows = tx.scan::<GroupMember>(tenant, scan).await?;
     Ok(rows.into_iter().map(|((_, group), _)| group).collect())
+}
+
+/// Returns those of the groups that have a key.
+pub(crate) async fn with_keys(
+    tx: &Transaction,
+    tenant: TenantId,
+    groups: &[PrincipalId],
+) -> Result<Vec<PrincipalId>, Error> {
+    let keys = try_join_all(groups.iter().map(|group| tx.audit_subjects(tenant, *group))).await?;
+    let live = groups.iter().zip(keys).filter(|(_, keys)| !keys.is_empty());
+    Ok(live.map(|(group, _)| *group).collect())
 }

@@ -12,13 +12,21 @@ use crate::{Erasure, Linked, SubjectName, subject::normalised, token_in};
 pub const CERTIFICATE: &str = "aesp-erasure-certificate-v1";
 
 /// What no erasure reaches.
-const REMAINS: [(&str, &str); 11] = [
+const REMAINS: [(&str, &str); 13] = [
     ("tools", "the data that tools and agents hold"),
     ("sinks", "events that sinks and exports have received"),
     ("backups", "the destroyed keys in earlier backups, until these expire"),
     (
         "unscanned_calls",
         "outcomes and captured content of calls that weren't scanned, or in which no identifier was found",
+    ),
+    (
+        "unlinked_values",
+        "tokens of values that weren't in the subject's record or in the answer to a call about the subject alone, or that are also in somebody else's record",
+    ),
+    (
+        "tokens",
+        "the text of erased tokens, which stands for a value again if a later call of the same session has that value",
     ),
     (
         "arguments",

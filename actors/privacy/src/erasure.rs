@@ -7,7 +7,7 @@ use aesp_storage::{Store, Transaction, encode};
 
 use crate::{
     Holds,
-    capture::groups_of,
+    capture::{groups_of, with_keys},
     close_requests_of,
     consent::ConsentRow,
     recipients,
@@ -74,7 +74,8 @@ impl Erasure {
         let tenant = self.holds.tenant;
         let groups = groups_of(tx, tenant, self.holds.subject, after).await?;
         self.holds.check_unchanged(tx).await?;
-        let erased = aesp_retention::erase_all(tx, tenant, &groups, &self.reason, self.by, self.at).await?;
+        let live = with_keys(tx, tenant, &groups).await?;
+        let erased = aesp_retention::erase_groups(tx, tenant, &live, &self.reason, self.by, self.at).await?;
         Ok((erased.keys.len(), groups.last().copied()))
     }
 

@@ -8,9 +8,10 @@ use std::collections::BTreeSet;
 use aesp_proto::{Error, ErrorCode, HoldId, PrincipalId, SessionId, TenantId, Timestamp};
 use aesp_retention::{Hold, hold_on_subject, holds};
 use aesp_storage::{Store, Transaction};
+use futures::future::try_join_all;
 
 use crate::{
-    capture::{GroupMember, groups_of},
+    capture::{GroupMember, groups_of, with_keys},
     sealed,
     subject::{SessionSubject, sessions_of},
     tokens,
@@ -181,13 +182,12 @@ impl Holds {
         after: Option<PrincipalId>,
     ) -> Result<Option<PrincipalId>, Error> {
         let groups = groups_of(tx, self.tenant, self.subject, after).await?;
-        for group in &groups {
-            for (hold, person) in &self.held {
-                if tx.get::<GroupMember>(self.tenant, &(*person, *group)).await?.is_some()
-                    && !tx.audit_subjects(self.tenant, *group).await?.is_empty()
-                {
-                    return Err(shared_with(*hold));
-                }
+        let live = with_keys(tx, self.tenant, &groups).await?;
+        for (hold, person) in &self.held {
+            let keys = Vec::from_iter(live.iter().map(|group| (*person, *group)));
+            let rows = try_join_all(keys.iter().map(|key| tx.get::<GroupMember>(self.tenant, key))).await?;
+            if rows.iter().any(Option::is_some) {
+                return Err(shared_with(*hold));
             }
         }
         Ok(groups.last().copied())

@@ -1,4 +1,7 @@
 //! Tokens, and the rows that hold their values. A token is the keyed hash of its session, type and value, so any node makes the same one.
+//!
+//! So a value that returns after its erasure gets its old token. A generation in the hash would change everybody's tokens with each
+//! erasure, and a list of erased tokens would have to be read before every result is masked.
 
 use aesp_proto::{Error, PrincipalId, SessionId, TenantId, v1::SubjectValue};
 use aesp_storage::{Kind, Row, Scan, TenantKeys, Transaction, encode};

@@ -123,6 +123,41 @@ pub async fn erase_all(
     by: PrincipalId,
     now: Timestamp,
 ) -> Result<Erased, Error> {
+    let keys = destroy_subjects(tx, tenant, principals, reason, by, now).await?;
+    if !keys.is_empty() {
+        sweep::ask(tx, tenant, &keys).await?;
+    }
+    Ok(Erased { keys })
+}
+
+/// As [`erase_all`], for groups of data subjects, of which one erasure can have any number. The log is scanned for only some of their
+/// keys: the index says no more of a group's events than who is in the group, and that is kept anyway.
+///
+/// # Errors
+/// As [`erase_all`].
+pub async fn erase_groups(
+    tx: &Transaction,
+    tenant: TenantId,
+    groups: &[PrincipalId],
+    reason: &str,
+    by: PrincipalId,
+    now: Timestamp,
+) -> Result<Erased, Error> {
+    let keys = destroy_subjects(tx, tenant, groups, reason, by, now).await?;
+    if !keys.is_empty() {
+        sweep::ask_if_room(tx, tenant, &keys).await?;
+    }
+    Ok(Erased { keys })
+}
+
+async fn destroy_subjects(
+    tx: &Transaction,
+    tenant: TenantId,
+    principals: &[PrincipalId],
+    reason: &str,
+    by: PrincipalId,
+    now: Timestamp,
+) -> Result<BTreeSet<AuditKeyName>, Error> {
     check_reason(reason)?;
     // An erasure must succeed on a full store, too.
     tx.use_reserve();
@@ -136,7 +171,7 @@ pub async fn erase_all(
         keys.extend(subjects.into_iter().map(AuditKeyName::Subject));
     }
     if keys.is_empty() {
-        return Ok(Erased { keys });
+        return Ok(keys);
     }
     let why = Destroyed {
         at: now,
@@ -148,8 +183,7 @@ pub async fn erase_all(
         tx.destroy_audit_key(tenant, *key, &why).await?;
     }
     tx.rename_tenant_keys(tenant).await?;
-    sweep::ask(tx, tenant, &keys).await?;
-    Ok(Erased { keys })
+    Ok(keys)
 }
 
 /// Destroys keys in a restored store that were destroyed after its restore point, with their original records. No hold prevents it. The

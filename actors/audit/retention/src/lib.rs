@@ -18,7 +18,7 @@ mod sweep;
 
 pub use archive::{Archive, Moved, cold_archive};
 pub use decision::{Limits, Verdict, hold_on_all, hold_on_subject, verdict};
-pub use destroy::{Due, Erased, destroy_due, due, erase, erase_all, repeat_destructions};
+pub use destroy::{Due, Erased, destroy_due, due, erase, erase_all, erase_groups, repeat_destructions};
 pub use enforcer::{Enforcer, Wiring};
 pub use error::Error;
 pub use hold::{Hold, HoldScope, NewHold, Released, check_reason, holds, place_hold, release_hold};

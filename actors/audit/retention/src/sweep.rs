@@ -15,6 +15,8 @@ use crate::Error;
 const TAIL_EVENTS: usize = 2_000;
 /// Keys that one pass looks for.
 const PASS_KEYS: usize = 500;
+/// While so many keys wait, [`ask_if_room`] adds none. They are in one row, and each pass reads the whole log.
+const BACKLOG_KEYS: usize = 2_000;
 
 /// How far a tenant's log was gone through. Lies with the platform, so that those that wait are found at once.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,6 +58,21 @@ pub(crate) async fn ask(
 ) -> Result<(), StoreError> {
     let mut row = tx.get::<SweepRow>(PLATFORM, &tenant).await?.unwrap_or_default();
     row.waiting.extend(keys.iter().copied());
+    tx.put(PLATFORM, &tenant, &row).await
+}
+
+/// As [`ask`], for keys that need not be looked for.
+pub(crate) async fn ask_if_room(
+    tx: &Transaction,
+    tenant: TenantId,
+    keys: &BTreeSet<AuditKeyName>,
+) -> Result<(), StoreError> {
+    let mut row = tx.get::<SweepRow>(PLATFORM, &tenant).await?.unwrap_or_default();
+    let room = BACKLOG_KEYS.saturating_sub(row.waiting.len());
+    if room == 0 {
+        return Ok(());
+    }
+    row.waiting.extend(keys.iter().take(room).copied());
     tx.put(PLATFORM, &tenant, &row).await
 }
 

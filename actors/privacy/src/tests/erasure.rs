@@ -126,6 +126,22 @@ async fn captured_content_of_a_long_list_goes_with_those_in_its_beginning() {
 }
 
 #[tokio::test]
+async fn an_erasure_reaches_more_groups_than_one_transaction_has() {
+    let fixture = Fixture::new().await;
+    let groups = crate::capture::GROUPS_AT_ONCE + 1;
+    for number in 0..groups {
+        let mut data = fixture.call(SESSION).await;
+        let pair = json!([{ "email": "ada@example.org" }, { "email": format!("p{number}@example.org") }]);
+        masked(&mut data, &pair, None, Action::Redact);
+        let group = fixture.privacy.capture_alone(&data).await.unwrap().unwrap().subject;
+        fixture.store.run(move |tx| Box::pin(tx.subject_sealer(TENANT, group))).await.unwrap();
+    }
+    assert_eq!(fixture.erase("p0@example.org").await.unwrap().capture_keys, 1);
+    fixture.hold("p0@example.org").await;
+    assert_eq!(fixture.erase("ada@example.org").await.unwrap().capture_keys, groups - 1);
+}
+
+#[tokio::test]
 async fn a_hold_keeps_the_sessions_that_concerned_its_subject() {
     let fixture = Fixture::new().await;
     let other = SessionId::from_bytes([3; 16]);
