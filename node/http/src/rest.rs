@@ -90,7 +90,8 @@ async fn serve(State(rest): State<Rest>, Extension(peer): Extension<PeerInfo>, r
     }
 }
 
-async fn read(body: Body, most: usize) -> Result<Bytes, Response> {
+/// Reads a body of at most `most` bytes, within a time limit.
+pub(crate) async fn read(body: Body, most: usize) -> Result<Bytes, Response> {
     let reading = pin!(to_bytes(body, most));
     match stall::timeout(BODY_TIMEOUT, reading).await {
         Ok(Ok(bytes)) => Ok(bytes),

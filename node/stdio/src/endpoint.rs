@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use aesp_mcp::upstream::EventStream;
+use aesp_mcp::{RELAY_USER_AGENT, upstream::EventStream};
 use aesp_outbound::{Material, credential};
 use aesp_proto::{Error, ErrorCode, chain};
 use aesp_sdk::TokenSource;
@@ -34,6 +34,8 @@ const PING: Duration = Duration::from_secs(15);
 /// How long a request waits for a node that restarts, and the pause between its attempts.
 const RESTART: Duration = Duration::from_secs(10);
 const RETRY: Duration = Duration::from_millis(200);
+
+const MAY_HAVE_RUN: &str = "a tool may have run all the same; check its effect before you call it again";
 
 /// The Host's MCP endpoint.
 pub struct Endpoint {
@@ -83,7 +85,7 @@ impl Endpoint {
             .redirect(Policy::none())
             .connect_timeout(CONNECT_TIMEOUT)
             .http2_keep_alive_interval(PING)
-            .user_agent(concat!("aesp-mcp-stdio/", env!("CARGO_PKG_VERSION")))
+            .user_agent(format!("{RELAY_USER_AGENT}{}", env!("CARGO_PKG_VERSION")))
             .tls_backend_preconfigured(tls)
             .build()
             .map_err(|error| chain(&error))?;
@@ -151,7 +153,7 @@ fn is_starting(response: &Response) -> bool {
 /// Reports a connection that broke after a request may have arrived.
 pub(crate) fn broken(cause: &str) -> Error {
     Error::new(ErrorCode::TransportError, format!("the connection to the Host broke: {cause}"))
-        .remedy("a tool may have run all the same; check its effect before you call it again")
+        .remedy(MAY_HAVE_RUN)
 }
 
 /// Returns the messages of an answer, which is JSON, a stream of events, or empty.
@@ -182,13 +184,36 @@ pub(crate) fn refusal(status: StatusCode, body: &[u8]) -> Error {
     };
     let code = data["code"].as_str().and_then(ErrorCode::from_str_name).unwrap_or(ErrorCode::TransportError);
     let cause = text.as_str().map(|text| format!(": {text}")).unwrap_or_default();
-    let error = Error::new(code, format!("the Host answered {status}{cause}"));
+    let mut error = Error::new(code, format!("the Host answered {status}{cause}"));
+    if let Some(delay_ms) = data["retry_after_ms"].as_u64() {
+        error = error.retry_after(Duration::from_millis(delay_ms));
+    }
     match (status, data["next"].as_str()) {
         (StatusCode::UNAUTHORIZED, _) if code != ErrorCode::MfaRequired => {
             error.remedy("set AESP_API_KEY to a valid key, or log in: aesp login")
         }
         (_, Some(next)) => error.remedy(next),
         (StatusCode::NOT_FOUND, None) => error.remedy("check --url: the Host's MCP endpoint is /mcp"),
+        // A proxy answers so when it loses its node, also in the middle of a call.
+        _ if status.is_server_error() && code == ErrorCode::TransportError => error.remedy(MAY_HAVE_RUN),
         _ => error,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_nodes_own_refusal_invites_a_retry() {
+        let own =
+            br#"{"code":"SERVICE_UNAVAILABLE","detail":"no lease","next":"retry","retry_after_ms":500}"#;
+        let error = refusal(StatusCode::SERVICE_UNAVAILABLE, own);
+        assert_eq!(error.remediation(), Some("retry"));
+        assert_eq!(error.retry_delay(), Some(Duration::from_millis(500)));
+        for status in [StatusCode::BAD_GATEWAY, StatusCode::SERVICE_UNAVAILABLE, StatusCode::GATEWAY_TIMEOUT]
+        {
+            assert_eq!(refusal(status, b"<html>").remediation(), Some(MAY_HAVE_RUN));
+        }
     }
 }

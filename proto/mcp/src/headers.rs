@@ -2,6 +2,9 @@ use data_encoding::BASE64;
 
 use crate::{Refusal, Revision, extension, json::Object};
 
+/// How the `User-Agent` of `aesp mcp stdio` begins, in every release.
+pub const RELAY_USER_AGENT: &str = "aesp-mcp-stdio/";
+
 /// What the headers of an HTTP request say of its message. Values that are not ASCII are not there.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Headers<'a> {

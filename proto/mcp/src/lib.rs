@@ -52,7 +52,7 @@ pub use answer::{
 pub use capabilities::Capabilities;
 pub use connect::{Connecting, ask_to_connect};
 pub use extension::is_reserved;
-pub use headers::{Headers, Routing};
+pub use headers::{Headers, RELAY_USER_AGENT, Routing};
 pub use id::Id;
 pub use level::Level;
 pub use links::{links_in, relink};

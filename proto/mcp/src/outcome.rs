@@ -85,10 +85,7 @@ fn carries(revision: Revision, value: &RawValue) -> bool {
 /// Reports to the model that its call was not made, and what to do about it. Also programs can read it.
 #[must_use]
 pub fn refused(error: &Error) -> Outcome {
-    let mut text = with_next_step(error);
-    if let Some(after) = error.retry_delay() {
-        text = format!("{text}. Try again in {:.1} s", after.as_secs_f64());
-    }
+    let text = with_next_step(error);
     let meta = Object::default().with(extension::ERROR, described(error));
     Outcome { is_error: true, meta, ..Outcome::text(&text) }
 }

@@ -128,8 +128,8 @@ impl Refusal {
             _ => INVALID_PARAMS,
         };
         let message = match error.code() {
-            // The next step has the link.
-            ErrorCode::ConnectionRequired => with_next_step(error),
+            // Clients show only the message, and their user needs the link or the delay.
+            ErrorCode::ConnectionRequired | ErrorCode::ServiceUnavailable => with_next_step(error),
             _ => error.message().to_owned(),
         };
         Self { data: Some(described(error)), ..Self::new(code, message, 200) }
@@ -175,10 +175,11 @@ impl Refusal {
     }
 }
 
-/// Returns the message and the next step as one text.
+/// Returns the message, the next step and the delay as one text.
 pub(crate) fn with_next_step(error: &Error) -> String {
     let next = error.remediation().map(|next| format!(". Next: {next}")).unwrap_or_default();
-    format!("{}{next}", error.message())
+    let delay = error.retry_delay().map(|after| format!(". Try again in {:.1} s", after.as_secs_f64()));
+    format!("{}{next}{}", error.message(), delay.unwrap_or_default())
 }
 
 /// Returns what a program can use of a refusal.

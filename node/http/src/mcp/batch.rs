@@ -24,7 +24,13 @@ use crate::login::HttpCaller;
 
 impl Endpoint {
     /// Serves the messages concurrently, each as if it had come alone. The answers are one array, unless one of them streams: then all are events.
-    pub(super) async fn batch(self: &Arc<Self>, post: Post, client: HttpCaller, all: Vec<Bytes>) -> Response {
+    pub(super) async fn batch(
+        self: &Arc<Self>,
+        post: Post,
+        client: HttpCaller,
+        body: &[u8],
+        all: Vec<Bytes>,
+    ) -> Response {
         let headers = post.headers();
         let mut revision = match headers.revision() {
             Ok(revision) => revision,
@@ -35,7 +41,7 @@ impl Endpoint {
         {
             match self.sessions.terms(&client, session).await {
                 Ok(terms) => revision = terms.revision.unwrap_or(revision),
-                Err(error) => return post.failed(&error),
+                Err(error) => return post.failed(body, &error),
             }
         }
         if revision != Revision::Batching {

@@ -136,12 +136,15 @@ impl Endpoint {
 
     /// Finds out who sent a request, or says how to become known.
     pub(super) async fn enter(&self, parts: &Parts, metadata: &str) -> Result<HttpCaller, Response> {
+        let client = self.authenticate(parts).await;
+        client.map_err(|error| challenge(metadata, bearer(&parts.headers).is_some(), &error))
+    }
+
+    /// Finds out who sent a request, and counts a refusal.
+    pub(super) async fn authenticate(&self, parts: &Parts) -> Result<HttpCaller, Error> {
         let peer = parts.extensions.get::<PeerInfo>().cloned().unwrap_or_default();
         let client = self.front.authenticate(&parts.headers, &peer).await;
-        client.map_err(|error| {
-            self.metrics.refused.with_label_values(&["credentials"]).inc();
-            challenge(metadata, bearer(&parts.headers).is_some(), &error)
-        })
+        client.inspect_err(|_| self.metrics.refused.with_label_values(&["credentials"]).inc())
     }
 
     pub(super) async fn serve(

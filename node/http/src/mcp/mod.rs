@@ -20,6 +20,7 @@ mod metadata;
 mod metrics;
 mod names;
 mod notifications;
+mod outage;
 mod post;
 mod recent;
 mod relay;

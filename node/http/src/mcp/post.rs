@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use aesp_call::Work;
 use aesp_mcp::{Accept, Headers, Id, Message, Method, Refusal, Request as Asked, Revision, is_json, refusal};
+use aesp_node_guard::guard::bearer;
 use aesp_proto::{Error, ErrorCode};
 use axum::{
     body::{Body, Bytes, to_bytes},
@@ -16,6 +17,7 @@ use super::{
     endpoint::{Endpoint, McpRequest, SESSION_HEADER, accept, json, refused, text},
     events::as_events,
     metadata::{self, challenge},
+    outage::{self, is_outage},
     sessions::Terms,
 };
 use crate::{login::HttpCaller, problem::problem};
@@ -47,7 +49,10 @@ impl Post {
     }
 
     /// Refuses a whole batch, because its session can't be used.
-    pub(super) fn failed(&self, error: &Error) -> Response {
+    pub(super) fn failed(&self, body: &[u8], error: &Error) -> Response {
+        if is_outage(error) {
+            return outage::refuse(&self.parts.headers, body, error);
+        }
         if error.code() == ErrorCode::SessionInvalid {
             return json(404, refusal(Some(&Id::null()), &Refusal::of(error).not_started()));
         }
@@ -65,7 +70,13 @@ impl Endpoint {
             let error = Error::invalid("the body must be JSON").remedy("send content-type: application/json");
             return Err((StatusCode::UNSUPPORTED_MEDIA_TYPE, problem(&error)).into_response());
         }
-        let client = self.enter(&parts, &metadata).await?;
+        let client = match self.authenticate(&parts).await {
+            Ok(client) => client,
+            Err(error) if is_outage(&error) => {
+                return Err(Box::pin(outage::refuse_unread(&parts.headers, body, &error)).await);
+            }
+            Err(error) => return Err(challenge(&metadata, bearer(&parts.headers).is_some(), &error)),
+        };
         let body =
             self.read(body).await.inspect_err(|_| self.count_rejection(&parts.extensions, "message"))?;
         let _tracked = self.front.handles.calls.drain().track(Work::Request);
@@ -74,7 +85,7 @@ impl Endpoint {
         let response = match Message::batch(&body).map_err(|why| self.malformed(&post, None, &why))? {
             Some(all) => {
                 let all = all.into_iter().map(|one| body.slice_ref(one.as_bytes())).collect();
-                Box::pin(self.batch(post, client, all)).await
+                Box::pin(self.batch(post, client, &body, all)).await
             }
             None => self.message(&post, client, &body).await,
         };
