@@ -8,7 +8,7 @@ use aesp_proto::{
 use aesp_session::{Payload, Settled};
 use prost::Message;
 
-use crate::{View, authorization::Authorization, kept::Known};
+use crate::{Resend, View, authorization::Authorization, kept::Known};
 
 /// How a call ended, before its record.
 #[derive(Debug)]
@@ -128,14 +128,10 @@ pub(crate) fn cause_of_unknown(error: &Error) -> &str {
 
 /// The answer for a call that may have had its effect. It names the call, because the Host may have drawn its id.
 pub(crate) fn outcome_unknown(what: &str, session: SessionId, invocation: &str) -> Error {
-    let remedy = format!(
-        "retry with the same invocation id, or check with aesp call outcome --session {session} {invocation}; \
-         an operator settles it with: aesp call resolve"
-    );
-    Error::new(ErrorCode::OutcomeUnknown, format!("{UNKNOWN}{what}"))
-        .remedy(remedy)
+    let error = Error::new(ErrorCode::OutcomeUnknown, format!("{UNKNOWN}{what}"))
         .detail("session_id", session)
-        .detail("invocation_id", invocation)
+        .detail("invocation_id", invocation);
+    Resend::SameId.advise(error)
 }
 
 /// What is kept of a failure that the Host found: no tool's name, the code as type.

@@ -11,7 +11,7 @@ use aesp_session::{Begin, NewCall, OutcomeRow, OutcomeState, remember};
 use futures::future::join3;
 
 use crate::{
-    Calls,
+    Calls, Resend,
     admitted::Refusal,
     answers::{answered_otherwise, check_not_closed},
     calls::DispatchRow,
@@ -155,7 +155,9 @@ impl Permitted {
                 if self.validated.contract.contract().effects() == Effects::NonIdempotent {
                     let cause = row.cause.as_ref().map(|cause| format!(": {cause}")).unwrap_or_default();
                     let what = format!("an earlier attempt was interrupted{cause}");
-                    Err(outcome_unknown(&what, self.validated.admitted.session.id, &row.invocation))
+                    let admitted = &self.validated.admitted;
+                    let unknown = outcome_unknown(&what, admitted.session.id, &row.invocation);
+                    Err(Resend::of(&admitted.request).advise(unknown))
                 } else {
                     Ok(None)
                 }

@@ -8,7 +8,7 @@ use aesp_catalog::Effects;
 use aesp_proto::{Error, ErrorCode, v1::InvokeRequest};
 use aesp_session::MOVING;
 
-use crate::{Caller, Calls, ending::outcome_unknown, permitted::Permitted, request::CallRequest};
+use crate::{Caller, Calls, Resend, ending::outcome_unknown, permitted::Permitted, request::CallRequest};
 
 /// The detail of an error that came after a tool that isn't idempotent may have run. A repeat with the same id may find the outcome.
 pub const MAY_HAVE_RUN: &str = "may_have_run";
@@ -43,12 +43,13 @@ impl Calls {
 fn after_effect(request: &CallRequest, error: Error) -> Error {
     // The SDKs repeat a call with its id, and a store that works then has the truth.
     let repeat_finds_outcome = !request.unnamed && !is_outage(&error);
+    let resend = Resend::of(request);
     let error = error
-        .remedy("the tool may have run: call again only with the same invocation_id")
+        .remedy(format!("the tool may have run: {}", resend.step(request.invocation.as_str())))
         .detail(MAY_HAVE_RUN, true)
         .detail("session_id", request.session)
         .detail("invocation_id", request.invocation.as_str());
-    if repeat_finds_outcome { error } else { unknown_if_begun(error) }
+    if repeat_finds_outcome { error } else { resend.advise(unknown_if_begun(error)) }
 }
 
 /// Returns whether something failed, as opposed to another attempt or owner having taken over.

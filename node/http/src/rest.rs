@@ -2,7 +2,7 @@
 
 use std::{convert::Infallible, error::Error as _, pin::pin, sync::Arc, time::Duration};
 
-use aesp_call::{Caller, unknown_if_begun};
+use aesp_call::{Caller, Resend, unknown_if_begun};
 use aesp_node_api::services::UNAUTHENTICATED_BYTES;
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{Error, ErrorCode, Id, kind, stall, warning};
@@ -194,7 +194,11 @@ impl Rest {
 /// Reads a refusal. A client that gave no `Idempotency-Key` would make a new call by retrying.
 fn for_client(status: &Status, fresh_key: &str) -> Error {
     let error = Error::from_status(status);
-    if error.told("invocation_id") == Some(fresh_key) { unknown_if_begun(error) } else { error }
+    if error.told("invocation_id") == Some(fresh_key) {
+        Resend::IdInHeader.advise(unknown_if_begun(error))
+    } else {
+        error
+    }
 }
 
 type Part = Result<(String, Option<String>), Status>;

@@ -10,8 +10,10 @@ use aesp_sdk::{
     ErrorCode,
     v1::{self, Effects, InvocationStatus},
 };
-use aesp_tests::{Contract, HostOptions, HttpsClient, Postgres, Worker, World, object, soon, until};
-use serde_json::json;
+use aesp_tests::{
+    Contract, HostOptions, HttpsClient, McpClient, Postgres, Worker, World, object, soon, until,
+};
+use serde_json::{Value, json};
 
 use crate::support::{Gate, refused};
 
@@ -190,13 +192,35 @@ async fn a_write_that_runs_when_the_database_stops_is_not_told_to_try_again_and_
         calls.push(tokio::spawn(async move { guest.call("pay", &json!({}), &key).await }));
         gate.arrival().await;
     }
+    let mcp = McpClient::new(&world.host, Some(&world.agent.api_key), None).unwrap();
+    let sender = mcp.clone();
+    let keyless = tokio::spawn(async move { sender.call("pay", json!({}), json!({})).await });
+    gate.arrival().await;
     database.kill().await.unwrap();
-    calls.iter().for_each(|_| gate.open());
+    (0..=calls.len()).for_each(|_| gate.open());
     for call in calls {
         let error = refused(call.await.unwrap(), &[ErrorCode::OutcomeUnknown]);
         assert!(error.remediation().unwrap().contains(" payment-"), "{error:?}");
     }
+    let unknown = keyless.await.unwrap().unwrap();
+    let id = &unknown["_meta"]["aesp/invocationId"];
+    let advice = format!("\"aesp/idempotencyKey\": {id} in _meta");
+    assert!(unknown["content"][0]["text"].as_str().unwrap().contains(&advice), "{unknown}");
+
+    // An account that has yet to log in is refused before its message is read.
+    let newcomer = McpClient::new(&world.host, Some(world.host.administrator_key()), None).unwrap();
+    let response = newcomer.send(7, "tools/list", json!({})).await.unwrap();
+    assert_eq!(response.status(), 200);
+    let answer: Value = response.json().await.unwrap();
+    assert_eq!((&answer["id"], &answer["error"]["data"]["code"]), (&json!(7), &json!("SERVICE_UNAVAILABLE")));
+
     database.restart().await.unwrap();
+    let replayed = until("the id serves as a key", async || {
+        let result = mcp.call("pay", json!({}), json!({ "aesp/idempotencyKey": id })).await?;
+        anyhow::ensure!(result["isError"] == false, "{result}");
+        Ok(result)
+    });
+    assert_eq!(replayed.await.unwrap()["_meta"]["aesp/replayed"], true);
     for (guest, key) in guests {
         let repeat = until("it is recorded", async || Ok(guest.call("pay", &json!({}), &key).await?));
         assert!(repeat.await.unwrap().replayed);

@@ -8,7 +8,10 @@ use aesp_runtime::{Lost, LostReason};
 use tokio::time::Instant;
 
 use super::{Attended, Running, deadline_exceeded};
-use crate::ending::{Ending, outcome_unknown};
+use crate::{
+    Resend,
+    ending::{Ending, outcome_unknown},
+};
 
 /// How often a call is given to another Runtime.
 const MAX_ATTEMPTS: u32 = 3;
@@ -118,7 +121,8 @@ impl Running<'_> {
             _ => {
                 let admitted = &self.permitted.validated.admitted;
                 let invocation = admitted.request.invocation.as_str();
-                Ending::Unknown(outcome_unknown(error.message(), admitted.session.id, invocation))
+                let unknown = outcome_unknown(error.message(), admitted.session.id, invocation);
+                Ending::Unknown(Resend::of(&admitted.request).advise(unknown))
             }
         }
     }
