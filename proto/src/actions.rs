@@ -176,6 +176,7 @@ actions! {
     TOOL_LIST = "tool.list",
     TOOL_LOG_RESULT = "tool.log_result",
     TOOL_OUTCOME = "tool.outcome",
+    TOOL_RESOLVE = "tool.resolve",
     TOOL_SCREEN = "tool.screen",
     TOOL_SETTLE = "tool.settle",
     TOOL_STREAM = "tool.stream",

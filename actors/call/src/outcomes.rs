@@ -34,11 +34,7 @@ impl Calls {
         event: &mut Event,
     ) -> Result<Invocation, Error> {
         let tenant = caller.tenant();
-        let mut row = self.recorded_outcome(tenant, session, invocation).await?.ok_or_else(|| {
-            Error::new(ErrorCode::NotFound, "no outcome is recorded for this invocation_id").remedy(
-                "a call without one had no effect, or runs: ask again, or call again with the same id",
-            )
-        })?;
+        let mut row = self.recorded_outcome(tenant, session, invocation).await?.ok_or_else(not_recorded)?;
         let known = self.unseal(tenant, session, &mut row).await?;
         let mut described = describe(session, &row);
         let view = self.views().get(tenant).await?;
@@ -146,7 +142,12 @@ fn operator_payload(settled: Settled) -> Payload {
     Payload::of(Bytes::from(result.encode_to_vec()))
 }
 
-fn describe(session: SessionId, row: &OutcomeRow) -> Invocation {
+pub(crate) fn not_recorded() -> Error {
+    Error::new(ErrorCode::NotFound, "no outcome is recorded for this invocation_id")
+        .remedy("a call without one had no effect, or runs: ask again, or call again with the same id")
+}
+
+pub(crate) fn describe(session: SessionId, row: &OutcomeRow) -> Invocation {
     let (status, result) = match &row.state {
         OutcomeState::Intended | OutcomeState::Unknown => (InvocationStatus::InvocationOutcomeUnknown, None),
         OutcomeState::Recorded(outcome) | OutcomeState::Resolved(outcome) => {

@@ -136,7 +136,13 @@ async fn what_an_operator_settled_is_what_a_repeat_hears() {
             status: status.into(),
             justification: "the ledger says so".into(),
         };
+        let asked = v1::GetInvocationRequest { session_id: session.id().into(), invocation_id: open.clone() };
+        let seen = operator.agent().get_invocation(asked.clone()).await.unwrap().into_inner();
+        assert_eq!(seen.status(), InvocationStatus::InvocationOutcomeUnknown);
         operator.agent().resolve_invocation(request).await.unwrap();
+        let seen = operator.agent().get_invocation(asked).await.unwrap().into_inner();
+        assert_eq!((seen.status(), seen.result), (status, None), "an operator sees no result");
+        assert!(session.invocation(&open).await.unwrap().result.is_some(), "the caller does");
         assert_eq!(session.invocation(&open).await.unwrap().status(), status);
         let again = session.call("echo", args).with_invocation_id(&open).await;
         match status {

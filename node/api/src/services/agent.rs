@@ -1,11 +1,11 @@
 use std::{pin::Pin, time::Duration};
 
 use aesp_audit::Receipt;
-use aesp_call::{Caller, Calls, Granted, session_id};
+use aesp_call::{Caller, Calls, Granted, name_who_resolves, session_id};
 use aesp_catalog::Kind;
 use aesp_policy::Resource;
 use aesp_proto::{
-    Error, ErrorCode, SessionId,
+    Error, SessionId, actions,
     v1::{
         AuthorizeToolCallRequest, AuthorizeToolCallResponse, CancelInvocationRequest,
         CancelInvocationResponse, CreateSessionRequest, DestroySessionRequest, DestroySessionResponse,
@@ -34,17 +34,6 @@ type Parts = Pin<Box<dyn Stream<Item = Result<InvokeStreamResponse, Status>> + S
 pub(super) fn shows(caller: &Caller, session: &SessionInfo) -> bool {
     session.principal != caller.principal_id()
         || caller.on_behalf_of().is_none_or(|person| session.on_behalf_of == Some(person))
-}
-
-/// Replaces the advice to create a session. The remedy is the same whether or not the session exists.
-fn name_who_resolves(error: Error) -> Error {
-    if error.code() != ErrorCode::SessionInvalid {
-        return error;
-    }
-    error.remedy(
-        "check the session id, and use an account of the session's own tenant that has tool.resolve (role operator or tenant-admin); \
-         a platform account can't resolve a tenant's calls",
-    )
 }
 
 impl Agent {
@@ -257,12 +246,21 @@ impl agent_service_server::AgentService for Agent {
         &self,
         request: Request<GetInvocationRequest>,
     ) -> Result<Response<Invocation>, Status> {
-        let entry = enter(request)?;
-        let (granted, info) = self.session(&entry, &entry.message.session_id).await?;
+        let mut entry = enter(request)?;
+        let only_resolves = self.calls.only_resolves(&entry.caller, &entry.message.session_id).await?;
+        if only_resolves {
+            entry.action = actions::TOOL_RESOLVE.into();
+        }
+        let found = self.session(&entry, &entry.message.session_id).await;
+        let (granted, info) = found.map_err(name_who_resolves)?;
         let mut event =
             granted.event(EventType::DataAccess, Outcome::Success, format!("session:{}", info.id));
-        let outcome =
-            self.calls.outcome(&entry.caller, info.id, &entry.message.invocation_id, &mut event).await;
+        let invocation = &entry.message.invocation_id;
+        let outcome = if only_resolves {
+            self.calls.outcome_without_result(info.tenant, info.id, invocation, &mut event).await
+        } else {
+            self.calls.outcome(&entry.caller, info.id, invocation, &mut event).await
+        };
         let receipt = self.base.recorder.append_with_receipt(event).await.map_err(Error::from)?;
         self.base.access.still(&granted).await?;
         Ok(Response::new(Invocation { receipt: Some(receipt.to_wire()), ..outcome? }))
