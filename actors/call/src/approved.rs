@@ -143,7 +143,7 @@ impl Calls {
         match found.map(|found| (found.id, found.status(now))) {
             Some((id, Status::Approved)) => return Ok(Approved { id, digest, demands }),
             // It ran, or was cut off: the intent finds out.
-            Some((id, Status::Used)) if !validated.admitted.request.unnamed => {
+            Some((id, Status::Used)) if self.may_be_repeat(&validated.admitted).await? => {
                 return Ok(Approved { id, digest, demands });
             }
             Some((id, Status::Pending)) => return Err(required(id)),

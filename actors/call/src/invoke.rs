@@ -29,6 +29,7 @@ use crate::{
     request::CallRequest,
     reserved::Reserved,
     streamed::{Parts, Streamed},
+    unrecorded::invites_retry,
 };
 
 /// A copy of a call, to run it again once an approver has decided.
@@ -324,7 +325,7 @@ impl Calls {
     /// Answers a call whose tool has run.
     async fn answer(&self, mut permitted: Box<Permitted>, reply: Reply) -> Result<Reply, Error> {
         match self.answer_if_permitted(&mut permitted, reply).await {
-            Err(error) if error.is_retryable() => Err(permitted.unrecorded(error)),
+            Err(error) if invites_retry(&error) => Err(permitted.unrecorded(error)),
             answer => answer,
         }
     }

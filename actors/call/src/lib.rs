@@ -122,6 +122,6 @@ pub use names::{McpNames, Route};
 pub use request::{CallRequest, InvocationId, session_id};
 pub use resend::Resend;
 pub use resolvers::name_who_resolves;
-pub use unrecorded::{MAY_HAVE_RUN, unknown_if_begun};
+pub use unrecorded::{MAY_HAVE_RUN, invites_retry, unknown_if_begun};
 pub use view::{View, subject};
 pub use views::Views;

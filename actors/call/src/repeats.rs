@@ -10,6 +10,7 @@ use tracing::debug;
 use crate::{
     Calls,
     abandoned::{CallKey, GRACE, RENEWAL},
+    admitted::Admitted,
 };
 
 impl Calls {
@@ -17,6 +18,17 @@ impl Calls {
     #[must_use]
     pub fn repeat_grace(&self) -> Duration {
         if self.lease().has_lapsed_lately() { GRACE } else { Duration::ZERO }
+    }
+
+    /// Returns whether a call may be the one that has used its approval. A gateway repeats an unnamed call too, under the same id.
+    pub(crate) async fn may_be_repeat(&self, admitted: &Admitted) -> Result<bool, Error> {
+        let request = &admitted.request;
+        if !request.unnamed {
+            return Ok(true);
+        }
+        let tenant = admitted.caller.tenant();
+        let earlier = self.recorded_outcome(tenant, admitted.session.id, request.invocation.as_str());
+        Ok(Box::pin(earlier).await?.is_some())
     }
 
     /// Waits for `ended`. Meanwhile the call with this id runs on if its other clients leave.

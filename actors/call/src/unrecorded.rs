@@ -5,10 +5,10 @@
 use std::error::Error as _;
 
 use aesp_catalog::Effects;
-use aesp_proto::{Error, ErrorCode, v1::InvokeRequest};
+use aesp_proto::{Error, ErrorCode, TenantId, v1::InvokeRequest};
 use aesp_session::MOVING;
 
-use crate::{Caller, Calls, Resend, ending::outcome_unknown, permitted::Permitted, request::CallRequest};
+use crate::{Calls, Resend, ending::outcome_unknown, permitted::Permitted, request::CallRequest};
 
 /// The detail of an error that came after a tool that isn't idempotent may have run. A repeat with the same id may find the outcome.
 pub const MAY_HAVE_RUN: &str = "may_have_run";
@@ -27,22 +27,32 @@ impl Calls {
     /// Returns the answer for a call that may have begun, and that then failed with `error`. That stays the answer if it invites no
     /// retry, or if the tool is known to be idempotent.
     #[must_use]
-    pub fn unfinished(&self, caller: &Caller, request: InvokeRequest, error: Error) -> Error {
+    pub fn unfinished(&self, tenant: TenantId, request: InvokeRequest, error: Error) -> Error {
         let Ok(request) = CallRequest::parse(request, "") else { return error };
-        let effects = self.views().peek(caller.tenant()).and_then(|view| {
+        let effects = self.views().peek(tenant).and_then(|view| {
             let found = view.catalog.find_for(request.session, &request.tool, request.version.as_deref())?;
             Some(found.contract().effects())
         });
-        if !error.is_retryable() || effects.is_some_and(|effects| effects != Effects::NonIdempotent) {
+        if !invites_retry(&error) || effects.is_some_and(|effects| effects != Effects::NonIdempotent) {
             return error;
         }
         after_effect(&request, error)
     }
 }
 
+/// Returns whether a client that gets this error sends its call again. MCP clients also do that after a 401, with a new token.
+#[must_use]
+pub fn invites_retry(error: &Error) -> bool {
+    error.is_retryable() || needs_login(error)
+}
+
+fn needs_login(error: &Error) -> bool {
+    error.http_status() == 401
+}
+
 fn after_effect(request: &CallRequest, error: Error) -> Error {
     // The SDKs repeat a call with its id, and a store that works then has the truth.
-    let repeat_finds_outcome = !request.unnamed && !is_outage(&error);
+    let repeat_finds_outcome = !request.unnamed && (needs_login(&error) || !is_outage(&error));
     let resend = Resend::of(request);
     let error = error
         .remedy(format!("the tool may have run: {}", resend.step(request.invocation.as_str())))

@@ -9,7 +9,7 @@ use std::{
     task::{Context as TaskContext, Poll},
 };
 
-use aesp_call::{Authenticator, Caller, Calls, MAY_HAVE_RUN, Source, Views};
+use aesp_call::{Authenticator, Caller, Calls, MAY_HAVE_RUN, Source, Views, invites_retry};
 use aesp_cluster::Lease;
 use aesp_identity::Tokens;
 use aesp_node_tls::PeerInfo;
@@ -169,18 +169,23 @@ impl Guard {
     where
         F: Future<Output = Result<InvokeResponse, Status>>,
     {
-        let here = |request| async move {
+        let here = |request: InvokeRequest| async move {
             // Its body may have taken long to arrive.
             if let Err(error) = self.authenticator.recheck(&caller).await {
                 self.calls.metrics().refused(error.code());
                 return Err(self.authenticator.refused(error, caller.source(), "token"));
             }
             let tenant = caller.tenant();
-            let answer = self.calls.invoke(caller, request).await;
-            if !answer.as_ref().is_err_and(warns_of_effect) {
-                self.release(tenant).await?;
+            let answer = self.calls.invoke(caller, request.clone()).await;
+            if answer.as_ref().is_err_and(warns_of_effect) {
+                return answer;
             }
-            answer
+            match self.release(tenant).await {
+                Ok(()) => answer,
+                Err(error) if answer.as_ref().is_err_and(invites_retry) => Err(error),
+                // Any other answer may be that of a tool that has run.
+                Err(error) => Err(self.calls.unfinished(tenant, request, error)),
+            }
         };
         self.forward.invoke(request, here, forward).await
     }
@@ -272,7 +277,7 @@ pub(crate) async fn release(lease: &Lease, views: &Views, tenant: TenantId) -> R
 }
 
 /// Returns whether an error says that a tool may have run. It discloses nothing, and a refusal in its place would invite a new call.
-fn warns_of_effect(error: &Error) -> bool {
+pub(crate) fn warns_of_effect(error: &Error) -> bool {
     error.code() == ErrorCode::OutcomeUnknown || error.told(MAY_HAVE_RUN).is_some()
 }
 

@@ -443,6 +443,32 @@ async fn a_call_that_two_policies_want_approved_needs_the_approvers_of_both() {
         decide(approver, &world.acme, &asked(echo().await), v1::ApprovalDecision::Approve).await.unwrap();
     }
     echo().await.unwrap();
+
+    // A gateway repeats a call without a key under the same id. Asking for approval then would have its client send it again.
+    let unnamed = async |id: &str| {
+        let call = v1::FunctionCall {
+            name: "echo".into(),
+            args_json: r#"{"text":"y"}"#.into(),
+            ..Default::default()
+        };
+        let request = v1::InvokeRequest {
+            session_id: session.id().into(),
+            invocation_id: id.into(),
+            call: Some(call),
+            unnamed: true,
+            ..Default::default()
+        };
+        let answer = session.client().agent().invoke(request).await;
+        answer.map(|answer| answer.into_inner().replayed).map_err(|status| Error::from_status(&status))
+    };
+    for approver in &approvers {
+        decide(approver, &world.acme, &asked(unnamed("two").await), v1::ApprovalDecision::Approve)
+            .await
+            .unwrap();
+    }
+    assert!(!unnamed("three").await.unwrap());
+    assert!(unnamed("three").await.unwrap(), "its repeat is answered from the record");
+    asked(unnamed("four").await);
 }
 
 const PAYMENTS: &str = r#"@approval("payments") forbid(principal, action == AESP::Action::"tool.invoke", resource == AESP::Tool::"pay");"#;

@@ -15,7 +15,7 @@ use futures::{
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use http_body::Frame;
 use http_body_util::{BodyStream, StreamBody};
-use tonic::Status;
+use tonic::{Code, Status};
 
 use super::{REPEATED_HEADER, about::call, gateway::Gateway, wire};
 
@@ -123,7 +123,7 @@ impl Passing {
         Some(permitted.unwrap_or_else(|error| {
             self.ended = true;
             let error = match call(&self.body) {
-                Some(request) => self.gateway.handles.calls.unfinished(&self.caller, request, error),
+                Some(request) => self.gateway.handles.calls.unfinished(self.caller.tenant(), request, error),
                 None => error,
             };
             Frame::trailers(end(error.correlated(&self.caller.source().correlation_id)))
@@ -182,6 +182,20 @@ pub(super) fn continuation(response: Response) -> Frames {
     frames.map(move |frame| frame.map(mark)).boxed()
 }
 
+/// Replaces the error in a stream's trailers. That is where a stream has its refusal, because its head doesn't wait.
+pub(super) fn map_final_error(
+    response: Response,
+    replace: impl Fn(Error) -> Error + Send + 'static,
+) -> Response {
+    let map = move |frame: Frame<Bytes>| match frame.trailers_ref().and_then(Status::from_header_map) {
+        Some(status) if status.code() != Code::Ok => {
+            Frame::trailers(end(replace(Error::from_status(&status))))
+        }
+        _ => frame,
+    };
+    response.map(|body| Body::new(http_body_util::BodyExt::map_frame(body, map)))
+}
+
 fn with_head(head: ForwardedHead, body: Body) -> Response {
     let status = u16::try_from(head.status).ok().and_then(|status| StatusCode::from_u16(status).ok());
     let headers = wire::headers_from_wire(head.headers);
@@ -220,6 +234,21 @@ mod tests {
         let status = Status::from_header_map(frame.trailers_ref().unwrap()).unwrap();
         assert_eq!(Error::from_status(&status).code(), ErrorCode::ServiceUnavailable);
         assert!(status.metadata().contains_key(REPEATED_HEADER));
+    }
+
+    #[tokio::test]
+    async fn only_an_error_is_replaced_at_the_end_of_a_stream() {
+        let mut done = HeaderMap::new();
+        done.insert("grpc-status", HeaderValue::from_static("0"));
+        for (trailers, expected) in [(end(lost()), Code::Unknown), (done, Code::Ok)] {
+            let frames = [Frame::data(Bytes::from_static(b"part")), Frame::trailers(trailers)];
+            let body = Body::new(StreamBody::new(stream::iter(frames.map(Ok::<_, Infallible>))));
+            let unknown = |_: Error| Error::new(ErrorCode::OutcomeUnknown, "it may have run");
+            let mapped = map_final_error(Response::new(body), unknown).into_body();
+            let all = http_body_util::BodyExt::collect(mapped).await.unwrap();
+            assert_eq!(Status::from_header_map(all.trailers().unwrap()).unwrap().code(), expected);
+            assert_eq!(&all.to_bytes()[..], b"part");
+        }
     }
 
     #[test]

@@ -1,6 +1,6 @@
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
-use aesp_call::{Caller, Drain, Source, View, Work, unknown_if_begun};
+use aesp_call::{Caller, Drain, Source, View, Work, invites_retry, unknown_if_begun};
 use aesp_cluster::{
     Ownership,
     peer::{Answer, NotSent, PeerError, Topic},
@@ -26,20 +26,20 @@ use http_body::Frame;
 use http_body_util::{BodyExt, BodyStream, StreamBody};
 use prost::Message;
 use tokio::time::{Instant, sleep};
-use tonic::{Code, Status, metadata::MetadataValue};
+use tonic::{Status, metadata::MetadataValue};
 use tower::{Service, ServiceExt};
 
 use super::{
     Forwarded, Metrics, REPEATED_HEADER,
     about::{About, Method, PREFIX_BYTES, about, call, method},
-    answer::{Gathered, Passing, continuation},
+    answer::{Gathered, Passing, continuation, map_final_error},
     encoding::plain,
     route::{Ground, Route, may_have_run, route},
     wire,
 };
 use crate::{
     forward::Handles,
-    guard::{bearer, release},
+    guard::{bearer, release, warns_of_effect},
 };
 
 /// How long a request waits for an owner: longer than a dead node's shards need to find one.
@@ -88,7 +88,7 @@ impl Forward {
             {
                 self.0.metrics.again.with_label_values(&["moved"]).inc();
                 Box::pin(there(*again)).await.map_err(|second| {
-                    let keeps_first = may_have_run(&status) && second.code() == Code::Unavailable;
+                    let keeps_first = may_have_run(&status) && invites_retry(&Error::from_status(&second));
                     let mut status = if keeps_first { status } else { second };
                     status.metadata_mut().insert(REPEATED_HEADER, MetadataValue::from_static("true"));
                     status
@@ -228,16 +228,25 @@ where
 
     /// Returns a call's answer if it may go out. An error in its place says whether the tool may have run.
     async fn release_call(&self, response: Response, may_have_begun: bool) -> Response {
-        let Some(status) = Status::from_header_map(response.headers()) else {
-            let Handles { cluster, views, .. } = &self.gateway.handles;
-            return match release(&cluster.lease(), views, self.caller.tenant()).await {
-                Ok(()) => response,
-                Err(error) => self.refusal(self.unfinished(error)),
-            };
-        };
-        let error = Error::from_status(&status);
-        if may_have_begun && error.code() == ErrorCode::ServiceUnavailable {
+        let error = Status::from_header_map(response.headers()).map(|status| Error::from_status(&status));
+        match error {
+            Some(error) if may_have_begun && invites_retry(&error) => {
+                return self.refusal(self.unfinished(error));
+            }
+            Some(error) if invites_retry(&error) || warns_of_effect(&error) => return response,
+            _ => {}
+        }
+        let Handles { cluster, views, calls, .. } = &self.gateway.handles;
+        let tenant = self.caller.tenant();
+        if let Err(error) = release(&cluster.lease(), views, tenant).await {
             return self.refusal(self.unfinished(error));
+        }
+        if may_have_begun
+            && self.method.streams
+            && let Some(request) = call(&self.body)
+        {
+            let calls = calls.clone();
+            return map_final_error(response, move |error| calls.unfinished(tenant, request.clone(), error));
         }
         response
     }
@@ -246,7 +255,7 @@ where
     fn unfinished(&self, error: Error) -> Error {
         match call(&self.body) {
             Some(request) if self.method.is_call => {
-                self.gateway.handles.calls.unfinished(&self.caller, request, error)
+                self.gateway.handles.calls.unfinished(self.caller.tenant(), request, error)
             }
             _ => error,
         }

@@ -45,6 +45,14 @@ fn unknown_task() -> Error {
     Error::new(ErrorCode::NotFound, "this session has no such task")
 }
 
+/// Says what to try again: the task's tool may have run.
+fn about_task(error: Error) -> Error {
+    if error.code() != ErrorCode::ServiceUnavailable {
+        return error;
+    }
+    error.remedy("ask about the task again; a new call could run its tool twice")
+}
+
 /// A request about the tasks of its client's own session.
 struct Inquiry {
     endpoint: Arc<Endpoint>,
@@ -79,7 +87,7 @@ impl Endpoint {
                 TaskMethod::Update { id, responses } => Box::pin(inquiry.update(&id, responses)).await,
             }
         };
-        served.await.unwrap_or_else(|error| mcp_request.failed(&error))
+        served.await.unwrap_or_else(|error| mcp_request.failed(&about_task(error)))
     }
 }
 
@@ -232,7 +240,7 @@ impl Waiter {
             Ok(messages) => messages.into_iter().map(|message| of_task(message, &self.id)).collect(),
             Err(error) => {
                 self.over = true;
-                vec![refusal(Some(&self.inquiry.mcp_request.id), &Refusal::of(&error))]
+                vec![refusal(Some(&self.inquiry.mcp_request.id), &Refusal::of(&about_task(error)))]
             }
         }
     }
