@@ -4,7 +4,7 @@ use std::{
 };
 
 use aesp_alerts::Wait;
-use aesp_proto::v1;
+use aesp_proto::{Error, v1};
 use aesp_sdk::{CallResult, StreamPart, ToolFailure};
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
@@ -166,11 +166,27 @@ pub(super) async fn try_once(
     let began = Instant::now();
     let result = call.send().await;
     let took = began.elapsed();
+    let result = match result {
+        // Only in its session can the call be looked up, or repeated without running twice.
+        Err(error) if error.told("invocation_id").is_some() => return Err(unfinished(error, session.id())),
+        result => result,
+    };
     // Otherwise it ends by itself.
     drop(session.close(true).await);
     let shown = show(ctx, result?, None);
     ctx.console.note(&format!("took {} ms", took.as_millis()))?;
     shown
+}
+
+/// Returns the failure of a trial whose tool may have run. `aesp tool try` can't repeat a call.
+fn unfinished(error: Error, session: &str) -> Failure {
+    let id = error.told("invocation_id").unwrap_or_default();
+    let next = format!(
+        "the tool may have run, and another trial would run it again. Within {} minutes, repeat it with \
+         aesp call TOOL --session {session} --invocation-id {id} and the same --args, or check: aesp call outcome --session {session} {id}",
+        TRIAL.as_secs() / 60
+    );
+    Failure::from(error).with_next(&next)
 }
 
 fn arguments(text: &str) -> Result<Value, Failure> {
@@ -238,5 +254,19 @@ impl After {
             }
         };
         ctx.show("Invocation", invocation)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use aesp_proto::ErrorCode;
+
+    use super::*;
+
+    #[test]
+    fn a_trial_that_may_have_run_names_the_command_that_repeats_it() {
+        let error = Error::new(ErrorCode::OutcomeUnknown, "lost").detail("invocation_id", "one");
+        let failure = unfinished(error, "ses_1");
+        assert!(failure.next().unwrap().contains("--session ses_1 --invocation-id one"), "{failure:?}");
     }
 }

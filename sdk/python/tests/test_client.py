@@ -64,6 +64,13 @@ async def test_refusals_arrive_whole_and_are_not_repeated(pki, nodes):
         assert caught.value.next_step.endswith(node.heard["invoke"][-1][1]), "it names the id to repeat"
         assert len(node.heard["invoke"]) == 5, "attempts are bounded"
 
+        limited = refusal("RATE_LIMIT_EXCEEDED")
+        for first, named in [(busy(), "mine"), (limited, None)]:
+            node.refusals["invoke"].extend([first, limited, limited, limited])
+            with pytest.raises(AespError, match="RATE_LIMIT_EXCEEDED") as caught:
+                await session.call("echo", invocation_id="mine")
+            assert caught.value.details.get("invocation_id") == named
+
         failed = await session.call("broken")
         assert str(failed.failure) == "NO_DISK: full"
         with pytest.raises(type(failed.failure)):
@@ -162,7 +169,7 @@ async def test_streams_have_chunks_and_one_end(pki, nodes):
         assert stream.result.content == {"to": 3}
 
         torn = session.stream("torn")
-        with pytest.raises(AespError, match="before its end"):
+        with pytest.raises(AespError, match=r"before its end .*only with the invocation id"):
             _ = [chunk async for chunk in torn]
         with pytest.raises(AespError, match="not ended"):
             _ = torn.result

@@ -10,7 +10,7 @@ use serde_json::Value;
 use tokio::time::timeout;
 use tonic::{Status, metadata::AsciiMetadataValue};
 
-use crate::{Answers, client::Client, failure::ToolFailure, stream::CallStream};
+use crate::{Answers, attempts::Attempts, client::Client, failure::ToolFailure, stream::CallStream};
 
 /// How long past its own time limit a call waits for the Host to say that the time is over.
 const GRACE: Duration = Duration::from_secs(5);
@@ -134,10 +134,12 @@ impl CallBuilder {
     /// an outcome.
     pub async fn send(self) -> Result<CallResult, Error> {
         let request = self.encode()?;
+        let attempts = Attempts::of(&request);
         let sent = self.client.repeated(|| {
             let mut agent = self.client.agent();
             let request = self.traced(&request);
-            async move { agent.invoke(request).await }
+            let attempts = &attempts;
+            async move { agent.invoke(request).await.inspect_err(|status| attempts.failed(status)) }
         });
         let answer = match self.request.timeout_ms {
             0 => sent.await,
@@ -146,12 +148,9 @@ impl CallBuilder {
                 sent,
             )
             .await
-            .map_err(|_| {
-                Error::new(ErrorCode::DeadlineExceeded, "the Host did not answer within the call's time")
-                    .remedy("ask for the outcome with the same invocation id")
-            })?,
+            .map_err(|_| attempts.unanswered())?,
         };
-        let answer = answer.map_err(|error| self.given_up(error))?;
+        let answer = answer.map_err(|error| attempts.given_up(error))?;
         Ok(CallResult {
             invocation_id: answer.invocation_id,
             correlation_id: answer.correlation_id,
@@ -168,36 +167,22 @@ impl CallBuilder {
     /// The Host's refusal, or `TRANSPORT_ERROR` when no node can be reached.
     pub async fn stream(self) -> Result<CallStream, Error> {
         let request = self.encode()?;
-        let (parts, first) = self
-            .client
-            .repeated(|| {
-                let mut agent = self.client.agent();
-                let request = self.traced(&request);
-                async move {
-                    let mut parts = agent.invoke_stream(request).await?.into_inner();
-                    // The checks of a call come before its first part, so their refusal may still be repeated.
-                    let first =
-                        parts.message().await?.ok_or_else(|| Status::unavailable("the stream is empty"))?;
-                    Ok(tonic::Response::new((parts, first)))
-                }
-            })
-            .await
-            .map_err(|error| self.given_up(error))?;
-        Ok(CallStream::new(parts, first))
-    }
-
-    /// Adds the call's ids to an outage that outlasted its attempts. Only a repeat with the same id can't run the tool twice.
-    fn given_up(&self, error: Error) -> Error {
-        if !matches!(error.code(), ErrorCode::TransportError | ErrorCode::ServiceUnavailable) {
-            return error;
-        }
-        let id = &self.request.invocation_id;
-        let warning = format!("the tool may have run, so call again only with the invocation id {id}");
-        let remedy = match error.remediation() {
-            Some(step) => format!("{step}; {warning}"),
-            None => warning,
-        };
-        error.remedy(remedy).detail("session_id", &self.request.session_id).detail("invocation_id", id)
+        let attempts = Attempts::of(&request);
+        let opened = self.client.repeated(|| {
+            let mut agent = self.client.agent();
+            let request = self.traced(&request);
+            let attempt = async move {
+                let mut parts = agent.invoke_stream(request).await?.into_inner();
+                // The checks of a call come before its first part, so their refusal may still be repeated.
+                let first =
+                    parts.message().await?.ok_or_else(|| Status::unavailable("the stream is empty"))?;
+                Ok::<_, Status>(tonic::Response::new((parts, first)))
+            };
+            let attempts = &attempts;
+            async move { attempt.await.inspect_err(|status| attempts.failed(status)) }
+        });
+        let (parts, first) = opened.await.map_err(|error| attempts.given_up(error))?;
+        Ok(CallStream::new(parts, first, attempts))
     }
 
     fn traced(&self, request: &InvokeRequest) -> tonic::Request<InvokeRequest> {

@@ -36,6 +36,7 @@
 //! # }
 //! ```
 
+mod attempts;
 mod call;
 mod channel;
 mod client;

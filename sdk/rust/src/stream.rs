@@ -3,13 +3,17 @@ use aesp_proto::{Error, ErrorCode, v1::InvokeStreamResponse};
 use serde_json::Value;
 use tonic::Streaming;
 
-use crate::call::{CallResult, outcome};
+use crate::{
+    attempts::Attempts,
+    call::{CallResult, outcome},
+};
 
 /// The parts of a streaming call, in order. Dropping it cancels the call.
 #[derive(Debug)]
 pub struct CallStream {
     parts: Option<Streaming<InvokeStreamResponse>>,
     first: Option<InvokeStreamResponse>,
+    attempts: Attempts,
 }
 
 /// A part of a streaming call.
@@ -22,8 +26,12 @@ pub enum StreamPart {
 }
 
 impl CallStream {
-    pub(crate) fn new(parts: Streaming<InvokeStreamResponse>, first: InvokeStreamResponse) -> Self {
-        Self { parts: Some(parts), first: Some(first) }
+    pub(crate) fn new(
+        parts: Streaming<InvokeStreamResponse>,
+        first: InvokeStreamResponse,
+        attempts: Attempts,
+    ) -> Self {
+        Self { parts: Some(parts), first: Some(first), attempts }
     }
 
     /// Returns the next part; nothing after the end or an error.
@@ -38,11 +46,12 @@ impl CallStream {
                 Ok(Some(part)) => part,
                 Ok(None) => {
                     self.parts = None;
-                    return Err(Error::new(ErrorCode::TransportError, "the stream broke off before its end"));
+                    let error = Error::new(ErrorCode::TransportError, "the stream broke off before its end");
+                    return Err(self.attempts.given_up(error));
                 }
                 Err(status) => {
                     self.parts = None;
-                    return Err(Error::from_status(&status));
+                    return Err(self.attempts.given_up(Error::from_status(&status)));
                 }
             },
         };

@@ -62,6 +62,13 @@ async fn refusals_arrive_whole_and_are_not_repeated() {
     let error = session.call("echo", json!({})).await.unwrap_err();
     assert_eq!(error.code(), ErrorCode::ServiceUnavailable, "attempts are bounded");
 
+    let limited = || Status::from(Error::new(ErrorCode::RateLimitExceeded, "slow down"));
+    for (first, named) in [(busy(), Some("mine")), (limited(), None)] {
+        stub.script.refuse("invoke", [first, limited(), limited(), limited()]);
+        let error = session.call("echo", json!({})).with_invocation_id("mine").await.unwrap_err();
+        assert_eq!((error.code(), error.told("invocation_id")), (ErrorCode::RateLimitExceeded, named));
+    }
+
     let failed = session.call("broken", json!({})).await.unwrap();
     assert_eq!(failed.outcome.as_ref().unwrap_err().message(), "no disk");
     assert_eq!(failed.into_content().unwrap_err().code(), ErrorCode::ToolFailed);
@@ -206,6 +213,7 @@ async fn streams_have_chunks_and_one_end() {
         }
     };
     assert_eq!(error.code(), ErrorCode::TransportError);
+    assert!(error.remediation().unwrap().ends_with(error.told("invocation_id").unwrap()), "{error:?}");
     let error = session.call_stream("refused", json!({})).await.unwrap_err();
     assert_eq!(error.code(), ErrorCode::AuthorizationDenied);
 }

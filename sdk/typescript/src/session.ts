@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { create, type JsonObject, type JsonValue } from "@bufbuild/protobuf";
 import type { ClientReadableStream, ServiceError } from "@grpc/grpc-js";
 
+import { Attempts } from "./attempts.js";
 import type { Client, Way } from "./client.js";
 import { localContext, Usage } from "./context.js";
 import { AespError, ToolFailure } from "./error.js";
@@ -26,6 +27,7 @@ import { ended, perform, type Tool } from "./tool.js";
 const TOOLS_A_PAGE = 1000;
 /** How long past its own time limit a call waits for the Host to say that the time is over. */
 const GRACE_MS = 5_000;
+const HAS_RUN = "the tool has run, so check its effect before you run it again";
 
 /** A tool as the Host offers it to the caller. */
 export interface CatalogueTool {
@@ -95,13 +97,10 @@ function outcome(result: FunctionResult | undefined): JsonValue | ToolFailure {
   return result?.contentJson.length ? decode(result.contentJson) : null;
 }
 
-/** Adds the call's ids to an outage that outlasted its attempts. Only a repeat with the same id can't run the tool twice. */
-function givenUp(error: unknown, request: InvokeRequest): unknown {
-  if (!(error instanceof AespError) || !["TRANSPORT_ERROR", "SERVICE_UNAVAILABLE"].includes(error.code)) return error;
-  const warning = `the tool may have run, so call again only with the invocation id ${request.invocationId}`;
-  const nextStep = error.nextStep ? `${error.nextStep}; ${warning}` : warning;
-  const details = { ...error.details, session_id: request.sessionId, invocation_id: request.invocationId };
-  return new AespError(error.code, error.message, { ...error, nextStep, details, cause: error.cause });
+/** Throws an error that came after a tool ran here, so that it invites no retry. */
+function afterRun(error: unknown): never {
+  if (!(error instanceof AespError && error.isRetryable)) throw error;
+  throw new AespError(error.code, error.message, { nextStep: HAS_RUN, isRetryable: false, cause: error });
 }
 
 /** A session of the Host: bound to one tenant and one principal for life. */
@@ -165,10 +164,12 @@ export class Session {
     const cancel = () => late.abort();
     signal?.addEventListener("abort", cancel);
     if (signal?.aborted) cancel();
+    const attempts = new Attempts(request);
+    const send = () => attempts.watch(this.client.request(AgentService.method.invoke, request, late.signal, options.traceparent));
     try {
-      return CallResult.fromWire(await this.client.repeated(AgentService.method.invoke, request, late.signal, options.traceparent));
+      return CallResult.fromWire(await this.client.attempts(send, late.signal));
     } catch (error) {
-      if (!late.signal.aborted) throw givenUp(error, request);
+      if (!late.signal.aborted) throw error;
       if (signal?.aborted) throw new AespError("CANCELLED", "the call was cancelled here", { cause: error });
       const nextStep = `ask for the outcome with the same invocation id, ${request.invocationId}`;
       throw new AespError("DEADLINE_EXCEEDED", "the Host did not answer within the call's time", { nextStep });
@@ -214,7 +215,7 @@ export class Session {
     const started = performance.now();
     const usage = new Usage();
     const result = ended(call.name, await perform(tool, args, localContext(this, call.name, permit, usage)));
-    const logged = await this.client.attempts(() =>
+    const logging = this.client.attempts(() =>
       this.client.request(AgentService.method.logToolResult, {
         sessionId,
         invocationId,
@@ -225,10 +226,11 @@ export class Session {
         executionTimeMs: BigInt(Math.floor(performance.now() - started)),
       }),
     );
+    const logged = await logging.catch(afterRun);
     const recorded = logged.status === LogStatus.LOGGED;
     // It takes each result once: the answer to an earlier attempt may have been lost.
-    if (!recorded && !ENDED.includes((await this.invocation(invocationId)).status)) {
-      const nextStep = "call again; the tool has to start as soon as it is permitted";
+    if (!recorded && !ENDED.includes((await this.invocation(invocationId).catch(afterRun)).status)) {
+      const nextStep = `${HAS_RUN}; it has to start as soon as it is permitted`;
       throw new AespError("AUDIT_REQUIREMENT_NOT_MET", "the Host did not take the result of the tool", { nextStep });
     }
     return new CallResult(invocationId, correlationId, logged.eventId, !recorded, logged.receipt, outcome(result));
@@ -282,8 +284,9 @@ export class CallStream implements AsyncIterable<JsonValue> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<JsonValue, void, undefined> {
+    const attempts = new Attempts(this.request);
     // The checks of a call come before its first part, so their refusal may still be repeated.
-    const { way, stream, parts, first } = await this.client.attempts(() => this.#open(), this.signal);
+    const { way, stream, parts, first } = await this.client.attempts(() => attempts.watch(this.#open()), this.signal);
     const cancel = () => stream.cancel();
     this.signal?.addEventListener("abort", cancel);
     try {
@@ -295,7 +298,7 @@ export class CallStream implements AsyncIterable<JsonValue> {
         yield decode(part.payloadJson);
       }
     } catch (error) {
-      throw error instanceof AespError ? error : this.client.refusal(error as ServiceError, way);
+      throw attempts.warned(error instanceof AespError ? error : this.client.refusal(error as ServiceError, way));
     } finally {
       this.signal?.removeEventListener("abort", cancel);
       stream.cancel();

@@ -69,6 +69,10 @@ test("refusals arrive whole and are not repeated", async () => {
   const outage = { code: "SERVICE_UNAVAILABLE", retryAfterMs: 20, nextStep: /invocation id mine$/ };
   await assert.rejects(session.call("echo", {}, { invocationId: "mine" }), outage);
   assert.equal(host.of("Invoke").length, 5, "attempts are bounded");
+  const limited = () => refusal("RATE_LIMIT_EXCEEDED");
+  host.refusals.set("Invoke", [busy(), limited(), limited(), limited()]);
+  const afterOutage = { code: "RATE_LIMIT_EXCEEDED", nextStep: /invocation id mine$/ };
+  await assert.rejects(session.call("echo", {}, { invocationId: "mine" }), afterOutage);
 });
 
 test("many calls at once log in once, and a revoked token leads to another login", async () => {

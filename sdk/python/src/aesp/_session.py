@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 import grpc
 import msgspec
 
+from aesp._attempts import Attempts
 from aesp._errors import AespError, ToolFailure
 from aesp.v1 import agent_pb2 as wire
 from aesp.v1.common_pb2 import ERROR, SUCCESS, FunctionCall, FunctionResult, Page
@@ -32,6 +33,8 @@ TOOLS_A_PAGE = 1000
 
 # How long past its own time limit a call waits for the Host to say that the time is over.
 GRACE = 5.0
+
+HAS_RUN = "the tool has run, so check its effect before you run it again"
 
 ENDED = (wire.INVOCATION_SUCCEEDED, wire.INVOCATION_FAILED)
 
@@ -187,18 +190,16 @@ class Session:
         Raises `AespError` when the Host refuses. A tool that failed is in `CallResult.failure`, and is raised by `CallResult.content`.
         """
         request = self._invoke(name, args, version, timeout, invocation_id, correlation_id, on_behalf_of)
-        sent = self.client.repeated("AgentService/Invoke", request, wire.InvokeResponse, _trace(traceparent))
+        attempts = Attempts(request)
+        headers = _trace(traceparent)
+        sent = self.client.attempts(
+            lambda: attempts.watch(self.client.request("AgentService/Invoke", request, wire.InvokeResponse, headers)),
+        )
         try:
             answer = await asyncio.wait_for(sent, timeout and timeout + GRACE)
         except asyncio.TimeoutError:
             step = f"ask for the outcome with the same invocation id, {request.invocation_id}"
             raise AespError("DEADLINE_EXCEEDED", "the Host did not answer within the call's time", next_step=step) from None
-        except AespError as error:
-            if error.code in ("TRANSPORT_ERROR", "SERVICE_UNAVAILABLE"):
-                warning = f"the tool may have run, so call again only with the invocation id {request.invocation_id}"
-                error.next_step = f"{error.next_step}; {warning}" if error.next_step else warning
-                error.details.update(session_id=self.id, invocation_id=request.invocation_id)
-            raise
         return CallResult.from_wire(answer)
 
     def stream(
@@ -257,7 +258,12 @@ class Session:
         except Exception:
             log.exception("tool %s broke", function.name)
             value = ToolFailure("the tool broke", "INTERNAL_ERROR")
-        return await self._log(permit, started, outcome(function.name, value))
+        try:
+            return await self._log(permit, started, outcome(function.name, value))
+        except AespError as error:
+            if not error.is_retryable:
+                raise
+            raise AespError(error.code, error.message, next_step=HAS_RUN, is_retryable=False) from error
 
     async def _log(self, permit: wire.AuthorizeToolCallResponse, started: float, result: FunctionResult) -> CallResult:
         request = wire.LogToolResultRequest(
@@ -273,7 +279,7 @@ class Session:
         recorded = logged.status == wire.LOGGED
         # It takes each result once: the answer to an earlier attempt may have been lost.
         if not recorded and (await self.invocation(permit.invocation_id)).status not in ENDED:
-            step = "call again; the tool has to start as soon as it is permitted"
+            step = f"{HAS_RUN}; it has to start as soon as it is permitted"
             raise AespError("AUDIT_REQUIREMENT_NOT_MET", "the Host did not take the result of the tool", next_step=step)
         return CallResult.from_wire(
             wire.InvokeResponse(
@@ -329,6 +335,7 @@ class CallStream(AsyncIterator[Any]):
         self._traceparent = traceparent
         self._client = client
         self._request = request
+        self._attempts = Attempts(request)
         self._call: grpc.aio.UnaryStreamCall[wire.InvokeRequest, wire.InvokeStreamResponse] | None = None
         self._way: Way | None = None
         self._result: CallResult | None = None
@@ -357,8 +364,11 @@ class CallStream(AsyncIterator[Any]):
         """Returns the next chunk."""
         if self._result:
             raise StopAsyncIteration
-        # The checks of a call come before its first part, so their refusal may still be repeated.
-        part = await (self._next() if self._call else self._client.attempts(self._first))
+        if self._call:
+            part = await self._attempts.watch(self._next())
+        else:
+            # The checks of a call come before its first part, so their refusal may still be repeated.
+            part = await self._client.attempts(lambda: self._attempts.watch(self._first()))
         if part.is_final:
             self._result = CallResult.from_wire(part)
             raise StopAsyncIteration
