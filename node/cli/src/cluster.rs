@@ -128,7 +128,7 @@ fn show_jobs(ctx: &Context, status: &v1::ClusterStatus, all: bool) -> Result<(),
         .map(|(node, job)| {
             json!({
                 "node": node.name, "job": job.name, "last_success_at_ms": job.last_success_at_ms,
-                "failures": job.failures, "lag_ms": job.lag_ms, "error": job.error,
+                "failures": job.failures, "lag_ms": job.lag_ms, "failed_at_ms": job.failed_at_ms, "error": job.error,
             })
         })
         .collect();
@@ -136,7 +136,7 @@ fn show_jobs(ctx: &Context, status: &v1::ClusterStatus, all: bool) -> Result<(),
         return Ok(());
     }
     ctx.console.line("")?;
-    let columns = ["node", "job", "last_success_at_ms", "failures", "lag_ms", "error"];
+    let columns = ["node", "job", "last_success_at_ms", "failures", "lag_ms", "failed_at_ms", "error"];
     ctx.console.rows("ClusterStatus", status, |_| rows, &columns)
 }
 

@@ -14,6 +14,9 @@ const USAGE: u8 = 64;
 const UNAVAILABLE: u8 = 69;
 const PERMISSION: u8 = 77;
 
+/// What to do about a node that doesn't answer.
+pub const REACH_NODE: &str = "check --endpoint and that the node is up: aesp config show";
+
 /// Why a command failed: what happened, a code, what to do next.
 #[derive(Debug)]
 pub struct Failure {
@@ -165,8 +168,10 @@ impl From<Error> for Failure {
                 (PERMISSION, Some("log in: aesp login, or give --token or AESP_API_KEY"))
             }
             Code::PermissionDenied => (PERMISSION, Some("ask an administrator for a role that allows it")),
+            Code::Unavailable if code == "TRANSPORT_ERROR" => (UNAVAILABLE, Some(REACH_NODE)),
+            // The node itself has said so.
             Code::Unavailable => {
-                (UNAVAILABLE, Some("check --endpoint and that the node is up: aesp config show"))
+                (UNAVAILABLE, Some("read the node's log, and find what it lacks: aesp doctor"))
             }
             _ if code == "CONFIGURATION_ERROR" => (USAGE, None),
             _ => (REFUSED, None),
@@ -420,6 +425,13 @@ impl From<anyhow::Error> for Failure {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_node_that_does_not_answer_is_looked_for_elsewhere() {
+        use aesp_proto::ErrorCode::{ServiceUnavailable, TransportError};
+        assert_eq!(Failure::from(Error::new(TransportError, "refused")).next(), Some(REACH_NODE));
+        assert_ne!(Failure::from(Error::new(ServiceUnavailable, "no store")).next(), Some(REACH_NODE));
+    }
 
     #[test]
     fn a_refusing_key_provider_gets_a_remedy_that_needs_no_keys() {

@@ -4,7 +4,7 @@ use std::{path::PathBuf, sync::Arc};
 
 use aesp_node_config::Config;
 use aesp_postgres::{
-    ConnectError, Finding, PostgresEngine, PostgresOptions, PostgresUrl, Status, check, has_store,
+    ConnectError, FREE_SPACE, Finding, PostgresEngine, PostgresOptions, PostgresUrl, Status, check, has_store,
 };
 use aesp_proto::{Entropy, Error, ErrorCode, SystemClock};
 use aesp_storage::{KeyProvider, Store};
@@ -58,23 +58,20 @@ pub fn store_on(engine: PostgresEngine, key: Arc<dyn KeyProvider>) -> Store {
 pub async fn inspect(options: PostgresOptions, key: Arc<dyn KeyProvider>) -> anyhow::Result<Status> {
     let mut findings = Box::pin(check(&options)).await.map_err(Error::from)?;
     ensure_store(&options).await?;
-    let engine = PostgresEngine::open(options).await?;
+    let engine = PostgresEngine::open(options).await.map_err(name_full_disk)?;
     read_platform_keys(&store_on(engine.clone(), key)).await?;
-    match engine.ensure_room().await {
-        Err(aesp_storage::Error::Full) => {
-            let full = Error::new(
-                ErrorCode::ServiceUnavailable,
-                "PostgreSQL's disk is full, so no call can be recorded",
-            );
-            return Err(full
-                .remedy("enlarge the server's disk or free space on it; nodes go on by themselves")
-                .into());
-        }
-        written => written?,
-    }
+    engine.ensure_room().await.map_err(name_full_disk)?;
     let mut status = engine.status().await?;
     findings.append(&mut status.findings);
     Ok(Status { findings, ..status })
+}
+
+fn name_full_disk(error: aesp_storage::Error) -> anyhow::Error {
+    if !matches!(error, aesp_storage::Error::Full) {
+        return error.into();
+    }
+    let message = "PostgreSQL's disk is full, so no call can be recorded";
+    Error::new(ErrorCode::ServiceUnavailable, message).remedy(FREE_SPACE).into()
 }
 
 async fn check_server(options: &PostgresOptions) -> Result<(), Error> {

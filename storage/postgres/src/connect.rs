@@ -19,7 +19,7 @@ use tokio_postgres::{
 use tokio_postgres_rustls::MakeRustlsConnect;
 use tokio_util::task::AbortOnDropHandle;
 
-pub use self::error::ConnectError;
+pub use self::error::{ConnectError, FREE_SPACE};
 use crate::{
     PostgresOptions, PostgresUrl,
     url::{Host, TlsMode},

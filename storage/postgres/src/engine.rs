@@ -60,7 +60,7 @@ impl PostgresEngine {
     ///
     /// # Errors
     /// [`Error::Unavailable`] if the database can't be used, [`Error::Damaged`] if a node has found that it lost commits. Both say what
-    /// to do.
+    /// to do. [`Error::Full`] if its disk is.
     pub async fn open(options: PostgresOptions) -> Result<Self, Error> {
         Box::pin(Self::start(options, Purpose::Serve)).await
     }
@@ -77,7 +77,7 @@ impl PostgresEngine {
 
     async fn start(options: PostgresOptions, purpose: Purpose) -> Result<Self, Error> {
         let opened = Database::open(&options, purpose).await;
-        let database = Arc::new(opened.map_err(|failure| failure.to_error())?);
+        let database = Arc::new(opened.map_err(|failure| failure.to_open_error())?);
         let mut workers = Workers::new(database.metrics.failures.clone());
         let reads = Reads::start(&database, &mut workers);
         let ranges = Ranges::start(&database, &mut workers);

@@ -26,7 +26,7 @@ mod url;
 
 pub use archiver::{Archiver, archiver};
 pub use checks::{Contents, Finding, check, check_restored, has_store};
-pub use connect::{ConnectError, Connection, connect, locate_restored};
+pub use connect::{ConnectError, Connection, FREE_SPACE, connect, locate_restored};
 pub use engine::{PostgresEngine, SNAPSHOT_LIFE, Status, TableStatus};
 pub use options::{DEFAULT_SCHEMA, Password, PostgresOptions};
 pub use url::{InvalidUrl, PostgresUrl};

@@ -144,6 +144,9 @@ pub enum Error {
     /// Name one.
     #[error("the configuration names no FoundationDB cluster for drills")]
     NoDrillCluster,
+    /// Do what its remedy says.
+    #[error(transparent)]
+    Archiver(aesp_postgres::ConnectError),
     /// Use PostgreSQL's tools.
     #[error("the Host takes no backups of a store on PostgreSQL")]
     PostgresOwn,
@@ -265,6 +268,7 @@ impl Error {
             | Self::Silent { .. }
             | Self::Answer { .. }
             | Self::Stalled { .. }
+            | Self::Archiver(_)
             | Self::Unshipped(_)
             | Self::ForeignArchive(_)
             | Self::Unwritten(_) => ErrorCode::ServiceUnavailable,
@@ -343,7 +347,11 @@ impl Error {
             Self::RestoreEpoch(crate::restore_epoch::Error::Unadopted) => "run it again: aesp store adopt",
             Self::RestoreEpoch(_) => "restore or import again, into an empty store",
             Self::Archive(error) => return archive_remedy(error),
-            Self::Store(_) | Self::Audit(_) | Self::Transparency(_) | Self::Crashed(_) => return None,
+            Self::Archiver(_)
+            | Self::Store(_)
+            | Self::Audit(_)
+            | Self::Transparency(_)
+            | Self::Crashed(_) => return None,
         })
     }
 }
@@ -385,6 +393,10 @@ impl From<Error> for aesp_proto::Error {
         let next = error.next();
         if code == ErrorCode::InternalError {
             return Self::internal(error);
+        }
+        if let Error::Archiver(cause) = error {
+            let message = format!("the state of the WAL archive can't be read: {}", cause.problem);
+            return Self::new(code, message).remedy(cause.remedy);
         }
         // Whoever may operate backups may read why they fail; credentials are in no text.
         let refusal = Self::new(code, chain(&error));

@@ -14,6 +14,7 @@ use super::{
 const PEERS: &str = "peers";
 const CLOCK: &str = "clock";
 const JOBS: &str = "background jobs";
+const SHOW_JOBS: &str = "aesp cluster status --jobs";
 pub(super) const NAMES: [&str; 3] = [PEERS, CLOCK, JOBS];
 
 /// A node stops serving when its clock is off by more than this.
@@ -32,7 +33,9 @@ pub(super) async fn checks(client: &Client) -> Vec<Check> {
         None => components::of_node(client, None).await,
     }];
     checks.extend(match status {
-        Ok(status) => [peers(client, &status).await, clock(&status.nodes), jobs(&status.nodes)],
+        Ok(status) => {
+            [peers(client, &status).await, clock(&status.nodes), jobs(&status.nodes, SystemClock.now())]
+        }
         Err(failure) => NAMES.map(|name| Check::unanswered(name, &failure, "aesp cluster status")),
     });
     checks
@@ -134,21 +137,29 @@ fn clock(nodes: &[v1::ClusterNode]) -> Check {
     Check::new(CLOCK, status, finding, "synchronise its clock with NTP, then: aesp doctor")
 }
 
-fn jobs(nodes: &[v1::ClusterNode]) -> Check {
+fn jobs(nodes: &[v1::ClusterNode], now: Timestamp) -> Check {
     let mut problems = Vec::new();
-    let mut report =
-        |status, finding| problems.push(Check::new(JOBS, status, finding, "aesp cluster status --jobs"));
+    let mut report = |status, finding, remedy: &str| problems.push(Check::new(JOBS, status, finding, remedy));
     for node in nodes {
         if node.jobs.is_empty() {
-            report(Status::Skipped, format!("not checked: {} did not report its jobs", node.name));
+            report(Status::Skipped, format!("not checked: {} did not report its jobs", node.name), SHOW_JOBS);
         }
         for job in &node.jobs {
             if !job.error.is_empty() {
-                report(Status::Failed, format!("{} fails on {}: {}", job.name, node.name, job.error));
+                let tried = match job.failed_at_ms {
+                    0 => String::new(),
+                    at => format!(" when last tried, {} ago", roughly(now.since(Timestamp(at)))),
+                };
+                let finding = format!("{} failed on {}{tried}: {}", job.name, node.name, job.error);
+                report(
+                    Status::Failed,
+                    finding,
+                    &format!("if the cause is gone, its next run clears this; see: {SHOW_JOBS}"),
+                );
             } else if job.lag_ms > OVERDUE_MS {
                 let lag = roughly(Duration::from_millis(job.lag_ms));
                 let status = if job.lag_ms > HANGING_MS { Status::Failed } else { Status::Warning };
-                report(status, format!("{} is {lag} overdue on {}", job.name, node.name));
+                report(status, format!("{} is {lag} overdue on {}", job.name, node.name), SHOW_JOBS);
             }
         }
     }
@@ -158,6 +169,22 @@ fn jobs(nodes: &[v1::ClusterNode]) -> Check {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn doctor_says_when_a_failing_job_was_last_tried() {
+        let now = Timestamp(1_800_000_000_000);
+        let finding = |failed_at_ms| {
+            let job = v1::JobStatus {
+                name: "cleanup".into(),
+                error: "denied".into(),
+                failed_at_ms,
+                ..Default::default()
+            };
+            jobs(&[v1::ClusterNode { name: "n1".into(), jobs: vec![job], ..Default::default() }], now).finding
+        };
+        assert_eq!(finding(now.0 - 40_000), "cleanup failed on n1 when last tried, 40 seconds ago: denied");
+        assert_eq!(finding(0), "cleanup failed on n1: denied");
+    }
 
     #[test]
     fn doctor_judges_the_clock_that_is_furthest_off() {

@@ -11,7 +11,11 @@ use super::{
     check::{Check, Status, expiry, roughly},
     cluster, components, identity, local, servers,
 };
-use crate::{config, context::Context, failure::Failure};
+use crate::{
+    config,
+    context::Context,
+    failure::{Failure, REACH_NODE},
+};
 
 const CONNECTION: &str = "connection";
 const KEYS: &str = "key provider";
@@ -70,7 +74,10 @@ fn metrics_address(ctx: &Context) -> Option<SocketAddr> {
 pub(super) async fn ask<T>(
     request: impl Future<Output = Result<Response<T>, tonic::Status>>,
 ) -> Result<T, Failure> {
-    let late = |_| Error::new(ErrorCode::ServiceUnavailable, format!("no answer in {}", roughly(TIMEOUT)));
+    let late = |_| {
+        Error::new(ErrorCode::ServiceUnavailable, format!("no answer in {}", roughly(TIMEOUT)))
+            .remedy(REACH_NODE)
+    };
     Ok(tokio::time::timeout(TIMEOUT, request).await.map_err(late)??.into_inner())
 }
 

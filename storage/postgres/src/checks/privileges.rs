@@ -16,6 +16,16 @@ const PRIVILEGES: &str = "
                 SELECT proname, proowner FROM pg_proc WHERE pronamespace = n.oid
             ) AS parts (name, owner)
             WHERE starts_with(name::text, 'aesp_') AND NOT pg_has_role(owner, 'USAGE')
+        ),
+        EXISTS (
+            SELECT FROM pg_class AS c, unnest(ARRAY['SELECT', 'INSERT', 'UPDATE', 'DELETE']) AS privilege
+            WHERE relnamespace = n.oid AND relkind = 'r' AND starts_with(relname::text, 'aesp_')
+                AND pg_has_role(relowner, 'USAGE') AND NOT has_table_privilege(c.oid, privilege)
+        ),
+        EXISTS (
+            SELECT FROM pg_proc AS p
+            WHERE pronamespace = n.oid AND starts_with(proname::text, 'aesp_')
+                AND pg_has_role(proowner, 'USAGE') AND NOT has_function_privilege(p.oid, 'EXECUTE')
         )
     FROM (SELECT to_regnamespace(current_setting('search_path'))::oid) AS n (oid)";
 
@@ -28,6 +38,9 @@ pub(super) async fn check(client: &Client, options: &PostgresOptions) -> Result<
     let may_create_schema = row.try_get(3)? == Some("t");
     let may_use_schema = row.try_get(4)?.map(|answer| answer == "t");
     let has_other_owner = row.try_get(5)? == Some("t");
+    // An owner's privileges can be revoked too.
+    let has_revoked_table = row.try_get(6)? == Some("t");
+    let has_revoked_routine = row.try_get(7)? == Some("t");
 
     let mut lacks = Vec::new();
     let mut statements = Vec::new();
@@ -46,6 +59,14 @@ pub(super) async fn check(client: &Client, options: &PostgresOptions) -> Result<
     if has_other_owner {
         lacks.push("does not own the store's tables and routines, as after pg_restore --no-owner".to_owned());
         statements.push(change_of_owner(&schema, &user));
+    }
+    if has_revoked_table {
+        lacks.push("may not read and write the store's tables".to_owned());
+        statements.push(format!("GRANT ALL ON ALL TABLES IN SCHEMA {schema} TO {user}"));
+    }
+    if has_revoked_routine {
+        lacks.push("may not run the store's routines".to_owned());
+        statements.push(format!("GRANT EXECUTE ON ALL ROUTINES IN SCHEMA {schema} TO {user}"));
     }
     if lacks.is_empty() {
         return Ok(());

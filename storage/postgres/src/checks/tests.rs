@@ -63,6 +63,9 @@ async fn the_remedy_for_each_missing_privilege_works() {
         ("DROP SCHEMA aesp CASCADE; CREATE SCHEMA aesp", "may not create tables"),
         ("ALTER TABLE aesp.aesp_state OWNER TO postgres", "does not own"),
         ("ALTER ROUTINE aesp.aesp_commit OWNER TO postgres", "does not own"),
+        ("REVOKE ALL ON ALL TABLES IN SCHEMA aesp FROM aesp", "may not read and write"),
+        ("REVOKE DELETE ON aesp.aesp_history FROM aesp", "may not read and write"),
+        ("REVOKE ALL ON ALL ROUTINES IN SCHEMA aesp FROM aesp, PUBLIC", "may not run"),
         // As after `pg_restore --no-owner`.
         (
             "ALTER SCHEMA aesp OWNER TO postgres; REASSIGN OWNED BY aesp TO postgres; REVOKE ALL ON SCHEMA aesp FROM aesp",
@@ -78,6 +81,9 @@ async fn the_remedy_for_each_missing_privilege_works() {
         check(&options).await.unwrap();
         PostgresEngine::open(options.clone()).await.unwrap();
     }
+    server.sql("REVOKE CONNECT ON DATABASE aesp FROM aesp, PUBLIC").await.unwrap();
+    let error = check(&options).await.unwrap_err();
+    assert!(error.remedy.contains("GRANT CONNECT ON DATABASE \"aesp\" TO"), "{error}");
 }
 
 #[tokio::test]

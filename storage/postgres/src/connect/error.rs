@@ -9,6 +9,8 @@ use crate::url::Host;
 
 const REACH: &str = "check that the server runs, and the host and port in store.path";
 const SET_PASSWORD: &str = "set the user's password in store.postgres.password, or in the URL";
+/// What an operator does about a full disk.
+pub const FREE_SPACE: &str = "enlarge the server's disk or free space on it; nodes go on by themselves";
 
 /// Why the database can't be used, and what to do. It holds no secret.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -71,7 +73,9 @@ impl ConnectError {
         } else if *code == SqlState::INVALID_CATALOG_NAME {
             "correct the database in store.path, or create it: CREATE DATABASE name OWNER user"
         } else if *code == SqlState::INSUFFICIENT_PRIVILEGE {
-            "grant the user that privilege, or make it the owner of the database"
+            return Self::lasting(problem, grant(problem));
+        } else if *code == SqlState::DISK_FULL {
+            return Self::passing(problem, FREE_SPACE);
         } else if *code == SqlState::TOO_MANY_CONNECTIONS {
             return Self::passing(problem, "raise max_connections, or the role's CONNECTION LIMIT");
         } else if ["08", "53", "57"].iter().any(|class| code.code().starts_with(class)) {
@@ -107,6 +111,21 @@ impl ConnectError {
         };
         Self::lasting(problem, remedy)
     }
+}
+
+/// Returns the remedy for a missing privilege, on the object that the server's message names.
+fn grant(problem: &str) -> String {
+    let object = problem.strip_prefix("permission denied for ").and_then(|object| object.split_once(' '));
+    let privilege = match object {
+        Some(("database", name)) => format!("CONNECT ON DATABASE {name}"),
+        Some(("function" | "procedure", name)) => format!("EXECUTE ON ROUTINE {name}"),
+        Some(("table" | "view", name)) => format!("SELECT ON {name}"),
+        _ => {
+            return "the server's log has what was refused; check the user and options in store.path"
+                .to_owned();
+        }
+    };
+    format!("as an administrator, with the user of store.path as NAME, run: GRANT {privilege} TO NAME")
 }
 
 impl From<tokio_postgres::Error> for ConnectError {

@@ -4,7 +4,7 @@ use aesp_proto::{chain, printable_line};
 use aesp_storage::Error;
 use tokio_postgres::error::{DbError, SqlState};
 
-use crate::ConnectError;
+use crate::{ConnectError, FREE_SPACE};
 
 /// The codes that `aesp_verify` raises.
 const MISSED: &str = "AE001";
@@ -27,7 +27,7 @@ pub(super) enum Failure {
     Silent(Duration),
     #[error("the connection to PostgreSQL was closed because another had failed")]
     Retired,
-    #[error("PostgreSQL refused a statement: {} (SQLSTATE {})", printable_line(.0.message()), .0.code().code())]
+    #[error("PostgreSQL refused a statement: {} (SQLSTATE {}); {}", printable_line(.0.message()), .0.code().code(), remedy(.0.code()))]
     Statement(Box<DbError>),
     #[error(
         "no synchronous standby has confirmed PostgreSQL's last commit; start one, or clear synchronous_standby_names, \
@@ -46,6 +46,17 @@ pub(super) enum Failure {
     NewerLayout(i32),
     #[error("{}", .0.to_error())]
     Lost(Loss),
+}
+
+/// Returns what an operator does about a refused statement.
+fn remedy(code: &SqlState) -> &'static str {
+    if *code == SqlState::DISK_FULL {
+        FREE_SPACE
+    } else if *code == SqlState::INSUFFICIENT_PRIVILEGE {
+        "`aesp config check` prints the statement that grants it"
+    } else {
+        "if it lasts, see the server's log"
+    }
 }
 
 /// Why a database must not be used any more.
@@ -106,6 +117,14 @@ impl Failure {
         match self {
             Self::Lost(loss) => loss.to_error(),
             other => Error::unavailable(other.to_string()),
+        }
+    }
+
+    /// Returns the error of an engine that could not be opened. Opening writes, too.
+    pub(super) fn to_open_error(&self) -> Error {
+        match self {
+            Self::Statement(error) if *error.code() == SqlState::DISK_FULL => Error::Full,
+            other => other.to_error(),
         }
     }
 

@@ -78,4 +78,11 @@ async fn a_trial_write_finds_a_full_disk_and_leaves_no_row() {
                 CREATE TRIGGER no_room BEFORE INSERT ON aesp.aesp_entries FOR EACH ROW EXECUTE FUNCTION aesp.no_room()";
     server.sql(fill).await.unwrap();
     assert!(matches!(engine.ensure_room().await, Err(Error::Full)));
+
+    // Opening confirms what is applied.
+    let unconfirmed = "INSERT INTO aesp.aesp_marks (kind, version) SELECT 'applied', max(version) + 1 FROM aesp.aesp_marks; \
+                       CREATE TRIGGER no_room BEFORE INSERT ON aesp.aesp_marks FOR EACH ROW EXECUTE FUNCTION aesp.no_room()";
+    server.sql(unconfirmed).await.unwrap();
+    let opened = PostgresEngine::open(server.url().parse().unwrap()).await;
+    assert!(matches!(opened, Err(Error::Full)), "{opened:?}");
 }

@@ -29,7 +29,7 @@ impl PostgresLive {
     /// # Errors
     /// If the server can't be asked.
     pub async fn look(&self, now: Timestamp) -> Result<Seen, Error> {
-        let archiver = Box::pin(archiver(&self.options)).await.map_err(aesp_storage::Error::from)?;
+        let archiver = Box::pin(archiver(&self.options)).await.map_err(Error::Archiver)?;
         Ok(archiver.map(|archiver| judge(archiver, now)).unwrap_or_default())
     }
 }
@@ -73,5 +73,17 @@ mod tests {
         assert!(seen.restorable_to.is_none() && seen.trouble["archive"].contains("2048 MiB"), "{seen:?}");
         let seen = judge(Archiver { is_failing: true, ..behind }, NOW);
         assert!(seen.restorable_to == end && seen.trouble["archive"].contains("fails"), "{seen:?}");
+    }
+
+    #[test]
+    fn a_server_that_takes_no_connection_keeps_its_remedy() {
+        let cause = aesp_postgres::ConnectError {
+            problem: "too many connections".into(),
+            remedy: "raise the limit".into(),
+            is_transient: true,
+        };
+        let error = aesp_proto::Error::from(Error::Archiver(cause));
+        assert!(error.message().ends_with("too many connections"), "{error}");
+        assert_eq!(error.remediation(), Some("raise the limit"));
     }
 }

@@ -27,6 +27,8 @@ pub struct JobStatus {
     pub lag: Duration,
     /// Why the last run failed, if it did.
     pub error: Option<String>,
+    /// When it did.
+    pub failed_at: Option<Timestamp>,
 }
 
 impl From<JobStatus> for v1::JobStatus {
@@ -37,6 +39,7 @@ impl From<JobStatus> for v1::JobStatus {
             failures: status.failures,
             lag_ms: u64::try_from(status.lag.as_millis()).unwrap_or(u64::MAX),
             error: status.error.unwrap_or_default(),
+            failed_at_ms: status.failed_at.unwrap_or_default().0,
         }
     }
 }
@@ -66,6 +69,7 @@ struct Last {
     /// The last success, or else the start.
     since: Instant,
     error: Option<String>,
+    failed_at: Option<Timestamp>,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -74,12 +78,15 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 impl Entry {
     pub(super) fn succeeded(&self) {
-        *lock(&self.last) = Last { success: Some(self.clock.now()), since: Instant::now(), error: None };
+        *lock(&self.last) =
+            Last { success: Some(self.clock.now()), since: Instant::now(), error: None, failed_at: None };
     }
 
     pub(super) fn failed(&self, error: String) {
         self.failures.inc();
-        lock(&self.last).error = Some(error);
+        let mut last = lock(&self.last);
+        last.error = Some(error);
+        last.failed_at = Some(self.clock.now());
     }
 
     fn status(&self) -> JobStatus {
@@ -90,6 +97,7 @@ impl Entry {
             failures: self.failures.get(),
             lag: last.since.elapsed().saturating_sub(self.schedule.period),
             error: last.error.clone(),
+            failed_at: last.failed_at,
         }
     }
 }
@@ -120,7 +128,7 @@ impl Board {
             wake: Notify::new(),
             clock: Arc::clone(&self.clock),
             failures: self.failures.with_label_values(&[schedule.name]),
-            last: Mutex::new(Last { success: None, since: Instant::now(), error: None }),
+            last: Mutex::new(Last { success: None, since: Instant::now(), error: None, failed_at: None }),
         });
         lock(&self.entries).push(Arc::clone(&entry));
         entry
@@ -139,6 +147,7 @@ impl Board {
             worst.last_success = worst.last_success.min(one.last_success);
             worst.lag = worst.lag.max(one.lag);
             worst.error = worst.error.take().or(one.error);
+            worst.failed_at = worst.failed_at.or(one.failed_at);
         }
         by_name.into_values().collect()
     }

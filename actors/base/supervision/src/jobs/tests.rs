@@ -29,13 +29,16 @@ async fn failures_and_lag_show_until_a_run_succeeds() {
     });
     sleep(SECOND * 7 / 2).await;
     let error = Some("no store".to_owned());
+    let failed_at = jobs.status()[0].failed_at;
+    assert!(failed_at.is_some());
     assert_eq!(
         jobs.status(),
-        [JobStatus { name: "test", last_success: None, failures: 4, lag: SECOND * 5 / 2, error }]
+        [JobStatus { name: "test", last_success: None, failures: 4, lag: SECOND * 5 / 2, error, failed_at }]
     );
     sleep(SECOND).await;
     let status = jobs.status().remove(0);
     assert!(status.last_success.is_some() && status.error.is_none() && status.lag.is_zero(), "{status:?}");
+    assert_eq!(status.failed_at, None);
 
     jobs.run_now("test");
     sleep(SECOND / 10).await;
