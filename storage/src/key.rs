@@ -298,6 +298,10 @@ kinds! {
     TOOL_REPORT = 0x00F8;
     /// A call that an approver rejected, by its principal, tool and arguments.
     REJECTED_CALL = 0x00F9;
+    /// A suspect target that a person has allowed for a day.
+    ALLOWED_TARGET = 0x00FA;
+    /// The same, by its person.
+    ALLOWED_TARGET_BY_PERSON = 0x00FB;
     /// The session that a principal's clients use that keep none.
     STANDING_SESSION = 0x0100;
     /// Somebody whom a SAML provider has sent, and who has not ended the login yet.

@@ -1,15 +1,15 @@
 //! Handles calls for which a policy requires approval.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
-use aesp_governance::{Artifact, HeldCall, Status};
+use aesp_governance::{Approval, Artifact, Confirmation, HeldCall, Status};
 use aesp_policy::Demand;
 use aesp_proto::{
     ApprovalId, Error, ErrorCode, TenantId, actions,
     v1::{EventType, Outcome},
 };
 use data_encoding::HEXLOWER;
-use serde_json::json;
+use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use tokio::time::{Instant, sleep};
 
@@ -18,6 +18,7 @@ use crate::{
     admitted::{Admitted, Refusal},
     approval::{APPROVAL_ID, Approved},
     authorization::Refused,
+    cause::shown_targets,
     permitted::Permitted,
     rejected::not_approved,
     validated::Validated,
@@ -25,8 +26,62 @@ use crate::{
 
 /// How often a call that waits looks whether somebody has decided.
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
+/// The second half of the remedy for a call that waits.
+const REPEAT: &str = "make the same call again once it is approved, with the same invocation_id if you chose one; over REST, both requests need the same Idempotency-Key";
+
+/// How far the approval of a call has come.
+pub(crate) enum Standing {
+    Approved(Approved),
+    Pending(Pending),
+}
+
+/// A request that waits for a decision.
+pub(crate) struct Pending {
+    id: ApprovalId,
+    /// Whether the call's own person may decide.
+    is_confirmable: bool,
+}
+
+impl From<&Approval> for Pending {
+    fn from(approval: &Approval) -> Self {
+        Self { id: approval.id, is_confirmable: approval.confirmation.is_some() }
+    }
+}
 
 impl Validated {
+    /// Returns what approvers are shown of the call.
+    fn content(&self) -> Result<Value, Error> {
+        let admitted = &self.admitted;
+        let contract = self.contract.contract();
+        let mut content = json!({
+            "tool": contract.name(),
+            "version": contract.version(),
+            "arguments": self.arguments,
+            "caller": admitted.caller.principal_id(),
+            "on_behalf_of": admitted.behalf.as_ref().map(Caller::principal_id).or(admitted.caller.on_behalf_of()),
+        });
+        let mut with_tokens = None;
+        // A request is kept for long and can't be erased, so it has the tokens and not their values.
+        if let Some((sent, tokens)) =
+            admitted.protection.as_ref().and_then(|protection| protection.for_approval.as_ref())
+        {
+            with_tokens = Some(&sent[..]);
+            content["arguments"] = serde_json::from_slice(sent).map_err(Error::internal)?;
+            content["tokens"] = json!(tokens);
+        }
+        // Approvers must see the digits that the tool gets.
+        let written = with_tokens.unwrap_or(&admitted.request.arguments[..]);
+        if aesp_catalog::has_wide_number(written) {
+            content["arguments_as_written"] = String::from_utf8_lossy(written).into();
+        }
+        if let Some(inspection) = admitted.inspection.as_ref().filter(|one| !one.causes.is_empty()) {
+            let reasons = BTreeSet::from_iter(inspection.causes.iter().map(|cause| &cause.reason));
+            content["flagged_because"] = json!(reasons);
+            content["suspect_targets"] = json!(shown_targets(&inspection.causes, with_tokens));
+        }
+        Ok(content)
+    }
+
     fn artifact(&self, demands: &[Demand]) -> Artifact {
         let request = &self.admitted.request;
         let mut hash = Sha256::new_with_prefix(self.digest);
@@ -127,6 +182,20 @@ impl Calls {
         demands: Vec<Demand>,
         requirements: Vec<String>,
     ) -> Result<Approved, Error> {
+        match self.standing(validated, demands, requirements, None).await? {
+            Standing::Approved(approved) => Ok(approved),
+            Standing::Pending(pending) => Err(self.required(&pending, None)),
+        }
+    }
+
+    /// Returns how far the approval of a call has come; asks for it if nobody has.
+    pub(crate) async fn standing(
+        &self,
+        validated: &Validated,
+        demands: Vec<Demand>,
+        requirements: Vec<String>,
+        confirmation: Option<Confirmation>,
+    ) -> Result<Standing, Error> {
         let artifact = validated.artifact(&demands);
         let tenant = validated.admitted.caller.tenant();
         let now = self.access().clock.now();
@@ -138,90 +207,83 @@ impl Calls {
                 async move { Ok::<_, Error>(aesp_governance::call_approval(tx, tenant, &artifact).await?) },
             )
         });
-        let found = found.await?;
-        let settled_at = found.as_ref().and_then(|found| found.settled_at()).unwrap_or(now);
-        match found.map(|found| (found.id, found.status(now))) {
-            Some((id, Status::Approved)) => return Ok(Approved { id, digest, demands }),
-            // It ran, or was cut off: the intent finds out.
-            Some((id, Status::Used)) if self.may_be_repeat(&validated.admitted).await? => {
-                return Ok(Approved { id, digest, demands });
-            }
-            Some((id, Status::Pending)) => return Err(required(id)),
-            Some((id, Status::Rejected)) => {
-                // This node's view may not have the rejection yet.
-                validated.check_rejection(id, settled_at)?;
-                if !validated.admitted.request.unnamed {
-                    return Err(
-                        not_approved(id).remedy("choose a new invocation_id to request approval again")
-                    );
+        if let Some(found) = found.await? {
+            let id = found.id;
+            match found.status(now) {
+                Status::Approved => return Ok(Standing::Approved(Approved { id, digest, demands })),
+                // It ran, or was cut off: the intent finds out.
+                Status::Used if self.may_be_repeat(&validated.admitted).await? => {
+                    return Ok(Standing::Approved(Approved { id, digest, demands }));
                 }
+                Status::Pending => return Ok(Standing::Pending(Pending::from(&found))),
+                Status::Rejected => {
+                    // This node's view may not have the rejection yet.
+                    validated.check_rejection(id, found.settled_at().unwrap_or(now))?;
+                    if !validated.admitted.request.unnamed {
+                        let remedy = "choose a new invocation_id to request approval again";
+                        return Err(not_approved(id).remedy(remedy));
+                    }
+                }
+                _ => {}
             }
-            _ => {}
         }
-        Err(required(self.ask(validated, artifact, requirements).await?))
+        let held = HeldCall {
+            artifact,
+            content: validated.content()?,
+            requester: validated.admitted.caller.principal_id(),
+            digest: validated.digest_in_any_session(),
+            requirements,
+            confirmation,
+        };
+        Ok(Standing::Pending(self.ask_approvers(validated, held).await?))
     }
 
     /// Asks for the approval of a call, on record.
-    async fn ask(
-        &self,
-        validated: &Validated,
-        artifact: Artifact,
-        requirements: Vec<String>,
-    ) -> Result<ApprovalId, Error> {
+    async fn ask_approvers(&self, validated: &Validated, held: HeldCall) -> Result<Pending, Error> {
         let admitted = &validated.admitted;
         let contract = validated.contract.contract();
         let tenant = admitted.caller.tenant();
-        let requester = admitted.caller.principal_id();
         let now = self.access().clock.now();
         let id = ApprovalId::timed(now, &self.access().entropy);
-        let mut content = json!({
-            "tool": contract.name(),
-            "version": contract.version(),
-            "arguments": validated.arguments,
-            "caller": requester,
-            "on_behalf_of": admitted.behalf.as_ref().map(Caller::principal_id).or(admitted.caller.on_behalf_of()),
-        });
-        if let Some(inspection) = admitted.inspection.as_ref().filter(|one| !one.reasons.is_empty()) {
-            content["flagged_because"] = json!(inspection.reasons);
-        }
-        let mut written = &admitted.request.arguments;
-        // A request is kept for long and can't be erased, so it has the tokens and not their values.
-        if let Some((sent, tokens)) =
-            admitted.protection.as_ref().and_then(|protection| protection.for_approval.as_ref())
-        {
-            written = sent;
-            content["arguments"] = serde_json::from_slice(sent).map_err(Error::internal)?;
-            content["tokens"] = json!(tokens);
-        }
-        // Approvers must see the digits that the tool gets.
-        if aesp_catalog::has_wide_number(written) {
-            content["arguments_as_written"] = String::from_utf8_lossy(written).into();
-        }
         let mut event =
             self.event_of(admitted, EventType::Authorization, actions::APPROVAL_REQUEST, Outcome::Success);
         event.details.fields.push(("tool".into(), format!("{}@{}", contract.name(), contract.version())));
-        let held = HeldCall {
-            artifact,
-            content,
-            requester,
-            digest: validated.digest_in_any_session(),
-            requirements,
-        };
         self.recorder()
             .record_for(tenant, move |tx| {
                 let held = held.clone();
                 let mut event = event.clone();
                 Box::pin(async move {
-                    let id = aesp_governance::request_call(tx, tenant, id, &held, now).await?.id;
-                    event.details.resource = format!("approval:{id}");
-                    Ok::<_, Error>((id, vec![event]))
+                    let approval = aesp_governance::request_call(tx, tenant, id, &held, now).await?;
+                    event.details.resource = format!("approval:{}", approval.id);
+                    Ok::<_, Error>((Pending::from(&approval), vec![event]))
                 })
             })
             .await
     }
 
+    /// Returns the refusal of a call that waits, with the link to the page on which its request is decided.
+    pub(crate) fn required(&self, pending: &Pending, reason: Option<&str>) -> Error {
+        let id = pending.id;
+        let host = self.access().authenticator.tokens.issuer().trim_end_matches('/');
+        let subject = match reason {
+            Some(reason) => format!("the call is held because {reason}. It"),
+            None => "the call".to_owned(),
+        };
+        // Scripts take the id from the end of the message.
+        let error =
+            Error::new(ErrorCode::ApprovalRequired, format!("{subject} must be approved first: {id}"))
+                .detail(APPROVAL_ID, id);
+        if pending.is_confirmable {
+            let url = format!("{host}/confirm/{id}");
+            let remedy = format!("ask your user to decide at {url} and {REPEAT}");
+            return error.remedy(remedy).detail("url", url).detail("confirmable", true);
+        }
+        let url = format!("{host}/console/#/approvals/approval/{id}");
+        error.remedy(format!("ask an approver to decide at {url} and {REPEAT}")).detail("url", url)
+    }
+
     /// Waits until somebody has decided on the approval that the error names; returns whether somebody has in time.
-    pub(crate) async fn is_decided(&self, tenant: TenantId, error: &Error, wait: Duration) -> bool {
+    pub async fn is_decided(&self, tenant: TenantId, error: &Error, wait: Duration) -> bool {
         if error.code() != ErrorCode::ApprovalRequired {
             return false;
         }
@@ -245,10 +307,4 @@ impl Calls {
             sleep(LOOK_AGAIN).await;
         }
     }
-}
-
-fn required(id: ApprovalId) -> Error {
-    Error::new(ErrorCode::ApprovalRequired, format!("the call must be approved first: {id}"))
-        .detail(APPROVAL_ID, id)
-        .remedy("make the same call again once it is approved, with the same invocation_id if you chose one; over REST, both requests need the same Idempotency-Key")
 }

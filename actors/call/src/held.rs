@@ -1,41 +1,124 @@
 //! Holds a suspect call for approval. This comes after the invocation id, so that the repeat of a call that has run is answered.
 
+use aesp_governance::{Confirmation, HeldTarget, THREAT_WORKFLOW};
 use aesp_policy::Demand;
-use aesp_threat::{Action, Mode};
+use aesp_proto::{Error, PrincipalId};
+use aesp_threat::{Action, Allowance, Mode};
 use sha2::{Digest, Sha256};
 
-use crate::{Calls, admitted::Refusal, permitted::Permitted, reserved::Reserved};
+use crate::{
+    Calls,
+    admitted::{Admitted, Refusal},
+    approval::Approved,
+    approved::Standing,
+    cause::{Cause, MAX_TARGETS, sentence},
+    permitted::Permitted,
+    reserved::Reserved,
+};
 
-/// The name of the workflow that says who approves, if the tenant has one.
-const WORKFLOW: &str = "threat";
+/// Why a call needs an approval.
+pub(crate) struct Suspicion {
+    reason: String,
+    demand: Demand,
+    /// The person who may confirm it.
+    confirmer: Option<PrincipalId>,
+}
 
-impl Permitted {
-    /// Returns why the call needs an approval, if it does.
-    pub(crate) fn suspicion(&self) -> Option<String> {
-        let admitted = &self.validated.admitted;
-        let reasons = admitted.inspection.as_ref().map_or(&[][..], |inspection| &inspection.reasons);
-        if !reasons.is_empty() && admitted.view.tenant.config().threat().mode == Mode::Approve {
-            return Some(reasons.join("; "));
-        }
-        let measure = admitted.under(Action::RequireApproval)?;
-        Some(format!("its caller's calls need approval, by {}", measure.id))
+impl Admitted {
+    /// Returns the flags that hold the call.
+    fn holding_causes(&self) -> Vec<&Cause> {
+        let mode = self.view.tenant.config().threat().mode;
+        let causes = self.inspection.iter().flat_map(|inspection| &inspection.causes);
+        causes.filter(|cause| mode.holds(cause.flag)).collect()
+    }
+
+    fn names_targets(&self) -> bool {
+        self.inspection.as_ref().is_some_and(|inspection| inspection.names_destinations)
     }
 }
 
+impl Permitted {
+    /// Returns why the call needs an approval, if it does.
+    pub(crate) fn suspicion(&self) -> Option<Suspicion> {
+        let admitted = &self.validated.admitted;
+        let causes = admitted.holding_causes();
+        let containment = admitted.under(Action::RequireApproval);
+        let reason = if causes.is_empty() {
+            format!("its caller's calls need approval, by {}", containment?.id)
+        } else {
+            sentence(&causes, admitted.names_targets())
+        };
+        let confirmer = if containment.is_some() { None } else { self.confirmer(&causes) };
+        Some(Suspicion { reason, demand: demand(&causes, confirmer.is_some()), confirmer })
+    }
+
+    /// Returns the call's person, if the call is held for targets alone and they can log in through a provider or directory.
+    fn confirmer(&self, causes: &[&Cause]) -> Option<PrincipalId> {
+        let admitted = &self.validated.admitted;
+        let is_for_targets = causes.len() <= MAX_TARGETS && causes.iter().all(|cause| cause.target.is_some());
+        let needs_approver = !is_for_targets || self.validated.approved.is_some();
+        if needs_approver || admitted.view.tenant.config().threat().mode != Mode::Confirm {
+            return None;
+        }
+        let principal = admitted.view.identity.active(admitted.person())?;
+        principal.persons.iter().any(|person| person.active && !person.machine).then_some(principal.id)
+    }
+
+    /// Returns the call's approval, or else the error that names its request.
+    async fn release(&self, calls: &Calls, suspicion: &Suspicion) -> Result<Approved, Error> {
+        let confirmation = match suspicion.confirmer {
+            Some(person) => Some(self.confirmation(calls, person).await?),
+            None => None,
+        };
+        let requirements = vec![THREAT_WORKFLOW.to_owned()];
+        let standing = calls.standing(&self.validated, vec![suspicion.demand], requirements, confirmation);
+        match Box::pin(standing).await? {
+            Standing::Approved(approved) => Ok(approved),
+            Standing::Pending(pending) => Err(calls.required(&pending, Some(&suspicion.reason))),
+        }
+    }
+
+    async fn confirmation(&self, calls: &Calls, person: PrincipalId) -> Result<Confirmation, Error> {
+        let admitted = &self.validated.admitted;
+        let tenant = admitted.caller.tenant();
+        let keys = calls.store().run(move |tx| Box::pin(tx.tenant_keys(tenant))).await?;
+        let mut targets = Vec::new();
+        for target in admitted.holding_causes().into_iter().filter_map(|cause| cause.target.as_ref()) {
+            let key = Allowance::key_of(&keys, &target.value);
+            if targets.iter().all(|known: &HeldTarget| known.key != key) {
+                targets.push(HeldTarget { key, name: admitted.names_targets().then(|| target.name()) });
+            }
+        }
+        Ok(Confirmation { person, targets })
+    }
+}
+
+/// Returns what an approval is bound to, beside the call.
+///
+/// INVARIANT: it releases no call with a further flag or target, and a person's yes none that needs an approver by now. The targets
+/// count by their number, because their values could be guessed from the digest.
+fn demand(causes: &[&Cause], is_confirmable: bool) -> Demand {
+    let mut flags = Vec::from_iter(causes.iter().map(|cause| cause.flag));
+    flags.sort_unstable();
+    Demand(Sha256::digest(format!("{THREAT_WORKFLOW} {is_confirmable} {}", flags.join(" "))).into())
+}
+
 impl Reserved {
-    pub(crate) async fn hold(self, calls: &Calls, suspicion: String) -> Result<Self, Refusal> {
+    pub(crate) async fn hold(self, calls: &Calls, suspicion: Suspicion) -> Result<Self, Refusal> {
         let Self::Run(mut permitted, running) = self else { return Ok(self) };
-        let demand = Demand(Sha256::digest(WORKFLOW).into());
         // A call with an intent has not looked for an earlier attempt yet.
         let earlier = if permitted.needs_intent() { permitted.earlier(calls).await } else { Ok(None) };
         let error = match earlier {
-            Ok(None) => match calls.approval(&permitted.validated, vec![demand], vec![WORKFLOW.into()]).await
-            {
+            Ok(None) => match permitted.release(calls, &suspicion).await {
                 Ok(approved) => {
                     permitted.further_approvals.push(approved);
+                    // They were recorded when the call was held.
+                    if let Some(inspection) = &mut permitted.validated.admitted.inspection {
+                        inspection.holding.clear();
+                    }
                     return Ok(Self::Run(permitted, running));
                 }
-                Err(error) => error.detail("threat", suspicion),
+                Err(error) => error.detail("threat", suspicion.reason),
             },
             Ok(Some(reply)) => {
                 running.never_ran().await;
@@ -45,5 +128,28 @@ impl Reserved {
         };
         running.never_ran().await;
         Err(permitted.refused(error))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn an_approval_is_for_its_flags_and_for_who_may_give_it() {
+        let cause = |flag| Cause { flag, reason: String::new(), target: None };
+        let target = cause("destination");
+        let secret = cause("exfiltration");
+        let demands = [
+            demand(&[], false),
+            demand(&[&target], true),
+            demand(&[&target], false),
+            demand(&[&target, &target], false),
+            demand(&[&target, &secret], false),
+        ];
+        assert_eq!(BTreeSet::from_iter(demands.iter().map(|one| one.0)).len(), demands.len());
+        assert_eq!(demand(&[&secret, &target], false).0, demands[4].0);
     }
 }

@@ -2,19 +2,22 @@
 
 use std::sync::Arc;
 
-use aesp_audit::Event;
 use aesp_detect::Detector;
 use aesp_proto::{
-    Action, Error, actions,
+    Action, Error, ErrorCode, actions,
     v1::{EventType, Outcome},
 };
 use aesp_tenant::Capture;
 use aesp_threat::{Arguments, Flag, Mode, Source, sensitive};
 
-use crate::{Calls, inspection::Inspection, validated::Validated};
-
-/// Something to put on record, and the words that distinguish it from others in the session.
-type Finding = (String, Event);
+use crate::{
+    Calls,
+    admitted::Admitted,
+    approval::APPROVAL_ID,
+    cause::{Cause, MAX_TARGETS},
+    inspection::{Finding, Inspection},
+    validated::Validated,
+};
 
 impl Validated {
     /// Returns whether its session's destinations are followed. A tenant without an untrusted tool pays nothing for that.
@@ -41,7 +44,9 @@ impl Calls {
         let mut inspection = Box::new(Inspection {
             arguments: Arguments::read(&validated.arguments),
             flags: Vec::new(),
-            reasons: Vec::new(),
+            causes: Vec::new(),
+            holding: Vec::new(),
+            allowed_by: Vec::new(),
             has_suspect_meta: false,
             provenance: None,
             source: contract.exposure().untrusted.then_some(source),
@@ -54,22 +59,63 @@ impl Calls {
         }
         inspection.has_suspect_meta = self.is_meta_suspect(validated, &inspection);
         let mut findings = self.indicators(validated, &mut inspection);
-        for flag in flags(validated, &inspection, &inspection.arguments, &admitted.request.arguments) {
-            findings.push(self.flagged(validated, &flag, inspection.names_destinations));
-            inspection.flags.push(flag.finding);
-            inspection.reasons.push(flag.reason);
+        let mut found = flags(validated, &inspection, &inspection.arguments, &admitted.request.arguments);
+        inspection.allowed_by = self.remove_allowed(admitted, &mut found).await?;
+        for flag in found {
+            if flag.destination.is_none() || findings.len() < MAX_TARGETS {
+                findings.push(self.flagged(validated, &flag, inspection.names_destinations));
+            }
+            inspection.flag(flag.into());
         }
+        let (holding, others): (Vec<_>, Vec<_>) = findings.into_iter().partition(|finding| finding.holds);
+        inspection.holding = holding;
+        self.record_findings(&inspection, others, "flagged").await?;
+        Ok(inspection)
+    }
+
+    /// Records the findings that hold a call, now that it has ended with `refusal`.
+    pub(crate) async fn record_holding(&self, admitted: &Admitted, refusal: &Error) -> Result<(), Error> {
+        let Some(inspection) = &admitted.inspection else { return Ok(()) };
+        let mut findings = inspection.holding.clone();
+        let request = match refusal.code() {
+            // An earlier attempt may have run.
+            ErrorCode::OutcomeUnknown => return Ok(()),
+            ErrorCode::ApprovalRequired => refusal.told(APPROVAL_ID),
+            _ => None,
+        };
+        let Some(request) = request else {
+            return self.record_findings(inspection, findings, "refused").await;
+        };
+        for finding in &mut findings {
+            finding.words.push_str(request);
+            finding.event.details.fields.push(("approval".into(), request.into()));
+        }
+        self.record_findings(inspection, findings, "held").await
+    }
+
+    /// Records those that aren't on record yet. `fate` says what became of the call.
+    async fn record_findings(
+        &self,
+        inspection: &Inspection,
+        mut findings: Vec<Finding>,
+        fate: &str,
+    ) -> Result<(), Error> {
         let provenance = inspection.provenance.as_ref();
         findings
-            .retain(|(words, _)| !provenance.is_some_and(|known| known.with(|seen| seen.is_recorded(words))));
-        if !findings.is_empty() {
-            let (words, events): (Vec<_>, Vec<_>) = findings.into_iter().unzip();
-            self.recorder().append(events).await?;
-            if let Some(provenance) = provenance {
-                provenance.with(|seen| words.iter().for_each(|words| seen.mark_recorded(words)));
-            }
+            .retain(|one| !provenance.is_some_and(|known| known.with(|seen| seen.is_recorded(&one.words))));
+        if findings.is_empty() {
+            return Ok(());
         }
-        Ok(inspection)
+        let (words, mut events): (Vec<_>, Vec<_>) =
+            findings.into_iter().map(|one| (one.words, one.event)).unzip();
+        for event in &mut events {
+            event.details.reason = format!("the call is {fate}: {}", event.details.reason);
+        }
+        self.recorder().append(events).await?;
+        if let Some(provenance) = provenance {
+            provenance.with(|seen| words.iter().for_each(|words| seen.mark_recorded(words)));
+        }
+        Ok(())
     }
 
     fn is_meta_suspect(&self, validated: &Validated, inspection: &Inspection) -> bool {
@@ -102,12 +148,12 @@ impl Calls {
             findings.push(self.finding(
                 validated,
                 actions::THREAT_INDICATOR,
+                "indicator",
                 &hit.indicator,
                 &reason,
                 fields,
             ));
-            inspection.flags = vec!["indicator"];
-            inspection.reasons.push(reason);
+            inspection.flag(Cause { flag: "indicator", reason, target: None });
         }
         findings
     }
@@ -121,8 +167,7 @@ impl Calls {
         fields.extend(
             (names_destinations && !destination.is_empty()).then(|| ("destination", destination.into())),
         );
-        let what = format!("{} {destination}", flag.finding);
-        self.finding(validated, actions::THREAT_PROVENANCE, &what, &flag.reason, fields)
+        self.finding(validated, actions::THREAT_PROVENANCE, flag.finding, destination, &flag.reason, fields)
     }
 
     /// A finding is recorded once in a session for each tool, and once for each call that it holds.
@@ -130,18 +175,20 @@ impl Calls {
         &self,
         validated: &Validated,
         action: Action,
+        flag: &str,
         what: &str,
         reason: &str,
         fields: Vec<(&str, String)>,
     ) -> Finding {
-        let holds = validated.admitted.view.tenant.config().threat().mode == Mode::Approve;
+        let holds = validated.admitted.view.tenant.config().threat().mode.holds(flag);
         let outcome = if holds { Outcome::Denied } else { Outcome::Success };
         let mut event = self.event_of(&validated.admitted, EventType::SecurityAlert, action, outcome);
         let tool = validated.contract.contract().name();
         event.details.resource = format!("tool:{tool}");
-        event.details.reason = format!("the call is {}: {reason}", if holds { "held" } else { "flagged" });
+        event.details.reason = reason.into();
         event.details.fields.extend(fields.into_iter().map(|(name, value)| (name.to_owned(), value)));
-        (format!("{tool} {what} {:?}", holds.then_some(validated.digest)), event)
+        let words = format!("{tool} {flag} {what} {:?}", holds.then_some(validated.digest));
+        Finding { words, holds, event }
     }
 }
 

@@ -416,6 +416,9 @@ impl Calls {
 
     /// Records the refusal of a call, then hands it back; when the record fails, that is the answer instead.
     pub(crate) async fn refuse(&self, admitted: &Admitted, error: Error) -> Error {
+        if let Err(unrecorded) = Box::pin(self.record_holding(admitted, &error)).await {
+            return unrecorded;
+        }
         let outcome = if is_denial(error.code()) { Outcome::Denied } else { Outcome::Failure };
         let mut event = self.event_of(admitted, EventType::ToolInvocation, actions::TOOL_INVOKE, outcome);
         decided::by_refusal(&mut event, &error);

@@ -5,6 +5,7 @@ use std::{
     sync::{Arc, PoisonError, RwLock},
 };
 
+use aesp_governance::Choice;
 use aesp_metrics::Register;
 use aesp_proto::{ErrorCode, TenantId};
 use prometheus::{Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, Registry};
@@ -51,6 +52,7 @@ pub struct Metrics {
     pub(crate) added: Histogram,
     pub(crate) in_flight: IntGauge,
     pub(crate) limit: IntGauge,
+    pub(crate) confirmations: IntCounterVec,
     bounds: LabelBounds,
     labelled: RwLock<Labelled>,
     other: Arc<Series>,
@@ -111,7 +113,16 @@ impl Metrics {
         )?;
         // It is there before the first failure, so that `rate` sees that one.
         calls.with_label_values(&[OTHER, OTHER, "error", ErrorCode::ServiceUnavailable.as_str_name()]);
+        let confirmations = registry.counter_vec(
+            "aesp_call_confirmations_total",
+            "Held calls that their own person decided on.",
+            &["choice"],
+        )?;
+        for choice in Choice::ALL {
+            confirmations.with_label_values(&[choice.as_str()]);
+        }
         Ok(Self {
+            confirmations,
             other: Series::new(&calls, &durations, OTHER, OTHER),
             calls,
             durations,

@@ -196,7 +196,7 @@ pub const KEYS: &[Key] = &[
     },
     Key {
         name: aesp_threat::PROVENANCE,
-        description: "What happens to a call that acts on untrusted text: off, record, or approve, which holds it.",
+        description: "What happens to a call that acts on untrusted text: off; record; approve, which holds it for an approver; or confirm, which also lets the agent's user decide.",
         default: "record",
         form: Form::Threat,
     },

@@ -4,6 +4,7 @@
 //! the log, `behaviour` compares each principal with its baseline. Each finding is an audit event, which alert rules correlate. `responder`
 //! follows the log too: it turns findings into risk scores and alerts into incidents, and runs playbooks. What decides is pure.
 
+mod allowance;
 pub mod behaviour;
 pub mod destination;
 mod incident;
@@ -15,6 +16,7 @@ mod responder;
 mod settings;
 mod values;
 
+pub use allowance::{Allowance, allow, allowances, allowances_of, end_allowance};
 pub use incident::{IncidentUpdate, incident, incidents, update_incident};
 pub use measure::{Action, Attempt, Measure, Snapshot};
 pub(crate) use playbook::Playbook;

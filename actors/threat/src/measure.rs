@@ -42,6 +42,9 @@ pub enum Action {
     LegalHold,
     /// Notifies a receiver.
     Webhook,
+    /// Names an [`Allowance`](crate::Allowance) where actions are listed and undone. Nobody can order it.
+    #[serde(skip_deserializing)]
+    AllowTarget,
 }
 aesp_proto::any_case!(Action);
 

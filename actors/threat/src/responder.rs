@@ -171,7 +171,7 @@ impl Responder {
         Ok(())
     }
 
-    /// Ends an action, and describes that in `event`, which the caller commits with it.
+    /// Ends an action or an allowance, and describes that in `event`, which the caller commits with it.
     ///
     /// # Errors
     /// `NOT_FOUND`; the store's.
@@ -182,6 +182,10 @@ impl Responder {
         why: &str,
         event: &mut Event,
     ) -> Result<Measure, Error> {
+        if let Some(allowance) = crate::end_allowance(tx, event.tenant, id).await? {
+            allowance.describe(event);
+            return Ok(allowance.to_measure());
+        }
         let mut restrictions = Restrictions::load(tx, event.tenant).await?;
         let at = restrictions.measures.iter().position(|one| one.id == id).ok_or_else(|| {
             Error::new(ErrorCode::NotFound, "no such action is in force")

@@ -26,6 +26,16 @@ pub enum Mode {
     Record,
     /// It waits for an approval.
     Approve,
+    /// It waits for an approval, which its own person can give if it is held for targets alone.
+    Confirm,
+}
+
+impl Mode {
+    /// Returns whether a call with this flag is held. Most tools count as destructive, so that flag is only for policies and records.
+    #[must_use]
+    pub fn holds(self, flag: &str) -> bool {
+        matches!(self, Self::Approve | Self::Confirm) && flag != "destructive"
+    }
 }
 
 /// The settings, read.
@@ -43,7 +53,7 @@ impl Settings {
     /// Reads the values that are set and valid.
     pub fn new<'a>(value: impl Fn(&str) -> Option<&'a str>) -> Self {
         let is = |key, word: &str| value(key).is_some_and(|value| aesp_proto::choice::matches(value, word));
-        let modes = [("off", Mode::Off), ("approve", Mode::Approve)];
+        let modes = [("off", Mode::Off), ("approve", Mode::Approve), ("confirm", Mode::Confirm)];
         Self {
             mode: modes
                 .into_iter()
@@ -66,7 +76,7 @@ impl Settings {
         };
         match key {
             BEHAVIOUR => one_of(&["on", "off"]),
-            PROVENANCE => one_of(&["off", "record", "approve"]),
+            PROVENANCE => one_of(&["off", "record", "approve", "confirm"]),
             PLAYBOOKS => Playbook::read(text).map(drop).map_err(|why| format!("is not valid: {why}")),
             _ => known(text).map(drop),
         }

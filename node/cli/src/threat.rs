@@ -6,15 +6,16 @@ use clap::Subcommand;
 
 use super::{console::Format, context::Context, failure::Failure, render};
 
-const TABLES: [(&str, &str, &[&str]); 3] = [
+const TABLES: [(&str, &str, &[&str]); 4] = [
     ("Risky principals", "risks", &["name", "risk_score", "reasons"]),
     ("Actions in force", "actions", &["action_id", "action", "target", "until_ms", "by"]),
+    ("Allowed targets", "allowed_targets", &["action_id", "target", "until_ms", "by"]),
     ("Feeds", "feeds", &["name", "indicators", "skipped", "updated_at_ms", "failing"]),
 ];
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Threat {
-    /// Show risky principals, the actions in force, and the intelligence feeds.
+    /// Show risky principals, the actions in force, allowed targets, and the intelligence feeds.
     #[command(visible_alias = "show")]
     Status,
     /// Take an action against a threat. It is in force on every node when the command returns.
@@ -37,7 +38,7 @@ pub(crate) enum Threat {
         #[arg(long)]
         dry_run: bool,
     },
-    /// End an action before it expires.
+    /// End an action, or a target that a person has allowed, before it expires.
     Undo {
         /// The action's id, from aesp threat status.
         action: String,

@@ -16,7 +16,7 @@ use data_encoding::BASE64URL_NOPAD;
 
 pub(crate) use self::{
     session::{arrive, authorize, is_same_origin},
-    user::user,
+    user::{person, user},
 };
 use crate::Front;
 

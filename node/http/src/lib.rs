@@ -2,11 +2,13 @@
 //!
 //! An endpoint only translates requests and makes no access decisions. It identifies the caller (an API key is exchanged for an access
 //! token, which is cached) and calls the gRPC services in process, through [`Inside`] and the same guard. Authentication, forwarding to a
-//! session's owner node, limits and auditing are therefore the same for every protocol.
+//! session's owner node, limits and auditing are therefore the same for every protocol. Only the pages that confirm a held call have no RPC,
+//! because no token may do that; they call `aesp-call`, which decides.
 
 mod address;
 mod approvals;
 mod authzen;
+mod confirm;
 mod connect;
 mod console;
 mod cookies;
@@ -30,6 +32,7 @@ use aesp_cluster::Ownership;
 use aesp_identity::Tokens;
 use aesp_node_config::Config;
 use aesp_node_guard::{Others, guard::Guard};
+use aesp_node_propagation::Propagation;
 use aesp_node_tls::PeerInfo;
 use aesp_oauth::Seal;
 use aesp_proto::{Clock, Entropy, Error, TenantId};
@@ -68,6 +71,8 @@ pub struct Handles {
     pub ownership: Ownership,
     /// Relays what MCP clients send to the node that has their stream.
     pub others: Others,
+    /// Makes a person's refusal of a call hold on every node.
+    pub propagation: Propagation,
     /// Counts refusals.
     pub recorder: Recorder,
     /// The wall clock.
@@ -120,7 +125,7 @@ pub fn router(front: Front, config: &Config, registry: &Registry) -> anyhow::Res
     let oauth = oauth::router(front.clone(), config, registry)?;
     let routes = tiles.merge(rest).merge(oauth).merge(scim::router(front.clone()));
     let routes = routes.merge(authzen::router(front.clone())).merge(console::router(front.clone()));
-    let routes = routes.merge(connect::router(front.clone()));
+    let routes = routes.merge(connect::router(front.clone())).merge(confirm::router(front.clone()));
     let routes = routes.merge(approvals::router(front.clone())).merge(unknown_route::router(front.clone()));
     Ok(routes
         .merge(mcp::router(front, config, registry)?)

@@ -42,6 +42,7 @@ pub(super) fn build(
         sessions: calls.sessions.clone(),
         ownership: node.cluster.ownership(),
         others: node.others.clone(),
+        propagation: base.propagation.clone(),
         clock: Arc::clone(&node.clock),
         entropy: node.entropy.clone(),
     };

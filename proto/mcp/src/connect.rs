@@ -1,17 +1,14 @@
 //! Sends a client's user to the page at which they connect their account, by URL elicitation.
-//!
-//! Source: MCP 2025-11-25, "URL Elicitation Required Error"; MCP 2026-07-28, "URL Mode Elicitation Requests".
 
 use aesp_proto::{Error, ErrorCode, Timestamp};
-use data_encoding::HEXLOWER;
-use serde_json::{Value, json};
-use sha2::{Digest, Sha256};
 
-use crate::{Id, Refusal, Revision, asking, extension, refusal::described};
+use crate::{
+    Id, Revision,
+    elicitation::{ask_to_open, is_accepted},
+};
 
 /// Names the Host's own question, and begins its `requestState`. A tool's state begins with its seal, which has no slash.
 const QUESTION: &str = "aesp/connect";
-const ID_BYTES: usize = 16;
 
 /// What a client of 2026-07-28 says when it repeats a call after the elicitation. All of it is the client's claim.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,11 +26,10 @@ impl Connecting {
     pub(crate) fn read(state: &str, responses: &str) -> Option<Self> {
         let state: String = serde_json::from_str(state).ok()?;
         let (asked_at, server) = state.strip_prefix(QUESTION)?.strip_prefix(':')?.split_once(':')?;
-        let responses: Value = serde_json::from_str(responses).unwrap_or_default();
         Some(Self {
             server: server.to_owned(),
             asked_at: Timestamp(asked_at.parse().ok()?),
-            is_accepted: responses[QUESTION]["action"] == "accept",
+            is_accepted: is_accepted(responses, QUESTION),
         })
     }
 }
@@ -41,27 +37,19 @@ impl Connecting {
 /// Returns the body of the answer that asks the user to connect. Nothing for another error, or a revision without URL elicitation.
 #[must_use]
 pub fn ask_to_connect(revision: Revision, id: &Id, error: &Error, asked_at: Timestamp) -> Option<Vec<u8>> {
-    if error.code() != ErrorCode::ConnectionRequired || revision < Revision::Handshake {
+    if error.code() != ErrorCode::ConnectionRequired {
         return None;
     }
-    let server = error.told("server")?;
-    let url = error.told("url")?;
-    let mut params = json!({ "mode": "url", "url": url, "message": error.message() });
-    if revision == Revision::Handshake {
-        params["elicitationId"] = HEXLOWER.encode(&Sha256::digest(url)[..ID_BYTES]).into();
-        return Some(crate::refusal(Some(id), &Refusal::of(error).with_elicitations(json!([params]))));
-    }
-    let question = json!({
-        "inputRequests": { QUESTION: { "method": "elicitation/create", "params": params } },
-        "requestState": format!("{QUESTION}:{}:{server}", asked_at.0),
-        "_meta": { extension::ERROR: described(error) },
-    });
-    Some(asking(id, &question))
+    let state = format!("{QUESTION}:{}:{}", asked_at.0, error.told("server")?);
+    ask_to_open(revision, id, error, QUESTION, &state)
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+
     use super::*;
+    use crate::Refusal;
 
     const URL: &str = "https://host.example/connect/abc";
 

@@ -13,8 +13,10 @@
 mod answer;
 pub mod apps;
 mod capabilities;
+mod confirm;
 mod connect;
 mod content;
+mod elicitation;
 mod entry;
 mod extension;
 mod headers;
@@ -50,6 +52,7 @@ pub use answer::{
     request, resource_updated,
 };
 pub use capabilities::Capabilities;
+pub use confirm::{ask_to_confirm, confirmation_request};
 pub use connect::{Connecting, ask_to_connect};
 pub use extension::is_reserved;
 pub use headers::{Headers, RELAY_USER_AGENT, Routing};

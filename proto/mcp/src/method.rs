@@ -119,6 +119,15 @@ impl Call {
         Some(connecting)
     }
 
+    /// As [`take_connecting`](Self::take_connecting), for the request to confirm a held call. Returns whether the user opens the page.
+    pub fn take_confirming(&mut self) -> Option<bool> {
+        let responses = self.input_responses.as_deref().map_or("{}", RawValue::get);
+        let is_accepted = crate::confirm::read_answer(self.request_state.as_deref()?.get(), responses)?;
+        self.input_responses = None;
+        self.request_state = None;
+        Some(is_accepted)
+    }
+
     /// Returns what the client answers to what it was asked before, as JSON; nothing if it was not.
     #[must_use]
     pub fn inputs(&self) -> String {

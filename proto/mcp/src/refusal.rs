@@ -129,7 +129,9 @@ impl Refusal {
         };
         let message = match error.code() {
             // Clients show only the message, and their user needs the link or the delay.
-            ErrorCode::ConnectionRequired | ErrorCode::ServiceUnavailable => with_next_step(error),
+            ErrorCode::ApprovalRequired | ErrorCode::ConnectionRequired | ErrorCode::ServiceUnavailable => {
+                with_next_step(error)
+            }
             _ => error.message().to_owned(),
         };
         Self { data: Some(described(error)), ..Self::new(code, message, 200) }

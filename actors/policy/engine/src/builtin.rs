@@ -125,6 +125,7 @@ fn agent() -> Role {
                     "connection.list",
                     "connection.delete",
                     "access.request",
+                    "approval.confirm",
                 ],
                 &["*"],
             ),

@@ -199,7 +199,7 @@ mod tests {
             .iter()
             .filter(|(_, operation)| operation.access != Access::Peer)
             .map(|(_, operation)| operation.action.as_str())
-            .chain(["connection.manage", "cost.tag"])
+            .chain(["approval.confirm", "connection.manage", "cost.tag"])
             .collect();
         let served = vocabulary().actions.iter().filter(|action| action.target != Target::Data);
         let published: BTreeSet<_> = served.map(|a| a.name.as_str()).collect();

@@ -6,7 +6,7 @@ use aesp_proto::{ApprovalId, PrincipalId, Timestamp};
 use aesp_storage::Blind;
 use serde::{Deserialize, Serialize};
 
-use crate::{Approver, Artifact, Error, Stage};
+use crate::{Approver, Artifact, Choice, Confirmation, Error, Stage};
 
 #[cfg(test)]
 mod tests;
@@ -40,6 +40,9 @@ pub struct Approval {
     /// Of a call: its principal, tool and arguments, which a rejection binds in every session.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub call: Option<Blind>,
+    /// Of a call that its own person may decide on, beside the approvers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub confirmation: Option<Confirmation>,
     state: State,
     /// Up to which stage it is on record that nobody decided in time.
     pub(crate) escalated: Option<usize>,
@@ -154,6 +157,7 @@ impl Approval {
             requested_at,
             expires_at,
             call: None,
+            confirmation: None,
             state: State::Pending { stage: 0, since: requested_at },
             escalated: None,
         }
@@ -235,6 +239,34 @@ impl Approval {
             }
             Verdict::Approve => State::Settled(Status::Approved, now),
         };
+        Ok(())
+    }
+
+    /// Takes the decision of a call's own person, which settles the request in whatever stage it is.
+    pub(crate) fn confirm(
+        &mut self,
+        now: Timestamp,
+        person: PrincipalId,
+        choice: Choice,
+    ) -> Result<(), Error> {
+        if !self.is_confirmable_by(person) {
+            return Err(Error::NotApprover);
+        }
+        let status = self.status(now);
+        if status != Status::Pending {
+            return Err(Error::Settled(status));
+        }
+        let vote = Vote {
+            stage: self.stage(),
+            by: person,
+            in_place_of: None,
+            verdict: choice.verdict(),
+            comments: choice.comment().to_owned(),
+            conditions: Vec::new(),
+            at: now,
+        };
+        self.votes.push(vote);
+        self.state = State::Settled(choice.status(), now);
         Ok(())
     }
 

@@ -7,10 +7,10 @@ use aesp_storage::Transaction;
 use serde_json::Value;
 
 use crate::{
-    Approval, Artifact, Error, NewRequest, Status, Wish,
+    Approval, Artifact, Confirmation, Error, NewRequest, Status, Wish,
     rejections::call_key,
     requests::{file, get, last, put},
-    workflows::{Demand, THREAT_WORKFLOW, demanded, demanded_for_threat},
+    workflows::{Demand, THREAT_WORKFLOW, demanded, demanded_for_threat, is_demanded_by_platform},
 };
 
 /// A call that waits for an approval.
@@ -27,6 +27,8 @@ pub struct HeldCall {
     /// What the policies say; all must be met. Each is the name of a workflow, or a text for people. Without a workflow, somebody must
     /// agree who may decide on approvals; for [`THREAT_WORKFLOW`], an administrator.
     pub requirements: Vec<String>,
+    /// Who may decide in place of the tenant's approvers. Nobody takes the place of those whom the platform demands.
+    pub confirmation: Option<Confirmation>,
 }
 
 /// Returns the last request for the approval of a call.
@@ -52,7 +54,7 @@ pub async fn request_call(
     call: &HeldCall,
     now: Timestamp,
 ) -> Result<Approval, Error> {
-    let HeldCall { artifact, content, requester, digest, requirements } = call;
+    let HeldCall { artifact, content, requester, digest, requirements, confirmation } = call;
     let mut all: Option<Demand> = None;
     for requirement in requirements {
         let demand = if requirement == THREAT_WORKFLOW {
@@ -72,6 +74,9 @@ pub async fn request_call(
     let mut approval = file(tx, tenant, new, demand, now).await?;
     let keys = tx.tenant_keys(tenant).await?;
     approval.call = Some(call_key(&keys, digest));
+    if confirmation.is_some() && !is_demanded_by_platform(tx, tenant, artifact).await? {
+        approval.confirmation.clone_from(confirmation);
+    }
     put(tx, tenant, &approval, now).await?;
     Ok(approval)
 }

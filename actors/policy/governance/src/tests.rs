@@ -189,6 +189,7 @@ async fn the_approval_of_a_call_is_for_one_call_though_it_is_cut_off() {
         requester: person(1),
         digest: [6; 32],
         requirements: vec!["payments".into()],
+        confirmation: None,
     };
     let asked = run(&store, move |tx| {
         let held = held.clone();
@@ -220,6 +221,7 @@ async fn without_a_threat_workflow_only_an_administrator_decides_on_a_suspect_ca
             requester: person(1),
             digest: [number; 32],
             requirements: vec![THREAT_WORKFLOW.into()],
+            confirmation: None,
         };
         run(&store, move |tx| {
             let held = held.clone();
@@ -240,6 +242,49 @@ async fn without_a_threat_workflow_only_an_administrator_decides_on_a_suspect_ca
     hold(2).await.unwrap();
     assert!(!is_released_by(2, "role:tenant-admin").await);
     assert!(is_released_by(2, "role:security").await);
+}
+
+#[tokio::test]
+async fn a_call_is_confirmed_once_by_its_own_person_unless_the_platform_demands_approvers() {
+    let store = store().await;
+    let hold = |number: u8| {
+        let session = SessionId::from_bytes([number; 16]);
+        let held = HeldCall {
+            artifact: Artifact::call(&contract("1.0.0"), session, "one", [5; 32]),
+            content: json!({}),
+            requester: person(1),
+            digest: [6; 32],
+            requirements: vec![THREAT_WORKFLOW.into()],
+            confirmation: Some(Confirmation { person: person(1), targets: Vec::new() }),
+        };
+        run(&store, move |tx| {
+            let held = held.clone();
+            Box::pin(async move { Ok(request_call(tx, ACME, id(number), &held, NOW).await?) })
+        })
+    };
+    let choose = |number: u8, by: u8, choice: Choice| {
+        run(&store, move |tx| {
+            Box::pin(
+                async move { Ok(confirm(tx, ACME, id(number), person(by), choice, NOW).await?.status(NOW)) },
+            )
+        })
+    };
+    let first = hold(1).await.unwrap();
+    assert!(first.is_left_to_person(NOW) && !first.is_left_to_person(Timestamp(NOW.0 + 300_000)));
+    hold(2).await.unwrap();
+    hold(3).await.unwrap();
+    assert!(choose(1, 2, Choice::Once).await.is_err(), "another person");
+    assert_eq!(choose(1, 1, Choice::Refuse).await.unwrap(), Status::Rejected);
+    assert!(choose(1, 1, Choice::Once).await.is_err(), "it is settled");
+    assert_eq!(choose(2, 1, Choice::Once).await.unwrap(), Status::Approved);
+    assert_eq!(choose(3, 1, Choice::Allow).await.unwrap(), Status::Used);
+    let rejections = run(&store, |tx| Box::pin(async move { Ok(Rejections::load(tx, ACME).await?) })).await;
+    assert!(rejections.unwrap().find(person(1), || [6; 32]).is_some(), "a person's yes ends no rejection");
+
+    let everywhere = Workflow { everywhere: true, ..workflow("calls", &["call"], &["role:security"]) };
+    demand(&store, TenantId::PLATFORM, everywhere).await;
+    hold(4).await.unwrap();
+    assert!(choose(4, 1, Choice::Once).await.is_err());
 }
 
 #[tokio::test]

@@ -159,6 +159,7 @@ impl Approval {
             requested_at_ms: self.requested_at.0,
             expires_at_ms: self.expires_at.0,
             settled_at_ms: self.settled_at().map_or(0, |at| at.0),
+            confirmer: self.confirmation.as_ref().map(|one| one.person.to_string()).unwrap_or_default(),
         }
     }
 }

@@ -112,6 +112,15 @@ pub(crate) async fn demanded_for_threat(
     Ok(demand)
 }
 
+/// Returns whether a workflow of the platform has a say in the artefact.
+pub(crate) async fn is_demanded_by_platform(
+    tx: &Transaction,
+    tenant: TenantId,
+    artifact: &Artifact,
+) -> Result<bool, Error> {
+    Ok(Demand::of(everywhere(tx, tenant).await?, artifact).is_some())
+}
+
 /// Returns those of the roles for which an approval is demanded; of several with the same stages only the first, so that nobody
 /// is asked twice about one change.
 ///

@@ -8,7 +8,7 @@ use aesp_proto::{
     v1::{self, threat_service_server::ThreatService},
 };
 use aesp_storage::Transaction;
-use aesp_threat::{Action, Measure, Order, Responder, intel::Intel};
+use aesp_threat::{Action, Measure, Order, Responder, allowances, intel::Intel};
 use futures::future::BoxFuture;
 use tonic::{Request, Response, Status};
 
@@ -71,9 +71,13 @@ impl ThreatService for Threats {
         request: Request<v1::GetThreatStatusRequest>,
     ) -> Result<Response<v1::ThreatStatus>, Status> {
         let (granted, _, view) = self.enter(request, |asked| &asked.tenant_id).await?;
-        self.base.was_read(&granted, "threats".into(), None).await?;
         let threats = &view.threats;
         let now = self.base.clock.now();
+        let tenant = granted.tenant();
+        let allowed_targets = self
+            .base
+            .read(&granted, "threats".into(), move |tx| Box::pin(allowances(tx, tenant, now)))
+            .await?;
         let risk = |id: PrincipalId| v1::PrincipalRisk {
             principal_id: id.to_string(),
             name: view.identity.principal(id).map(|known| known.name.to_string()).unwrap_or_default(),
@@ -94,6 +98,7 @@ impl ThreatService for Threats {
             risks,
             actions: threats.measures(now).map(Measure::to_wire).collect(),
             feeds: feeds.collect(),
+            allowed_targets,
         }))
     }
 

@@ -25,6 +25,10 @@ pub(super) struct Login {
     pub(super) active_at: Timestamp,
     /// For how long it lasts after that.
     pub(super) idle: Duration,
+    /// Whether it began here, at an identity provider or a directory. An agent can hold an API key or a refresh token, and get a cookie
+    /// for either.
+    #[serde(default)]
+    pub(super) is_in_person: bool,
 }
 
 impl Login {

@@ -132,7 +132,9 @@ pub(super) async fn log_in(
         method: Some(method),
         provider: String::new(),
     };
-    let tokens = match read(&body)? {
+    let credentials: Credentials = read(&body)?;
+    let is_in_person = matches!(credentials, Credentials::Password { .. });
+    let tokens = match credentials {
         Credentials::Key { api_key, code } if code.is_empty() => {
             authentication.authenticate_service_account(AuthenticateServiceAccountRequest { api_key }).await
         }
@@ -153,13 +155,13 @@ pub(super) async fn log_in(
             return Ok((pending, Json(json!({ "address": address }))).into_response());
         }
     };
-    let login = login(&front, tokens?.into_inner(), front.handles.clock.now()).await?;
+    let login = login(&front, tokens?.into_inner(), front.handles.clock.now(), is_in_person).await?;
     Ok((login.write(&front.seal().await?)?, Json(json!({}))).into_response())
 }
 
 /// Sends a browser that has logged in at an identity provider to the console.
 pub(crate) async fn arrive(front: &Front, tokens: TokenResponse) -> Result<Response, Error> {
-    let login = login(front, tokens, front.handles.clock.now()).await?;
+    let login = login(front, tokens, front.handles.clock.now(), true).await?;
     Ok((login.write(&front.seal().await?)?, Redirect::to(CONSOLE_PATH)).into_response())
 }
 
@@ -184,7 +186,7 @@ pub(super) async fn renew(
     if now >= renewed.refresh_at {
         let request = refresh::request(renewed.refresh_token, RefreshClient::Console);
         let tokens = authentication.refresh_token(request).await?.into_inner();
-        renewed = login(&front, tokens, renewed.active_at).await?;
+        renewed = login(&front, tokens, renewed.active_at, renewed.is_in_person).await?;
     }
     // Early enough that input up to then still counts.
     let pause = renewed.refresh_at.since(now).min(renewed.ends_at().since(now) / 2);
@@ -210,7 +212,12 @@ pub(super) async fn log_out(
     Ok((cookie::headers(""), Json(json!({ "address": address }))).into_response())
 }
 
-async fn login(front: &Front, tokens: TokenResponse, active_at: Timestamp) -> Result<Login, Error> {
+async fn login(
+    front: &Front,
+    tokens: TokenResponse,
+    active_at: Timestamp,
+    is_in_person: bool,
+) -> Result<Login, Error> {
     let tenant: TenantId = tokens.tenant_id.parse().map_err(Error::internal)?;
     let idle = Box::pin(front.handles.views.get(tenant)).await?.tenant.config().login_idle().unwrap_or(IDLE);
     let life = Duration::from_secs(tokens.expires_in_seconds.into());
@@ -221,6 +228,7 @@ async fn login(front: &Front, tokens: TokenResponse, active_at: Timestamp) -> Re
         refresh_at: front.handles.clock.now().plus(life / 2),
         active_at,
         idle,
+        is_in_person,
     })
 }
 

@@ -1,5 +1,6 @@
 //! Lets the console's login stand for its user on the Host's other pages.
 
+use aesp_call::ConsoleUser;
 use aesp_node_tls::PeerInfo;
 use aesp_proto::Error;
 use axum::{
@@ -47,6 +48,28 @@ impl Absent {
 /// Returns who is logged in to the console in the browser that asks for a page.
 pub(crate) async fn user(front: &Front, headers: &HeaderMap, peer: &PeerInfo) -> Result<HttpCaller, Absent> {
     let login = Login::read(headers, &front.seal().await?).ok_or(Absent::NoLogin)?;
+    authenticate(front, headers, peer, &login).await
+}
+
+/// As [`user`], with how they logged in.
+///
+/// INVARIANT: only the sealed cookie says that, so no token or header can.
+pub(crate) async fn person(
+    front: &Front,
+    headers: &HeaderMap,
+    peer: &PeerInfo,
+) -> Result<ConsoleUser, Absent> {
+    let login = Login::read(headers, &front.seal().await?).ok_or(Absent::NoLogin)?;
+    let user = authenticate(front, headers, peer, &login).await?;
+    Ok(ConsoleUser { caller: user.caller, is_in_person: login.is_in_person })
+}
+
+async fn authenticate(
+    front: &Front,
+    headers: &HeaderMap,
+    peer: &PeerInfo,
+    login: &Login,
+) -> Result<HttpCaller, Absent> {
     let now = front.handles.clock.now();
     if now >= login.ends_at() {
         return Err(Absent::NoLogin);

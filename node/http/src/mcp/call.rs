@@ -35,8 +35,8 @@ use crate::login::HttpCaller;
 const LEVELS: usize = 10_000;
 /// How long the first part of an answer is waited for before the stream to the client begins.
 const FIRST_PART: Duration = Duration::from_secs(10);
-/// Below the minute after which many clients give up a request.
-const CONSENT_TIMEOUT: Duration = Duration::from_secs(50);
+/// How long a call waits for its user at a page of the Host. Below the minute after which many clients give up a request.
+pub(super) const CONSENT_TIMEOUT: Duration = Duration::from_secs(50);
 
 /// An answer as it comes.
 pub(super) type Parts = BoxStream<'static, Result<InvokeStreamResponse, Status>>;
@@ -184,14 +184,7 @@ impl Endpoint {
         if let Err(error) = self.resolve(&mcp_request.client, &mut target).await {
             return mcp_request.uncalled(&target, &error);
         }
-        match call.take_connecting() {
-            // Its user was asked once. If there is still no connection, the link comes as text.
-            Some(connecting) => Box::pin(self.wait_for_consent(&mcp_request, connecting)).await,
-            None if mcp_request.capabilities.url_elicitation => {
-                target.elicits_at = Some(self.front.handles.clock.now());
-            }
-            None => {}
-        }
+        let approval_wait_ms = self.take_elicited(&mcp_request, &mut call, &mut target).await;
         let level = self.log_level(&mcp_request, &meta).await;
         let mcp = McpOptions {
             log_level: level.map(Level::name).unwrap_or_default(),
@@ -201,7 +194,8 @@ impl Endpoint {
             meta_json: call.own_meta().into_bytes(),
         };
         let is_task = mcp.task;
-        let request = InvokeRequest { mcp: Some(mcp), ..self.request(&call, &target, &meta) };
+        let request =
+            InvokeRequest { mcp: Some(mcp), approval_wait_ms, ..self.request(&call, &target, &meta) };
         if let Err(error) = cancellable.begin(&request) {
             return mcp_request.uncalled(&target, &error);
         }
@@ -246,8 +240,30 @@ impl Endpoint {
                     mcp_request.outcome_response(&target, &answer)
                 }
             },
+            Ok(Err(error)) if mcp_request.confirmation(&target, &error).is_some() => {
+                flow(mcp_request, target).confirm(error)
+            }
             Ok(Err(error)) => mcp_request.uncalled(&target, &error),
             Err(error) => mcp_request.failed(&error),
+        }
+    }
+
+    /// Takes the answers to the Host's own elicitations out of a call, and notes which it may still get: a user is asked once, and then
+    /// the link comes as text. Returns how many milliseconds the call waits for its confirmation.
+    async fn take_elicited(&self, mcp_request: &McpRequest, call: &mut Call, target: &mut Target) -> u32 {
+        let can_elicit = mcp_request.capabilities.url_elicitation;
+        let confirming = call.take_confirming();
+        match call.take_connecting() {
+            Some(connecting) => Box::pin(self.wait_for_consent(mcp_request, connecting)).await,
+            None if can_elicit => target.elicits_at = Some(self.front.handles.clock.now()),
+            None => {}
+        }
+        // The repeat of a call that answers its tool would lose those answers.
+        target.asks_to_confirm = can_elicit && confirming.is_none() && call.inputs().is_empty();
+        if confirming == Some(true) {
+            u32::try_from(CONSENT_TIMEOUT.as_millis()).unwrap_or(u32::MAX)
+        } else {
+            0
         }
     }
 

@@ -17,6 +17,7 @@ use tokio::{
 
 use super::{
     call::{Cancellable, Parts, whole},
+    confirming::Confirming,
     endpoint::{Endpoint, McpRequest},
     events::{event, events_response},
     notifications::Target,
@@ -25,7 +26,7 @@ use super::{
 };
 
 /// How long somebody may take who is asked something.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(600);
+pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(600);
 /// How often a tool may ask within one call.
 pub(super) const ROUNDS: usize = 10;
 
@@ -40,6 +41,7 @@ pub(super) struct Flow {
     progress: Progress,
     waiting: VecDeque<Event>,
     asked: Option<Asked>,
+    confirming: Option<Box<Confirming>>,
     rounds: usize,
     over: bool,
     call: Cancellable,
@@ -121,6 +123,7 @@ impl Flow {
             progress,
             waiting,
             asked: None,
+            confirming: None,
             rounds: 0,
             over: false,
             call,
@@ -136,6 +139,12 @@ impl Flow {
     /// Asks the client something before there is an answer.
     pub(super) fn ask(mut self, question: Question, asked_in: &str) -> Response {
         self.put(question, asked_in);
+        self.respond()
+    }
+
+    /// Asks the client's user to confirm a held call.
+    pub(super) fn confirm(mut self, held: Error) -> Response {
+        self.refuse(held);
         self.respond()
     }
 
@@ -170,9 +179,22 @@ impl Flow {
                 if error.code() == ErrorCode::SessionInvalid {
                     self.endpoint.sessions.doubt(&self.mcp_request.client, self.mcp_request.named.as_deref());
                 }
-                self.end(self.mcp_request.uncallable(&self.target, &error));
+                self.refuse(error);
             }
         }
+    }
+
+    /// Ends with the error, unless the user can be asked to confirm the call.
+    fn refuse(&mut self, error: Error) {
+        let Some(question) = self.mcp_request.confirmation(&self.target, &error) else {
+            self.end(self.mcp_request.uncallable(&self.target, &error));
+            return;
+        };
+        self.target.asks_to_confirm = false;
+        let session = self.mcp_request.named.as_deref().unwrap_or_default();
+        let (confirming, asking) = Confirming::ask(&self.endpoint, session, &question, error);
+        self.waiting.push_back(asking);
+        self.confirming = Some(Box::new(confirming));
     }
 
     fn end(&mut self, body: Vec<u8>) {
@@ -183,6 +205,9 @@ impl Flow {
     async fn go_on(&mut self) -> Result<(), Error> {
         if let Some(asked) = self.asked.take() {
             self.answer(asked).await?;
+        }
+        if let Some(confirming) = self.confirming.take() {
+            Box::pin(self.repeat_once_decided(*confirming)).await?;
         }
         let ended = || Error::new(ErrorCode::InternalError, "the call ended without an answer");
         let part = self.parts.as_mut().ok_or_else(ended)?.next().await.transpose();
@@ -213,13 +238,27 @@ impl Flow {
             answered = asked.answered(&self.endpoint.front.handles.calls) => answered?,
         };
         self.rounds += 1;
+        // After a confirmation the call would be made again without these answers.
+        self.target.asks_to_confirm = false;
         self.endpoint.front.conversations.running.renew(&self.mcp_request, &invocation_id);
-        let request = InvokeRequest {
-            session_id: self.mcp_request.named.clone().unwrap_or_default(),
-            invocation_id,
-            inputs_json,
-            ..self.request.clone()
-        };
+        let request = InvokeRequest { invocation_id, inputs_json, ..self.request.clone() };
+        self.invoke(request).await
+    }
+
+    /// Waits for the decision on a held call, and makes it again.
+    async fn repeat_once_decided(&mut self, confirming: Confirming) -> Result<(), Error> {
+        let tenant = self.mcp_request.client.caller.tenant();
+        tokio::select! {
+            biased;
+            () = self.call.cancelled() => return Err(Error::new(ErrorCode::Cancelled, "the call was cancelled")),
+            decided = confirming.decided(&self.endpoint.front.handles.calls, tenant) => decided?,
+        }
+        let request = self.request.clone();
+        self.invoke(request).await
+    }
+
+    async fn invoke(&mut self, mut request: InvokeRequest) -> Result<(), Error> {
+        request.session_id = self.mcp_request.named.clone().unwrap_or_default();
         let parts = agent(&self.mcp_request.client).invoke_stream(request).await;
         self.parts = Some(parts.map_err(|status| Error::from_status(&status))?.into_inner().boxed());
         Ok(())

@@ -10,6 +10,7 @@ mod answers;
 mod batch;
 mod call;
 mod complete;
+mod confirming;
 mod conversations;
 mod endpoint;
 mod events;

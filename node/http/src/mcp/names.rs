@@ -87,7 +87,7 @@ impl Endpoint {
 
 impl Target {
     pub(super) fn new(sought: Sought, name: String) -> Self {
-        Self { sought, name, route: None, elicits_at: None, has_key: false }
+        Self { sought, name, route: None, elicits_at: None, asks_to_confirm: false, has_key: false }
     }
 
     /// Returns the call of it, as the Host's services take it.

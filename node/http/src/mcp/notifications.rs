@@ -1,7 +1,7 @@
 use aesp_call::Route;
 use aesp_mcp::{
-    Question, Refusal, Revision, Sought, answer, ask_to_connect, asking, failed, read, refusal, refused,
-    succeeded,
+    Question, Refusal, Revision, Sought, answer, ask_to_confirm, ask_to_connect, asking, failed, read,
+    refusal, refused, succeeded,
 };
 use aesp_proto::{
     Error, ErrorCode, Timestamp,
@@ -23,6 +23,8 @@ pub(super) struct Target {
     pub(super) route: Option<Route>,
     /// When it was called, if the client's user may be asked to connect an account by URL elicitation.
     pub(super) elicits_at: Option<Timestamp>,
+    /// Whether the client's user may be asked in that way to confirm the call, if it is held.
+    pub(super) asks_to_confirm: bool,
     /// Whether the call has an idempotency key.
     pub(super) has_key: bool,
 }
@@ -129,6 +131,11 @@ impl McpRequest {
     }
 
     fn elicitation(&self, target: &Target, error: &Error) -> Option<Vec<u8>> {
+        if target.asks_to_confirm
+            && let Some(body) = ask_to_confirm(self.revision, &self.id, error)
+        {
+            return Some(body);
+        }
         ask_to_connect(self.revision, &self.id, error, target.elicits_at?)
     }
 }

@@ -193,6 +193,7 @@ impl Inquiry {
         // In 2026-07-28 a task can't end in a question.
         if self.mcp_request.capabilities.url_elicitation && self.mcp_request.revision.has_sessions() {
             target.elicits_at = Some(self.endpoint.front.handles.clock.now());
+            target.asks_to_confirm = true;
         }
         let error = match &task.state {
             TaskState::Answered { invocation, event, .. } => {

@@ -91,6 +91,9 @@ impl Notifier {
         let (Some(approval), keys) = read.await? else {
             return self.settle(tenant, fence, id, notice, true).await;
         };
+        if approval.is_left_to_person(now) {
+            return Ok(false);
+        }
         let mut left = false;
         for (person, address) in self.approvers(&view, &approval, now).await? {
             if notice.notified.contains(&person.id) {
