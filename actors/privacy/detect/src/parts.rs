@@ -131,12 +131,12 @@ pub(crate) fn assign_records(parts: Vec<Part>, length: usize, findings: &mut [Fi
         return;
     }
     let mut tree = Tree::default();
-    let homes = tree.build(parts, length, findings);
+    let enclosing = tree.build(parts, length, findings);
     tree.sum();
     let belongings = tree.belongings();
     let spans: Vec<_> = tree.nodes.into_iter().map(|node| node.part.span).collect();
-    for (finding, home) in findings.iter_mut().zip(homes) {
-        let Belonging { head, row, is_third_party, .. } = belongings[home];
+    for (finding, innermost) in findings.iter_mut().zip(enclosing) {
+        let Belonging { head, row, is_third_party, .. } = belongings[innermost];
         finding.record = u32::try_from(row.unwrap_or(head)).unwrap_or(u32::MAX - 1);
         finding.record_span = if row.is_some() { 0..0 } else { spans[head].clone() };
         finding.is_third_party = is_third_party;
@@ -188,7 +188,7 @@ impl<'f> Tree<'f> {
         });
         let mut parts = parts.into_iter().peekable();
         let mut node = self.add(Part { position: None, ..Part::line(0..length) }, ROOT);
-        let mut homes = Vec::with_capacity(findings.len());
+        let mut enclosing = Vec::with_capacity(findings.len());
         for finding in findings {
             while let Some(part) = parts.next_if(|part| part.first <= finding.span.start) {
                 if part.span.end >= finding.span.end {
@@ -197,12 +197,12 @@ impl<'f> Tree<'f> {
                 }
             }
             node = self.reaching(node, finding.span.end);
-            let home = &mut self.nodes[node];
-            home.findings += 1;
-            home.person = home.person.or(Person::of(finding));
-            homes.push(node);
+            let innermost = &mut self.nodes[node];
+            innermost.findings += 1;
+            innermost.person = innermost.person.or(Person::of(finding));
+            enclosing.push(node);
         }
-        homes
+        enclosing
     }
 
     /// Returns a node's relation, which an item has from its list.

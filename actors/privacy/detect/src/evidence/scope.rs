@@ -1,5 +1,7 @@
 //! What a member inherits from its container, and what it shows about the record around it.
 
+mod closing;
+
 use serde_json::Value;
 
 use super::{
@@ -7,11 +9,10 @@ use super::{
     names::{self, HASHER, Name},
 };
 use crate::{
-    json::{Extent, Member, Shape, Step},
+    json::{Member, Shape, Step},
     keys::{Key, Role},
     labels::{Headings, Note},
     member_names::Uses,
-    parts::{Part, Relation},
     schema::{self, Declared},
 };
 
@@ -331,86 +332,5 @@ impl<'d> Evidence<'d> {
             scope.attribute = attributes::shown_by(&label.text);
             scope.column = HASHER.hash_one((outer.column, HASHER.hash_one(&label.text)));
         }
-    }
-
-    /// Settles what waited for a member's end, and passes on what it shows.
-    #[inline]
-    pub(super) fn close(
-        &mut self,
-        scope: &Scope<'d>,
-        outer: &mut Scope<'d>,
-        member: Member<'_>,
-        extent: &Extent<'_>,
-    ) {
-        let is_record = match scope.holds {
-            Holds::Nothing => false,
-            Holds::Members => true,
-            Holds::Items => scope.position.is_some(),
-        };
-        if !is_record {
-            outer.shows |= scope.shows;
-        } else if scope.is_wrapper() {
-            outer.shows |= scope.shows & ABOUT_PERSON;
-        } else {
-            self.settle_record(scope);
-            outer.shows |=
-                if scope.uses.has(Uses::CONTACT) && scope.shows & PERSONAL != 0 { NAMES_PERSON } else { 0 };
-            outer.shows |= if is_attribute(scope.key) { scope.shows & ABOUT_PERSON } else { 0 };
-        }
-        let is_marked = self.marks > scope.marks_before;
-        if is_marked || (is_record && scope.position.is_some()) {
-            outer.has_own |= is_marked && !matches!(scope.source, Source::Wrapper | Source::Pair);
-            self.add_part(scope, outer, member, extent);
-        }
-    }
-
-    fn add_part(
-        &mut self,
-        scope: &Scope<'d>,
-        outer: &mut Scope<'d>,
-        member: Member<'_>,
-        extent: &Extent<'_>,
-    ) {
-        let name = match (scope.source, scope.label) {
-            (Source::Pair | Source::Heading, Some(number)) => &self.labels.label(number).text,
-            _ => member.name(),
-        };
-        let is_entry = scope.position.is_some() && scope.source == Source::Container;
-        let is_list = scope.holds == Holds::Items;
-        let relation = if is_entry {
-            Relation::None
-        } else {
-            Relation::of(&self.detector.keys, scope.key, name, is_list)
-        };
-        if member.shape == Shape::Scalar
-            && scope.position.is_none()
-            && relation != Relation::ThirdParty
-            && !is_list
-        {
-            return;
-        }
-        let mut position = if scope.is_wrapper() { None } else { scope.position };
-        if scope.holds == Holds::Members && scope.position.is_none() && !scope.is_wrapper() {
-            // Records of one name, or of people that begin alike, are the entries of a list.
-            let is_personal = scope.shows & PERSONAL != 0
-                && relation != Relation::Detail
-                && relation != Relation::ThirdParty;
-            let first_name = is_personal.then_some(scope.first_name);
-            let sibling = Sibling { column: scope.column, first_name, part: self.parts.len() };
-            if let Some(last) = outer.last_record.replace(sibling)
-                && (last.column == scope.column || (is_personal && last.first_name == first_name))
-            {
-                self.parts[last.part].position.get_or_insert(0);
-                position = Some(outer.length);
-            }
-        }
-        self.parts.push(Part {
-            first: extent.in_input(extent.first),
-            span: extent.in_input(extent.value.start)..extent.in_input(extent.value.end),
-            relation,
-            position,
-            is_record: scope.holds == Holds::Members && !scope.is_wrapper(),
-            is_column: is_list && scope.length > 1 && scope.position.is_none() && !Relation::is_plural(name),
-        });
     }
 }

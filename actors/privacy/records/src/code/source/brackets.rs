@@ -1,0 +1,115 @@
+//! Enters and leaves brackets, and decides what their items are.
+
+use std::borrow::Cow;
+
+use super::{
+    Frame, Items, Reader,
+    calls::{Call, call, callee},
+    clause::Clause,
+};
+use crate::{
+    Container, Escapes, MAX_NESTING,
+    code::bytes::{closer_of, is_word_byte, run_end},
+};
+
+impl<'t> Reader<'t, '_, '_> {
+    pub(super) fn enter(&mut self, opener: usize) {
+        if self.outer.len() == 4 * MAX_NESTING {
+            self.leave(opener);
+        }
+        let text = self.input.text;
+        let clause = self.frame.clause;
+        let before = text.as_bytes()[..opener].last().copied().unwrap_or(b' ');
+        let is_applied = !clause.is_direct && (is_word_byte(before) || b")]".contains(&before));
+        let mut frame = Frame { closer: closer_of(text.as_bytes()[opener]), ..Frame::default() };
+        let mut key = clause.target;
+        let mut container = Container::List;
+        frame.subject = clause.assigned.filter(|name| self.input.vocabulary.knows(name));
+        match frame.closer {
+            b')' if is_applied => frame = self.call(opener, frame),
+            b')' if key.is_none() => frame.items = Items::Tuple,
+            b']' if is_applied => frame.items = Items::Index,
+            // A block of statements, or one with a label as in Terraform.
+            b'}' if key.is_none() || text[..opener].trim_ascii_end().ends_with(')') => {
+                key = None;
+                container = Container::Record;
+                frame.subject = if clause.is_quoted { clause.name } else { None };
+            }
+            _ if key.is_some_and(|key| self.input.vocabulary.knows(key)) => frame.items = Items::Values,
+            _ => {}
+        }
+        if frame.is_container() {
+            self.nesting.push(key.map(Cow::Borrowed), container, opener);
+        }
+        self.outer.push(self.frame);
+        self.frame = frame;
+    }
+
+    /// Returns the frame of a call's arguments.
+    fn call(&mut self, opener: usize, frame: Frame<'t>) -> Frame<'t> {
+        let text = self.input.text;
+        let clause = self.frame.clause;
+        let knows = |key: &str| self.input.vocabulary.knows(key);
+        let sole = |key| Frame { items: Items::Sole, clause: Clause::of(key), ..frame };
+        match call(callee(text, opener)) {
+            Call::Wraps => sole(clause.target),
+            Call::Date => {
+                let end = run_end(text.as_bytes(), opener + 1, |byte| {
+                    byte.is_ascii_digit() || b", ".contains(&byte)
+                });
+                let numbers = text[opener + 1..end].trim_end_matches([',', ' ']);
+                if clause.target.is_some() && numbers.contains(',') {
+                    self.add(clause.target, opener + 1..opener + 1 + numbers.len(), Escapes::None);
+                    self.tokens.at = end;
+                }
+                sole(clause.target)
+            }
+            Call::Defaults => {
+                let closure = ["|_| ", "|| "].into_iter().find(|head| text[opener + 1..].starts_with(head));
+                self.tokens.at += closure.map_or(0, str::len);
+                sole(clause.fallback(clause.receiver, knows))
+            }
+            Call::Compares => sole(clause.receiver),
+            Call::Sets(field) if knows(field) => sole(Some(field)),
+            Call::Lists if clause.target.is_some_and(knows) => Frame { items: Items::Values, ..frame },
+            Call::Pairs => Frame { items: Items::Pair, ..frame },
+            Call::Maps => Frame { items: Items::Pairs, ..frame },
+            Call::Sets(_) | Call::Lists | Call::Unknown => frame,
+        }
+    }
+
+    /// Leaves the innermost bracket of a kind, and those in it that were left open. A fragment may lack the opening one.
+    pub(super) fn close(&mut self, at: usize) {
+        let closer = self.input.text.as_bytes()[at];
+        let frames = std::iter::once(&self.frame).chain(self.outer.iter().rev().take(3));
+        let count =
+            frames.map(|frame| frame.closer).position(|other| other == closer).map_or(0, |inner| inner + 1);
+        for _ in 0..count {
+            self.leave(at + 1);
+        }
+    }
+
+    pub(super) fn leave(&mut self, end: usize) {
+        let Some(outer) = self.outer.pop() else { return };
+        let inner = std::mem::replace(&mut self.frame, outer);
+        if inner.is_container() {
+            self.nesting.pop(end);
+        }
+        let clause = &mut self.frame.clause;
+        let is_conversion = clause
+            .name
+            .is_some_and(|name| ["lower", "upper", "trim"].iter().any(|one| name.eq_ignore_ascii_case(one)));
+        clause.is_direct = false;
+        clause.length += 1;
+        if inner.closer == b'}' {
+            // C# gives a property its value after its accessors.
+            let is_property = self.input.text[end..].starts_with(" = ");
+            *clause = if is_property { *clause } else { Clause::default() };
+        } else if inner.commas == 0 && inner.first.is_some() {
+            // `config["password"]` and `getenv("PASSWORD")` are named by their strings.
+            clause.set_name(inner.first, false);
+        } else if is_conversion && inner.clause.name.is_some() {
+            clause.set_name(inner.clause.name, false);
+        }
+    }
+}
