@@ -15,6 +15,7 @@ mod model;
 mod outline;
 mod read;
 mod tables;
+mod words;
 
 pub use encoding::Encoding;
 pub use model::{Container, Escapes, Event, Form, Key, MAX_NESTING, Records, Value, Vocabulary};

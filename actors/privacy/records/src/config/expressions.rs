@@ -6,7 +6,10 @@ use super::{
     heads::{Head, Sign},
     markup,
 };
-use crate::model::Input;
+use crate::{
+    model::Input,
+    words::{has_digit, is_among},
+};
 
 /// Constants and types.
 #[rustfmt::skip]
@@ -45,7 +48,7 @@ pub(super) fn is_code(input: Input<'_, '_>, head: &Head<'_>, span: Range<usize>,
     let (name, after) = split_name(rest);
     let is_whole = name.len() >= value.len();
     let is_keyword =
-        markup::is_among(&KEYWORDS, name) && (is_whole || after.trim_start().starts_with(is_punctuation));
+        is_among(&KEYWORDS, name) && (is_whole || after.trim_start().starts_with(is_punctuation));
     // `First name: Any` is no type, and `DB_PASSWORD=Otter(x)` no call.
     let is_keyword = is_keyword
         && !(head.sign == Sign::Colon && head.key.contains(' ') && head.key.starts_with(char::is_uppercase));
@@ -71,7 +74,7 @@ pub(super) fn is_code(input: Input<'_, '_>, head: &Head<'_>, span: Range<usize>,
     }
     let is_argument = after.starts_with([',', ')', '}']) || after.starts_with(" }");
     // `name: DB_PASSWORD` gives its key to the `value` beside it.
-    let is_label = markup::is_among(&["name", "key"], head.key)
+    let is_label = is_among(&["name", "key"], head.key)
         && !markup::ends_with(name, "name")
         && input.vocabulary.knows(name);
     if is_label || !(is_whole || is_argument || after.starts_with(';')) {
@@ -162,10 +165,6 @@ fn ends_statement(head: &Head<'_>, name: &str, after: &str) -> bool {
     matches!(after.trim_end(), ";" | ",") && is_code_key && is_code_name && !has_digit(name)
 }
 
-fn has_digit(name: &str) -> bool {
-    name.bytes().any(|byte| byte.is_ascii_digit())
-}
-
 fn is_words(name: &str) -> bool {
     !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'_')
 }
@@ -209,5 +208,5 @@ fn is_variable(name: &str) -> bool {
         None => 0,
     };
     // `Key` is also a surname.
-    is_words(last) && name != "Key" && markup::is_among(&VARIABLE_ENDINGS, &last[word_start..])
+    is_words(last) && name != "Key" && is_among(&VARIABLE_ENDINGS, &last[word_start..])
 }

@@ -13,7 +13,7 @@ use super::{
     quotes::Quoted,
     scalars, sentences,
 };
-use crate::{Event, Form, Records, Value, code, model::Input};
+use crate::{Event, Form, Records, Value, code, model::Input, words::is_among};
 
 const SECTION_BYTES: usize = 128;
 /// A line of this length may have been folded by the program that wrote it.
@@ -282,7 +282,7 @@ impl<'t, 'r> Reader<'t, 'r> {
     /// Returns the value on the line below its key.
     fn value_below(&mut self, line: &Line, head: &Head<'t>) -> Option<Value<'static>> {
         let first_word = head.key.split_once(' ').map_or("", |(word, _)| word);
-        let is_label = head.key.split(' ').count() <= 4 && !markup::is_among(&NOT_LABELS, first_word);
+        let is_label = head.key.split(' ').count() <= 4 && !is_among(&NOT_LABELS, first_word);
         if !is_label || !head.is_known(self.input) {
             return None;
         }

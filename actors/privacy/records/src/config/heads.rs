@@ -3,7 +3,7 @@
 use std::{borrow::Cow, ops::Range};
 
 use super::{markup, signs::WIDE_COLON_END};
-use crate::model::Input;
+use crate::{model::Input, words::is_among};
 
 /// How far before its sign a key begins at most, with its padding.
 const KEY_BYTES: usize = 112;
@@ -128,7 +128,7 @@ impl<'t> Head<'t> {
     pub(super) fn qualified(self, last_words: Self) -> Self {
         let before = self.key[..last_words.start - self.start].trim_end();
         let start = before.rfind(' ').map_or(0, |space| space + 1);
-        if markup::is_among(&QUALIFIERS, &before[start..]) { self.without(start) } else { last_words }
+        if is_among(&QUALIFIERS, &before[start..]) { self.without(start) } else { last_words }
     }
 
     /// Leaves out what is no part of a label, such as a log's level: `INFO name`, `spoke with Name`.

@@ -19,11 +19,6 @@ pub(super) fn ends_with(text: &str, ending: &str) -> bool {
     text.as_bytes()[start..].eq_ignore_ascii_case(ending.as_bytes())
 }
 
-/// Returns whether a word is in a list, in any case.
-pub(super) fn is_among(words: &[&str], word: &str) -> bool {
-    words.iter().any(|other| other.eq_ignore_ascii_case(word))
-}
-
 pub(super) fn is_space(sign: char) -> bool {
     matches!(sign, ' ' | '\t' | '\u{a0}' | '\u{202f}' | '\u{3000}')
 }

@@ -7,11 +7,8 @@ use super::{
     heads::{Head, Sign},
     markup, sentences,
 };
-use crate::{Escapes, Form, Value, model::Input};
+use crate::{Escapes, Form, Value, model::Input, words::is_particle};
 
-/// The lower-case words that begin surnames and streets.
-const PARTICLES: [&str; 14] =
-    ["van", "von", "der", "den", "de", "del", "della", "di", "da", "dos", "la", "le", "al", "rue"];
 const BRACKET_BYTES: usize = 256;
 
 /// Returns the value after a head in a line. It ends before `limit`, where the next pair begins.
@@ -147,6 +144,11 @@ fn has_more_words(value: &str) -> bool {
     let is_number = first.starts_with(['+', '('])
         || (first.len() <= 6 && first.contains(|sign: char| sign.is_ascii_digit()));
     let goes_on = next.starts_with(|sign: char| sign.is_uppercase() || sign.is_ascii_digit() || sign == '(')
-        || PARTICLES.contains(&next);
-    ((is_name || is_number) && goes_on) || PARTICLES.contains(&first)
+        || may_begin_name(next);
+    ((is_name || is_number) && goes_on) || may_begin_name(first)
+}
+
+/// Returns whether a word in lower case may begin the name of a person or a street.
+fn may_begin_name(word: &str) -> bool {
+    is_particle(word) || word == "rue"
 }

@@ -1,6 +1,6 @@
 //! Tells sentences from values.
 
-use super::markup;
+use crate::words::is_among;
 
 #[rustfmt::skip]
 const FUNCTION_WORDS: [&str; 34] = [
@@ -25,9 +25,7 @@ pub(super) fn is_sentence(value: &str) -> bool {
 /// Returns whether a value describes its key, as documentation does: `address: The address to bind to.`
 pub(super) fn is_description(key: &str, value: &str) -> bool {
     let Some((first, rest)) = value.split_once(' ') else { return false };
-    if markup::is_among(&DESCRIPTIONS, first)
-        && rest.starts_with(|sign: char| sign.is_lowercase() || sign == '`')
-    {
+    if is_among(&DESCRIPTIONS, first) && rest.starts_with(|sign: char| sign.is_lowercase() || sign == '`') {
         return true;
     }
     let noun = key.rsplit(['_', ' ', '-', '.']).next().unwrap_or_default();

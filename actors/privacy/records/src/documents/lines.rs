@@ -4,6 +4,8 @@ use std::ops::Range;
 
 use memchr::memchr2;
 
+use crate::code::bytes::run_end;
+
 const MAX_LINE_NUMBER_DIGITS: usize = 7;
 
 /// A line without its end.
@@ -50,11 +52,6 @@ impl Iterator for Lines<'_> {
 /// Returns where the line around an offset ends.
 pub(super) fn line_end(bytes: &[u8], at: usize) -> usize {
     memchr2(b'\n', b'\r', &bytes[at..]).map_or(bytes.len(), |length| at + length)
-}
-
-/// Returns where the bytes that satisfy a test end, from an offset on.
-pub(super) fn run_end(bytes: &[u8], from: usize, test: impl Fn(u8) -> bool) -> usize {
-    from + bytes[from..].iter().take_while(|byte| test(**byte)).count()
 }
 
 fn margin_bytes(line: &[u8]) -> usize {

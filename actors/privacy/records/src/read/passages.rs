@@ -1,11 +1,10 @@
 //! Keeps the data in strings and comments. Most of their pairs are messages, formats and descriptions of parameters.
 
-use crate::{Event, Form, Records, Value, config, model::Input};
+use crate::{Event, Form, Records, Value, config, model::Input, words::is_particle};
 
 /// Words that begin a description, and no name or address.
 #[rustfmt::skip]
 const OPENING_WORDS: [&str; 12] = ["The", "A", "An", "If", "This", "Your", "Optional", "Not", "No", "Invalid", "Unknown", "See"];
-const PARTICLES: [&str; 10] = ["van", "von", "der", "de", "del", "di", "da", "la", "bin", "al"];
 /// Lines of documentation that are a doctest or describe a parameter.
 const TAGS: [&str; 5] = [">>>", "...", ":", "@", "\\"];
 
@@ -100,8 +99,8 @@ fn is_distinct(value: &str) -> bool {
     let is_name = first.starts_with(char::is_uppercase)
         && first.contains(char::is_lowercase)
         && !OPENING_WORDS.contains(&first);
-    let continues = second.starts_with(|sign: char| sign.is_uppercase() || sign.is_ascii_digit())
-        || PARTICLES.contains(&second);
+    let continues =
+        second.starts_with(|sign: char| sign.is_uppercase() || sign.is_ascii_digit()) || is_particle(second);
     // `32 bytes of …` describes.
     let is_amount = first.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-') && first.len() < 4;
     (has_digit && (!is_amount || second.is_empty() || continues)) || (is_name && continues)

@@ -9,7 +9,7 @@ use super::{
     table::{Cell, Row, SAMPLE_ROWS, Table},
     words::Measure,
 };
-use crate::Vocabulary;
+use crate::{Vocabulary, words::has_digit};
 
 /// How many lines that are no rows may stand between two rows.
 const MAX_OTHER_LINES: usize = 2;
@@ -76,7 +76,7 @@ fn is_sentence(line: &str) -> bool {
     line.trim_ascii_end().ends_with(['.', ':', '!', '?'])
         && !line.contains("  ")
         && !line.contains('@')
-        && !shape::has_digit(line)
+        && !has_digit(line)
         && shape::is_prose(line)
 }
 
@@ -190,7 +190,7 @@ impl<'t> Body<'t, '_> {
     }
 
     fn is_next_header(&self, row: &Row<'_>, rest: &Lines<'_>) -> bool {
-        let is_heading = |text: &str| shape::is_label(text) && !shape::has_digit(text);
+        let is_heading = |text: &str| shape::is_label(text) && !has_digit(text);
         let is_upper = |text: &str| !text.contains(char::is_lowercase);
         row.filled().all(is_heading)
             && (row.texts().skip(1).any(|text| shape::is_key(text, self.vocabulary))

@@ -11,6 +11,7 @@ use super::{
     shape,
     table::{Row, SAMPLE_ROWS, Table},
 };
+use crate::words::has_digit;
 
 /// In the order in which they win a tie.
 const DELIMITERS: [u8; 4] = *b"\t;|,";
@@ -113,7 +114,7 @@ fn may_be_spaced_header(dialect: Dialect, candidate: &Candidate<'_, '_>) -> bool
 
 fn is_header(row: &Row<'_>) -> bool {
     let first = row.first();
-    let is_number = shape::has_digit(first) && !first.contains(char::is_alphabetic);
+    let is_number = has_digit(first) && !first.contains(char::is_alphabetic);
     let filled = row.filled().count();
     let is_wide = filled >= 2 || (first.is_empty() && row.cells.len() == 2);
     is_wide

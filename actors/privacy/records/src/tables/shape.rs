@@ -1,16 +1,14 @@
 //! Tells headings, data, prose and source code apart by their form.
 
-use crate::Vocabulary;
+use crate::{
+    Vocabulary,
+    words::{has_digit, is_among},
+};
 
 /// A longer heading is no key.
 pub(super) const MAX_HEADING_BYTES: usize = 256;
 const MAX_KEY_WORDS: usize = 6;
 const MAX_DATA_WORDS: usize = 8;
-
-/// Returns whether a word is in a list, in any letter case.
-pub(super) fn is_one_of(word: &str, list: &[&str]) -> bool {
-    list.iter().any(|entry| entry.eq_ignore_ascii_case(word))
-}
 
 /// Returns whether a word begins a statement or clause that lists names.
 #[rustfmt::skip]
@@ -121,10 +119,6 @@ pub(super) fn is_data(text: &str) -> bool {
         || text.split_ascii_whitespace().next_back().is_some_and(is_capitalised)
 }
 
-pub(super) fn has_digit(text: &str) -> bool {
-    text.bytes().any(|byte| byte.is_ascii_digit())
-}
-
 /// Returns whether a cell is how programs print a missing value.
 #[rustfmt::skip]
 pub(super) fn is_null(text: &str) -> bool {
@@ -174,22 +168,22 @@ pub(super) fn is_value(text: &str, vocabulary: &dyn Vocabulary) -> bool {
 #[rustfmt::skip]
 pub(super) fn is_value_heading(heading: &str) -> bool {
     let last = heading.rsplit([' ', '_']).next().unwrap_or(heading);
-    is_one_of(last, &["value", "values", "val", "wert", "valeur", "valor", "valore", "waarde", "值", "値"])
-        || is_one_of(heading, &["answer", "response", "data", "old", "new", "before", "after"])
+    is_among(&["value", "values", "val", "wert", "valeur", "valor", "valore", "waarde", "值", "値"], last)
+        || is_among(&["answer", "response", "data", "old", "new", "before", "after"], heading)
 }
 
 /// Returns whether a heading says that its cells are keys.
 #[rustfmt::skip]
 pub(super) fn is_key_heading(heading: &str) -> bool {
-    is_one_of(
-        heading,
+    is_among(
         &["field", "field name", "key", "name", "property", "attribute", "setting", "parameter", "variable", "variable_name", "option", "feld", "champ"],
+        heading,
     )
 }
 
 /// Returns whether two words are usually one heading, as `Full Name` is.
 #[rustfmt::skip]
 pub(super) fn is_compound_heading(word: &str, next: &str) -> bool {
-    let is_qualifier = is_one_of(word, &["first", "last", "full", "given", "family", "middle", "customer", "contact", "home", "street", "card"]);
-    (is_qualifier && is_one_of(next, &["name", "address", "number"])) || word.eq_ignore_ascii_case("of") || next.eq_ignore_ascii_case("of")
+    let is_qualifier = is_among(&["first", "last", "full", "given", "family", "middle", "customer", "contact", "home", "street", "card"], word);
+    (is_qualifier && is_among(&["name", "address", "number"], next)) || word.eq_ignore_ascii_case("of") || next.eq_ignore_ascii_case("of")
 }

@@ -4,7 +4,7 @@ use super::{
     shape,
     table::{Cell, Row, SAMPLE_ROWS, Table},
 };
-use crate::{Container, Records, Vocabulary};
+use crate::{Container, Records, Vocabulary, words::is_among};
 
 /// Headings of columns that describe fields, as in a manual or a schema.
 #[rustfmt::skip]
@@ -34,9 +34,7 @@ impl<'a, 't> Transposed<'a, 't> {
             let has_keys = table.rows.iter().any(|row| has_key(&row));
             return has_keys.then_some(Self { table, is_record, is_headless: false });
         }
-        if headings.is_empty()
-            || headings.iter().any(|heading| shape::is_one_of(heading, &DESCRIBING_HEADINGS))
-        {
+        if headings.is_empty() || headings.iter().any(|heading| is_among(&DESCRIBING_HEADINGS, heading)) {
             return None;
         }
         let is_headless = shape::is_key(corner, vocabulary);

@@ -4,7 +4,8 @@ use std::{iter::Peekable, ops::Range};
 
 use crate::{
     Encoding, Escapes,
-    documents::lines::{Line, Lines, run_end, trimmed},
+    code::bytes::run_end,
+    documents::lines::{Line, Lines, trimmed},
 };
 
 const MAX_NAME_BYTES: usize = 48;

@@ -5,7 +5,7 @@ use std::ops::Range;
 use memchr::memchr_iter;
 
 use super::mailbox::{Mailbox, display_name, is_address_byte, is_capitalised, is_particle};
-use crate::documents::{lines::run_end, writer::Writer};
+use crate::{code::bytes::run_end, documents::writer::Writer, words::is_among};
 
 /// How far before its address a name begins at most.
 const MAX_NAME_BYTES: usize = 160;
@@ -128,11 +128,7 @@ fn trailing_words(phrase: &str, in_any_case: bool) -> Option<Words> {
         let ends_sentence =
             words.count > 0 && word.len() > 5 && word.ends_with('.') && word.matches('.').count() == 1;
         let is_glued = before_run.ends_with(|last: char| last.is_ascii_digit() || matches!(last, '_' | '@'));
-        if word.is_empty()
-            || ends_sentence
-            || is_glued
-            || BEFORE_NAMES.iter().any(|other| other.eq_ignore_ascii_case(word))
-        {
+        if word.is_empty() || ends_sentence || is_glued || is_among(&BEFORE_NAMES, word) {
             break;
         }
         rest = &rest[..rest.len() - word.len()];

@@ -8,14 +8,13 @@ use crate::{
         lines::{filled_lines, trimmed},
         writer::Writer,
     },
+    words,
 };
 
 /// Encoded words take several times the bytes of the name that they spell.
 const MAX_NAME_BYTES: usize = 512;
-#[rustfmt::skip]
-const PARTICLES: [&str; 20] = [
-    "van", "von", "der", "den", "de", "del", "della", "di", "da", "do", "dos", "du", "la", "le", "ten", "ter", "zu", "bin", "al", "y",
-];
+/// These are also everyday words, so they count only before an address.
+const FURTHER_PARTICLES: [&str; 6] = ["do", "du", "ten", "ter", "zu", "y"];
 /// The addresses of a function. Their names are mostly those of products and companies.
 #[rustfmt::skip]
 const ROLES: [&str; 18] = [
@@ -64,7 +63,7 @@ fn is_encoded(name: &str) -> bool {
 }
 
 pub(super) fn is_particle(word: &str) -> bool {
-    PARTICLES.contains(&word)
+    words::is_particle(word) || FURTHER_PARTICLES.contains(&word)
 }
 
 /// Returns whether a word begins with a capital, or a letter of a script without case.

@@ -4,11 +4,12 @@ use std::{borrow::Cow, ops::Range};
 
 use super::{
     kinds::Kind,
-    tree::{Node, Tree, is_among},
+    tree::{Node, Tree},
 };
 use crate::{
     Container, Escapes, Form, Value,
     documents::{lines::filled_lines, writer::Writer},
+    words::is_among,
 };
 
 /// A longer text is no heading or label.

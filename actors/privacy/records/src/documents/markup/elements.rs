@@ -6,9 +6,9 @@ use super::{
     content::{self, MAX_KEY_BYTES, Piece},
     dialects::{self, PROPERTY_LIST_TYPES},
     kinds::Kind,
-    tree::{Node, ROOT, Tree, is_among, is_binding, local_name},
+    tree::{Node, ROOT, Tree, is_binding, local_name},
 };
-use crate::{Container, Form, Key, documents::writer::Writer};
+use crate::{Container, Form, Key, documents::writer::Writer, words::is_among};
 
 /// Deeper elements are read as if they were children of the one at this depth.
 const MAX_DEPTH: usize = 48;

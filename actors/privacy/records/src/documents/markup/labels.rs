@@ -5,9 +5,9 @@ use std::{borrow::Cow, ops::Range};
 use super::{
     content::{self, Group, MAX_KEY_BYTES, Piece},
     kinds::Kind,
-    tree::{Node, ROOT, Tree, is_among},
+    tree::{Node, ROOT, Tree},
 };
-use crate::{Form, documents::writer::Writer};
+use crate::{Form, documents::writer::Writer, words::is_among};
 
 /// How many nodes after a `<label>` are searched for its control.
 const CONTROL_DISTANCE: usize = 12;

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use memchr::{memchr, memmem};
 
-use crate::documents::lines::{line_end, run_end};
+use crate::{code::bytes::run_end, documents::lines::line_end};
 
 const MAX_NAME_BYTES: usize = 128;
 /// How long an expression in braces is at most.

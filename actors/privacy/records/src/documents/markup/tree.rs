@@ -6,7 +6,10 @@ use super::{
     kinds::Kind,
     tokens::{Attribute, Markup, Token, Tokens},
 };
-use crate::documents::lines::{filled_lines, line_end};
+use crate::{
+    documents::lines::{filled_lines, line_end},
+    words::is_among,
+};
 
 /// How many open elements a tag looks through for the one that it ends.
 const MAX_UNCLOSED: usize = 64;
@@ -41,10 +44,6 @@ impl<'t> Node<'t> {
 
 pub(super) fn local_name(name: &str) -> &str {
     name.bytes().rposition(|byte| byte == b':').map_or(name, |colon| &name[colon + 1..])
-}
-
-pub(super) fn is_among(names: &[&str], name: &str) -> bool {
-    names.iter().any(|other| other.eq_ignore_ascii_case(name))
 }
 
 pub(super) struct Tree<'t> {

@@ -8,6 +8,7 @@ use crate::{
         shape,
         table::{Row, SAMPLE_ROWS, Table},
     },
+    words::has_digit,
 };
 
 /// How many comments and other lines may stand between two rows.
@@ -156,7 +157,7 @@ impl<'t, 'v> Body<'t, 'v> {
             0 => !is_pair && (gap > Gap::None || self.table.rows.len() < SAMPLE_ROWS),
             _ => self.table.rows.is_empty() && self.named < named,
         };
-        let has_only_keys = known == named && !row.texts().any(shape::has_digit);
+        let has_only_keys = known == named && !row.texts().any(has_digit);
         let is_new_version = known > 0 && row.first() == self.table.header.first();
         let is_better = known > self.known && (follows_title || sets_width);
         if has_only_keys || is_new_version || is_better || (known > 1 && sets_width) {
@@ -182,8 +183,8 @@ fn is_lower(text: &str) -> bool {
 
 /// Returns in how many columns a row's cell is of another sort than the one above.
 fn count_changes(above: &Row<'_>, row: &Row<'_>) -> usize {
-    let has_digit =
+    let is_numeric =
         |text: &str| text.bytes().take(shape::MAX_HEADING_BYTES).any(|byte| byte.is_ascii_digit());
     let columns = above.texts().zip(row.texts()).filter(|(old, new)| !old.is_empty() && !new.is_empty());
-    columns.filter(|(old, new)| has_digit(old) != has_digit(new) || is_lower(old) != is_lower(new)).count()
+    columns.filter(|(old, new)| is_numeric(old) != is_numeric(new) || is_lower(old) != is_lower(new)).count()
 }

@@ -7,10 +7,10 @@ use crate::{
     model::Input,
     tables::{
         lines::{Lines, Margin},
-        shape,
         slice::Slice,
         table::Cell,
     },
+    words::is_among,
 };
 
 const MAX_NAME_BYTES: usize = 128;
@@ -128,7 +128,7 @@ impl<'t> Lexer<'t> {
     /// Takes one of some keywords if it comes next.
     pub(super) fn take_keyword(&mut self, keywords: &[&str]) -> bool {
         let word = self.peek_word();
-        let is_next = shape::is_one_of(word.text, keywords);
+        let is_next = is_among(keywords, word.text);
         if is_next {
             self.at = word.end();
         }
@@ -162,7 +162,7 @@ impl<'t> Lexer<'t> {
     pub(super) fn token(&mut self) -> Option<Token<'t>> {
         let word = self.peek_word();
         self.at = word.end();
-        let is_prefix = shape::is_one_of(word.text, &["", "N", "E", "U", "_utf8", "_utf8mb4", "_latin1"]);
+        let is_prefix = is_among(&["", "N", "E", "U", "_utf8", "_utf8mb4", "_latin1"], word.text);
         Some(match *self.rest() {
             [quote @ (b'\'' | b'"'), ..] if is_prefix => {
                 let has_backslashes = self.has_backslashes || word.text.eq_ignore_ascii_case("E");

@@ -12,6 +12,7 @@ use crate::{
         slice::Slice,
         table::{Cell, Row},
     },
+    words::is_among,
 };
 
 #[rustfmt::skip]
@@ -30,7 +31,7 @@ pub(super) enum Verb {
 impl Verb {
     pub(super) fn of(word: &str) -> Option<Self> {
         // Oracle's `INSERT ALL` has an `INTO` for each row.
-        if shape::is_one_of(word, &["insert", "replace", "upsert", "into"]) {
+        if is_among(&["insert", "replace", "upsert", "into"], word) {
             Some(Self::Insert)
         } else if word.eq_ignore_ascii_case("create") {
             Some(Self::Create)

@@ -1,10 +1,12 @@
 //! The rows after `VALUES`, and the literals in them.
 
 use super::lexer::{Lexer, Token};
-use crate::tables::{
-    shape,
-    slice::Slice,
-    table::{Cell, Row},
+use crate::{
+    tables::{
+        slice::Slice,
+        table::{Cell, Row},
+    },
+    words::{has_digit, is_among},
 };
 
 /// Functions and types whose first argument, if it is a literal, is the column's value in another form.
@@ -82,7 +84,7 @@ fn is_placeholder(text: &str) -> bool {
         text.trim_start_matches(['$', '#']).starts_with('{') && text.ends_with('}') && !text.contains(':');
     let is_format =
         matches!(text, "%s" | "%d" | "%v" | "?") || (text.starts_with("%(") && text.ends_with(")s"));
-    let is_variable = text.strip_prefix('$').is_some_and(|name| is_name(name) && !shape::has_digit(name));
+    let is_variable = text.strip_prefix('$').is_some_and(|name| is_name(name) && !has_digit(name));
     let code = text.trim_matches(['"', '\'', ' ']);
     let is_spliced = ['+', '.', '&'].iter().any(|sign| code.starts_with(*sign) && code.ends_with(*sign));
     is_braced || is_format || is_variable || is_spliced
@@ -92,7 +94,7 @@ fn is_placeholder(text: &str) -> bool {
 pub(super) fn skip_item(lexer: &mut Lexer<'_>, mut depth: usize) -> bool {
     loop {
         // The list was cut off.
-        if shape::is_one_of(lexer.peek_word().text, &["insert", "create"]) || lexer.is_at_row() {
+        if is_among(&["insert", "create"], lexer.peek_word().text) || lexer.is_at_row() {
             return false;
         }
         match lexer.token() {

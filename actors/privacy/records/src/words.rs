@@ -1,0 +1,18 @@
+//! The tests of words that all readers share.
+
+const PARTICLES: [&str; 14] =
+    ["van", "von", "der", "den", "de", "del", "della", "di", "da", "dos", "la", "le", "bin", "al"];
+
+/// Returns whether a list has a word, in any case.
+pub(crate) fn is_among(words: &[&str], word: &str) -> bool {
+    words.iter().any(|listed| listed.eq_ignore_ascii_case(word))
+}
+
+pub(crate) fn has_digit(text: &str) -> bool {
+    text.bytes().any(|byte| byte.is_ascii_digit())
+}
+
+/// Returns whether a word in lower case may begin a surname.
+pub(crate) fn is_particle(word: &str) -> bool {
+    PARTICLES.contains(&word)
+}
