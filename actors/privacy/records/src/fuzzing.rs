@@ -1,6 +1,8 @@
 //! The fuzz target for all readers (`make fuzz`).
 
-use crate::{Event, MAX_NESTING, Vocabulary, read};
+use std::ops::Range;
+
+use crate::{Event, MAX_NESTING, Vocabulary, read, table_around};
 
 /// Knows enough keys for the fuzzer to find some.
 struct SomeKeys;
@@ -34,6 +36,22 @@ pub fn records(bytes: &[u8]) {
         }
     }
     assert_eq!(depth, 0);
+    headless_tables(&text);
+}
+
+/// Reads the tables around each letter `e`.
+fn headless_tables(text: &str) {
+    let mut floor = 0;
+    for (at, _) in text.match_indices('e') {
+        if at >= floor
+            && let Some(table) = table_around(text, at..at + 1, floor)
+        {
+            let is_inside =
+                |cell: &Range<usize>| floor <= cell.start && text[..table.end].get(cell.clone()).is_some();
+            assert!(table.end > at && table.rows.iter().flatten().all(is_inside), "{table:?}");
+            floor = table.end;
+        }
+    }
 }
 
 #[cfg(test)]

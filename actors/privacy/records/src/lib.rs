@@ -20,3 +20,4 @@ mod words;
 pub use encoding::Encoding;
 pub use model::{Container, Escapes, Event, Form, Key, MAX_NESTING, Records, Value, Vocabulary};
 pub use read::read;
+pub use tables::{HeadlessTable, table_around};

@@ -1,9 +1,11 @@
 //! Chooses the readers for a text.
 //!
-//! A text is split into sections (code fences, a diff's hunks, numbered lines), and each is source code or data. Values, strings and
-//! comments are then read as texts of their own. Readings may overlap.
+//! A text is split into files, and those into sections (code fences, a diff's hunks, numbered lines), each of which is source code or data.
+//! Values, strings and comments are then read as texts of their own. Readings may overlap.
 
 mod excerpt;
+mod files;
+mod outer_data;
 mod passages;
 mod sections;
 #[cfg(test)]
@@ -27,7 +29,14 @@ const MAX_DEPTH: usize = 4;
 #[must_use]
 pub fn read<'t>(text: &'t str, vocabulary: &dyn Vocabulary) -> Records<'t> {
     let mut records = Records::default();
-    read_text(Input { text, start: 0, vocabulary }, None, 0, &mut records);
+    let input = Input { text, start: 0, vocabulary };
+    let mut at = 0;
+    for title in files::titles(input) {
+        read_text(input.part(at..title.start), None, 0, &mut records);
+        at = title.end;
+        read_text(input.part(title), None, 0, &mut records);
+    }
+    read_text(Input { start: at, ..input }, None, 0, &mut records);
     records
 }
 
@@ -102,12 +111,28 @@ fn read_text<'t>(input: Input<'t, '_>, named: Option<Syntax>, depth: usize, reco
         Shape::Word => {}
         Shape::Words => config::pairs(input, records),
         Shape::Structured if named.is_some() => read_plain(input, named, depth, records),
-        Shape::Structured => read_sections(input, depth, records),
+        Shape::Structured => read_unnamed(input, depth, records),
     }
 }
 
-fn read_sections<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'t>) {
+/// Reads a text whose syntax only its content shows.
+fn read_unnamed<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'t>) {
     let sections = sections::find(input);
+    let syntax = sections.is_empty().then(|| Syntax::of(&input.text[input.start..]));
+    if syntax != Some(Syntax::Data)
+        && let Some(end) = outer_data::end(input)
+    {
+        read_plain(input.part(input.start..end), Some(Syntax::Data), depth, records);
+        let rest = Input { start: end, ..input };
+        read_sections(rest, &sections::find(rest), depth, records);
+    } else if sections.is_empty() {
+        read_plain(input, syntax, depth, records);
+    } else {
+        read_sections(input, &sections, depth, records);
+    }
+}
+
+fn read_sections<'t>(input: Input<'t, '_>, sections: &[Section], depth: usize, records: &mut Records<'t>) {
     // Source code has fences and diffs in its strings.
     let is_plain = sections.first().is_none_or(|first| {
         let before = &input.text[input.start..first.range.start];
@@ -117,7 +142,7 @@ fn read_sections<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'
         return read_plain(input, None, depth, records);
     }
     let mut at = input.start;
-    for section in &sections {
+    for section in sections {
         read_plain(input.part(at..section.range.start), None, depth, records);
         read_section(input, section, depth + 1, records);
         at = section.range.end;

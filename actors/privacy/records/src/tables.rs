@@ -6,6 +6,7 @@ mod columns;
 mod delimited;
 mod dialect;
 mod expanded;
+mod headless;
 mod lines;
 mod shape;
 mod single;
@@ -19,6 +20,7 @@ mod words;
 
 use std::ops::Range;
 
+pub use self::headless::{HeadlessTable, table_around};
 use self::{
     lines::{Lines, Margin},
     slice::Slice,
@@ -61,6 +63,19 @@ pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<R
         overlaps
     });
     ranges
+}
+
+/// Returns the end of the delimited table that a text begins with, if that has a known key.
+pub(crate) fn leading_table_end(input: Input<'_, '_>) -> Option<usize> {
+    let mut rest = Lines::new(input.text, input.start, Margin::None);
+    let line = rest.next()?.without_byte_order_mark();
+    if !line.text.starts_with(|first: char| first.is_alphabetic() || matches!(first, '"' | ',' | '_')) {
+        return None;
+    }
+    let table = delimited::read(&Candidate { line, rest, previous: "", vocabulary: input.vocabulary })?;
+    let is_certain =
+        table.header.filled().all(shape::is_label) && table.header.count_keys(input.vocabulary) > 0;
+    is_certain.then(|| table.span().end)
 }
 
 /// Reads the tables that begin outside the statements.

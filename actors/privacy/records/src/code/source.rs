@@ -24,6 +24,7 @@ use crate::{Container, Escapes, Form, Records, Value, model::Input};
 
 /// A longer string is no key.
 const MAX_KEY_BYTES: usize = 64;
+const MAX_NAME_BYTES: usize = 128;
 
 /// A part of source code that is no code.
 pub(crate) struct Passage {
@@ -201,12 +202,14 @@ impl<'t> Reader<'t, '_, '_> {
 
     fn word(&mut self, token: &Token) {
         let text = self.input.text;
-        let word = &text[token.inside.clone()];
+        // Many literals may have one key, so only a long name's end is kept.
+        let start = text.ceil_char_boundary(token.start.max(token.end.saturating_sub(MAX_NAME_BYTES)));
+        let word = &text[start..token.end];
         if self.is_symbol(token.start) {
             return self.set_string(word);
         }
         let is_first = self.frame.clause.length == 0;
-        let name = &text[qualified_start(text, token.start)..token.end];
+        let name = &text[qualified_start(text, start)..token.end];
         self.frame.clause.word(name, self.language, |key| self.input.vocabulary.knows(key));
         // A call without brackets, as in Gradle's `storePassword 'x'`.
         if is_first

@@ -1,0 +1,38 @@
+//! Recognises the data files whose values hold code: a table of tickets, a workflow with its scripts, a feed.
+//!
+//! Cut at a code fence or read as source code, such a file would lose the keys of all that follows.
+
+use crate::{model::Input, tables};
+
+const BLOCK_INDICATORS: [&str; 5] = [" |", " |-", " |+", " >", " >-"];
+
+/// Returns the end of the CSV, YAML or XML that a text begins with.
+pub(super) fn end(input: Input<'_, '_>) -> Option<usize> {
+    if input.text[input.start..].trim_start_matches('\u{feff}').starts_with("<?xml ") {
+        return Some(input.text.len());
+    }
+    tables::leading_table_end(input).or_else(|| yaml_end(input))
+}
+
+/// Only a block scalar can hold lines of code.
+fn yaml_end(input: Input<'_, '_>) -> Option<usize> {
+    let mut end = input.start;
+    let mut has_block = false;
+    for line in input.text[input.start..].split_inclusive('\n').take_while(|line| may_be_yaml(line)) {
+        has_block |= begins_block(line);
+        end += line.len();
+    }
+    has_block.then_some(end)
+}
+
+fn may_be_yaml(line: &str) -> bool {
+    let is_in_key = |sign: char| sign.is_alphanumeric() || "_-./\"'".contains(sign);
+    let has_key = || matches!(line.trim_start_matches(is_in_key).as_bytes(), [b':'] | [b':', ..=b' ', ..]);
+    [" ", "\r", "\n", "#", "- ", "---"].iter().any(|start| line.starts_with(start)) || has_key()
+}
+
+fn begins_block(line: &str) -> bool {
+    let line = line.trim_ascii();
+    let head = BLOCK_INDICATORS.iter().find_map(|indicator| line.strip_suffix(indicator));
+    head.is_some_and(|head| head.ends_with(':') || head == "-")
+}

@@ -1,0 +1,110 @@
+//! Rows without their header, as from `tail`, a diff's hunk or a later page.
+//!
+//! Nothing in them shows that they are a table, so they are read only around a value that the caller has found.
+
+use std::ops::Range;
+
+use super::{
+    dialect::Dialect,
+    lines::{Lines, Margin},
+    slice::Slice,
+    words::{self, Measure, Word},
+};
+
+/// How PostgreSQL shows the row that violates a constraint.
+const FAILING_ROW: &str = "Failing row contains (";
+
+/// Lines that follow each other and have the same number of cells.
+#[derive(Debug)]
+pub struct HeadlessTable {
+    /// For each row, its cells' bytes in the text, without quotes and padding. There is at least one row.
+    pub rows: Vec<Vec<Range<usize>>>,
+    /// Where its last line ends.
+    pub end: usize,
+    /// Whether a space follows its commas, as in a sentence.
+    pub may_be_prose: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Separator {
+    Delimiter(u8),
+    /// Two or more spaces.
+    Gap,
+}
+
+/// Returns the table in which a value is a cell, if a separator stands beside it. The text before `floor` isn't read.
+///
+/// A caller that passes the last table's end as `floor` reads each line a bounded number of times.
+///
+/// # Panics
+/// If `value` is no range of the text from `floor` on.
+#[must_use]
+pub fn table_around(text: &str, value: Range<usize>, floor: usize) -> Option<HeadlessTable> {
+    let before = &text[floor..value.start];
+    let after = &text[value.end..];
+    let separator = Separator::between(before, after)?;
+    let line_start = |end: usize| text[floor..end].rfind(['\r', '\n']).map_or(floor, |at| floor + at + 1);
+    let mut start = line_start(value.start);
+    let mut lines = Lines::new(text, start, Margin::None);
+    let line = lines.next()?;
+    let mut rows = vec![separator.split(text, line)];
+    let width = rows[0].len();
+    while start > floor {
+        let end = floor + text[floor..start].trim_end_matches(['\r', '\n']).len();
+        start = line_start(end);
+        let cells = separator.split(text, Slice::new(text, start..end));
+        if cells.len() != width {
+            break;
+        }
+        rows.push(cells);
+    }
+    rows.reverse();
+    let mut end = line.end();
+    for line in lines {
+        let cells = separator.split(text, line);
+        if cells.len() != width {
+            break;
+        }
+        rows.push(cells);
+        end = line.end();
+    }
+    Some(HeadlessTable { rows, end, may_be_prose: before.ends_with(", ") || after.starts_with(", ") })
+}
+
+impl Separator {
+    /// Returns the separator beside a value, from the texts before and after it.
+    fn between(before: &str, after: &str) -> Option<Self> {
+        // The strings of a list in source code.
+        if before.ends_with(", \"") || after.starts_with("\", ") {
+            return None;
+        }
+        let previous = before.trim_end_matches([' ', '"']).bytes().next_back();
+        let next = after.trim_start_matches([' ', '"']).bytes().next();
+        let delimiter = next.into_iter().chain(previous).find(|byte| b",;\t|".contains(byte));
+        let follows_gap = before.ends_with("  ") && previous.is_some_and(|byte| byte != b'\n');
+        delimiter.map(Self::Delimiter).or((follows_gap || after.starts_with("  ")).then_some(Self::Gap))
+    }
+
+    fn split(self, text: &str, line: Slice<'_>) -> Vec<Range<usize>> {
+        let row = without_margin(line);
+        let Self::Delimiter(delimiter) = self else {
+            let phrases = words::join(&Measure::Characters.words(row), Word::touches);
+            return phrases.iter().map(|phrase| phrase.start..phrase.end).collect();
+        };
+        let dialect = Dialect { delimiter, quote: b'"', is_spaced: false, width: None, max_breaks: 0 };
+        let cells = dialect.row(row, &mut Lines::new(text, row.end(), Margin::None)).cells;
+        cells.iter().map(|cell| cell.content.span()).collect()
+    }
+}
+
+fn without_margin(line: Slice<'_>) -> Slice<'_> {
+    if let Some((_, values)) = line.text.split_once(FAILING_ROW) {
+        return line.keep_end(values).take(values.rfind(").").unwrap_or(values.len()));
+    }
+    let line = Margin::Diff.strip(line).unwrap_or(line);
+    match Margin::of(line) {
+        // Aligned cells before a time.
+        Margin::Path { path, .. } if path.contains(' ') => line,
+        margin => margin.strip(line).unwrap_or(line),
+    }
+}
