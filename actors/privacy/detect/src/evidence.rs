@@ -5,6 +5,7 @@ mod captions;
 mod certainty;
 mod colours;
 mod doubts;
+mod headless;
 mod names;
 mod prose;
 mod scope;

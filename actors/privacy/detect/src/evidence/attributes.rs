@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use super::scope::{OF_OBJECT, OF_PERSON};
+use super::scope::{IN_DEPARTMENT, IN_SHOP, OF_OBJECT, OF_PERSON};
 use crate::{
     keys::trie::{Trie, is_separator},
     rule::{is_among, list},
@@ -13,8 +13,9 @@ const PERSONAL_ENDINGS: &str = "salary|job title|hire date|hired at|hired on|dat
     employee number|emp id|emp no|staff id|staff number|student id|marital status|nationality|occupation|hourly rate|hourly wage|\
     gross pay|net pay|gehalt|personalnummer|eintrittsdatum|geschlecht|familienstand|salaire|salario|salário|sueldo|stipendio|salaris";
 /// These count as whole names: a `max_age` is a cache's.
-const PERSONAL_NAMES: &str = "age|sex|department|dept|department name|wage|hired|profession|abteilung|alter|beruf|âge|sexe|département|\
-    edad|sexo|departamento|idade|età|leeftijd|afdeling";
+const PERSONAL_NAMES: &str =
+    "age|sex|wage|hired|profession|alter|beruf|âge|sexe|edad|sexo|idade|età|leeftijd";
+const DEPARTMENT_NAMES: &str = "department|dept|department name|abteilung|département|departamento|afdeling";
 const OBJECT_NAMES: &str = "host|hostname|ip|ip address|cpu|cpus|cores|memory|ram|disk|os|uptime|port|replicas|namespace|ready|cluster|\
     serial|serial number|asset tag|manufacturer|supplier|aisle|product id|item id|material|budget|headcount|species|breed|vintage";
 /// Capitalised words with one of these name a thing, a unit or a job.
@@ -25,14 +26,25 @@ const NOUNS: [&str; 44] = [
     "resources", "operations", "marketing", "engineering", "finance", "engineer", "developer", "manager", "analyst", "director",
     "assistant", "specialist", "officer", "designer", "senior", "intern",
 ];
+/// A department whose name begins with one of these sells goods.
+#[rustfmt::skip]
+const SHOP_DEPARTMENTS: [&str; 40] = [
+    "apparel", "appliances", "automotive", "baby", "bakery", "beauty", "beverages", "books", "clothing", "computers", "dairy", "deli",
+    "electronics", "frozen", "furniture", "games", "garden", "grocery", "home", "household", "housewares", "jewellery", "jewelry", "kids",
+    "kitchen", "lighting", "meat", "men", "menswear", "movies", "outdoor", "outdoors", "pets", "produce", "shoes", "sports", "stationery",
+    "tools", "toys", "women",
+];
 /// Beside the bits that a word shows.
 const IS_ENDING: u16 = 1;
 
 static TRIE: LazyLock<Trie> = LazyLock::new(|| {
     let mut trie = Trie::new();
-    for (bits, names) in
-        [(OF_PERSON | IS_ENDING, PERSONAL_ENDINGS), (OF_PERSON, PERSONAL_NAMES), (OF_OBJECT, OBJECT_NAMES)]
-    {
+    for (bits, names) in [
+        (OF_PERSON | IS_ENDING, PERSONAL_ENDINGS),
+        (OF_PERSON, PERSONAL_NAMES),
+        (IN_DEPARTMENT, DEPARTMENT_NAMES),
+        (OF_OBJECT, OBJECT_NAMES),
+    ] {
         list(names).for_each(|name| *trie.entry(name.as_bytes()) = bits);
     }
     trie
@@ -56,4 +68,14 @@ pub(super) fn shown_by(name: &str) -> u16 {
 /// Returns whether capitalised words are rather a thing's name: `Mail Server`.
 pub(super) fn names_thing(value: &str) -> bool {
     value.split(' ').any(|word| is_among(&NOUNS, word))
+}
+
+/// Returns whether a department's name is that of a shop's: `Home & Garden`.
+pub(super) fn sells_goods(department: &str) -> bool {
+    department.split([' ', ',', '&', '/', '\'']).next().is_some_and(|word| is_among(&SHOP_DEPARTMENTS, word))
+}
+
+/// Returns whether what a record shows describes a person.
+pub(super) fn describes_person(shows: u16) -> bool {
+    shows & OF_OBJECT == 0 && (shows & OF_PERSON != 0 || shows & (IN_DEPARTMENT | IN_SHOP) == IN_DEPARTMENT)
 }

@@ -8,7 +8,7 @@ use crate::{
 };
 
 /// A less confident form is also that of other numbers.
-const WELL_FORMED: f32 = 0.6;
+pub(super) const WELL_FORMED: f32 = 0.6;
 /// A shorter secret of letters alone is likely a word.
 const MIN_SECRET_LETTERS: usize = 8;
 
@@ -39,11 +39,16 @@ fn is_identifier(value: &str) -> bool {
     value.bytes().all(|byte| byte.is_ascii_alphabetic() || matches!(byte, b'_' | b'-' | b'.'))
 }
 
-/// Returns whether letters are a word in lower case, or a name in snake or camel case. Images, services and variables have such names too.
+/// Returns whether letters are one word, or a name in snake, camel or kebab case. Images, services and variables have such names too.
 fn is_plain_word(value: &str) -> bool {
-    (value.starts_with(char::is_lowercase) || value.contains('_'))
-        && !value.contains(['-', '.'])
-        && source_code::is_identifier(value)
+    let is_one_word = value.bytes().skip(1).all(|byte| byte.is_ascii_lowercase());
+    let is_name = match value.matches(['-', '.']).count() {
+        0 => is_one_word || value.starts_with(char::is_lowercase) || value.contains('_'),
+        1 => value.contains('-') && !value.contains(char::is_uppercase),
+        // More words are a passphrase.
+        _ => false,
+    };
+    is_name && source_code::is_identifier(value)
 }
 
 fn is_name(value: &str, form: Form) -> bool {

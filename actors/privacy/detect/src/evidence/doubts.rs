@@ -6,7 +6,7 @@ use aesp_records::Form;
 
 use super::{
     Evidence, attributes, certainty,
-    scope::{ADDRESS, NAMES_PERSON, OF_OBJECT, OF_PERSON, PAIR, PERSONAL, PERSONAL_KEY, Scope, THING},
+    scope::{ADDRESS, NAMES_PERSON, PAIR, PERSONAL, PERSONAL_KEY, Scope, THING},
 };
 use crate::{DataType, hit::Hit, json::Leaf, plausible, rule_names};
 
@@ -141,7 +141,8 @@ impl<'d> Doubts<'d> {
     fn count(&mut self, doubt: &Doubt<'d>, is_personal: bool) {
         let is_thing = doubt.shows & THING != 0;
         let is_described = doubt.kind == Kind::FullName
-            && doubt.shows & (OF_PERSON | OF_OBJECT | THING | PAIR) == OF_PERSON
+            && doubt.shows & (THING | PAIR) == 0
+            && attributes::describes_person(doubt.shows)
             && !attributes::names_thing(&self.values[doubt.value.clone()]);
         let column = self.columns.entry(doubt.column).or_default();
         column.cells += 1;

@@ -33,6 +33,10 @@ pub(super) const RESOURCE: u16 = 1 << 7;
 pub(super) const OF_PERSON: u16 = 1 << 8;
 /// A member such as `cpu`, which outweighs one such as `department`.
 pub(super) const OF_OBJECT: u16 = 1 << 9;
+/// A member such as `department`, which goods have too.
+pub(super) const IN_DEPARTMENT: u16 = 1 << 10;
+/// That department is a shop's.
+pub(super) const IN_SHOP: u16 = 1 << 11;
 /// What a wrapper passes on.
 const ABOUT_PERSON: u16 = PERSONAL | NAMES_PERSON | ADDRESS | PERSONAL_KEY;
 
@@ -75,7 +79,7 @@ pub(crate) struct Scope<'d> {
     pub(super) label: Option<usize>,
     pub(super) uses: Uses,
     /// What its name shows about the enclosing record.
-    attribute: u16,
+    pub(super) attribute: u16,
     /// Whether its name is known to hold no built-in type.
     pub(super) has_plain_name: bool,
     schemas: Vec<&'d Value>,

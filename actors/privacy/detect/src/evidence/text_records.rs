@@ -9,7 +9,7 @@ use std::{
 use aesp_records::{Escapes, Event, Form, Vocabulary};
 
 use super::{
-    Evidence, colours, prose,
+    Evidence, colours, headless, prose,
     scope::{PERSONAL, Scope},
 };
 use crate::{
@@ -20,6 +20,7 @@ use crate::{
     labels::Labels,
     parts::Part,
     replay::replay,
+    rule_names,
     schema::Declared,
     text::Scan,
 };
@@ -108,16 +109,32 @@ impl<'d> Evidence<'d> {
             aesp_records::read(plain.as_ref().map_or(string.text, |plain| &plain.text), &vocabulary);
         let restored = plain.as_ref().map(|plain| colours::restored(records.events(), plain));
         let events = restored.as_deref().unwrap_or(records.events());
+        let is_in_row =
+            |hit: &&Hit<'_>| hit.end - hit.start < string.text.len() && headless::is_identifier(hit);
+        let identifiers: Vec<_> = self.scratch.iter().filter(is_in_row).copied().collect();
         if !events.is_empty() {
             let hits = take(&mut self.scratch);
             self.patterns = Patterns { is_taken: vec![false; hits.len()], hits };
             self.judge_events(scope, events, string)?;
             self.scratch.extend(take(&mut self.patterns).into_rest());
         }
+        if !identifiers.is_empty() {
+            self.add_headless_names(string.text, events, &identifiers);
+        }
         if !self.scratch.is_empty() && string.text.contains('\n') {
             self.add_lines(events, string);
         }
         Ok(())
+    }
+
+    /// Adds the names in rows without a header to `scratch`, which stays in order.
+    fn add_headless_names(&mut self, text: &str, events: &[Event<'_>], identifiers: &[Hit<'d>]) {
+        let person = &self.detector.builtin.person;
+        for name in headless::names(text, events, identifiers) {
+            let hit = Hit::new(name.start, name.end, person, headless::CONFIDENCE, Basis::Surroundings);
+            self.scratch.push(hit.by(rule_names::COLUMN));
+        }
+        self.scratch.sort_by_key(|hit| hit.start);
     }
 
     fn judge_events(

@@ -3,9 +3,9 @@
 use aesp_records::Form;
 
 use super::{
-    Evidence, captions,
+    Evidence, attributes, captions,
     doubts::Kind,
-    scope::{ADDRESS, MEDIA, NAMES_PERSON, PERSONAL, RESOURCE, Scope},
+    scope::{ADDRESS, IN_DEPARTMENT, IN_SHOP, MEDIA, NAMES_PERSON, PERSONAL, RESOURCE, Scope},
 };
 use crate::{
     Error, Place,
@@ -131,6 +131,9 @@ impl<'d> Evidence<'d> {
                 }
                 (None, None) => {}
             }
+        }
+        if scope.attribute == IN_DEPARTMENT && attributes::sells_goods(leaf.text) {
+            scope.shows |= IN_SHOP;
         }
         self.declared(scope, leaf);
         if !self.scratch.is_empty() {

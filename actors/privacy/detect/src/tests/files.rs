@@ -60,6 +60,9 @@ fn full_names_beside_the_attributes_of_people_are_people() {
         "name,department,price\nGarden Hose,Outdoor,12\nSteel Kettle,Kitchen,30\n",
         "name,department,cpu\nBlue Heron,Legal,4\nGrey Otter,Sales,8\n",
         "name,department\nMail Server,IT\nBackup Storage,IT\n",
+        "name,department\nGarden Hose,Home & Garden\nSteel Kettle,Kitchen\n",
+        "name,department\n«PERSON Ilse Brandvold»,Sales\n«PERSON Piet Haverkorn»,Legal\n",
+        "name,department,salary\n«PERSON Ilse Brandvold»,Kitchen,31000\n",
         "name,salary\nSenior Engineer,90000\nData Analyst,60000\n",
         "NAME      STATUS    AGE\nweb       Running   3d\n",
         r#"{"name":"Blue Heron","max_age":60}"#,
@@ -133,4 +136,34 @@ fn labels_messages_and_totals_are_no_values() {
         "DB_PASSWORD=«PASSWORD Passwort»\n",
         r#"{"first_name":"«PERSON Adi»","password":"«PASSWORD 123.456»"}"#,
     ]);
+}
+
+#[test]
+fn code_in_a_value_leaves_the_keys_of_the_later_ones() {
+    check(&[
+        "last_name,comment\n«PERSON Oldenkamp»,\"see\n```\ncode\n```\"\n«PERSON Renner»,ok\n",
+        "last_name,comment\n«PERSON Oldenkamp»,\"see\n@@ -1 +1 @@\n-a\"\n«PERSON Renner»,ok\n",
+        "last_name,comment\n«PERSON Oldenkamp»,\"steps:\n\n1: open\n2: close\"\n«PERSON Renner»,ok\n",
+        "last_name,comment\n«PERSON Oldenkamp»,\"mine:\nimport os\ndef f(x):\n    return g(x)\n\"\n«PERSON Renner»,ok\n",
+        "customer:\n  name: «PERSON Marit Oldenkamp»\n  notes: |\n    ```\n    x\n    ```\n  city: «LOCATION Leeds»\n",
+        "jobs:\n  a:\n    steps:\n      - run: |\n          if [ -f x ]; then\n            echo \"a\"\n          fi\n        \
+         env:\n          DB_PASSWORD: «PASSWORD grey heron»\n",
+        "data:\n  a.js: |\n    const a = f(1);\n    let b = g();\n  password: «PASSWORD hunter»\n  last_name: «PERSON van der Berg»\n",
+        "<?xml version=\"1.0\"?>\n<customer>\n<note>\n```\nx\n```\n</note>\n<name>«PERSON Marit Oldenkamp»</name>\n</customer>",
+    ]);
+}
+
+#[test]
+fn each_of_several_files_is_read_as_it_is_alone() {
+    let files = [
+        ("a.py", "import os\ndef f(entered):\n    password = entered\n    return g(password)\n"),
+        ("b.md", "An open fence:\n```python\nx = f(1)\n"),
+        ("c.csv", "last_name,comment\n«PERSON Oldenkamp»,\"see\n```\ncode\n```\"\n«PERSON Renner»,ok\n"),
+        ("d.yaml", "db:\n  password: «PASSWORD grey heron»\n"),
+        ("e.txt", "last_name\n«PERSON Quill»\n«PERSON Haverkorn»\n"),
+    ];
+    let from_server = files.map(|(name, text)| format!("/srv/my shop/{name}:\n{text}\n")).join("\n---\n");
+    let from_head = files.map(|(name, text)| format!("==> {name} <==\n{text}")).join("\n");
+    let after_error = format!("gone.txt: Error - ENOENT\n---\n{from_server}");
+    check(&[&from_server, &from_head, &after_error]);
 }

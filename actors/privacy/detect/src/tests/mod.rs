@@ -8,6 +8,7 @@ mod every_format;
 mod files;
 mod formats;
 mod free_text;
+mod headless;
 mod lookalikes;
 mod records;
 mod remembered;

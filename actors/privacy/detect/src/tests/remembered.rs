@@ -61,7 +61,7 @@ fn everyday_words_short_numbers_and_parts_of_words_are_not() {
 
 #[test]
 fn a_secret_that_is_a_word_or_an_identifier_needs_no_memory() {
-    for secret in ["rabbitmq", "queue_worker", "queueWorker"] {
+    for secret in ["rabbitmq", "queue_worker", "queueWorker", "queue-worker", "Rabbitmq"] {
         let document = json!({ "password": secret, "image": format!("{secret}:3") });
         let masked = mask_with(&Detector::builtin(), &document.to_string(), &Hints::default());
         assert!(masked.contains("[PASSWORD]") && masked.contains(&format!("{secret}:3")), "{masked}");

@@ -1,0 +1,231 @@
+//! Finds the names in rows without a header, by the identifiers beside them.
+//!
+//! Products and places are capitalised too. So a column counts only if the rows' mail addresses spell it, or if it has full names where a
+//! list of contacts has them.
+
+use std::ops::Range;
+
+use aesp_records::{Event, HeadlessTable, table_around};
+use ahash::AHashSet;
+use unicode_normalization::UnicodeNormalization;
+
+use super::{attributes, certainty::WELL_FORMED};
+use crate::{hit::Hit, plausible, rule::is_among};
+
+pub(super) const CONFIDENCE: f32 = 0.85;
+/// A shorter word begins or ends an address by chance.
+const MIN_LETTERS: usize = 3;
+/// In fewer rows, the values of any column may all differ.
+const MIN_DISTINCT_ROWS: usize = 3;
+/// The addresses of a function, which stand beside companies, offices and products.
+#[rustfmt::skip]
+const ROLES: [&str; 22] = [
+    "info", "sales", "support", "contact", "office", "billing", "order", "orders", "hello", "help", "admin", "service", "team", "legal", "hr",
+    "press", "marketing", "finance", "noreply", "security", "jobs", "shop",
+];
+
+/// Returns whether a hit certainly names one person.
+pub(super) fn is_identifier(hit: &Hit<'_>) -> bool {
+    hit.data_type.identifies && hit.confidence >= WELL_FORMED
+}
+
+/// Returns the names in the tables around the identifiers that have no key among a text's records. `identifiers` are in order.
+pub(super) fn names(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -> Vec<Range<usize>> {
+    let keyed_end = |event: &Event<'_>| match event {
+        Event::Value(value) if value.key.is_some() => Some(value.span.end),
+        _ => None,
+    };
+    let mut keyed_ends: Vec<_> = events.iter().filter_map(keyed_end).collect();
+    keyed_ends.sort_unstable();
+    let mut names = Vec::new();
+    let mut floor = 0;
+    for hit in identifiers.iter().filter(|hit| keyed_ends.binary_search(&hit.end).is_err()) {
+        if hit.start >= floor
+            && let Some(found) = table_around(text, hit.start..hit.end, floor)
+        {
+            floor = found.end;
+            names.extend(Table::new(text, found, identifiers).names());
+        }
+    }
+    names
+}
+
+/// A mail address, in lower case.
+struct Mailbox {
+    /// The letters before its `@`.
+    local: String,
+    domain: String,
+}
+
+struct Row {
+    cells: Vec<Range<usize>>,
+    /// The column of its first identifier.
+    identifier: Option<usize>,
+    mailbox: Option<Mailbox>,
+}
+
+struct Table<'t> {
+    text: &'t str,
+    rows: Vec<Row>,
+    /// The order of the columns says nothing in prose, nor below headings that name no person.
+    is_order_evidence: bool,
+}
+
+/// Returns a text's Latin letters, in lower case and without accents.
+fn letters(text: &str) -> String {
+    text.nfd().filter(char::is_ascii_alphabetic).map(|letter| letter.to_ascii_lowercase()).collect()
+}
+
+fn is_name(value: &str) -> bool {
+    plausible::name(value)
+        && plausible::leading_name(value) == value
+        && (value.contains(' ') || !value.starts_with(char::is_lowercase))
+        && !attributes::names_thing(value)
+}
+
+fn is_amount(value: &str) -> bool {
+    let number = value.trim_matches(|sign: char| !sign.is_ascii_digit()).as_bytes();
+    matches!(number, [.., b'.' | b',', _, _]) && !plausible::is_date(value)
+}
+
+impl Mailbox {
+    fn of(address: &str) -> Option<Self> {
+        let (local, domain) = address.split_once('@')?;
+        Some(Self { local: letters(local), domain: domain.to_ascii_lowercase() })
+    }
+
+    fn is_role(&self) -> bool {
+        is_among(&ROLES, &self.local)
+    }
+
+    /// Returns the other letters, if a word of a name begins or ends the local part. A company's name is in the domain too.
+    fn beside(&self, name: &str) -> Option<&str> {
+        let mut words = name.split([' ', '-', ',']).map(letters).filter(|word| word.len() >= MIN_LETTERS);
+        words.find_map(|word| {
+            let rest = self.local.strip_prefix(&word).or_else(|| self.local.strip_suffix(&word))?;
+            (!self.is_role() && !self.domain.contains(&word)).then_some(rest)
+        })
+    }
+}
+
+impl Row {
+    fn new(text: &str, cells: Vec<Range<usize>>, identifiers: &[Hit<'_>]) -> Self {
+        let mut identifier = None;
+        let mut mailbox = None;
+        for (column, cell) in cells.iter().enumerate() {
+            // The start of a phone number may have been taken for a margin.
+            let found = identifiers.binary_search_by_key(&cell.end, |hit| hit.end);
+            if !cell.is_empty() && found.is_ok_and(|index| identifiers[index].start <= cell.start) {
+                identifier.get_or_insert(column);
+                mailbox = mailbox.or_else(|| Mailbox::of(&text[cell.clone()]));
+            }
+        }
+        Self { cells, identifier, mailbox }
+    }
+
+    fn may_be_header(&self, text: &str) -> bool {
+        let is_heading = |cell: &Range<usize>| !cell.is_empty() && !plausible::has_digit(&text[cell.clone()]);
+        self.identifier.is_none() && self.cells.iter().all(is_heading)
+    }
+}
+
+impl<'t> Table<'t> {
+    fn new(text: &'t str, found: HeadlessTable, identifiers: &[Hit<'_>]) -> Self {
+        let mut rows: Vec<_> =
+            found.rows.into_iter().map(|cells| Row::new(text, cells, identifiers)).collect();
+        let has_header = rows[0].may_be_header(text);
+        rows.drain(..usize::from(has_header));
+        Self { text, rows, is_order_evidence: !has_header && !found.may_be_prose }
+    }
+
+    fn cell(&self, row: &Row, column: usize) -> &'t str {
+        &self.text[row.cells[column].clone()]
+    }
+
+    fn values(&self, column: usize) -> impl Iterator<Item = &'t str> {
+        self.rows.iter().map(move |row| self.cell(row, column)).filter(|value| !value.is_empty())
+    }
+
+    fn names(&self) -> Vec<Range<usize>> {
+        let identified = self.rows.iter().filter(|row| row.identifier.is_some()).count();
+        if identified == 0 || 2 * identified < self.rows.len() {
+            return Vec::new();
+        }
+        let columns = self.name_columns();
+        let cells = self.rows.iter().flat_map(|row| columns.iter().map(|column| row.cells[*column].clone()));
+        cells.filter(|cell| is_name(&self.text[cell.clone()])).collect()
+    }
+
+    fn name_columns(&self) -> Vec<usize> {
+        let width = self.rows[0].cells.len();
+        let is_shaped: Vec<_> = (0..width).map(|column| self.has_mostly(column, is_name)).collect();
+        let shaped = || (0..width).filter(|column| is_shaped[*column]);
+        let mut columns: Vec<_> = shaped().filter(|column| self.is_spelled(*column)).collect();
+        if columns.is_empty() {
+            let first = shaped().find(|column| self.has_mostly(*column, plausible::full_name));
+            return first.filter(|column| self.lists_contacts(*column)).into_iter().collect();
+        }
+        // A first name and a surname may each have a column.
+        if let [only] = columns[..] {
+            columns.extend(shaped().find(|other| other.abs_diff(only) == 1 && self.completes(only, *other)));
+        }
+        columns
+    }
+
+    /// Returns whether two thirds of a column's values pass a test.
+    fn has_mostly(&self, column: usize, test: fn(&str) -> bool) -> bool {
+        let passed = self.values(column).filter(|value| test(value)).count();
+        passed > 0 && 3 * passed >= 2 * self.values(column).count()
+    }
+
+    /// Returns whether half of the rows with a mail address pass a test.
+    fn half_of_addresses(&self, test: impl Fn(&Row, &Mailbox) -> bool) -> bool {
+        let passes = |row: &&Row| row.mailbox.as_ref().is_some_and(|mailbox| test(row, mailbox));
+        let passed = self.rows.iter().filter(passes).count();
+        passed > 0 && 2 * passed >= self.rows.iter().filter(|row| row.mailbox.is_some()).count()
+    }
+
+    fn all_differ(&self, column: usize) -> bool {
+        let mut seen = AHashSet::new();
+        self.values(column).all(|value| seen.insert(value))
+    }
+
+    /// Returns whether the mail addresses are made of a column's values. One row such as `Leeds,leeds@…` doesn't show that.
+    fn is_spelled(&self, column: usize) -> bool {
+        self.half_of_addresses(|row, mailbox| {
+            let name = self.cell(row, column);
+            mailbox
+                .beside(name)
+                .is_some_and(|rest| self.rows.len() > 1 || !rest.is_empty() || name.contains(' '))
+        })
+    }
+
+    /// Returns whether a column has the other halves of the names in the `spelled` one.
+    fn completes(&self, spelled: usize, other: usize) -> bool {
+        let may_be_surname =
+            other > spelled && self.rows.len() >= MIN_DISTINCT_ROWS && self.all_differ(other);
+        self.half_of_addresses(|row, mailbox| {
+            let name = self.cell(row, spelled);
+            let Some(rest) = mailbox.beside(name) else { return false };
+            let fits = if rest.is_empty() {
+                may_be_surname
+            } else {
+                letters(self.cell(row, other)).starts_with(rest)
+            };
+            fits && !name.contains(' ')
+        })
+    }
+
+    /// Returns whether different names precede different people's identifiers. An order has its product later, and a catalogue a price.
+    fn lists_contacts(&self, column: usize) -> bool {
+        let Some(identifier) = self.rows.iter().filter_map(|row| row.identifier).min() else { return false };
+        let is_of_roles = self.half_of_addresses(|_, mailbox| mailbox.is_role());
+        self.is_order_evidence
+            && self.rows.len() > 1
+            && column < identifier
+            && !is_of_roles
+            && !(column..identifier).any(|between| self.has_mostly(between, is_amount))
+            && self.all_differ(column)
+            && self.all_differ(identifier)
+    }
+}

@@ -1,0 +1,53 @@
+//! Rows without their header.
+
+use super::check_texts;
+
+#[test]
+fn names_that_the_addresses_spell_are_found() {
+    check_texts(&[
+        "7,«PERSON Marit Oldenkamp»,«EMAIL_ADDRESS m.oldenkamp@post.example»,Garden Hose",
+        "«PERSON Noor Achterberg»,,moved\n«PERSON Zoë Vasquez»,«EMAIL_ADDRESS zoe@post.example»,\n«PERSON Li Wei»,«EMAIL_ADDRESS x7@post.example»,\n",
+        "«EMAIL_ADDRESS marit@post.example»;Steel Kettle;\"«PERSON Oldenkamp, Marit»\"\r\n«EMAIL_ADDRESS renner@post.example»;Garden Hose;«PERSON Tobias Renner»\r\n",
+        "1\t«PERSON Marit»\t«PERSON Oldenkamp»\tLeeds\t«EMAIL_ADDRESS moldenkamp@post.example»\n\
+         2\t«PERSON Tobias»\t«PERSON Renner»\tYork\t«EMAIL_ADDRESS trenner@post.example»\n",
+        "«PERSON Marit»,«PERSON Quill»,«EMAIL_ADDRESS marit@post.example»\n«PERSON Piet»,«PERSON van Dam»,«EMAIL_ADDRESS piet@post.example»\n\
+         «PERSON Ilse»,«PERSON Renner»,«EMAIL_ADDRESS ilse@post.example»\n",
+        "| «PERSON Marit Oldenkamp» | «EMAIL_ADDRESS marit@post.example» | Gold |\n",
+        "«PERSON Marit Oldenkamp»   «EMAIL_ADDRESS marit@post.example»   10:30:00\n",
+        "a.csv:12:«PERSON Marit Oldenkamp»,«EMAIL_ADDRESS marit@post.example»\n",
+        "DETAIL:  Failing row contains (7, «PERSON Marit», «PERSON Oldenkamp», «EMAIL_ADDRESS marit.oldenkamp@post.example», null, Gold).",
+    ]);
+}
+
+#[test]
+fn a_hunk_has_the_names_of_its_heading_and_of_every_kind_of_line() {
+    check_texts(&[
+        "--- a/c.csv\n+++ b/c.csv\n@@ -6,3 +6,4 @@ «PERSON Zoë Vasquez»,«EMAIL_ADDRESS zoe@post.example»,pays late,gold\n \
+        «PERSON Ansgar Lindqvist»,«EMAIL_ADDRESS lindqvist@post.example»,,basic\n «PERSON Noor Achterberg»,,moved,basic\n\
+        -«PERSON Emeka Okonjo»,«EMAIL_ADDRESS emeka.o@post.example»,,gold\n\
+        +«PERSON Liesel Brandvold»,«EMAIL_ADDRESS lbrandvold@post.example»,new,basic",
+    ]);
+}
+
+#[test]
+fn full_names_before_different_identifiers_are_found() {
+    check_texts(&[
+        "7,«PERSON Marit Oldenkamp»,«PHONE_NUMBER +44 20 7946 0958»,Gold Card\n8,«PERSON Tobias Renner»,«PHONE_NUMBER (415) 555-0132»,Tin Card\n",
+        "«PERSON Marit Oldenkamp»;«IBAN_CODE DE89370400440532013000»;12,50\n«PERSON Piet van Dam»;«IBAN_CODE BE68 5390 0754 7034»;7,00\n",
+    ]);
+}
+
+#[test]
+fn products_companies_and_places_are_no_people() {
+    check_texts(&[
+        "1,«EMAIL_ADDRESS marit@post.example»,Garden Hose\n2,«EMAIL_ADDRESS piet@post.example»,Steel Kettle\n",
+        "Garden Hose,12.50,«PHONE_NUMBER +44 20 7946 0958»\nSteel Kettle,30.00,«PHONE_NUMBER (415) 555-0132»\n",
+        "Garden Hose,«EMAIL_ADDRESS bo@a.example»\nSteel Kettle,«EMAIL_ADDRESS bo@a.example»\n",
+        "Blue Heron,«EMAIL_ADDRESS info@heron.example»\nGrey Otter,«EMAIL_ADDRESS sales@otter.example»\n",
+        "goods,seller\nGarden Hose,«EMAIL_ADDRESS bo@a.example»\nSteel Kettle,«EMAIL_ADDRESS al@a.example»\n",
+        "Heron Savings,«EMAIL_ADDRESS heron@heronsavings.example»",
+        "Leeds,«EMAIL_ADDRESS leeds@post.example»",
+        "Kind Regards, «EMAIL_ADDRESS bo@a.example»\nBest Wishes, «EMAIL_ADDRESS al@a.example»\n",
+        "{1, \"Valid Mail\", \"«EMAIL_ADDRESS valid@a.example»\", true},\n",
+    ]);
+}
