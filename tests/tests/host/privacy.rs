@@ -4,6 +4,7 @@ mod edited_file;
 mod hidden;
 mod lists;
 mod masking;
+mod mixed_files;
 mod records;
 mod subjects;
 mod write_back;
