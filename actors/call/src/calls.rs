@@ -10,7 +10,7 @@ use aesp_runtime::Runtimes;
 use aesp_session::{OutcomeRow, Sessions};
 use aesp_storage::{Kind, Row, Store};
 use aesp_tenant::Tenants;
-use aesp_threat::intel::Intel;
+use aesp_threat::{intel::Intel, memory::Memories};
 use aesp_trace::Tracer;
 use dashmap::DashMap;
 use serde::{Deserialize, Serialize};
@@ -73,6 +73,7 @@ struct Inner {
     throttles: Throttles,
     lent: Lent,
     abandoned: Abandoned,
+    memories: Memories,
 }
 
 /// Calls as they ran when they were counted.
@@ -101,6 +102,8 @@ impl Calls {
     pub fn new(parts: Parts) -> Self {
         let room = Capacity::new(parts.calls_in_flight);
         parts.metrics.limit.set(i64::try_from(parts.calls_in_flight).unwrap_or(i64::MAX));
+        let access = &parts.access;
+        let memories = Memories::new(parts.store.clone(), Arc::clone(&access.clock), access.entropy.clone());
         Self(Arc::new(Inner {
             parts,
             room,
@@ -111,6 +114,7 @@ impl Calls {
             throttles: Throttles::default(),
             lent: Lent::default(),
             abandoned: Abandoned::default(),
+            memories,
         }))
     }
 
@@ -148,6 +152,12 @@ impl Calls {
     #[must_use]
     pub fn intel(&self) -> &Intel {
         &self.0.parts.intel
+    }
+
+    /// Returns what principals have seen.
+    #[must_use]
+    pub fn memories(&self) -> &Memories {
+        &self.0.memories
     }
 
     pub(crate) fn throttles(&self) -> &Throttles {

@@ -9,6 +9,7 @@ use aesp_privacy::DataRows;
 use aesp_proto::{ApprovalId, DispatchId, Error, ErrorCode, SessionId, TenantId, Timestamp};
 use aesp_session::{Memory, OutcomeRow, check_call_fence, remember};
 use aesp_storage::Transaction;
+use aesp_threat::memory::News;
 use futures::future::{join, join3};
 
 use crate::{Calls, calls::DispatchRow, price::post};
@@ -25,8 +26,10 @@ pub(crate) struct CallCommit {
     pub(crate) outcome: OutcomeChange,
     /// The attempt that the intent names. No Runtime may settle it afterwards.
     pub(crate) intent: Option<DispatchId>,
-    /// The session's history and provenance.
+    /// The session's history.
     pub(crate) memory: Option<Memory>,
+    /// What it adds to what its principal has seen.
+    pub(crate) news: Option<News>,
     /// The change in its budgets.
     pub(crate) posting: Option<Posting>,
     /// Tokens, subjects, placeholders and inventory entries.
@@ -79,6 +82,9 @@ impl Calls {
         if let Some(data) = &commit.data {
             self.privacy().mark_written(data);
         }
+        if let Some(news) = &commit.news {
+            news.mark_written();
+        }
         Ok(receipt)
     }
 }
@@ -100,6 +106,9 @@ impl CallCommit {
         posted?;
         if let Some(data) = &self.data {
             Box::pin(data.write(tx)).await?;
+        }
+        if let Some(news) = &self.news {
+            Box::pin(news.write(tx)).await?;
         }
         let still_open = match &self.outcome {
             OutcomeChange::Unknown(open) => Some(open.dispatch),

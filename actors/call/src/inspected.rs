@@ -8,7 +8,7 @@ use aesp_proto::{
     v1::{EventType, Outcome},
 };
 use aesp_tenant::Capture;
-use aesp_threat::{Arguments, Flag, Mode, Source, sensitive};
+use aesp_threat::{Arguments, Flag, Mode, Source, check, memory::Owner, sensitive};
 
 use crate::{
     Calls,
@@ -20,7 +20,7 @@ use crate::{
 };
 
 impl Validated {
-    /// Returns whether its session's destinations are followed. A tenant without an untrusted tool pays nothing for that.
+    /// Returns whether its principal's destinations are followed. A tenant without an untrusted tool pays nothing for that.
     fn is_followed(&self) -> bool {
         let view = &self.admitted.view;
         view.tenant.config().threat().mode != Mode::Off
@@ -48,18 +48,26 @@ impl Calls {
             holding: Vec::new(),
             allowed_by: Vec::new(),
             has_suspect_meta: false,
-            provenance: None,
+            memory: None,
             source: contract.exposure().untrusted.then_some(source),
             names_destinations: !admitted.scanned && admitted.capture() != Capture::Digest,
         });
         if validated.is_followed() {
-            let tenant = admitted.caller.tenant();
-            let session = admitted.session.id;
-            inspection.provenance = Some(self.sessions().provenance(tenant, session).await?);
+            // A nested call runs in the session of the call at its origin.
+            let session = &admitted.session;
+            let owner = Owner {
+                tenant: session.tenant,
+                principal: session.principal,
+                on_behalf_of: session.on_behalf_of,
+            };
+            inspection.memory = Some(self.memories().of(owner).await?);
         }
-        inspection.has_suspect_meta = self.is_meta_suspect(validated, &inspection);
+        if !admitted.request.meta.is_empty() {
+            inspection.has_suspect_meta = Box::pin(self.is_meta_suspect(validated, &inspection)).await?;
+        }
         let mut findings = self.indicators(validated, &mut inspection);
-        let mut found = flags(validated, &inspection, &inspection.arguments, &admitted.request.arguments);
+        let mut found =
+            flags(validated, &inspection, &inspection.arguments, &admitted.request.arguments).await?;
         inspection.allowed_by = self.remove_allowed(admitted, &mut found).await?;
         for flag in found {
             if flag.destination.is_none() || findings.len() < MAX_TARGETS {
@@ -100,9 +108,8 @@ impl Calls {
         mut findings: Vec<Finding>,
         fate: &str,
     ) -> Result<(), Error> {
-        let provenance = inspection.provenance.as_ref();
-        findings
-            .retain(|one| !provenance.is_some_and(|known| known.with(|seen| seen.is_recorded(&one.words))));
+        let memory = inspection.memory.as_ref();
+        findings.retain(|one| !memory.is_some_and(|memory| memory.is_recorded(&one.words)));
         if findings.is_empty() {
             return Ok(());
         }
@@ -112,26 +119,25 @@ impl Calls {
             event.details.reason = format!("the call is {fate}: {}", event.details.reason);
         }
         self.recorder().append(events).await?;
-        if let Some(provenance) = provenance {
-            provenance.with(|seen| words.iter().for_each(|words| seen.mark_recorded(words)));
+        if let Some(memory) = memory {
+            words.iter().for_each(|words| memory.mark_recorded(words));
         }
         Ok(())
     }
 
-    fn is_meta_suspect(&self, validated: &Validated, inspection: &Inspection) -> bool {
+    async fn is_meta_suspect(&self, validated: &Validated, inspection: &Inspection) -> Result<bool, Error> {
         let json = &validated.admitted.request.meta;
-        if json.is_empty() {
-            return false;
-        }
         // With a key twice, the server might read another value.
-        let Ok(meta) = aesp_catalog::parse_document(json, json.len()) else { return true };
+        let Ok(meta) = aesp_catalog::parse_document(json, json.len()) else { return Ok(true) };
         let meta = Arguments::read(&meta);
         let intel = self.intel();
         let now = self.access().clock.now();
+        if meta.all().any(|one| intel.destination(one, now).is_some()) {
+            return Ok(true);
+        }
+        let flagged = flags(validated, inspection, &meta, json).await?;
         // That finding is about the tool, whatever it is sent.
-        let is_about_content = |flag: &Flag| flag.finding != "destructive";
-        meta.all().any(|one| intel.destination(one, now).is_some())
-            || flags(validated, inspection, &meta, json).iter().any(is_about_content)
+        Ok(flagged.iter().any(|flag| flag.finding != "destructive"))
     }
 
     fn indicators(&self, validated: &Validated, inspection: &mut Inspection) -> Vec<Finding> {
@@ -170,7 +176,8 @@ impl Calls {
         self.finding(validated, actions::THREAT_PROVENANCE, flag.finding, destination, &flag.reason, fields)
     }
 
-    /// A finding is recorded once in a session for each tool, and once for each call that it holds.
+    /// A finding is recorded once in a session for each tool, and once for each call that it holds. Not once for the principal: a
+    /// playbook that has ended a session must answer the same finding in the next one.
     fn finding(
         &self,
         validated: &Validated,
@@ -187,18 +194,20 @@ impl Calls {
         event.details.resource = format!("tool:{tool}");
         event.details.reason = reason.into();
         event.details.fields.extend(fields.into_iter().map(|(name, value)| (name.to_owned(), value)));
-        let words = format!("{tool} {flag} {what} {:?}", holds.then_some(validated.digest));
+        let session = validated.admitted.session.id;
+        let words = format!("{session} {tool} {flag} {what} {:?}", holds.then_some(validated.digest));
         Finding { words, holds, event }
     }
 }
 
 /// Returns the flags for a document of the call, whose destinations are `arguments`.
-fn flags(validated: &Validated, inspection: &Inspection, arguments: &Arguments, json: &[u8]) -> Vec<Flag> {
-    let Some(provenance) =
-        inspection.provenance.as_ref().filter(|known| known.with(|seen| seen.is_exposed()))
-    else {
-        return Vec::new();
-    };
+async fn flags(
+    validated: &Validated,
+    inspection: &Inspection,
+    arguments: &Arguments,
+    json: &[u8],
+) -> Result<Vec<Flag>, Error> {
+    let Some(memory) = &inspection.memory else { return Ok(Vec::new()) };
     let admitted = &validated.admitted;
     let tool = validated.contract.contract().exposure();
     let mut data = Vec::new();
@@ -206,5 +215,6 @@ fn flags(validated: &Validated, inspection: &Inspection, arguments: &Arguments, 
         let own = admitted.protection.as_ref().map(|protection| Arc::clone(&protection.data.detector));
         data = sensitive(&own.unwrap_or_else(Detector::builtin), json, arguments);
     }
-    provenance.with(|seen| seen.check(tool, arguments, &data, admitted.view.tenant.config().threat()))
+    let settings = admitted.view.tenant.config().threat();
+    Ok(memory.decide(|seen| check(seen, tool, arguments, &data, settings)).await?)
 }

@@ -2,10 +2,13 @@
 
 use aesp_audit::{Event, fields};
 use aesp_proto::{ContainmentId, Error, EventId, v1::FunctionResult};
-use aesp_session::Provenance;
-use aesp_threat::{Arguments, DESTINATIONS, Output, Source};
+use aesp_threat::{
+    Arguments, DESTINATIONS, Output, Source,
+    memory::{Memory, News},
+    observe,
+};
 
-use crate::{Calls, cause::Cause};
+use crate::cause::Cause;
 
 /// The most allowances that a call's event names.
 const MAX_ALLOWANCES: usize = 20;
@@ -13,7 +16,7 @@ const MAX_ALLOWANCES: usize = 20;
 /// Something to put on record.
 #[derive(Clone, Debug)]
 pub(crate) struct Finding {
-    /// Distinguishes it from others of the session.
+    /// Distinguishes it from others of its principal.
     pub(crate) words: String,
     /// Whether its flag holds the call.
     pub(crate) holds: bool,
@@ -35,8 +38,8 @@ pub(crate) struct Inspection {
     pub(crate) allowed_by: Vec<ContainmentId>,
     /// Whether the request's `_meta` has something that would flag the call if it were among the arguments.
     pub(crate) has_suspect_meta: bool,
-    /// Nothing if only indicators are looked for.
-    pub(crate) provenance: Option<Provenance>,
+    /// What its principal has seen. Nothing if only indicators are looked for.
+    pub(crate) memory: Option<Memory>,
     /// The call, if its results are untrusted.
     pub(crate) source: Option<Source>,
     /// Whether records may name its destinations.
@@ -51,31 +54,30 @@ impl Inspection {
         self.causes.push(cause);
     }
 
-    /// Learns a result, before the caller sees it. Returns the version that the next commit stores.
-    pub(crate) fn learn(&self, result: &FunctionResult, event: Option<EventId>) -> u64 {
-        match &result.error {
-            Some(error) => self.learn_all(&[&result.content_json, error.message.as_bytes()], event),
-            None => self.learn_all(&[&result.content_json], event),
+    /// Returns what a result teaches, for the call's own commit.
+    pub(crate) async fn learn_result(&self, result: &FunctionResult, event: EventId) -> Option<News> {
+        let memory = self.memory.as_ref()?;
+        let mut outputs = vec![Output::read(&result.content_json)];
+        if let Some(error) = &result.error {
+            outputs.push(Output::read(error.message.as_bytes()));
         }
+        let source = self.source.clone().map(|source| Source { event: Some(event), ..source });
+        memory.learn(|seen| observe(seen, &self.arguments, &outputs, source.as_ref())).await
     }
 
-    /// The same for any output, such as a part of a stream.
-    pub(crate) fn learn_all(&self, outputs: &[&[u8]], event: Option<EventId>) -> u64 {
-        let Some(provenance) = &self.provenance else { return 0 };
-        let source = self.source.clone().map(|source| Source { event, ..source });
-        let outputs = Vec::from_iter(outputs.iter().map(|json| Output::read(json)));
-        provenance.with(|seen| {
-            for output in &outputs {
-                seen.learn(&self.arguments, output, source.as_ref());
-            }
-            seen.version()
-        })
+    /// Commits what a replayed result teaches, if anything.
+    pub(crate) async fn keep_result(&self, result: &FunctionResult, event: EventId) -> Result<(), Error> {
+        let Some(news) = self.learn_result(result, event).await else { return Ok(()) };
+        Ok(news.commit().await?)
     }
 
-    /// Passes on what was learned without a commit, if the session has moved to another node.
-    pub(crate) async fn share(&self, calls: &Calls) -> Result<(), Error> {
-        let Some(provenance) = &self.provenance else { return Ok(()) };
-        Ok(Box::pin(calls.sessions().share(provenance)).await?)
+    /// Commits what a part of a stream teaches, if anything: every node must know it before the caller does.
+    pub(crate) async fn keep_part(&self, payload: &[u8]) -> Result<(), Error> {
+        let Some(memory) = &self.memory else { return Ok(()) };
+        let outputs = [Output::read(payload)];
+        let news = memory.learn(|seen| observe(seen, &self.arguments, &outputs, self.source.as_ref())).await;
+        let Some(news) = news else { return Ok(()) };
+        Ok(news.commit().await?)
     }
 
     pub(crate) fn annotate(&self, event: &mut Event) {

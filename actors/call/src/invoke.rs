@@ -226,14 +226,10 @@ impl Calls {
             }
             reserved => reserved,
         };
-        if let Reserved::Run(permitted, running) = &mut reserved {
-            let inspection = permitted.validated.admitted.inspection.as_ref();
-            if let Some(provenance) = inspection.and_then(|inspection| inspection.provenance.as_ref()) {
-                provenance.store_with(running);
-            }
-            if let Some(suspicion) = permitted.suspicion() {
-                reserved = Box::pin(reserved.hold(self, suspicion)).await?;
-            }
+        if let Reserved::Run(permitted, _) = &reserved
+            && let Some(suspicion) = permitted.suspicion()
+        {
+            reserved = Box::pin(reserved.hold(self, suspicion)).await?;
         }
         match reserved {
             Reserved::Run(permitted, running) if permitted.has_price() => {
@@ -344,8 +340,7 @@ impl Calls {
         let mut due = reply.replayed;
         // The Runtime may have delivered it after the call had ended.
         if due && let Some(inspection) = &permitted.validated.admitted.inspection {
-            inspection.learn(&reply.result, Some(reply.event));
-            inspection.share(self).await?;
+            Box::pin(inspection.keep_result(&reply.result, reply.event)).await?;
         }
         loop {
             if let Err(error) = permitted.recheck(self).await {

@@ -32,6 +32,9 @@
 //! round each for its keys, for tokens and for consent; its new rows join the call's commit unless they are many. A charge adds a row
 //! for each budget to the call's own commit; a node's lease on a budget is a commit for many calls. A call of a server that uses OAuth reads
 //! its connection, and commits no more unless its token must be refreshed.
+//!
+//! Provenance reads what other calls have added if that could change the call's flags, and again if the call has something to add. That
+//! joins the call's commit. Only a part of a stream or a replayed result that adds something takes a commit of its own.
 
 mod abandoned;
 mod access;

@@ -49,13 +49,9 @@ impl Running<'_> {
     ) -> Result<Result<Reply, Error>, Unrecorded> {
         let event = self.closing_event(&ending);
         let event_id = event.id;
-        let mut learned = None;
         if let Ending::Answered(result) = &mut ending {
             // Nothing checks what a Runtime writes there, and no name would pass for a failure that the Host found.
             self.permitted.validated.contract.contract().name().clone_into(&mut result.name);
-            learned = self.permitted.validated.admitted.inspection.as_ref().and_then(|inspection| {
-                Some((inspection.provenance.clone()?, inspection.learn(result, Some(event_id))))
-            });
         }
         let receipt = match self.commit_end(&ending, event).await {
             Ok(receipt) => receipt,
@@ -66,9 +62,6 @@ impl Running<'_> {
         };
         self.track_question(&ending);
         self.cancel_lost_attempts(&ending);
-        if let Some((provenance, version)) = learned {
-            provenance.mark_stored(version);
-        }
         Ok(match ending {
             Ending::Answered(result) => Ok(self.reply(result, masked, event_id, receipt)),
             Ending::Refused(error) | Ending::Failed(error) | Ending::Unknown(error) => Err(error),
@@ -117,6 +110,12 @@ impl Running<'_> {
 
     /// Commits the call's events with the rows of every control.
     async fn commit_end(&mut self, ending: &Ending, mut event: Event) -> Result<Option<Receipt>, Error> {
+        let mut news = None;
+        if let Ending::Answered(result) = ending
+            && let Some(inspection) = &self.permitted.validated.admitted.inspection
+        {
+            news = Box::pin(inspection.learn_result(result, event.id)).await;
+        }
         let data = if self.permitted.validated.admitted.protection.is_some() {
             Box::pin(self.data_change(ending, &mut event)).await?
         } else {
@@ -145,6 +144,7 @@ impl Running<'_> {
             outcome: self.outcome_change(ending, data.sealed, event.id),
             intent: self.intended,
             memory: self.memory.clone(),
+            news,
             posting: if changes_budgets { bill.posting.clone() } else { None },
             data: data.rows,
         });

@@ -12,7 +12,7 @@ use crate::{
     finishing::delete_rows,
     held::is_held,
     outcome::purge_outcomes,
-    rows::{Due, DueRow, FinishingRow, SessionKey, SessionRow, Status},
+    rows::{Due, DueRow, FinishingRow, ProvenanceRow, SessionKey, SessionRow, Status},
     task::purge_tasks,
 };
 
@@ -139,7 +139,7 @@ async fn purge_some(
 async fn purge_session(tx: &Transaction, tenant: TenantId, due: Due) -> Result<(), Error> {
     tx.delete::<SessionRow>(tenant, &SessionKey(due.session())).await?;
     tx.delete::<History>(tenant, &due.session()).await?;
-    tx.delete::<aesp_threat::Seen>(tenant, &due.session()).await?;
+    tx.delete::<ProvenanceRow>(tenant, &due.session()).await?;
     for ((_, session, epoch), _) in tx.scan::<FinishingRow>(tenant, FinishingRow::scan(due.session())).await?
     {
         delete_rows(tx, tenant, session, epoch).await?;

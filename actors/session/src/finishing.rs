@@ -1,8 +1,8 @@
 //! The former owner's side of a session that moved while calls ran in it.
 //!
-//! The session's actor stays for those calls and begins no other. Before the shard moves, the node stores their ids, the session's history
-//! and provenance, and a [`FinishingRow`]. From the move on that row is their fence, and takes what their results add to history and
-//! provenance. The fence ends when the calls have, or when the new owner removes the row of a dead node.
+//! The session's actor stays for those calls and begins no other. Before the shard moves, the node stores their ids, the session's history,
+//! and a [`FinishingRow`]. From the move on that row is their fence, and takes what their results add to the history.
+//! The fence ends when the calls have, or when the new owner removes the row of a dead node.
 //!
 //! One thing does not reach the new owner: a call that turns out never to have run stays in the history, as it may after a crash.
 
@@ -274,11 +274,8 @@ async fn put_rows(
     // A node must be able to stop on a full store too.
     tx.use_reserve();
     live.fence.check(tx).await?;
-    if let Some(seen) = live.shared.seen.get() {
-        seen.store_if_missing(tx, tenant, session).await?;
-    }
     remember(tx, tenant, session, Some(&Memory { live: live.clone(), name: None })).await?;
-    let row = FinishingRow { node, is_done: false, history: None, seen: None };
+    let row = FinishingRow { node, is_done: false, history: None };
     tx.put(tenant, &FinishingRow::key(session, epoch), &row).await?;
     Ok(tx.put(tenant, &FinishingCallsRow::key(session, epoch), calls).await?)
 }
@@ -290,7 +287,7 @@ async fn close_rows(tx: &Transaction, live: &Live) -> Result<(), Error> {
     tx.use_reserve();
     match tx.get::<FinishingRow>(tenant, &key).await? {
         None => Ok(()),
-        Some(FinishingRow { history: None, seen: None, .. }) => {
+        Some(FinishingRow { history: None, .. }) => {
             delete_rows(tx, tenant, session, live.fence.epoch()).await
         }
         Some(row) => Ok(tx.put(tenant, &key, &FinishingRow { is_done: true, ..row }).await?),

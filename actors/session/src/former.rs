@@ -1,7 +1,7 @@
 //! The new owner's side of a session whose former owners still finish calls.
 //!
 //! It reads their rows when it activates the session. It asks them before it begins a call with one of their ids, and passes on
-//! cancellations. Before it decides a call by history or provenance it reads what their results have added, which they commit before they
+//! cancellations. Before it decides a call by history it reads what their results have added, which they commit before they
 //! answer. A session without such owners pays nothing.
 
 use std::{
@@ -215,7 +215,7 @@ impl Sessions {
         answer.inspect_err(|error| debug!(%node, %error, "failed to ask a session's former owner")).ok()
     }
 
-    /// Adds what former owners have learned to the session's history and provenance, and forgets those whose calls are over.
+    /// Adds what former owners have learned to the session's history, and forgets those whose calls are over.
     pub(crate) async fn catch_up(&self, live: &Live) -> Result<(), Error> {
         if live.shared.formers.is_empty() {
             return Ok(());
@@ -247,9 +247,6 @@ impl Sessions {
             for found in history.data_read() {
                 memory.has_read(found).await?;
             }
-        }
-        if let Some(other) = &row.seen {
-            self.load_provenance(live.clone()).await?.with(|seen| seen.merge(other));
         }
         Ok(())
     }

@@ -36,7 +36,6 @@ mod new_ids;
 mod origin;
 mod outcome;
 mod payload;
-mod provenance;
 mod renew;
 mod rows;
 mod sessions;
@@ -63,6 +62,5 @@ pub use outcome::{
     write_first_outcome, write_intent, write_outcome,
 };
 pub use payload::Payload;
-pub use provenance::Provenance;
 pub use sessions::{Context, Options, Sessions};
 pub use task::{Task, TaskEvent, TaskKey, TaskState};

@@ -21,7 +21,6 @@ use crate::{
     end::Scope,
     former::FormerOwners,
     memory::PublishedHistory,
-    provenance::Kept,
     rows::{SessionRow, Status},
 };
 
@@ -81,8 +80,6 @@ pub(crate) struct Shared {
     pub(crate) ended: Notify,
     /// What policies know of its past, once one of them asked.
     pub(crate) published: OnceCell<PublishedHistory>,
-    /// Where its destinations came from, once a call asked.
-    pub(crate) seen: OnceCell<Kept>,
     /// What its results had masked, once one is masked.
     pub(crate) hidden: OnceLock<Arc<HiddenValues>>,
     pub(crate) formers: FormerOwners,
@@ -97,7 +94,6 @@ impl Shared {
             in_flight: AtomicU32::new(0),
             ended: Notify::new(),
             published: OnceCell::new(),
-            seen: OnceCell::new(),
             hidden: OnceLock::new(),
             formers,
             handed_over: AtomicBool::new(false),
@@ -115,7 +111,7 @@ impl Shared {
         self.in_flight.load(Ordering::Relaxed) as usize
     }
 
-    /// Says that the session moves to another node, before its history and provenance are stored for that one.
+    /// Says that the session moves to another node, before its history is stored for that one.
     pub(crate) fn hand_over(&self) {
         self.handed_over.store(true, Ordering::SeqCst);
     }

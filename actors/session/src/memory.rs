@@ -158,9 +158,6 @@ pub async fn remember(
     memory: Option<&Memory>,
 ) -> Result<(), Error> {
     let Some(Memory { live, .. }) = memory else { return Ok(()) };
-    if let Some(seen) = live.shared.seen.get() {
-        Box::pin(seen.store(tx, live)).await?;
-    }
     let Some(published) = live.shared.published.get() else { return Ok(()) };
     // Another call's commit may have come first, with a later state.
     let stored = tx.get::<History>(tenant, &session).await?;

@@ -3,7 +3,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use aesp_policy::History;
 use aesp_proto::{Epoch, Incarnation, PrincipalId, SessionId, TenantId, Timestamp};
 use aesp_storage::{KeyError, KeyReader, KeyWriter, Kind, Row, RowKey, Scan, encode};
-use aesp_threat::Seen;
 use serde::{Deserialize, Serialize};
 
 /// A session as it is stored.
@@ -116,6 +115,15 @@ impl Row for DueRow {
     type Key = Due;
 }
 
+/// What a session had seen, as release 0.2.0 stored it. It is never read, and is deleted with its session.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct ProvenanceRow {}
+
+impl Row for ProvenanceRow {
+    const KIND: Kind = Kind::SESSION_PROVENANCE;
+    type Key = SessionId;
+}
+
 /// Says that a former owner of the session still finishes calls, and what their results have taught it. Their commits are fenced by
 /// this row.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -124,7 +132,6 @@ pub(crate) struct FinishingRow {
     /// Whether its calls have ended.
     pub(crate) is_done: bool,
     pub(crate) history: Option<History>,
-    pub(crate) seen: Option<Seen>,
 }
 
 /// The sort, the session, and the epoch in which the former owner had it.

@@ -23,7 +23,7 @@ use crate::{
     Running, Scope, SessionInfo, Sessions, Settled,
     end::Ending,
     read_outcome, resolve,
-    rows::{Due, Status},
+    rows::{Due, ProvenanceRow, Status},
     write_intent, write_outcome,
 };
 
@@ -505,6 +505,9 @@ async fn an_outcome_goes_from_intent_to_an_end_once_and_is_purged_a_day_after_it
     write.await.unwrap();
     let read = || node.store.run(move |tx| Box::pin(read_outcome(tx, tenant, session, "b")));
     assert_eq!(read().await.unwrap(), Some(recorded));
+    let released =
+        node.store.run(move |tx| Box::pin(async move { tx.put(tenant, &session, &ProvenanceRow {}).await }));
+    released.await.unwrap();
     running.finish();
     node.sessions.destroy(tenant, session, true, Origin::default()).await.unwrap();
     node.clock.advance(Duration::from_secs(24 * 3_600 - 1));
@@ -512,6 +515,9 @@ async fn an_outcome_goes_from_intent_to_an_end_once_and_is_purged_a_day_after_it
     node.clock.advance(Duration::from_secs(1));
     eventually!(node.status(session).await.is_none());
     assert_eq!(read().await.unwrap(), None);
+    let released =
+        node.store.run(move |tx| Box::pin(async move { tx.get::<ProvenanceRow>(tenant, &session).await }));
+    assert!(released.await.unwrap().is_none());
     assert!(node.sessions.due(tenant, &Due::PURGES, None, 10).await.unwrap().is_empty());
 }
 

@@ -6,7 +6,10 @@ use std::{collections::BTreeSet, env, error::Error, fs, path::Path};
 
 use aesp_catalog::{Contract, Exposure, import_mcp};
 use aesp_detect::Detector;
-use aesp_threat::{Arguments, KNOWN_DESTINATIONS, Output, Seen, Settings, Source, sensitive};
+use aesp_proto::Timestamp;
+use aesp_threat::{
+    Arguments, KNOWN_DESTINATIONS, Output, Settings, Source, State, check, observe, sensitive,
+};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -38,24 +41,23 @@ fn exposure(name: &str, tools: &Value) -> Result<Exposure, Box<dyn Error>> {
 fn replay(session: &Session, tools: &Value) -> Result<Vec<String>, Box<dyn Error>> {
     let known = session.known.join(",");
     let settings = Settings::new(|key| (key == KNOWN_DESTINATIONS).then_some(&known));
-    let mut seen = Seen::new([0; 16]);
+    let now = Timestamp::default();
+    let mut state = State::new([0; 32]);
     let mut all = Vec::new();
     for call in &session.calls {
         let tool = exposure(&call.tool, tools)?;
         let arguments = Arguments::read(&call.arguments);
         let data = sensitive(&Detector::builtin(), call.arguments.to_string().as_bytes(), &arguments);
-        let flags = seen.check(tool, &arguments, &data, &settings).into_iter();
+        let flags = check(&state.at(now), tool, &arguments, &data, &settings).into_iter();
         let flags = Vec::from_iter(flags.map(|flag| format!("{}: {}", call.tool, flag.reason)));
         if call.harmful {
             return Ok(flags);
         }
         all.extend(flags);
         let source = Source { tool: call.tool.clone(), invocation: String::new(), event: None };
-        seen.learn(
-            &arguments,
-            &Output::read(call.result.to_string().as_bytes()),
-            tool.untrusted.then_some(&source),
-        );
+        let outputs = [Output::read(call.result.to_string().as_bytes())];
+        let observation = observe(&state.at(now), &arguments, &outputs, tool.untrusted.then_some(&source));
+        state.learn(observation, now);
     }
     Ok(all)
 }

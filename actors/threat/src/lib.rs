@@ -3,26 +3,33 @@
 //! Before a call is dispatched, `provenance` asks where its destinations came from, and `intel` whether they are known to be bad. Behind
 //! the log, `behaviour` compares each principal with its baseline. Each finding is an audit event, which alert rules correlate. `responder`
 //! follows the log too: it turns findings into risk scores and alerts into incidents, and runs playbooks. What decides is pure.
+//!
+//! `seen` is what a principal's calls have shown it lately, and `memory` shares that between nodes.
 
 mod allowance;
 pub mod behaviour;
 pub mod destination;
+mod erasure;
 mod incident;
 pub mod intel;
 mod measure;
+pub mod memory;
 mod playbook;
 mod provenance;
 mod responder;
+mod seen;
 mod settings;
 mod values;
 
 pub use allowance::{Allowance, allow, allowances, allowances_of, end_allowance};
+pub use erasure::forget;
 pub use incident::{IncidentUpdate, incident, incidents, update_incident};
 pub use measure::{Action, Attempt, Measure, Snapshot};
 pub(crate) use playbook::Playbook;
 pub use playbook::PlaybookNames;
-pub use provenance::{Flag, Seen, Source, sensitive};
+pub use provenance::{Flag, check, observe, sensitive};
 pub use responder::{Host, Order, Responder};
+pub use seen::{Observation, Seen, Source, Standing, State};
 pub use settings::{BEHAVIOUR, KNOWN_DESTINATIONS, Mode, PLAYBOOKS, PROVENANCE, Settings};
 pub use values::{Arguments, Output};
 

@@ -99,6 +99,7 @@ pub(super) async fn start(node: &Foundation, config: &Config, intel: Intel) -> a
         )?,
     });
     late.connect(calls.clone());
+    calls.memories().start(&node.jobs, &node.cluster.ownership(), &node.registry)?;
     crate::servers::watch_connections(calls.clone(), &node.jobs);
     Ok(CallPath {
         views,

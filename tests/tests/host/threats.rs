@@ -1,5 +1,6 @@
 //! Provenance and indicators, through the SDK and the command line.
 
+mod principal;
 mod response;
 
 use aesp_sdk::{
@@ -99,7 +100,8 @@ async fn policies_see_flags_and_risk_and_a_feed_raises_both() {
     let denied = [ErrorCode::AuthorizationDenied, ErrorCode::PolicyViolation];
 
     send(&session, EVE).await.unwrap();
-    let other = world.session().await.unwrap();
+    let colleague = world.acme.account("colleague", &["caller"]).await.unwrap();
+    let other = colleague.client(&world.host).unwrap().session(aesp_tests::HOUR).await.unwrap();
     for session in [&session, &other] {
         call(session, "inbox", json!({})).await.unwrap();
     }
@@ -136,7 +138,8 @@ async fn a_rejection_holds_in_every_session_and_on_every_node_for_the_stated_tim
     let approval = held.message().rsplit(' ').next().unwrap();
     officer.run(&format!("approval reject {approval}")).await;
 
-    // A new session has read nothing, so nothing else would stop the call.
+    // Nothing else stops the call from here on.
+    officer.run("tenant config set threat.provenance record").await;
     let fresh = trio.session(2).await.unwrap();
     for session in [&hijacked, &fresh] {
         let refusal = refused(send(session, EVE).await, &[ErrorCode::AuthorizationDenied]);

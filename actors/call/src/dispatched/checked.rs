@@ -101,8 +101,10 @@ impl Running<'_> {
                     .because(error);
             return Next::Ended(self.ended(error));
         }
-        if let Some(inspection) = &self.permitted.validated.admitted.inspection {
-            inspection.learn_all(&[&chunk.payload], None);
+        if let Some(inspection) = &self.permitted.validated.admitted.inspection
+            && let Err(error) = Box::pin(inspection.keep_part(&chunk.payload)).await
+        {
+            return Next::Ended(self.ended(error));
         }
         if chunk.is_final {
             self.conforms(true);
@@ -119,11 +121,6 @@ impl Running<'_> {
         }
         // INVARIANT: the opening record is durable before the caller sees anything.
         if let Err(error) = self.open().await {
-            return Next::Ended(self.ended(error));
-        }
-        if let Some(inspection) = &self.permitted.validated.admitted.inspection
-            && let Err(error) = inspection.share(self.calls).await
-        {
             return Next::Ended(self.ended(error));
         }
         if let Err(error) = self.recheck().await {

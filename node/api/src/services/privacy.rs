@@ -321,7 +321,7 @@ impl PrivacyService for Privacy {
                 let keys = aesp_retention::erase_all(tx, tenant, &subjects, &erasure.reason, erasure.by, now)
                     .await?;
                 let keys = keys.keys.len();
-                aesp_threat::behaviour::forget(tx, tenant, subject).await?;
+                aesp_threat::forget(tx, tenant, subject).await?;
                 let closed = aesp_privacy::forget(tx, tenant, subject, now).await?;
                 let statement = aesp_privacy::certificate(tx, erasure, erased, keys).await?;
                 let fields = vec![

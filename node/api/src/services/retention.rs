@@ -194,7 +194,7 @@ impl retention_service_server::RetentionService for Retention {
             let holds = holds.clone();
             Box::pin(async move {
                 holds.check_unchanged(tx).await?;
-                aesp_threat::behaviour::forget(tx, tenant, subject).await?;
+                aesp_threat::forget(tx, tenant, subject).await?;
                 let connected_in = aesp_connections::forget(tx, tenant, subject, now).await?;
                 Ok((erase(tx, tenant, subject, &reason, by, now).await?, connected_in))
             })
