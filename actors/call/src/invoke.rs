@@ -1,26 +1,19 @@
-use std::sync::Arc;
+//! Takes a call through its stages.
 
-use aesp_audit::{
-    Event, Receipt, Refused,
-    fields::{ARGUMENTS_CONTENT, POLICY_ARGUMENTS},
-};
-use aesp_cost::{Ended, Used};
+use aesp_audit::Receipt;
+use aesp_cost::Used;
 use aesp_proto::{
-    DispatchId, Error, ErrorCode, actions,
-    v1::{EventType, InvokeRequest, InvokeResponse, Outcome},
+    DispatchId, Error,
+    v1::{InvokeRequest, InvokeResponse},
 };
 use futures::future::BoxFuture;
-use tracing::warn;
 
 use crate::{
     Caller, Calls, Work,
     abandoned::{CallKey, Client},
-    access::event_of,
     admitted::{Admitted, Refusal, RefusedCall},
-    captured, decided,
-    disclosure::masking_changed,
     dispatched::Running,
-    ending::{Ending, Reply, Unmasked, is_denial},
+    ending::{Ending, Reply},
     measured::Measure,
     metrics::Stage,
     permitted::Permitted,
@@ -29,7 +22,6 @@ use crate::{
     request::CallRequest,
     reserved::Reserved,
     streamed::{Parts, Streamed},
-    unrecorded::invites_retry,
 };
 
 /// A copy of a call, to run it again once an approver has decided.
@@ -317,192 +309,4 @@ impl Calls {
         drop(running);
         (permitted, recorded)
     }
-
-    /// Answers a call whose tool has run.
-    async fn answer(&self, mut permitted: Box<Permitted>, reply: Reply) -> Result<Reply, Error> {
-        match self.answer_if_permitted(&mut permitted, reply).await {
-            Err(error) if invites_retry(&error) => Err(permitted.unrecorded(error)),
-            answer => answer,
-        }
-    }
-
-    /// Answers, if the right still holds at this moment.
-    ///
-    /// INVARIANT R1: the last hop decides again when permissions have changed since the permit.
-    async fn answer_if_permitted(&self, permitted: &mut Permitted, mut reply: Reply) -> Result<Reply, Error> {
-        if permitted.repeats_question(&reply) {
-            reply = match Box::pin(permitted.follow_answers(self, reply)).await {
-                Ok(latest) => latest,
-                Err(error) => return Err(Box::pin(self.refuse(&permitted.validated.admitted, error)).await),
-            };
-        }
-        let mut recorded = permitted.permit.decision();
-        let mut due = reply.replayed;
-        // The Runtime may have delivered it after the call had ended.
-        if due && let Some(inspection) = &permitted.validated.admitted.inspection {
-            Box::pin(inspection.keep_result(&reply.result, reply.event)).await?;
-        }
-        loop {
-            if let Err(error) = permitted.recheck(self).await {
-                let mut event =
-                    self.event(permitted, EventType::Authorization, actions::TOOL_ANSWER, Outcome::Denied);
-                event.details.reason = format!("{}: withheld", error.code().as_str_name());
-                Box::pin(self.recorder().append(vec![event])).await?;
-                return Err(error);
-            }
-            let who = permitted.disclosure(self);
-            let is_masked = !who.view.masks()
-                || reply.unmasked.as_ref().is_some_and(|unmasked| who.accepts_masking_of(&unmasked.view));
-            if is_masked && !due && recorded == permitted.permit.decision() {
-                let right = (Arc::clone(&permitted.validated.admitted.view), Arc::clone(&permitted.standing));
-                return Ok(Reply { right: Some(right), ..reply });
-            }
-            let event = if is_masked {
-                self.event(permitted, EventType::DataAccess, actions::TOOL_ANSWER, Outcome::Success)
-            } else {
-                Box::pin(self.mask_reply(permitted, &mut reply)).await?
-            };
-            let receipt = if due {
-                Box::pin(self.append_charged(&permitted.validated.admitted, Ended::Replayed, event)).await?
-            } else {
-                Some(Box::pin(self.recorder().append_with_receipt(event)).await?)
-            };
-            if reply.replayed {
-                reply.receipt = receipt;
-            }
-            // Permissions may have changed while this was written.
-            due = false;
-            recorded = permitted.permit.decision();
-        }
-    }
-
-    /// Masks a replayed answer, or one whose rules have changed, under the current view. Returns the record of that.
-    async fn mask_reply(&self, permitted: &Permitted, reply: &mut Reply) -> Result<Event, Error> {
-        let admitted = &permitted.validated.admitted;
-        let mut event =
-            self.plain_event(permitted, EventType::DataAccess, actions::TOOL_ANSWER, Outcome::Success);
-        // The call's own record has these, as far as they may be kept.
-        event.details.fields.retain(|(name, _)| name != POLICY_ARGUMENTS && name != ARGUMENTS_CONTENT);
-        let result = reply.unmasked.take().map_or_else(|| reply.result.clone(), |unmasked| unmasked.result);
-        let protection = admitted.protection.as_deref();
-        let mut named = protection.map_or(&[][..], |protection| &protection.data.named);
-        let mut known = protection.map(|protection| protection.known()).unwrap_or_default();
-        if let Some(later) = &reply.continuation {
-            named = later.subjects.as_slice();
-            known.extend(later.known.clone());
-        }
-        let masked = self.masked_again(permitted.disclosure(self), named, known, &result, &mut event).await;
-        match masked
-            .and_then(|masked| if reply.last.is_empty() { Ok(masked) } else { Err(masking_changed()) })
-        {
-            Ok(masked) => {
-                reply.result = masked;
-                reply.unmasked = Some(Box::new(Unmasked { result, view: Arc::clone(&admitted.view) }));
-                Ok(event)
-            }
-            Err(error) => {
-                event.outcome = Outcome::Denied;
-                event.details.reason = format!("{}: withheld", error.code().as_str_name());
-                self.recorder().append(vec![event]).await?;
-                Err(error)
-            }
-        }
-    }
-
-    /// Records the refusal of a call, then hands it back; when the record fails, that is the answer instead.
-    pub(crate) async fn refuse(&self, admitted: &Admitted, error: Error) -> Error {
-        if let Err(unrecorded) = Box::pin(self.record_holding(admitted, &error)).await {
-            return unrecorded;
-        }
-        let outcome = if is_denial(error.code()) { Outcome::Denied } else { Outcome::Failure };
-        let mut event = self.event_of(admitted, EventType::ToolInvocation, actions::TOOL_INVOKE, outcome);
-        decided::by_refusal(&mut event, &error);
-        let request = &admitted.request;
-        let tool =
-            admitted.view.catalog.find_for(admitted.session.id, &request.tool, request.version.as_deref());
-        if let Some(tool) = &tool {
-            captured::classify(&mut event, tool.contract());
-        }
-        // Most tools have none recorded: their arguments are not read again.
-        if let Some(tool) = tool
-            && tool.contract().records_arguments()
-            // If the scan was refused, it is not known what personal data they hold.
-            && (!admitted.scanned || admitted.protection.as_ref().is_some_and(|protection| protection.is_complete))
-            && let Ok(arguments) = tool.check_arguments(&request.arguments)
-            && let Ok(visible) = tool.policy_arguments(&arguments)
-        {
-            decided::on_arguments(&mut event, tool.contract(), &visible);
-        }
-        event.details.reason = format!("{}: {}", error.code().as_str_name(), error.message());
-        captured::arguments(&mut event, admitted);
-        if let Some(protection) = &admitted.protection {
-            let content = protection.annotate(&mut event);
-            if !content.is_empty()
-                && let Some(compiled) = self.contract_of(admitted)
-            {
-                let recording = self.record_unsent_content(protection, &event, content, compiled.contract());
-                if let Err(cause) = Box::pin(recording).await {
-                    warn!(%cause, "failed to record a refused call's captured content");
-                }
-            }
-            self.privacy().count(&protection.data, protection.enforced);
-        } else if admitted.scanned {
-            event.details.resource = without_uri(&request.tool);
-        }
-        event.details.fields.extend(error.told("budget").map(|name| ("budget".to_owned(), name.to_owned())));
-        if admitted.priced.is_some() && outcome == Outcome::Denied {
-            return Box::pin(self.append_charged(admitted, Ended::Refused, event))
-                .await
-                .err()
-                .unwrap_or(error);
-        }
-        match self.recorder().append(vec![event]).await {
-            Ok(()) => error,
-            // It discloses nothing, and the store's error would invite a new call.
-            Err(_) if error.code() == ErrorCode::OutcomeUnknown => error,
-            Err(unrecorded) => unrecorded.into(),
-        }
-    }
-
-    /// As [`Calls::refuse`], for a call without a session. What is refused for load is only counted: a record of each would
-    /// be more load.
-    pub(crate) async fn refuse_unadmitted(
-        &self,
-        caller: &Caller,
-        request: Option<&CallRequest>,
-        error: Error,
-    ) -> Error {
-        let tenant = caller.tenant();
-        let load = [ErrorCode::RateLimitExceeded, ErrorCode::QuotaExceeded, ErrorCode::ResourceUnavailable];
-        if load.contains(&error.code()) {
-            self.recorder().observe_refused(Refused {
-                source_ip: caller.source().ip,
-                action: actions::TOOL_INVOKE.into(),
-                reason: error.code().as_str_name().into(),
-                tenant: Some(tenant),
-            });
-            return error;
-        }
-        let outcome = if is_denial(error.code()) { Outcome::Denied } else { Outcome::Failure };
-        let kind = EventType::ToolInvocation;
-        let mut event =
-            event_of(&self.access().entropy, caller, tenant, kind, &actions::TOOL_INVOKE, outcome);
-        event.details.reason = format!("{}: {}", error.code().as_str_name(), error.message());
-        if let Some(request) = request {
-            let scans = self.views().peek(tenant).is_some_and(|view| view.scans(None));
-            event.details.resource =
-                if scans { without_uri(&request.tool) } else { format!("tool:{}", request.tool) };
-            event.details.invocation_id = request.invocation.as_str().to_owned();
-            event.details.fields.push(("session".into(), request.session.to_string()));
-        }
-        match self.recorder().append(vec![event]).await {
-            Ok(()) => error,
-            Err(unrecorded) => unrecorded.into(),
-        }
-    }
-}
-
-/// Names a call in a record when it was not scanned: of a resource's URI, which may hold personal data, only the scheme.
-fn without_uri(tool: &str) -> String {
-    tool.split_once(':').map_or_else(|| format!("tool:{tool}"), |(scheme, _)| format!("tool:{scheme}:…"))
 }
