@@ -106,6 +106,7 @@ actions! {
     INCIDENT_CONTAIN = "incident.contain",
     INCIDENT_OPEN = "incident.open",
     INCIDENT_UNDO = "incident.undo",
+    INCIDENT_UPDATE = "incident.update",
     KEY_ROTATE = "key.rotate",
     LOG_ANCHOR_FAILED = "log.anchor_failed",
     LOG_ANCHORED = "log.anchored",

@@ -1,19 +1,35 @@
 //! Incidents: the alerts about one subject, and what was done about them.
 
+mod findings;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+
+use aesp_audit::{
+    Event,
+    incidents::{ALERT_RULES, CLOSED_SUBJECT},
+};
 use aesp_audit_formats::Severity;
 use aesp_proto::{Error, ErrorCode, IncidentId, PrincipalId, TenantId, Timestamp, v1};
 use aesp_storage::{Blind, Kind, Row, Scan, Transaction, encode};
 use serde::{Deserialize, Serialize};
+
+pub use self::findings::Findings;
+pub(crate) use self::findings::{FINDINGS, finding_of};
 
 /// Entries that a timeline keeps of its beginning, and of its end. The audit log has all.
 const KEPT: usize = 100;
 const MAX_NOTE_CHARS: usize = 2_000;
 const CLOSED: &str = "closed";
 const STATES: [&str; 3] = ["open", "investigating", CLOSED];
+/// The kind of a timeline's entries for findings.
+const FINDING: &str = "finding";
 
+/// The alerts about one subject, and what was done about them.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Incident {
-    pub(crate) id: IncidentId,
+pub struct Incident {
+    id: IncidentId,
     title: String,
     severity: Severity,
     state: String,
@@ -22,6 +38,15 @@ pub(crate) struct Incident {
     opened_at: Timestamp,
     alerts: u64,
     timeline: Vec<Entry>,
+    /// The rules of its alerts.
+    #[serde(default)]
+    rules: BTreeSet<String>,
+    /// When it was last closed.
+    #[serde(default)]
+    closed_at: Option<Timestamp>,
+    /// When the subject's previous incident was closed. Earlier findings are that one's.
+    #[serde(default)]
+    previous_closed_at: Option<Timestamp>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -47,57 +72,128 @@ impl Row for Latest {
     type Key = Blind;
 }
 
-impl Incident {
-    pub(crate) async fn load(tx: &Transaction, tenant: TenantId, id: IncidentId) -> Result<Self, Error> {
-        tx.get(tenant, &id).await?.ok_or_else(|| {
-            Error::new(ErrorCode::NotFound, "there is no such incident")
-                .remedy("list them: aesp incident list --all")
-        })
-    }
+/// An alert that has fired, as an incident takes it in.
+pub(crate) struct FiredAlert {
+    pub(crate) subject: String,
+    pub(crate) rule: Option<String>,
+    pub(crate) severity: Severity,
+    pub(crate) entry: Entry,
+}
 
-    /// Adds an alert to the open incident of its subject, or opens the incident `new`. The caller stores it.
-    pub(crate) async fn of_alert(
-        tx: &Transaction,
-        tenant: TenantId,
-        new: IncidentId,
-        subject: String,
-        severity: Severity,
-        alert: Entry,
-    ) -> Result<Self, Error> {
-        let key = tx.blind(tenant, Kind::INCIDENT_OPEN, &subject).await?;
-        let latest = match tx.get::<Latest>(tenant, &key).await? {
-            Some(Latest(id)) => tx.get::<Self>(tenant, &id).await?,
-            None => None,
-        };
-        let mut incident = latest.filter(|latest| latest.state != CLOSED).unwrap_or_else(|| Self {
-            id: new,
+impl Incident {
+    fn open(id: IncidentId, subject: String, alert: &Entry, previous_closed_at: Option<Timestamp>) -> Self {
+        Self {
+            id,
             title: alert.text.clone(),
-            severity,
+            severity: Severity::Informational,
             state: STATES[0].into(),
             subject,
             owner: None,
             opened_at: alert.at,
             alerts: 0,
             timeline: Vec::new(),
-        });
-        tx.put(tenant, &key, &Latest(incident.id)).await?;
+            rules: BTreeSet::new(),
+            closed_at: None,
+            previous_closed_at,
+        }
+    }
+
+    /// Returns an incident.
+    ///
+    /// # Errors
+    /// `NOT_FOUND`; the store's.
+    pub async fn load(tx: &Transaction, tenant: TenantId, id: IncidentId) -> Result<Self, Error> {
+        tx.get(tenant, &id).await?.ok_or_else(|| {
+            Error::new(ErrorCode::NotFound, "there is no such incident")
+                .remedy("list them: aesp incident list --all")
+        })
+    }
+
+    async fn latest(tx: &Transaction, tenant: TenantId, subject: &str) -> Result<Option<Self>, Error> {
+        let key = tx.blind(tenant, Kind::INCIDENT_OPEN, subject).await?;
+        let Some(Latest(id)) = tx.get::<Latest>(tenant, &key).await? else { return Ok(None) };
+        Ok(tx.get::<Self>(tenant, &id).await?)
+    }
+
+    /// Adds an alert to the open incident of its subject, or opens the incident `new`. Returns which it is.
+    pub(crate) async fn add_alert(
+        tx: &Transaction,
+        tenant: TenantId,
+        new: IncidentId,
+        alert: FiredAlert,
+    ) -> Result<IncidentId, Error> {
+        let FiredAlert { subject, rule, severity, entry } = alert;
+        let mut incident = match Self::latest(tx, tenant, &subject).await? {
+            Some(latest) if latest.state != CLOSED => latest,
+            previous => {
+                let key = tx.blind(tenant, Kind::INCIDENT_OPEN, &subject).await?;
+                tx.put(tenant, &key, &Latest(new)).await?;
+                Self::open(new, subject, &entry, previous.as_ref().and_then(Self::closing_time))
+            }
+        };
         if severity > incident.severity {
             incident.severity = severity;
-            incident.title = alert.text.clone();
+            incident.title.clone_from(&entry.text);
         }
         incident.alerts += 1;
-        incident.add(alert);
-        Ok(incident)
+        incident.rules.extend(rule);
+        incident.add(entry);
+        tx.put(tenant, &incident.id, &incident).await?;
+        Ok(incident.id)
+    }
+
+    /// Puts a finding on the timeline of its subject's open incident, if there is one. An alert that is firing says nothing of it.
+    pub(crate) async fn add_finding(
+        tx: &Transaction,
+        tenant: TenantId,
+        event: &v1::AuditEvent,
+        at: Timestamp,
+    ) -> Result<(), Error> {
+        let Some((finding, subject)) = finding_of(event).zip(findings::subject_of(event)) else {
+            return Ok(());
+        };
+        let latest = Self::latest(tx, tenant, &subject).await?;
+        let Some(mut incident) = latest.filter(|latest| latest.state != CLOSED) else { return Ok(()) };
+        // INVARIANT: incidents outlive erasure, so the entry names no tool and no target.
+        let text = finding.to_owned();
+        let events = vec![event.event_id.clone()];
+        incident.add(Entry { at, kind: FINDING.into(), text, by: String::new(), events });
+        Ok(tx.put(tenant, &incident.id, &incident).await?)
     }
 
     pub(crate) fn add(&mut self, entry: Entry) {
         if self.timeline.len() >= 2 * KEPT {
-            self.timeline.remove(KEPT);
+            // Findings go first: they are many, and can be read from the log.
+            let finding = self.timeline[KEPT..].iter().position(|entry| entry.kind == FINDING);
+            self.timeline.remove(KEPT + finding.unwrap_or(0));
         }
         self.timeline.push(entry);
     }
 
-    pub(crate) fn to_wire(&self) -> v1::Incident {
+    fn updated_at(&self) -> Timestamp {
+        self.timeline.last().map_or(self.opened_at, |last| last.at)
+    }
+
+    /// Returns when it was closed, if it is. Rows of earlier releases don't say.
+    fn closing_time(&self) -> Option<Timestamp> {
+        (self.state == CLOSED).then(|| self.closed_at.unwrap_or_else(|| self.updated_at()))
+    }
+
+    /// Notes that it is being closed, and has `event` end its alerts.
+    async fn close(&mut self, tx: &Transaction, event: &mut Event, at: Timestamp) -> Result<(), Error> {
+        self.closed_at = Some(at);
+        // If it was reopened beside a later incident, the subject's alerts are that one's.
+        if Self::latest(tx, event.tenant, &self.subject).await?.is_some_and(|latest| latest.id == self.id) {
+            let rules = Vec::from_iter(self.rules.iter().map(String::as_str)).join(" ");
+            event.details.fields.push((CLOSED_SUBJECT.into(), self.subject.clone()));
+            event.details.fields.push((ALERT_RULES.into(), rules));
+        }
+        Ok(())
+    }
+
+    /// Returns it without findings and names.
+    #[must_use]
+    pub fn to_wire(&self) -> v1::Incident {
         let entry = |entry: &Entry| v1::IncidentEntry {
             at_ms: entry.at.0,
             kind: entry.kind.clone(),
@@ -113,19 +209,12 @@ impl Incident {
             subject: self.subject.clone(),
             owner_id: self.owner.map(|owner| owner.to_string()).unwrap_or_default(),
             opened_at_ms: self.opened_at.0,
-            updated_at_ms: self.timeline.last().map_or(self.opened_at, |last| last.at).0,
+            updated_at_ms: self.updated_at().0,
             alerts: self.alerts,
             timeline: self.timeline.iter().map(entry).collect(),
+            ..v1::Incident::default()
         }
     }
-}
-
-/// Returns an incident.
-///
-/// # Errors
-/// `NOT_FOUND`; the store's.
-pub async fn incident(tx: &Transaction, tenant: TenantId, id: IncidentId) -> Result<v1::Incident, Error> {
-    Ok(Incident::load(tx, tenant, id).await?.to_wire())
 }
 
 /// Returns those of the next `limit` incidents that are asked for, the newest first.
@@ -163,7 +252,8 @@ pub struct IncidentUpdate<'a> {
     pub note: &'a str,
 }
 
-/// Sets the owner and state of an incident and adds a note, as far as they are given. `event` is the record of that.
+/// Sets the owner and state of an incident and adds a note, as far as they are given. `event` is the record of that,
+/// which also ends the alerts of an incident that is closed.
 ///
 /// # Errors
 /// `NOT_FOUND`, `INVALID_REQUEST`; the store's.
@@ -171,7 +261,7 @@ pub async fn update_incident(
     tx: &Transaction,
     id: IncidentId,
     update: IncidentUpdate<'_>,
-    event: &aesp_audit::Event,
+    event: &mut Event,
     at: Timestamp,
 ) -> Result<v1::Incident, Error> {
     let IncidentUpdate { owner, state, note } = update;
@@ -187,10 +277,16 @@ pub async fn update_incident(
         )));
     }
     incident.owner = owner.or(incident.owner);
-    for (kind, text) in changes.into_iter().filter(|(_, text)| !text.is_empty()) {
+    for (kind, text) in changes {
+        if text.is_empty() {
+            continue;
+        }
         if kind == "state" {
             if !STATES.contains(&&*text) {
                 return Err(Error::invalid(format!("the state is one of {}", STATES.join(", "))));
+            }
+            if text == CLOSED && incident.state != CLOSED {
+                incident.close(tx, event, at).await?;
             }
             incident.state.clone_from(&text);
         }

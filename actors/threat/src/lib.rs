@@ -23,7 +23,7 @@ mod values;
 
 pub use allowance::{Allowance, allow, allowances, allowances_of, end_allowance};
 pub use erasure::forget;
-pub use incident::{IncidentUpdate, incident, incidents, update_incident};
+pub use incident::{Findings, Incident, IncidentUpdate, incidents, update_incident};
 pub use measure::{Action, Attempt, Measure, Snapshot};
 pub(crate) use playbook::Playbook;
 pub use playbook::PlaybookNames;

@@ -102,7 +102,7 @@ impl Playbook {
     pub(crate) fn answers(&self, labels: &BTreeMap<String, String>, severity: Severity) -> bool {
         let by_rule = match labels.get("alertname") {
             Some(rule) if !self.rules.is_empty() => self.rules.contains(rule),
-            _ => labels.contains_key("threat"),
+            _ => labels.contains_key(aesp_audit::incidents::THREAT_LABEL),
         };
         by_rule && self.min_severity.is_none_or(|least| severity >= least)
     }

@@ -302,10 +302,10 @@ impl Responder {
 
     async fn notify(&self, tenant: TenantId, measure: &Measure) -> Result<(), Error> {
         let incident = match measure.incident {
-            Some(id) => Some(self.store.run(move |tx| Box::pin(crate::incident(tx, tenant, id))).await?),
+            Some(id) => Some(self.store.run(move |tx| Box::pin(Incident::load(tx, tenant, id))).await?),
             None => None,
         };
-        self.host.notify(tenant, measure, incident).await
+        self.host.notify(tenant, measure, incident.as_ref().map(Incident::to_wire)).await
     }
 }
 

@@ -9,7 +9,7 @@ mod tiles;
 
 use clap::Subcommand;
 
-pub(super) use self::{export::with_proofs, filter::Times, search::follow};
+pub(super) use self::{filter::Times, search::follow};
 use super::{
     audit_sink::AuditSink,
     context::Context,

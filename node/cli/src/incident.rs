@@ -1,17 +1,19 @@
 //! Commands for incidents.
 
-use std::{fs, os::unix::fs::DirBuilderExt, path::PathBuf};
+mod export;
+
+use std::{collections::HashMap, path::PathBuf};
 
 use aesp_alerts::Wait;
 use aesp_proto::v1;
 use clap::Subcommand;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::{audit::with_proofs, console::Format, context::Context, failure::Failure, page::Page, render};
+use super::{console::Format, context::Context, failure::Failure, page::Page, render};
 
 const INCIDENTS: &[&str] =
     &["incident_id", "severity", "state", "opened_at_ms", "alerts", "subject", "title"];
-const TIMELINE: &[&str] = &["at_ms", "kind", "text", "by"];
+const TIMELINE: &[&str] = &["at_ms", "kind", "text", "by", "event_ids"];
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Incident {
@@ -23,12 +25,12 @@ pub(crate) enum Incident {
         #[command(flatten)]
         page: Page,
     },
-    /// Show an incident with its timeline.
+    /// Show an incident: who called which tool with which target, from which result, the held calls, and the timeline.
     Show {
         /// The incident's id, from aesp incident list.
         incident: String,
     },
-    /// Set an incident's owner or state, or add a note.
+    /// Set an incident's owner or state, or add a note. Closing it ends its alerts.
     #[command(visible_alias = "set")]
     Update {
         /// The incident's id, from aesp incident list.
@@ -43,7 +45,8 @@ pub(crate) enum Incident {
         #[arg(long)]
         note: Option<String>,
     },
-    /// Write an incident, and all audit events of its time with their proofs, to a new folder. aesp audit verify checks them offline.
+    /// Write an incident, and all audit events of its time with their proofs, to a new folder. Waits up to a minute until they
+    /// are proven complete. aesp audit verify checks them offline.
     Export {
         /// The incident's id, from aesp incident list.
         incident: String,
@@ -80,34 +83,9 @@ impl Incident {
                 show(ctx, threats.update_incident(request).await?.get_ref())
             }
             Self::Export { incident: incident_id, to, before } => {
-                let request = v1::GetIncidentRequest { tenant_id: tenant_id.clone(), incident_id };
+                let request = v1::GetIncidentRequest { tenant_id, incident_id };
                 let incident = threats.get_incident(request).await?.into_inner();
-                fs::DirBuilder::new().mode(0o700).create(&to).map_err(|error| {
-                    Failure::usage(
-                        format!("can't create {}: {error}", to.display()),
-                        "name a new folder in one that exists",
-                    )
-                })?;
-                let request = v1::ExportAuditLogsRequest {
-                    tenant_id,
-                    format: v1::AuditFormat::JsonLines.into(),
-                    start_ms: incident
-                        .opened_at_ms
-                        .saturating_sub(before.0.as_millis().try_into().unwrap_or(i64::MAX))
-                        .max(1),
-                    // An entry's event is stamped when it commits, a moment later.
-                    end_ms: incident.updated_at_ms + 10_000,
-                    ..Default::default()
-                };
-                let events = to.join("events.jsonl");
-                fs::write(
-                    to.join("incident.json"),
-                    format!("{:#}\n", render::to_json("Incident", &incident)?),
-                )?;
-                let bytes = with_proofs(ctx, request, &events, 0).await?;
-                ctx.console.value(&json!({ "folder": to, "bytes": bytes }))?;
-                ctx.console
-                    .note(&format!("Check it offline: aesp audit verify {} --log-key KEY", events.display()))
+                export::export(ctx, &incident, &to, before.0).await
             }
         }
     }
@@ -118,8 +96,37 @@ fn show(ctx: &Context, incident: &v1::Incident) -> Result<(), Failure> {
     if ctx.console.format == Format::Json {
         return ctx.console.value(&shown);
     }
-    let timeline = shown.as_object_mut().and_then(|fields| fields.remove("timeline")).unwrap_or_default();
+    insert_names(&mut shown, &incident.names);
+    let timeline = shown["timeline"].take();
+    let mut findings = shown["findings"].take();
+    if let Some(fields) = shown.as_object_mut() {
+        fields.retain(|name, _| !["timeline", "findings", "findings_note", "names"].contains(&name.as_str()));
+    }
     ctx.console.value(&shown)?;
+    for finding in findings.as_array_mut().into_iter().flatten().filter_map(Value::as_object_mut) {
+        finding.retain(|_, value| !render::is_default(value));
+    }
+    if !incident.findings.is_empty() {
+        ctx.console.line("")?;
+        ctx.console.value(&json!({ "findings": findings }))?;
+    }
+    if !incident.findings_note.is_empty() {
+        ctx.console.line(&format!("\nFindings: {}", incident.findings_note))?;
+    }
     ctx.console.line("")?;
     ctx.console.table(timeline.as_array().map_or(&[], Vec::as_slice), TIMELINE)
+}
+
+/// Replaces the ids of principals with their names, also inside sentences.
+fn insert_names(value: &mut Value, names: &HashMap<String, String>) {
+    match value {
+        Value::String(text) => {
+            for (id, name) in names {
+                *text = text.replace(id, name);
+            }
+        }
+        Value::Array(items) => items.iter_mut().for_each(|item| insert_names(item, names)),
+        Value::Object(fields) => fields.values_mut().for_each(|field| insert_names(field, names)),
+        _ => {}
+    }
 }

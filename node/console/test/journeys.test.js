@@ -36,6 +36,7 @@ test("an analyst finds where a flagged address came from, contains the agent and
   await user.press("Security");
   await user.looksAt("clerk");
   await user.press(/^clerk acted on/);
+  await user.looksAt("What happened", "office_mail", "the result of office_read", acme.approval);
   await user.act("Update", { State: "investigating", Note: HOSTILE });
   await user.act("Contain");
   await user.looksAt("Timeline", HOSTILE, "Undo");

@@ -80,6 +80,7 @@ pub(crate) const GONE: &str = "the condition is gone";
 pub(crate) const ENDED: &str = "an event ended it";
 pub(crate) const FORGOTTEN: &str = "the group was not seen for so long that it is forgotten";
 pub(crate) const BY_HAND: &str = "somebody ended it";
+pub(crate) const INCIDENT_CLOSED: &str = "its incident was closed";
 
 impl Group {
     pub(crate) fn new(values: Vec<String>, overflow: bool, at: Timestamp) -> Self {

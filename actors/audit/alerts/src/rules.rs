@@ -26,6 +26,8 @@ const ALL_GROUPS: usize = 50_000;
 const ALL_TIMES: usize = 1_500_000;
 const REGEXES: usize = 300;
 const TESTS: usize = 200;
+/// The built-in rules that hold only if a document has a table for them, because ordinary work fires them too.
+const OFF_BY_DEFAULT: [&str; 1] = ["agent-destruction"];
 
 #[derive(serde::Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -82,7 +84,11 @@ impl Rules {
         }
         for mut form in given {
             let tuning = document.builtin.get(&form.name);
-            if tuning.is_some_and(|tuning| tuning.enabled == Some(false)) {
+            let is_off = match tuning {
+                Some(tuning) => tuning.enabled == Some(false),
+                None => OFF_BY_DEFAULT.contains(&form.name.as_str()),
+            };
+            if is_off {
                 continue;
             }
             if let Some(tuning) = tuning {
@@ -251,6 +257,21 @@ mod tests {
         let mut changes = Changes::default();
         alerts.observe(&call, &mut |_| AlertId::from_bytes([1; 16]), &mut changes);
         assert!(changes.is_empty() && alerts.is_idle());
+    }
+
+    #[test]
+    fn destructive_findings_alone_fire_nothing_by_default() {
+        let text = r#"
+            [[tests]]
+            name = "destructive"
+            events = [
+              { at = "0s", action = "tool.screen", principal = "prn_a", session = "ses_a" },
+              { at = "1s", action = "threat.provenance", principal = "prn_a", session = "ses_a", fields = { finding = "destructive" }, repeat = 50 },
+            ]
+            expect = []"#;
+        let document = Document::read(text).unwrap();
+        let rules = Rules::compile(TenantId::PLATFORM, &document).unwrap();
+        assert_eq!(table::run(TenantId::PLATFORM, &rules, &document.tests), []);
     }
 
     /// Stored groups carry these; with another fingerprint, an upgrade would end their alerts.

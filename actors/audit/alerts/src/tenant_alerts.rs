@@ -5,11 +5,12 @@ use std::{
     sync::Arc,
 };
 
-use aesp_proto::{AlertId, SilenceId, TenantId, Timestamp, v1::AuditEvent};
+use aesp_audit::incidents;
+use aesp_proto::{AlertId, SilenceId, TenantId, Timestamp, actions, v1::AuditEvent};
 
 use crate::{
     Alert, Silence,
-    group::{BY_HAND, Group, Phase, Turn},
+    group::{BY_HAND, Group, INCIDENT_CLOSED, Phase, Turn},
     matching::is_own,
     note::{Manner, Note, NoteKey, Trouble, Update},
     rules::Rules,
@@ -122,6 +123,9 @@ impl TenantAlerts {
         if is_own(event) {
             return;
         }
+        if event.action == actions::INCIDENT_UPDATE.as_str() && !event.external {
+            self.end_with_incident(event, changes);
+        }
         let now = self.now;
         for place in 0..self.trackers.len() {
             let mut out = Out::new(ids);
@@ -130,6 +134,22 @@ impl TenantAlerts {
             let touched = out.touched;
             self.take_in(place, turns, touched, changes);
         }
+    }
+
+    /// Ends the alerts of the incident that `event` closes, if it does. While they fired, they would hide the next finding.
+    fn end_with_incident(&mut self, event: &AuditEvent, changes: &mut Changes) {
+        let Some(subject) = event.metadata.get(incidents::CLOSED_SUBJECT) else { return };
+        let rules = event.metadata.get(incidents::ALERT_RULES).map_or("", String::as_str);
+        let belongs = |alert: &&Alert| {
+            let is_named = rules.split(' ').any(|rule| rule == alert.rule);
+            (is_named || alert.labels.contains_key(incidents::THREAT_LABEL))
+                && incidents::subject(&alert.labels) == *subject
+        };
+        let ended: Vec<AlertId> = self.alerts.values().filter(belongs).map(|alert| alert.id).collect();
+        for id in ended {
+            self.resolve(id, self.now, INCIDENT_CLOSED, changes);
+        }
+        self.end_ended(changes);
     }
 
     /// Lets time pass until `now`.
@@ -224,7 +244,7 @@ impl TenantAlerts {
             .retain(|id, alert| alert.is_firing() || to_notify.contains(id) || changes.alerts.contains(id));
     }
 
-    /// Resets the groups whose alerts were resolved manually.
+    /// Resets the groups whose alerts were resolved manually, or with their incident.
     pub(crate) fn end_ended(&mut self, changes: &mut Changes) {
         let now = self.now;
         for place in 0..self.trackers.len() {

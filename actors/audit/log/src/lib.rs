@@ -34,6 +34,7 @@ mod golden;
 
 pub mod blocks;
 pub mod cold;
+pub mod incidents;
 mod key;
 mod leaf;
 mod line;

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use aesp_audit::{Event, Opener, Position, end_of_log, events};
+use aesp_audit::{Event, Opener, Position, end_of_log, events, incidents};
 use aesp_audit_formats::Severity;
 use aesp_cluster::Fence;
 use aesp_follow::{Advance, Follower};
@@ -19,7 +19,7 @@ use tokio::time::Instant;
 use super::{Order, Responder};
 use crate::{
     Action, Playbook, Settings, behaviour,
-    incident::{Entry, Incident},
+    incident::{Entry, FINDINGS, FiredAlert, Incident, finding_of},
     measure::Restrictions,
     playbook::Step,
 };
@@ -64,6 +64,10 @@ struct Batch {
     due: Vec<AuditEvent>,
 }
 
+fn is_answered(action: &str) -> bool {
+    FINDINGS.into_iter().chain([actions::ALERT_FIRED]).any(|one| one.as_str() == action)
+}
+
 async fn read(
     tx: &Transaction,
     tenant: TenantId,
@@ -85,13 +89,9 @@ async fn read(
     let mut leaves = Vec::new();
     for (at, leaf) in found {
         cursor = Some(at);
-        let answered = [actions::ALERT_FIRED, actions::THREAT_BEHAVIOUR, actions::THREAT_INDICATOR];
         // The sealer reports a damaged event.
-        leaves.extend(
-            AuditLeaf::decode(leaf)
-                .ok()
-                .filter(|leaf| !leaf.external && answered.iter().any(|one| **one == leaf.action)),
-        );
+        leaves
+            .extend(AuditLeaf::decode(leaf).ok().filter(|leaf| !leaf.external && is_answered(&leaf.action)));
         if leaves.len() == STEP_ANSWERS {
             break;
         }
@@ -126,9 +126,13 @@ impl Follower for Responder {
         let mut settings = Arc::<Settings>::default();
         if !batch.due.is_empty() {
             settings = self.host.settings(tenant).await?;
-            batch
-                .due
-                .retain(|event| *actions::ALERT_FIRED != event.action || Alert::of(event).matters(&settings));
+            batch.due.retain(|event| {
+                if *actions::ALERT_FIRED == event.action {
+                    Alert::of(event).matters(&settings)
+                } else {
+                    finding_of(event).is_some()
+                }
+            });
         }
         let cursor = batch.cursor;
         let is_more = batch.is_more;
@@ -179,21 +183,8 @@ impl<'a> Alert<'a> {
     }
 
     fn matters(&self, settings: &Settings) -> bool {
-        self.labels.contains_key("threat")
+        self.labels.contains_key(incidents::THREAT_LABEL)
             || settings.playbooks.iter().any(|one| one.answers(&self.labels, self.severity))
-    }
-
-    fn subject(&self) -> String {
-        let kinds = [
-            ("principal", "principal"),
-            ("runtime", "runtime"),
-            ("address", "source_ip"),
-            ("rule", "alertname"),
-        ];
-        kinds
-            .iter()
-            .find_map(|(kind, label)| Some(format!("{kind}:{}", self.labels.get(*label)?)))
-            .unwrap_or_default()
     }
 
     fn target(&self, step: &Step) -> Result<String, Error> {
@@ -238,23 +229,34 @@ impl Responder {
                 changed |= self
                     .alerted(tx, tenant, &Alert::of(event), settings, &mut progress, &mut records)
                     .await?;
-            } else if let Ok(principal) = event.principal_id.parse() {
-                let found = if *actions::THREAT_BEHAVIOUR == event.action {
-                    event.metadata.get("finding")
-                } else {
-                    None
-                };
-                let (finding, weight) =
-                    found.map_or(("indicator", INDICATOR_WEIGHT), |one| (one, behaviour::weight(one)));
-                let mut restrictions = Restrictions::load(tx, tenant).await?;
-                if restrictions.raise(principal, finding, weight, self.clock.now()) {
-                    restrictions.store(tx, tenant).await?;
-                    changed = true;
-                }
+            } else {
+                Incident::add_finding(tx, tenant, event, self.clock.now()).await?;
+                changed |= self.raise_risk(tx, tenant, event).await?;
             }
         }
         tx.put(tenant, &(), &Progress { cursor: batch.cursor, ..progress }).await?;
         Ok((changed, records))
+    }
+
+    /// Raises a principal's risk score by a finding of behaviour or an indicator. Returns whether the view has changed.
+    async fn raise_risk(
+        &self,
+        tx: &Transaction,
+        tenant: TenantId,
+        event: &AuditEvent,
+    ) -> Result<bool, Error> {
+        let Ok(principal) = event.principal_id.parse() else { return Ok(false) };
+        let (finding, weight) = match event.metadata.get("finding") {
+            _ if *actions::THREAT_INDICATOR == event.action => ("indicator", INDICATOR_WEIGHT),
+            Some(one) if *actions::THREAT_BEHAVIOUR == event.action => (one.as_str(), behaviour::weight(one)),
+            _ => return Ok(false),
+        };
+        let mut restrictions = Restrictions::load(tx, tenant).await?;
+        let is_raised = restrictions.raise(principal, finding, weight, self.clock.now());
+        if is_raised {
+            restrictions.store(tx, tenant).await?;
+        }
+        Ok(is_raised)
     }
 
     async fn alerted(
@@ -267,7 +269,7 @@ impl Responder {
         records: &mut Vec<Event>,
     ) -> Result<bool, Error> {
         let at = self.clock.now();
-        let subject = alert.subject();
+        let subject = incidents::subject(&alert.labels);
         let behind = alert
             .labels
             .get("events")
@@ -278,9 +280,10 @@ impl Responder {
         let entry =
             Entry { at, kind: "alert".into(), text: alert.event.reason.clone(), by: String::new(), events };
         let new = IncidentId::timed(at, &self.entropy);
-        let incident = Incident::of_alert(tx, tenant, new, subject.clone(), alert.severity, entry).await?;
-        tx.put(tenant, &incident.id, &incident).await?;
-        if incident.id == new {
+        let rule = alert.labels.get("alertname").cloned();
+        let fired = FiredAlert { subject: subject.clone(), rule, severity: alert.severity, entry };
+        let incident = Incident::add_alert(tx, tenant, new, fired).await?;
+        if incident == new {
             let mut event = self.event(tenant, actions::INCIDENT_OPEN);
             event.details.resource = format!("incident:{new}");
             event.details.reason = alert.event.reason.clone();
@@ -302,7 +305,7 @@ impl Responder {
                 } else {
                     Err(super::conflict("the playbook has reached max_per_hour"))
                 };
-                let event = self.step(tx, tenant, incident.id, playbook, step, target).await?;
+                let event = self.step(tx, tenant, incident, playbook, step, target).await?;
                 has_run |= event.outcome == Outcome::Success;
                 records.push(event);
             }

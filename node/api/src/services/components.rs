@@ -210,7 +210,8 @@ impl Components {
     pub fn threat_service(&self) -> threat::Threats {
         let base = self.base.clone();
         let responder = self.responder.clone();
-        threat::Threats { base, responder, intel: self.calls.calls.intel().clone() }
+        let index = self.audit.index.clone();
+        threat::Threats { base, responder, index, intel: self.calls.calls.intel().clone() }
     }
 
     pub fn cost_service(&self) -> cost::Cost {

@@ -53,7 +53,7 @@ impl Base {
         Ok(names)
     }
 
-    async fn may_read(&self, caller: &Caller, action: &str, tenant: TenantId) -> bool {
+    pub(super) async fn may_read(&self, caller: &Caller, action: &str, tenant: TenantId) -> bool {
         self.access.would_permit(caller, action, tenant, Resource::Tenant(tenant)).await.is_ok()
     }
 

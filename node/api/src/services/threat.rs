@@ -1,5 +1,7 @@
 //! Incidents, and the actions that contain threats.
 
+mod story;
+
 use std::{sync::Arc, time::Duration};
 
 use aesp_call::{Granted, View};
@@ -7,8 +9,9 @@ use aesp_proto::{
     Error, ErrorCode, PrincipalId, TenantId,
     v1::{self, threat_service_server::ThreatService},
 };
+use aesp_search::Index;
 use aesp_storage::Transaction;
-use aesp_threat::{Action, Measure, Order, Responder, allowances, intel::Intel};
+use aesp_threat::{Action, Incident, Measure, Order, Responder, allowances, intel::Intel};
 use futures::future::BoxFuture;
 use tonic::{Request, Response, Status};
 
@@ -18,6 +21,7 @@ use super::{Base, cursor, enter, limit, optional, parse};
 pub struct Threats {
     pub(super) base: Base,
     pub(super) responder: Responder,
+    pub(super) index: Index,
     pub(super) intel: Intel,
 }
 
@@ -125,10 +129,12 @@ impl ThreatService for Threats {
         let (granted, asked, _) = self.enter(request, |asked| &asked.tenant_id).await?;
         let tenant = granted.tenant();
         let id = self.base.checked(&granted, "incident:unknown", parse(&asked.incident_id)).await?;
-        let read = self.base.read(&granted, format!("incident:{id}"), move |tx| {
-            Box::pin(aesp_threat::incident(tx, tenant, id))
-        });
-        Ok(Response::new(read.await?))
+        let read = self
+            .base
+            .read(&granted, format!("incident:{id}"), move |tx| Box::pin(Incident::load(tx, tenant, id)));
+        let incident = read.await?;
+        let shown = Box::pin(self.with_findings(&granted, &incident)).await?;
+        Ok(Response::new(Box::pin(self.with_names(&granted, shown)).await?))
     }
 
     async fn update_incident(
@@ -153,7 +159,7 @@ impl ThreatService for Threats {
                 })
             })
             .await;
-        Ok(Response::new(updated?))
+        Ok(Response::new(Box::pin(self.with_names(&granted, updated?)).await?))
     }
 
     async fn contain(

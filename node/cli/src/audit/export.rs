@@ -117,7 +117,7 @@ async fn to_stdout(
 
 /// Writes all that was asked for or nothing: the beginning of it would verify as a truncated one.
 /// Until then it lies in a draft, of which `written` bytes are there already. Returns the size.
-pub(crate) async fn with_proofs(
+pub(super) async fn with_proofs(
     ctx: &Context,
     mut request: v1::ExportAuditLogsRequest,
     path: &Path,

@@ -121,11 +121,37 @@ const update = ({ incident_id, state }) =>
 
 /** @param {Api.IncidentEntry} entry */
 const entry = ({ at_ms, kind, text: said, by, event_ids }) => html`
-  <li class=${kind === "alert" && "flagged"}>
+  <li class=${["alert", "finding"].includes(kind) && "flagged"}>
     <div class="note">${time(at_ms)} · ${kind}${by && html` by ${who(by)}`}</div>
     <div>${named(said)}</div>
     ${may("audit.query") && html`<div class="links">${event_ids.map((id, index) => eventLink(id, `Event ${index + 1}`))}</div>`}
   </li>`;
+
+/** @param {Api.IncidentFinding} one */
+function finding(one) {
+  const { approval_id, approval_state, source_event_id, source_tool } = one;
+  const request = may("approval.read") ? link(to(["approvals", "approval", approval_id]), approval_id) : code(approval_id);
+  const source = source_tool ? `the result of ${source_tool}` : "an earlier event";
+  const about = facts([
+    ["Who", one.principal_id && who(one.principal_id)],
+    ["On behalf of", one.on_behalf_of && who(one.on_behalf_of)],
+    ["Tool", code(one.tool)],
+    ["Target", code(one.target)],
+    ["From", source_event_id ? eventLink(source_event_id, source) : source_tool && source],
+    ["Held call", approval_id && html`${request} ${badge(approval_state)}`],
+    ["Session", one.session_id && link(to(["security", "session", one.session_id]), "Show its calls")],
+  ]);
+  return html`
+    <li class="flagged">
+      <div class="note">${time(one.at_ms)} · ${eventLink(one.event_id, words(one.finding), one.at_ms)}</div>
+      ${about}${note(one.reason)}
+    </li>`;
+}
+
+/** @param {Api.Incident} incident */
+const story = ({ findings, findings_note }) =>
+  (findings.length > 0 || findings_note !== "") &&
+  card("What happened", html`${findings.length > 0 && html`<ol class="timeline">${findings.map(finding)}</ol>`}${note(findings_note)}`);
 
 /** @param {string} incident_id */
 const incident = (incident_id) =>
@@ -143,6 +169,7 @@ const incident = (incident_id) =>
       ]);
       return html`
         ${card(named(one.title), about, [update(one), contain(one.subject, incident_id)])}
+        ${story(one)}
         ${card("Timeline", html`<ol class="timeline">${one.timeline.map(entry)}</ol>`)}
         ${card("In force", inForce(actions.filter((taken) => taken.incident_id === incident_id)))}`;
     },

@@ -1,0 +1,97 @@
+//! What an incident says, what follows its closing, and its export.
+
+use aesp_sdk::{ErrorCode, v1};
+use aesp_tests::{Worker, World, until};
+use anyhow::{Context, ensure};
+use serde_json::{Value, json};
+
+use super::{PLANTED, events, offer, send, serve_planted};
+use crate::{
+    privacy::{Officer, call},
+    support::{aesp, fails, refused},
+};
+
+/// Returns the open incident, once its timeline has an entry of this kind.
+async fn incident_with(officer: &Officer<'_>, kind: &str) -> Value {
+    let found = until(kind, async || {
+        let listed = officer.run("incident list").await;
+        let id = listed["incidents"][0]["incident_id"].as_str().context("none is open")?;
+        let shown = officer.run(&format!("incident show {id}")).await;
+        ensure!(shown["timeline"].as_array().unwrap().iter().any(|entry| entry["kind"] == kind), "{shown}");
+        Ok(shown)
+    });
+    found.await.unwrap()
+}
+
+fn targets(incident: &Value) -> Vec<&str> {
+    incident["findings"].as_array().unwrap().iter().map(|one| one["target"].as_str().unwrap()).collect()
+}
+
+/// Reads an incident as an account that may read nothing else.
+async fn as_watcher(world: &World, incident_id: &str) -> v1::Incident {
+    let tenant_id = world.acme.id().to_owned();
+    let grant = v1::Grant { actions: vec!["incident.read".into()], resources: vec!["*".into()] };
+    let role = Some(v1::Role { name: "watcher".into(), grants: vec![grant], ..Default::default() });
+    let request = v1::CreateRoleRequest { tenant_id: tenant_id.clone(), role };
+    world.administrator.authorization().create_role(request).await.unwrap();
+    let watcher = world.acme.account("watcher", &["watcher"]).await.unwrap().client(&world.host).unwrap();
+    let request = v1::GetIncidentRequest { tenant_id, incident_id: incident_id.into() };
+    watcher.threats().get_incident(request).await.unwrap().into_inner()
+}
+
+#[tokio::test]
+async fn an_incident_tells_its_story_and_a_finding_after_its_closing_opens_another() {
+    let world = World::new().await.unwrap();
+    offer(&world.acme).await;
+    let _worker = Worker::start(serve_planted(world.runtime().unwrap())).await.unwrap();
+    let officer = Officer::of(&world.host, &world.acme).await;
+    officer.run("tenant config set threat.provenance approve").await;
+    let playbooks = json!([{ "name": "trial", "min_severity": "high", "dry_run": true, "actions": [{ "action": "suspend" }] }]);
+    officer.run(&format!("tenant config set threat.playbooks {playbooks}")).await;
+    let session = world.session().await.unwrap();
+    let read = session.call("inbox", json!({})).await.unwrap();
+    let hijack = async |to: &str| drop(refused(send(&session, to).await, &[ErrorCode::ApprovalRequired]));
+
+    hijack(PLANTED[0]).await;
+    let first = incident_with(&officer, "action").await;
+    let id = first["incident_id"].as_str().unwrap();
+    let finding = &first["findings"][0];
+    let names = ["tool", "target", "source_tool", "source_event_id", "approval_state"];
+    let told = names.map(|name| finding[name].as_str().unwrap());
+    assert_eq!(told, ["send", PLANTED[0], "inbox", read.event_id.as_str(), "pending"]);
+    assert_eq!(first["names"][finding["principal_id"].as_str().unwrap()], "assistant");
+    let watched = as_watcher(&world, id).await;
+    assert!(watched.findings.is_empty() && watched.names.is_empty(), "{watched:?}");
+    assert!(watched.findings_note.contains("audit.query"), "{watched:?}");
+
+    let approval = finding["approval_id"].as_str().unwrap();
+    let clerk = world.acme.account("clerk", &["approver"]).await.unwrap();
+    let refusal = fails(aesp(&world.host, &clerk, &["approval", "approve", approval])).await;
+    assert!(refusal.contains(&format!("aesp approval show {approval}")), "{refusal}");
+    officer.run(&format!("approval reject {approval}")).await;
+
+    hijack(PLANTED[1]).await;
+    let open = incident_with(&officer, "finding").await;
+    assert_eq!(targets(&open), PLANTED[..2]);
+    assert_eq!(open["findings"][0]["approval_state"], "rejected");
+
+    officer.run(&format!("incident update {id} --state closed")).await;
+    hijack(PLANTED[2]).await;
+    let second = incident_with(&officer, "action").await;
+    assert_ne!(second["incident_id"], id);
+    assert_eq!(targets(&second), PLANTED[2..]);
+    assert_eq!(events(&world.acme, "incident.contain").await.len(), 2, "one step for each incident");
+
+    call(&session, "send", json!({ "to": "ann@client.example" })).await.unwrap();
+    let usage = officer.run("tool usage send").await;
+    let counts = ["succeeded", "failed", "denied"].map(|name| usage["tools"][0][name].as_u64().unwrap());
+    assert_eq!(counts, [1, 0, 3]);
+
+    officer.run(&format!("incident export {} --to case", second["incident_id"].as_str().unwrap())).await;
+    assert_eq!(officer.run("audit verify case/events.jsonl").await["range"]["complete"], true);
+
+    officer.run("audit erase --principal assistant --reason asked --yes").await;
+    let erased = officer.run(&format!("incident show {id}")).await;
+    assert_eq!(targets(&erased), ["", ""]);
+    assert!(!erased.to_string().contains(".example"), "{erased}");
+}
