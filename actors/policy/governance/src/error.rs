@@ -1,4 +1,4 @@
-use aesp_proto::{ErrorCode, OverrideId};
+use aesp_proto::{ApprovalId, ErrorCode, OverrideId};
 
 use crate::Status;
 
@@ -106,6 +106,17 @@ impl Error {
         }
     }
 
+    /// Converts the refusal of a decision on the request `id`, whose remedy can then name that.
+    #[must_use]
+    pub fn of_request(self, id: ApprovalId) -> aesp_proto::Error {
+        let remedy = match self {
+            Self::NotApprover => format!("see who may decide, and when others may: aesp approval show {id}"),
+            Self::Outdated => format!("reject it, and have it requested again: aesp approval reject {id}"),
+            _ => return self.into(),
+        };
+        aesp_proto::Error::from(self).remedy(remedy)
+    }
+
     /// Returns whether the same request may succeed later, unchanged.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
@@ -120,29 +131,40 @@ impl Error {
 
 impl From<Error> for aesp_proto::Error {
     fn from(error: Error) -> Self {
+        let command;
         let step = match error {
             Error::Catalog(error) => return error.into(),
             Error::Policy(error) => return error.into(),
             Error::Store(error) => return error.into(),
             Error::NotApproved => "repeat the same request once it is approved",
-            Error::Untested(_) => "run them: aesp tool check",
+            Error::Untested(ref contract) => {
+                command = format!("run them: aesp tool check {contract} --sandbox-key KEY");
+                command.as_str()
+            }
             Error::Settled(_) => "request the approval again",
             Error::OwnRequest => "ask another approver to decide",
-            Error::NotApprover => "aesp approval show names who may decide, and when others may",
+            Error::NotApprover => "ask somebody whom the request names as an approver",
             Error::Heard => "wait for the other approvers",
             Error::Unknown(_) => "list what there is: aesp approval list, aesp approval workflow list",
             Error::Exists(_) => "choose another name, or update it",
             Error::OtherVersion(_) => "read the workflow again, and change what it says now",
-            Error::TooMany(_) => "have some of them decided, or withdraw them: aesp approval reject",
+            Error::TooMany(_) => {
+                "have some of them decided, or reject your own; list them: aesp approval list"
+            }
             Error::HasIt => "aesp whoami shows what you have",
             Error::Outdated => "reject it, and have it requested again",
-            Error::ReviewOver => "begin another: aesp access review begin",
-            Error::NotReviewer => "aesp access review show names who decides",
-            Error::Decided => "aesp access review show lists the decisions; aesp role assign gives it again",
+            Error::ReviewOver => "begin another; list the reviews: aesp access review list",
+            Error::NotReviewer => "ask one of its reviewers: aesp access review list",
+            Error::Decided => "to give a revoked role again: aesp role assign ROLE --to ACCOUNT",
             Error::OwnAccess => "have another reviewer confirm it",
             Error::Link(_) => "decide by the command line: aesp approval list",
             Error::Over => "aesp override list shows what is in force",
-            Error::Unreviewed(_) => "end it, and have another user close its review: aesp override review",
+            Error::Unreviewed(id) => {
+                command = format!(
+                    "end it, and have another user close its review: aesp override review {id} --findings TEXT"
+                );
+                command.as_str()
+            }
             Error::Invalid(_) => "docs/guides/governance.md describes workflows and requests",
         };
         Self::new(error.code(), error.to_string()).remedy(step)

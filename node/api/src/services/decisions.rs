@@ -87,8 +87,10 @@ impl Base {
                     comments: &said.comments,
                     conditions: &said.conditions,
                 };
-                let mut approval = aesp_governance::decide(tx, tenant, id, &decider, vote, now).await?;
-                let given = aesp_governance::grant_access(tx, tenant, &mut approval, by, now).await?;
+                let approval = aesp_governance::decide(tx, tenant, id, &decider, vote, now).await;
+                let mut approval = approval.map_err(|error| error.of_request(id))?;
+                let given = aesp_governance::grant_access(tx, tenant, &mut approval, by, now).await;
+                let given = given.map_err(|error| error.of_request(id))?;
                 if let Some(given) = &given {
                     let who = aesp_identity::find(tx, tenant, &given.principal.to_string()).await?;
                     if !who.is_active() {

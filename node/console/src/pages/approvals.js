@@ -169,7 +169,7 @@ const reviews = () =>
           ["Revoked", (one) => one.revoked, "number"],
           ["Due", (one) => time(one.due_at_ms)],
         ],
-        "No reviews. Begin one with: aesp access review begin",
+        "No reviews. Begin one with: aesp access review begin --role ROLE",
       ),
   );
 
