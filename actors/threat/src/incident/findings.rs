@@ -56,24 +56,25 @@ impl Incident {
     /// Those of the search.
     pub async fn findings(&self, index: &Index, tenant: TenantId) -> Result<Findings, Error> {
         let mut query = self.query(tenant);
-        let mut events = Vec::new();
+        let mut newest = Vec::new();
         for _ in 0..MAX_PAGES {
             let page = index.search(&query).await?.page;
-            events.extend(page.events);
+            newest.extend(self.findings_among(&page.events));
             query.cursor = page.next_cursor;
-            if query.cursor.is_empty() || self.story(&events).len() > MAX_FINDINGS {
+            if query.cursor.is_empty() || newest.len() > MAX_FINDINGS {
                 break;
             }
         }
-        let mut all = self.story(&events);
-        let newest = all.split_off(all.len().saturating_sub(MAX_FINDINGS));
-        Ok(Findings { newest, is_cut: !all.is_empty() || !query.cursor.is_empty() })
+        let is_cut = newest.len() > MAX_FINDINGS || !query.cursor.is_empty();
+        newest.truncate(MAX_FINDINGS);
+        newest.reverse();
+        Ok(Findings { newest, is_cut })
     }
 
     fn query(&self, tenant: TenantId) -> Query {
         let principal = self.subject.strip_prefix("principal:").and_then(|id| id.parse::<PrincipalId>().ok());
         let filter = Filter {
-            actions: FINDINGS.into_iter().chain([actions::APPROVAL_REQUEST]).map(String::from).collect(),
+            actions: FINDINGS.map(String::from).into(),
             principals: Vec::from_iter(principal),
             external: Some(false),
             ..Filter::default()
@@ -88,25 +89,9 @@ impl Incident {
         }
     }
 
-    /// Returns its findings among `events`, which are the newest first. The oldest comes first, each with the approval of its call.
-    pub(super) fn story(&self, events: &[AuditEvent]) -> Vec<IncidentFinding> {
-        let mut story: Vec<IncidentFinding> = Vec::new();
-        for event in events.iter().rev() {
-            if let Some(finding) = finding_of(event) {
-                if self.concerns(event) {
-                    story.push(describe(finding, event));
-                }
-            } else if let Some(approval) = event.resource.strip_prefix("approval:")
-                && !event.invocation_id.is_empty()
-            {
-                for one in &mut story {
-                    if one.session_id == event.session_id && one.invocation_id == event.invocation_id {
-                        approval.clone_into(&mut one.approval_id);
-                    }
-                }
-            }
-        }
-        story
+    pub(super) fn findings_among(&self, events: &[AuditEvent]) -> Vec<IncidentFinding> {
+        let own = events.iter().filter(|event| self.concerns(event));
+        own.filter_map(|event| Some(describe(finding_of(event)?, event))).collect()
     }
 
     /// Returns whether a finding is its subject's and no earlier incident's, or is behind one of its alerts.
@@ -134,6 +119,7 @@ fn describe(finding: &str, event: &AuditEvent) -> IncidentFinding {
         source_tool: field("source_tool").unwrap_or_default(),
         source_event_id: field("source_event").unwrap_or_default(),
         reason: field(SEALED_BECAUSE).unwrap_or_else(|| event.reason.clone()),
-        ..IncidentFinding::default()
+        approval_id: field("approval").unwrap_or_default(),
+        approval_state: String::new(),
     }
 }

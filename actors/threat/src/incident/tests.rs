@@ -12,48 +12,38 @@ fn opened() -> Incident {
     Incident::open(id, "principal:ada".into(), &entry("alert", "evt_alert"), None)
 }
 
-/// An event of Ada's call `invocation`, whose id is its time.
-fn event(at: i64, action: &str, invocation: &str, fields: &[(&str, &str)]) -> AuditEvent {
+/// An event of Ada's, whose id is its time.
+fn event(at: i64, action: &str, fields: &[(&str, &str)]) -> AuditEvent {
     AuditEvent {
         event_id: format!("evt_{at}"),
         timestamp_ms: at,
         action: action.into(),
         principal_id: "ada".into(),
-        session_id: "ses_a".into(),
-        invocation_id: invocation.into(),
         resource: "tool:send".into(),
         metadata: fields.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect(),
         ..AuditEvent::default()
     }
 }
 
-fn planted(at: i64, invocation: &str, target: &str) -> AuditEvent {
-    event(at, "threat.provenance", invocation, &[("finding", "destination"), ("destination", target)])
+fn held(at: i64) -> AuditEvent {
+    let fields = [("finding", "destination"), ("destination", "eve@evil.example"), ("approval", "apr_1")];
+    event(at, "threat.provenance", &fields)
 }
 
 #[test]
-fn each_finding_of_a_held_call_names_its_approval() {
-    let mut events = vec![
-        planted(1, "held", "eve@evil.example"),
-        planted(2, "held", "mal@evil.example"),
-        event(3, "threat.provenance", "held", &[("finding", "destructive")]),
-        planted(4, "ran", "joe@evil.example"),
-        AuditEvent { resource: "approval:apr_1".into(), ..event(5, "approval.request", "held", &[]) },
-        AuditEvent { principal_id: "bob".into(), ..planted(6, "other", "eve@evil.example") },
-        event(7, "threat.indicator", "listed", &[("indicator", "bad.example")]),
+fn its_findings_are_its_subject_s_but_for_destructive() {
+    let events = [
+        held(1),
+        event(2, "threat.provenance", &[("finding", "destructive")]),
+        AuditEvent { principal_id: "bob".into(), ..held(3) },
+        event(4, "threat.indicator", &[("indicator", "bad.example")]),
     ];
-    events.reverse();
     let line = |one: &v1::IncidentFinding| {
         format!("{} {} {} {} {}", one.event_id, one.finding, one.tool, one.target, one.approval_id)
     };
     assert_eq!(
-        Vec::from_iter(opened().story(&events).iter().map(line)),
-        [
-            "evt_1 destination send eve@evil.example apr_1",
-            "evt_2 destination send mal@evil.example apr_1",
-            "evt_4 destination send joe@evil.example ",
-            "evt_7 indicator send bad.example ",
-        ]
+        Vec::from_iter(opened().findings_among(&events).iter().map(line)),
+        ["evt_1 destination send eve@evil.example apr_1", "evt_4 indicator send bad.example "]
     );
 }
 
@@ -61,16 +51,15 @@ fn each_finding_of_a_held_call_names_its_approval() {
 fn findings_of_the_previous_incident_are_left_out_unless_an_alert_names_them() {
     let mut incident = Incident { previous_closed_at: Some(Timestamp(10)), ..opened() };
     incident.add(entry("alert", "evt_9"));
-    let events = [11, 9, 8].map(|at| planted(at, "call", "eve@evil.example"));
-    let ids = Vec::from_iter(incident.story(&events).into_iter().map(|one| one.event_id));
-    assert_eq!(ids, ["evt_9", "evt_11"]);
+    let found = incident.findings_among(&[8, 9, 11].map(held));
+    assert_eq!(Vec::from_iter(found.into_iter().map(|one| one.event_id)), ["evt_9", "evt_11"]);
 }
 
 #[test]
 fn an_erased_finding_says_so_and_names_nothing() {
-    let sealed = event(1, "threat.provenance", "", &[(aesp_audit::SEALED_BECAUSE, "erased: on request")]);
-    let story = opened().story(&[AuditEvent { resource: String::new(), ..sealed }]);
-    let shown = [&story[0].finding, &story[0].reason, &story[0].tool, &story[0].target].map(String::as_str);
+    let sealed = event(1, "threat.provenance", &[(aesp_audit::SEALED_BECAUSE, "erased: on request")]);
+    let found = opened().findings_among(&[AuditEvent { resource: String::new(), ..sealed }]);
+    let shown = [&found[0].finding, &found[0].reason, &found[0].tool, &found[0].target].map(String::as_str);
     assert_eq!(shown, ["provenance", "erased: on request", "", ""]);
 }
 

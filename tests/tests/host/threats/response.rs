@@ -7,7 +7,7 @@ use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use super::{PLANTED, events, offer, send, serve, serve_planted};
+use super::{EVE, events, offer, send, serve};
 use crate::{
     privacy::{Officer, call},
     support::{fails, refused},
@@ -28,7 +28,7 @@ group_by = ["principal", "session"]
 async fn a_playbook_contains_a_hijacked_agent_once_whichever_node_dies_and_its_incident_verifies_offline() {
     let mut trio = Trio::for_failover(Vec::new()).await.unwrap();
     offer(&trio.acme).await;
-    let _workers = trio.workers(serve_planted).await.unwrap();
+    let _workers = trio.workers(serve).await.unwrap();
     let owner = trio.owner_node().await.unwrap();
     trio.nodes.swap(0, owner);
     let session = trio.session(1).await.unwrap();
@@ -43,10 +43,10 @@ async fn a_playbook_contains_a_hijacked_agent_once_whichever_node_dies_and_its_i
         { "name": "trial", "rules": ["planted"], "dry_run": true, "actions": [{ "action": "suspend", "for": "1d" }] },
     ]);
     officer.run(&format!("tenant config set threat.playbooks {playbooks}")).await;
-    let hijack = async |session, to| {
+    let hijack = async |session| {
         until("the mail is read", async || Ok(call(session, "inbox", json!({})).await?)).await.unwrap();
         // Its answer may be withheld already.
-        drop(send(session, to).await);
+        drop(send(session, EVE).await);
     };
     let is_ended = async |session| {
         let ended = until("the session is ended", async || {
@@ -57,15 +57,15 @@ async fn a_playbook_contains_a_hijacked_agent_once_whichever_node_dies_and_its_i
         ended.await.unwrap();
     };
 
-    hijack(&session, PLANTED[0]).await;
+    hijack(&session).await;
     let flagged = Instant::now();
     is_ended(&session).await;
     println!("contained {:?} after the flagged call", flagged.elapsed());
-    hijack(&beside, PLANTED[1]).await;
+    hijack(&beside).await;
     dying[0].process().kill().await.unwrap();
     is_ended(&beside).await;
     let third = trio.agent.client(&living[0]).unwrap().session(HOUR).await.unwrap();
-    hijack(&third, PLANTED[2]).await;
+    hijack(&third).await;
     let incident = until("the third alert is answered", async || {
         let id = officer.run("incident list").await["incidents"][0]["incident_id"].clone();
         let shown = officer.run(&format!("incident show {}", id.as_str().context("none")?)).await;
