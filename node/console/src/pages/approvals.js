@@ -92,6 +92,7 @@ function approval(one) {
       stage &&
         html`${number(stage.quorum || 1)} of ${stage.approvers.length ? inline(stage.approvers.map((id) => who(id))) : "those who may decide"}`,
     ],
+    ["May also confirm it", stage && one.confirmer && who(one.confirmer)],
     ["Asked", time(one.requested_at_ms)],
     ["Expires", time(one.expires_at_ms)],
   ]);

@@ -6,6 +6,9 @@ import { Form } from "../ui/form.js";
 import { problem } from "../ui/layout.js";
 import { useState } from "../vendor/hooks.js";
 
+const TO_CONNECT = "Log in as yourself to connect your account.";
+const TO_CONFIRM = "Log in by single sign-on or the directory to decide on your agent's call. An API key won't do.";
+
 /** @returns {Record<string, { label: string, fields: import("../ui/form.js").Field[] }>} */
 function ways() {
   const tenant = { name: "tenant", label: "Tenant", required: true, autocomplete: "organization", value: param("tenant") };
@@ -45,7 +48,7 @@ export function LoginPage({ why }) {
     <main class="login card">
       <div class="brand"><img src="icon.svg" alt="" width="26" height="26" />AESP Host</div>
       <h1>Log in</h1>
-      ${waitingPage() && html`<p class="lead">Log in as yourself to connect your account.</p>`}
+      ${waitingPage() && html`<p class="lead">${waitingPage().startsWith("/confirm/") ? TO_CONFIRM : TO_CONNECT}</p>`}
       ${why && problem(why)}
       <div class="tabs" role="group" aria-label="Ways to log in">
         ${Object.entries(ways()).map(([key, { label }]) => html`<button type="button" aria-pressed=${key === by} onClick=${() => setBy(key)}>${label}</button>`)}

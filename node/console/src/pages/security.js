@@ -53,7 +53,7 @@ function contain(subject, incident_id) {
 }
 
 /** @param {Api.ResponseAction[]} actions */
-const inForce = (actions) =>
+const inForce = (actions, advice = "Nothing is contained.") =>
   table(
     actions,
     [
@@ -73,7 +73,7 @@ const inForce = (actions) =>
         "buttons",
       ],
     ],
-    "Nothing is contained.",
+    advice,
   );
 
 const incidents = () => html`
@@ -194,7 +194,11 @@ const risks = () =>
         ],
         "Nobody departs from their usual behaviour.",
       );
-      return html`${card("Risky principals", risky)}${card("In force", inForce(status.actions), contain(""))}`;
+      const mode = note(`threat.provenance is ${status.provenance}. With confirm, people can allow their agents a target for a day.`);
+      return html`
+        ${card("Risky principals", risky)}
+        ${card("In force", inForce(status.actions), contain(""))}
+        ${card("Allowed targets", html`${mode}${inForce(status.allowed_targets, "Nobody has allowed a target.")}`)}`;
     },
     LIVE,
   );
