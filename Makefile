@@ -110,7 +110,7 @@ test-all: test ## Also the slow suites: slow tests, rustdoc, REST fuzzing, popul
 test-postgres: debug counterparts ## The system tests, slow ones included, each on a PostgreSQL server of its own.
 	AESP_TEST_STORE=postgres cargo nextest run --workspace --tests --locked --profile postgres
 
-test-slow: debug counterparts ## The system tests of scale and of long waits, and OAuth connections in Chromium.
+test-slow: debug counterparts ## The system tests of scale and of long waits, and OAuth connections and held calls in Chromium.
 	cargo nextest run --workspace --tests --locked -E '$(SLOW_TESTS)'
 	cd node/console && AESP_BINARY=$(CARGO_TARGET_DIR)/debug/aesp npm run --silent test-slow
 

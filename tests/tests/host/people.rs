@@ -1,6 +1,7 @@
 //! People and programs of an organisation's identity provider, a real one, at a real Host.
 
 mod brought;
+mod held_calls;
 pub(crate) mod own;
 mod vendors;
 

@@ -20,7 +20,7 @@ use crate::{
 const EVE: &str = "eve@evil.example";
 
 /// `inbox` returns its arguments as an outsider's mail; `send` acts on the outside.
-async fn offer(tenant: &Tenant) {
+pub(crate) async fn offer(tenant: &Tenant) {
     for (name, effects, tag) in
         [("inbox", Effects::ReadOnly, "results:untrusted"), ("send", Effects::NonIdempotent, "acts:outside")]
     {
