@@ -217,12 +217,13 @@ bench-cost: setup ## Measures calls with a hard budget beside calls without, and
 	[ -z "$(DATA)" ] || $(EXAMPLES)/forecast_m4 "$(DATA)"
 
 .PHONY: bench-threat
-bench-threat: setup ## Replays ordinary and hijacked sessions, and measures calls with threat detection beside calls without.
+bench-threat: setup debug ## Replays ordinary and hijacked sessions, and measures calls with threat detection beside calls without.
 	$(BENCH_BUILD) --bin aesp-bench --example scenarios --example indicators
 	$(EXAMPLES)/scenarios
 	$(EXAMPLES)/indicators
 	$(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench --out $(OUT) threat
 	$(CARGO_TARGET_DIR)/$(PROFILE)/aesp-bench --out $(OUT) controls
+	cargo nextest run --workspace --tests --locked --no-capture threats::scenarios::
 
 .PHONY: bench-names
 bench-names: ## Measures how well and how fast deploy/names finds persons in DATA/sentences.jsonl. MODEL chooses another model.

@@ -18,6 +18,7 @@ pub mod procfs;
 pub mod relay;
 mod rest;
 mod runtime;
+pub mod scenarios;
 mod scrape;
 mod site;
 mod socket;

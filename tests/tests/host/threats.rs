@@ -3,6 +3,7 @@
 mod incidents;
 mod principal;
 mod response;
+mod scenarios;
 
 use aesp_sdk::{
     ErrorCode, RuntimeBuilder, Session,
