@@ -1,25 +1,38 @@
 //! Threat intelligence: feeds of indicators, matched against sources and destinations. See docs/guides/threat-intelligence.md.
 //!
-//! Each node fetches every feed (`fetch`, `refresh`), reads it (`list`, `stix`, `pattern`) and swaps the result into [`Intel`], which
-//! calls read without a lock. On a tenant's owner node, `sightings` keeps the addresses and hosts of its log, and `past` matches them
-//! against indicators that arrive later.
+//! Each node fetches every feed (`refresh`, `fetch`, `manifest`) and reads it by its kind: `list` (with `table` and `records`), `stix` or
+//! `misp`. The readers add each `entry` to a `reading`, which judges the result. A good set is swapped into [`Intel`], which calls read
+//! without a lock. On a tenant's owner node, `sightings` keeps the addresses and hosts of its log, and `past` matches them against
+//! indicators that arrive later.
 
+mod columns;
 mod config;
+mod conjunction;
+mod entry;
 mod feeds;
 mod fetch;
+mod headings;
 mod indicator;
+mod json;
 mod list;
 mod lookup;
+mod manifest;
 mod metrics;
+mod misp;
 mod past;
 mod pattern;
+mod reading;
+mod records;
 mod refresh;
+mod row;
 mod set;
 mod sightings;
 mod stix;
+mod table;
 #[cfg(test)]
 mod tests;
+mod text;
 
-pub use config::{FeedConfig, FeedKind};
+pub use config::{Column, FeedConfig, FeedKind};
 pub use feeds::{Feeds, Wiring};
 pub use lookup::{FeedStatus, Hit, Intel};

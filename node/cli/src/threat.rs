@@ -10,7 +10,7 @@ const TABLES: [(&str, &str, &[&str]); 4] = [
     ("Risky principals", "risks", &["name", "risk_score", "reasons"]),
     ("Actions in force", "actions", &["action_id", "action", "target", "until_ms", "by"]),
     ("Allowed targets", "allowed_targets", &["action_id", "target", "until_ms", "by"]),
-    ("Feeds", "feeds", &["name", "indicators", "skipped", "updated_at_ms", "failing"]),
+    ("Feeds", "feeds", &["name", "indicators", "skipped", "ignored", "updated_at_ms", "failing"]),
 ];
 
 #[derive(Subcommand, Debug)]
@@ -66,6 +66,9 @@ impl Threat {
                             .and_then(|()| ctx.console.table(rows, columns))?,
                         None => ctx.console.line(&format!("{title}: none"))?,
                     }
+                }
+                for feed in status.feeds.iter().filter(|feed| !feed.cause.is_empty()) {
+                    ctx.console.line(&format!("The feed {} is failing: {}", feed.name, feed.cause))?;
                 }
                 Ok(())
             }

@@ -90,7 +90,12 @@ async fn policies_see_flags_and_risk_and_a_feed_raises_both() {
     let folder = tempfile::tempdir().unwrap();
     let list = folder.path().join("bad.txt");
     std::fs::write(&list, "# bad\r\nlisted[.]example\r\n").unwrap();
-    let settings = vec![format!("threat.feeds.bad.file={}", list.display())];
+    let table = folder.path().join("table.csv");
+    std::fs::write(&table, "1,a.example,b.example\n2,c.example,none\n3,d.example,e.example\n").unwrap();
+    let settings = vec![
+        format!("threat.feeds.bad.file={}", list.display()),
+        format!("threat.feeds.unclear.file={}", table.display()),
+    ];
     let world = World::with(HostOptions { set: settings, ..HostOptions::default() }).await.unwrap();
     offer(&world.acme).await;
     let _worker = Worker::start(serve(world.runtime().unwrap())).await.unwrap();
@@ -114,12 +119,13 @@ async fn policies_see_flags_and_risk_and_a_feed_raises_both() {
     let status = async |pointer: &str| {
         let found = until(pointer, async || {
             let value = officer.run("threat status").await.pointer(pointer).cloned().context("none yet")?;
-            ensure!(value != 0);
+            ensure!(value != 0 && value != "");
             Ok(value)
         });
         found.await.unwrap()
     };
     assert_eq!(status("/feeds/0/indicators").await, 1);
+    assert_eq!(status("/feeds/1/cause").await, "2 of its 3 entries are skipped", "a tenant sees no entry");
     send(&session, "a@mail.listed.example").await.unwrap();
     assert_eq!(status("/risks/0/reasons").await, json!(["indicator"]));
     refused(call(&session, "echo", json!({ "text": "x" })).await, &denied);

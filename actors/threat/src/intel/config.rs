@@ -15,13 +15,16 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 pub struct FeedConfig {
     /// Its format.
     pub kind: FeedKind,
-    /// Where it is fetched. TAXII: the address of the collection.
+    /// Where it is fetched. TAXII: the address of the collection. MISP: that of the feed's folder, or of one document.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub url: Option<String>,
     /// Where it is read, instead of `url`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<PathBuf>,
-    /// A reference to a bearer token, or to the password of `user`.
+    /// Which column of a table, or key of JSON records, holds the indicators; absent to infer it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub column: Option<Column>,
+    /// A reference to a bearer token, to MISP's API key, or to the password of `user`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub secret: Option<SecretRef>,
     /// The user, for HTTP Basic authentication.
@@ -45,15 +48,27 @@ pub struct FeedConfig {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self", rename_all = "lowercase")]
 pub enum FeedKind {
-    /// Text with one indicator a line.
+    /// Text with one indicator a line, a table, or JSON records.
     #[default]
     List,
     /// A STIX 2.0 or 2.1 bundle.
     Stix,
     /// A TAXII 2.1 collection.
     Taxii,
+    /// A MISP feed, event or search result.
+    Misp,
 }
 aesp_proto::any_case!(FeedKind);
+
+/// A column of a table, or a key of JSON records.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged, expecting = "expected a heading, or a column's number from 1")]
+pub enum Column {
+    /// Its position, from 1.
+    Number(usize),
+    /// Its heading or key. Only letters and digits are compared, in any case.
+    Heading(String),
+}
 
 impl Default for FeedConfig {
     fn default() -> Self {
@@ -61,6 +76,7 @@ impl Default for FeedConfig {
             kind: FeedKind::List,
             url: None,
             file: None,
+            column: None,
             secret: None,
             user: String::new(),
             ca: None,
@@ -79,6 +95,11 @@ impl FeedConfig {
     /// The key that is wrong, and what would be right there.
     pub fn check(&self) -> Result<(), (&'static str, &'static str)> {
         let is_file = self.file.is_some();
+        let is_column_blank = match &self.column {
+            Some(Column::Number(number)) => *number == 0,
+            Some(Column::Heading(heading)) => !heading.contains(char::is_alphanumeric),
+            None => false,
+        };
         let faults = [
             (self.url.is_some() == is_file, "url", "given, or else `file`, but not both"),
             (
@@ -87,6 +108,12 @@ impl FeedConfig {
                 "an `https://` or `http://` address without user",
             ),
             (is_file && self.kind == FeedKind::Taxii, "file", "left out: a TAXII collection needs `url`"),
+            (
+                self.column.is_some() && self.kind != FeedKind::List,
+                "column",
+                "left out: only a feed of the kind `list` has columns",
+            ),
+            (is_column_blank, "column", "a heading, or a column's number from 1"),
             (is_file && self.secret.is_some(), "secret", "left out: a file needs none"),
             (
                 !self.user.is_empty() && self.secret.is_none(),

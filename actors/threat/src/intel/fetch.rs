@@ -4,22 +4,23 @@ use std::{error::Error, path::Path};
 
 use aesp_keys::Secrets;
 use aesp_outbound::{Answer, Http, LateSecret, credential};
+use aesp_proto::Redactor;
 use bytes::Bytes;
 use data_encoding::BASE64;
 use http::{
-    Request, Response,
+    HeaderValue, Request, Response,
     header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE},
 };
 use tokio::{fs::File, io::AsyncReadExt, task::spawn_blocking, time::sleep};
 use url::Url;
 use zeroize::Zeroizing;
 
-use super::{FeedConfig, stix::Objects};
+use super::{FeedConfig, FeedKind, stix::Objects};
 
 /// Of a file, a download or one page.
 const DOCUMENT_BYTES: usize = 256 << 20;
-/// Of all pages of one refresh.
-const COLLECTION_BYTES: usize = 2 << 30;
+/// Of all pages or events of one refresh.
+pub(super) const REFRESH_BYTES: usize = 2 << 30;
 const PAGES: usize = 100_000;
 /// How often a later page is requested again after a `Retry-After`. Starting over would meet the same rate limit at the same page.
 const PAGE_WAITS: u32 = 3;
@@ -40,6 +41,7 @@ pub(super) async fn file(path: &Path) -> Result<Bytes, Failure> {
 }
 
 pub(super) struct Server {
+    kind: FeedKind,
     url: Url,
     http: Http,
     user: String,
@@ -51,6 +53,7 @@ impl Server {
     pub(super) fn new(name: &str, config: &FeedConfig, secrets: &Secrets) -> Result<Option<Self>, String> {
         let Some(endpoint) = config.endpoint(name) else { return Ok(None) };
         Ok(Some(Self {
+            kind: config.kind,
             url: aesp_outbound::operator_url(&endpoint.target).ok_or("its url is not permitted")?,
             http: Http::new(&endpoint)?.bounded(DOCUMENT_BYTES),
             user: config.user.clone(),
@@ -58,8 +61,33 @@ impl Server {
         }))
     }
 
+    pub(super) fn path(&self) -> &str {
+        self.url.path()
+    }
+
+    /// Returns whether it has asked to wait.
+    pub(super) fn is_busy(&self) -> bool {
+        self.http.retry_after().is_some()
+    }
+
+    /// Returns a redactor for the secrets of its requests, which any answer may quote.
+    pub(super) async fn redactor(&self) -> Redactor {
+        // A secret that can't be read wasn't sent.
+        let authorization = self.authorization().await.ok().flatten();
+        aesp_outbound::redactor(&self.url, authorization.as_ref())
+    }
+
     pub(super) async fn document(&self) -> Result<Bytes, Failure> {
-        Ok(self.get(&self.url, "*/*").await?.into_body())
+        self.document_at(self.path()).await
+    }
+
+    /// Gets another path of this server, with the same query.
+    pub(super) async fn document_at(&self, path: &str) -> Result<Bytes, Failure> {
+        let mut url = self.url.clone();
+        url.set_path(path);
+        // MISP's API chooses between pages and JSON by this header.
+        let accept = if self.kind == FeedKind::Misp { "application/json" } else { "*/*" };
+        Ok(self.get(&url, accept).await?.into_body())
     }
 
     /// Returns the indicators that were added after a time of the server's, or all, and the time at which the last was added.
@@ -88,8 +116,8 @@ impl Server {
             let (head, body) = self.page(&url, waits).await?.into_parts();
             let header = |name: &str| head.headers.get(name).and_then(|value| value.to_str().ok());
             bytes += body.len();
-            if bytes > COLLECTION_BYTES {
-                return Err(format!("its pages have more than {COLLECTION_BYTES} bytes").into());
+            if bytes > REFRESH_BYTES {
+                return Err(format!("its pages have more than {REFRESH_BYTES} bytes").into());
             }
             let page;
             (page, objects) = spawn_blocking(move || (objects.add(&body), objects)).await?;
@@ -124,15 +152,26 @@ impl Server {
         }
     }
 
+    async fn authorization(&self) -> Result<Option<HeaderValue>, Failure> {
+        let Some(secret) = self.secret.newest().await? else { return Ok(None) };
+        let value = if !self.user.is_empty() {
+            let pair = Zeroizing::new(format!("{}:{}", self.user, secret.expose()));
+            credential("Basic", &Zeroizing::new(BASE64.encode(pair.as_bytes())))?
+        } else if self.kind == FeedKind::Misp {
+            // MISP takes its key without a scheme. Source: its `AppController::__loginByAuthKey`.
+            let mut key = HeaderValue::from_str(secret.expose())?;
+            key.set_sensitive(true);
+            key
+        } else {
+            credential("Bearer", secret.expose())?
+        };
+        Ok(Some(value))
+    }
+
     async fn get(&self, url: &Url, accept: &str) -> Result<Response<Bytes>, Failure> {
         let mut request = Request::get(url.as_str()).header(ACCEPT, accept);
-        if let Some(secret) = self.secret.newest().await? {
-            let value = if self.user.is_empty() {
-                credential("Bearer", secret.expose())?
-            } else {
-                let pair = Zeroizing::new(format!("{}:{}", self.user, secret.expose()));
-                credential("Basic", &Zeroizing::new(BASE64.encode(pair.as_bytes())))?
-            };
+        let authorization = self.authorization().await?;
+        if let Some(value) = authorization {
             request = request.header(AUTHORIZATION, value);
         }
         let request = request.body(Bytes::new())?;

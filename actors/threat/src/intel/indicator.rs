@@ -43,6 +43,8 @@ pub(super) enum Indicator<Text = String> {
     Domain(Text),
     /// A URL, an e-mail address, a hash, or a host without its subdomains.
     Exact(Text),
+    /// A host at port 80 or 443, which destinations are spelled without.
+    Web(Text),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -102,20 +104,49 @@ impl Indicator {
             return (!network.is_too_broad()).then_some(Self::Network(network));
         }
         let text = text.strip_prefix("*.").or_else(|| text.strip_prefix('.')).unwrap_or(&text);
-        // A URL to this port is spelled without it.
-        let host = text.strip_suffix(":443").filter(|host| !host.contains('/'));
-        let text = host.map_or_else(|| text.to_owned(), |host| format!("{host}/"));
-        let Destination { kind, value } = Destination::parse(&text)?;
+        if let Some((host, port)) = text.rsplit_once(':')
+            && !host.contains(['/', '@', '?', '#'])
+            && port.parse::<u16>().is_ok()
+        {
+            return Self::service(host, port);
+        }
+        let Destination { kind, value } = Destination::parse(text)?;
         match kind {
             Kind::Url | Kind::Hash => Some(Self::Exact(value)),
             Kind::Email => (!value.contains(['*', '|'])).then_some(Self::Exact(value)),
-            Kind::Account | Kind::Phone => None,
             // Where only the fragment names the page, the host is a shared site.
             Kind::Host if text.contains('#') || is_registry(&value) => None,
             // Normalising drops `www.` and a path of `/`. That must not widen the indicator to all subdomains.
             Kind::Host if text.starts_with("www.") || text.contains(['/', ':']) => Some(Self::Exact(value)),
             Kind::Host => Some(Self::Domain(value)),
+            _ => None,
         }
+    }
+
+    /// Returns the indicator for one port of a name or address.
+    pub(super) fn service(host: &str, port: &str) -> Option<Self> {
+        let port: u16 = port.trim().parse().ok()?;
+        let host = host.trim().trim_matches(['[', ']']);
+        if host.parse::<IpAddr>().is_err() && host.contains(['/', '@', '?', ':']) {
+            return None;
+        }
+        let host = match Self::parse(host)? {
+            Self::Network(network) => network.first().to_string(),
+            Self::Domain(name) | Self::Exact(name) if name.contains('.') => name,
+            _ => return None,
+        };
+        Some(match port {
+            80 | 443 => Self::Web(host),
+            _ if host.contains(':') => Self::Exact(format!("[{host}]:{port}")),
+            _ => Self::Exact(format!("{host}:{port}")),
+        })
+    }
+
+    /// Returns the host of a URL or e-mail address, and any other indicator whole.
+    pub(super) fn site(&self) -> String {
+        let text = self.to_string();
+        let destination = if matches!(self, Self::Exact(_)) { Destination::parse(&text) } else { None };
+        destination.as_ref().and_then(Destination::host).map_or(text, str::to_owned)
     }
 }
 
@@ -127,7 +158,7 @@ fn is_registry(host: &str) -> bool {
 impl<Text: fmt::Display> fmt::Display for Indicator<Text> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Domain(text) | Self::Exact(text) => text.fmt(f),
+            Self::Domain(text) | Self::Exact(text) | Self::Web(text) => text.fmt(f),
             Self::Network(network) => match (network.first(), network.length) {
                 (address, 128) => address.fmt(f),
                 (IpAddr::V4(address), length) => write!(f, "{address}/{}", length - MAPPED_BITS),

@@ -1,63 +1,57 @@
-//! Reads plain lists as they are published: one value a line, the first column of a table, a hosts file, or domain rules of an ad blocker.
+//! Reads a feed of the kind `list`. Tables and JSON have their own readers; this one reads a value a line, hosts files, and the domain
+//! rules of ad blockers.
 
-use std::{borrow::Cow, net::IpAddr};
+use std::net::IpAddr;
 
 use super::{
+    Column,
+    entry::Entry,
     indicator::Indicator,
-    set::{ALWAYS, Set},
+    reading::Reading,
+    records,
+    set::ALWAYS,
+    table::{self, Table},
+    text::{self, DELIMITERS},
 };
 
-const DELIMITERS: [char; 4] = ['\t', ',', ';', '|'];
-/// The lines from which the delimiter is inferred.
+/// The lines from which the format is inferred.
 const SAMPLE_LINES: usize = 100;
-/// So many lines may be titles and headers, however short the list is.
-const HEADER_LINES: usize = 10;
 
-pub(super) fn read(document: &[u8]) -> Result<Set, String> {
-    let text = decode(document);
-    match text.trim_start().chars().next() {
-        None => return Err("it is empty; a list without indicators needs a comment line".to_owned()),
-        Some('<') => return Err("it is HTML or XML, not a list".to_owned()),
-        Some(_) => {}
+pub(super) fn read(document: &[u8], column: Option<&Column>, reading: &mut Reading) -> Result<(), String> {
+    let text = text::plain(document)?;
+    let sample = Vec::from_iter(text::entries(&text).take(SAMPLE_LINES));
+    let Some(first) = sample.first() else {
+        reading.is_only_comments = !text::lines(&text).any(table::is_heading_line);
+        return Ok(());
+    };
+    if records::is_json(first) {
+        return records::read(&text, column, reading);
     }
-    let is_comment = |line: &str| line.starts_with(['#', ';', '!']) || line.starts_with("//");
-    let is_blank = |line: &str| line.chars().all(|c| c == '"' || DELIMITERS.contains(&c));
-    let lines = text.split(['\n', '\r']).map(|line| line.trim_start_matches('\u{feff}').trim());
-    let lines = lines.filter(|line| !is_blank(line) && !is_comment(line));
     // A URL may contain a comma or semicolon, so it ends at one only in a table.
-    let sample = Vec::from_iter(lines.clone().take(SAMPLE_LINES));
-    let is_common =
-        |delimiter: &char| sample.iter().filter(|line| line.contains(*delimiter)).count() * 2 > sample.len();
-    let delimiter = DELIMITERS.into_iter().find(is_common);
-
-    let mut set = Set::default();
-    for line in lines {
-        match host_names(line) {
-            Some(mut names) => names.try_for_each(|name| set.add(Indicator::parse(name), ALWAYS))?,
-            None => set.add(first_column(line, delimiter).and_then(Indicator::parse), ALWAYS)?,
+    let delimiter = table::delimiter(&sample);
+    let is_hosts_file = holds_for_most(&sample, |line| host_names(line).is_some());
+    if column.is_some() || (delimiter.is_some() && !is_hosts_file) {
+        let table = Table::new(&text, delimiter.unwrap_or(' '));
+        let columns = table.columns(column);
+        let starts_with_value = holds_for_most(&sample, |line| {
+            first_column(line, delimiter).and_then(Indicator::parse).is_some()
+        }) && !columns.as_ref().is_ok_and(|columns| columns.starts_with_provider);
+        if column.is_some() || table.has_headings() || !starts_with_value {
+            return table.read(&columns?, reading);
         }
     }
-    let usable = set.len();
-    let skipped = set.skipped;
-    if skipped > usable + HEADER_LINES || (usable == 0 && skipped > 0) {
-        return Err(format!(
-            "{skipped} of its {} entries don't start with a usable address, network, domain, URL or hash",
-            usable + skipped
-        ));
+    for line in text::entries(&text) {
+        let mut add = |found: Option<Indicator>| reading.add(Entry::of(found), &ALWAYS, &line);
+        match host_names(line) {
+            Some(names) => names.map(Indicator::parse).try_for_each(add)?,
+            None => add(first_column(line, delimiter).and_then(Indicator::parse))?,
+        }
     }
-    Ok(set.finish())
+    Ok(())
 }
 
-/// Decodes UTF-16 with a byte order mark, or else UTF-8.
-pub(super) fn decode(document: &[u8]) -> Cow<'_, str> {
-    let wide = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
-        String::from_utf16_lossy(&Vec::from_iter(bytes.as_chunks().0.iter().copied().map(unit))).into()
-    };
-    match document {
-        [0xff, 0xfe, rest @ ..] => wide(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => wide(rest, u16::from_be_bytes),
-        [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8_lossy(rest),
-    }
+fn holds_for_most(sample: &[&str], condition: impl Fn(&str) -> bool) -> bool {
+    sample.iter().filter(|line| condition(line)).count() * 2 > sample.len()
 }
 
 /// Returns the blocked names of a line of a hosts file, without the machine's own.

@@ -9,10 +9,10 @@ use std::{
     },
 };
 
-use aesp_proto::Timestamp;
+use aesp_proto::{TenantId, Timestamp, v1};
 use arc_swap::ArcSwap;
 
-use super::{FeedKind, indicator::Indicator, list, set::Set, stix};
+use super::{Column, FeedKind, indicator::Indicator, list, misp, reading::Reading, set::Set, stix};
 use crate::destination::{Destination, Kind};
 
 /// A domain has at most 253 bytes, so no longer part of a name needs a look-up. Source: RFC 1035 §2.3.4.
@@ -40,10 +40,31 @@ pub struct FeedStatus {
     pub indicators: usize,
     /// The entries of that set that can't be matched, or would match too much.
     pub skipped: usize,
+    /// The entries of that set that are withdrawn, or of a type that no call carries.
+    pub ignored: usize,
     /// When it was last read successfully.
     pub updated: Option<Timestamp>,
-    /// Why the last refresh failed.
+    /// Why the last refresh failed. Paths, addresses and quotes from the feed come only after its first colon.
     pub error: Option<String>,
+}
+
+impl FeedStatus {
+    /// Returns it for a caller of this tenant. Feeds are the platform's, so other tenants get the cause without its details.
+    #[must_use]
+    pub fn to_wire(&self, caller: TenantId) -> v1::IntelligenceFeed {
+        let error = self.error.as_deref().unwrap_or_default();
+        let summary = error.split_once(": ").map_or(error, |(summary, _)| summary);
+        let cause = if caller == TenantId::PLATFORM { error } else { summary };
+        v1::IntelligenceFeed {
+            name: self.name.clone(),
+            indicators: self.indicators as u64,
+            skipped: self.skipped as u64,
+            ignored: self.ignored as u64,
+            updated_at_ms: self.updated.unwrap_or_default().0,
+            failing: self.error.is_some(),
+            cause: cause.to_owned(),
+        }
+    }
 }
 
 pub(super) struct Feed {
@@ -59,15 +80,32 @@ impl Feed {
         Self { name: name.to_owned(), set: ArcSwap::default(), generation: AtomicU64::new(0), status }
     }
 
-    /// Replaces the indicators with those of a document, unless it is malformed.
-    pub(super) fn load(&self, kind: FeedKind, document: &[u8], now: Timestamp) -> Result<(), String> {
-        let set = if kind == FeedKind::List { list::read(document)? } else { stix::read(document, now)? };
+    /// Reads a document, and leaves the indicators as they are.
+    pub(super) fn read(
+        &self,
+        kind: FeedKind,
+        column: Option<&Column>,
+        document: &[u8],
+        now: Timestamp,
+    ) -> Result<Reading, String> {
+        let mut reading = Reading::new(self.set.load_full(), now);
+        match kind {
+            FeedKind::List => list::read(document, column, &mut reading)?,
+            FeedKind::Stix | FeedKind::Taxii => stix::read(document, &mut reading)?,
+            FeedKind::Misp => misp::read(document, &mut reading)?,
+        }
+        Ok(reading)
+    }
+
+    /// Replaces the indicators.
+    pub(super) fn install(&self, reading: Reading) {
+        let set = reading.next.finish();
         let mut status = self.status();
         status.indicators = set.len();
-        status.skipped = set.skipped;
+        status.skipped = reading.skipped.count;
+        status.ignored = reading.ignored.count;
         self.set.store(Arc::new(set));
         self.generation.fetch_add(1, Ordering::Release);
-        Ok(())
     }
 
     pub(super) fn status(&self) -> MutexGuard<'_, FeedStatus> {
@@ -79,10 +117,14 @@ impl Intel {
     /// Reads one document as a feed that is never refreshed.
     ///
     /// # Errors
-    /// Why it is malformed.
+    /// Why a feed with this document would be failing.
     pub fn read(name: &str, kind: FeedKind, document: &[u8], now: Timestamp) -> Result<Self, String> {
         let feed = Feed::new(name);
-        feed.load(kind, document, now)?;
+        let reading = feed.read(kind, None, document, now)?;
+        if let Some(fault) = reading.fault(true) {
+            return Err(fault);
+        }
+        feed.install(reading);
         feed.status().updated = Some(now);
         Ok(Self(Arc::new([feed])))
     }
@@ -135,6 +177,7 @@ impl Intel {
         let shorter = ends.into_iter().flatten().map(|end| &value[..end]);
         let site = if is_url { host } else { None };
         let exact = iter::once(value).chain(shorter).chain(site).map(Indicator::Exact);
+        let exact = exact.chain(web_host(destination).map(Indicator::Web));
         let host_name = if address.is_none() { host } else { None };
         let domains = iter::successors(host_name, |host| Some(host.split_once('.')?.1));
         let domains = domains.filter(|domain| domain.len() <= DOMAIN_BYTES && domain.contains('.'));
@@ -158,6 +201,17 @@ impl Intel {
             Some(Hit { feed: feed.name.clone(), indicator })
         })
     }
+}
+
+/// Returns the host of a destination that names no port, or port 80 or 443.
+fn web_host(destination: &Destination) -> Option<&str> {
+    if destination.kind != Kind::Url && destination.kind != Kind::Host {
+        return None;
+    }
+    let host = destination.host()?;
+    let authority = destination.value.split(['/', '?']).next()?;
+    let port = authority.trim_start_matches('[').strip_prefix(host)?.trim_start_matches(']');
+    ["", ":80", ":443"].contains(&port).then_some(host)
 }
 
 impl fmt::Debug for Intel {

@@ -9,6 +9,8 @@ use super::FeedStatus;
 pub(super) struct Metrics {
     indicators: IntGaugeVec,
     skipped: IntGaugeVec,
+    ignored: IntGaugeVec,
+    failing: IntGaugeVec,
     last_success: IntGaugeVec,
     pub(super) failures: IntCounterVec,
 }
@@ -23,7 +25,17 @@ impl Metrics {
             )?,
             skipped: registry.gauge_vec(
                 "aesp_threat_feed_skipped",
-                "Entries of that set that aren't used.",
+                "Entries of that set that can't be matched, or would match too much.",
+                &["feed"],
+            )?,
+            ignored: registry.gauge_vec(
+                "aesp_threat_feed_ignored",
+                "Entries of that set that are withdrawn, or of a type that no call carries.",
+                &["feed"],
+            )?,
+            failing: registry.gauge_vec(
+                "aesp_threat_feed_failing",
+                "1 if the feed's last refresh failed, else 0.",
                 &["feed"],
             )?,
             last_success: registry.gauge_vec(
@@ -43,6 +55,8 @@ impl Metrics {
         let feed = &[&status.name];
         self.indicators.with_label_values(feed).set(status.indicators as i64);
         self.skipped.with_label_values(feed).set(status.skipped as i64);
+        self.ignored.with_label_values(feed).set(status.ignored as i64);
+        self.failing.with_label_values(feed).set(status.error.is_some().into());
         self.last_success.with_label_values(feed).set(status.updated.map_or(0, |at| at.0 / 1_000));
     }
 }

@@ -5,10 +5,7 @@ use std::{
     future::pending,
     io::{self, Write},
     path::PathBuf,
-    sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::Arc,
     time::Duration,
 };
 
@@ -23,13 +20,14 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
-use tokio::{task::spawn_blocking, time::sleep};
+use tokio::{sync::Mutex, task::spawn_blocking, time::sleep};
 use tracing::warn;
 
 use super::{
-    FeedConfig, FeedKind, Intel, Wiring,
+    Column, FeedConfig, FeedKind, Intel, Wiring,
     fetch::{self, Failure, Server},
     lookup::Feed,
+    manifest::Folder,
     metrics::Metrics,
 };
 
@@ -44,6 +42,9 @@ struct Header {
     source: (FeedKind, Option<String>, Option<PathBuf>),
     updated: Timestamp,
     resume: Option<Resume>,
+    /// The setting with which the document was good.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    column: Option<Column>,
 }
 
 /// Where to go on in a TAXII collection.
@@ -53,6 +54,14 @@ struct Resume {
     fetched_whole: Timestamp,
 }
 
+/// What a refresh got.
+struct Fetched {
+    document: Bytes,
+    resume: Option<Resume>,
+    /// Why a part of it is missing or out of date.
+    gap: Option<String>,
+}
+
 pub(super) struct Source {
     config: FeedConfig,
     server: Option<Server>,
@@ -60,8 +69,8 @@ pub(super) struct Source {
     index: usize,
     wiring: Wiring,
     metrics: Metrics,
-    /// Whether the log's last word on this feed, from this process, is a failure.
-    is_failure_recorded: AtomicBool,
+    /// The cause, if this node's last event about the feed is a failure. A file keeps it across a restart.
+    recorded_cause: Mutex<Option<String>>,
 }
 
 #[derive(Clone)]
@@ -80,15 +89,7 @@ impl Source {
         metrics: Metrics,
     ) -> Result<Self, String> {
         let server = Server::new(&intel.0[index].name, &config, &wiring.secrets)?;
-        Ok(Self {
-            config,
-            server,
-            intel,
-            index,
-            wiring,
-            metrics,
-            is_failure_recorded: AtomicBool::new(false),
-        })
+        Ok(Self { config, server, intel, index, wiring, metrics, recorded_cause: Mutex::new(None) })
     }
 
     fn feed(&self) -> &Feed {
@@ -99,11 +100,16 @@ impl Source {
         self.wiring.folder.join(format!("{}.feed", utf8_percent_encode(&self.feed().name, NON_ALPHANUMERIC)))
     }
 
+    fn cause_path(&self) -> PathBuf {
+        self.path().with_extension("cause")
+    }
+
     fn header(&self, updated: Timestamp, resume: Option<Resume>) -> Header {
         Header {
             source: (self.config.kind, self.config.url.clone(), self.config.file.clone()),
             updated,
             resume,
+            column: self.config.column.clone(),
         }
     }
 
@@ -128,9 +134,14 @@ impl Source {
     }
 
     /// Loads the last good set, if there is one, and returns the job that goes on from it. Blocks.
-    pub(super) fn restore(self) -> Refresh {
+    pub(super) fn restore(mut self) -> Refresh {
+        self.recorded_cause = Mutex::new(fs::read_to_string(self.cause_path()).ok());
         let restored = self.saved().and_then(|(header, document)| {
-            self.feed().load(self.config.kind, &document, self.wiring.clock.now())?;
+            let now = self.wiring.clock.now();
+            let read = |column: Option<&Column>| self.feed().read(self.config.kind, column, &document, now);
+            // Released versions saved tables whose first column they used, whatever its heading.
+            let reading = read(header.column.as_ref()).or_else(|_| read(Some(&Column::Number(1))))?;
+            self.feed().install(reading);
             self.feed().status().updated = Some(header.updated);
             Ok(header.resume)
         });
@@ -143,26 +154,66 @@ impl Source {
         Refresh { source: Arc::new(self), resume: restored.ok().flatten(), failures: 0 }
     }
 
-    /// Records a change between failure and success.
+    /// Replaces the indicators and the saved copy, unless the document is worse than the last good one. Blocks.
+    ///
+    /// A document with a gap, or one that withdraws all indicators, is used although the feed is failing.
+    fn install(&self, fetched: Fetched, now: Timestamp) -> Result<Option<Resume>, Failure> {
+        let reading =
+            self.feed().read(self.config.kind, self.config.column.as_ref(), &fetched.document, now)?;
+        let fault = reading.fault(self.config.file.is_some());
+        let is_rejected = fault.is_some() && !reading.is_withdrawal();
+        let cause = fetched.gap.or(fault);
+        // A refresh that finds nothing new succeeds, so a failing collection is fetched whole.
+        let resume = if cause.is_none() { fetched.resume } else { None };
+        let header = self.header(now, resume);
+        if !is_rejected {
+            self.feed().install(reading);
+            let folder = self.wiring.folder.display();
+            let unsaved = |error| format!("it is in use, but not saved: {folder}: {error}");
+            self.save(&header, &fetched.document).map_err(unsaved)?;
+        }
+        match cause {
+            Some(cause) => Err(cause.into()),
+            None => Ok(header.resume),
+        }
+    }
+
+    /// Returns the cause of a failure as one bounded line, without the secrets that the server may have quoted.
+    async fn describe(&self, cause: String) -> String {
+        let Some((server, (summary, details))) = self.server.as_ref().zip(cause.split_once(": ")) else {
+            return cut(cause);
+        };
+        let redactor = server.redactor().await;
+        cut(format!("{summary}: {}", redactor.redact(details)))
+    }
+
+    /// Records a change between failure and success. A recovery repeats the cause, by which the alert is grouped.
     async fn record(&self, error: Option<&str>) -> Result<(), aesp_audit::Error> {
-        if self.is_failure_recorded.load(Ordering::Relaxed) != error.is_some() {
-            let outcome = if error.is_some() { Outcome::Failure } else { Outcome::Success };
-            let entropy = &self.wiring.entropy;
-            let name = &self.feed().name;
-            let mut event = Event::new(
-                entropy,
-                TenantId::PLATFORM,
-                EventType::SystemEvent,
-                actions::THREAT_FEED,
-                outcome,
-            );
-            event.details.resource = format!("feed:{name}");
-            event.details.reason = error.unwrap_or_default().to_owned();
-            event.details.fields = vec![("feed".to_owned(), name.clone())];
-            self.wiring.recorder.append(vec![event]).await?;
-            self.is_failure_recorded.store(error.is_some(), Ordering::Relaxed);
+        let mut recorded = self.recorded_cause.lock().await;
+        let (outcome, cause) = match (error, recorded.as_deref()) {
+            (Some(cause), None) => (Outcome::Failure, cause.to_owned()),
+            (None, Some(cause)) => (Outcome::Success, cause.to_owned()),
+            _ => return Ok(()),
+        };
+        let entropy = &self.wiring.entropy;
+        let name = &self.feed().name;
+        let mut event =
+            Event::new(entropy, TenantId::PLATFORM, EventType::SystemEvent, actions::THREAT_FEED, outcome);
+        event.details.resource = format!("feed:{name}");
+        event.details.reason = error.unwrap_or_default().to_owned();
+        event.details.fields = vec![("feed".to_owned(), name.clone()), ("cause".to_owned(), cause)];
+        self.wiring.recorder.append(vec![event]).await?;
+        *recorded = error.map(str::to_owned);
+        if let Err(error) = self.save_cause(error).await {
+            warn!(feed = name, %error, "failed to save whether a threat feed is failing");
         }
         Ok(())
+    }
+
+    async fn save_cause(&self, cause: Option<&str>) -> io::Result<()> {
+        let Some(cause) = cause else { return tokio::fs::remove_file(self.cause_path()).await };
+        tokio::fs::create_dir_all(&self.wiring.folder).await?;
+        tokio::fs::write(self.cause_path(), cause).await
     }
 }
 
@@ -172,47 +223,62 @@ impl Refresh {
     }
 
     async fn refresh(&mut self, now: Timestamp) -> Result<(), Failure> {
+        let fetched =
+            Box::pin(self.fetch(now)).await.map_err(|error| format!("it can't be read: {error}"))?;
+        let Some(fetched) = fetched else { return Ok(()) };
         let source = Arc::clone(&self.source);
-        let mut resume = None;
-        let document = match (&source.server, &source.config.file) {
-            (Some(server), _) if source.config.kind == FeedKind::Taxii => {
-                let from = self.resume.clone().filter(|from| now.since(from.fetched_whole) < WHOLE_EVERY);
-                let (mut objects, last) =
-                    server.collection(from.as_ref().map(|from| from.added_after.clone())).await?;
-                if from.is_some() && objects.is_empty() {
-                    return Ok(());
-                }
-                let fetched_whole = from.as_ref().map_or(now, |from| from.fetched_whole);
-                resume = last.map(|added_after| Resume { added_after, fetched_whole });
-                // Unless the result is saved, the next refresh fetches everything.
-                self.resume = None;
-                let source = Arc::clone(&source);
-                let merged = spawn_blocking(move || {
-                    if from.is_some() {
-                        let (_, saved) =
-                            source.saved().map_err(|error| format!("its saved copy is lost: {error}"))?;
-                        objects.add(&saved)?;
-                    }
-                    Ok::<_, Failure>(objects.document())
-                });
-                merged.await??.into()
-            }
-            (Some(server), _) => server.document().await?,
-            (None, file) => fetch::file(file.as_ref().ok_or("it has neither url nor file")?).await?,
-        };
-        let installed = spawn_blocking(move || {
-            source
-                .feed()
-                .load(source.config.kind, &document, now)
-                .map_err(|why| format!("malformed: {why}"))?;
-            let header = source.header(now, resume);
-            let failed =
-                |error| format!("in use, but not saved in {}: {error}", source.wiring.folder.display());
-            source.save(&header, &document).map_err(failed)?;
-            Ok::<_, Failure>(header.resume)
-        });
-        self.resume = installed.await??;
+        self.resume = spawn_blocking(move || source.install(fetched, now)).await??;
         Ok(())
+    }
+
+    /// Returns nothing if a collection has nothing new.
+    async fn fetch(&mut self, now: Timestamp) -> Result<Option<Fetched>, Failure> {
+        let source = Arc::clone(&self.source);
+        let kind = source.config.kind;
+        let document = match (&source.server, &source.config.file) {
+            (Some(server), _) if kind == FeedKind::Taxii => return self.collection(server, now).await,
+            (Some(server), _) => match Folder::served(server) {
+                Some(folder) if kind == FeedKind::Misp => return self.events(&folder).await.map(Some),
+                _ => server.document().await?,
+            },
+            (None, Some(file)) => match Folder::local(file.clone()).await {
+                Some(folder) if kind == FeedKind::Misp => return self.events(&folder).await.map(Some),
+                _ => fetch::file(file).await?,
+            },
+            (None, None) => return Err("it has neither url nor file".into()),
+        };
+        Ok(Some(Fetched { document, resume: None, gap: None }))
+    }
+
+    async fn collection(&mut self, server: &Server, now: Timestamp) -> Result<Option<Fetched>, Failure> {
+        let from = self.resume.clone().filter(|from| now.since(from.fetched_whole) < WHOLE_EVERY);
+        let (mut objects, last) =
+            server.collection(from.as_ref().map(|from| from.added_after.clone())).await?;
+        if from.is_some() && objects.is_empty() {
+            return Ok(None);
+        }
+        let fetched_whole = from.as_ref().map_or(now, |from| from.fetched_whole);
+        let resume = last.map(|added_after| Resume { added_after, fetched_whole });
+        // Unless the result is saved, the next refresh fetches everything.
+        self.resume = None;
+        let source = Arc::clone(&self.source);
+        let merged = spawn_blocking(move || {
+            if from.is_some() {
+                let (_, saved) =
+                    source.saved().map_err(|error| format!("its saved copy is lost: {error}"))?;
+                objects.add(&saved)?;
+            }
+            Ok::<_, Failure>(objects.document())
+        });
+        let document = merged.await??;
+        Ok(Some(Fetched { document: document.into(), resume, gap: None }))
+    }
+
+    async fn events(&self, folder: &Folder<'_>) -> Result<Fetched, Failure> {
+        let source = Arc::clone(&self.source);
+        let saved = spawn_blocking(move || source.saved().ok().map(|(_, document)| document)).await?;
+        let update = folder.update(saved).await?;
+        Ok(Fetched { document: update.document, resume: None, gap: update.gap })
     }
 }
 
@@ -220,7 +286,11 @@ impl Refresh {
 impl Job for Refresh {
     async fn run(&mut self) -> Result<(), JobError> {
         let now = self.source.wiring.clock.now();
-        let error = self.refresh(now).await.err().map(|error| cut(error.to_string()));
+        let refreshed = self.refresh(now).await;
+        let error = match refreshed {
+            Ok(()) => None,
+            Err(error) => Some(self.source.describe(error.to_string()).await),
+        };
         let source = &self.source;
         let name = &self.source.feed().name;
         {

@@ -20,6 +20,7 @@ const ENTRIES_PER_BUCKET: usize = 4;
 /// When an indicator is valid, in seconds since 1970.
 pub(super) type Validity = Range<u32>;
 pub(super) const ALWAYS: Validity = 0..u32::MAX;
+pub(super) const NEVER: Validity = Validity { start: 0, end: 0 };
 
 pub(super) fn seconds(at: Timestamp) -> u32 {
     u32::try_from(at.0.max(0) / 1_000).unwrap_or(u32::MAX)
@@ -41,16 +42,11 @@ pub(super) struct Set {
     starts: Vec<u32>,
     /// The prefix lengths in use, for IPv6 and for IPv4.
     lengths: [BTreeSet<u8>; 2],
-    pub(super) skipped: usize,
 }
 
 impl Set {
-    /// Adds an indicator, or counts one that can't be used. Look-ups need [`Set::finish`] first.
-    pub(super) fn add(&mut self, indicator: Option<Indicator>, valid: Validity) -> Result<(), String> {
-        let Some(indicator) = indicator else {
-            self.skipped += 1;
-            return Ok(());
-        };
+    /// Adds an indicator. Look-ups need [`Set::finish`] first.
+    pub(super) fn add(&mut self, indicator: Indicator, valid: &Validity) -> Result<(), String> {
         if self.entries.len() >= MAX_INDICATORS {
             return Err(format!("it has more than {MAX_INDICATORS} indicators"));
         }

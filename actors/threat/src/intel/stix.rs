@@ -4,14 +4,15 @@
 
 use std::collections::BTreeMap;
 
-use aesp_proto::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::{
-    list::decode,
+    entry::Entry,
     pattern,
-    set::{ALWAYS, MAX_INDICATORS, Set, Validity, seconds},
+    reading::Reading,
+    set::{ALWAYS, MAX_INDICATORS, NEVER, Validity},
+    text::{decode, quote, time},
 };
 
 /// A bundle or an envelope.
@@ -55,34 +56,38 @@ struct Version {
 #[derive(Default)]
 pub(super) struct Objects(BTreeMap<String, Version>);
 
-pub(super) fn read(document: &[u8], now: Timestamp) -> Result<Set, String> {
+pub(super) fn read(document: &[u8], reading: &mut Reading) -> Result<(), String> {
     let mut objects = Objects::default();
     if !objects.add(document)?.is_stix {
-        return Err("it is JSON, but not a STIX bundle".to_owned());
+        return Err(format!("it is JSON, but not a STIX bundle: {}", quote(&decode(document))));
     }
-    let mut set = Set::default();
-    for version in objects.0.into_values().filter(|version| version.revoked != Some(true)) {
-        let is_stix = version.pattern_type.as_ref().is_none_or(|language| language == "stix");
-        match (version.validity(), version.pattern) {
-            (Some(valid), _) if valid.end <= seconds(now) => {}
-            (Some(valid), Some(text)) if is_stix => {
-                pattern::alternatives(&text)
-                    .into_iter()
-                    .try_for_each(|found| set.add(found, valid.clone()))?;
+    for (id, version) in objects.0 {
+        let language = version.pattern_type.as_deref().unwrap_or("stix");
+        let is_stix = language.to_ascii_lowercase().starts_with("stix");
+        match (version.validity(), &version.pattern) {
+            _ if !is_stix => reading.add(Entry::Other, &ALWAYS, &format_args!("{language} {id}"))?,
+            (Some(valid), Some(text)) => {
+                for entry in pattern::entries(text) {
+                    reading.add(entry, &valid, text)?;
+                }
             }
-            _ => set.skipped += 1,
+            (valid, _) => {
+                let entry = Entry::Skipped("lacks a pattern, or has a malformed field");
+                reading.add(entry, &valid.unwrap_or(ALWAYS), &id)?;
+            }
         }
     }
-    Ok(set.finish())
+    Ok(())
 }
 
 impl Version {
     fn validity(&self) -> Option<Validity> {
-        let read = |text: &Option<String>, default| match text {
-            Some(text) => Some(seconds(Timestamp(text.parse::<jiff::Timestamp>().ok()?.as_millisecond()))),
-            None => Some(default),
-        };
-        Some(read(&self.valid_from, ALWAYS.start)?..read(&self.valid_until, ALWAYS.end)?)
+        if self.revoked == Some(true) {
+            return Some(NEVER);
+        }
+        let from = self.valid_from.as_deref().map_or(Some(ALWAYS.start), time)?;
+        let until = self.valid_until.as_deref().map_or(Some(ALWAYS.end), time)?;
+        Some(from..until)
     }
 
     /// Orders versions. A revocation is permanent, so it outranks any date.
@@ -94,8 +99,11 @@ impl Version {
 impl Objects {
     pub(super) fn add(&mut self, document: &[u8]) -> Result<Page, String> {
         let text = decode(document);
+        if text.trim().is_empty() {
+            return Err("it is empty".to_owned());
+        }
         if !text.trim_start().starts_with('{') {
-            return Err("it is not a JSON object, as STIX is".to_owned());
+            return Err(format!("it is not a JSON object, as STIX is: {}", quote(&text)));
         }
         let malformed = |error| format!("it is not STIX: {error}");
         let document: Document<'_> = serde_json::from_str(&text).map_err(malformed)?;

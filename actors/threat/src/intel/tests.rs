@@ -1,8 +1,11 @@
-//! A node with feeds, on a store in memory. The lists and patterns in these tests are model-written.
+//! A node with feeds, on a store in memory. The lists, patterns and events in these tests are model-written.
 
 mod formats;
+mod misp;
 mod past;
+mod patterns;
 mod refresh;
+mod tables;
 mod taxii;
 
 use std::{collections::BTreeMap, fs, sync::Arc};
@@ -25,6 +28,7 @@ use crate::destination::Destination;
 
 /// 2026-01-01T00:00:00Z.
 const NOW: Timestamp = Timestamp(1_767_225_600_000);
+const MD5: &str = "0123456789abcdef0123456789abcdef";
 
 struct World {
     wiring: Wiring,
@@ -88,6 +92,32 @@ async fn refresh(node: &mut Feeds) -> Result<(), String> {
 
 fn matched(intel: &Intel, value: &str) -> Option<String> {
     intel.destination(&Destination::parse(value).unwrap(), NOW).map(|hit| hit.indicator)
+}
+
+fn assert_matches(intel: &Intel, hits: &[&str], misses: &[&str], source: &str) {
+    for hit in hits {
+        assert!(matched(intel, hit).is_some(), "{hit} is missed: {source}");
+    }
+    for miss in misses {
+        assert_eq!(matched(intel, miss), None, "{miss} is flagged: {source}");
+    }
+}
+
+fn list(text: impl AsRef<[u8]>) -> Result<Intel, String> {
+    Intel::read("bad", FeedKind::List, text.as_ref(), NOW)
+}
+
+fn bundle_text(objects: &[Value]) -> String {
+    json!({ "type": "bundle", "id": "bundle--1", "objects": objects }).to_string()
+}
+
+fn bundle(objects: &[Value]) -> Intel {
+    Intel::read("bad", FeedKind::Stix, bundle_text(objects).as_bytes(), NOW).unwrap()
+}
+
+/// Returns the numbers of indicators and of skipped entries.
+fn counts(intel: &Intel) -> (usize, usize) {
+    (intel.status()[0].indicators, intel.status()[0].skipped)
 }
 
 /// Returns a STIX indicator, with `more` replacing its fields.

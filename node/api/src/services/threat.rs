@@ -90,13 +90,7 @@ impl ThreatService for Threats {
         };
         let mut risks = Vec::from_iter(threats.risky().map(risk).filter(|risk| risk.risk_score > 0));
         risks.sort_by_key(|risk| std::cmp::Reverse(risk.risk_score));
-        let feeds = self.intel.status().into_iter().map(|feed| v1::IntelligenceFeed {
-            name: feed.name,
-            indicators: feed.indicators as u64,
-            skipped: feed.skipped as u64,
-            updated_at_ms: feed.updated.unwrap_or_default().0,
-            failing: feed.error.is_some(),
-        });
+        let feeds = self.intel.status().into_iter().map(|feed| feed.to_wire(granted.caller().tenant()));
         Ok(Response::new(v1::ThreatStatus {
             provenance: format!("{:?}", view.tenant.config().threat().mode).to_lowercase(),
             risks,

@@ -6,21 +6,6 @@ use proptest::prelude::*;
 
 use super::*;
 
-const MD5: &str = "0123456789abcdef0123456789abcdef";
-
-fn list(text: impl AsRef<[u8]>) -> Result<Intel, String> {
-    Intel::read("bad", FeedKind::List, text.as_ref(), NOW)
-}
-
-fn bundle(objects: &[Value]) -> Intel {
-    let bundle = json!({ "type": "bundle", "id": "bundle--1", "objects": objects });
-    Intel::read("bad", FeedKind::Stix, bundle.to_string().as_bytes(), NOW).unwrap()
-}
-
-fn counts(intel: &Intel) -> (usize, usize) {
-    (intel.status()[0].indicators, intel.status()[0].skipped)
-}
-
 #[test]
 fn a_line_matches_what_it_names_and_no_more() {
     for (line, hit, indicator, miss) in [
@@ -41,7 +26,7 @@ fn a_line_matches_what_it_names_and_no_more() {
         ("https://site.example/", "site.example/a", "site.example", "a.site.example"),
         ("192.0.2.1:8080", "http://192.0.2.1:8080/a", "192.0.2.1:8080", "http://192.0.2.1/a"),
         ("a.example/?to=b:443", "a.example?to=b:443", "a.example?to=b:443", "a.example?to=b"),
-        ("192.0.2.1:443", "https://192.0.2.1/a", "192.0.2.1", "192.0.2.2"),
+        ("192.0.2.1:443", "https://192.0.2.1/a", "192.0.2.1", "192.0.2.1:8080"),
         ("192[.]0[.]2[.]1\t7", "http://192.0.2.1:81/a", "192.0.2.1", "192.0.2.10"),
         ("192.0.2.77/25 ; SBL1", "192.0.2.127", "192.0.2.0/25", "192.0.2.128"),
         ("2001:DB8::/32", "https://[2001:db8:1::1]/a", "2001:db8::/32", "2001:db9::1"),
@@ -111,7 +96,21 @@ fn an_error_page_is_not_an_empty_feed() {
         (FeedKind::List, "\u{feff}\n<!DOCTYPE html>\nevil.example", "HTML"),
         (FeedKind::List, " \r\n", "empty"),
         (FeedKind::List, "Too many requests", "1 of its 1 entries"),
-        (FeedKind::List, "1,evil.example\n2,bad.example", "don't start with"),
+        (FeedKind::List, "Error, try later", "no column"),
+        (FeedKind::List, "a.example\nnot one\nnor this", "2 of its 3 entries are skipped: `not one` has no"),
+        (FeedKind::List, "PK\u{3}\u{4}", "ZIP"),
+        (FeedKind::List, r#"{"error": "quota", "url": "https://feed.example/help"}"#, "an error message"),
+        (FeedKind::List, r#"[{"ip": "192.0.2.1"}, {"ip"#, "not valid JSON"),
+        (FeedKind::List, r#"{"type": "bundle", "objects": []}"#, "kind = \"stix\""),
+        (FeedKind::List, r#"{"Event": {"Attribute": []}}"#, "kind = \"misp\""),
+        (FeedKind::Misp, "", "empty"),
+        (FeedKind::Misp, r#"{"message": "Authentication failed", "url": "/events"}"#, "not a MISP event"),
+        (
+            FeedKind::Misp,
+            r#"{"Attribute": [{"type": "mutex", "value": "m"}]}"#,
+            "of use: `mutex m` is of a type",
+        ),
+        (FeedKind::Stix, "", "empty"),
         (FeedKind::Stix, "<html>", "not a JSON object"),
         (FeedKind::Stix, r#"{"error": "quota"}"#, "not a STIX bundle"),
         (FeedKind::Stix, r#"{"type": "bundle", "objects": [{"type": "#, "EOF"),
@@ -122,39 +121,6 @@ fn an_error_page_is_not_an_empty_feed() {
     assert!(
         list("# none today").unwrap().is_empty() && bundle(&[]).is_empty() && Intel::default().is_empty()
     );
-}
-
-#[test]
-fn patterns_are_matched_exactly_or_skipped() {
-    let read = |pattern: &str| bundle(&[indicator(1, pattern, json!({}))]);
-    for (pattern, hit, expected) in [
-        ("[ipv4-addr:value='192.0.2.0/24']", "192.0.2.9", (1, 0)),
-        ("[ipv6-addr:value ISSUBSET '2001:db8::/48']", "2001:db8::1", (1, 0)),
-        ("[domain-name:value IN ('a.example', 'b.example')]", "x.b.example", (2, 0)),
-        (r"[url:value = 'http://a.example/it\'s] AND [']", "http://a.example/it's%5D%20AND%20%5B", (1, 0)),
-        ("([url:value = 'a.example/x'] OR [email-addr:value = 'eve@b.example'])", "eve@b.example", (2, 0)),
-        (&format!("[file:hashes.'MD5' = '{MD5}' OR file:name = 'a.example']"), MD5, (1, 1)),
-    ] {
-        assert!(matched(&read(pattern), hit).is_some(), "{pattern}");
-        assert_eq!(counts(&read(pattern)), expected, "{pattern}");
-    }
-    for pattern in [
-        "[domain-name:value != 'a.example']",
-        "[domain-name:value NOT = 'a.example']",
-        "[domain-name:value NOT IN ('a.example')]",
-        "[domain-name:value LIKE 'a.example']",
-        "[domain-name:value = 'a.example' AND domain-name:resolves_to_refs[*].value = '192.0.2.1']",
-        "[domain-name:value = 'a.example'] AND [domain-name:value = 'b.example']",
-        "[domain-name:value = 'a.example'] FOLLOWEDBY [domain-name:value = 'b.example']",
-        "[domain-name:value = 'a.example'] REPEATS 5 TIMES",
-        "[domain-name:value = 'a.example'",
-        "[domain-name:value = 'com']",
-        "[ipv4-addr:value = 'a.example']",
-        "[ipv4-addr:value ISSUPERSET '192.0.2.0/24']",
-        "",
-    ] {
-        assert_eq!(counts(&read(pattern)), (0, 1), "{pattern}");
-    }
 }
 
 #[test]
@@ -178,7 +144,7 @@ fn the_newest_version_counts_while_it_is_valid() {
     ];
     for _ in 0..2 {
         let intel = bundle(&objects);
-        assert_eq!(counts(&intel), (2, 3));
+        assert_eq!((counts(&intel), intel.status()[0].ignored), ((2, 2), 3));
         assert!(matched(&intel, "new.example").is_some());
         let day = Destination::parse("day.example").unwrap();
         let is_valid = |seconds: i64| intel.destination(&day, Timestamp(NOW.0 + seconds * 1_000)).is_some();

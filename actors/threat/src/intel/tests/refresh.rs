@@ -9,7 +9,7 @@ use tokio::{
 use super::*;
 
 /// A stub that answers one request after another, and returns their heads.
-async fn serve(listener: &TcpListener, answers: &[(&str, String)]) -> Vec<String> {
+pub(super) async fn serve(listener: &TcpListener, answers: &[(&str, String)]) -> Vec<String> {
     let mut requests = Vec::new();
     for (head, body) in answers {
         let mut stream = BufReader::new(listener.accept().await.unwrap().0);
@@ -23,7 +23,7 @@ async fn serve(listener: &TcpListener, answers: &[(&str, String)]) -> Vec<String
     requests
 }
 
-async fn listen(kind: FeedKind) -> (TcpListener, FeedConfig) {
+pub(super) async fn listen(kind: FeedKind) -> (TcpListener, FeedConfig) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = Some(format!("http://{}/feed", listener.local_addr().unwrap()));
     (listener, FeedConfig { kind, url, ..FeedConfig::default() })
@@ -37,7 +37,10 @@ async fn a_failing_feed_keeps_its_last_good_set_and_is_recorded_once() {
     let mut node = world.node(&config).await;
     for (head, body, error, listed) in [
         ("200 OK", "a.example", "", "a.example"),
-        ("200 OK", "<html>Sign in</html>", "malformed: it is HTML", "a.example"),
+        ("200 OK", "<html>Sign in</html>", "it is HTML", "a.example"),
+        ("200 OK", "", "it is empty", "a.example"),
+        ("200 OK", "# This list is closed", "no longer has any entries", "a.example"),
+        ("200 OK", "Bearer token has expired", "`[redacted] has expired`", "a.example"),
         ("503 Busy", "b.example", "HTTP status 503", "a.example"),
         ("200 OK", "b.example", "", "b.example"),
         ("200 OK", "c.example", "", "c.example"),
@@ -53,6 +56,88 @@ async fn a_failing_feed_keeps_its_last_good_set_and_is_recorded_once() {
     let events = world.events(TenantId::PLATFORM, "threat.feed").await;
     let recorded = Vec::from_iter(events.iter().map(|event| (event.outcome(), &*event.metadata["feed"])));
     assert_eq!(recorded, [(Outcome::Failure, "bad"), (Outcome::Success, "bad")]);
+}
+
+#[tokio::test]
+async fn a_feed_that_is_mostly_skipped_or_left_with_nothing_fails_until_it_recovers() {
+    let world = World::new().await;
+    let write = |objects: &[Value]| FeedConfig { kind: FeedKind::Stix, ..world.list(&bundle_text(objects)) };
+    let good = [domain(1, "a.example", json!({}))];
+    let config = write(&good);
+    refresh(&mut world.node(&config).await).await.unwrap();
+
+    let unknown = |number| indicator(number, "[x-new:value = 'c.example']", json!({}));
+    for (objects, summary, example) in [
+        (
+            vec![domain(2, "b.example", json!({})), unknown(3), unknown(4)],
+            "2 of its 3 entries are skipped",
+            "x-new",
+        ),
+        (
+            vec![indicator(2, "rule a", json!({ "pattern_type": "yara" }))],
+            "none of its 1 entries is of use",
+            "yara",
+        ),
+        (
+            vec![domain(2, "b.example", json!({ "revoked": true }))],
+            "none of its 1 entries is of use",
+            "revoked",
+        ),
+        (Vec::new(), "it no longer has any entries", ""),
+    ] {
+        write(&objects);
+        let mut node = world.node(&config).await;
+        refresh(&mut node).await.unwrap_err();
+        assert_matches(&node.intel(), &["a.example"], &["b.example"], summary);
+        let status = node.intel().status().remove(0);
+        let cause = status.to_wire(TenantId::PLATFORM).cause;
+        assert!(cause.starts_with(summary) && cause.contains(example), "{cause}");
+        assert_eq!(status.to_wire(TenantId::from_bytes([1; 16])).cause, summary);
+    }
+
+    write(&good);
+    refresh(&mut world.node(&config).await).await.unwrap();
+    let events = world.events(TenantId::PLATFORM, "threat.feed").await;
+    assert_eq!(Vec::from_iter(events.iter().map(AuditEvent::outcome)), [Outcome::Failure, Outcome::Success]);
+    assert!(events.iter().all(|event| event.metadata["cause"].starts_with("2 of its 3")), "{events:?}");
+}
+
+#[tokio::test]
+async fn the_last_indicator_stops_matching_when_it_is_revoked_and_the_feed_says_so() {
+    let world = World::new().await;
+    let write = |more: Value| world.list(&bundle_text(&[domain(1, "a.example", more)]));
+    let config = FeedConfig { kind: FeedKind::Stix, ..write(json!({})) };
+    refresh(&mut world.node(&config).await).await.unwrap();
+    write(json!({ "revoked": true }));
+    for _ in 0..2 {
+        let mut node = world.node(&config).await;
+        assert!(refresh(&mut node).await.unwrap_err().contains("is revoked"));
+        assert!(node.intel().is_empty());
+    }
+}
+
+#[tokio::test]
+async fn a_file_is_emptied_by_a_comment_but_not_by_a_table_without_rows() {
+    let world = World::new().await;
+    let mut node = world.node(&world.list("a.example")).await;
+    refresh(&mut node).await.unwrap();
+    for text in ["# id,url\n", "id,url\n", "[]"] {
+        world.list(text);
+        assert!(refresh(&mut node).await.unwrap_err().contains("no longer has any entries"), "{text}");
+    }
+    world.list("# Add one domain, or one address, on each line\n");
+    refresh(&mut node).await.unwrap();
+    assert!(node.intel().is_empty());
+}
+
+#[tokio::test]
+async fn a_copy_that_a_released_version_saved_is_restored() {
+    let world = World::new().await;
+    let config = world.list("");
+    let header = json!({ "source": ["list", null, config.file], "updated": NOW, "resume": null });
+    fs::create_dir_all(&world.wiring.folder).unwrap();
+    fs::write(world.wiring.folder.join("bad.feed"), format!("{header}\nsource,hits\n192.0.2.1,7\n")).unwrap();
+    assert!(matched(&world.node(&config).await.intel(), "192.0.2.1").is_some());
 }
 
 #[tokio::test]
@@ -109,6 +194,8 @@ fn a_wrong_configuration_names_its_key() {
         (json!({ "kind": "taxii", "file": "a" }), "file"),
         (json!({ "url": "https://feeds.example", "user": "me" }), "secret"),
         (json!({ "url": "https://feeds.example", "certificate": "a" }), "certificate"),
+        (json!({ "file": "a", "kind": "misp", "column": "value" }), "column"),
+        (json!({ "file": "a", "column": 0 }), "column"),
         (json!({ "file": "a", "interval_seconds": 0 }), "interval_seconds"),
     ] {
         assert_eq!(serde_json::from_value::<FeedConfig>(config).unwrap().check().unwrap_err().0, key);

@@ -1,0 +1,107 @@
+//! Builds the next set of a feed from its entries, and judges whether it may replace the current one.
+
+use std::{fmt::Display, sync::Arc};
+
+use aesp_proto::Timestamp;
+
+use super::{
+    entry::Entry,
+    set::{Set, Validity, seconds},
+    text::quote,
+};
+
+/// The entries of one document.
+pub(super) struct Reading {
+    now: Timestamp,
+    current: Arc<Set>,
+    pub(super) next: Set,
+    used: usize,
+    /// Entries that should list something, but can't be used.
+    pub(super) skipped: Unused,
+    /// Entries that are withdrawn, or of a type that no call carries.
+    pub(super) ignored: Unused,
+    /// Whether a withdrawn entry names an indicator of the current set.
+    withdraws_current: bool,
+    /// Whether the document is a list of nothing but comments.
+    pub(super) is_only_comments: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Unused {
+    pub(super) count: usize,
+    /// The first of them, and why it isn't used.
+    example: String,
+}
+
+impl Unused {
+    fn add(&mut self, text: &dyn Display, why: &str) {
+        if self.count == 0 {
+            self.example = format!("{} {why}", quote(&text.to_string()));
+        }
+        self.count += 1;
+    }
+}
+
+impl Reading {
+    pub(super) fn new(current: Arc<Set>, now: Timestamp) -> Self {
+        Self {
+            now,
+            current,
+            next: Set::default(),
+            used: 0,
+            skipped: Unused::default(),
+            ignored: Unused::default(),
+            withdraws_current: false,
+            is_only_comments: false,
+        }
+    }
+
+    /// Counts an entry, and keeps its indicators unless its validity has ended. `text` is the entry as the feed has it.
+    pub(super) fn add(&mut self, entry: Entry, valid: &Validity, text: &dyn Display) -> Result<(), String> {
+        let is_withdrawn = valid.end <= seconds(self.now);
+        match entry {
+            Entry::Other => self.ignored.add(text, "is of a type that no call carries"),
+            Entry::Skipped(why) if !is_withdrawn => self.skipped.add(text, why),
+            Entry::Listed(indicators) if !is_withdrawn => {
+                self.used += 1;
+                for indicator in indicators {
+                    self.next.add(indicator, valid)?;
+                }
+            }
+            withdrawn => {
+                if let Entry::Listed(indicators) = withdrawn {
+                    let is_current = indicators.iter().any(|found| self.current.contains(found, self.now));
+                    self.withdraws_current |= is_current;
+                }
+                self.ignored.add(text, "is revoked, expired or not meant for detection");
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns why a feed with this document is failing. An operator empties a local file by leaving only comments in it; a provider
+    /// that does so has closed its feed.
+    pub(super) fn fault(&self, is_local: bool) -> Option<String> {
+        let skipped = self.skipped.count;
+        let ignored = self.ignored.count;
+        let is_emptied = is_local && self.is_only_comments;
+        if skipped > self.used {
+            let usable = skipped + self.used;
+            Some(format!("{skipped} of its {usable} entries are skipped: {}", self.skipped.example))
+        } else if self.used > 0 {
+            None
+        } else if ignored > 0 {
+            Some(format!("none of its {ignored} entries is of use: {}", self.ignored.example))
+        } else if self.current.len() > 0 && !is_emptied {
+            Some("it no longer has any entries".to_owned())
+        } else {
+            None
+        }
+    }
+
+    /// Returns whether nothing is left because the provider has withdrawn current indicators. They must stop matching, although the
+    /// feed is failing.
+    pub(super) fn is_withdrawal(&self) -> bool {
+        self.withdraws_current && self.used == 0 && self.skipped.count == 0
+    }
+}

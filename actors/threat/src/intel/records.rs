@@ -1,0 +1,156 @@
+//! Reads JSON records: one a line, or in the arrays and maps that providers wrap them in.
+
+use super::{
+    Column,
+    columns::{Columns, Field, SAMPLE_ROWS},
+    headings::Role,
+    json::{self, Object},
+    reading::Reading,
+    row,
+    text::{self, compact, quote},
+};
+
+/// What is nested deeper is taken as one record.
+const DEPTH: usize = 8;
+/// The keys under which a document keeps its records or values.
+const LISTS: [&str; 13] = [
+    "blacklist",
+    "blocklist",
+    "data",
+    "domains",
+    "entries",
+    "hashes",
+    "indicators",
+    "iocs",
+    "ips",
+    "items",
+    "records",
+    "results",
+    "urls",
+];
+const ERROR_KEYS: [&str; 4] = ["detail", "error", "errors", "message"];
+
+/// Returns whether a document that starts with this line is JSON. `[Adblock Plus]` and `[2001:db8::1]:80` are not.
+pub(super) fn is_json(line: &str) -> bool {
+    let is_array = |rest: &str| rest.is_empty() || rest.starts_with(['{', '"', ']']);
+    line.starts_with('{') || line.strip_prefix('[').map(str::trim_start).is_some_and(is_array)
+}
+
+pub(super) fn read(text: &str, column: Option<&Column>, reading: &mut Reading) -> Result<(), String> {
+    let values = match json::values(text) {
+        Ok(values) => values,
+        // In JSON Lines, a broken line is one skipped entry.
+        Err(_) if text::entries(text).next().is_some_and(|line| json::values(line).is_ok()) => {
+            text::entries(text).collect()
+        }
+        Err(error) => return Err(error),
+    };
+    let mut records = Vec::new();
+    for value in &values {
+        collect(value, 0, column, &mut records)?;
+    }
+    // An error may link to the provider's documentation.
+    if let [only] = records[..]
+        && values == records
+        && Object::parse(only).is_some_and(|object| ERROR_KEYS.iter().any(|key| object.get(key).is_some()))
+    {
+        return Err(format!("it is an error message: {}", quote(only)));
+    }
+    let sample = Vec::from_iter(records.iter().copied().take(SAMPLE_ROWS).map(fields));
+    let columns = Columns::new(&sample, column)?;
+    records.into_iter().try_for_each(|record| row::read(&fields(record), &record, &columns, reading))
+}
+
+/// Adds the records in a value.
+fn collect<'a>(
+    value: &'a str,
+    depth: usize,
+    column: Option<&Column>,
+    records: &mut Vec<&'a str>,
+) -> Result<(), String> {
+    if value.starts_with('[') {
+        for item in json::items(value) {
+            if item.starts_with('{') {
+                collect(item, depth + 1, column, records)?;
+            } else {
+                records.push(item);
+            }
+        }
+        return Ok(());
+    }
+    let Some(object) = Object::parse(value) else {
+        records.push(value);
+        return Ok(());
+    };
+    let kind = object.text("type");
+    // Read as records, their references and observations would become indicators.
+    if kind == "bundle" || (kind == "indicator" && object.get("pattern").is_some()) {
+        return Err("it is STIX; set `kind = \"stix\"`".to_owned());
+    }
+    if ["Event", "Attribute", "Orgc"].iter().any(|key| object.get(key).is_some_and(json::is_container)) {
+        return Err("it is from MISP; set `kind = \"misp\"`".to_owned());
+    }
+    // The last line of Spamhaus's lists.
+    if kind == "metadata" {
+        return Ok(());
+    }
+    match wrapped(&object, column) {
+        Some(inner) if depth < DEPTH => {
+            inner.into_iter().try_for_each(|value| collect(value, depth + 1, column, records))
+        }
+        _ => {
+            records.push(value);
+            Ok(())
+        }
+    }
+}
+
+/// Returns the members that hold records, or nothing if the object is a record itself.
+fn wrapped<'a>(object: &Object<'a>, column: Option<&Column>) -> Option<Vec<&'a str>> {
+    let containers = Vec::from_iter(object.0.iter().filter(|(_, value)| json::is_container(value)));
+    if containers.is_empty() && !object.0.is_empty() {
+        return None;
+    }
+    let mut has_typed_value = false;
+    for (key, _) in object.0.iter().filter(|(_, value)| value.starts_with('"')) {
+        let role = Role::of(key);
+        let is_chosen = matches!(column, Some(Column::Heading(heading)) if compact(heading) == compact(key));
+        if role == Role::Value || is_chosen {
+            return None;
+        }
+        has_typed_value |= role == Role::Typed;
+    }
+    // A `url` beside a list of records is the provider's. Beside a list of strings it is the indicator, and they are details.
+    let mut inner = Vec::new();
+    for (key, value) in containers.iter().copied() {
+        if LISTS.contains(&compact(key).as_str()) && (!has_typed_value || is_array_of_objects(value)) {
+            inner.push(*value);
+        }
+    }
+    if !inner.is_empty() {
+        return Some(inner);
+    }
+    if has_typed_value {
+        return None;
+    }
+    let is_map = containers.len() == object.0.len();
+    for (key, value) in containers {
+        let holds_records = is_array_of_objects(value) || (is_map && value.starts_with('{'));
+        if holds_records && Role::of(key) != Role::Descriptive {
+            inner.push(*value);
+        }
+    }
+    (!inner.is_empty() || object.0.is_empty()).then_some(inner)
+}
+
+fn is_array_of_objects(value: &str) -> bool {
+    value.strip_prefix('[').is_some_and(|rest| rest.trim_start().starts_with('{'))
+}
+
+fn fields(record: &str) -> Vec<Field<'_>> {
+    if record.starts_with('"') {
+        return vec![Field { name: "value".into(), text: json::scalar(record) }];
+    }
+    let members = Object::parse(record).map(|object| object.0).unwrap_or_default();
+    members.into_iter().map(|(key, value)| Field { name: key.into(), text: json::scalar(value) }).collect()
+}

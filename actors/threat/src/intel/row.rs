@@ -1,0 +1,124 @@
+//! Reads one row of a table, or one JSON record, by the roles of its columns.
+
+use std::fmt::Display;
+
+use super::{
+    columns::{Columns, Field},
+    entry::Entry,
+    headings::Role,
+    indicator::Indicator,
+    reading::Reading,
+    set::{ALWAYS, NEVER},
+    text,
+};
+
+/// What providers write into a cell that has no value.
+const PLACEHOLDERS: [&str; 6] = ["", "-", "n/a", "none", "null", "unknown"];
+const AMBIGUOUS: Entry = Entry::Skipped("has several values that may be the indicator; set `column`");
+
+/// A cell that may be the row's indicator.
+struct Cell {
+    position: usize,
+    has_heading: bool,
+    shape: Shape,
+    indicator: Option<Indicator>,
+}
+
+/// From the narrowest to the widest: a host serves many URLs, and an address many hosts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Shape {
+    Digest,
+    Url,
+    Email,
+    Name,
+    Address,
+    Unreadable,
+}
+
+/// Adds a row as one entry. `whole` is the row as the feed has it.
+pub(super) fn read(
+    row: &[Field<'_>],
+    whole: &dyn Display,
+    columns: &Columns,
+    reading: &mut Reading,
+) -> Result<(), String> {
+    let mut value = None;
+    let mut kind = "";
+    let mut cells = Vec::new();
+    let mut valid = ALWAYS;
+    for (position, field) in row.iter().enumerate() {
+        let content = field.text.trim();
+        match columns.role(&field.name) {
+            Role::Value => value = value.or(Some(content)),
+            Role::Type => kind = content,
+            role @ (Role::Typed | Role::Unknown) => cells.extend(Cell::new(position, role, content)),
+            Role::Active if text::flag(content) == Some(false) => valid = NEVER,
+            Role::Revoked if text::flag(content) == Some(true) => valid = NEVER,
+            // Some programs write the year 1 or 1970 for "never".
+            Role::Expiry => {
+                let end = text::time(content).filter(|end| *end > 0);
+                valid.end = valid.end.min(end.unwrap_or(ALWAYS.end));
+            }
+            _ => {}
+        }
+    }
+    let entry = match value {
+        Some(value) => Entry::of_record(kind, value),
+        None => choose(cells),
+    };
+    reading.add(entry, &valid, whole)
+}
+
+impl Cell {
+    fn new(position: usize, role: Role, content: &str) -> Option<Self> {
+        if PLACEHOLDERS.iter().any(|placeholder| content.eq_ignore_ascii_case(placeholder)) {
+            return None;
+        }
+        let indicator = Indicator::parse(content);
+        let shape = match &indicator {
+            None => Shape::Unreadable,
+            Some(Indicator::Network(_)) => Shape::Address,
+            Some(_) if content.contains('/') => Shape::Url,
+            Some(Indicator::Exact(value)) if value.contains('@') => Shape::Email,
+            Some(_) if content.bytes().all(|byte| byte.is_ascii_hexdigit()) => Shape::Digest,
+            Some(_) => Shape::Name,
+        };
+        Some(Self { position, has_heading: role == Role::Typed, shape, indicator })
+    }
+
+    fn site(&self) -> Option<String> {
+        self.indicator.as_ref().map(Indicator::site)
+    }
+
+    /// Returns whether a later cell only adds detail to this one.
+    fn outranks(&self, later: &Self) -> bool {
+        if self.position == 0 {
+            self.shape != later.shape
+        } else {
+            self.has_heading && self.shape < later.shape
+        }
+    }
+}
+
+/// Takes all digests, which name one file, and one of the other cells.
+fn choose(cells: Vec<Cell>) -> Entry {
+    // Without headings, what stands beside a digest may be a file name that looks like a domain.
+    let is_only_digests = cells.iter().all(|cell| cell.shape == Shape::Digest);
+    let (mut taken, mut others): (Vec<Cell>, Vec<Cell>) = cells
+        .into_iter()
+        .partition(|cell| cell.shape == Shape::Digest && (cell.has_heading || is_only_digests));
+    // The host of a listed URL may be a shared site.
+    if others.len() > 1
+        && let Some(site) = others.iter().find(|cell| cell.shape == Shape::Url).and_then(Cell::site)
+    {
+        others.retain(|cell| cell.shape == Shape::Url || cell.site().as_ref() != Some(&site));
+    }
+    let mut others = others.into_iter();
+    if let Some(first) = others.next() {
+        if first.shape != Shape::Unreadable && !others.all(|later| first.outranks(&later)) {
+            return AMBIGUOUS;
+        }
+        taken.push(first);
+    }
+    Entry::of(taken.into_iter().filter_map(|cell| cell.indicator))
+}

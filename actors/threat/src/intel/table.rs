@@ -1,0 +1,193 @@
+//! Reads CSV as providers publish it: with comments, headings in a comment, any separator, and spaces before quotes.
+
+use std::{borrow::Cow, fmt};
+
+use csv::{ReaderBuilder, StringRecord};
+
+use super::{
+    Column,
+    columns::{Columns, Field, SAMPLE_ROWS},
+    headings::Role,
+    indicator::Indicator,
+    reading::Reading,
+    row,
+    text::{self, DELIMITERS},
+};
+
+/// So many titles may precede the headings.
+const TITLE_ROWS: usize = 10;
+/// So many comments above the first row are searched for the headings.
+const HEADING_COMMENTS: usize = 100;
+/// A comment with more words between its separators is a sentence.
+const HEADING_WORDS: usize = 2;
+
+pub(super) struct Table {
+    csv: Csv,
+    headings: Vec<String>,
+    /// Which row has the headings, if they aren't in a comment.
+    heading_row: Option<usize>,
+}
+
+/// A table without its comments, and without the spaces that would hide an opening quote from the CSV parser.
+struct Csv {
+    text: String,
+    delimiter: char,
+    /// The start of a row whose quote is never closed, and so hides all later rows.
+    unclosed: Option<String>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    StartOfCell,
+    Unquoted,
+    Quoted,
+    AfterQuote,
+}
+
+/// Shows a row in an error.
+struct Whole<'a>(&'a StringRecord);
+
+/// Returns the separator that the headings or most lines have outside quotes: a tab, or else the one that splits them most evenly.
+pub(super) fn delimiter(sample: &[&str]) -> Option<char> {
+    let rated = DELIMITERS.into_iter().rev().filter_map(|delimiter| {
+        let count = |line: &str| {
+            line.split('"').step_by(2).map(|part| part.matches(delimiter).count()).sum::<usize>()
+        };
+        let mut counts: Vec<usize> = sample.iter().copied().map(count).filter(|count| *count > 0).collect();
+        counts.sort_unstable();
+        let most_even = counts.chunk_by(|a, b| a == b).map(|equal| (equal.len(), equal[0])).max()?;
+        // Cells of several lines leave most lines without it.
+        let is_in_headings =
+            sample.first().is_some_and(|line| line.contains(delimiter) && is_heading_line(line));
+        (is_in_headings || counts.len() * 2 > sample.len()).then_some((delimiter, most_even))
+    });
+    rated.max_by_key(|(delimiter, evenness)| (*delimiter == '\t', *evenness)).map(|(delimiter, _)| delimiter)
+}
+
+/// Returns whether a row or comment has the headings of a table of indicators.
+pub(super) fn is_heading_line(line: &str) -> bool {
+    let cells = Vec::from_iter(line.trim_start_matches('#').split(DELIMITERS));
+    cells.len() > 1
+        && cells.iter().all(|cell| cell.split_whitespace().count() <= HEADING_WORDS)
+        && cells.iter().any(|cell| Role::of(cell).names_indicators())
+}
+
+impl Table {
+    pub(super) fn new(text: &str, delimiter: char) -> Self {
+        let csv = Csv::new(text, delimiter);
+        let start = Vec::from_iter(csv.rows().take(TITLE_ROWS + 2));
+        let position = start.iter().position(|row| row.len() > 1).unwrap_or(0);
+        let Some(first) = start.get(position) else {
+            return Self { csv, headings: Vec::new(), heading_row: None };
+        };
+        // A lone row of words may be an error message.
+        let is_table =
+            start.len() > position + 1 || first.iter().any(|cell| Role::of(cell).names_indicators());
+        if is_table && first.iter().all(is_heading) {
+            return Self { csv, headings: names(first), heading_row: Some(position) };
+        }
+        let comments = Vec::from_iter(text::lines(text).take_while(|line| !text::is_entry(line)));
+        let filled = comments.into_iter().rev().filter(|line| !line.is_empty());
+        let mut rows = filled.take(HEADING_COMMENTS).filter_map(|line| comment_row(line, delimiter));
+        let is_short = |cell: &str| is_heading(cell) && cell.split_whitespace().count() <= HEADING_WORDS;
+        let headings = rows.find(|row| row.len() == first.len() && row.iter().all(is_short));
+        Self { csv, headings: headings.as_ref().map(names).unwrap_or_default(), heading_row: None }
+    }
+
+    pub(super) fn has_headings(&self) -> bool {
+        !self.headings.is_empty()
+    }
+
+    pub(super) fn columns(&self, column: Option<&Column>) -> Result<Columns, String> {
+        let rows = Vec::from_iter(self.rows().take(SAMPLE_ROWS));
+        Columns::new(&Vec::from_iter(rows.iter().map(|cells| self.fields(cells))), column)
+    }
+
+    pub(super) fn read(&self, columns: &Columns, reading: &mut Reading) -> Result<(), String> {
+        if let Some(start) = &self.csv.unclosed {
+            return Err(format!("a quote in it is never closed: {start}"));
+        }
+        self.rows().try_for_each(|cells| row::read(&self.fields(&cells), &Whole(&cells), columns, reading))
+    }
+
+    fn rows(&self) -> impl Iterator<Item = StringRecord> {
+        let heading_row = self.heading_row;
+        let numbered = self.csv.rows().enumerate();
+        numbered.filter(move |(position, _)| Some(*position) != heading_row).map(|(_, cells)| cells)
+    }
+
+    fn fields<'a>(&'a self, cells: &'a StringRecord) -> Vec<Field<'a>> {
+        let name = |position: usize| match self.headings.get(position) {
+            Some(heading) if !heading.is_empty() => Cow::Borrowed(heading.as_str()),
+            _ => Cow::Owned((position + 1).to_string()),
+        };
+        cells
+            .iter()
+            .enumerate()
+            .map(|(position, cell)| Field { name: name(position), text: cell.into() })
+            .collect()
+    }
+}
+
+impl Csv {
+    fn new(text: &str, delimiter: char) -> Self {
+        let mut tidy = String::with_capacity(text.len());
+        let mut state = State::StartOfCell;
+        let mut start_of_row = "";
+        for line in text::lines(text) {
+            if state != State::Quoted {
+                if !text::is_entry(line) {
+                    continue;
+                }
+                state = State::StartOfCell;
+                start_of_row = line;
+            }
+            for c in line.chars() {
+                state = match (state, c) {
+                    (State::Quoted, '"') => State::AfterQuote,
+                    (State::Quoted, _) | (State::StartOfCell | State::AfterQuote, '"') => State::Quoted,
+                    (State::StartOfCell, ' ') => continue,
+                    _ if c == delimiter => State::StartOfCell,
+                    _ => State::Unquoted,
+                };
+                tidy.push(c);
+            }
+            tidy.push('\n');
+        }
+        let unclosed = (state == State::Quoted).then(|| text::quote(start_of_row));
+        Self { text: tidy, delimiter, unclosed }
+    }
+
+    fn rows(&self) -> impl Iterator<Item = StringRecord> {
+        let mut builder = ReaderBuilder::new();
+        builder.has_headers(false).flexible(true).delimiter(self.delimiter as u8);
+        // UTF-8 in memory, with rows of any length, gives no error.
+        builder.from_reader(self.text.as_bytes()).into_records().map_while(Result::ok)
+    }
+}
+
+/// Returns the cells of a comment such as `# id,url` or `# Fields: id,url`.
+fn comment_row(line: &str, delimiter: char) -> Option<StringRecord> {
+    let content = line.trim_start_matches(['#', ';', '!', '/']);
+    let content = content.split_once(": ").map_or(content, |(_, rest)| rest);
+    let csv = Csv::new(content, delimiter);
+    let mut rows = csv.rows();
+    rows.next()
+}
+
+fn is_heading(cell: &str) -> bool {
+    let cell = cell.trim();
+    !cell.starts_with(|c: char| c.is_ascii_digit())
+        && cell.chars().all(|c| c.is_alphanumeric() || " _-./()#%?:".contains(c))
+        && Indicator::parse(cell).is_none()
+}
+
+fn names(headings: &StringRecord) -> Vec<String> {
+    headings.iter().map(|heading| heading.trim().to_owned()).collect()
+}
+
+impl fmt::Display for Whole<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&Vec::from_iter(self.0.iter()).join(", "))
+    }
+}

@@ -1,0 +1,173 @@
+//! CSV and JSON records in the shapes of public providers, with invented values.
+
+use super::*;
+
+const BANNER: &str = "################\r\n# An invented dump, updated hourly #\r\n# Terms: https://feed.example/terms\r\n#\r\n";
+
+/// Returns a document of three rows, in which `N` stands for 1, 2 and 3.
+fn rows(head: &str, row: &str) -> String {
+    let rows = (1..=3).map(|number| row.replace('N', &number.to_string()) + "\r\n");
+    format!("{head}{}", String::from_iter(rows))
+}
+
+fn assert_reads(document: &str, hits: &[&str], misses: &[&str]) {
+    let intel = list(document).unwrap_or_else(|error| panic!("{document}: {error}"));
+    assert_eq!(intel.status()[0].skipped, 0, "{document}");
+    assert_matches(&intel, hits, misses, document);
+}
+
+#[test]
+fn a_providers_table_is_read_by_its_headings() {
+    let urlhaus = rows(
+        &format!("{BANNER}# id,dateadded,url,url_status,last_online,threat,tags,urlhaus_link,reporter\r\n"),
+        r#""N","2025-12-20 10:00:00","http://badN.example/a,b","online","","malware_download","elf,mirai","https://feed.example/url/N/","teamN.example""#,
+    );
+    assert_reads(&urlhaus, &["bad1.example/a,b"], &["bad1.example", "feed.example/url/1", "team1.example"]);
+
+    let threatfox = rows(
+        &format!(
+            "{BANNER}# \"first_seen_utc\",\"tags\",\"ioc_value\",\"ioc_type\",\"fk_malware\",\"reference\"\r\n"
+        ),
+        r#""2025-12-20 10:00:00", "c2,rat", "192.0.2.N:8443", "ip:port", "win.rat", "https://blogN.example/a""#,
+    ) + "\"\", \"\", \"[2001:db8::7]:443\", \"ip:port\", \"\", \"\"\r\n# Number of entries: 4\r\n";
+    let misses = ["https://192.0.2.2/", "win.rat", "blog1.example/a", "https://[2001:db8::7]:8443/"];
+    assert_reads(&threatfox, &["https://192.0.2.2:8443/a", "https://[2001:db8::7]/a"], &misses);
+
+    let feodo = rows(
+        &format!("{BANNER}\"first_seen_utc\",\"dst_ip\",\"dst_port\",\"c2_status\",\"malware\"\r\n"),
+        r#""2025-12-20 10:00:00","192.0.2.N","8080","online","Bot""#,
+    );
+    assert_reads(&feodo, &["http://192.0.2.3:8080/"], &["192.0.2.4"]);
+
+    let sha256 = MD5.repeat(2);
+    let bazaar = rows(
+        "# \"first_seen_utc\",\"sha256_hash\",\"md5_hash\",\"sha1_hash\",\"file_name\",\"imphash\"\n",
+        &format!(
+            r#""2025-12-20 10:00:00", "{sha256}", "{MD5}", "n/a", "invoiceN.zip", "{}""#,
+            "f".repeat(32)
+        ),
+    );
+    assert_reads(&bazaar, &[&sha256, MD5], &["invoice1.zip", &"f".repeat(32)]);
+
+    let phishtank = rows(
+        "\u{feff}phish_id,url,phish_detail_url,submission_time,verified,target\n",
+        "N,https://badN.example/login,https://feed.example/detail?id=N,2025-12-20T10:00:00+00:00,yes,shopN.example",
+    );
+    assert_reads(&phishtank, &["bad2.example/login"], &["feed.example/detail?id=2", "shop2.example"]);
+
+    let sha1 = "ab".repeat(20);
+    let sslbl = rows("# Listingdate,SHA1,Listingreason\n", &format!("2025-12-20 10:00:00,{sha1},Bot C&C"));
+    assert_reads(&sslbl, &[&sha1], &[]);
+}
+
+#[test]
+fn the_narrowest_column_is_taken_and_never_the_providers_own() {
+    for (head, row, hit, miss) in [
+        ("", "N,https://feed.example/N,badN.example", "bad1.example", "feed.example/1"),
+        ("", "https://feed.example/N,badN.example", "bad1.example", "feed.example/1"),
+        ("", "2025-12-20|annN@cert.example|hxxp://badN[.]example/a", "bad1.example/a", "ann1@cert.example"),
+        ("", "N;elf,mirai;192.0.2.N", "192.0.2.1", "192.0.2.4"),
+        ("# seen\tthreat\treporter\n", "\tbadN.example\tcertN.example", "bad1.example", "cert1.example"),
+        ("Our list\nip,url\n", "192.0.2.N,https://feed.example/N", "192.0.2.1", "feed.example/1"),
+        ("host,url\n", "siteN.example,https://siteN.example/bad", "site1.example/bad", "site1.example"),
+        ("date,url,ip\n", "2025-12-20,https://badN.example/a,192.0.2.N", "bad1.example/a", "192.0.2.1"),
+        ("domain,value\n", "badN.example,9N", "bad1.example", "bad4.example"),
+        ("comment,ioc\n", "\"see\n# \"\"x\"\",good.example\",badN.example", "bad3.example", "good.example"),
+    ] {
+        let document = rows(head, row);
+        let intel = list(&document).unwrap_or_else(|error| panic!("{document}: {error}"));
+        assert_matches(&intel, &[hit], &[miss], &document);
+    }
+}
+
+#[test]
+fn a_rows_type_and_state_decide_whether_it_counts() {
+    let document = format!(
+        "Indicator type,Indicator,to_ids,expiration\n\
+         domain,bad.example,1,\n\
+         filename|md5,a.exe|{MD5},1,2026-06-01T00:00:00\n\
+         filename,invoice.zip,1,\n\
+         YARA,\"rule a {{\n condition: true }}\",1,\n\
+         domain,context.example,0,\n\
+         domain,expired.example,1,2025-06-01 00:00:00 UTC\n"
+    );
+    assert_reads(&document, &["bad.example", MD5], &["invoice.zip", "context.example", "expired.example"]);
+    assert_eq!(list(&document).unwrap().status()[0].ignored, 4);
+}
+
+#[test]
+fn a_table_that_is_unclear_fails_with_the_cause() {
+    for (head, row, cause) in [
+        ("", "N,aN.example,bN.example", "`1, a1.example, b1.example` has several values that may be"),
+        ("Start\tEnd\tBits\n", "192.0.N.0\t192.0.N.255\t24", "set `column`"),
+        ("", "N,gone,https://feed.example/N", "no column clearly holds its indicators; set `column`"),
+        ("id,url,target\n", "N,gone,shopN.example", "3 of its 3 entries are skipped"),
+        ("id,url\n0,\"open\n", "N,http://badN.example/a", "never closed: `0,\"open`"),
+    ] {
+        let error = list(rows(head, row)).unwrap_err();
+        assert!(error.contains(cause), "{row}: {error}");
+    }
+}
+
+#[tokio::test]
+async fn the_key_column_settles_it_and_a_wrong_one_keeps_the_last_good_set() {
+    let world = World::new().await;
+    for (head, row, column) in [
+        ("", "N,aN.example,bN.example", json!(3)),
+        ("id,domain,Reference URL\n", "N,aN.example,bN.example", json!("reference_url")),
+        ("", "aN.example  \"seen twice\"  bN.example", json!("3")),
+        ("", r#"{"from": "aN.example", "to": "bN.example", "seen": [{"on": 1}]}"#, json!("to")),
+    ] {
+        let column = serde_json::from_value(column).unwrap();
+        let config = FeedConfig { column: Some(column), ..world.list(&rows(head, row)) };
+        let mut node = world.node(&config).await;
+        refresh(&mut node).await.unwrap();
+        assert_matches(&node.intel(), &["b1.example"], &["a1.example"], row);
+
+        let mut node = world.node(&FeedConfig { column: Some(Column::Number(9)), ..config }).await;
+        assert!(refresh(&mut node).await.unwrap_err().contains("lacks the configured `column`"));
+        assert_matches(&node.intel(), &["b1.example"], &["a1.example"], row);
+    }
+}
+
+#[test]
+fn json_records_are_read_from_lines_arrays_and_maps() {
+    let metadata = r#"{"type":"metadata","records":3,"terms":"https://feed.example/terms"}"#;
+    let spamhaus = rows("", r#"{"cidr":"192.0.N.0/24","sblid":"SBLN","rir":"arin"}"#) + metadata;
+    assert_reads(&spamhaus, &["192.0.2.9"], &["feed.example/terms"]);
+
+    let mixed =
+        "# ours\n{\"ip\": \"192.0.2.1\"}\n{\"domain\": \"bad.example\", \"source\": \"cert.example\"}\n";
+    assert_reads(mixed, &["192.0.2.1", "bad.example"], &["cert.example"]);
+    assert_eq!(counts(&list(format!("{mixed}{{\"ip\": \"192.0")).unwrap()), (2, 1));
+
+    let feodo = r#"[{"ip_address": "192.0.2.1", "port": 443, "hostname": "rack.hoster.example"}]"#;
+    assert_reads(feodo, &["192.0.2.1"], &["rack.hoster.example"]);
+
+    let link = "https://feed.example/1";
+    let indicators = json!([
+        { "indicator": "bad.example/a", "type": "URL", "is_active": 1, "expiration": null },
+        { "indicator": "good.example", "type": "domain", "is_active": 0 },
+        { "indicator": "CVE-2025-0001", "type": "CVE" },
+    ]);
+    for document in [
+        json!({ "17": [{ "url": "http://bad.example/a", "tags": ["good.example"], "urlhaus_link": link }] }),
+        json!({ "query_status": "ok", "data": [{ "ioc": "bad.example/a", "ioc_type": "url", "reference": link }] }),
+        json!([{ "url": "http://bad.example/a", "phish_detail_url": link, "details": [{ "host": "good.example" }] }]),
+        json!({ "next": link, "results": [{ "name": "Pulse", "references": [link], "indicators": indicators }] }),
+        json!({ "url": link, "entries": [{ "url": "http://bad.example/a" }] }),
+        json!({ "blocklist": ["bad.example/a"], "allowlist": ["good.example"] }),
+        json!(["bad.example/a"]),
+    ] {
+        for text in [document.to_string(), format!("{document:#}")] {
+            assert_reads(&text, &["bad.example/a"], &[link, "good.example"]);
+        }
+    }
+}
+
+#[test]
+fn many_rows_are_read_beyond_the_sample() {
+    let rows = (0..5_000)
+        .map(|number| format!("{number},\"http://bad{number}.example/a\",https://feed.example/{number}\n"));
+    assert_eq!(counts(&list(String::from_iter(rows)).unwrap()), (5_000, 0));
+}
