@@ -16,7 +16,7 @@ const MEASURED: Duration = Duration::from_secs(50);
 const CONTROL: Duration = Duration::from_secs(3);
 /// Dead rows rise and fall with each vacuum, so one sample a minute could miss every peak.
 const SAMPLE: Duration = Duration::from_secs(5);
-/// The least share of the first quarter's ratio to LMDB that the last quarter must have.
+/// The least share of the first quarter's rate that the last quarter must have, unless LMDB's rate fell too.
 const LEAST_KEPT: f64 = 0.9;
 /// Vacuum starts at a number of dead rows plus a share of the live ones, so their bound has the same two parts.
 const MOST_DEAD_ROWS: u64 = 30_000;
@@ -106,11 +106,13 @@ impl Run {
     pub(crate) fn unmet(&self) -> Vec<String> {
         let count = self.minutes.len();
         let mut unmet = Vec::new();
-        let first = median_ratio(&self.minutes[..count / 4]);
-        let last = median_ratio(&self.minutes[count - count / 4..]);
-        if last < first * LEAST_KEPT {
+        let first = &self.minutes[..count / 4];
+        let last = &self.minutes[count - count / 4..];
+        let kept = median_rate(last) / median_rate(first);
+        let kept_beside_lmdb = median_ratio(last) / median_ratio(first);
+        if kept < LEAST_KEPT && kept_beside_lmdb < LEAST_KEPT {
             unmet.push(format!(
-                "the rate fell from {first:.2} of LMDB's in the first quarter to {last:.2} in the last"
+                "the last quarter has {kept:.2} of the first one's rate, and {kept_beside_lmdb:.2} of its ratio to LMDB"
             ));
         }
         if let Some(minute) = self.minutes.iter().find(|minute| minute.has_too_many_dead_rows()) {
@@ -124,6 +126,10 @@ impl Minute {
     fn has_too_many_dead_rows(&self) -> bool {
         self.dead_rows > MOST_DEAD_ROWS + self.live_rows / LIVE_ROWS_PER_DEAD_ROW
     }
+}
+
+fn median_rate(minutes: &[Minute]) -> f64 {
+    Spread::of(minutes.iter().map(|minute| minute.round.calls_per_second)).median
 }
 
 fn median_ratio(minutes: &[Minute]) -> f64 {
