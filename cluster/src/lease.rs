@@ -104,6 +104,12 @@ impl Lease {
         !self.remaining().is_zero()
     }
 
+    /// Returns whether the lease was taken up and has not ended. It may have lapsed.
+    #[must_use]
+    pub fn is_member(&self) -> bool {
+        self.0.until.load(Ordering::SeqCst) != 0
+    }
+
     /// Returns whether the lease was held, is overdue, and may come back.
     pub(crate) fn has_lapsed(&self) -> bool {
         let until = Duration::from_nanos(self.0.until.load(Ordering::SeqCst));
@@ -340,6 +346,17 @@ mod tests {
         assert_eq!(began.elapsed(), ADMIT_TIMEOUT + RESUME_TIMEOUT);
         lease.extend(12 * SECOND);
         assert!(!lease.note_outage(Outage::Slow) && lease.admit().await.is_ok());
+    }
+
+    #[test]
+    fn a_node_is_a_member_during_a_lapse_and_not_before_it_starts_or_after_its_end() {
+        assert!(!Lease::new(Arc::new(Hand::default())).is_member());
+        let (left, _) = lapsed();
+        let (dead, _) = lapsed();
+        assert!(left.is_member());
+        left.leave();
+        dead.end();
+        assert!(!left.is_member() && !dead.is_member());
     }
 
     #[tokio::test]

@@ -18,6 +18,7 @@ use futures::{
 use super::{
     endpoint::{Endpoint, json},
     events::{as_events, is_events, streamed},
+    outage,
     post::Post,
 };
 use crate::login::HttpCaller;
@@ -41,7 +42,10 @@ impl Endpoint {
         {
             match self.sessions.terms(&client, session).await {
                 Ok(terms) => revision = terms.revision.unwrap_or(revision),
-                Err(error) => return post.failed(body, &error),
+                Err(error) if self.is_outage(&error) => {
+                    return outage::refuse(&post.parts.headers, body, &error);
+                }
+                Err(error) => return post.failed(&error),
             }
         }
         if revision != Revision::Batching {

@@ -1,4 +1,4 @@
-//! Answers requests while the node can't serve, as when it has no lease or its store is unavailable.
+//! Answers requests while the node's lease has lapsed or its store is unavailable.
 //!
 //! MCP clients take an HTTP error for a broken transport, and some then end their session. So a request gets a JSON-RPC error with
 //! status 200. Load balancers go by `/readyz`.
@@ -13,14 +13,18 @@ use axum::{
 };
 
 use super::{
-    endpoint::{accept, json, text},
+    endpoint::{Endpoint, accept, json, text},
     events::as_events,
 };
 use crate::{problem::problem, rest::read};
 
-/// Returns whether the node refuses because of its own state, whatever was asked.
-pub(super) fn is_outage(error: &Error) -> bool {
-    error.http_status() == 503
+impl Endpoint {
+    /// Returns whether the node refuses because of an outage that it may outlast. One that starts, stops or was declared dead answers
+    /// 503, so that proxies and clients try another node.
+    pub(super) fn is_outage(&self, error: &Error) -> bool {
+        let is_stopping = self.front.handles.calls.drain().check_serving().is_err();
+        error.http_status() == 503 && self.front.guard.lease().is_member() && !is_stopping
+    }
 }
 
 /// Refuses a POST whose sender could not be authenticated.

@@ -17,7 +17,7 @@ use super::{
     endpoint::{Endpoint, McpRequest, SESSION_HEADER, accept, json, refused, text},
     events::as_events,
     metadata::{self, challenge},
-    outage::{self, is_outage},
+    outage,
     sessions::Terms,
 };
 use crate::{login::HttpCaller, problem::problem};
@@ -49,10 +49,7 @@ impl Post {
     }
 
     /// Refuses a whole batch, because its session can't be used.
-    pub(super) fn failed(&self, body: &[u8], error: &Error) -> Response {
-        if is_outage(error) {
-            return outage::refuse(&self.parts.headers, body, error);
-        }
+    pub(super) fn failed(&self, error: &Error) -> Response {
         if error.code() == ErrorCode::SessionInvalid {
             return json(404, refusal(Some(&Id::null()), &Refusal::of(error).not_started()));
         }
@@ -72,7 +69,7 @@ impl Endpoint {
         }
         let client = match self.authenticate(&parts).await {
             Ok(client) => client,
-            Err(error) if is_outage(&error) => {
+            Err(error) if self.is_outage(&error) => {
                 return Err(Box::pin(outage::refuse_unread(&parts.headers, body, &error)).await);
             }
             Err(error) => return Err(challenge(&metadata, bearer(&parts.headers).is_some(), &error)),
