@@ -88,9 +88,9 @@ impl Allowance {
         }
     }
 
-    async fn delete(&self, tx: &Transaction, tenant: TenantId) -> Result<(), Error> {
+    async fn delete(&self, tx: &Transaction, tenant: TenantId) -> Result<(), aesp_storage::Error> {
         tx.delete::<Allowance>(tenant, &self.id).await?;
-        Ok(tx.delete::<ByPerson>(tenant, &(self.person, self.id)).await?)
+        tx.delete::<ByPerson>(tenant, &(self.person, self.id)).await
     }
 }
 
@@ -167,4 +167,16 @@ pub async fn end_allowance(
     let Some(allowance) = tx.get::<Allowance>(tenant, &id).await? else { return Ok(None) };
     allowance.delete(tx, tenant).await?;
     Ok(Some(allowance))
+}
+
+/// Deletes a person's allowances, also those that have expired.
+pub(crate) async fn forget(
+    tx: &Transaction,
+    tenant: TenantId,
+    person: PrincipalId,
+) -> Result<(), aesp_storage::Error> {
+    for ByPerson(allowance) in tx.scan_all::<ByPerson>(tenant, encode(&person)).await? {
+        allowance.delete(tx, tenant).await?;
+    }
+    Ok(())
 }

@@ -52,6 +52,16 @@ async fn a_person_has_a_bounded_number() {
     add(&store, &[allowance(202, BOB, 200, START)]).await.expect("another person");
 }
 
+#[tokio::test]
+async fn erasing_a_person_deletes_theirs() {
+    let store = Store::for_tests();
+    add(&store, &[allowance(1, ANN, 7, START)]).await.unwrap();
+    add(&store, &[allowance(2, BOB, 7, START)]).await.unwrap();
+    store.run(|tx| Box::pin(crate::forget(tx, TENANT, ANN))).await.unwrap();
+    assert!(of(&store, ANN, START).await.is_empty());
+    assert_eq!(store.run(|tx| Box::pin(allowances(tx, TENANT, START))).await.unwrap().len(), 1);
+}
+
 #[test]
 fn no_administrator_or_playbook_can_order_one() {
     assert!(Action::parse("allow_target").is_err());
