@@ -145,6 +145,8 @@ fn may(base: &Base, granted: &Granted, action: &str, snapshot: &Snapshot) -> boo
         arguments: None,
         history: None,
         found: aesp_policy::Found::default(),
+        threat_flags: Vec::new(),
+        risk_score: 0,
         authentication: caller.proof().map(|proof| OwnedAuthentication {
             at: proof.at,
             acr: proof.acr.clone(),
