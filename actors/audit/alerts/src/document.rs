@@ -221,6 +221,13 @@ pub struct TestForm {
     pub expect: Vec<Expected>,
 }
 
+impl TestForm {
+    /// Returns the names in `rules` and `expect`.
+    pub(crate) fn named_rules(&self) -> impl Iterator<Item = &str> {
+        self.rules.iter().chain(self.expect.iter().map(|expected| &expected.rule)).map(String::as_str)
+    }
+}
+
 /// A made-up event, or several.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]

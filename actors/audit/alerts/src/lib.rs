@@ -63,6 +63,7 @@ pub use operate::{
 };
 pub use owned::Options;
 pub use rows::{Delivery, Outcome, RulesRow};
+pub use rules::OFF_BY_DEFAULT;
 pub use silence::{LabelMatcher, Silence};
 pub use table::{Failed, Happening};
 pub use transport::DirectMessage;

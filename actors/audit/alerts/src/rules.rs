@@ -9,7 +9,7 @@ use aesp_proto::TenantId;
 
 use crate::{
     Match,
-    document::{Document, RuleForm, Tuning},
+    document::{Document, RuleForm, TestForm, Tuning},
     rule::Rule,
 };
 
@@ -26,8 +26,8 @@ const ALL_GROUPS: usize = 50_000;
 const ALL_TIMES: usize = 1_500_000;
 const REGEXES: usize = 300;
 const TESTS: usize = 200;
-/// The built-in rules that hold only if a document has a table for them, because ordinary work fires them too.
-const OFF_BY_DEFAULT: [&str; 1] = ["agent-destruction"];
+/// The built-in rules that hold only if a document has a table or a test for them, because ordinary work fires them too.
+pub const OFF_BY_DEFAULT: [&str; 1] = ["agent-destruction"];
 
 #[derive(serde::Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -86,7 +86,7 @@ impl Rules {
             let tuning = document.builtin.get(&form.name);
             let is_off = match tuning {
                 Some(tuning) => tuning.enabled == Some(false),
-                None => OFF_BY_DEFAULT.contains(&form.name.as_str()),
+                None => OFF_BY_DEFAULT.contains(&form.name.as_str()) && !is_tested(document, &form.name),
             };
             if is_off {
                 continue;
@@ -149,6 +149,10 @@ impl Rules {
         });
         all.map(String::as_str).collect()
     }
+}
+
+fn is_tested(document: &Document, rule: &str) -> bool {
+    document.tests.iter().flat_map(TestForm::named_rules).any(|name| name == rule)
 }
 
 fn tune(form: &mut RuleForm, tuning: &Tuning) {
@@ -272,6 +276,20 @@ mod tests {
         let document = Document::read(text).unwrap();
         let rules = Rules::compile(TenantId::PLATFORM, &document).unwrap();
         assert_eq!(table::run(TenantId::PLATFORM, &rules, &document.tests), []);
+    }
+
+    #[test]
+    fn a_document_that_names_a_rule_which_is_off_by_default_turns_it_on() {
+        let test = "[[tests]]\nname = \"t\"\nexpect = [{ rule = \"agent-destruction\" }]\n";
+        let switched_off = format!("{test}[builtin.agent-destruction]\nenabled = false");
+        for (text, is_on) in [
+            ("", false),
+            ("[builtin.agent-destruction]\ncount = 5", true),
+            (test, true),
+            (switched_off.as_str(), false),
+        ] {
+            assert_eq!(compiled(text).unwrap().find("agent-destruction").is_some(), is_on, "{text}");
+        }
     }
 
     /// Stored groups carry these; with another fingerprint, an upgrade would end their alerts.

@@ -106,8 +106,7 @@ pub(crate) fn run(tenant: TenantId, rules: &Rules, tests: &[TestForm]) -> Vec<Fa
 }
 
 fn check(tenant: TenantId, rules: &Rules, test: &TestForm) -> Result<(), String> {
-    let named = test.rules.iter().chain(test.expect.iter().map(|expected| &expected.rule));
-    let looked_at: Vec<&str> = named.map(String::as_str).collect();
+    let looked_at: Vec<&str> = test.named_rules().collect();
     if let Some(unknown) = looked_at.iter().find(|name| rules.find(name).is_none()) {
         return Err(format!("there is no rule `{unknown}`"));
     }

@@ -53,6 +53,8 @@ impl Base {
             for reference in missing {
                 if reference.kind == NameKind::Principal {
                     warnings.push(principal_warning(&view, subject, reference));
+                } else if let Some(warning) = rule_off_warning(subject, reference) {
+                    warnings.push(warning);
                 } else if !self.has_draft(tenant, reference).await? {
                     warnings.push(reference.warning(subject, &known));
                 }
@@ -262,6 +264,14 @@ fn principal_warning(view: &View, subject: &str, reference: &Reference) -> Strin
         ),
         None => reference.warning(subject, &[]),
     }
+}
+
+/// Says how to turn on a built-in alert rule that is off by default.
+fn rule_off_warning(subject: &str, reference: &Reference) -> Option<String> {
+    let name = reference.name.as_str();
+    let is_off = reference.kind == NameKind::AlertRule && aesp_alerts::OFF_BY_DEFAULT.contains(&name);
+    let remedy = format!("turn it on with [builtin.{name}] in the rule document");
+    is_off.then(|| format!("{subject} names the alert rule {name:?}, but that is off; {remedy}"))
 }
 
 /// `known` is sorted.
