@@ -48,9 +48,9 @@ impl Analyser {
         now: Timestamp,
     ) -> Result<GetToolUsageResponse, Error> {
         let tenant = view.id;
-        let mut counts = self.count_calls(tenant, asked).await?;
         let in_service: BTreeSet<String> =
             view.catalog.all().map(|compiled| compiled.contract().name().to_owned()).collect();
+        let mut counts = self.count_calls(tenant, asked, &in_service).await?;
         // Those that nobody called, too.
         for name in in_service.iter().filter(|name| asked.tool.is_empty() || asked.tool == **name) {
             counts.entry(name.clone()).or_default();
@@ -104,6 +104,7 @@ impl Analyser {
         &self,
         tenant: TenantId,
         asked: &GetToolUsageRequest,
+        in_service: &BTreeSet<String>,
     ) -> Result<BTreeMap<String, Count>, Error> {
         let calls = Question {
             tenant,
@@ -125,8 +126,8 @@ impl Analyser {
             } += group.tally.occurrences;
         }
         // The log also has FAILURE for calls that the Host held or refused, for an approval, a budget or a connection. Only a call
-        // that got past all of the Host's checks has the tool's version in its resource.
-        let failing = counts.iter().filter(|(_, count)| count.failed > 0);
+        // that got past all of the Host's checks has the tool's version in its resource. Callers can make up any number of other names.
+        let failing = counts.iter().filter(|(tool, count)| count.failed > 0 && in_service.contains(*tool));
         let resources: Vec<String> = failing.map(|(tool, _)| format!("tool:{tool}")).collect();
         if resources.is_empty() {
             return Ok(counts);
