@@ -128,7 +128,7 @@ async fn captured_content_of_a_long_list_goes_with_those_in_its_beginning() {
 #[tokio::test]
 async fn an_erasure_reaches_more_groups_than_one_transaction_has() {
     let fixture = Fixture::new().await;
-    let groups = crate::capture::GROUPS_AT_ONCE + 1;
+    let groups = capture::GROUPS_AT_ONCE + 1;
     for number in 0..groups {
         let mut data = fixture.call(SESSION).await;
         let pair = json!([{ "email": "ada@example.org" }, { "email": format!("p{number}@example.org") }]);
