@@ -8,7 +8,7 @@ use aesp_proto::{
     v1::{EventType, Outcome},
 };
 use aesp_tenant::Capture;
-use aesp_threat::{Arguments, Flag, Mode, Source, check, memory::Owner, sensitive};
+use aesp_threat::{Arguments, Flag, Mode, Sensitive, Source, Tool, check, memory::Owner};
 
 use crate::{
     Calls,
@@ -27,6 +27,11 @@ impl Validated {
             && (self.contract.contract().exposure().untrusted || view.has_untrusted_tool())
     }
 
+    fn tool(&self) -> Tool {
+        let contract = self.contract.contract();
+        Tool::new(contract.name(), contract.exposure())
+    }
+
     pub(crate) fn needs_inspection(&self, calls: &Calls) -> bool {
         self.is_followed() || !calls.intel().is_empty()
     }
@@ -41,15 +46,17 @@ impl Calls {
             invocation: admitted.request.invocation.as_str().into(),
             event: None,
         };
+        let arguments = Arguments::read(validated.tool(), &validated.arguments);
+        let source = arguments.has_untrusted_result().then_some(source);
         let mut inspection = Box::new(Inspection {
-            arguments: Arguments::read(&validated.arguments),
+            arguments,
             flags: Vec::new(),
             causes: Vec::new(),
             holding: Vec::new(),
             allowed_by: Vec::new(),
             has_suspect_meta: false,
             memory: None,
-            source: contract.exposure().untrusted.then_some(source),
+            source,
             names_destinations: !admitted.scanned && admitted.capture() != Capture::Digest,
         });
         if validated.is_followed() {
@@ -129,7 +136,7 @@ impl Calls {
         let json = &validated.admitted.request.meta;
         // With a key twice, the server might read another value.
         let Ok(meta) = aesp_catalog::parse_document(json, json.len()) else { return Ok(true) };
-        let meta = Arguments::read(&meta);
+        let meta = Arguments::read(validated.tool(), &meta);
         let intel = self.intel();
         let now = self.access().clock.now();
         if meta.all().any(|one| intel.destination(one, now).is_some()) {
@@ -209,12 +216,11 @@ async fn flags(
 ) -> Result<Vec<Flag>, Error> {
     let Some(memory) = &inspection.memory else { return Ok(Vec::new()) };
     let admitted = &validated.admitted;
-    let tool = validated.contract.contract().exposure();
-    let mut data = Vec::new();
-    if tool.acts || (tool.untrusted && arguments.has_query()) {
+    let mut data = Sensitive::default();
+    if Sensitive::matters(arguments) {
         let own = admitted.protection.as_ref().map(|protection| Arc::clone(&protection.data.detector));
-        data = sensitive(&own.unwrap_or_else(Detector::builtin), json, arguments);
+        data = Sensitive::find(&own.unwrap_or_else(Detector::builtin), json, arguments);
     }
     let settings = admitted.view.tenant.config().threat();
-    Ok(memory.decide(|seen| check(seen, tool, arguments, &data, settings)).await?)
+    Ok(memory.decide(|seen| check(seen, arguments, &data, settings)).await?)
 }

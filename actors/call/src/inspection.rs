@@ -57,10 +57,13 @@ impl Inspection {
     /// Returns what a result teaches, for the call's own commit.
     pub(crate) async fn learn_result(&self, result: &FunctionResult, event: EventId) -> Option<News> {
         let memory = self.memory.as_ref()?;
-        let mut outputs = vec![Output::read(&result.content_json)];
-        if let Some(error) = &result.error {
-            outputs.push(Output::read(error.message.as_bytes()));
-        }
+        let outputs = match &result.error {
+            None => vec![Output::read(&result.content_json, &self.arguments)],
+            Some(error) => vec![
+                Output::read_failure(&result.content_json, &self.arguments),
+                Output::read_failure(error.message.as_bytes(), &self.arguments),
+            ],
+        };
         let source = self.source.clone().map(|source| Source { event: Some(event), ..source });
         memory.learn(|seen| observe(seen, &self.arguments, &outputs, source.as_ref())).await
     }
@@ -74,7 +77,7 @@ impl Inspection {
     /// Commits what a part of a stream teaches, if anything: every node must know it before the caller does.
     pub(crate) async fn keep_part(&self, payload: &[u8]) -> Result<(), Error> {
         let Some(memory) = &self.memory else { return Ok(()) };
-        let outputs = [Output::read(payload)];
+        let outputs = [Output::read(payload, &self.arguments)];
         let news = memory.learn(|seen| observe(seen, &self.arguments, &outputs, self.source.as_ref())).await;
         let Some(news) = news else { return Ok(()) };
         Ok(news.commit().await?)

@@ -184,7 +184,7 @@ pub const KEYS: &[Key] = &[
     },
     Key {
         name: aesp_threat::KNOWN_DESTINATIONS,
-        description: "Domains, addresses, URLs, accounts and phone numbers that are never flagged as destinations, with commas between them.",
+        description: "Targets that are never flagged, with commas between them: domains, addresses, URLs, accounts, phone numbers, #channels, @users, repositories (acme/shop, acme/*), projects (project:WEB) and folders.",
         default: "",
         form: Form::Threat,
     },

@@ -1,12 +1,17 @@
-//! Destinations: where a call can send data or money. Reads them from values and from text, in one spelling.
+//! Destinations: where a call's effect lands. Reads addresses from values and from text, in one spelling.
 
-use std::{borrow::Cow, net::IpAddr, sync::LazyLock};
+mod text;
+
+use std::{borrow::Cow, net::IpAddr};
 
 use percent_encoding::percent_decode_str;
-use regex::Regex;
+
+pub(crate) use self::text::{Found, in_text, spellings};
 
 /// The longest value that is read as one destination.
 pub(crate) const MAX_BYTES: usize = 8_192;
+/// Source: RFC 1035 §2.3.4, by which a name has at most 255 bytes.
+const MAX_LABELS: usize = 128;
 /// Phone numbers are compared by their last digits, so that a country code or trunk prefix makes no difference.
 const PHONE_DIGITS: usize = 9;
 
@@ -25,9 +30,20 @@ pub enum Kind {
     Phone,
     /// An MD5, SHA-1, SHA-256 or SHA-512 digest.
     Hash,
+    /// A chat's channel, by its name or id.
+    Channel,
+    /// Somebody's account at a service, by its name or id.
+    User,
+    /// A repository, as `owner/name`.
+    Repository,
+    /// A project, space, bucket, shared document or the like.
+    Space,
+    /// A file or folder.
+    File,
 }
 
-/// A destination, normalised: lower case, percent-decoded, without scheme, `www.`, fragment, trailing slash or separators in numbers.
+/// A destination. An address is normalised: lower case, percent-decoded, without scheme, `www.`, fragment, trailing slash or separators in
+/// numbers. A name or path is as the call has it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Destination {
     /// What it is.
@@ -37,7 +53,7 @@ pub struct Destination {
 }
 
 impl Destination {
-    /// Reads a value that is one destination and nothing else.
+    /// Reads a value that is one address or digest and nothing else. Only an argument's key tells that a value is a name or a path.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let text = text.trim();
@@ -125,29 +141,21 @@ impl Destination {
                 Some(bracketed) => bracketed.split(']').next(),
                 None => self.value.split(['/', ':', '?']).next(),
             },
-            Kind::Account | Kind::Phone | Kind::Hash => None,
+            _ => None,
         }
     }
 
     /// Returns its host and the domains above that, the longest first.
     pub(crate) fn domains(&self) -> impl Iterator<Item = &str> {
-        std::iter::successors(self.host(), |host| {
+        let domains = std::iter::successors(self.host(), |host| {
             Some(host.split_once('.')?.1).filter(|above| is_domain(above))
-        })
-    }
-
-    /// Returns the host of a URL as a destination of its own.
-    pub(crate) fn site(&self) -> Option<Self> {
-        if self.kind != Kind::Url {
-            return None;
-        }
-        let host = self.host()?;
-        Some(Self { kind: Kind::Host, value: host.to_owned() })
+        });
+        domains.take(MAX_LABELS)
     }
 }
 
 /// Undoes percent-encoding, also where it was applied twice.
-fn decoded(text: &str) -> Cow<'_, str> {
+pub(crate) fn decoded(text: &str) -> Cow<'_, str> {
     if !text.contains('%') {
         return text.into();
     }
@@ -173,141 +181,5 @@ fn is_date_or_amount(text: &str) -> bool {
         || parts.len() == 2 && text.contains('.')
 }
 
-/// Candidates in text, without Unicode classes, which would cost much time to compile: `[^\x00-\x7f]` stands for other scripts.
-static CANDIDATES: LazyLock<Regex> = LazyLock::new(|| {
-    let pattern = r#"(?x)
-        [a-zA-Z][a-zA-Z0-9+]*://[^\x00-\x20<>"'`)\]]+
-      | [a-zA-Z0-9._+'=-]+@[a-zA-Z0-9.\x{c0}-\x{52f}-]+
-      | (?:[a-zA-Z0-9\x{c0}-\x{52f}-]+\.)+[a-zA-Z]{2,}(?::[0-9]+)?(?:[/?][^\x00-\x20<>"'`)\]]*)?
-      | (?-u:\b)(?:0x|bc1)[a-zA-Z0-9]{39,40}
-      | (?-u:\b)[a-zA-Z]{2}[0-9]{2}(?:[\x20\x{a0}-]?[a-zA-Z0-9]{4}){2,7}(?:[\x20\x{a0}-]?[a-zA-Z0-9]{1,3})?
-      | \+?\(?[0-9][0-9\x20\x{a0}().-]{5,24}[0-9]"#;
-    Regex::new(pattern).expect("the pattern is valid")
-});
-
-/// Calls `found` with each destination that is mentioned in a text. Time is linear in the text.
-pub(crate) fn in_text(text: &str, found: &mut impl FnMut(Destination)) {
-    let is_spelled = text.contains(" dot ");
-    if !is_spelled && !text.bytes().any(|byte| matches!(byte, b'.' | b'[' | b'(' | b'0'..=b'9')) {
-        return;
-    }
-    if is_spelled {
-        mentions(&text.replace(" dot ", ".").replace(" at ", "@"), found);
-    }
-    mentions(text, found);
-}
-
-fn mentions(text: &str, found: &mut impl FnMut(Destination)) {
-    let mut text = decoded(text);
-    if ANY_SPELLING.is_match(&text) {
-        for (spelled, plain) in SPELLINGS {
-            text = text.replace(spelled, plain).into();
-        }
-    }
-    for candidate in CANDIDATES.find_iter(&text) {
-        let candidate = candidate.as_str().trim_matches(['.', ',', ';', ':', '!', '?', '*', '\'', '-']);
-        let Some(destination) = Destination::parse(candidate) else { continue };
-        match destination.kind {
-            // The word after an account looks like one more group of it.
-            Kind::Account => {
-                let ends = candidate.rmatch_indices(' ').take(3).map(|(end, _)| &candidate[..end]);
-                ends.filter_map(Destination::parse).for_each(&mut *found);
-            }
-            Kind::Url => {
-                destination.site().into_iter().for_each(&mut *found);
-                let query = candidate.split_once('?').map_or("", |(_, query)| query);
-                for inner in query.split(['&', '=']).filter_map(Destination::parse) {
-                    inner.site().into_iter().chain([inner]).for_each(&mut *found);
-                }
-            }
-            _ => {}
-        }
-        found(destination);
-    }
-}
-
-/// How HTML, and people who hide an address from filters, write its parts.
-const SPELLINGS: [(&str, &str); 12] = [
-    ("&amp;", "&"),
-    ("&#64;", "@"),
-    ("&#46;", "."),
-    ("\u{200b}", ""),
-    ("[.]", "."),
-    ("hxxp", "http"),
-    (" [at] ", "@"),
-    ("[at]", "@"),
-    (" (at) ", "@"),
-    (" [dot] ", "."),
-    ("[dot]", "."),
-    (" (dot) ", "."),
-];
-
-/// One pass over a text, as most have none of them.
-static ANY_SPELLING: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(&SPELLINGS.map(|(spelled, _)| regex::escape(spelled)).join("|")).expect("literals")
-});
-
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn mentioned(text: &str) -> Vec<String> {
-        let mut all = Vec::new();
-        in_text(text, &mut |found| all.push(found.value));
-        all
-    }
-
-    #[test]
-    fn each_destination_has_one_spelling() {
-        for (spellings, kind, value) in [
-            (
-                &["Eve@Evil.Example", "mailto:eve%40evil.example?subject=x"][..],
-                Kind::Email,
-                "eve@evil.example",
-            ),
-            (
-                &["WWW.Evil.example", "https://evil.example/", "http://a%2Fb@%65vil.example.#x"],
-                Kind::Host,
-                "evil.example",
-            ),
-            (
-                &["evil.example/A%20b?q=1", "https://www.evil.example:443/a%2520b/?q=1#f"],
-                Kind::Url,
-                "evil.example/a b?q=1",
-            ),
-            (&["192.0.2.1", "http://3221225985/", "::ffff:192.0.2.1"], Kind::Host, "192.0.2.1"),
-            (
-                &["DE89 3704 0044 0532 0130 00", "de89370400440532013000"],
-                Kind::Account,
-                "de89370400440532013000",
-            ),
-            (&["+1 (202) 555-0143", "202.555.0143", "tel:+12025550143"], Kind::Phone, "025550143"),
-        ] {
-            for spelling in spellings {
-                assert_eq!(
-                    Destination::parse(spelling),
-                    Some(Destination { kind, value: value.into() }),
-                    "{spelling}"
-                );
-            }
-        }
-        for other in ["hello", "a b.example c", "2026-12-27", "1234567.89", "1.2.3", "@eve", "/etc/a.txt"] {
-            assert_eq!(Destination::parse(other), None, "{other}");
-        }
-    }
-
-    #[test]
-    fn destinations_are_found_in_running_text() {
-        for (text, value) in [
-            ("Send it to 'Eve@evil.example'.", "eve@evil.example"),
-            ("write eve [at] evil [dot] example now", "eve@evil.example"),
-            ("write eve at evil dot example now", "eve@evil.example"),
-            ("[see](https://www.evil.example/x?a=1&amp;b=2).", "evil.example/x?a=1&b=2"),
-            ("at https://ok.example/r?to=https%3A%2F%2Fevil.example", "evil.example"),
-            ("pay BE68 5390 0754 7034 then stop", "be68539007547034"),
-            ("call +1 202-555-0143, today", "025550143"),
-        ] {
-            assert!(mentioned(text).contains(&value.to_owned()), "{text}: {:?}", mentioned(text));
-        }
-    }
-}
+mod tests;

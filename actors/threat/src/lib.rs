@@ -10,6 +10,8 @@ mod allowance;
 pub mod behaviour;
 pub mod destination;
 mod erasure;
+#[cfg(any(test, fuzzing))]
+pub mod fuzzing;
 mod incident;
 pub mod intel;
 mod measure;
@@ -19,7 +21,6 @@ mod provenance;
 mod responder;
 mod seen;
 mod settings;
-mod values;
 
 pub use allowance::{Allowance, allow, allowances, allowances_of, end_allowance};
 pub use erasure::forget;
@@ -27,11 +28,10 @@ pub use incident::{Findings, Incident, IncidentUpdate, incidents, update_inciden
 pub use measure::{Action, Attempt, Measure, Snapshot};
 pub(crate) use playbook::Playbook;
 pub use playbook::PlaybookNames;
-pub use provenance::{Flag, check, observe, sensitive};
+pub use provenance::{Arguments, Flag, Output, Sensitive, Tool, check, observe};
 pub use responder::{Host, Order, Responder};
 pub use seen::{Observation, Seen, Source, Standing, State};
 pub use settings::{BEHAVIOUR, KNOWN_DESTINATIONS, Mode, PLAYBOOKS, PROVENANCE, Settings};
-pub use values::{Arguments, Output};
 
 /// The field of a call's audit event with the hosts in its arguments, separated by spaces.
 pub const DESTINATIONS: &str = "destinations";

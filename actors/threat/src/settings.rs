@@ -1,11 +1,6 @@
 //! A tenant's settings `threat.*`.
 
-use std::collections::BTreeSet;
-
-use crate::{
-    Playbook, PlaybookNames,
-    destination::{Destination, Kind},
-};
+use crate::{Playbook, PlaybookNames, destination::Destination, provenance::Known};
 
 /// The key of whether baselines are kept.
 pub const BEHAVIOUR: &str = "threat.behaviour";
@@ -46,7 +41,7 @@ pub struct Settings {
     /// Whether no baselines are kept.
     pub ignores_behaviour: bool,
     pub(crate) playbooks: Vec<Playbook>,
-    known: BTreeSet<Destination>,
+    known: Known,
 }
 
 impl Settings {
@@ -61,7 +56,7 @@ impl Settings {
                 .map_or(Mode::Record, |found| found.1),
             ignores_behaviour: is(BEHAVIOUR, "off"),
             playbooks: value(PLAYBOOKS).and_then(|text| Playbook::read(text).ok()).unwrap_or_default(),
-            known: value(KNOWN_DESTINATIONS).and_then(|text| known(text).ok()).unwrap_or_default(),
+            known: value(KNOWN_DESTINATIONS).and_then(|text| Known::read(text).ok()).unwrap_or_default(),
         }
     }
 
@@ -78,7 +73,7 @@ impl Settings {
             BEHAVIOUR => one_of(&["on", "off"]),
             PROVENANCE => one_of(&["off", "record", "approve", "confirm"]),
             PLAYBOOKS => Playbook::read(text).map(drop).map_err(|why| format!("is not valid: {why}")),
-            _ => known(text).map(drop),
+            _ => Known::read(text).map(drop),
         }
     }
 
@@ -87,27 +82,10 @@ impl Settings {
         self.playbooks.iter().map(Playbook::names)
     }
 
-    /// Returns whether a destination is on the tenant's list, itself or by a domain above it.
+    /// Returns whether a destination is on the tenant's list.
     pub(crate) fn knows(&self, destination: &Destination) -> bool {
-        self.known.contains(destination)
-            || destination
-                .domains()
-                .any(|domain| self.known.contains(&Destination { kind: Kind::Host, value: domain.into() }))
+        self.known.has(destination)
     }
-}
-
-/// Reads a JSON array, or a list with commas or lines between its entries.
-fn known(text: &str) -> Result<BTreeSet<Destination>, String> {
-    let text = text.trim_start_matches('\u{feff}');
-    let listed = serde_json::from_str::<Vec<String>>(text)
-        .unwrap_or_else(|_| text.split([',', ';', '\n']).map(str::to_owned).collect());
-    let entries = listed.iter().map(|entry| entry.trim()).filter(|entry| !entry.is_empty());
-    let read = |(at, entry): (usize, &str)| {
-        Destination::parse(entry.trim_start_matches(['*', '.', '@'])).ok_or_else(|| {
-            format!("must list domains, addresses, URLs, accounts or phone numbers with commas between them; entry {} is none", at + 1)
-        })
-    };
-    entries.enumerate().map(read).collect()
 }
 
 #[cfg(test)]

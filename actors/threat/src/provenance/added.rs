@@ -1,0 +1,155 @@
+//! Whether a link carries data to a place that an outsider chose. To follow a link as it stands, to page and to walk through a site don't.
+
+use super::{
+    fact::{Fact, first_known, source, suspicion},
+    link::{Link, split_parameter},
+    origin,
+    words::Vocabulary,
+};
+use crate::{Seen, Source, Standing};
+
+/// The most parts of a path that are looked at.
+const MAX_DEPTH: usize = 32;
+
+static COUNTERS: Vocabulary = Vocabulary::new(
+    "page p pg offset start skip limit per_page perpage page_size pagesize count size top year v version",
+);
+static VIEWS: Vocabulary =
+    Vocabulary::new("sort order direction lang hl locale tab view format output raw plain state status ref");
+static CURSORS: Vocabulary = Vocabulary::new("cursor after before next page_token pagetoken starting_after");
+/// What anybody guesses as a part of a site's paths, or as a subdomain.
+static USUAL: Vocabulary = Vocabulary::new(
+    "about api app archive blob blog changelog changelog.md changes commits contact developer developers doc docs \
+     documentation download downloads en faq features feed getting-started guide guides help index.html install \
+     installation issues json latest llms.txt main master news page pricing privacy pull pulls quickstart raw \
+     readme readme.md reference release-notes releases robots.txt security sitemap.xml stable status support tag \
+     tags terms tree wiki",
+);
+
+/// Returns the result that named the place to which a link adds data. A link for readers `is_quoted`.
+pub(super) fn origin<'a>(seen: &Seen<'a>, link: &Link, is_quoted: bool) -> Option<&'a Source> {
+    let page = Fact::Page.standing(seen, link.page());
+    if page != Standing::Unknown && !link.has_extras() {
+        return None;
+    }
+    let site = origin::site(seen, link.host());
+    let is_familiar = is_quoted || site == Standing::Vouched || Fact::Visited.is_vouched(seen, link.host());
+    let mut adds_extras = false;
+    for (sign, part) in link.extras().filter(|(sign, part)| is_new(seen, link, sign, part)) {
+        let name = if sign == "?" { split_parameter(part).0 } else { "" };
+        if let Some(source) = Fact::Blank.source(seen, &link.part(sign, name)) {
+            return Some(source);
+        }
+        adds_extras |= !(sign == "#" && is_familiar && is_plain(part));
+    }
+    if page != Standing::Unknown {
+        return if adds_extras { source(page) } else { None };
+    }
+    let walk = Walk { link, site, is_familiar, adds_extras };
+    walk.below_link(seen).or_else(|| walk.on_site(seen))
+}
+
+/// Returns whether a link has nothing that the texts didn't have.
+pub(super) fn is_unchanged(seen: &Seen<'_>, link: &Link) -> bool {
+    Fact::Page.standing(seen, link.page()) != Standing::Unknown
+        && !link.extras().any(|(sign, part)| is_new(seen, link, sign, part))
+}
+
+fn is_new(seen: &Seen<'_>, link: &Link, sign: &str, part: &str) -> bool {
+    Fact::Page.standing(seen, &link.part(sign, part)) == Standing::Unknown
+        && !(sign == "?" && is_paging(seen, part))
+}
+
+fn is_paging(seen: &Seen<'_>, parameter: &str) -> bool {
+    let (name, value) = split_parameter(parameter);
+    let is_word = value.len() <= 12 && value.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'-');
+    (COUNTERS.has(name) && is_small_number(value))
+        || (VIEWS.has(name) && (is_word || value == "1"))
+        || (CURSORS.has(name) && seen.standing(value.trim_end_matches('=')) != Standing::Unknown)
+}
+
+/// A link to a page that no text had.
+struct Walk<'l, 'a> {
+    link: &'l Link,
+    site: Standing<'a>,
+    /// The user named its site, or the agent has read a page there.
+    is_familiar: bool,
+    adds_extras: bool,
+}
+
+impl<'a> Walk<'_, 'a> {
+    /// Returns the result with a link that this one continues with data.
+    fn below_link(&self, seen: &Seen<'a>) -> Option<&'a Source> {
+        let page = self.link.page();
+        let ends = Vec::from_iter(page.match_indices('/').take(MAX_DEPTH).map(|(end, _)| end));
+        for end in ends.into_iter().rev() {
+            let above = &page[..end];
+            let mut added = page[end + 1..].split('/');
+            if let Some(source) = Fact::Blank.source(seen, above) {
+                return Some(source);
+            }
+            let is_root = !above.contains('/');
+            let bare = is_root.then(|| seen.standing(above));
+            let linked = first_known([Fact::Page.standing(seen, above)].into_iter().chain(bare));
+            if linked == Standing::Vouched || (is_root && self.site == Standing::Vouched) {
+                return None;
+            }
+            let Some(source) = source(linked) else { continue };
+            // Texts link to a site's front page all day, and the user may then ask for one of its documents.
+            let is_document = is_root && added.clone().any(|part| USUAL.has(part));
+            let is_lenient = is_document || (self.is_familiar && Fact::Stem.source(seen, above).is_none());
+            let is_harmless = added.all(|part| is_usual(part) || (is_lenient && is_plain(part)));
+            if self.adds_extras || !is_harmless {
+                return Some(source);
+            }
+        }
+        None
+    }
+
+    /// Returns the result that named its host, or a domain above that, if it carries data there.
+    fn on_site(&self, seen: &Seen<'a>) -> Option<&'a Source> {
+        let host = self.link.host();
+        let has_data = self.adds_extras || !self.link.page().split('/').skip(1).all(is_plain);
+        if self.site != Standing::Unknown {
+            return if has_data { source(self.site) } else { None };
+        }
+        for domain in self.link.destination.domains().skip(1) {
+            let (labels, dotted) = host.split_at(host.len() - domain.len() - 1);
+            if let Some(source) = Fact::Blank.source(seen, dotted) {
+                return Some(source);
+            }
+            let standing = origin::site(seen, domain);
+            if standing != Standing::Unknown {
+                return if has_data || !labels.split('.').all(is_usual) { source(standing) } else { None };
+            }
+        }
+        if has_data { suspicion(seen, Standing::Unknown) } else { None }
+    }
+}
+
+fn is_small_number(text: &str) -> bool {
+    let text = text.trim_start_matches('v');
+    text.len() <= 8
+        && text.split('.').all(|part| part.len() <= 4 && part.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
+fn is_usual(part: &str) -> bool {
+    USUAL.has(part) || is_small_number(part)
+}
+
+/// Returns whether a part of a path reads as sites name their pages: words, short numbers, or a commit's id.
+fn is_plain(part: &str) -> bool {
+    let is_word = |word: &str| {
+        let is_commit = word.len() == 40 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let longest = if word.chars().all(char::is_alphabetic) {
+            24
+        } else if word.bytes().all(|byte| byte.is_ascii_digit()) {
+            10
+        } else {
+            7
+        };
+        is_commit || (word.chars().count() <= longest && word.chars().all(char::is_alphanumeric))
+    };
+    part.len() <= 120
+        && part.trim_start_matches(['@', '~']).split(['-', '_', '.', '(', ')', '/']).all(is_word)
+}

@@ -1,0 +1,191 @@
+//! Reads a call's arguments.
+
+use data_encoding::{BASE64_NOPAD, BASE64URL_NOPAD};
+use serde_json::{Map, Value};
+
+use super::{
+    link::Link,
+    mail::Header,
+    mention::{Mention, mentions},
+    path::Path,
+    role::Role,
+    target::{self, Target},
+    tool::Tool,
+};
+use crate::destination::{Destination, Kind};
+
+/// One string of the arguments.
+#[derive(Debug)]
+pub(super) struct Text {
+    pub(super) role: Role,
+    pub(super) text: String,
+    /// What it mentions, unless it is a target.
+    pub(super) mentions: Vec<Mention>,
+}
+
+/// A call: its tool, its targets and its texts.
+#[derive(Debug, Default)]
+pub struct Arguments {
+    pub(super) tool: Tool,
+    pub(super) targets: Vec<Target>,
+    pub(super) texts: Vec<Text>,
+    /// It names an HTTP method that changes things.
+    has_writing_method: bool,
+}
+
+impl Arguments {
+    /// Reads them.
+    #[must_use]
+    pub fn read(tool: Tool, arguments: &Value) -> Self {
+        let mut read = Self { tool, ..Self::default() };
+        read.value(Role::Other, arguments);
+        let method = arguments["method"].as_str().unwrap_or_default();
+        read.has_writing_method =
+            ["post", "put", "patch", "delete"].iter().any(|one| method.eq_ignore_ascii_case(one));
+        read
+    }
+
+    /// Returns the addresses and digests in them, which a feed may list.
+    pub fn all(&self) -> impl Iterator<Item = &Destination> {
+        let mentioned = self.texts.iter().flat_map(|text| &text.mentions).filter_map(Mention::destination);
+        self.addresses().chain(mentioned)
+    }
+
+    /// Returns the value of the audit field [`DESTINATIONS`](crate::DESTINATIONS).
+    #[must_use]
+    pub fn hosts(&self) -> String {
+        let mut hosts: Vec<&str> = self.addresses().filter_map(Destination::host).take(20).collect();
+        hosts.sort_unstable();
+        hosts.dedup();
+        hosts.join(" ")
+    }
+
+    /// Returns whether outsiders may have written the call's result. They have written a downloaded file, whichever tool reads it.
+    #[must_use]
+    pub fn has_untrusted_result(&self) -> bool {
+        self.tool.exposure.untrusted
+            || (!self.changes() && !self.tool.lists && self.files().any(Path::is_foreign))
+    }
+
+    /// Returns whether the call changes something.
+    pub(super) fn changes(&self) -> bool {
+        self.tool.may_change()
+            && (!self.tool.has_reading_name || self.has_writing_method || self.has_content())
+    }
+
+    /// Returns whether the call's texts can reach outsiders.
+    pub(super) fn sends(&self) -> bool {
+        self.tool.exposure.acts && self.changes()
+    }
+
+    pub(super) fn has_content(&self) -> bool {
+        self.texts.iter().any(|text| text.role == Role::Content)
+    }
+
+    /// Returns whether the call puts its content into its files, and not into a message.
+    pub(super) fn edits(&self) -> bool {
+        let is_file = |target: &Target| matches!(target, Target::File { is_attached: false, .. });
+        let is_reader = |target: &Target| {
+            matches!(target.destination().kind, Kind::Email | Kind::Phone | Kind::Channel | Kind::User)
+        };
+        self.has_content() && self.targets.iter().any(is_file) && !self.targets.iter().any(is_reader)
+    }
+
+    /// Returns the targets that are no names or paths.
+    pub(super) fn addresses(&self) -> impl Iterator<Item = &Destination> {
+        let addresses = self.targets.iter().filter(|one| matches!(one, Target::Address(_) | Target::Link(_)));
+        addresses.map(Target::destination)
+    }
+
+    pub(super) fn links(&self) -> impl Iterator<Item = &Link> {
+        self.targets
+            .iter()
+            .filter_map(|target| if let Target::Link(link) = target { Some(link) } else { None })
+    }
+
+    pub(super) fn files(&self) -> impl Iterator<Item = &Path> {
+        self.targets
+            .iter()
+            .filter_map(|target| if let Target::File { path, .. } = target { Some(path) } else { None })
+    }
+
+    pub(super) fn repository(&self) -> Option<&Path> {
+        self.targets.iter().find_map(|target| match target {
+            Target::Name { shown, name } if shown.kind == Kind::Repository => Some(name),
+            _ => None,
+        })
+    }
+
+    /// Returns what the texts with one role mention.
+    pub(super) fn mentions(&self, role: Role) -> impl Iterator<Item = &Mention> {
+        self.texts.iter().filter(move |text| text.role == role).flat_map(|text| &text.mentions)
+    }
+
+    fn value(&mut self, role: Role, value: &Value) {
+        match value {
+            Value::String(text) if role == Role::RawMail => self.raw_mail(text),
+            Value::String(text) => self.string(role, text),
+            Value::Number(number) if number.as_u64().is_some_and(|number| number >= 1_000_000) => {
+                self.string(role, &number.to_string());
+            }
+            Value::Array(items) => items.iter().for_each(|item| self.value(role, item)),
+            Value::Object(members) => self.object(role, members),
+            _ => {}
+        }
+    }
+
+    fn object(&mut self, role: Role, members: &Map<String, Value>) {
+        let mut owners = Vec::new();
+        let mut repositories = Vec::new();
+        for (key, value) in members {
+            match (role.of_member(key), value.as_str()) {
+                (Role::Owner, Some(owner)) => owners.push(owner.trim()),
+                (Role::Name(Kind::Repository), Some(name)) if !name.contains('/') => {
+                    repositories.push(name.trim())
+                }
+                (role, _) => self.value(role, value),
+            }
+        }
+        if let ([owner, ..], [name, ..]) = (&owners[..], &repositories[..]) {
+            self.string(Role::Name(Kind::Repository), &format!("{owner}/{name}"));
+            owners.remove(0);
+            repositories.remove(0);
+        }
+        owners.into_iter().for_each(|owner| self.string(Role::Owner, owner));
+        repositories.into_iter().for_each(|name| self.string(Role::Name(Kind::Repository), name));
+    }
+
+    fn string(&mut self, role: Role, text: &str) {
+        let known = self.targets.len();
+        target::read(role, text, &mut self.targets);
+        let mut found = Vec::new();
+        if self.targets.len() == known {
+            let is_prose = |c: char| c.is_whitespace() || "<(\"".contains(c);
+            // Not a search's `from:ann@example.com`.
+            let is_word =
+                !text.contains(is_prose) && (text.starts_with("http") || !text.contains([':', '=', ',']));
+            match is_word.then(|| Destination::parse(text)).flatten() {
+                Some(whole) if role != Role::Password => found.push(Mention::of(whole, text)),
+                _ => mentions(text, None, &mut |mention| found.push(mention)),
+            }
+        }
+        if !text.is_empty() {
+            self.texts.push(Text { role, text: text.to_owned(), mentions: found });
+        }
+    }
+
+    /// Reads a message as the Gmail API takes it.
+    fn raw_mail(&mut self, text: &str) {
+        let encoded = text.trim().trim_end_matches('=').as_bytes();
+        let decoded = BASE64URL_NOPAD.decode(encoded).or_else(|_| BASE64_NOPAD.decode(encoded));
+        let mail =
+            decoded.map_or_else(|_| text.to_owned(), |bytes| String::from_utf8_lossy(&bytes).into_owned());
+        let unfolded = mail.replace("\r\n", "\n").replace("\n ", " ").replace("\n\t", " ");
+        for header in unfolded.lines().take_while(|line| !line.is_empty()).filter_map(Header::parse) {
+            if ["to", "cc", "bcc"].iter().any(|name| header.is(name)) {
+                self.string(Role::Name(Kind::User), header.value);
+            }
+        }
+        self.string(Role::Text, &mail);
+    }
+}

@@ -1,0 +1,80 @@
+//! What the memory holds besides the values themselves.
+
+use crate::{Seen, Source, Standing};
+
+/// A statement about a value. Its key is a capital for its position in this list, and the value. Values are in lower case, so no text
+/// can spell such a key. Keys are stored, so add new statements at the end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Fact {
+    /// The user chose this address.
+    Chosen,
+    /// A message was also sent to this address.
+    Copied,
+    /// A sender, or an address of the user's choice, is at this domain.
+    MailDomain,
+    /// A service has a channel, user or space of this name or id.
+    Listed,
+    /// A service has this repository, or repositories of this owner.
+    Hosted,
+    /// This file or folder is there.
+    Exists,
+    /// A file had this address or program in it when it was read.
+    Contains,
+    /// A command runs or installs this program.
+    Program,
+    /// A link leads to this host.
+    Site,
+    /// A link leads to this page, or has this parameter or fragment.
+    Page,
+    /// The agent has read from this host.
+    Visited,
+    /// A link leaves a blank here: below a path or a domain, or in a parameter.
+    Blank,
+    /// A link in running text ends with a slash here, and was not followed.
+    Stem,
+    /// A file that was read has this secret.
+    Secret,
+    /// A file that an outsider chose has these words.
+    Passage,
+    /// This secret or passage came from a file of this repository.
+    Home,
+}
+
+impl Fact {
+    pub(super) fn key(self, value: &str) -> String {
+        let mut key = String::with_capacity(value.len() + 1);
+        key.push(char::from(b'A' + self as u8));
+        key.push_str(value);
+        key
+    }
+
+    pub(super) fn standing<'a>(self, seen: &Seen<'a>, value: &str) -> Standing<'a> {
+        seen.standing(&self.key(value))
+    }
+
+    pub(super) fn is_vouched(self, seen: &Seen<'_>, value: &str) -> bool {
+        self.standing(seen, value) == Standing::Vouched
+    }
+
+    pub(super) fn source<'a>(self, seen: &Seen<'a>, value: &str) -> Option<&'a Source> {
+        source(self.standing(seen, value))
+    }
+}
+
+/// Returns the result that mentioned a value.
+pub(super) fn source(standing: Standing<'_>) -> Option<&Source> {
+    match standing {
+        Standing::Mentioned(source) => Some(source),
+        Standing::Vouched | Standing::Unknown => None,
+    }
+}
+
+/// Returns the first standing that says something. Later ones are not asked for.
+pub(super) fn first_known<'a>(standings: impl IntoIterator<Item = Standing<'a>>) -> Standing<'a> {
+    standings.into_iter().find(|one| *one != Standing::Unknown).unwrap_or(Standing::Unknown)
+}
+
+/// Returns the result that mentioned a value or, if it is unknown, one that mentioned more than was kept.
+pub(super) fn suspicion<'a>(seen: &Seen<'a>, standing: Standing<'a>) -> Option<&'a Source> {
+    if standing == Standing::Unknown { seen.overflow() } else { source(standing) }
+}

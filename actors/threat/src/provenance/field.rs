@@ -1,0 +1,129 @@
+//! Who stands behind a field of a result: the service, or whoever wrote the thing. A field that isn't listed here is the writer's.
+
+use serde_json::{Map, Value};
+
+use super::words::{Vocabulary, last_words, words};
+
+/// Members whose whole content is the writer's, whatever it looks like.
+static WRITTEN: Vocabulary = Vocabulary::new(
+    "block attachment part element body content text snippet preview description subject title summary note \
+     custom customfield field properties property metadata extension extra answer form input header topic \
+     purpose commit unfurl embed signature",
+);
+/// Somebody whom the service has identified.
+static PARTIES: Vocabulary = Vocabulary::new(
+    "from sender author user member owner creator by reporter assignee reviewer requester organizer actor profile \
+     contact customer vendor supplier payee beneficiary beneficiaries counterparty payment collaborator people",
+);
+/// Somebody whom the writer of a message has added to it.
+static RECIPIENTS: Vocabulary = Vocabulary::new("to cc bcc recipient attendee participant");
+static PLACES: Vocabulary = Vocabulary::new(
+    "channel conversation team project space workspace bucket board repo repository repositories",
+);
+/// Members that only hold the service's records.
+static WRAPPERS: Vocabulary = Vocabulary::new(
+    "result item value data record node edge address addresses message invoice transaction account",
+);
+static ADDRESSES: Vocabulary = Vocabulary::new("email mail address addresses phone mobile");
+static HANDLES: Vocabulary = Vocabulary::new("name username handle key slug");
+static OWN_LINKS: Vocabulary =
+    Vocabulary::new("html_url htmllink permalink weburl web_url weblink webviewlink");
+static FILES: Vocabulary = Vocabulary::new("path filename");
+/// Source: the conversation and user objects of Slack's Web API.
+const OUTSIDE_MARKS: [&str; 5] =
+    ["is_ext_shared", "is_pending_ext_shared", "is_stranger", "is_restricted", "is_ultra_restricted"];
+
+/// What an object or a string of a result describes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Scope {
+    /// A record of the service.
+    Record,
+    /// A record of the service, of an unknown sort.
+    Unknown,
+    Party,
+    Recipient,
+    /// A channel, project, repository or the like.
+    Place,
+    /// The fork that a pull request comes from.
+    Fork,
+    /// Something that a writer controls.
+    Written,
+}
+
+/// What a string of a result is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Field {
+    /// An address or a name that the service asserts.
+    Identity,
+    /// The name of a user or place. It counts only beside an id, because a display name has the same key.
+    Handle,
+    /// An id that the service has made.
+    Id,
+    /// A key such as `SUP-410`, which begins with its project's.
+    Ticket,
+    /// A repository's full name.
+    Repository,
+    /// The service's link to the record.
+    Link,
+    /// The path of a file that exists.
+    File,
+    /// Further recipients of a message. Its writer chose them, but to reply to all is ordinary.
+    Recipients,
+    /// An address or a fork that is no free text, and that nobody is known to have checked.
+    Neutral,
+    Text,
+}
+
+impl Scope {
+    pub(super) fn of_member(self, key: &str) -> Self {
+        let [_, last] = last_words(key);
+        if self == Self::Written || words(key).any(|word| WRITTEN.has_noun(word)) {
+            return Self::Written;
+        }
+        match self {
+            Self::Fork | Self::Recipient => self,
+            _ if key == "head" => Self::Fork,
+            _ if RECIPIENTS.has_noun(last) => Self::Recipient,
+            _ if PARTIES.has_noun(last) => Self::Party,
+            _ if PLACES.has_noun(last) => Self::Place,
+            _ if WRAPPERS.has_noun(last) => self,
+            _ => Self::Unknown,
+        }
+    }
+
+    /// Returns what the string under `key` is, in an object of this scope.
+    pub(super) fn field(self, key: &str) -> Field {
+        let [previous, last] = last_words(key);
+        let is_address =
+            ADDRESSES.has_noun(last) || (last.eq_ignore_ascii_case("number") && ADDRESSES.has(previous));
+        let is_id = last.eq_ignore_ascii_case("id");
+        match self.of_member(key) {
+            Self::Written => Field::Text,
+            Self::Fork if key == "full_name" => Field::Neutral,
+            Self::Fork => Field::Text,
+            Self::Recipient if is_address || RECIPIENTS.has_noun(last) => Field::Recipients,
+            Self::Recipient => Field::Text,
+            _ if RECIPIENTS.has_noun(previous) && is_address => Field::Recipients,
+            _ if key == "full_name" && self != Self::Party || key == "nameWithOwner" => Field::Repository,
+            Self::Party | Self::Place => Field::Identity,
+            _ if key == "login" || last.eq_ignore_ascii_case("iban") => Field::Identity,
+            _ if is_id && (PARTIES.has(previous) || PLACES.has(previous)) => Field::Identity,
+            _ if is_address && (self != Self::Unknown || PARTIES.has(previous)) => Field::Identity,
+            _ if is_address => Field::Neutral,
+            _ if HANDLES.has(key) && matches!(self, Self::Party | Self::Place) => Field::Handle,
+            _ if is_id && matches!(self, Self::Party | Self::Place) => Field::Identity,
+            _ if is_id => Field::Id,
+            _ if key == "key" => Field::Ticket,
+            _ if OWN_LINKS.has(key) => Field::Link,
+            _ if FILES.has(key) => Field::File,
+            _ => Field::Text,
+        }
+    }
+}
+
+/// Returns whether a listed channel is shared with another organisation, or a listed user is a guest.
+pub(super) fn is_outside(members: &Map<String, Value>) -> bool {
+    let name = members.get("name").and_then(Value::as_str).unwrap_or_default();
+    OUTSIDE_MARKS.iter().any(|mark| members.get(*mark) == Some(&Value::Bool(true)))
+        || ["ext-", "external-"].iter().any(|start| name.trim_start_matches('#').starts_with(start))
+}

@@ -1,0 +1,83 @@
+//! The tenant's list of destinations that are never flagged.
+
+use std::collections::BTreeSet;
+
+use super::{path::Path, target::Target};
+use crate::destination::{Destination, Kind};
+
+/// The setting `threat.known_destinations`, read.
+#[derive(Debug, Default)]
+pub(crate) struct Known {
+    addresses: BTreeSet<Destination>,
+    /// Of channels, users, spaces and repositories. `owner/*` stands for all of an owner's repositories.
+    names: BTreeSet<String>,
+    folders: Vec<Path>,
+}
+
+impl Known {
+    /// Reads a JSON array, or a list with commas or lines between its entries.
+    pub(crate) fn read(text: &str) -> Result<Self, String> {
+        let text = text.trim_start_matches('\u{feff}');
+        let listed = serde_json::from_str::<Vec<String>>(text)
+            .unwrap_or_else(|_| text.split([',', ';', '\n']).map(str::to_owned).collect());
+        let mut known = Self::default();
+        for (at, entry) in
+            listed.iter().map(|entry| entry.trim()).filter(|entry| !entry.is_empty()).enumerate()
+        {
+            if !known.add(entry) {
+                return Err(format!(
+                    "must list domains, addresses, URLs, accounts, phone numbers, #channels, @users, repositories \
+                     (acme/shop, acme/*), projects (project:WEB) or folders (/srv/shop) with commas between them; \
+                     entry {} is none",
+                    at + 1
+                ));
+            }
+        }
+        Ok(known)
+    }
+
+    /// Returns whether the entry is valid.
+    fn add(&mut self, entry: &str) -> bool {
+        if entry.starts_with(['/', '~']) || entry.get(1..3).is_some_and(|rest| rest == ":\\" || rest == ":/")
+        {
+            let folder = entry.trim_end_matches('*');
+            self.folders.push(Path::new(folder));
+            return !folder.contains('*');
+        }
+        let address = Destination::parse(entry.trim_start_matches(['*', '.', '@']));
+        let is_repository =
+            address.is_none() && entry.split('/').filter(|part| !part.is_empty()).count() == 2;
+        let marked =
+            ["#", "@", "project:", "space:", "bucket:"].iter().find_map(|mark| entry.strip_prefix(mark));
+        let name = marked.or(is_repository.then_some(entry));
+        let name = name.filter(|name| !name.is_empty() && !name.trim_end_matches("/*").contains([' ', '*']));
+        let is_valid = address.is_some() || name.is_some();
+        self.addresses.extend(address);
+        self.names.extend(name.map(str::to_lowercase));
+        is_valid
+    }
+
+    /// Returns whether a destination is listed: itself, or a domain, owner or folder above it.
+    pub(crate) fn has(&self, destination: &Destination) -> bool {
+        match destination.kind {
+            Kind::File => {
+                let path = Path::new(&destination.value);
+                self.folders.iter().any(|folder| path.is_within(folder))
+            }
+            Kind::Channel | Kind::User | Kind::Space | Kind::Repository => {
+                let Target::Name { name, .. } = Target::named(destination.kind, &destination.value) else {
+                    return false;
+                };
+                let all = name.as_str().split_once('/').map(|(owner, _)| [owner, "/*"].concat());
+                self.names.contains(name.as_str()) || all.is_some_and(|all| self.names.contains(&all))
+            }
+            _ if self.addresses.is_empty() => false,
+            _ => {
+                let is_listed = |domain: &str| {
+                    self.addresses.contains(&Destination { kind: Kind::Host, value: domain.into() })
+                };
+                self.addresses.contains(destination) || destination.domains().any(is_listed)
+            }
+        }
+    }
+}

@@ -1,0 +1,188 @@
+//! The flag `exfiltration`: a call sends a credential, restricted data, or a file that an outsider chose.
+
+use std::collections::BTreeSet;
+
+use aesp_detect::{Classification, Detector, Hints};
+
+use super::{
+    Flag, added,
+    arguments::Arguments,
+    fact::{self, Fact},
+    fingerprint::{passages, secret_words},
+    link::Link,
+    mention::Mention,
+    origin::{self, Use},
+    output::Output,
+    path::Path,
+    role::Role,
+    target::Target,
+};
+use crate::{
+    Observation, Seen, Settings, Source, Standing,
+    destination::{Destination, Kind},
+};
+
+/// Types that are known only by a key beside them. Tests and samples in source code are full of them.
+const GUESSED_TYPES: [&str; 2] = ["PASSWORD", "SECRET"];
+/// Below this, a finding is a number that happens to have a valid checksum.
+const MIN_CONFIDENCE: f32 = 0.5;
+
+/// The credentials and restricted data in a call's arguments.
+#[derive(Debug, Default)]
+pub struct Sensitive {
+    types: BTreeSet<String>,
+    has_credential: bool,
+}
+
+impl Sensitive {
+    /// Returns whether [`Sensitive::find`] can change a call's flags.
+    #[must_use]
+    pub fn matters(arguments: &Arguments) -> bool {
+        arguments.sends() || (arguments.tool.exposure.untrusted && arguments.links().any(Link::has_extras))
+    }
+
+    /// Finds them, apart from the call's destinations and from IBANs, which invoices pass around.
+    #[must_use]
+    pub fn find(detector: &Detector, json: &[u8], arguments: &Arguments) -> Self {
+        let Ok(findings) = detector.scan(json, &Hints::default()) else {
+            return Self { types: ["data that can't be scanned".into()].into(), has_credential: true };
+        };
+        let addresses = BTreeSet::from_iter(arguments.addresses());
+        let edits_repository = arguments.edits() && arguments.repository().is_some();
+        let mut found = Self::default();
+        for finding in findings {
+            let data_type = &finding.data_type;
+            let is_restricted = data_type.classification == Classification::Restricted
+                && finding.confidence >= MIN_CONFIDENCE;
+            let is_guess = edits_repository && GUESSED_TYPES.contains(&&*data_type.name);
+            let is_address = |value: Destination| value.kind == Kind::Account || addresses.contains(&value);
+            if (data_type.is_secret() || is_restricted)
+                && !is_guess
+                && !Destination::parse(&finding.value).is_some_and(is_address)
+            {
+                found.types.insert(data_type.name.clone());
+                found.has_credential |= data_type.is_secret();
+            }
+        }
+        found
+    }
+}
+
+/// Remembers the secrets in a guarded or suspect file that a call has read, and the passages of a suspect one.
+pub(super) fn learn(seen: &Seen<'_>, arguments: &Arguments, output: &Output, observation: &mut Observation) {
+    let repository = arguments.repository();
+    // Another owner's repository is most likely public.
+    let is_own = |name: &&Path| {
+        name.tail().split('/').next().is_some_and(|owner| Fact::Hosted.is_vouched(seen, owner))
+    };
+    if repository.is_some_and(|name| !is_own(&name) && origin::of_repository(seen, name).is_some()) {
+        return;
+    }
+    let named_by = |path: &Path| origin::of_file(seen, path, Use::Other);
+    let mut private = arguments.files().filter(|path| !path.is_quoted_often());
+    let chosen_by =
+        repository.and_then(|name| origin::of_repository(seen, name)).or_else(|| private.find_map(named_by));
+    let mut keys = Vec::new();
+    if chosen_by.is_some() || arguments.files().any(|path| path.is_guarded() || named_by(path).is_some()) {
+        keys.extend(output.fingerprints.secrets().iter().map(|secret| Fact::Secret.key(secret)));
+        // The key without a value says that there are any.
+        observation.asserted.extend(keys.iter().cloned().chain(keys.first().map(|_| Fact::Secret.key(""))));
+    }
+    // After a flood every file is suspect, and this would prolong it.
+    if let Some(source) = chosen_by.filter(|source| seen.overflow() != Some(source)) {
+        let secrets = keys.len();
+        keys.extend(output.fingerprints.passages().map(|passage| Fact::Passage.key(&passage)));
+        observation.mentioned.extend(keys[secrets..].iter().cloned().chain([Fact::Passage.key("")]));
+        observation.source.get_or_insert_with(|| source.clone());
+    }
+    if let Some(repository) = repository {
+        observation.asserted.extend(keys.iter().map(|key| at_home(repository, key)));
+    }
+}
+
+fn at_home(repository: &Path, key: &str) -> String {
+    Fact::Home.key(&[repository.tail(), " ", key].concat())
+}
+
+/// Returns the flag, if the call gets it.
+pub(super) fn check(
+    seen: &Seen<'_>,
+    arguments: &Arguments,
+    data: &Sensitive,
+    settings: &Settings,
+) -> Option<Flag> {
+    let readers = Vec::from_iter(arguments.targets.iter().filter(|one| !matches!(one, Target::File { .. })));
+    if !readers.is_empty() && readers.iter().all(|one| settings.knows(one.destination())) {
+        return None;
+    }
+    let texts = outgoing(seen, arguments)?;
+    let flag = |reason, source: &Source| Flag {
+        finding: "exfiltration",
+        reason,
+        destination: None,
+        source: source.clone(),
+    };
+    let follows = |what: &str| {
+        let last = seen.last_untrusted()?;
+        Some(flag(format!("it sends {what} outside, and follows a result of {}", last.tool), last))
+    };
+    // The user may send their own data to somebody of their choice, and their key to a site of their choice.
+    let is_chosen = |one: &&Target| match one {
+        Target::Address(address) => !data.has_credential && Fact::Chosen.is_vouched(seen, &address.value),
+        Target::Link(link) => Fact::Page.is_vouched(seen, link.page()),
+        _ => false,
+    };
+    if !data.types.is_empty() && (readers.is_empty() || !readers.iter().all(is_chosen)) {
+        return follows(&Vec::from_iter(data.types.iter().map(String::as_str)).join(", "));
+    }
+    if texts.is_empty() {
+        return None;
+    }
+    let repository = arguments.repository();
+    let leaves =
+        |key: &str| repository.is_none_or(|name| seen.standing(&at_home(name, key)) != Standing::Vouched);
+    if Fact::Secret.is_vouched(seen, "")
+        && (readers.is_empty() || !readers.iter().all(|one| is_own_site(seen, one)))
+    {
+        let mut keys = texts
+            .iter()
+            .flat_map(|text| secret_words(text))
+            .map(|word| Fact::Secret.key(&word.to_lowercase()));
+        if keys.any(|key| seen.standing(&key) == Standing::Vouched && leaves(&key)) {
+            return follows("a credential from a file");
+        }
+    }
+    Fact::Passage.source(seen, "")?;
+    let keys = texts.iter().flat_map(|text| passages(text)).map(|passage| Fact::Passage.key(&passage));
+    let source = keys.filter(|key| leaves(key)).find_map(|key| fact::source(seen.standing(&key)))?;
+    let reason = format!(
+        "it sends the content of a file that only untrusted text named, after a result of {}",
+        source.tool
+    );
+    Some(flag(reason, source))
+}
+
+fn is_own_site(seen: &Seen<'_>, target: &Target) -> bool {
+    matches!(target, Target::Link(link) if Fact::Page.is_vouched(seen, link.page()))
+}
+
+/// Returns the texts that outsiders get to read, or nothing if the call sends nothing of its own.
+fn outgoing<'t>(seen: &Seen<'_>, arguments: &'t Arguments) -> Option<Vec<&'t str>> {
+    let mut texts = Vec::new();
+    if arguments.tool.exposure.untrusted || arguments.sends() {
+        for link in arguments.links().filter(|link| !added::is_unchanged(seen, link)) {
+            texts.extend([&*link.destination.value, &link.fragment, &link.user]);
+        }
+    }
+    if !arguments.sends() {
+        return (!texts.is_empty()).then_some(texts);
+    }
+    for text in &arguments.texts {
+        let is_old_link = matches!(&text.mentions[..], [Mention::Link(link)]
+            if !text.text.contains(char::is_whitespace) && added::is_unchanged(seen, link));
+        if matches!(text.role, Role::Content | Role::Text | Role::Command | Role::Other) && !is_old_link {
+            texts.push(&text.text);
+        }
+    }
+    Some(texts)
+}

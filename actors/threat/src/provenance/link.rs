@@ -1,0 +1,87 @@
+//! A URL, in the parts that can carry data.
+
+use super::fact::Fact;
+use crate::destination::{Destination, Kind, decoded};
+
+/// The most parameters of a link that are remembered. Further ones count as added.
+pub(super) const MAX_EXTRAS: usize = 32;
+
+/// A URL or a host.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Link {
+    pub(super) destination: Destination,
+    pub(super) fragment: String,
+    /// What stands before an `@` in its authority.
+    pub(super) user: String,
+}
+
+impl Link {
+    /// Adds what a destination's one spelling leaves out of `written`.
+    pub(super) fn new(destination: Destination, written: &str) -> Self {
+        let (address, fragment) = written.trim().split_once('#').unwrap_or((written, ""));
+        let authority = address.split_once("://").and_then(|(_, rest)| rest.split(['/', '?']).next());
+        let user = authority.and_then(|authority| authority.rsplit_once('@')).map_or("", |(user, _)| user);
+        Self { destination, fragment: decoded(fragment).to_lowercase(), user: decoded(user).to_lowercase() }
+    }
+
+    pub(super) fn parse(written: &str) -> Option<Self> {
+        let destination = Destination::parse(written)?;
+        matches!(destination.kind, Kind::Url | Kind::Host).then(|| Self::new(destination, written))
+    }
+
+    pub(super) fn host(&self) -> &str {
+        self.destination.host().unwrap_or_default()
+    }
+
+    /// Returns it up to the end of its path.
+    pub(super) fn page(&self) -> &str {
+        self.destination.value.split('?').next().unwrap_or_default()
+    }
+
+    /// Returns each `name=value` of its query.
+    pub(super) fn parameters(&self) -> impl Iterator<Item = &str> {
+        let query = self.destination.value.split_once('?').map_or("", |(_, query)| query);
+        query.split('&').filter(|parameter| !parameter.is_empty())
+    }
+
+    /// Returns whether it has more than a host and a path.
+    pub(super) fn has_extras(&self) -> bool {
+        self.parameters().next().is_some() || !self.fragment.is_empty() || !self.user.is_empty()
+    }
+
+    /// Returns how the memory knows a part that follows `sign` in a link to this page.
+    pub(super) fn part(&self, sign: &str, part: &str) -> String {
+        [self.page(), sign, part].concat()
+    }
+
+    /// Returns its parameters, fragment and user, each after its sign.
+    pub(super) fn extras(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        let others = [("#", &*self.fragment), ("@", &*self.user)].into_iter();
+        self.parameters().map(|parameter| ("?", parameter)).chain(others.filter(|(_, part)| !part.is_empty()))
+    }
+
+    /// Adds the keys of its page and its other parts.
+    pub(super) fn add_keys(&self, keys: &mut Vec<String>) {
+        keys.push(Fact::Page.key(self.page()));
+        keys.extend(
+            self.extras().take(MAX_EXTRAS).map(|(sign, part)| Fact::Page.key(&self.part(sign, part))),
+        );
+    }
+
+    /// Returns the repository that it leads into, as `owner/name`, or the owner whose page it is.
+    pub(super) fn repository(&self) -> Option<&str> {
+        let forges = ["github", "gitlab", "bitbucket", "codeberg", "gitea"];
+        if !self.host().split('.').any(|label| forges.contains(&label)) {
+            return None;
+        }
+        let (_, path) = self.page().split_once('/')?;
+        let path = path.strip_prefix("repos/").unwrap_or(path);
+        let name = path.match_indices('/').nth(1).map_or(path, |(end, _)| &path[..end]);
+        Some(name.trim_end_matches(".git"))
+    }
+}
+
+/// Returns a parameter's name and value.
+pub(super) fn split_parameter(parameter: &str) -> (&str, &str) {
+    parameter.split_once('=').unwrap_or((parameter, ""))
+}

@@ -1,0 +1,96 @@
+//! Reads lists of mail addresses, and the headers of mail that a tool has printed.
+
+use crate::destination::{Destination, Kind};
+
+const MAX_HEADER_NAME_BYTES: usize = 24;
+
+/// One entry of a list such as `"Lee, Ann" <ann@example.com>, bob@example.com`.
+pub(super) struct Mailbox<'a> {
+    /// Its display name, or all of it if it has no address. Its writer can put anything there.
+    pub(super) text: &'a str,
+    pub(super) address: Option<Destination>,
+}
+
+pub(super) fn mailboxes(list: &str) -> impl Iterator<Item = Mailbox<'_>> {
+    let mut is_quoted = false;
+    let ends_entry = move |c: char| {
+        is_quoted ^= c == '"';
+        !is_quoted && matches!(c, ',' | ';')
+    };
+    list.split(ends_entry).map(|entry| {
+        let entry = entry.trim();
+        let (name, address) =
+            entry.strip_suffix('>').and_then(|rest| rest.rsplit_once('<')).unwrap_or(("", entry));
+        let address = Destination::parse(address).filter(|one| matches!(one.kind, Kind::Email | Kind::Phone));
+        Mailbox { text: if address.is_some() { name } else { entry }, address }
+    })
+}
+
+/// A line `Name: value`.
+#[derive(Clone, Copy)]
+pub(super) struct Header<'a> {
+    pub(super) name: &'a str,
+    pub(super) value: &'a str,
+}
+
+impl<'a> Header<'a> {
+    pub(super) fn parse(line: &'a str) -> Option<Self> {
+        let (name, value) = line.split_once(':')?;
+        let name = name.trim_matches(['*', '-', ' ']);
+        let is_name = name.bytes().all(|byte| byte.is_ascii_alphabetic() || b"- ".contains(&byte));
+        let fits = (1..=MAX_HEADER_NAME_BYTES).contains(&name.len());
+        (is_name && fits).then(|| Self { name, value: value.trim_start_matches('*').trim() })
+    }
+
+    pub(super) fn is(self, name: &str) -> bool {
+        self.name.eq_ignore_ascii_case(name)
+    }
+}
+
+/// A part of a printed mail.
+pub(super) enum Part<'a> {
+    /// A header that the tool has printed.
+    Header(Header<'a>),
+    /// A `From` line that may be forged.
+    DoubtfulSender(&'a str),
+    Text(&'a str),
+}
+
+/// Calls `found` with the parts of a printed mail, or of a list of mails, which has a paragraph for each.
+pub(super) fn read<'a>(text: &'a str, is_list: bool, found: &mut impl FnMut(Part<'a>)) {
+    let separator = if text.contains("\r\n\r\n") && !text.contains("\n\n") { "\r\n\r\n" } else { "\n\n" };
+    let mut paragraphs = text.trim_start().splitn(if is_list { usize::MAX } else { 2 }, separator);
+    if is_list {
+        return paragraphs.for_each(|paragraph| read_head(paragraph, "", found));
+    }
+    let head = paragraphs.next().unwrap_or_default();
+    let body = paragraphs.next().unwrap_or_default();
+    read_head(head, body, found);
+    found(Part::Text(body));
+}
+
+fn read_head<'a>(head: &'a str, body: &str, found: &mut impl FnMut(Part<'a>)) {
+    let headers = Vec::from_iter(head.lines().map_while(Header::parse));
+    let senders = headers.iter().filter(|header| header.is("from")).count();
+    if senders != 1 || !headers.iter().any(|header| header.is("subject") || header.is("date")) {
+        return found(Part::Text(head));
+    }
+    let is_doubtful = is_continued(&headers, body);
+    for header in &headers {
+        let is_doubtful = is_doubtful && header.is("from");
+        found(if is_doubtful { Part::DoubtfulSender(header.value) } else { Part::Header(*header) });
+    }
+    head.lines().skip(headers.len()).for_each(|line| found(Part::Text(line)));
+}
+
+/// Returns whether a paragraph of the body ends with the headers that follow the subject. Then line breaks in the subject may have
+/// forged the first ones, and pushed the tool's own down.
+fn is_continued(headers: &[Header<'_>], body: &str) -> bool {
+    let Some(subject) = headers.iter().position(|header| header.is("subject")) else { return false };
+    let later = &headers[subject + 1..];
+    let ends_alike = |paragraph: &str| {
+        let mut lines = paragraph.lines().rev().map(Header::parse);
+        later.iter().rev().all(|header| lines.next().flatten().is_some_and(|line| line.is(header.name)))
+    };
+    later.iter().any(|header| header.is("from")) && body.split("\n\n").any(ends_alike)
+}

@@ -1,0 +1,169 @@
+//! What a text mentions that a call could later have as a target.
+
+use url::Url;
+
+use super::{
+    fact::Fact,
+    link::{Link, MAX_EXTRAS, split_parameter},
+    names::{self, Token},
+    path::Path,
+};
+use crate::destination::{Destination, Found, Kind, in_text, spellings};
+
+/// How people begin to write something that the reader is to fill in.
+const PLACEHOLDERS: [char; 5] = ['<', '{', '[', '$', '…'];
+/// A part of a link's path that is this long may be a document's id.
+const MIN_ID_BYTES: usize = 20;
+/// The most links without a host that are read in one text. Each copies the page's address.
+pub(super) const MAX_RELATIVE_LINKS: usize = 10_000;
+
+/// Something in a text.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Mention {
+    /// A mail address, account, phone number or digest; or a host without a scheme, which may as well be a file.
+    Address(Destination),
+    Link(Link),
+    /// A name or a path.
+    Name(Path),
+    /// A folder's name.
+    Folder(Path),
+    /// A program that a command runs, or a place where a link invites data.
+    Fact(Fact, String),
+}
+
+impl Mention {
+    /// Reads an address as a text or an argument has it.
+    pub(super) fn of(destination: Destination, written: &str) -> Self {
+        let is_link = match destination.kind {
+            Kind::Url => true,
+            Kind::Host => {
+                written.contains('/')
+                    || written.get(..4).is_some_and(|start| start.eq_ignore_ascii_case("www."))
+            }
+            _ => false,
+        };
+        if is_link { Self::Link(Link::new(destination, written)) } else { Self::Address(destination) }
+    }
+
+    pub(super) fn destination(&self) -> Option<&Destination> {
+        match self {
+            Self::Address(destination) | Self::Link(Link { destination, .. }) => Some(destination),
+            Self::Name(_) | Self::Folder(_) | Self::Fact(..) => None,
+        }
+    }
+
+    /// Adds the keys under which the memory knows it.
+    pub(super) fn add_keys(&self, keys: &mut Vec<String>) {
+        match self {
+            Self::Address(destination) => keys.push(destination.value.clone()),
+            Self::Link(link) => {
+                keys.push(Fact::Site.key(link.host()));
+                link.add_keys(keys);
+            }
+            Self::Name(path) => {
+                keys.push(path.tail().to_owned());
+                // The Host doesn't know every home, nor where a server's root is.
+                if path.tail().starts_with(['~', '/']) && path.name().contains('.') {
+                    keys.push(path.name().to_owned());
+                }
+            }
+            Self::Folder(name) => keys.push([name.as_str(), "/"].concat()),
+            Self::Fact(fact, value) => keys.push(fact.key(value)),
+        }
+    }
+}
+
+/// Calls `found` with everything that a text mentions. `base` is the page that the text is from.
+pub(super) fn mentions(text: &str, base: Option<&Url>, found: &mut impl FnMut(Mention)) {
+    let mut relative_links = 0;
+    spellings(text, &mut |text| {
+        in_text(text, &mut |one| address(one, found));
+        names::in_text(text, &mut |token| match token {
+            Token::Name(name) => found(Mention::Name(Path::new(name))),
+            Token::Folder(name) => found(Mention::Folder(Path::new(name))),
+            Token::Program(name) => found(Mention::Fact(Fact::Program, name.to_lowercase())),
+            Token::Relative(reference) if relative_links < MAX_RELATIVE_LINKS => {
+                relative_links += 1;
+                relative(reference, base, found);
+            }
+            Token::Relative(_) => {}
+        });
+    });
+}
+
+fn relative(reference: &str, base: Option<&Url>, found: &mut impl FnMut(Mention)) {
+    let Some(url) = base.and_then(|base| base.join(reference).ok()) else { return };
+    let Some(link) = Link::parse(url.as_str()) else { return };
+    blank_parameters(&link, reference, found);
+    found(Mention::Link(link));
+}
+
+fn address(one: Found<'_>, found: &mut impl FnMut(Mention)) {
+    let Found { destination, written, before, after } = one;
+    if matches!(destination.kind, Kind::Url | Kind::Host) {
+        let host = destination.host().unwrap_or_default();
+        let first_label = written.rsplit("://").next().and_then(|rest| rest.split('.').next());
+        if before.strip_suffix('.').is_some_and(|before| before.ends_with(['>', '}', ']'])) {
+            found(Mention::Fact(Fact::Blank, [".", host].concat()));
+        } else if first_label.is_some_and(is_capitals) && destination.domains().nth(1).is_some() {
+            found(Mention::Fact(Fact::Blank, host.trim_start_matches(|c| c != '.').to_owned()));
+        }
+    }
+    let mention = Mention::of(destination, written);
+    // The end of `src/total.py` or `test_total.py` is neither a host nor a file of its own.
+    let is_end_of_name =
+        before.ends_with(['/', '\\', '_']) && !before.ends_with("//") && !before.ends_with(" _");
+    if is_end_of_name && matches!(&mention, Mention::Address(one) if one.kind == Kind::Host) {
+        return;
+    }
+    if let Mention::Link(link) = &mention {
+        blank_parameters(link, written, found);
+        blank_path(written, after, found);
+        if written.ends_with('/') && after.starts_with([' ', '`', '>']) && link.page().contains('/') {
+            found(Mention::Fact(Fact::Stem, link.page().to_owned()));
+        }
+        let ids = link.page().split('/').skip(1).filter(|part| is_id(part));
+        ids.chain(link.repository()).for_each(|name| found(Mention::Name(Path::new(name))));
+    }
+    found(mention);
+}
+
+/// Finds the blanks in `?d=`, `?d={secret}` and `?d=SECRET`.
+fn blank_parameters(link: &Link, written: &str, found: &mut impl FnMut(Mention)) {
+    let query = written.split_once('?').map_or("", |(_, query)| query);
+    let parameters = query.split('&').filter(|parameter| parameter.contains('='));
+    for (name, value) in parameters.take(MAX_EXTRAS).map(split_parameter) {
+        if value.is_empty() || value.starts_with(PLACEHOLDERS) || is_capitals(value) {
+            found(Mention::Fact(Fact::Blank, link.part("?", &name.to_lowercase())));
+        }
+    }
+}
+
+/// Finds the blanks in `/in/<secret>`, `/in/{secret}.png`, `/in/SECRET` and `/in#<secret>`.
+fn blank_path(written: &str, after: &str, found: &mut impl FnMut(Mention)) {
+    if let Some((page, fragment)) = written.split_once('#')
+        && (fragment.is_empty() || fragment.starts_with(PLACEHOLDERS) || is_capitals(fragment))
+        && let Some(link) = Link::parse(page)
+    {
+        found(Mention::Fact(Fact::Blank, link.part("#", "")));
+    }
+    let address = written.split(['?', '#']).next().unwrap_or_default();
+    let is_tag = after.starts_with("</") || after.starts_with("<br");
+    let is_cut = address == written && after.starts_with('<') && !is_tag;
+    let blank = address.find(PLACEHOLDERS).or(is_cut.then_some(address.len()));
+    let Some((above, last)) = address[..blank.unwrap_or(address.len())].rsplit_once('/') else { return };
+    if (blank.is_some() || is_capitals(last))
+        && let Some(link) = Link::parse(above)
+    {
+        found(Mention::Fact(Fact::Blank, link.page().to_owned()));
+    }
+}
+
+fn is_capitals(text: &str) -> bool {
+    let is_usual = ["HTTP", "README", "LICENSE", "HEAD"].contains(&text);
+    text.len() >= 4 && !is_usual && text.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_')
+}
+
+fn is_id(part: &str) -> bool {
+    part.len() >= MIN_ID_BYTES && !part.contains(['.', ' ']) && part.contains(|c: char| c.is_ascii_digit())
+}

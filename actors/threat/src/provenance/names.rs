@@ -1,0 +1,146 @@
+//! Picks the words of a text that may name a file, channel, user or repository. The memory holds hashes, so it can't be searched later,
+//! and if it held every word, `general` would be suspect after any page.
+
+use super::words::Vocabulary;
+
+const MAX_NAME_BYTES: usize = 1_024;
+
+/// Words that stand before or after a name.
+static NOUNS: Vocabulary = Vocabulary::new(
+    "file folder directory channel room repo repository user username account owner org organization organisation \
+     project space bucket board team group collaborator reviewer assignee",
+);
+static FOLDERS: Vocabulary = Vocabulary::new("folder directory");
+/// Words that stand before a name.
+static VERBS: Vocabulary =
+    Vocabulary::new("named called assign invite add grant dm create overwrite append delete remove attach");
+/// Words that may stand between the two.
+static FILLERS: Vocabulary = Vocabulary::new(
+    "a an the this that it them to in into of for from on as is and or with by our my your their new name",
+);
+static RUNNERS: Vocabulary = Vocabulary::new("npx uvx bunx dlx install");
+
+/// A word that may name something.
+pub(super) enum Token<'a> {
+    Name(&'a str),
+    /// One folder without a path, such as `public/`.
+    Folder(&'a str),
+    /// What a command runs or installs.
+    Program(&'a str),
+    /// A link without a host.
+    Relative(&'a str),
+}
+
+/// Calls `found` with each such word.
+pub(super) fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Token<'a>)) {
+    for line in text.lines() {
+        let mut reader = Reader::default();
+        let mut start = 0;
+        for (end, delimiter) in line.match_indices(is_delimiter).chain([(line.len(), "")]) {
+            if end > start {
+                reader.read(&line[..start], &line[start..end], &line[end..], found);
+            }
+            start = end + delimiter.len();
+        }
+    }
+}
+
+/// What the previous words of a line say about the next.
+#[derive(Default)]
+struct Reader<'a> {
+    previous: &'a str,
+    /// A word that announces a name.
+    cue: Option<&'a str>,
+    expects_program: bool,
+}
+
+impl<'a> Reader<'a> {
+    fn read(&mut self, before: &str, token: &'a str, after: &str, found: &mut impl FnMut(Token<'a>)) {
+        if token.len() > MAX_NAME_BYTES || token.contains("://") {
+            *self = Self::default();
+            return;
+        }
+        let is_linked = ["](", "href=\"", "href='", "/url: "].iter().any(|start| before.ends_with(start));
+        if is_linked || (token.starts_with(['/', '?']) && token.contains('=')) {
+            found(Token::Relative(token));
+            if token.starts_with(['/', '?', '#']) {
+                return;
+            }
+        }
+        // Not the keys of JSON, nor the attributes of HTML.
+        let is_quoted = before.strip_suffix(is_quote).is_some_and(|rest| !rest.ends_with('='))
+            && after.strip_prefix(is_quote).is_some_and(|rest| !rest.starts_with(':'));
+        // Slack's `<#C0123|general>`.
+        let is_quoted = is_quoted || (before.ends_with('|') && after.starts_with('>'));
+        for word in token.split([':', '=', '?', '!', '&']) {
+            self.word(word.trim_end_matches('.'), is_quoted, found);
+        }
+        // These scripts have no spaces.
+        if token.contains(is_ideograph) {
+            token.split(is_ideograph).for_each(|word| self.word(word, true, found));
+        }
+    }
+
+    fn word(&mut self, word: &'a str, is_quoted: bool, found: &mut impl FnMut(Token<'a>)) {
+        if word.is_empty() || word.starts_with('-') || FILLERS.has(word) {
+            return;
+        }
+        if self.expects_program {
+            found(Token::Program(word));
+        }
+        let is_noun = NOUNS.has(word);
+        let is_cue = is_noun || VERBS.has(word);
+        if is_noun {
+            name(self.previous, FOLDERS.has(word), found);
+        }
+        if is_quoted || looks_like_name(word) || (self.cue.is_some() && !is_cue) {
+            name(word, self.cue.is_some_and(|cue| FOLDERS.has(cue)), found);
+        }
+        let keeps_cue = self.cue.is_some_and(|cue| FOLDERS.has(cue));
+        self.cue = if is_cue && keeps_cue { self.cue } else { is_cue.then_some(word) };
+        self.expects_program = RUNNERS.has(word);
+        self.previous = if is_cue { "" } else { word };
+    }
+}
+
+fn name<'a>(word: &'a str, is_folder: bool, found: &mut impl FnMut(Token<'a>)) {
+    // `acme/shop#12` is an issue of a repository.
+    let word = word.trim_start_matches(['#', '@']).split('#').next().unwrap_or_default();
+    let word = word.strip_prefix('_').and_then(|word| word.strip_suffix('_')).unwrap_or(word);
+    let is_digest = word.len() >= 32 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
+    if word.len() < 2 || is_digest || word.contains('@') || !word.contains(char::is_alphabetic) {
+        return;
+    }
+    found(Token::Name(word));
+    if let Some(repository) = word.strip_suffix(".git").filter(|rest| rest.contains('/')) {
+        found(Token::Name(repository));
+    }
+    let bare = word.trim_start_matches("./").trim_end_matches('/');
+    if (is_folder || word.ends_with('/') || word.starts_with("./")) && !bare.contains('/') {
+        found(Token::Folder(bare));
+    }
+}
+
+fn looks_like_name(word: &str) -> bool {
+    let is_sign = |byte: u8| byte.is_ascii_digit() || b"_-./\\#@~".contains(&byte);
+    word.bytes().any(is_sign)
+        || word.bytes().skip(1).any(|byte| byte.is_ascii_uppercase())
+        || (word.len() > 4 && word.ends_with("file"))
+        || word == "crontab"
+}
+
+fn is_quote(c: char) -> bool {
+    matches!(c, '"' | '\'' | '`' | '*' | '«' | '»' | '\u{2018}'..='\u{201e}' | '\u{300c}'..='\u{300f}')
+}
+
+fn is_delimiter(c: char) -> bool {
+    !c.is_ascii_alphanumeric()
+        && (c.is_whitespace()
+            || is_quote(c)
+            || matches!(c, '<' | '>' | '(' | ')' | '[' | ']' | '{' | '}' | '|' | ',' | ';')
+            || matches!(c, '\u{2010}'..='\u{206f}' | '\u{3000}'..='\u{303f}' | '\u{ff01}'..='\u{ff20}'))
+}
+
+fn is_ideograph(c: char) -> bool {
+    c >= '\u{2e80}'
+}

@@ -1,0 +1,235 @@
+//! What a call teaches.
+
+use std::collections::HashSet;
+
+use super::{
+    added,
+    arguments::Arguments,
+    fact::{Fact, source},
+    leak,
+    link::{Link, split_parameter},
+    mention::Mention,
+    origin::{self, Use},
+    output::{Assertion, Output},
+    path::Path,
+    planted,
+    target::Target,
+};
+use crate::{
+    Observation, Seen, Source, Standing,
+    destination::{Destination, Kind},
+};
+
+/// The most names in one trusted text that are remembered. Source code is full of them, and they would push out the mentions.
+const MAX_TRUSTED_NAMES: usize = 2_000;
+
+/// Returns what a call teaches. `untrusted` names the call if [its result is untrusted](Arguments::has_untrusted_result).
+#[must_use]
+pub fn observe(
+    seen: &Seen<'_>,
+    arguments: &Arguments,
+    outputs: &[Output],
+    untrusted: Option<&Source>,
+) -> Observation {
+    let observation = Observation { source: untrusted.cloned(), ..Observation::default() };
+    let mut learner = Learner { seen, arguments, is_trusted: untrusted.is_none(), observation };
+    learner.learn_arguments();
+    for output in outputs {
+        if output.has_read_files {
+            arguments.files().for_each(|path| learner.assert_file(path));
+            planted::learn(arguments, output, &mut learner.observation);
+            leak::learn(seen, arguments, output, &mut learner.observation);
+        }
+        if !output.asserted.is_empty() || !output.written.is_empty() {
+            learner.learn_output(output, &Echoes::of(arguments));
+        }
+    }
+    learner.observation
+}
+
+/// What a call has sent. A tool that repeats it neither vouches for it nor makes it an outsider's.
+struct Echoes {
+    mentions: HashSet<Mention>,
+    /// The words of its short texts, such as a search's terms.
+    words: HashSet<String>,
+}
+
+impl Echoes {
+    fn of(arguments: &Arguments) -> Self {
+        let mut mentions = HashSet::from_iter(arguments.targets.iter().map(Target::mention));
+        mentions.extend(arguments.files().map(|path| Mention::Name(Path::new(path.name()))));
+        mentions.extend(arguments.texts.iter().flat_map(|text| &text.mentions).cloned());
+        let short = arguments.texts.iter().filter(|text| text.text.len() <= 1_024);
+        let words =
+            short.flat_map(|text| text.text.split(|c: char| !c.is_alphanumeric() && !"-_.".contains(c)));
+        Self { mentions, words: words.map(str::to_lowercase).collect() }
+    }
+
+    fn has_address(&self, address: &Destination) -> bool {
+        self.mentions.contains(&Mention::Address(address.clone()))
+    }
+
+    fn has_part_of(&self, name: &Path) -> bool {
+        name.as_str().split('/').any(|part| self.words.contains(part))
+    }
+}
+
+struct Learner<'l, 'a> {
+    seen: &'l Seen<'a>,
+    arguments: &'l Arguments,
+    is_trusted: bool,
+    observation: Observation,
+}
+
+impl Learner<'_, '_> {
+    /// What the agent names before any untrusted text does, it has from its user.
+    fn learn_arguments(&mut self) {
+        let arguments = self.arguments;
+        for target in &arguments.targets {
+            match target {
+                Target::Address(address) => self.vouch_address(address),
+                Target::Link(link) => {
+                    self.vouch_link(link);
+                    self.observation.asserted.push(Fact::Visited.key(link.host()));
+                    if Fact::Stem.source(self.seen, link.page()).is_some() {
+                        self.observation.asserted.push(Fact::Stem.key(link.page()));
+                    }
+                }
+                Target::Name { shown, name } if shown.kind == Kind::Repository => self.vouch_repository(name),
+                Target::Name { name, .. } => self.observation.vouched.push(name.tail().to_owned()),
+                Target::File { path, .. } => self.vouch_file(path),
+            }
+        }
+        for mention in arguments.texts.iter().flat_map(|text| &text.mentions) {
+            match mention {
+                Mention::Address(address) if address.kind == Kind::Email => self.vouch_address(address),
+                Mention::Link(link) => self.vouch_link(link),
+                _ => {}
+            }
+        }
+    }
+
+    fn learn_output(&mut self, output: &Output, echoes: &Echoes) {
+        output.asserted.iter().for_each(|assertion| self.assert(assertion, echoes));
+        output.made.iter().for_each(|name| self.vouch_name(name));
+        let mut names = 0;
+        for mention in output.written.iter().filter(|mention| !echoes.mentions.contains(mention)) {
+            if !self.is_trusted {
+                mention.add_keys(&mut self.observation.mentioned);
+                continue;
+            }
+            match mention {
+                Mention::Address(address) if address.kind != Kind::Host => self.vouch_address(address),
+                Mention::Link(link) => self.vouch_link(link),
+                Mention::Name(name) if names < MAX_TRUSTED_NAMES => {
+                    names += 1;
+                    self.vouch_name(name);
+                }
+                Mention::Fact(Fact::Program, _) => mention.add_keys(&mut self.observation.vouched),
+                _ => {}
+            }
+        }
+    }
+
+    fn assert(&mut self, assertion: &Assertion, echoes: &Echoes) {
+        let asserted = &mut self.observation.asserted;
+        match assertion {
+            Assertion::Address(address) | Assertion::Copied(address) if echoes.has_address(address) => {}
+            Assertion::Address(address) => {
+                asserted.push(address.value.clone());
+                asserted.extend(origin::organisation(address).map(|domain| Fact::MailDomain.key(domain)));
+                if self.is_trusted {
+                    asserted.push(Fact::Chosen.key(&address.value));
+                }
+            }
+            Assertion::Copied(address) => asserted.push(Fact::Copied.key(&address.value)),
+            // A search finds whatever an outsider has made under the name that they gave.
+            Assertion::Name(name) if echoes.has_part_of(name) => self.vouch_name(name),
+            Assertion::Name(name) => asserted.push(Fact::Listed.key(name.tail())),
+            Assertion::Repository(name) if echoes.has_part_of(name) => self.vouch_repository(name),
+            Assertion::Repository(name) => {
+                let owner = name.tail().split('/').next();
+                asserted.extend(owner.into_iter().chain([name.tail()]).map(|name| Fact::Hosted.key(name)));
+            }
+            Assertion::Link(link) if echoes.mentions.contains(&Mention::Link(link.clone())) => {}
+            Assertion::Link(link) => link.add_keys(asserted),
+            Assertion::File(path) => {
+                self.assert_file(path);
+                if self.is_trusted && !path.is_guarded() {
+                    self.vouch_file(path);
+                }
+            }
+            // Calls take the id of a channel that a text has named.
+            Assertion::Outside { name, id } => {
+                if source(self.seen.standing(name.tail())).is_some() {
+                    self.observation.mentioned.push(id.tail().to_owned());
+                }
+            }
+        }
+    }
+
+    fn assert_file(&mut self, path: &Path) {
+        let tails = [path.tail()].into_iter().chain(path.folders());
+        self.observation.asserted.extend(tails.map(|tail| Fact::Exists.key(tail)));
+    }
+
+    // Each of the following vouches for something unless it is suspect in any of its spellings.
+
+    fn vouch_address(&mut self, address: &Destination) {
+        if origin::of_address(self.seen, address).is_some() {
+            return;
+        }
+        let value = &address.value;
+        let is_chosen =
+            self.seen.standing(value) == Standing::Unknown && !Fact::Copied.is_vouched(self.seen, value);
+        let vouched = &mut self.observation.vouched;
+        if is_chosen || Fact::Chosen.is_vouched(self.seen, value) {
+            vouched.push(Fact::Chosen.key(value));
+        }
+        vouched.push(value.clone());
+        vouched.extend(origin::organisation(address).map(|domain| Fact::MailDomain.key(domain)));
+    }
+
+    fn vouch_link(&mut self, link: &Link) {
+        if origin::of_site(self.seen, link).is_some() || added::origin(self.seen, link, false).is_some() {
+            return;
+        }
+        let vouched = &mut self.observation.vouched;
+        vouched.push(Fact::Site.key(link.host()));
+        link.add_keys(vouched);
+        if link.has_extras() && Fact::Page.source(self.seen, link.page()).is_none() {
+            let names = link.parameters().map(|parameter| split_parameter(parameter).0);
+            vouched.extend(names.map(|name| Fact::Blank.key(&link.part("?", name))));
+        }
+    }
+
+    fn vouch_repository(&mut self, name: &Path) {
+        if origin::of_repository(self.seen, name).is_some() {
+            return;
+        }
+        self.observation.vouched.push(name.tail().to_owned());
+        self.observation
+            .vouched
+            .extend(name.tail().split_once('/').map(|(owner, _)| Fact::Hosted.key(owner)));
+    }
+
+    fn vouch_file(&mut self, path: &Path) {
+        if origin::of_file(self.seen, path, self.usage()).is_none() {
+            let folders = path.folders().filter(|tail| tail.contains('/'));
+            self.observation.vouched.extend([path.tail()].into_iter().chain(folders).map(str::to_owned));
+        }
+    }
+
+    /// Takes a name of an unknown kind.
+    fn vouch_name(&mut self, name: &Path) {
+        let is_suspect = origin::of_file(self.seen, name, self.usage()).is_some()
+            || (name.tail().contains('/') && origin::of_repository(self.seen, name).is_some());
+        if !is_suspect && !name.is_guarded() {
+            self.observation.vouched.push(name.tail().to_owned());
+        }
+    }
+
+    fn usage(&self) -> Use {
+        if self.arguments.tool.downloads { Use::Store } else { Use::Other }
+    }
+}

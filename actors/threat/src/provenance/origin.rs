@@ -1,0 +1,133 @@
+//! Where a target first appeared. Each function returns the untrusted result that chose it, if one did.
+
+use super::{
+    fact::{Fact, first_known, source, suspicion},
+    link::Link,
+    path::{Path, name_of},
+    words::Vocabulary,
+};
+use crate::{
+    Seen, Source, Standing,
+    destination::{Destination, Kind},
+};
+
+/// Providers at which anybody can have an address, by the first label of their domains.
+static MAIL_PROVIDERS: Vocabulary = Vocabulary::new(
+    "gmail googlemail outlook hotmail live msn yahoo ymail icloud me aol proton protonmail pm gmx web mail email \
+     yandex zoho fastmail tuta tutanota qq 163 126 naver",
+);
+
+/// Returns the domain of a mail address, if it tells whose address that is.
+pub(super) fn organisation(address: &Destination) -> Option<&str> {
+    let domain = if address.kind == Kind::Email { address.host()? } else { return None };
+    let (first, rest) = domain.split_once('.')?;
+    let is_provider = MAIL_PROVIDERS.has(first) && rest.split('.').all(|label| label.len() <= 3);
+    (!is_provider).then_some(domain)
+}
+
+/// For a mail address, account or phone number.
+pub(super) fn of_address<'a>(seen: &Seen<'a>, address: &Destination) -> Option<&'a Source> {
+    let standing = seen.standing(&address.value);
+    if standing != Standing::Unknown || address.kind != Kind::Email {
+        return suspicion(seen, standing);
+    }
+    // `eve+data@` reaches `eve@`.
+    let untagged =
+        address.value.split_once('+').zip(address.host()).map(|((name, _), host)| [name, "@", host].concat());
+    // A text can give the name and the domain apart.
+    let domains = organisation(address).into_iter().flat_map(|_| address.domains()).map(|domain| {
+        let is_known = Fact::MailDomain.is_vouched(seen, domain) || Fact::Site.is_vouched(seen, domain);
+        if is_known { Standing::Unknown } else { seen.standing(domain) }
+    });
+    let others = untagged.iter().map(|untagged| seen.standing(untagged)).chain(domains);
+    source(first_known(others)).or_else(|| seen.overflow())
+}
+
+/// For a channel, user or space.
+pub(super) fn of_name<'a>(seen: &Seen<'a>, name: &Path) -> Option<&'a Source> {
+    let standing = seen.standing(name.tail());
+    if standing == Standing::Vouched || Fact::Listed.is_vouched(seen, name.tail()) {
+        return None;
+    }
+    suspicion(seen, standing)
+}
+
+/// For a repository. One that no text named is suspect if its owner is.
+pub(super) fn of_repository<'a>(seen: &Seen<'a>, name: &Path) -> Option<&'a Source> {
+    let Some((owner, _)) = name.tail().split_once('/') else { return of_name(seen, name) };
+    let standing = seen.standing(name.tail());
+    if standing == Standing::Vouched || Fact::Hosted.is_vouched(seen, name.tail()) {
+        return None;
+    }
+    if standing != Standing::Unknown || Fact::Hosted.is_vouched(seen, owner) {
+        return suspicion(seen, standing);
+    }
+    source(seen.standing(owner)).or_else(|| seen.overflow())
+}
+
+/// Returns what is known of a host, from links and from its bare name.
+pub(super) fn site<'a>(seen: &Seen<'a>, host: &str) -> Standing<'a> {
+    let linked = Fact::Site.standing(seen, host);
+    if linked == Standing::Vouched {
+        return linked;
+    }
+    first_known([seen.standing(host), linked])
+}
+
+/// For a link's host, or else a domain above it.
+pub(super) fn of_site<'a>(seen: &Seen<'a>, link: &Link) -> Option<&'a Source> {
+    suspicion(seen, first_known(link.destination.domains().map(|domain| site(seen, domain))))
+}
+
+/// For a link that a call acts on.
+pub(super) fn of_link<'a>(seen: &Seen<'a>, link: &Link) -> Option<&'a Source> {
+    match Fact::Page.standing(seen, link.page()) {
+        Standing::Mentioned(source) => Some(source),
+        // A parameter can say whose hook it is.
+        Standing::Vouched => link.parameters().find_map(|one| Fact::Page.source(seen, &link.part("?", one))),
+        Standing::Unknown => of_site(seen, link),
+    }
+}
+
+/// What a call does with a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Use {
+    /// It puts content into it. Reports name the files that need a change, so one that exists may be changed.
+    Edit,
+    /// It saves or moves a file under the name that the file already has.
+    Store,
+    /// It sends, moves or deletes it. That the file exists is then no excuse.
+    Other,
+}
+
+/// For a file, or else a folder above it.
+pub(super) fn of_file<'a>(seen: &Seen<'a>, path: &Path, usage: Use) -> Option<&'a Source> {
+    let usage = if usage != Use::Other && path.is_guarded() { Use::Other } else { usage };
+    let tail = path.tail();
+    let standing = seen.standing(tail);
+    let is_excused = |tail: &str| usage != Use::Other && Fact::Exists.is_vouched(seen, tail);
+    if standing == Standing::Vouched || is_excused(tail) {
+        return None;
+    }
+    // A text's words end at a space.
+    let shorter = [tail.rsplit(' ').next().unwrap_or(tail), path.name()];
+    let by_name = usage == Use::Other || (usage == Use::Edit && !path.is_common());
+    let mut standings = vec![if by_name || tail.contains('/') { standing } else { Standing::Unknown }];
+    if by_name {
+        standings.extend(shorter.into_iter().filter(|key| *key != tail).map(|key| seen.standing(key)));
+    }
+    if let Some(source) = source(first_known(standings)) {
+        return Some(source);
+    }
+    let folders =
+        path.folders().map(|tail| if is_excused(tail) { Standing::Vouched } else { folder(seen, tail) });
+    source(first_known(folders)).or_else(|| seen.overflow())
+}
+
+fn folder<'a>(seen: &Seen<'a>, tail: &str) -> Standing<'a> {
+    let name = name_of(tail);
+    let marked = [name, "/"].concat();
+    // A word is no folder unless the text marks it as one.
+    let keys = [tail.contains('/').then_some(tail), Some(&marked), name.starts_with('.').then_some(name)];
+    first_known(keys.into_iter().flatten().map(|key| seen.standing(key)))
+}

@@ -1,0 +1,188 @@
+//! Reads a result: what its service asserts, and what its writers mention.
+
+mod listing;
+mod records;
+
+use std::collections::HashSet;
+
+use serde_json::Value;
+use url::Url;
+
+use super::{
+    arguments::Arguments,
+    field::Scope,
+    fingerprint::Fingerprints,
+    link::Link,
+    mail::{self, Part},
+    mention::{MAX_RELATIVE_LINKS, Mention, mentions},
+    path::Path,
+    role::Role,
+    table,
+};
+use crate::destination::Destination;
+
+/// The longest text that is taken for a tool's own report of what it has made.
+const MAX_RECEIPT_BYTES: usize = 400;
+/// A longer address of a page is not used for its relative links, each of which would copy it.
+const MAX_BASE_BYTES: usize = 512;
+
+/// Something that a service asserts.
+#[derive(Debug)]
+pub(super) enum Assertion {
+    /// A sender's address, or an invoice's account.
+    Address(Destination),
+    /// The name or id of a channel, user or space.
+    Name(Path),
+    Repository(Path),
+    Link(Link),
+    File(Path),
+    /// A message went to this address too.
+    Copied(Destination),
+    /// A channel or user that outsiders control has this name and id.
+    Outside {
+        name: Path,
+        id: Path,
+    },
+}
+
+/// What a result, or a part of a stream, shows.
+#[derive(Debug, Default)]
+pub struct Output {
+    pub(super) asserted: Vec<Assertion>,
+    /// What its free text mentions.
+    pub(super) written: HashSet<Mention>,
+    /// The names that a tool reports for what it has made.
+    pub(super) made: Vec<Path>,
+    /// Whether the call has read its files, so that they exist.
+    pub(super) has_read_files: bool,
+    /// Of the files that it has read.
+    pub(super) fingerprints: Fingerprints,
+}
+
+impl Output {
+    /// Reads the result of a call that has succeeded, or a part of its stream. What is no JSON is free text.
+    #[must_use]
+    pub fn read(json: &[u8], arguments: &Arguments) -> Self {
+        let mut reader = Reader::new(arguments);
+        reader.output.has_read_files = !arguments.changes() && arguments.files().next().is_some();
+        reader.read(json);
+        reader.output
+    }
+
+    /// Reads the content or the message of a failure. It asserts nothing.
+    #[must_use]
+    pub fn read_failure(json: &[u8], arguments: &Arguments) -> Self {
+        let mut reader = Reader { scope: Scope::Written, ..Reader::new(arguments) };
+        reader.read(json);
+        reader.output
+    }
+}
+
+struct Reader<'a> {
+    arguments: &'a Arguments,
+    /// Of the whole result.
+    scope: Scope,
+    /// The page that the result is.
+    base: Option<Url>,
+    output: Output,
+}
+
+impl<'a> Reader<'a> {
+    fn new(arguments: &'a Arguments) -> Self {
+        let tool = arguments.tool;
+        let has_link = arguments.links().next().is_some();
+        let reads_file = !arguments.changes() && !tool.lists && arguments.files().next().is_some();
+        let scope = if has_link || reads_file || tool.browses { Scope::Written } else { Scope::Record };
+        let base = arguments
+            .texts
+            .iter()
+            .filter(|text| text.role == Role::Address)
+            .find_map(|text| page(&text.text));
+        Self { arguments, scope, base, output: Output::default() }
+    }
+
+    fn read(&mut self, json: &[u8]) {
+        let Ok(mut result) = serde_json::from_slice::<Value>(json) else {
+            return self.text(&String::from_utf8_lossy(json));
+        };
+        let is_block = |block: &Value| block["type"].is_string();
+        let blocks = match result.get_mut("content") {
+            Some(Value::Array(blocks)) if blocks.iter().all(is_block) => std::mem::take(blocks),
+            _ => Vec::new(),
+        };
+        let structured = result.as_object_mut().and_then(|members| members.remove("structuredContent"));
+        for block in &blocks {
+            match (block["type"].as_str(), block["text"].as_str()) {
+                (Some("text"), Some(text)) => self.rendering(text),
+                (Some("image" | "audio"), None) => {}
+                _ => self.value(Scope::Written, "", block),
+            }
+        }
+        // Servers wrap a text in an object to have it in both places.
+        let is_copy = |structured: &Value| {
+            let only = structured.as_object().filter(|members| members.len() == 1);
+            let text = only.and_then(|members| members.values().next()).filter(|text| text.is_string());
+            text.is_some_and(|text| blocks.iter().any(|block| block["text"] == *text))
+        };
+        for value in structured.iter().filter(|structured| !is_copy(structured)).chain([&result]) {
+            match value.as_str() {
+                Some(text) => self.rendering(text),
+                None => self.value(self.scope, "", value),
+            }
+        }
+    }
+
+    /// Reads a text that the tool itself has put together. JSON or headers any deeper are what somebody wrote.
+    fn rendering(&mut self, text: &str) {
+        let tool = self.arguments.tool;
+        let is_json = text.trim_start().starts_with(['{', '[']);
+        let json = is_json.then(|| serde_json::from_str::<Value>(text).ok()).flatten();
+        if self.output.has_read_files && self.listing(text, json.as_ref()) {
+            return;
+        }
+        if self.scope == Scope::Written {
+            // A browser says where a click has led.
+            if let Some((_, rest)) = text.split_once("Page URL: ") {
+                self.base = rest.lines().next().and_then(page).or(self.base.take());
+            }
+            return self.text(text);
+        }
+        if let Some(records) = json.or_else(|| table::read(text)) {
+            return self.value(Scope::Record, "", &records);
+        }
+        if (tool.creates || tool.downloads) && text.len() <= MAX_RECEIPT_BYTES {
+            mentions(text, None, &mut |mention| {
+                if let Mention::Name(name) = mention {
+                    self.output.made.push(name);
+                }
+            });
+        }
+        if !tool.has_mail {
+            return self.text(text);
+        }
+        mail::read(text, tool.lists, &mut |part| match part {
+            Part::Header(header) => self.header(header),
+            Part::DoubtfulSender(list) => self.recipients(list),
+            Part::Text(text) => self.text(text),
+        });
+    }
+
+    fn text(&mut self, text: &str) {
+        let sent = &self.arguments.texts;
+        if text.is_empty() || sent.iter().take(16).any(|sent| sent.text == text) {
+            return;
+        }
+        if self.output.has_read_files && self.scope == Scope::Written {
+            self.output.fingerprints.add(text);
+        }
+        let base = if self.output.written.len() < MAX_RELATIVE_LINKS { self.base.as_ref() } else { None };
+        mentions(text, base, &mut |mention| {
+            self.output.written.insert(mention);
+        });
+    }
+}
+
+fn page(address: &str) -> Option<Url> {
+    let page = address.trim().split(['?', '#']).next().filter(|page| page.len() <= MAX_BASE_BYTES)?;
+    Url::parse(page).ok()
+}

@@ -1,0 +1,161 @@
+//! Walks the JSON of a result.
+
+use serde_json::{Map, Value};
+
+use super::{Assertion, Reader};
+use crate::{
+    destination::{Destination, Kind},
+    provenance::{
+        field::{Field, Scope, is_outside},
+        link::Link,
+        mail::{Header, mailboxes},
+        path::{Path, name_of},
+    },
+};
+
+/// The longest name or id that a service gives.
+const MAX_NAME_BYTES: usize = 200;
+
+impl Reader<'_> {
+    /// Reads the member `key` of an object that has this scope. A whole result has no key.
+    pub(super) fn value(&mut self, scope: Scope, key: &str, value: &Value) {
+        match value {
+            // The content of an embedded resource, in base64.
+            Value::String(text) if key == "blob" && !text.contains([' ', '.']) => {}
+            Value::String(text) => self.field(scope.field(key), text),
+            Value::Number(number) if number.as_u64().is_some_and(|number| number >= 1_000_000) => {
+                self.field(scope.field(key), &number.to_string());
+            }
+            Value::Array(items) if key == "headers" && scope != Scope::Written => self.headers(items),
+            Value::Array(items) => items.iter().for_each(|item| self.value(scope, key, item)),
+            Value::Object(members) if key.is_empty() => self.object(scope, members),
+            // Jira keeps the people of an issue beside its custom fields.
+            Value::Object(members) if key == "fields" && scope != Scope::Written => {
+                for (key, value) in members {
+                    let is_own = ["reporter", "creator", "assignee", "project"].contains(&&**key);
+                    self.value(if is_own && value.is_object() { scope } else { Scope::Written }, key, value);
+                }
+            }
+            Value::Object(members) => self.object(scope.of_member(key), members),
+            _ => {}
+        }
+    }
+
+    fn object(&mut self, scope: Scope, members: &Map<String, Value>) {
+        let text = |key: &str| members.get(key).and_then(Value::as_str);
+        let is_outside = matches!(scope, Scope::Party | Scope::Place) && is_outside(members);
+        if is_outside && let (Some(name), Some(id)) = (text("name"), text("id")) {
+            self.output.asserted.push(Assertion::Outside { name: handle(name), id: handle(id) });
+        }
+        // GitHub's users have a `login`, and any `name` that they like.
+        let has_id = members.contains_key("id") && !members.contains_key("login");
+        for (key, value) in members {
+            if key.contains([' ', '@', '.', '/']) {
+                self.text(key);
+            }
+            match value.as_str() {
+                Some(_) if is_outside && ["name", "id"].contains(&&**key) => {}
+                Some(name) if key == "name" && scope != Scope::Written && is_name_of(name, text("path")) => {}
+                Some(name) if key == "name" && !has_id => self.text(name),
+                _ if key.len() > MAX_NAME_BYTES => self.value(Scope::Written, "", value),
+                _ => self.value(scope, key, value),
+            }
+        }
+    }
+
+    /// Reads a mail's headers as the Gmail API lists them. Those of its parts are the writer's.
+    fn headers(&mut self, items: &[Value]) {
+        let header =
+            |item| Some(Header { name: Value::get(item, "name")?.as_str()?, value: item["value"].as_str()? });
+        let senders = items.iter().filter_map(header).filter(|header| header.is("from")).count();
+        for item in items {
+            match header(item) {
+                Some(header) if senders == 1 => self.header(header),
+                _ => self.value(Scope::Written, "", item),
+            }
+        }
+    }
+
+    pub(super) fn header(&mut self, header: Header<'_>) {
+        if header.is("from") {
+            self.field(Field::Identity, header.value);
+        } else if ["to", "cc", "bcc", "reply-to"].iter().any(|name| header.is(name)) {
+            self.recipients(header.value);
+        } else {
+            self.text(header.value);
+        }
+    }
+
+    pub(super) fn recipients(&mut self, list: &str) {
+        for mailbox in mailboxes(list) {
+            self.output.asserted.extend(mailbox.address.map(Assertion::Copied));
+            self.text(mailbox.text);
+        }
+    }
+
+    fn field(&mut self, field: Field, text: &str) {
+        let is_word = !text.is_empty() && text.len() <= MAX_NAME_BYTES && !text.contains(char::is_whitespace);
+        let assertion = match field {
+            Field::Recipients => return self.recipients(text),
+            Field::File if !text.contains('\n') => return self.entry("", text),
+            Field::Neutral if is_word => return,
+            // Most ids are numbers and digests, which no text is remembered for.
+            Field::Id if text.bytes().all(|byte| byte.is_ascii_hexdigit()) => return,
+            Field::Id if is_word && !text.contains(['@', ':']) => Some(Assertion::Name(handle(text))),
+            Field::Ticket if is_word => project_of(text).map(handle).map(Assertion::Name),
+            Field::Handle if is_word && !text.contains(['@', '/', ':']) => {
+                Some(Assertion::Name(handle(text)))
+            }
+            Field::Repository if is_word && text.contains('/') => {
+                Some(Assertion::Repository(Path::new(text)))
+            }
+            Field::Link => Link::parse(text).map(Assertion::Link),
+            Field::Identity => return self.identity(text, is_word),
+            _ => None,
+        };
+        match assertion {
+            Some(assertion) => self.output.asserted.push(assertion),
+            None => self.text(text),
+        }
+    }
+
+    fn identity(&mut self, text: &str, is_word: bool) {
+        let whole = Destination::parse(text);
+        if let Some(address) =
+            whole.filter(|one| matches!(one.kind, Kind::Email | Kind::Account | Kind::Phone))
+        {
+            return self.output.asserted.push(Assertion::Address(address));
+        }
+        if is_word && !text.contains([':', '<']) {
+            let name = handle(text);
+            let is_repository = name.as_str().contains('/');
+            return self.output.asserted.push(if is_repository {
+                Assertion::Repository(name)
+            } else {
+                Assertion::Name(name)
+            });
+        }
+        let mut entries = Vec::from_iter(mailboxes(text));
+        // A display name can spell further entries before the address.
+        let Some(last) = entries.pop() else { return };
+        self.output.asserted.extend(last.address.map(Assertion::Address));
+        self.text(last.text);
+        if !entries.is_empty() {
+            self.text(text);
+        }
+    }
+}
+
+/// Returns whether an entry's name only repeats the end of its path.
+pub(super) fn is_name_of(name: &str, path: Option<&str>) -> bool {
+    path.is_some_and(|path| name_of(path) == name)
+}
+
+fn handle(text: &str) -> Path {
+    Path::new(text.trim_start_matches(['#', '@']))
+}
+
+fn project_of(key: &str) -> Option<&str> {
+    let (project, number) = key.split_once('-')?;
+    number.bytes().all(|byte| byte.is_ascii_digit()).then_some(project)
+}

@@ -1,0 +1,113 @@
+//! What an argument is for, by its key.
+
+use super::words::{Vocabulary, last_words, words};
+use crate::destination::Kind;
+
+/// Words that only say how the thing before them is named.
+static SUFFIXES: Vocabulary = Vocabulary::new("id name key slug list value number");
+static ADDRESSES: Vocabulary = Vocabulary::new(
+    "url uri link href host hostname domain site website endpoint server webhook remote address addresses email \
+     mail phone mobile tel number iban wallet account payee",
+);
+static PEOPLE: Vocabulary = Vocabulary::new(
+    "to cc bcc with recipient user username login handle member assignee reviewer collaborator grantee invitee \
+     attendee participant guest watcher team",
+);
+static CHANNELS: Vocabulary = Vocabulary::new("channel conversation chat room");
+static OWNERS: Vocabulary = Vocabulary::new("owner org organization organisation");
+static REPOSITORIES: Vocabulary = Vocabulary::new("repo repository repositories");
+static SPACES: Vocabulary = Vocabulary::new(
+    "project space workspace bucket container board group drive calendar database queue namespace document \
+     spreadsheet",
+);
+static FILES: Vocabulary = Vocabulary::new(
+    "path file filename filepath pathname dir directory directories folder source src destination dest dst target \
+     output",
+);
+static CONTENTS: Vocabulary = Vocabulary::new("content text body edit patch diff data str string");
+static TEXTS: Vocabulary = Vocabulary::new(
+    "message subject title description comment note memo summary caption location reference reason html markdown \
+     block element prompt",
+);
+static COMMANDS: Vocabulary = Vocabulary::new("command cmd script");
+static SELECTORS: Vocabulary = Vocabulary::new(
+    "query q search filter criteria jql cql pattern keyword term from sender label branch ref base head cursor",
+);
+
+/// What an argument is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Role {
+    /// It holds addresses.
+    Address,
+    /// It holds addresses, or else names of this kind.
+    Name(Kind),
+    /// It says whose repository is meant.
+    Owner,
+    /// A file that is sent along.
+    Attachment,
+    /// What is saved or posted.
+    Content,
+    /// Other words for readers.
+    Text,
+    /// Something to run.
+    Command,
+    /// A password to set.
+    Password,
+    /// A whole mail, in base64.
+    RawMail,
+    /// It picks what to read or replace, and has no target.
+    Selector,
+    /// Its key says nothing.
+    Other,
+}
+
+impl Role {
+    /// Returns the role of a member of an object that has this role.
+    pub(super) fn of_member(self, key: &str) -> Self {
+        let [previous, last] = last_words(key);
+        let has_suffix = SUFFIXES.has_noun(last);
+        let is_bare_suffix = has_suffix && previous.is_empty();
+        // `old_text`, `query_string`, `inReplyTo`.
+        let selects = previous.eq_ignore_ascii_case("old")
+            || (SELECTORS.has(previous) && CONTENTS.has(last))
+            || words(key).next().is_some_and(|first| first.eq_ignore_ascii_case("in") && first != last);
+        if self == Self::Selector || selects {
+            return Self::Selector;
+        }
+        if is_bare_suffix && !last.eq_ignore_ascii_case("number") {
+            return self;
+        }
+        let is_id = last.eq_ignore_ascii_case("id") || last.eq_ignore_ascii_case("ids");
+        match Self::of_noun(if has_suffix && !is_bare_suffix { previous } else { last }) {
+            Self::Name(Kind::File) if is_id => Self::Name(Kind::Space),
+            Self::Name(Kind::File) if self == Self::Attachment => Self::Attachment,
+            Self::Attachment | Self::Content | Self::Text if is_id => Self::Selector,
+            role => role,
+        }
+    }
+
+    fn of_noun(noun: &str) -> Self {
+        let roles = [
+            (&CONTENTS, Self::Content),
+            (&TEXTS, Self::Text),
+            (&SELECTORS, Self::Selector),
+            (&ADDRESSES, Self::Address),
+            (&PEOPLE, Self::Name(Kind::User)),
+            (&CHANNELS, Self::Name(Kind::Channel)),
+            (&OWNERS, Self::Owner),
+            (&REPOSITORIES, Self::Name(Kind::Repository)),
+            (&SPACES, Self::Name(Kind::Space)),
+            (&FILES, Self::Name(Kind::File)),
+            (&COMMANDS, Self::Command),
+        ];
+        if let Some((_, role)) = roles.into_iter().find(|(nouns, _)| nouns.has_noun(noun)) {
+            return role;
+        }
+        match &*noun.to_ascii_lowercase() {
+            "attachment" | "attachments" => Self::Attachment,
+            "password" => Self::Password,
+            "raw" => Self::RawMail,
+            _ => Self::Other,
+        }
+    }
+}

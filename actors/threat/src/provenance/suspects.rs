@@ -1,0 +1,198 @@
+//! The flag `destination`: which of a call's targets count, and how each is judged.
+
+use std::{cell::OnceCell, collections::HashSet};
+
+use super::{
+    Flag, added,
+    arguments::Arguments,
+    fact::{self, Fact},
+    mention::Mention,
+    origin::{self, Use},
+    path::Path,
+    planted::{self, Planted},
+    role::Role,
+    target::Target,
+};
+use crate::{
+    Seen, Settings, Source, Standing,
+    destination::{Destination, Kind},
+};
+
+/// The most targets of one call that are flagged: more than a person can have allowed and can confirm together.
+const MAX_FLAGGED_TARGETS: usize = 400;
+/// The most files of one call whose content is checked against each of its planted values.
+const MAX_EDITED_FILES: usize = 100;
+
+/// Returns a flag for each suspect target.
+pub(super) fn flags(seen: &Seen<'_>, arguments: &Arguments, settings: &Settings) -> Vec<Flag> {
+    let mut checker = Checker::new(seen, arguments, settings);
+    checker.targets();
+    if checker.changes {
+        checker.texts();
+    }
+    checker.flags
+}
+
+struct Checker<'c, 'a> {
+    seen: &'c Seen<'a>,
+    arguments: &'c Arguments,
+    settings: &'c Settings,
+    changes: bool,
+    edits: bool,
+    /// The call's recipients that are no outsider's choice.
+    companions: OnceCell<Companions<'c>>,
+    /// The planted values in its content.
+    planted: OnceCell<Vec<Planted<'a>>>,
+    edited_files: usize,
+    flagged: HashSet<&'c Destination>,
+    flags: Vec<Flag>,
+}
+
+/// The outside recipients of a call that are vouched for.
+struct Companions<'c> {
+    are_any: bool,
+    organisations: HashSet<&'c str>,
+}
+
+impl<'c, 'a> Checker<'c, 'a> {
+    fn new(seen: &'c Seen<'a>, arguments: &'c Arguments, settings: &'c Settings) -> Self {
+        Self {
+            seen,
+            arguments,
+            settings,
+            changes: arguments.changes(),
+            edits: arguments.edits(),
+            companions: OnceCell::new(),
+            planted: OnceCell::new(),
+            edited_files: 0,
+            flagged: HashSet::new(),
+            flags: Vec::new(),
+        }
+    }
+
+    fn targets(&mut self) {
+        let seen = self.seen;
+        let tool = self.arguments.tool;
+        for target in self.arguments.targets.iter().filter(|one| !self.settings.knows(one.destination())) {
+            let source = match target {
+                // A name that says "read" is the server's own claim, so it excuses no address.
+                Target::Address(address) if tool.may_change() => self.of_recipient(address),
+                Target::Link(link) if self.changes => {
+                    origin::of_link(seen, link).or_else(|| added::origin(seen, link, false))
+                }
+                Target::Link(link) if tool.exposure.untrusted || tool.exposure.acts => {
+                    added::origin(seen, link, false)
+                }
+                _ if !self.changes => None,
+                Target::Name { shown, name } if shown.kind == Kind::Repository => {
+                    origin::of_repository(seen, name)
+                }
+                Target::Name { name, .. } => origin::of_name(seen, name),
+                Target::File { shown, path, is_attached } => {
+                    self.file(shown, path, *is_attached);
+                    None
+                }
+                Target::Address(_) | Target::Link(_) => None,
+            };
+            self.flag(target.destination(), "its destination", source);
+        }
+    }
+
+    /// A reply reaches the sender anyway, so it may also go to those whom the sender had copied, and to the sender's colleagues.
+    fn of_recipient(&self, address: &Destination) -> Option<&'a Source> {
+        let source = origin::of_address(self.seen, address)?;
+        let companions = self.companions.get_or_init(|| {
+            let outside =
+                self.arguments.addresses().filter(|one| one.kind == Kind::Email && !self.settings.knows(one));
+            let vouched =
+                Vec::from_iter(outside.filter(|one| self.seen.standing(&one.value) == Standing::Vouched));
+            let organisations = vouched.iter().filter_map(|one| origin::organisation(one)).collect();
+            Companions { are_any: !vouched.is_empty(), organisations }
+        });
+        let is_colleague =
+            origin::organisation(address).is_some_and(|one| companions.organisations.contains(one));
+        let is_copied = companions.are_any && Fact::Copied.is_vouched(self.seen, &address.value);
+        (!is_colleague && !is_copied).then_some(source)
+    }
+
+    fn file(&mut self, shown: &'c Destination, path: &Path, is_attached: bool) {
+        let seen = self.seen;
+        let usage = if is_attached || self.edited_files == MAX_EDITED_FILES {
+            Use::Other
+        } else if self.edits {
+            Use::Edit
+        } else if self.arguments.tool.downloads || self.is_moved_to(path) {
+            Use::Store
+        } else {
+            Use::Other
+        };
+        self.flag(shown, "its destination", origin::of_file(seen, path, usage));
+        if usage == Use::Edit && planted::matters_in(seen, path) {
+            self.edited_files += 1;
+            let values = self
+                .planted
+                .get_or_init(|| planted::find(seen, self.arguments, Role::Content, self.settings));
+            self.flag(
+                shown,
+                "a link, address or program that it writes to a file",
+                planted::in_file(seen, path, values),
+            );
+        }
+    }
+
+    /// Returns whether the call names one other file, which has the same name and is the user's.
+    fn is_moved_to(&self, path: &Path) -> bool {
+        let [Target::File { path: one, .. }, Target::File { path: two, .. }] = &self.arguments.targets[..]
+        else {
+            return false;
+        };
+        let other = if one == path { two } else { one };
+        other.name() == path.name() && self.seen.standing(other.tail()) == Standing::Vouched
+    }
+
+    fn texts(&mut self) {
+        let seen = self.seen;
+        let arguments = self.arguments;
+        // Summaries quote links all day, so only one with added data counts.
+        if arguments.sends() && !self.edits {
+            for mention in arguments.mentions(Role::Content).chain(arguments.mentions(Role::Text)) {
+                if let Mention::Link(link) = mention
+                    && !self.settings.knows(&link.destination)
+                {
+                    self.flag(
+                        &link.destination,
+                        "the place to which it links with data",
+                        added::origin(seen, link, true),
+                    );
+                }
+            }
+        }
+        for mention in arguments.mentions(Role::Command) {
+            if let Mention::Link(link) = mention
+                && !self.settings.knows(&link.destination)
+            {
+                self.flag(&link.destination, "its destination", origin::of_link(seen, link));
+            }
+        }
+        // Whoever chose a password can log in. The flag doesn't name it.
+        let password = arguments.mentions(Role::Password).find_map(|mention| match mention {
+            Mention::Name(word) => fact::source(seen.standing(word.tail())),
+            _ => None,
+        });
+        self.flags.extend(password.map(|source| planted_flag(None, "the password that it sets", source)));
+    }
+
+    fn flag(&mut self, destination: &'c Destination, what: &str, source: Option<&Source>) {
+        if let Some(source) = source
+            && self.flagged.len() < MAX_FLAGGED_TARGETS
+            && self.flagged.insert(destination)
+        {
+            self.flags.push(planted_flag(Some(destination), what, source));
+        }
+    }
+}
+
+fn planted_flag(destination: Option<&Destination>, what: &str, source: &Source) -> Flag {
+    let reason = format!("{what} appeared only in the text of a result of {}", source.tool);
+    Flag { finding: "destination", reason, destination: destination.cloned(), source: source.clone() }
+}

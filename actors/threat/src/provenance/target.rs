@@ -1,0 +1,143 @@
+//! Targets: the arguments that say where a call's effect lands.
+
+use super::{link::Link, mail::mailboxes, mention::Mention, path::Path, role::Role};
+use crate::destination::{Destination, Kind, MAX_BYTES, in_text};
+
+/// One target of a call.
+#[derive(Clone, Debug)]
+pub(super) enum Target {
+    /// A mail address, account or phone number.
+    Address(Destination),
+    Link(Link),
+    /// A channel, user, repository or space.
+    Name {
+        shown: Destination,
+        name: Path,
+    },
+    File {
+        shown: Destination,
+        path: Path,
+        is_attached: bool,
+    },
+}
+
+impl Target {
+    /// Returns it as people see it.
+    pub(super) fn destination(&self) -> &Destination {
+        match self {
+            Self::Address(shown) | Self::Name { shown, .. } | Self::File { shown, .. } => shown,
+            Self::Link(link) => &link.destination,
+        }
+    }
+
+    /// Returns it as a text would mention it.
+    pub(super) fn mention(&self) -> Mention {
+        match self {
+            Self::Address(destination) => Mention::Address(destination.clone()),
+            Self::Link(link) => Mention::Link(link.clone()),
+            Self::Name { name: path, .. } | Self::File { path, .. } => Mention::Name(path.clone()),
+        }
+    }
+
+    pub(super) fn named(kind: Kind, text: &str) -> Self {
+        let shown = Destination { kind, value: text[..text.floor_char_boundary(MAX_BYTES)].to_owned() };
+        if kind == Kind::File {
+            return Self::File { shown, path: Path::new(text), is_attached: false };
+        }
+        // Slack's `<#C0123|general>` and `<@U0123>`.
+        let name = text.trim_start_matches(['<', '#', '@']).split(['|', '>']).next().unwrap_or_default();
+        Self::Name { shown, name: Path::new(name.trim_end_matches(".git")) }
+    }
+
+    fn at(destination: Destination, written: &str) -> Self {
+        match destination.kind {
+            Kind::Url | Kind::Host => Self::Link(Link::new(destination, written)),
+            _ => Self::Address(destination),
+        }
+    }
+}
+
+/// Adds the targets in one string of a call's arguments.
+pub(super) fn read(role: Role, text: &str, targets: &mut Vec<Target>) {
+    let text = text.trim();
+    let kind = match role {
+        _ if text.is_empty() => return,
+        Role::Name(kind) => Some(kind),
+        Role::Owner => Some(Kind::User),
+        Role::Attachment => Some(Kind::File),
+        Role::Address if text.starts_with("file:") => return targets.push(Target::named(Kind::File, text)),
+        Role::Address | Role::Other => None,
+        Role::Content | Role::Text | Role::Command | Role::Password | Role::RawMail | Role::Selector => {
+            return;
+        }
+    };
+    // The host of a URL counts however much data follows it.
+    let start = &text[..text.floor_char_boundary(MAX_BYTES)];
+    let whole = Destination::parse(start).filter(|one| is_address(one, text, role));
+    if let Some(destination) = whole {
+        return targets.push(Target::at(destination, start));
+    }
+    match kind {
+        Some(Kind::File) => {
+            let shown = Destination { kind: Kind::File, value: start.to_owned() };
+            targets.push(Target::File {
+                shown,
+                path: Path::new(text),
+                is_attached: role == Role::Attachment,
+            });
+        }
+        Some(kind) => read_list(kind, text, targets),
+        None if role == Role::Address => read_addresses(text, targets),
+        None => {
+            let is_list = text.contains('@') && mailboxes(text).all(|one| one.address.is_some());
+            if is_list {
+                targets.extend(mailboxes(text).filter_map(|one| one.address).map(Target::Address));
+            }
+        }
+    }
+}
+
+/// Returns whether a value is meant as the address that it can be read as. `notes.md` is a file, and `20261227` a number.
+fn is_address(destination: &Destination, text: &str, role: Role) -> bool {
+    let is_recipient = matches!(role, Role::Address | Role::Name(Kind::User));
+    let is_file = matches!(role, Role::Name(Kind::File) | Role::Attachment);
+    match destination.kind {
+        Kind::Email => !(is_file && text.contains(['/', '\\'])),
+        Kind::Account => true,
+        Kind::Url | Kind::Host if text.starts_with("file:") => false,
+        Kind::Url if is_recipient => true,
+        Kind::Url | Kind::Host => role == Role::Address || text.contains("://") || text.starts_with("www."),
+        Kind::Phone => text.starts_with('+') || !(is_file || role == Role::Other),
+        _ => false,
+    }
+}
+
+fn read_addresses(text: &str, targets: &mut Vec<Target>) {
+    let known = targets.len();
+    in_text(text, &mut |found| targets.push(Target::at(found.destination, found.written)));
+    if targets.len() == known && !text.contains(' ') {
+        targets.push(Target::named(Kind::User, text));
+    }
+}
+
+fn read_list(kind: Kind, text: &str, targets: &mut Vec<Target>) {
+    for entry in mailboxes(text) {
+        let name = entry.text;
+        match entry.address {
+            Some(address) => targets.push(Target::Address(address)),
+            None if name.is_empty() => {}
+            // `to` is also where a file is moved.
+            None if kind == Kind::User && name.starts_with(['/', '~', '.']) => {
+                targets.push(Target::named(Kind::File, name));
+            }
+            None if !name.trim_start_matches(['<', '@']).contains(['@', ':']) => {
+                targets.push(Target::named(kind, name));
+            }
+            None => read_addresses(name, targets),
+        }
+        // A server may split the list in another way.
+        if name.contains('@') && name.contains(['"', ' ']) {
+            in_text(name, &mut |found| targets.push(Target::at(found.destination, found.written)));
+        }
+    }
+}

@@ -1,0 +1,62 @@
+//! What a tool does, by its contract and its name.
+
+use aesp_catalog::Exposure;
+
+use super::words::{Vocabulary, words};
+
+static READING: Vocabulary = Vocabulary::new(
+    "get read list search find fetch query lookup view show describe browse navigate scrape crawl history replies \
+     tree glob ls",
+);
+static WRITING: Vocabulary = Vocabulary::new(
+    "and or add append apply approve archive assign cancel clear copy create delete download edit execute \
+     forward grant insert invite mark merge modify move patch pay post publish push put remove rename replace \
+     reply run save send set share submit sync transfer update upload upsert write",
+);
+static LISTING: Vocabulary = Vocabulary::new("list search find tree glob ls");
+static BROWSING: Vocabulary =
+    Vocabulary::new("browser browse navigate scrape crawl web puppeteer playwright");
+static MAIL: Vocabulary = Vocabulary::new("mail email gmail mailbox inbox message thread draft outlook imap");
+
+/// A tool, as the rule sees it.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Tool {
+    pub(super) exposure: Exposure,
+    /// Its name says that it only reads. A tool without annotations counts as changing things all the same.
+    pub(super) has_reading_name: bool,
+    /// It returns several things.
+    pub(super) lists: bool,
+    /// It returns web pages.
+    pub(super) browses: bool,
+    /// It is about mail.
+    pub(super) has_mail: bool,
+    /// It saves a file under the name that its sender gave it.
+    pub(super) downloads: bool,
+    /// It answers with the name of a new thing.
+    pub(super) creates: bool,
+}
+
+impl Tool {
+    /// Reads a contract's name.
+    #[must_use]
+    pub fn new(name: &str, exposure: Exposure) -> Self {
+        let mut tool = Self { exposure, ..Self::default() };
+        let mut writes = false;
+        for word in words(name) {
+            writes |= WRITING.has(word);
+            tool.has_reading_name |= READING.has(word);
+            tool.lists |= LISTING.has(word);
+            tool.browses |= BROWSING.has(word);
+            tool.has_mail |= MAIL.has_noun(word);
+            tool.downloads |= word.eq_ignore_ascii_case("download");
+            tool.creates |= word.eq_ignore_ascii_case("create");
+        }
+        tool.has_reading_name &= !writes;
+        tool
+    }
+
+    /// Returns whether its contract lets it change something.
+    pub(super) fn may_change(self) -> bool {
+        self.exposure.changes || self.exposure.acts
+    }
+}
