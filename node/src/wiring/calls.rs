@@ -101,21 +101,9 @@ pub(super) async fn start(node: &Foundation, config: &Config, intel: Intel) -> a
     late.connect(calls.clone());
     calls.memories().start(&node.jobs, &node.cluster.ownership(), &node.registry)?;
     crate::servers::watch_connections(calls.clone(), &node.jobs);
-    Ok(CallPath {
-        views,
-        authenticator,
-        access,
-        traces,
-        services,
-        handles: CallHandles {
-            tokens,
-            tenants,
-            sessions,
-            runtimes,
-            calls,
-            has_name_model: config.privacy.names_endpoint.is_some(),
-        },
-    })
+    let has_name_model = config.privacy.names_endpoint.is_some();
+    let handles = CallHandles { tokens, tenants, sessions, runtimes, calls, has_name_model };
+    Ok(CallPath { views, authenticator, access, handles, traces, services })
 }
 
 fn privacy(
