@@ -103,7 +103,8 @@ pub(super) fn entry(comparisons: &[Comparison<'_>]) -> Entry {
     }
     let parts = all.values(Role::UrlPart);
     if let Some(url) = all.values(Role::Value(Type::Url)).first() {
-        let is_whole = parts.len() <= 2 && parts.iter().all(|part| url.contains(part.trim_matches('/')));
+        let rest = after_host(url);
+        let is_whole = parts.len() <= 2 && parts.iter().all(|part| rest.contains(part.trim_matches('/')));
         return if is_whole && !has_port && !all.has(Role::Source) { all.read(Type::Url) } else { NARROWED };
     }
     if parts.is_empty() { all.hosts() } else { NARROWED }
@@ -185,6 +186,12 @@ impl<'a> Conjunction<'a> {
         }
         Entry::of(found)
     }
+}
+
+/// Returns a URL's path and query.
+fn after_host(url: &str) -> &str {
+    let without_scheme = url.split_once("://").map_or(url, |(_, rest)| rest);
+    without_scheme.find(['/', '?']).map_or("", |start| &without_scheme[start..])
 }
 
 /// Leaves out the addresses if there is a name, since they may serve other names, and a domain if there is a name below it.
