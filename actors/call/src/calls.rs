@@ -18,7 +18,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::{
     Access, Ask, Drain, Metrics, Views, abandoned::Abandoned, authorization::Authorization,
-    capacity::Capacity, drift::Drift, lent::Lent, throttle::Throttles,
+    capacity::Capacity, drift::Drift, lent::Lent, throttle::Throttles, timings::Timings,
 };
 
 /// What calls are made of.
@@ -73,6 +73,7 @@ struct Inner {
     throttles: Throttles,
     lent: Lent,
     abandoned: Abandoned,
+    timings: Timings,
     memories: Memories,
 }
 
@@ -114,6 +115,7 @@ impl Calls {
             throttles: Throttles::default(),
             lent: Lent::default(),
             abandoned: Abandoned::default(),
+            timings: Timings::default(),
             memories,
         }))
     }
@@ -162,6 +164,10 @@ impl Calls {
 
     pub(crate) fn throttles(&self) -> &Throttles {
         &self.0.throttles
+    }
+
+    pub(crate) fn timings(&self) -> &Timings {
+        &self.0.timings
     }
 
     pub(crate) fn lent(&self) -> &Lent {

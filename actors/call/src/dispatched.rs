@@ -13,7 +13,7 @@ use std::{collections::VecDeque, sync::Arc, time::Duration};
 
 use aesp_cluster::Fence;
 use aesp_proto::{
-    DispatchId, Error, ErrorCode,
+    DispatchId, Error, ErrorCode, Timestamp,
     v1::{StreamChunk, ToolResult},
 };
 use aesp_runtime::{Attempt, Dispatch, Enclosed, Holder, Lost, LostReason, Priority, Revisions, Update};
@@ -68,6 +68,10 @@ pub(crate) struct Running<'a> {
     pub(crate) streamed: Streamed,
     /// What it is charged for.
     pub(crate) used: aesp_cost::Used,
+    /// When the current attempt was dispatched.
+    pub(crate) dispatched_at: Option<Timestamp>,
+    /// When its result, or the last part of its stream, arrived.
+    pub(crate) answered_at: Option<Instant>,
     /// The parent of the Runtime's spans.
     pub(crate) trace: Option<TraceContext>,
 }
@@ -106,7 +110,7 @@ impl Running<'_> {
             self.holder = self.calls.runtimes().holder(self.dispatch);
             let dispatch = self.dispatch;
             self.calls.working(dispatch, Arc::clone(&self.permitted.standing));
-            let (ended, attempt) = self.attend(attempt).await;
+            let (ended, attempt) = self.attend_timed(attempt).await;
             self.calls.worked(dispatch);
             match ended {
                 Attended::Ended(ending) => return (ending, attempt),
@@ -235,6 +239,18 @@ impl Running<'_> {
                 ..enclosed
             },
         }
+    }
+
+    /// Waits on one attempt, and counts the tool's time: not what the Host needs before the dispatch or after the result.
+    async fn attend_timed(&mut self, attempt: Attempt) -> (Attended, Option<Attempt>) {
+        let began = Instant::now();
+        self.dispatched_at = Some(self.calls.access().clock.now());
+        self.answered_at = None;
+        let (attended, attempt) = self.attend(attempt).await;
+        if !matches!(attended, Attended::AgainWithNewId | Attended::NoLease(_) | Attended::Renew(_)) {
+            self.used.time += self.answered_at.unwrap_or_else(Instant::now).saturating_duration_since(began);
+        }
+        (attended, attempt)
     }
 
     /// Waits on one attempt.

@@ -275,10 +275,11 @@ impl Calls {
             holder: None,
             streamed: Streamed::default(),
             used: Used::default(),
+            dispatched_at: None,
+            answered_at: None,
         };
-        let began = tokio::time::Instant::now();
         let (mut ending, attempt) = run.run().await;
-        run.used.time = began.elapsed();
+        measure.ran(run.used.time);
         let mut masked = None;
         if let Ending::Answered(result) = &ending
             && run.permitted.validated.admitted.scanned
@@ -292,16 +293,16 @@ impl Calls {
         measure.enter(Stage::Record);
         let is_settled = !matches!(ending, Ending::Unknown(_));
         let may_have_run = run.sent || !matches!(ending, Ending::Refused(_));
-        let recorded = match run.record(ending, masked).await {
-            Ok(answer) => {
-                // INVARIANT A1: a Runtime forgets a result only after the call's end is durable.
-                if let Some(attempt) = attempt
-                    && is_settled
-                {
-                    attempt.acknowledge();
-                }
-                answer
-            }
+        let recorded = run.record(ending, masked).await;
+        // INVARIANT A1: a Runtime forgets a result only after the call's end is durable, or if no intent could be settled by it.
+        if let Some(attempt) = attempt
+            && is_settled
+            && (recorded.is_ok() || intended.is_none())
+        {
+            attempt.acknowledge();
+        }
+        let recorded = match recorded {
+            Ok(answer) => answer,
             Err(Unrecorded(error)) if may_have_run => Err(permitted.unrecorded(error)),
             Err(Unrecorded(error)) => Err(error),
         };

@@ -15,11 +15,13 @@ use tracing::warn;
 
 use crate::{
     Calls,
+    attributed::attribute,
     calls::DispatchRow,
     ending::host_failure,
     interrupted::{given_up, is_cut_by_stop},
     price::{Bill, is_same_attempt, post},
     screened::ToolOutput,
+    timings::Timing,
 };
 
 /// How often, and after how long, a result that could not be recorded is tried again: for about an hour.
@@ -46,6 +48,8 @@ impl LateResults for Late {
         if is_cut_by_stop(&result) {
             return LateSettled::Unwanted;
         }
+        let answered = Some(calls.access().clock.now());
+        calls.timings().note(dispatch, Timing { dispatched: None, answered });
         let reported = result.usage;
         let result = (!result.not_run).then(|| result.result.unwrap_or_default());
         settled(dispatch, Box::pin(calls.settle(identity, dispatch, result, reported)).await)
@@ -91,8 +95,13 @@ impl Calls {
                 }
                 let settled =
                     Box::pin(calls.settle(&identity, dispatch, Some(result.clone()), reported.clone())).await;
-                if settled.is_ok_and(|settled| settled != LateSettled::Later) {
-                    return;
+                match settled {
+                    Ok(LateSettled::Recorded | LateSettled::Unwanted) => {
+                        calls.runtimes().acknowledge(&identity, dispatch);
+                        return;
+                    }
+                    Ok(LateSettled::Elsewhere(_)) => return,
+                    Ok(LateSettled::Later) | Err(_) => {}
                 }
             }
             warn!(%dispatch, "gave up recording a result; the runtime keeps it");
@@ -109,12 +118,7 @@ impl Calls {
         mut result: Option<FunctionResult>,
         reported: HashMap<String, u64>,
     ) -> Result<LateSettled, Error> {
-        let found = self.store().run(move |tx| {
-            Box::pin(
-                async move { Ok::<_, Error>(tx.get::<DispatchRow>(TenantId::PLATFORM, &dispatch).await?) },
-            )
-        });
-        let Some(belongs) = found.await? else { return Ok(LateSettled::Unwanted) };
+        let Some(belongs) = self.dispatch_row(dispatch).await? else { return Ok(LateSettled::Unwanted) };
         let tenant = belongs.tenant;
         let session = belongs.session;
         // Asked first: only the owner knows what is about to be recorded.
@@ -126,7 +130,7 @@ impl Calls {
             // Nobody's yet, or about to leave this node.
             Err(aesp_cluster::Error::NotOwner { .. }) => return Ok(LateSettled::Later),
         };
-        let Some(row) = self.recorded_outcome(tenant, session, &belongs.invocation).await? else {
+        let Some(mut row) = self.recorded_outcome(tenant, session, &belongs.invocation).await? else {
             return Ok(LateSettled::Unwanted);
         };
         let open = matches!(row.state, OutcomeState::Intended | OutcomeState::Unknown);
@@ -144,10 +148,13 @@ impl Calls {
         };
         if !may {
             warn!(%dispatch, runtime = identity, "a Runtime tried to settle a call that was not its own");
+            // The denial is not the caller's, and must not count against it.
+            row.called_by = None;
             let event = self.settlement(&belongs, &row, EventOutcome::Denied, "another Runtime had the call");
             self.recorder().append(vec![event]).await?;
             return Ok(LateSettled::Unwanted);
         }
+        row.called_by = Box::pin(self.called_by(tenant, session, &row)).await?.map(Box::new);
         let reason = explain(result.as_mut());
         let (settled, kept, digest) = match &result {
             Some(result) => self.checked(&belongs, &row, result).await?,
@@ -160,7 +167,8 @@ impl Calls {
         let outcome = Outcome { settled, payload, event: Some(event.id) };
         let now = self.access().clock.now();
         let result_bytes = result.map_or(0, |result| result.content_json.len() as u64);
-        let used = Used { time: now.since(row.written_at), result_bytes, reported, is_cut_short: false };
+        let time = self.timings().ran(dispatch, row.written_at, now);
+        let used = Used { time, result_bytes, reported, is_cut_short: false };
         let bill = Bill::late(&row, settled, &used, &mut event)?;
         let posting = bill.posting.clone();
         let recorded = self
@@ -184,6 +192,15 @@ impl Calls {
             .await?;
         bill.mark_committed(self);
         Ok(recorded)
+    }
+
+    async fn dispatch_row(&self, dispatch: DispatchId) -> Result<Option<DispatchRow>, Error> {
+        let found = self.store().run(move |tx| {
+            Box::pin(
+                async move { Ok::<_, Error>(tx.get::<DispatchRow>(TenantId::PLATFORM, &dispatch).await?) },
+            )
+        });
+        found.await
     }
 
     /// Starts the record of a settlement.
@@ -212,6 +229,9 @@ impl Calls {
         event.session = Some(belongs.session);
         event.details.resource = format!("tool:{}@{}", row.tool, row.version);
         event.details.invocation_id.clone_from(&belongs.invocation);
+        if let Some(called_by) = &row.called_by {
+            attribute(&mut event, called_by);
+        }
         event
     }
 

@@ -16,6 +16,7 @@ use crate::{
     access::event_of,
     admitted::RefusedCall,
     approval::APPROVAL_ID,
+    attributed::attribute,
     permitted::Permitted,
     price::{Bill, post},
     protected::RunBy,
@@ -223,6 +224,9 @@ impl Calls {
             }
         };
         event.details.resource = format!("tool:{}@{}", row.tool, row.version);
+        if let Some(called_by) = &row.called_by {
+            attribute(&mut event, called_by);
+        }
         let view = self.views().get(tenant).await?;
         let payload = Box::pin(self.reported(&view, session, &row, &result, &mut event)).await?;
         let settled = if result.error.is_none() { Settled::Succeeded } else { Settled::Failed };
@@ -297,6 +301,7 @@ mod tests {
             subjects: Vec::new(),
             tokens: Vec::new(),
             held: None,
+            called_by: None,
             written_at: PERMITTED,
             keep_until: PERMITTED,
         }

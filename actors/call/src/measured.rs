@@ -84,10 +84,12 @@ impl Measure {
         let now = Instant::now();
         let took = now - self.stage_began;
         self.calls.metrics().stages[self.stage as usize].observe(took.as_secs_f64());
-        if self.stage == Stage::Run {
-            self.waited = Some(took);
-        }
         now
+    }
+
+    /// Notes how long Runtimes had the call. The rest of its time is the Host's.
+    pub(crate) fn ran(&mut self, time: Duration) {
+        self.waited = Some(time);
     }
 
     /// Returns the parent for the Runtime's spans: the current stage's, or else the client's.

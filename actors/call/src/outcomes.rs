@@ -17,6 +17,7 @@ use crate::{
     Caller, Calls,
     access::Granted,
     admitted::session_invalid,
+    attributed::attribute,
     disclosure::{Disclosure, masking_changed},
     price::{Bill, is_same_attempt, post},
 };
@@ -97,6 +98,12 @@ impl Calls {
         event.details.reason = format!("{}: {justification}", status.as_str_name());
         let outcome = Outcome { settled, payload: operator_payload(settled), event: Some(event.id) };
         let open = self.recorded_outcome(tenant, session, invocation).await?;
+        if let Some(row) = &open {
+            event.details.resource = format!("tool:{}@{}", row.tool, row.version);
+            if let Some(called_by) = Box::pin(self.called_by(tenant, session, row)).await? {
+                attribute(&mut event, &called_by);
+            }
+        }
         // Nobody knows what it has used beside the call itself.
         let bill = open
             .as_ref()

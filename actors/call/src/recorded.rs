@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use aesp_audit::{Event, Receipt, fields::RESULT_BYTES};
+use aesp_audit::{
+    Event, Receipt,
+    fields::{RESULT_BYTES, RUN_MS},
+};
 use aesp_cost::Ended;
 use aesp_privacy::DataRows;
 use aesp_proto::{
@@ -24,6 +27,7 @@ use crate::{
     paused::is_question,
     permitted::Permitted,
     price::Bill,
+    timings::Timing,
 };
 
 /// Why a call's end isn't durable. The caller gets no result, and the Runtime no acknowledgement.
@@ -47,6 +51,9 @@ impl Running<'_> {
         mut ending: Ending,
         masked: Option<FunctionResult>,
     ) -> Result<Result<Reply, Error>, Unrecorded> {
+        if matches!(ending, Ending::Unknown(_)) {
+            self.note_timing();
+        }
         let event = self.closing_event(&ending);
         let event_id = event.id;
         if let Ending::Answered(result) = &mut ending {
@@ -56,6 +63,7 @@ impl Running<'_> {
         let receipt = match self.commit_end(&ending, event).await {
             Ok(receipt) => receipt,
             Err(error) => {
+                self.note_timing();
                 self.record_later(ending);
                 return Err(Unrecorded(error));
             }
@@ -66,6 +74,16 @@ impl Running<'_> {
             Ending::Answered(result) => Ok(self.reply(result, masked, event_id, receipt)),
             Ending::Refused(error) | Ending::Failed(error) | Ending::Unknown(error) => Err(error),
         })
+    }
+
+    /// Notes when the tool ran, for whatever settles the open intent.
+    fn note_timing(&self) {
+        if let Some(dispatch) = self.intended
+            && let Some(dispatched) = self.dispatched_at
+        {
+            let answered = self.answered_at.is_some().then(|| dispatched.plus(self.used.time));
+            self.calls.timings().note(dispatch, Timing { dispatched: Some(dispatched), answered });
+        }
     }
 
     /// Keeps trying to settle an open intent by its result. A Runtime that stays connected doesn't deliver that again.
@@ -89,6 +107,7 @@ impl Running<'_> {
         );
         event.details.reason = ending.reason();
         event.details.fields.push(("duration_ms".into(), admitted.started.elapsed().as_millis().to_string()));
+        event.details.fields.push((RUN_MS.into(), self.used.time.as_millis().to_string()));
         event.details.fields.push(("attempts".into(), self.attempts.to_string()));
         if self.streamed.count() > 0 {
             event.details.fields.push(("chunks".into(), self.streamed.count().to_string()));
@@ -233,7 +252,7 @@ impl Running<'_> {
         row.dispatch = Some(self.dispatch);
         if row.held.is_some() {
             // A late result's time is charged from then.
-            row.written_at = admitted.at;
+            row.written_at = self.dispatched_at.unwrap_or(admitted.at);
         }
         let belongs = DispatchRow {
             tenant: admitted.caller.tenant(),

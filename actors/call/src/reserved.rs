@@ -154,7 +154,7 @@ impl Permitted {
                 // INVARIANT I1
                 if self.validated.contract.contract().effects() == Effects::NonIdempotent {
                     let cause = row.cause.as_ref().map(|cause| format!(": {cause}")).unwrap_or_default();
-                    let what = format!("an earlier attempt was interrupted{cause}");
+                    let what = format!("it was interrupted, and no result is recorded yet{cause}");
                     let admitted = &self.validated.admitted;
                     let unknown = outcome_unknown(&what, admitted.session.id, &row.invocation);
                     Err(Resend::of(&admitted.request).advise(unknown))
@@ -299,6 +299,7 @@ impl Permitted {
     pub(crate) fn open_row(&self, calls: &Calls) -> OutcomeRow {
         OutcomeRow {
             held: self.reservation.as_ref().map(|reservation| reservation.stored()),
+            called_by: Some(Box::new(self.validated.admitted.called_by())),
             ..self.row(calls)
         }
     }
@@ -320,6 +321,7 @@ impl Permitted {
             subjects: data.map(|data| data.named.clone()).unwrap_or_default(),
             tokens: data.map(|data| data.restored_tokens()).unwrap_or_default(),
             held: None,
+            called_by: None,
             written_at: calls.access().clock.now(),
             keep_until: admitted.session.outcomes_kept_until(),
         }

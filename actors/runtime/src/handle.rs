@@ -182,6 +182,11 @@ impl Runtimes {
         self.shared.cancel_anywhere(dispatch, reason);
     }
 
+    /// Lets a Runtime that is connected here forget a result that was recorded after its [`Attempt`] had ended.
+    pub fn acknowledge(&self, identity: &str, dispatch: DispatchId) {
+        self.shared.acknowledge_to(identity, dispatch);
+    }
+
     /// Tells the Runtime that holds an instance, if one does, that no further call will have its key.
     pub fn end_instance(&self, key: &str) {
         instances::end(&self.shared, key);

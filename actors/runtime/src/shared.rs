@@ -184,7 +184,8 @@ impl Shared {
         }
     }
 
-    fn acknowledge_to(&self, identity: &str, dispatch: DispatchId) {
+    /// The same, on all of a Runtime's connections to this node.
+    pub(crate) fn acknowledge_to(&self, identity: &str, dispatch: DispatchId) {
         for other in self.links.iter().filter(|other| other.is(identity)) {
             other.acknowledge(dispatch);
         }

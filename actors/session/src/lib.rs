@@ -58,7 +58,7 @@ pub use memory::{Memory, Past, Recalled, remember};
 pub use metrics::Metrics;
 pub use origin::Origin;
 pub use outcome::{
-    Outcome, OutcomeRow, OutcomeState, Settled, next_outcome, read_outcome, resolve, withdraw_intent,
+    CalledBy, Outcome, OutcomeRow, OutcomeState, Settled, next_outcome, read_outcome, resolve, withdraw_intent,
     write_first_outcome, write_intent, write_outcome,
 };
 pub use payload::Payload;

@@ -37,10 +37,25 @@ pub struct OutcomeRow {
     /// While it is open: the prices and the reservation that its end is charged by.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub held: Option<serde_json::Value>,
+    /// While it is open: who made the call, for the record of its settlement.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub called_by: Option<Box<CalledBy>>,
     /// When this was written.
     pub written_at: Timestamp,
     /// Until when it is kept at least; it goes when its session is purged.
     pub keep_until: Timestamp,
+}
+
+/// Who made a call, as its audit events say.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CalledBy {
+    /// The caller.
+    pub principal: PrincipalId,
+    /// For whom it acted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub on_behalf_of: Option<PrincipalId>,
+    /// Of the call's request.
+    pub correlation_id: String,
 }
 
 /// How far a call came.
@@ -226,6 +241,7 @@ pub async fn resolve(
     }
     row.state = OutcomeState::Resolved(outcome);
     row.written_at = now;
+    row.called_by = None;
     let held = row.held.take();
     put(tx, tenant, session, &row).await?;
     Ok(OutcomeRow { held, ..row })

@@ -464,6 +464,7 @@ fn row(invocation: &str) -> OutcomeRow {
         subjects: Vec::new(),
         tokens: Vec::new(),
         held: None,
+        called_by: None,
         written_at: START,
         keep_until: START,
     }

@@ -310,6 +310,9 @@ impl Runtime {
             if self.shared.ledger().is_idle() {
                 return;
             }
+            let running = self.shared.ledger().running();
+            let unacknowledged = self.shared.ledger().unacknowledged();
+            info!(running, unacknowledged, "runtime reconnects to deliver results before it stops");
             let endpoint = &self.endpoints[keeper.endpoint % self.endpoints.len()];
             if let Err(reason) = self.connect(endpoint, keeper).await {
                 self.failed(endpoint, &reason);
@@ -323,10 +326,17 @@ impl Runtime {
     /// Lets every connection finish its calls, and cancels what is left when the time is over.
     async fn leave(&self, keeper: &mut Keeper, time_left: Duration) {
         let reason = lock(&self.shared.drain_reason).clone();
-        info!(reason, running = self.shared.ledger().running(), "runtime drains");
+        let running = self.shared.ledger().running();
+        let unacknowledged = self.shared.ledger().unacknowledged();
+        info!(reason, running, unacknowledged, "runtime drains");
         self.shared.status.send_modify(|status| status.state = RuntimeState::Draining);
         if timeout(time_left, self.finish(keeper)).await.is_err() {
-            warn!(running = self.shared.ledger().running(), "calls did not end in time and are cancelled");
+            let running = self.shared.ledger().running();
+            let unacknowledged = self.shared.ledger().unacknowledged();
+            warn!(
+                running,
+                unacknowledged, "calls did not end in time and are cancelled, and their results dropped"
+            );
         }
         keeper.links.shutdown().await;
     }

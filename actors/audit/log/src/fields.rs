@@ -30,6 +30,7 @@ pub(crate) fn has_words(name: &str) -> bool {
             | CHARGE
             | COST
             | RESULT_BYTES
+            | RUN_MS
             | CREDENTIAL
     )
 }
@@ -49,6 +50,8 @@ pub const ARGUMENT_LABELS: &str = "argument_labels";
 pub const ARGUMENT_CLASSIFICATION: &str = "argument_classification";
 /// The size of a call's result and of the parts of its stream.
 pub const RESULT_BYTES: &str = "result_bytes";
+/// How long Runtimes had a call, in milliseconds.
+pub const RUN_MS: &str = "run_ms";
 /// The id of the access token that a call came with.
 pub const CREDENTIAL: &str = "credential";
 /// What threat detection flagged a call for, with [`BETWEEN`] between them.

@@ -5,6 +5,7 @@ use aesp_proto::{
     v1::{EventType, Outcome},
 };
 use aesp_runtime::Update;
+use tokio::time::Instant;
 use tracing::warn;
 
 use super::Running;
@@ -15,11 +16,13 @@ impl Running<'_> {
     pub(super) fn meter(&mut self, update: &mut Update) {
         match update {
             Update::Result(result) if !result.not_run => {
+                self.answered_at = Some(Instant::now());
                 self.used.report(std::mem::take(&mut result.usage));
                 self.used.result_bytes +=
                     result.result.as_ref().map_or(0, |result| result.content_json.len() as u64);
             }
             Update::Chunk(chunk) => {
+                self.answered_at = chunk.is_final.then(Instant::now);
                 self.used.report(std::mem::take(&mut chunk.usage));
                 self.used.result_bytes += chunk.payload.len() as u64;
             }

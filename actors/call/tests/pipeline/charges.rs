@@ -2,23 +2,31 @@
 
 use std::{sync::Arc, time::Duration};
 
-use aesp_audit::{Query, fields};
+use aesp_audit::{Event, Query, fields};
 use aesp_cost::{Budget, Settings, sheet};
 use aesp_proto::{
     Clock, Entropy, Error, ErrorCode, SystemClock,
-    v1::{BudgetDefinition, FunctionResult, ListBudgetsRequest, RateCard, ResultStatus, ToolResult},
+    v1::{
+        BudgetDefinition, EventType, FunctionResult, ListBudgetsRequest, Outcome, RateCard, ResultStatus,
+        ToolResult,
+    },
 };
 use aesp_runtime::{LateResults, Settled};
 use aesp_storage::Store;
+use futures::{future::join, poll};
+use tokio::time::{Instant, timeout};
 
-use crate::harness::{Pipeline, TENANT, UNANSWERED};
+use crate::harness::{HELD, Pipeline, TENANT, UNANSWERED, staged::Staged};
 
 const RUNTIME: &str = "spiffe://test/runtime";
 const NEVER: &str = r#"forbid(principal, action == AESP::Action::"tool.invoke", resource is AESP::Tool);"#;
 
 /// Starts a node with these rows of a rate card, and a hard budget of so many micro-units.
 async fn priced(rows: &str, amount: i64) -> Pipeline {
-    let pipeline = Pipeline::start(Store::for_tests()).await;
+    with_prices(Pipeline::start(Store::for_tests()).await, rows, amount).await
+}
+
+async fn with_prices(pipeline: Pipeline, rows: &str, amount: i64) -> Pipeline {
     let now = SystemClock.now();
     let rates = sheet::rates(&format!("tool,unit,price,charge\n{rows}"), "USD").expect("is a card");
     let card = &RateCard { rates, ..Default::default() };
@@ -79,6 +87,50 @@ async fn a_call_of_unknown_outcome_holds_its_cost_until_its_late_result_is_charg
     assert_eq!(charges(&pipeline).await, ["tool.settle succeeded 10"]);
     assert_eq!(budget(&pipeline).await, (10, 0));
     pipeline.call("write", "next".into(), b"{}").await.expect("what never ran is given back");
+}
+
+#[tokio::test]
+async fn a_result_that_is_recorded_later_pays_for_no_wait_names_its_caller_and_is_acknowledged() {
+    let folder = tempfile::tempdir().unwrap();
+    let (staged, store, _) = Staged::store(&folder);
+    let options = aesp_audit::Options { tenant_units: 1, ..Default::default() };
+    let pipeline = Pipeline::start_with(store, Arc::new(SystemClock), options).await;
+    // A millisecond costs one micro-unit.
+    let pipeline = with_prices(pipeline, "write,second,0.001", 1_000_000).await;
+    let entropy = Entropy::from_seed(1);
+    let append = || {
+        let event = Event::new(&entropy, TENANT, EventType::SystemEvent, "test.fill", Outcome::Success);
+        Box::pin(pipeline.recorder.append(vec![event]))
+    };
+    let fill_queue = async {
+        pipeline.dispatched(1).await;
+        staged.commits.hold_next();
+        let mut committing = append();
+        assert!(poll!(&mut committing).is_pending());
+        staged.commits.holds_one().await;
+        let mut waiting = append();
+        assert!(poll!(&mut waiting).is_pending());
+        pipeline.answers.add_permits(1);
+        (committing, waiting)
+    };
+    let began = Instant::now();
+    let (answer, (committing, waiting)) =
+        join(pipeline.call("write", "first".into(), HELD), fill_queue).await;
+    let at_most = i64::try_from(began.elapsed().as_millis()).unwrap();
+    answer.expect_err("no answer without a record");
+    staged.commits.release();
+    committing.await.unwrap();
+    waiting.await.unwrap();
+
+    let mut acknowledged = pipeline.acknowledged.clone();
+    let settled = timeout(Duration::from_secs(30), acknowledged.wait_for(|all| !all.is_empty()));
+    drop(settled.await.expect("the Runtime may forget the result").unwrap());
+    let (spent, held) = budget(&pipeline).await;
+    assert!(spent <= at_most && held == 0, "{spent} of at most {at_most}, and {held} held");
+    let log = aesp_audit::query(&pipeline.store, &Query::new(TENANT)).await.unwrap();
+    let find = |action: &str| log.events.iter().find(|event| event.action == action).unwrap();
+    assert_eq!(find("tool.settle").principal_id, pipeline.agent.to_string());
+    assert_eq!(find("tool.settle").correlation_id, find("tool.intent").correlation_id);
 }
 
 #[tokio::test]

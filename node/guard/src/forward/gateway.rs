@@ -206,7 +206,8 @@ where
             self.gateway.metrics.again.with_label_values(&[again.reason]).inc();
             if limit.get_or_insert_with(|| TimeLimit::start(FORWARD_TIMEOUT)).is_over() {
                 self.count("unreachable");
-                let mut error = unreachable();
+                let has_lease = self.gateway.handles.cluster.lease().is_held();
+                let mut error = if has_lease { unreachable() } else { without_store() };
                 if may_have_begun {
                     error = unknown_if_begun(self.unfinished(error));
                 }
@@ -497,6 +498,13 @@ impl Gateway {
     pub(super) async fn withhold(&self, caller: &Caller, action: &str, error: Error) -> Error {
         self.handles.access.refuse(caller, action, "forwarded answer", error).await
     }
+}
+
+/// Without the store no node owns a session, although all of them run.
+fn without_store() -> Error {
+    Error::new(ErrorCode::ServiceUnavailable, "this node can't reach the store at the moment")
+        .retry_after(Duration::from_millis(500))
+        .remedy("retry; if it lasts, have an operator check the store")
 }
 
 fn unreachable() -> Error {

@@ -199,6 +199,11 @@ impl Ledger {
         self.running.len()
     }
 
+    /// Returns how many results wait for their acknowledgement.
+    pub(crate) fn unacknowledged(&self) -> usize {
+        self.held.len()
+    }
+
     fn remember(&mut self, id: DispatchId) {
         self.seen.insert(id);
         self.seen_order.push_back(id);

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use aesp_audit::fields::RUN_MS;
 use aesp_proto::{
     ErrorCode,
     v1::{AuditEvent, Outcome, ToolAvailability, ToolVersionUsage},
@@ -45,7 +46,9 @@ impl Quality {
         let unanswered = u32::from(code.is_some_and(|code| UNANSWERED.contains(&code)));
         let sample = self.versions.entry(version.to_owned()).or_default();
         sample.callers.insert(event.principal_id.clone());
-        sample.took_ms.extend(event.metadata.get("duration_ms").and_then(|took| took.parse::<u64>().ok()));
+        // Events of earlier releases have only the whole call's time, with the Host's waits.
+        let took = event.metadata.get(RUN_MS).or_else(|| event.metadata.get("duration_ms"));
+        sample.took_ms.extend(took.and_then(|took| took.parse::<u64>().ok()));
         sample.calls += 1;
         sample.failed += u32::from(event.outcome() != Outcome::Success);
         sample.off_schema += u32::from(code == Some(ErrorCode::SchemaViolation));
