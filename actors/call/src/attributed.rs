@@ -37,53 +37,11 @@ impl Calls {
     }
 }
 
-/// Names the caller in an event. If somebody else acts in it, that is on the caller's behalf. What has no place left becomes a field.
+/// Names the caller in the event of a call's result.
 pub(crate) fn attribute(event: &mut Event, called_by: &CalledBy) {
-    let fields = &mut event.details.fields;
-    if *event.principal.get_or_insert(called_by.principal) == called_by.principal {
-        event.on_behalf_of = event.on_behalf_of.or(called_by.on_behalf_of);
-    } else {
-        let own = event.on_behalf_of.replace(called_by.principal);
-        fields.extend(own.map(|id| ("request_on_behalf_of".to_owned(), id.to_string())));
-        fields.extend(called_by.on_behalf_of.map(|id| ("call_on_behalf_of".to_owned(), id.to_string())));
-    }
-    if called_by.correlation_id.is_empty() {
-        return;
-    }
-    let own = std::mem::replace(&mut event.details.correlation_id, called_by.correlation_id.clone());
-    if !own.is_empty() && own != called_by.correlation_id {
-        fields.push(("request_correlation_id".to_owned(), own));
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use aesp_proto::{
-        Entropy, PrincipalId, actions,
-        v1::{EventType, Outcome},
-    };
-
-    use super::*;
-
-    #[test]
-    fn a_settlement_names_the_caller_whoever_makes_it() {
-        let [agent, user, operator] = [1, 2, 3].map(|byte| PrincipalId::from_bytes([byte; 16]));
-        let called_by =
-            CalledBy { principal: agent, on_behalf_of: Some(user), correlation_id: "call".into() };
-        let entropy = Entropy::from_seed(1);
-        let kind = EventType::ToolInvocation;
-        let mut late = Event::new(&entropy, TenantId::PLATFORM, kind, actions::TOOL_SETTLE, Outcome::Success);
-        let mut resolved = late.clone();
-        attribute(&mut late, &called_by);
-        assert_eq!((late.principal, late.on_behalf_of), (Some(agent), Some(user)));
-        assert_eq!(late.details.correlation_id, "call");
-
-        resolved.principal = Some(operator);
-        resolved.details.correlation_id = "request".into();
-        attribute(&mut resolved, &called_by);
-        assert_eq!((resolved.principal, resolved.on_behalf_of), (Some(operator), Some(agent)));
-        assert_eq!(resolved.details.correlation_id, "call");
-        let values = Vec::from_iter(resolved.details.fields.into_iter().map(|(_, value)| value));
-        assert_eq!(values, [user.to_string(), "request".to_owned()]);
+    event.principal = event.principal.or(Some(called_by.principal));
+    event.on_behalf_of = event.on_behalf_of.or(called_by.on_behalf_of);
+    if !called_by.correlation_id.is_empty() {
+        event.details.correlation_id.clone_from(&called_by.correlation_id);
     }
 }

@@ -17,7 +17,6 @@ use crate::{
     Caller, Calls,
     access::Granted,
     admitted::session_invalid,
-    attributed::attribute,
     disclosure::{Disclosure, masking_changed},
     price::{Bill, is_same_attempt, post},
 };
@@ -99,9 +98,9 @@ impl Calls {
         let outcome = Outcome { settled, payload: operator_payload(settled), event: Some(event.id) };
         let open = self.recorded_outcome(tenant, session, invocation).await?;
         if let Some(row) = &open {
-            event.details.resource = format!("tool:{}@{}", row.tool, row.version);
+            event.details.fields.push(("tool".into(), format!("{}@{}", row.tool, row.version)));
             if let Some(called_by) = Box::pin(self.called_by(tenant, session, row)).await? {
-                attribute(&mut event, &called_by);
+                event.details.fields.push(("caller".into(), called_by.principal.to_string()));
             }
         }
         // Nobody knows what it has used beside the call itself.
