@@ -37,7 +37,10 @@ const REMAINS: [(&str, &str); 13] = [
         "content that releases before 0.3.0 captured, unless the call named the subject, and tokens that they didn't link to the subject",
     ),
     ("approvals", "values that an agent wrote in clear into a call that needed approval"),
-    ("other_identifiers", "data that the Host holds only under another identifier of the subject"),
+    (
+        "other_identifiers",
+        "data that the Host holds only under another identifier of the subject, or another form of a phone number; a name is no identifier",
+    ),
     (
         "audit_skeleton",
         "the ids, time, type, action and outcome of audit events, and each call's own event without its content",
@@ -60,6 +63,8 @@ pub struct Erased {
     pub name: SubjectName,
     /// Whether the subject is an account.
     pub is_account: bool,
+    /// Whether the Host held more than the records of the subject's requests.
+    pub has_data: bool,
     /// What went beside the subject's keys.
     pub linked: Linked,
     /// Random bytes for the hashes of the name.
@@ -84,9 +89,9 @@ pub async fn certificate(
         let key_id = HEXLOWER.encode(&key.to_bytes());
         destroyed.push(json!({ "key_id": key_id, "destroyed_at": row.at.rfc3339(), "by": row.by }));
     }
-    let result = if keys > 0 || erased.linked != Linked::default() {
+    let result = if erased.has_data {
         "erased"
-    } else if destroyed.is_empty() {
+    } else if destroyed.len() <= keys {
         "nothing_found"
     } else {
         "already_erased"

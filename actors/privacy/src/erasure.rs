@@ -179,6 +179,7 @@ pub async fn forget(
     tx: &Transaction,
     tenant: TenantId,
     subject: PrincipalId,
+    has_data: bool,
     now: Timestamp,
 ) -> Result<Vec<String>, Error> {
     tx.delete_all::<ConsentRow>(tenant, &encode(&subject))?;
@@ -186,5 +187,5 @@ pub async fn forget(
     recipients::forget(tx, tenant, subject, now)?;
     // Running calls lose the subject's consent.
     tx.bump_revision(tenant).await?;
-    close_requests_of(tx, tenant, subject, SubjectRequestKind::Erase, now).await
+    close_requests_of(tx, tenant, subject, SubjectRequestKind::Erase, has_data, now).await
 }

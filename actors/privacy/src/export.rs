@@ -14,11 +14,22 @@ use serde_json::Value;
 use crate::{CONTENT, CONTENT_IN, LookUp, capture::is_capture_of, mask::dictated, owners::Owners};
 
 /// What every export lacks, and why.
-const LEFT_OUT: [(&str, &str); 7] = [
+const LEFT_OUT: [(&str, &str); 9] = [
     ("credentials in results", "they would give access to whoever reads the export"),
-    ("other people's values, and captured content that is also about them", "they are not the subject's"),
     (
-        "data under the subject's other identifiers",
+        "values that were recognised as other people's, and captured content that is also about them",
+        "they are not the subject's; free text, and fields that no type finds, are not checked and may be about others",
+    ),
+    (
+        "values and records that may be the subject's or somebody else's",
+        "their record names several people, and its keys don't say whose they are",
+    ),
+    (
+        "records without an identifier of the subject, such as those with only a name or a tool's own id",
+        "the Host can't link them to the subject, unless the call named or looked up the subject",
+    ),
+    (
+        "data under the subject's other identifiers, or another form of a phone number",
         "identifiers are linked only within one record; export each",
     ),
     (

@@ -25,6 +25,7 @@ mod mask;
 mod names;
 mod naming;
 mod owners;
+mod people;
 mod placeholder;
 mod privacy;
 mod recipients;
@@ -39,6 +40,7 @@ mod subject;
 #[cfg(test)]
 mod tests;
 mod tokens;
+mod warnings;
 
 pub use aesp_detect::{
     AllowList, BINARY, Classification, DataType, Detector, Finding, Hints, Scanned, StreamScanner, TOKEN,
@@ -57,6 +59,7 @@ pub use look_up::LookUp;
 pub use mask::{partial, redacted};
 pub use names::NameModel;
 pub use naming::{SubjectName, token_in};
+pub use people::check_one_person;
 pub use placeholder::Placeholder;
 pub use privacy::{Privacy, Wiring, unscanned};
 pub use recipients::recipients;
@@ -66,5 +69,6 @@ pub use rows::{DataRows, Prepared, Unsealed};
 pub use rules::{Action, Direction, Mode, Rules, Settings};
 pub use schema::{relax_parameters, relax_result};
 pub use sealed::open;
-pub use subject::{next_session, pseudonym};
+pub use subject::{has_data, next_session, pseudonym};
 pub use tokens::{Restored, tokens_of};
+pub use warnings::{erasure_warnings, export_warnings, identifier_warning};

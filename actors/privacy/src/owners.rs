@@ -1,7 +1,10 @@
 //! Decides whose the values of a document are. Pure.
 //!
 //! The detector says which findings form a record. A record's values belong to every identifier in it, so any of these erases them all.
-//! Somebody else whom the record names, such as a manager, is a party of his own.
+//! Somebody else whom the record names, such as a manager, is a party of his own. Where the keys show several sides, such as a sender and
+//! a recipient, each owns only its values, and erases the others'.
+
+mod sides;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -16,7 +19,7 @@ const MAX_OWNERS: usize = 16;
 /// More addresses are a list of people. So are more identifiers without an address or a name.
 const MAX_OF_ONE: usize = 8;
 /// A first, a middle and a last name.
-const NAME_PARTS: usize = 3;
+pub(crate) const NAME_PARTS: usize = 3;
 /// The number of the party that a record is about.
 const MAIN: usize = 0;
 
@@ -80,8 +83,7 @@ impl Owners {
                 main = Some(party);
             }
             let main = main.filter(|main| main.record == party.record);
-            for member in &party.members {
-                let mut ownership = party.ownership(member);
+            for (member, mut ownership) in party.ownerships() {
                 let is_unowned = ownership.all().is_empty();
                 // Without an identifier of his own, a third party's values go with the record.
                 if is_unowned && let Some(main) = main {
@@ -133,6 +135,7 @@ impl Owners {
     }
 }
 
+#[derive(Clone, Copy)]
 struct Member<'a> {
     finding: &'a Finding,
     /// The value's pseudonym, if it identifies.
@@ -150,6 +153,8 @@ struct Party<'a> {
     shape: Shape,
     /// How many people with an identifier it shows at least.
     people: usize,
+    /// Its members by person, if their keys show several.
+    sides: Vec<Self>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -166,6 +171,18 @@ enum Shape {
 
 impl<'a> Party<'a> {
     fn new(record: u32, is_main: bool, members: Vec<Member<'a>>) -> Self {
+        let mut party = Self::undivided(record, is_main, members);
+        if party.shape != Shape::Crowd {
+            let sides = sides::split(&party.members, is_main);
+            party.sides = sides.into_iter().map(|side| Self::undivided(record, is_main, side)).collect();
+        }
+        if !party.sides.is_empty() {
+            party.people = 2;
+        }
+        party
+    }
+
+    fn undivided(record: u32, is_main: bool, members: Vec<Member<'a>>) -> Self {
         let mut identifiers = Vec::new();
         add_distinct(&mut identifiers, members.iter().filter(|member| is_address(member.finding)));
         let addresses = identifiers.len();
@@ -187,7 +204,24 @@ impl<'a> Party<'a> {
             Shape::Addresses | Shape::People | Shape::Crowd => 2,
         };
         identifiers.truncate(if is_crowd { 0 } else { MAX_OWNERS });
-        Self { record, is_main, members, identifiers, shape, people }
+        Self { record, is_main, members, identifiers, shape, people, sides: Vec::new() }
+    }
+
+    fn ownerships(&self) -> Vec<(Member<'a>, Ownership)> {
+        if self.sides.is_empty() {
+            return self.members.iter().map(|member| (*member, self.ownership(member))).collect();
+        }
+        let mut all = Vec::new();
+        for side in &self.sides {
+            for member in &side.members {
+                let mut ownership = side.ownership(member);
+                for subject in self.ownership(member).all() {
+                    ownership.add_eraser(subject);
+                }
+                all.push((*member, ownership));
+            }
+        }
+        all
     }
 
     fn ownership(&self, member: &Member<'_>) -> Ownership {
@@ -262,7 +296,8 @@ fn is_answer_to(look_up: &LookUp, parties: &[Party<'_>]) -> bool {
             look_up.types.contains(&member.finding.data_type.name)
                 && member.identifier.is_some_and(|identifier| !is_known(&identifier))
         });
-        if is_somebody_else || party.shape != Shape::Person || count_names(&party.members) > 1 {
+        let is_one = party.shape == Shape::Person && party.sides.is_empty();
+        if is_somebody_else || !is_one || count_names(&party.members) > 1 {
             return false;
         }
         let own_names = names_of(&party.members);

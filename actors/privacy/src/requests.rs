@@ -10,11 +10,14 @@ use aesp_proto::{
         SubjectRequestKind,
     },
 };
-use aesp_storage::{Kind, Row, Scan, Transaction, encode};
+use aesp_storage::{Kind, Row, Scan, Store, Transaction, encode};
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 
-use crate::{inventory::after, sealed::Sealed};
+use crate::{
+    inventory::after,
+    sealed::{Sealed, is_readable},
+};
 
 const DAY: u64 = 24 * 3_600;
 /// No month is shorter. Source: GDPR Article 12(3).
@@ -23,6 +26,7 @@ const REMIND_BEFORE: Duration = Duration::from_secs(7 * DAY);
 /// All open requests are read at once.
 const MAX_OPEN: usize = 5_000;
 const REMINDERS_AT_ONCE: usize = 200;
+const PAGE: usize = 1_000;
 const MAX_REASON_BYTES: usize = 1_000;
 const OPEN: [u8; 1] = [0];
 const CLOSED: [u8; 1] = [1];
@@ -38,6 +42,9 @@ struct RequestRow {
     /// 1 once it was reported as due, 2 as overdue.
     reminded: u8,
     closed: Option<(Timestamp, String)>,
+    /// Whether the subject had no key before. Such a key is no sign of other data.
+    #[serde(default)]
+    has_drawn_key: bool,
 }
 
 impl Row for RequestRow {
@@ -109,10 +116,19 @@ pub async fn open_request(
         )
         .remedy("answer some first: aesp privacy request list"));
     }
+    let has_drawn_key = tx.audit_subjects(tenant, subject).await?.is_empty();
     let identifier =
         Sealed::new(&[tx.subject_sealer(tenant, subject).await?], id.as_bytes(), &asked.subject.trim())?;
-    let row =
-        RequestRow { kind: asked.kind, subject, identifier, received_at, due_at, reminded: 0, closed: None };
+    let row = RequestRow {
+        kind: asked.kind,
+        subject,
+        identifier,
+        received_at,
+        due_at,
+        reminded: 0,
+        closed: None,
+        has_drawn_key,
+    };
     tx.put(tenant, &(OPEN, id), &row).await?;
     row.into_wire(tx, tenant, id, now).await
 }
@@ -141,7 +157,7 @@ pub async fn close_request(
     row.into_wire(tx, tenant, id, now).await
 }
 
-/// Closes a subject's open requests of one kind as done, and returns their ids.
+/// Closes a subject's open requests of one kind, and returns their ids. `has_data` says whether the export or erasure found any.
 ///
 /// # Errors
 /// The store's.
@@ -150,15 +166,43 @@ pub async fn close_requests_of(
     tenant: TenantId,
     subject: PrincipalId,
     kind: SubjectRequestKind,
+    has_data: bool,
     now: Timestamp,
 ) -> Result<Vec<String>, Error> {
+    let resolution = if has_data { "done" } else { "nothing found under this identifier" };
     let mut closed = Vec::new();
     for (id, row) in open_rows(tx, tenant).await? {
         if row.subject == subject && row.kind == i32::from(kind) {
-            closed.push(close_request(tx, tenant, id, "done", now).await?.request_id);
+            closed.push(close_request(tx, tenant, id, resolution, now).await?.request_id);
         }
     }
     Ok(closed)
+}
+
+/// Returns whether the subject's present key was drawn to record a request.
+pub(crate) async fn is_key_of_request(
+    store: &Store,
+    tenant: TenantId,
+    subject: PrincipalId,
+) -> Result<bool, Error> {
+    let mut after = None;
+    loop {
+        let scan = Scan { after, limit: PAGE, ..Scan::default() };
+        let rows = store.run(move |tx| Box::pin(tx.scan::<RequestRow>(tenant, scan.clone()))).await?;
+        for (_, row) in &rows {
+            if row.subject == subject && row.has_drawn_key {
+                let sealed = row.identifier.bytes()?;
+                let sealed = sealed.as_slice();
+                if store.run_borrowing(move |tx| Box::pin(is_readable(tx, tenant, sealed))).await? {
+                    return Ok(true);
+                }
+            }
+        }
+        if rows.len() < PAGE {
+            return Ok(false);
+        }
+        after = rows.last().map(|(key, _)| encode(key));
+    }
 }
 
 /// Returns the requests among the next `limit`, open ones first: all of them, or one subject's.

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use aesp_proto::{Error, PrincipalId, SessionId, TenantId};
+use aesp_proto::{Error, PrincipalId, SessionId, TenantId, Timestamp};
 use aesp_storage::{Kind, Row, Scan, Store, TenantKeys, Transaction, encode};
 use serde::{Deserialize, Serialize};
 use unicode_normalization::UnicodeNormalization as _;
+
+use crate::{consents, recipients, requests::is_key_of_request};
 
 const MAX_IDENTIFIER_BYTES: usize = 256;
 /// From so many digits on, separators are formatting. In a shorter number such as `12-3` they may be part of the identifier.
@@ -73,6 +75,35 @@ pub async fn next_session(
     let after = after.map(|session| encode(&(subject, session)));
     let scan = Scan { prefix: encode(&subject), after, limit: 1, reverse: false };
     Ok(tx.scan::<SubjectSession>(tenant, scan).await?.pop().map(|((_, session), _)| session))
+}
+
+/// Returns whether the Host holds more about a subject than the records of its requests.
+///
+/// # Errors
+/// The store's.
+pub async fn has_data(
+    store: &Store,
+    tenant: TenantId,
+    subject: PrincipalId,
+    now: Timestamp,
+) -> Result<bool, Error> {
+    if store.run(move |tx| Box::pin(has_rows(tx, tenant, subject, now))).await? {
+        return Ok(true);
+    }
+    // Audit events outlast those rows, and only the key shows that there are any.
+    let keys = store.run(move |tx| Box::pin(tx.audit_subjects(tenant, subject))).await?;
+    Ok(!keys.is_empty() && !is_key_of_request(store, tenant, subject).await?)
+}
+
+async fn has_rows(
+    tx: &Transaction,
+    tenant: TenantId,
+    subject: PrincipalId,
+    now: Timestamp,
+) -> Result<bool, Error> {
+    Ok(next_session(tx, tenant, subject, None).await?.is_some()
+        || !consents(tx, tenant, subject, now).await?.is_empty()
+        || !recipients(tx, tenant, subject, now).await?.is_empty())
 }
 
 /// Returns all sessions whose calls concerned the subject.

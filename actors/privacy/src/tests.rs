@@ -18,6 +18,7 @@ use super::{consent::has_basis, *};
 mod erasure;
 mod hidden_values;
 mod look_up;
+mod people;
 mod write_back;
 
 const TENANT: TenantId = TenantId::from_bytes([7; 16]);

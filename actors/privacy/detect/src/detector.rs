@@ -15,7 +15,7 @@ use crate::{
     keys::Keys,
     literals::Literals,
     locate::{Known, Locate},
-    parts,
+    parts, qualifier,
     rule::{Rule, ascii, list},
     tables,
     tenant::Tenant,
@@ -216,6 +216,7 @@ impl Detector {
         }
         let mut findings = locate.findings;
         parts::assign_records(evidence.parts, json.len(), &mut findings);
+        qualifier::assign(evidence.qualified, &mut findings);
         Ok((findings, evidence.running.unwrap_or_default()))
     }
 
@@ -230,6 +231,7 @@ impl Detector {
         locate.leaf(&mut (), &Leaf::plain(text))?;
         let mut findings = locate.findings;
         parts::assign_records(evidence.parts, text.len(), &mut findings);
+        qualifier::assign(evidence.qualified, &mut findings);
         Ok(findings)
     }
 }

@@ -27,6 +27,7 @@ use crate::{
     labels::{Labels, Signs},
     lexicon::Lexicon,
     parts::Part,
+    qualifier::Qualified,
     schema::Declared,
     text::Scan,
 };
@@ -64,6 +65,7 @@ pub(crate) struct Evidence<'d> {
     /// The values that a text writes with escapes, by their leaf, start and end.
     decoded: BTreeMap<[usize; 3], String>,
     pub(crate) parts: Vec<Part>,
+    pub(crate) qualified: Vec<Qualified>,
     /// `None` outside streams.
     pub(crate) running: Option<Vec<Running>>,
     /// The document that was judged, if the input has text blobs.
@@ -146,6 +148,7 @@ impl<'d> Evidence<'d> {
             repeated: Lexicon::new(false),
             decoded: BTreeMap::new(),
             parts: Vec::new(),
+            qualified: Vec::new(),
             running: None,
             opened: None,
             may_have_blob: false,

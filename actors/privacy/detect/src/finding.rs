@@ -4,7 +4,7 @@ use std::{ops::Range, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use crate::Opened;
+use crate::{Opened, Qualifier};
 
 /// The type of the Host's own tokens, such as `<EMAIL_ADDRESS_0123456789abcdef>`.
 pub const TOKEN: &str = "TOKEN";
@@ -119,6 +119,8 @@ pub struct Finding {
     pub record_span: Range<usize>,
     /// Whether its key says that it belongs to somebody else whom the record names, as `manager_email` does.
     pub is_third_party: bool,
+    /// What its key says about which of the record's people it belongs to.
+    pub qualifier: Qualifier,
     /// The input with its text blobs decoded, if it has any. All findings of one input share it.
     pub opened: Option<Arc<Opened>>,
 }

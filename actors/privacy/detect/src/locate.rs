@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::{
-    DataType, Detector, Error, Finding, MAX_FINDINGS, Place,
+    DataType, Detector, Error, Finding, MAX_FINDINGS, Place, Qualifier,
     evidence::{Evidence, is_running},
     folding::{Folded, plain_spelling},
     hit::{Basis, Hit, resolve},
@@ -167,6 +167,7 @@ impl Visitor for Locate<'_> {
                 record: 0,
                 record_span: 0..0,
                 is_third_party: false,
+                qualifier: Qualifier::None,
                 opened: self.evidence.opened.clone(),
             });
         }

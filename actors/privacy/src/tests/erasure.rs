@@ -39,7 +39,7 @@ impl Fixture {
         id
     }
 
-    async fn exported(&self, document: &Value, identifier: &str, is_named: bool) -> Value {
+    pub(super) async fn exported(&self, document: &Value, identifier: &str, is_named: bool) -> Value {
         let data = self.call(SESSION).await;
         let json = document.to_string().into_bytes();
         let findings = data.detector.scan(&json, &Hints::default()).unwrap();
@@ -190,7 +190,7 @@ async fn recipients_have_their_first_and_last_day() {
     let [one] = &found[..] else { panic!("{found:?}") };
     assert_eq!([&one.tool, &one.direction, &one.form], ["lookup", "results", "tokenize"]);
     assert_eq!([one.first_at_ms, one.last_at_ms], [first.0, now.0]);
-    fixture.store.run(move |tx| Box::pin(forget(tx, TENANT, bob, now))).await.unwrap();
+    fixture.store.run(move |tx| Box::pin(forget(tx, TENANT, bob, true, now))).await.unwrap();
     assert!(
         fixture.store.run(move |tx| Box::pin(recipients(tx, TENANT, bob, now))).await.unwrap().is_empty()
     );

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use aesp_audit::{DATA_SUBJECT, Event};
 use aesp_call::{Calls, Granted};
-use aesp_privacy::{Erased, Erasure, SubjectName};
+use aesp_privacy::{Erased, Erasure, Linked, SubjectName};
 use aesp_proto::{
     Error, ErrorCode, PrincipalId, SubjectRequestId, TenantId,
     v1::{self, Consent, Consents, EventType, Outcome, privacy_service_server::PrivacyService},
@@ -95,11 +95,16 @@ impl Privacy {
         // An erased event's charge can't be rolled up any more.
         aesp_cost::caught_up(&base.store, tenant).await?;
         let holds = aesp_session::check_holds(&base.store, tenant, subject).await?;
+        aesp_privacy::check_one_person(&base.store, tenant, subject, &name.identifier).await?;
         let by = granted.caller().principal_id();
         let erasure = Erasure { holds, reason, by, at: base.clock.now() };
+        let is_known = aesp_privacy::has_data(&base.store, tenant, subject, erasure.at).await?;
         let linked = erasure.erase_linked(&base.store).await?;
         let is_account = base.views.get(tenant).await?.identity.principal(subject).is_some();
-        Ok((erasure, Erased { name, is_account, linked, salt: base.entropy.bytes() }))
+        let keys = base.store.run(move |tx| Box::pin(tx.audit_subjects(tenant, subject))).await?;
+        // An account's events are sealed under its key, also if a request drew that.
+        let has_data = is_known || linked != Linked::default() || (is_account && !keys.is_empty());
+        Ok((erasure, Erased { name, is_account, has_data, linked, salt: base.entropy.bytes() }))
     }
 }
 
@@ -322,7 +327,7 @@ impl PrivacyService for Privacy {
                     .await?;
                 let keys = keys.keys.len();
                 aesp_threat::forget(tx, tenant, subject).await?;
-                let closed = aesp_privacy::forget(tx, tenant, subject, now).await?;
+                let closed = aesp_privacy::forget(tx, tenant, subject, erased.has_data, now).await?;
                 let statement = aesp_privacy::certificate(tx, erasure, erased, keys).await?;
                 let fields = vec![
                     ("keys".to_owned(), keys.to_string()),

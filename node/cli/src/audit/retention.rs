@@ -149,6 +149,9 @@ impl Hold {
         let tenant_id = ctx.tenant();
         match self {
             Self::Place { principal, subject, from, to, reason } => {
+                if let Some(warning) = aesp_privacy::identifier_warning(&subject) {
+                    ctx.console.note(&warning)?;
+                }
                 let request = v1::PlaceLegalHoldRequest {
                     tenant_id,
                     principal_id: principal,

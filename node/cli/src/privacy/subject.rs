@@ -3,7 +3,9 @@
 use std::path::PathBuf;
 
 use aesp_audit::{PublicKey, Statement};
-use aesp_privacy::{CERTIFICATE, is_certificate_of, token_in};
+use aesp_privacy::{
+    CERTIFICATE, erasure_warnings, export_warnings, identifier_warning, is_certificate_of, token_in,
+};
 use aesp_proto::v1::{self, SubjectRequestKind};
 use clap::{Args, Subcommand, ValueEnum};
 use data_encoding::HEXLOWER;
@@ -89,12 +91,20 @@ pub(crate) struct Verify {
     subject: Option<String>,
 }
 
+fn warn(ctx: &Context, warnings: impl IntoIterator<Item = String>) -> Result<(), Failure> {
+    for warning in warnings {
+        ctx.console.note(&warning)?;
+    }
+    Ok(())
+}
+
 impl Request {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let mut privacy = ctx.client()?.privacy();
         let tenant_id = ctx.tenant();
         let answer = match self {
             Self::Open { kind, subject, received, due } => {
+                warn(ctx, identifier_warning(&subject))?;
                 let kind = match kind {
                     Kind::Export => SubjectRequestKind::Export,
                     Kind::Erase => SubjectRequestKind::Erase,
@@ -150,6 +160,7 @@ impl Export {
             }
         }
         bar.finish_and_clear();
+        let warnings = export_warnings(&self.subject, &all);
         let mut export = to_json("ExportDataSubjectResponse", &all)?;
         if let Value::Object(fields) = &mut export {
             fields.remove("next_cursor");
@@ -159,7 +170,8 @@ impl Export {
             "subject_id": all.subject_id, "consents": all.consents.len(), "values": all.values.len(),
             "results": all.results.len(), "events": all.events.len(), "recipients": all.recipients.len(),
         });
-        output.write(ctx, &export, counts)
+        output.write(ctx, &export, counts)?;
+        warn(ctx, warnings)
     }
 }
 
@@ -168,7 +180,7 @@ impl Erase {
         let output = Output::create(self.file.as_deref())?;
         let request = v1::EraseDataSubjectRequest {
             tenant_id: ctx.tenant(),
-            subject: self.subject,
+            subject: self.subject.clone(),
             reason: self.reason,
         };
         let answer = ctx.client()?.privacy().erase_data_subject(request).await?.into_inner();
@@ -178,12 +190,9 @@ impl Erase {
         output.write(
             ctx,
             &certificate,
-            json!({ "subject_id": answer.subject_id, "destroyed_keys": keys }),
+            json!({ "subject_id": answer.subject_id, "destroyed_keys": keys, "result": certificate["statement"]["result"] }),
         )?;
-        if certificate["statement"]["result"].as_str().map_or(keys == 0, |result| result == "nothing_found") {
-            ctx.console.note("The Host held nothing under this identifier. Check its spelling, and try the person's other identifiers.")?;
-        }
-        Ok(())
+        warn(ctx, erasure_warnings(&self.subject, &certificate["statement"]))
     }
 }
 
@@ -217,6 +226,9 @@ impl Verify {
         ctx.console.value(
             &json!({ "verified": true, "trusted": trusted, "key": key, "statement": certificate.statement }),
         )?;
+        if certificate.statement["result"] == "nothing_found" {
+            ctx.console.note("The certificate says that nothing was found, not that data was erased.")?;
+        }
         if !trusted {
             ctx.console
                 .note("Anyone can sign with a key of their own: give --key to be sure that this Host did.")?;

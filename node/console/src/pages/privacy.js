@@ -36,9 +36,10 @@ const exportData = ({ subject, subject_id, request_id }) =>
     label: "Export",
     title: `Export the data of ${subject}`,
     needs: "privacy.export",
-    about: "This saves all that the Host holds about the subject, unmasked, and closes the request.",
+    about: "This saves what the Host holds under this identifier, unmasked, and closes the request.",
     run: async () => {
-      const pages = [await api("POST /v1/privacy/exports", { subject: subject_id })];
+      // By its identifier, so that the Host checks whether people share it.
+      const pages = [await api("POST /v1/privacy/exports", { subject: !subject || TOKEN.test(subject) ? subject_id : subject })];
       for (let cursor = pages[0]?.next_cursor; cursor; cursor = pages.at(-1)?.next_cursor)
         pages.push(await api("POST /v1/privacy/exports", { subject: subject_id, cursor }));
       /** @type {Record<string, unknown>} */

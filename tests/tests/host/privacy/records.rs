@@ -83,8 +83,11 @@ async fn a_record_is_exported_and_erased_with_its_captured_content() {
     }
     let his = officer.run(&format!("privacy export --subject {manager}")).await;
     assert_eq!(his["values"][0]["value"], "sales@example.com");
+    officer.run("privacy request open erase --subject nobody@example.org").await;
     let unknown = officer.run("privacy erase --subject nobody@example.org").await;
     assert_eq!(unknown["statement"]["result"], "nothing_found");
+    let requests = officer.run("privacy request list").await;
+    assert_eq!(requests["requests"][0]["resolution"], "nothing found under this identifier");
     let account = officer.run("privacy export --subject assistant").await;
     for part in [&account["account"]["roles"], &account["sessions"], &account["left_out"]] {
         assert!(part.as_array().is_some_and(|part| !part.is_empty()), "{account:#}");

@@ -28,15 +28,27 @@ impl Privacy {
         let subject = base.settled(granted, EventType::DataAccess, "subject:unknown", subject).await?;
         let resource = format!("subject:{subject}");
         let now = base.clock.now();
+        if asked.cursor.is_empty() {
+            let alone = aesp_privacy::check_one_person(&base.store, tenant, subject, &asked.subject).await;
+            base.settled(granted, EventType::DataAccess, &resource, alone).await?;
+        }
         let page = self.page(tenant, subject, &asked.cursor).await;
         base.was_read(granted, resource.clone(), page.as_ref().err().map(Error::code)).await?;
         let page = page?;
         if page.next_cursor.is_empty() {
+            let is_account = base.views.get(tenant).await?.identity.principal(subject).is_some();
+            let has_data = is_account || aesp_privacy::has_data(&base.store, tenant, subject, now).await?;
             let closed = base.commit_noting(granted, &resource, move |tx| {
                 Box::pin(async move {
-                    let closed =
-                        aesp_privacy::close_requests_of(tx, tenant, subject, SubjectRequestKind::Export, now)
-                            .await?;
+                    let closed = aesp_privacy::close_requests_of(
+                        tx,
+                        tenant,
+                        subject,
+                        SubjectRequestKind::Export,
+                        has_data,
+                        now,
+                    )
+                    .await?;
                     Ok((vec![("closed_requests".to_owned(), closed.join("; "))], ()))
                 })
             });

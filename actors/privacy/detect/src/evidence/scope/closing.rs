@@ -6,6 +6,7 @@ use crate::{
     json::{Extent, Member, Shape},
     member_names::Uses,
     parts::{Part, Relation},
+    qualifier::{Qualified, Qualifier},
 };
 
 impl<'d> Evidence<'d> {
@@ -51,6 +52,11 @@ impl<'d> Evidence<'d> {
             (Source::Pair | Source::Heading, Some(number)) => &self.labels.label(number).text,
             _ => member.name(),
         };
+        let qualifier = Qualifier::of(name, member.shape == Shape::Scalar);
+        if qualifier != Qualifier::None {
+            let span = extent.in_input(extent.value.start)..extent.in_input(extent.value.end);
+            self.qualified.push(Qualified { span, qualifier });
+        }
         let is_entry = scope.position.is_some() && scope.source == Source::Container;
         let is_list = scope.holds == Holds::Items;
         let relation = if is_entry {

@@ -1,0 +1,168 @@
+//! Finds out whether one identifier, such as a household's phone number, is in the records of several people.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use aesp_proto::{Error, ErrorCode, PrincipalId, SessionId, TenantId};
+use aesp_storage::{Store, Transaction, encode};
+
+use crate::{owners::NAME_PARTS, subject::sessions_of, tokens};
+
+/// How many different records are compared, and how many names of each.
+const MAX_COMPARED: usize = 200;
+
+pub(crate) fn is_name(data_type: &str) -> bool {
+    data_type == "PERSON"
+}
+
+/// The words of a person's name, in lower case and without initials.
+#[derive(PartialEq, Eq)]
+pub(crate) struct NameWords(BTreeSet<String>);
+
+impl NameWords {
+    pub(crate) fn of<'a>(parts: impl IntoIterator<Item = &'a str>) -> Self {
+        let words = parts.into_iter().flat_map(|part| part.split(|letter: char| !letter.is_alphabetic()));
+        Self(words.filter(|word| word.chars().count() > 1).map(str::to_lowercase).collect())
+    }
+
+    pub(crate) fn is_full(&self) -> bool {
+        self.0.len() > 1
+    }
+
+    /// Returns whether both are full names, and neither is a shorter form of the other.
+    pub(crate) fn differs_from(&self, other: &Self) -> bool {
+        self.is_full() && other.is_full() && !self.0.is_subset(&other.0) && !other.0.is_subset(&self.0)
+    }
+}
+
+/// Returns whether two of these names differ.
+pub(crate) fn has_different_names<'a>(names: impl IntoIterator<Item = &'a str>) -> bool {
+    let names: Vec<NameWords> =
+        names.into_iter().take(MAX_COMPARED).map(|name| NameWords::of([name])).collect();
+    names.iter().any(|name| names.iter().any(|other| name.differs_from(other)))
+}
+
+/// What the tokens with the same owners show. Erased ones count too, or erasing one person would expose the other.
+#[derive(Default)]
+struct Record {
+    has_address: bool,
+    names: BTreeSet<String>,
+    is_readable: bool,
+}
+
+/// By their owners, of which an e-mail address is the first.
+type Records = BTreeMap<Vec<PrincipalId>, Record>;
+
+struct Person<'a> {
+    identifiers: &'a [PrincipalId],
+    address: Option<PrincipalId>,
+    name: NameWords,
+    is_readable: bool,
+}
+
+impl Person<'_> {
+    fn has_address_of(&self, other: &Self) -> bool {
+        other.address.is_some_and(|address| self.identifiers.contains(&address))
+    }
+
+    /// With the same e-mail address, a name may have changed in part.
+    fn differs_from(&self, other: &Self) -> bool {
+        if self.has_address_of(other) || other.has_address_of(self) {
+            self.name.differs_from(&other.name) && self.name.0.is_disjoint(&other.name.0)
+        } else if self.name.is_full() && other.name.is_full() {
+            self.name.differs_from(&other.name)
+        } else {
+            self.address.is_some() && other.address.is_some()
+        }
+    }
+}
+
+/// Checks that the subject's tokens are one person's. A subject that is `named` by its id isn't checked: that is how one overrides this.
+///
+/// # Errors
+/// `STATE_CONFLICT` if they seem to be several people's; the store's.
+pub async fn check_one_person(
+    store: &Store,
+    tenant: TenantId,
+    subject: PrincipalId,
+    named: &str,
+) -> Result<(), Error> {
+    if named.trim().parse::<PrincipalId>().is_ok() {
+        return Ok(());
+    }
+    let mut records = Records::new();
+    for session in sessions_of(store, tenant, subject).await? {
+        let mut after = None;
+        loop {
+            let read = store
+                .run_borrowing(move |tx| Box::pin(read_records(tx, tenant, session, subject, after.clone())))
+                .await;
+            let (found, next) = read?;
+            for (owners, part) in found {
+                let record = records.entry(owners).or_default();
+                record.has_address |= part.has_address;
+                record.is_readable |= part.is_readable;
+                record.names.extend(part.names);
+            }
+            after = next;
+            if after.is_none() {
+                break;
+            }
+        }
+    }
+    if !are_several_people(&records) {
+        return Ok(());
+    }
+    let message = "this identifier is in records with different names or e-mail addresses, so several people seem to share it";
+    Err(Error::new(ErrorCode::StateConflict, message).remedy(format!(
+        "name the person by an identifier that is theirs alone, such as an e-mail address; to cover all of these records, whoever they are \
+         about, give the subject id {subject}"
+    )))
+}
+
+/// Reads one page of a session's tokens, and returns where the next begins.
+async fn read_records(
+    tx: &Transaction,
+    tenant: TenantId,
+    session: SessionId,
+    subject: PrincipalId,
+    after: Option<Vec<u8>>,
+) -> Result<(Records, Option<Vec<u8>>), Error> {
+    let page = tokens::page(tx, tenant, session, after).await?;
+    let mut records = Records::new();
+    for (key, row) in &page.rows {
+        let owners = row.owners()?;
+        if !owners.contains(&subject) {
+            continue;
+        }
+        let value = row.value.open::<String>(tx, tenant, &encode(key)).await?;
+        let record = records.entry(owners).or_default();
+        record.has_address |= row.data_type == "EMAIL_ADDRESS";
+        record.is_readable |= value.is_some();
+        if is_name(&row.data_type) {
+            record.names.extend(value);
+        }
+    }
+    Ok((records, page.next))
+}
+
+fn are_several_people(records: &Records) -> bool {
+    let mut people = Vec::new();
+    for (owners, record) in records.iter().take(MAX_COMPARED) {
+        let names = record.names.iter().map(String::as_str);
+        // Records that have no other identifier have the same owners, so only their names tell them apart.
+        let parts = names.clone().filter(|name| !name.contains(' ')).count();
+        if owners.len() == 1
+            && !record.has_address
+            && (parts > NAME_PARTS || has_different_names(names.clone()))
+        {
+            return true;
+        }
+        people.push(Person {
+            identifiers: owners,
+            address: if record.has_address { owners.first().copied() } else { None },
+            name: NameWords::of(names),
+            is_readable: record.is_readable,
+        });
+    }
+    people.iter().any(|person| person.is_readable && people.iter().any(|other| person.differs_from(other)))
+}

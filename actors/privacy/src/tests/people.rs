@@ -1,0 +1,87 @@
+//! Records with several parties, identifiers that people share, and subjects of whom only a request is known.
+
+use super::*;
+
+const ADA: &str = "ada@example.org";
+const PHONE: &str = "+44 20 7946 0958";
+const IBAN: &str = "NL91ABNA0417164300";
+const OTHER_IBAN: &str = "DE89370400440532013000";
+
+#[tokio::test]
+async fn an_export_has_only_her_side_of_a_record_and_an_erasure_reaches_both() {
+    let fixture = Fixture::new().await;
+    let transfer = json!({ "sender_name": "Ada Byron", "sender_iban": IBAN, "recipient_name": "Piet Haverkorn", "recipient_iban": OTHER_IBAN });
+    let table = format!(
+        "sender_name,sender_iban,recipient_name,recipient_iban\nAda Byron,{IBAN},Piet Haverkorn,{OTHER_IBAN}\n"
+    );
+    let gift = json!({ "buyer_email": ADA, "recipient_name": "Piet Haverkorn", "recipient_phone": PHONE });
+    let stay = json!({ "host_email": ADA, "guest_email": "piet@example.org", "guest_phone": PHONE });
+    for (record, hers) in [(&transfer, IBAN), (&json!({ "text": table }), IBAN), (&gift, ADA), (&stay, ADA)] {
+        let export = fixture.exported(record, hers, false).await.to_string();
+        assert!(export.contains(hers), "{export}");
+        for his in ["Haverkorn", OTHER_IBAN, PHONE, "piet@"] {
+            assert!(!export.contains(his), "{his} is in {export}");
+        }
+    }
+    assert_eq!(fixture.exported(&transfer, IBAN, false).await[0]["sender_name"], "Ada Byron");
+    let tokens = fixture.tokenized(SESSION, &transfer).await;
+    fixture.erase(IBAN).await.unwrap();
+    assert!(!fixture.reverses(SESSION, &tokens["recipient_name"]).await);
+}
+
+#[tokio::test]
+async fn one_persons_prefixed_keys_stay_hers() {
+    let fixture = Fixture::new().await;
+    let order = json!({ "customer_email": ADA, "first_name": "Ada", "last_name": "Byron", "ship_name": "Ada Byron", "ship_phone": PHONE });
+    let phones = json!({ "email": ADA, "home_phone": PHONE, "work_phone": "+44 20 7946 0959" });
+    for record in [order, phones] {
+        assert_eq!(fixture.exported(&record, ADA, false).await, json!([record]));
+    }
+}
+
+impl Fixture {
+    async fn is_one_person(&self, identifier: &str, named: &str) -> bool {
+        check_one_person(&self.store, TENANT, self.subject(identifier).await, named).await.is_ok()
+    }
+}
+
+#[tokio::test]
+async fn a_shared_identifier_is_refused_while_it_has_somebodys_record() {
+    let fixture = Fixture::new().await;
+    let ada = json!({ "first_name": "Ada", "last_name": "Byron", "email": ADA, "phone": PHONE });
+    let bob =
+        json!({ "first_name": "Bob", "last_name": "Byron", "email": "bob@example.org", "phone": PHONE });
+    fixture.tokenized(SESSION, &ada).await;
+    fixture.tokenized(SESSION, &json!({ "last_name": "Byron", "phone": PHONE })).await;
+    assert!(fixture.is_one_person(PHONE, PHONE).await);
+    fixture.tokenized(SessionId::from_bytes([3; 16]), &bob).await;
+    assert!(!fixture.is_one_person(PHONE, PHONE).await);
+    assert!(fixture.is_one_person(ADA, ADA).await);
+    assert!(fixture.is_one_person(PHONE, &fixture.subject(PHONE).await.to_string()).await);
+    fixture.erase(ADA).await.unwrap();
+    assert!(!fixture.is_one_person(PHONE, PHONE).await);
+    fixture.erase("bob@example.org").await.unwrap();
+    assert!(fixture.is_one_person(PHONE, PHONE).await);
+}
+
+#[tokio::test]
+async fn a_request_alone_is_no_data() {
+    let fixture = Fixture::new().await;
+    let now = fixture.clock.now();
+    let ada = fixture.subject(ADA).await;
+    let asked = OpenSubjectRequestRequest {
+        subject: ADA.into(),
+        kind: SubjectRequestKind::Erase.into(),
+        ..OpenSubjectRequestRequest::default()
+    };
+    let asked = &asked;
+    let id = SubjectRequestId::from_bytes([4; 16]);
+    fixture
+        .store
+        .run_borrowing(move |tx| Box::pin(open_request(tx, TENANT, id, ada, asked, now)))
+        .await
+        .unwrap();
+    assert!(!has_data(&fixture.store, TENANT, ada, now).await.unwrap());
+    fixture.tokenized(SESSION, &json!({ "email": ADA })).await;
+    assert!(has_data(&fixture.store, TENANT, ada, now).await.unwrap());
+}

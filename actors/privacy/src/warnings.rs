@@ -1,0 +1,136 @@
+//! What whoever answers a subject's request should know before relying on the answer. Pure.
+
+use std::collections::BTreeSet;
+
+use aesp_proto::v1::ExportDataSubjectResponse;
+use serde_json::Value;
+
+use crate::people::{has_different_names, is_name};
+
+const NOTHING: &str = "The Host held nothing under this identifier. Check its spelling, and try the person's other identifiers.";
+const ERASED_BEFORE: &str = "The Host held nothing under this identifier since an earlier erasure. That erasure's certificate says whether it found anything.";
+const NAME: &str = "This looks like a person's name, and the Host doesn't find data by name. Give an e-mail address, phone number, IBAN, card \
+     or national number, the token of one of these, or the id that a tool's data-subject tag points to.";
+const SEVERAL: &str = "The export has different names or e-mail addresses. Check that all are this person's before you pass it on: people may share an identifier.";
+/// The country codes of two digits. Those that begin with 1 or 7 have one, and all others three. Source: ITU-T E.164.
+const SHORT_CODES: &str = "20 27 30 31 32 33 34 36 39 40 41 43 44 45 46 47 48 49 51 52 53 54 55 56 57 58 60 61 62 63 64 65 66 81 82 84 86 90 91 92 93 94 95 98";
+
+/// Returns a warning if a subject is named in a way that misses data: by a person's name, or by one form of a phone number.
+#[must_use]
+pub fn identifier_warning(named: &str) -> Option<String> {
+    let named = named.trim();
+    let is_name_letter = |letter: char| letter.is_alphabetic() || " -.,'’".contains(letter);
+    if named.contains(' ') && named.chars().all(is_name_letter) {
+        return Some(NAME.to_owned());
+    }
+    let other = other_phone_form(named)?;
+    Some(format!(
+        "A phone number's national and international forms are different subjects. Also try {other}."
+    ))
+}
+
+fn other_phone_form(named: &str) -> Option<String> {
+    let digits: String = named.chars().filter(char::is_ascii_digit).collect();
+    let is_number = named.chars().all(|letter| letter.is_ascii_digit() || " -.()+/".contains(letter));
+    if !is_number || !(9..=15).contains(&digits.len()) {
+        return None;
+    }
+    if !named.starts_with('+') {
+        if let Some(international) = digits.strip_prefix("00") {
+            return Some(format!("+{international}"));
+        }
+        let is_phone = digits.starts_with('0') || digits.len() == 10;
+        return is_phone.then(|| format!("+ and the country code before {}", digits.trim_start_matches('0')));
+    }
+    let code_digits = if digits.starts_with(['1', '7']) {
+        1
+    } else if SHORT_CODES.split(' ').any(|code| digits.starts_with(code)) {
+        2
+    } else {
+        3
+    };
+    let national = digits[code_digits..].trim_start_matches('0');
+    Some(format!("0{national} or {national}"))
+}
+
+/// Returns the warnings about an answer that has nothing.
+fn nothing_found(named: &str, cause: &str) -> Vec<String> {
+    let is_one_name = named.starts_with(char::is_uppercase) && named.chars().all(char::is_alphabetic);
+    let hint = if is_one_name { Some(NAME.to_owned()) } else { identifier_warning(named) };
+    std::iter::once(cause.to_owned()).chain(hint).collect()
+}
+
+/// Returns the warnings about an erasure with this certificate's statement.
+#[must_use]
+pub fn erasure_warnings(named: &str, statement: &Value) -> Vec<String> {
+    let has_keys = statement["destroyed_keys"].as_array().is_some_and(|keys| !keys.is_empty());
+    match statement["result"].as_str() {
+        Some("nothing_found") => nothing_found(named, NOTHING),
+        Some("already_erased") => nothing_found(named, ERASED_BEFORE),
+        None if !has_keys => nothing_found(named, NOTHING),
+        _ => Vec::from_iter(identifier_warning(named)),
+    }
+}
+
+/// Returns the warnings about a whole export.
+#[must_use]
+pub fn export_warnings(named: &str, export: &ExportDataSubjectResponse) -> Vec<String> {
+    if export.account.is_some() {
+        return Vec::new();
+    }
+    let counts = [
+        export.values.len(),
+        export.results.len(),
+        export.consents.len(),
+        export.recipients.len(),
+        export.events.len(),
+        export.connections.len(),
+    ];
+    if counts.iter().all(|count| *count == 0) {
+        return nothing_found(named, NOTHING);
+    }
+    let mut names = BTreeSet::new();
+    let mut addresses = BTreeSet::new();
+    for found in &export.values {
+        if is_name(&found.data_type) {
+            names.insert(found.value.as_str());
+        } else if found.data_type == "EMAIL_ADDRESS" {
+            addresses.insert(found.value.to_lowercase());
+        }
+    }
+    let mut warnings = Vec::from_iter(identifier_warning(named));
+    if addresses.len() > 1 || has_different_names(names) {
+        warnings.push(SEVERAL.to_owned());
+    }
+    warnings
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_name_and_a_phone_number_get_a_hint() {
+        for (named, hint) in [
+            ("Ida O'Brekke", "by name"),
+            ("+31 6 55512987", "0655512987"),
+            ("+353 21 5550132", "0215550132"),
+            ("06-55512987", "before 655512987"),
+            ("0031655512987", "+31655512987"),
+        ] {
+            assert!(identifier_warning(named).unwrap().contains(hint), "{named}");
+        }
+        for named in ["ada@example.org", "C-17", "assistant", "4111 1111 1111 1111"] {
+            assert_eq!(identifier_warning(named), None, "{named}");
+        }
+    }
+
+    #[test]
+    fn an_empty_answer_warns() {
+        assert_eq!(export_warnings("Brekke", &ExportDataSubjectResponse::default()), [NOTHING, NAME]);
+        assert_eq!(erasure_warnings("C-17", &json!({ "result": "nothing_found" })), [NOTHING]);
+        assert!(erasure_warnings("C-17", &json!({ "result": "erased" })).is_empty());
+    }
+}
