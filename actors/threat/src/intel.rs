@@ -21,12 +21,14 @@ mod metrics;
 mod misp;
 mod past;
 mod pattern;
+mod query;
 mod reading;
 mod records;
 mod refresh;
 mod row;
 mod set;
 mod sightings;
+mod span;
 mod stix;
 mod table;
 #[cfg(test)]

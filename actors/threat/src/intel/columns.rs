@@ -4,13 +4,17 @@ use std::{borrow::Cow, collections::HashMap};
 
 use super::{
     Column,
+    entry::Type,
     headings::Role,
     indicator::Indicator,
+    span::Span,
     text::{compact, quote},
 };
 
 /// The rows from which the columns are inferred.
 pub(super) const SAMPLE_ROWS: usize = 1_000;
+/// So many columns are tried as the first address of a network.
+const SPAN_COLUMNS: usize = 16;
 
 /// One cell of a row.
 pub(super) struct Field<'a> {
@@ -23,8 +27,10 @@ pub(super) struct Field<'a> {
 pub(super) struct Columns {
     roles: HashMap<String, Role>,
     is_configured: bool,
-    /// Whether the first column only points at the provider, while another one has the indicators.
-    pub(super) starts_with_provider: bool,
+    /// Whether the first column only points at the provider or a contact, while another one has the indicators.
+    pub(super) starts_with_others: bool,
+    /// The two columns that give each row's network, if there are such.
+    pub(super) span: Option<Span>,
 }
 
 /// What the sample has in one column.
@@ -35,6 +41,10 @@ struct Profile<'a> {
     values: usize,
     /// Those of them that are URLs.
     links: usize,
+    /// Those of them that are e-mail addresses.
+    mails: usize,
+    /// Those of them that are domains.
+    names: usize,
     first_site: Option<String>,
     /// Whether they lie at several sites. A provider's own links and addresses lie at one.
     varies: bool,
@@ -44,14 +54,19 @@ impl Columns {
     pub(super) fn new(sample: &[Vec<Field<'_>>], column: Option<&Column>) -> Result<Self, String> {
         let mut profiles = profiles(sample);
         let rows = sample.len();
+        let starts_with_contact = column.is_none() && rule_out_contacts(&mut profiles, rows);
         let starts_with_provider =
             profiles.first().is_some_and(|first| first.is_filled(rows) && !first.varies)
                 && profiles.iter().any(|other| other.is_filled(rows) && other.varies);
-        match column {
-            Some(column) => configure(&mut profiles, column),
-            None => infer(&mut profiles, rows, starts_with_provider),
+        if let Some(column) = column {
+            configure(&mut profiles, column);
+        }
+        let span = span(sample, &profiles);
+        if column.is_none() {
+            infer(&mut profiles, rows, starts_with_provider);
         }
         if let Some(row) = sample.first()
+            && span.is_none()
             && !profiles.iter().any(|profile| profile.role.may_hold_indicators())
         {
             let names = Vec::from_iter(profiles.iter().map(|profile| profile.name));
@@ -65,7 +80,8 @@ impl Columns {
             });
         }
         let roles = profiles.iter().map(|profile| (profile.name.to_owned(), profile.role)).collect();
-        Ok(Self { roles, is_configured: column.is_some(), starts_with_provider })
+        let starts_with_others = starts_with_provider || starts_with_contact;
+        Ok(Self { roles, is_configured: column.is_some(), starts_with_others, span })
     }
 
     pub(super) fn role(&self, name: &str) -> Role {
@@ -80,7 +96,16 @@ impl Columns {
 
 impl<'a> Profile<'a> {
     fn new(name: &'a str) -> Self {
-        Self { name, role: Role::of(name), values: 0, links: 0, first_site: None, varies: false }
+        Self {
+            name,
+            role: Role::of(name),
+            values: 0,
+            links: 0,
+            mails: 0,
+            names: 0,
+            first_site: None,
+            varies: false,
+        }
     }
 
     fn add(&mut self, text: &str) {
@@ -88,6 +113,8 @@ impl<'a> Profile<'a> {
         let site = indicator.site();
         self.values += 1;
         self.links += usize::from(text.contains("://"));
+        self.mails += usize::from(Type::Email.read(text).is_some() && !text.contains('/'));
+        self.names += usize::from(matches!(indicator, Indicator::Domain(_)));
         match &self.first_site {
             Some(first) => self.varies |= *first != site,
             None => self.first_site = Some(site),
@@ -113,6 +140,49 @@ fn profiles<'a>(sample: &'a [Vec<Field<'_>>]) -> Vec<Profile<'a>> {
         profiles[position].add(&field.text);
     }
     profiles
+}
+
+/// Rules out the columns of e-mail addresses whose rows have other indicators, since those addresses are whom to tell. Returns whether
+/// the first column is one.
+fn rule_out_contacts(profiles: &mut [Profile<'_>], rows: usize) -> bool {
+    let mut others = 0;
+    let mut names = 0;
+    for profile in profiles.iter().filter(|profile| profile.role.may_hold_indicators()) {
+        let is_provider = rows > 1 && profile.links == rows && !profile.varies;
+        if !is_provider {
+            others += profile.values - profile.mails;
+            names += profile.names;
+        }
+    }
+    let mut is_first = false;
+    for (position, profile) in profiles.iter_mut().enumerate() {
+        let has_mails =
+            matches!(profile.role, Role::Typed | Role::Unknown) && profile.mails * 2 > profile.values;
+        // A list of senders may give the domain of each after it.
+        let rivals = if position == 0 { others - names } else { others };
+        // Otherwise each row may have one or the other.
+        if has_mails && profile.mails + rivals > rows {
+            profile.role = Role::Descriptive;
+            is_first |= position == 0;
+        }
+    }
+    is_first
+}
+
+/// Returns the two columns that give networks, unless a column of indicators comes first.
+fn span(sample: &[Vec<Field<'_>>], profiles: &[Profile<'_>]) -> Option<Span> {
+    if profiles.iter().any(|profile| profile.role == Role::Value && profile.values > 0) {
+        return None;
+    }
+    let names = Vec::from_iter(profiles.iter().map(|profile| profile.name));
+    let candidates = profiles.iter().enumerate().filter(|(_, profile)| profile.role.may_hold_indicators());
+    for (position, profile) in candidates.take(SPAN_COLUMNS) {
+        let span = Span::find(sample, profile.name, &names[position + 1..]);
+        if span.is_some() || profile.is_filled(sample.len()) {
+            return span;
+        }
+    }
+    None
 }
 
 /// Leaves only the configured column as a source of indicators.

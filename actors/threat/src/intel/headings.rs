@@ -71,12 +71,12 @@ impl Role {
     }
 }
 
-fn is_among(word: &str, names: &str) -> bool {
+pub(super) fn is_among(word: &str, names: &str) -> bool {
     names.split(' ').any(|name| name == word)
 }
 
 /// Splits `dst_ip`, `DstIP` and `Dst IP` alike, into lower case.
-fn words(heading: &str) -> Vec<String> {
+pub(super) fn words(heading: &str) -> Vec<String> {
     let mut spaced = String::new();
     let mut previous = ' ';
     for c in heading.chars() {

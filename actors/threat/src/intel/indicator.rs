@@ -5,6 +5,7 @@ use std::{
     net::{IpAddr, Ipv6Addr},
 };
 
+use super::query;
 use crate::destination::{Destination, Kind};
 
 /// An IPv4 address is kept in its IPv6-mapped form, so its prefixes are this much longer.
@@ -64,7 +65,24 @@ impl Network {
         Self { first: bits.to_bits() & u128::MAX.unbounded_shl(128 - u32::from(length)), length }
     }
 
-    fn parse(address: IpAddr, length: &str) -> Option<Self> {
+    /// Returns the fewest networks that hold exactly the addresses from `first` to `last`, unless these are no range.
+    pub(super) fn between(first: IpAddr, last: IpAddr) -> Option<Vec<Self>> {
+        if first.is_ipv4() != last.is_ipv4() {
+            return None;
+        }
+        let mut next = Self::around(first, 128).first;
+        let last = Self::around(last, 128).first;
+        let mut networks = Vec::new();
+        while next <= last {
+            let host_bits = next.trailing_zeros().min((last - next).saturating_add(1).ilog2());
+            networks.push(Self { first: next, length: 128 - host_bits as u8 });
+            let Some(after) = next.checked_add(1 << host_bits) else { break };
+            next = after;
+        }
+        (!networks.is_empty()).then_some(networks)
+    }
+
+    pub(super) fn parse(address: IpAddr, length: &str) -> Option<Self> {
         let length =
             length.parse::<u8>().ok()?.checked_add(if address.is_ipv4() { MAPPED_BITS } else { 0 })?;
         (length <= 128).then(|| Self::around(address, length))
@@ -74,7 +92,7 @@ impl Network {
         Ipv6Addr::from_bits(self.first).to_canonical()
     }
 
-    fn is_too_broad(self) -> bool {
+    pub(super) fn is_too_broad(self) -> bool {
         let covers = |(block, length): ([u8; 4], u8)| {
             self.length <= MAPPED_BITS + length && Self::around(block.into(), self.length) == self
         };
@@ -112,7 +130,8 @@ impl Indicator {
         }
         let Destination { kind, value } = Destination::parse(text)?;
         match kind {
-            Kind::Url | Kind::Hash => Some(Self::Exact(value)),
+            Kind::Url => Some(Self::Exact(query::sorted(value))),
+            Kind::Hash => Some(Self::Exact(value)),
             Kind::Email => (!value.contains(['*', '|'])).then_some(Self::Exact(value)),
             // Where only the fragment names the page, the host is a shared site.
             Kind::Host if text.contains('#') || is_registry(&value) => None,

@@ -35,7 +35,7 @@ pub(super) fn read(document: &[u8], column: Option<&Column>, reading: &mut Readi
         let columns = table.columns(column);
         let starts_with_value = holds_for_most(&sample, |line| {
             first_column(line, delimiter).and_then(Indicator::parse).is_some()
-        }) && !columns.as_ref().is_ok_and(|columns| columns.starts_with_provider);
+        }) && !columns.as_ref().is_ok_and(|columns| columns.starts_with_others);
         if column.is_some() || table.has_headings() || !starts_with_value {
             return table.read(&columns?, reading);
         }

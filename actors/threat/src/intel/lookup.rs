@@ -159,7 +159,7 @@ impl Intel {
     }
 
     pub(super) fn source_except(&self, address: IpAddr, now: Timestamp, known: &[String]) -> Option<Hit> {
-        self.find(iter::empty(), Some(address), now, known)
+        self.find(None, iter::empty(), Some(address), now, known)
     }
 
     pub(super) fn destination_except(
@@ -181,11 +181,12 @@ impl Intel {
         let host_name = if address.is_none() { host } else { None };
         let domains = iter::successors(host_name, |host| Some(host.split_once('.')?.1));
         let domains = domains.filter(|domain| domain.len() <= DOMAIN_BYTES && domain.contains('.'));
-        self.find(exact.chain(domains.map(Indicator::Domain)), address, now, known)
+        self.find(is_url.then_some(value), exact.chain(domains.map(Indicator::Domain)), address, now, known)
     }
 
     fn find<'a>(
         &self,
+        url: Option<&str>,
         names: impl Iterator<Item = Indicator<&'a str>> + Clone,
         address: Option<IpAddr>,
         now: Timestamp,
@@ -196,8 +197,10 @@ impl Intel {
             let networks =
                 address.into_iter().flat_map(|address| set.networks(address)).map(Indicator::Network);
             let listed = names.clone().chain(networks).filter(|indicator| set.contains(indicator, now));
-            let indicator =
-                listed.map(|indicator| indicator.to_string()).find(|text| !known.contains(text))?;
+            let queries = url.into_iter().flat_map(|url| set.queries.candidates(url));
+            let queries = queries.filter(|url| set.contains(&Indicator::Exact(url.as_str()), now));
+            let mut matches = queries.chain(listed.map(|indicator| indicator.to_string()));
+            let indicator = matches.find(|text| !known.contains(text))?;
             Some(Hit { feed: feed.name.clone(), indicator })
         })
     }

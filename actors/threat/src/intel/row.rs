@@ -62,9 +62,10 @@ pub(super) fn read(
             _ => {}
         }
     }
-    let entry = match value {
-        Some(value) => Entry::of_record(kind, value),
-        None => choose(cells),
+    let entry = match (&columns.span, value) {
+        (Some(span), _) => span.read(row),
+        (None, Some(value)) => Entry::of_record(kind, value),
+        (None, None) => choose(cells),
     };
     reading.add(entry, &valid, whole)
 }

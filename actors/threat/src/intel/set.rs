@@ -12,7 +12,10 @@ use std::{
 
 use aesp_proto::Timestamp;
 
-use super::indicator::{Indicator, Network};
+use super::{
+    indicator::{Indicator, Network},
+    query::Queries,
+};
 
 pub(super) const MAX_INDICATORS: usize = 5_000_000;
 const ENTRIES_PER_BUCKET: usize = 4;
@@ -42,6 +45,7 @@ pub(super) struct Set {
     starts: Vec<u32>,
     /// The prefix lengths in use, for IPv6 and for IPv4.
     lengths: [BTreeSet<u8>; 2],
+    pub(super) queries: Queries,
 }
 
 impl Set {
@@ -53,6 +57,9 @@ impl Set {
         if let Indicator::Network(network) = indicator {
             self.lengths[usize::from(network.first().is_ipv4())].insert(network.length);
         }
+        if let Indicator::Exact(text) = &indicator {
+            self.queries.add(text);
+        }
         self.entries.push(Entry {
             hash: self.hasher.hash_one(indicator),
             from: valid.start,
@@ -62,6 +69,7 @@ impl Set {
     }
 
     pub(super) fn finish(mut self) -> Self {
+        self.queries.finish();
         self.entries.sort_unstable();
         self.entries.dedup();
         self.entries.shrink_to_fit();

@@ -11,6 +11,8 @@ pub(super) const DELIMITERS: [char; 4] = ['\t', ',', ';', '|'];
 const QUOTE_BYTES: usize = 100;
 /// A smaller number is a duration, or stands for "never".
 const FIRST_UNIX_TIME: i64 = 1_000_000_000;
+/// From this one on, a Unix time is in milliseconds.
+const FIRST_UNIX_TIME_MS: i64 = FIRST_UNIX_TIME * 1_000;
 
 /// Decodes UTF-16 with a byte order mark, or else UTF-8.
 pub(super) fn decode(document: &[u8]) -> Cow<'_, str> {
@@ -78,6 +80,7 @@ pub(super) fn flag(text: &str) -> Option<bool> {
 /// Reads a date, a time or a Unix time as seconds since 1970. Without an offset it is in UTC.
 pub(super) fn time(text: &str) -> Option<u32> {
     if let Ok(number) = text.parse::<i64>() {
+        let number = if number >= FIRST_UNIX_TIME_MS { number / 1_000 } else { number };
         return (number >= FIRST_UNIX_TIME).then(|| u32::try_from(number).unwrap_or(u32::MAX));
     }
     let at = match text.parse::<jiff::Timestamp>() {

@@ -42,6 +42,30 @@ fn a_line_matches_what_it_names_and_no_more() {
 }
 
 #[test]
+fn a_url_matches_whenever_its_listed_parameters_are_present() {
+    let others = (0..2_000).map(|number| format!("https://share.example/uc?export=download&id=x{number}\n"));
+    let long = Vec::from_iter((0..40).map(|number| format!("p{number}=1"))).join("&");
+    let listed =
+        format!("https://share.example/uc?id=1AbC&export=download\nhttps://share.example/long?{long}\n");
+    let intel = list(listed + &String::from_iter(others)).unwrap();
+    assert_eq!(counts(&intel), (2_002, 0));
+    for query in
+        ["id=1AbC&export=download", "export=download&id=1AbC&confirm=t", "a&id=0&id=1AbC&&export=download"]
+    {
+        let hit = matched(&intel, &format!("https://share.example/uc?{query}"));
+        assert_eq!(hit.as_deref(), Some("share.example/uc?export=download&id=1abc"), "{query}");
+    }
+    let misses = [
+        "share.example/uc",
+        "share.example/uc?export=download",
+        "share.example/uc?id=1AbC",
+        "share.example/uc?export=download&id=1AbCd",
+        "share.example/other?export=download&id=1AbC",
+    ];
+    assert_matches(&intel, &[&format!("share.example/long?{long}")], &misses, "queries");
+}
+
+#[test]
 fn a_url_keeps_its_comma_outside_a_table() {
     let intel = list("http://site.example/a,b\nhttp://site.example/c\n").unwrap();
     assert!(matched(&intel, "site.example/a,b").is_some());

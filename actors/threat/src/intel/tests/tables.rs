@@ -81,6 +81,50 @@ fn the_narrowest_column_is_taken_and_never_the_providers_own() {
 }
 
 #[test]
+fn two_columns_give_a_network() {
+    let dshield = "192.0.N.0\t192.0.N.255\t24\t300\tAn ISP, Inc.\tUS\tabuse@ispN.example";
+    for (head, row) in [
+        ("# A list\nStart\tEnd\tNetmask\tAttacks\tName\tCountry\temail\n", dshield),
+        ("#\n#   Start\tEnd\tNetblock\tAttacks\tName\tCountry\temail\n", dshield),
+        ("# A list\n", dshield),
+        ("", "192.000.00N.000\t192.000.00N.255\t24\tabuse@ispN.example"),
+        ("id,network,prefix_length,email\n", "N,192.0.N.0,24,abuse@ispN.example"),
+        ("ip,netmask\n", "192.0.N.0,255.255.255.0"),
+        ("", r#"{"start_ip": "192.0.N.0", "end_ip": "192.0.N.255", "email": "abuse@ispN.example"}"#),
+    ] {
+        let misses = ["192.0.0.255", "192.0.4.0", "abuse@isp1.example"];
+        assert_reads(&rows(head, row), &["192.0.1.0", "192.0.2.55", "192.0.3.255"], &misses);
+    }
+    let uneven = "start,end\n192.0.2.3,192.0.2.9\n2001:db8::1,2001:db8::ff\n";
+    let hits = ["192.0.2.3", "192.0.2.6", "192.0.2.9", "2001:db8::80"];
+    assert_reads(uneven, &hits, &["192.0.2.2", "192.0.2.10", "2001:db8::100"]);
+    assert_reads(&rows("ip,prefix\n", "192.0.2.N,24"), &["192.0.2.1"], &["192.0.2.55"]);
+    for row in ["192.0.3.9,192.0.3.1", "1.0.0.0,223.255.255.255", "192.0.3.1,2001:db8::1"] {
+        let intel = list(format!("{uneven}{row}")).unwrap();
+        assert_eq!(intel.status()[0].skipped, 1, "{row}");
+    }
+}
+
+#[test]
+fn a_mail_column_counts_only_where_the_rows_have_nothing_else() {
+    for (head, row, hit) in [
+        ("Target,email\n", "192.0.N.0/24,annN@ispN.example", "192.0.1.9"),
+        ("email,url\n", "annN@ispN.example,https://badN.example/a", "bad1.example/a"),
+        ("id,Site,email\n", "N,badN.example,annN@ispN.example", "bad1.example"),
+        ("", "annN@ispN.example,192.0.2.N", "192.0.2.1"),
+    ] {
+        assert_reads(&rows(head, row), &[hit], &["ann1@isp1.example"]);
+    }
+    for (head, row) in [
+        ("email,domain\n", "eveN@ispN.example,ispN.example"),
+        ("email,reference\n", "eveN@ispN.example,https://blogN.example/a"),
+        ("", "{\"ip\": \"192.0.2.N\"}\n{\"email\": \"eveN@ispN.example\"}"),
+    ] {
+        assert_reads(&rows(head, row), &["eve1@isp1.example"], &["isp1.example"]);
+    }
+}
+
+#[test]
 fn a_rows_type_and_state_decide_whether_it_counts() {
     let document = format!(
         "Indicator type,Indicator,to_ids,expiration\n\
@@ -88,18 +132,19 @@ fn a_rows_type_and_state_decide_whether_it_counts() {
          filename|md5,a.exe|{MD5},1,2026-06-01T00:00:00\n\
          filename,invoice.zip,1,\n\
          YARA,\"rule a {{\n condition: true }}\",1,\n\
+         domain,old.example,1,1700000000000\n\
          domain,context.example,0,\n\
          domain,expired.example,1,2025-06-01 00:00:00 UTC\n"
     );
     assert_reads(&document, &["bad.example", MD5], &["invoice.zip", "context.example", "expired.example"]);
-    assert_eq!(list(&document).unwrap().status()[0].ignored, 4);
+    assert_eq!(list(&document).unwrap().status()[0].ignored, 5);
 }
 
 #[test]
 fn a_table_that_is_unclear_fails_with_the_cause() {
     for (head, row, cause) in [
         ("", "N,aN.example,bN.example", "`1, a1.example, b1.example` has several values that may be"),
-        ("Start\tEnd\tBits\n", "192.0.N.0\t192.0.N.255\t24", "set `column`"),
+        ("From\tTo\temail\n", "192.0.2.N\t198.51.100.N\tabuse@ispN.example", "set `column`"),
         ("", "N,gone,https://feed.example/N", "no column clearly holds its indicators; set `column`"),
         ("id,url,target\n", "N,gone,shopN.example", "3 of its 3 entries are skipped"),
         ("id,url\n0,\"open\n", "N,http://badN.example/a", "never closed: `0,\"open`"),
