@@ -23,7 +23,7 @@ pub(crate) struct Said {
 /// INVARIANT T1: nobody of another tenant, the platform's operators included, sees a call or decides on it.
 pub(super) fn may_see(granted: &Granted, approval: &Approval) -> Result<(), Error> {
     if approval.artifact.sort == Sort::Call && granted.caller().tenant() != granted.tenant() {
-        return Err(aesp_call::tenant_access_denied());
+        return Err(aesp_call::held_call_is_the_tenants(granted.tenant()));
     }
     Ok(())
 }

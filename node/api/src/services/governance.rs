@@ -147,10 +147,10 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
         let found = read.await?;
         let next = if found.len() == limit { found.last().map(|last| last.id.to_string()) } else { None };
         let shown = found.iter().filter(|one| may_see(&granted, one).is_ok());
-        Ok(Response::new(ListPendingApprovalsResponse {
-            approvals: shown.map(|one| one.to_wire(tenant, now)).collect(),
-            next_cursor: next.unwrap_or_default(),
-        }))
+        let approvals = Vec::from_iter(shown.map(|one| one.to_wire(tenant, now)));
+        let hidden = (approvals.len() < found.len()).then(|| aesp_call::held_calls_are_hidden(tenant));
+        let answer = ListPendingApprovalsResponse { approvals, next_cursor: next.unwrap_or_default() };
+        Ok(warning::respond(answer, hidden.as_slice()))
     }
 
     async fn get_approval(

@@ -185,6 +185,9 @@ impl Base {
     ) -> Vec<String> {
         let Ok(view) = self.views.get(tenant).await else { return Vec::new() };
         let config = view.tenant.config();
+        if key == aesp_threat::PROVENANCE {
+            return best_effort(Box::pin(self.without_approver(tenant, &view)).await);
+        }
         if key != aesp_threat::PLAYBOOKS {
             let references = of_kind(NameKind::Tool, &config.named_tools(key));
             return self.unknown_names(tenant, &format!("the setting {key}"), &references).await;
