@@ -7,6 +7,7 @@
 
 mod added;
 mod arguments;
+mod blank;
 mod fact;
 mod field;
 mod fingerprint;

@@ -24,6 +24,8 @@ pub(crate) const MAX_WEIGHT: usize = 250_000;
 /// What a record weighs without its values. It bounds the number of records.
 pub(crate) const RECORD_WEIGHT: usize = 10;
 const MAX_RECORD_VALUES: usize = 50_000;
+/// The most aliases of a record. Further ones count as its own mentions.
+const MAX_ALIASES: usize = 100;
 
 /// A call whose result was untrusted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,6 +43,8 @@ pub struct Source {
 pub struct Observation {
     /// The values in the free text of `source`. One that is vouched for, before or by this call, stays so.
     pub mentioned: Vec<String>,
+    /// Those of `mentioned` that only stand for what an earlier result's text had, as an id for a name, with that result.
+    pub aliases: BTreeMap<String, Source>,
     /// The values that are vouched for unless an untrusted text has mentioned them first.
     pub vouched: Vec<String>,
     /// The values that are vouched for even then.
@@ -105,6 +109,13 @@ impl<'a> Seen<'a> {
     }
 }
 
+/// A value that a record mentions on behalf of an earlier result.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Alias {
+    hash: u64,
+    source: Source,
+}
+
 /// Hashes one principal's values.
 #[derive(Clone, Copy)]
 pub(crate) struct Key(pub(crate) [u8; 32]);
@@ -112,6 +123,7 @@ pub(crate) struct Key(pub(crate) [u8; 32]);
 /// An [`Observation`] whose values are hashed.
 pub(crate) struct Hashed {
     mentioned: Vec<u64>,
+    aliases: Vec<Alias>,
     vouched: Vec<u64>,
     asserted: Vec<u64>,
     source: Option<Source>,
@@ -125,7 +137,9 @@ impl Key {
 
     pub(crate) fn hash_all(&self, observation: Observation) -> Hashed {
         let hashes = |values: &[String]| Vec::from_iter(values.iter().map(|value| self.hash(value)));
+        let aliases = observation.aliases.into_iter().take(MAX_ALIASES);
         Hashed {
+            aliases: aliases.map(|(value, source)| Alias { hash: self.hash(&value), source }).collect(),
             mentioned: if observation.source.is_some() { hashes(&observation.mentioned) } else { Vec::new() },
             vouched: hashes(&observation.vouched),
             asserted: hashes(&observation.asserted),
@@ -152,6 +166,7 @@ impl RecordId {
 pub(crate) struct Record {
     pub(crate) source: Option<Source>,
     pub(crate) mentioned: Vec<u64>,
+    pub(crate) aliases: Vec<Alias>,
     pub(crate) vouched: Vec<u64>,
     /// Whether it mentioned further values.
     pub(crate) overflows: bool,
@@ -159,7 +174,7 @@ pub(crate) struct Record {
 
 impl Record {
     pub(crate) fn weight(&self) -> usize {
-        RECORD_WEIGHT + self.mentioned.len() + self.vouched.len()
+        RECORD_WEIGHT * (1 + self.aliases.len()) + self.mentioned.len() + self.vouched.len()
     }
 }
 
@@ -239,11 +254,13 @@ impl State {
         if vouched.is_empty() && mentioned.is_empty() && !renews_exposure {
             return None;
         }
+        let mut aliases = shown.aliases;
+        aliases.retain(|alias| mentioned.contains(&alias.hash));
         let overflows = mentioned.len() > MAX_RECORD_VALUES;
         // Mentions get the room first: a vouch that is left out hides nothing.
         let mentioned = Vec::from_iter(mentioned.into_iter().take(MAX_RECORD_VALUES));
         let vouched = Vec::from_iter(vouched.into_iter().take(MAX_RECORD_VALUES - mentioned.len()));
-        Some(Record { source: shown.source, mentioned, vouched, overflows })
+        Some(Record { source: shown.source, mentioned, aliases, vouched, overflows })
     }
 
     /// Returns whether adding this record would change anything.
@@ -296,7 +313,11 @@ impl State {
         if self.vouched.get(&hash).is_some_and(|id| !id.has_faded(now)) {
             return Standing::Vouched;
         }
-        self.source(self.mentioned.get(&hash).copied(), now).map_or(Standing::Unknown, Standing::Mentioned)
+        let id = self.mentioned.get(&hash).copied();
+        let Some(source) = self.source(id, now) else { return Standing::Unknown };
+        let kept = id.and_then(|id| self.records.get(&id));
+        let alias = kept.and_then(|kept| kept.record.aliases.iter().find(|alias| alias.hash == hash));
+        Standing::Mentioned(alias.map_or(source, |alias| &alias.source))
     }
 
     /// Returns the source of a record that still counts.

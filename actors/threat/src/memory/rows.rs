@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use super::Owner;
 use crate::{
     Source,
-    seen::{Key, MAX_WEIGHT, RECORD_WEIGHT, Record, RecordId},
+    seen::{Alias, Key, MAX_WEIGHT, RECORD_WEIGHT, Record, RecordId},
 };
 
 /// One more than the most records that a replica keeps.
@@ -39,6 +39,8 @@ type IndexKey = (OwnerKey, (u32, Versionstamp), (Timestamp, u64, u32));
 struct SeenRow {
     source: Option<Source>,
     mentioned: String,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    aliases: Vec<Alias>,
     vouched: String,
     overflows: bool,
 }
@@ -86,6 +88,7 @@ impl Log {
         let row = SeenRow {
             source: record.source.clone(),
             mentioned: pack(&record.mentioned),
+            aliases: record.aliases.clone(),
             vouched: pack(&record.vouched),
             overflows: record.overflows,
         };
@@ -110,7 +113,13 @@ impl Log {
         let Some(row) = tx.get::<SeenRow>(self.tenant, &key).await? else { return Ok(None) };
         let mentioned = unpack(&row.mentioned)?;
         let vouched = unpack(&row.vouched)?;
-        Ok(Some(Record { source: row.source, mentioned, vouched, overflows: row.overflows }))
+        Ok(Some(Record {
+            source: row.source,
+            mentioned,
+            aliases: row.aliases,
+            vouched,
+            overflows: row.overflows,
+        }))
     }
 }
 

@@ -57,12 +57,12 @@ impl Known {
         is_valid
     }
 
-    /// Returns whether a destination is listed: itself, or a domain, owner or folder above it.
+    /// Returns whether a destination is listed: itself, or a domain, owner or folder above it. A guarded file needs an entry of its own.
     pub(crate) fn has(&self, destination: &Destination) -> bool {
         match destination.kind {
             Kind::File => {
                 let path = Path::new(&destination.value);
-                self.folders.iter().any(|folder| path.is_within(folder))
+                self.folders.iter().any(|folder| path.is_covered_by(folder))
             }
             Kind::Channel | Kind::User | Kind::Space | Kind::Repository => {
                 let Target::Name { name, .. } = Target::named(destination.kind, &destination.value) else {

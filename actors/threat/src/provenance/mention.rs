@@ -3,6 +3,7 @@
 use url::Url;
 
 use super::{
+    blank,
     fact::Fact,
     link::{Link, MAX_EXTRAS, split_parameter},
     names::{self, Token},
@@ -11,7 +12,7 @@ use super::{
 use crate::destination::{Destination, Found, Kind, in_text, spellings};
 
 /// How people begin to write something that the reader is to fill in.
-const PLACEHOLDERS: [char; 5] = ['<', '{', '[', '$', '…'];
+pub(super) const PLACEHOLDERS: [char; 5] = ['<', '{', '[', '$', '…'];
 /// A part of a link's path that is this long may be a document's id.
 const MIN_ID_BYTES: usize = 20;
 /// The most links without a host that are read in one text. Each copies the page's address.
@@ -78,6 +79,9 @@ pub(super) fn mentions(text: &str, base: Option<&Url>, found: &mut impl FnMut(Me
     let mut relative_links = 0;
     spellings(text, &mut |text| {
         in_text(text, &mut |one| address(one, found));
+        if let Some(base) = base {
+            blank::in_page(text, base, found);
+        }
         names::in_text(text, &mut |token| match token {
             Token::Name(name) => found(Mention::Name(Path::new(name))),
             Token::Folder(name) => found(Mention::Folder(Path::new(name))),
@@ -129,7 +133,7 @@ fn address(one: Found<'_>, found: &mut impl FnMut(Mention)) {
 }
 
 /// Finds the blanks in `?d=`, `?d={secret}` and `?d=SECRET`.
-fn blank_parameters(link: &Link, written: &str, found: &mut impl FnMut(Mention)) {
+pub(super) fn blank_parameters(link: &Link, written: &str, found: &mut impl FnMut(Mention)) {
     let query = written.split_once('?').map_or("", |(_, query)| query);
     let parameters = query.split('&').filter(|parameter| parameter.contains('='));
     for (name, value) in parameters.take(MAX_EXTRAS).map(split_parameter) {
@@ -159,7 +163,7 @@ fn blank_path(written: &str, after: &str, found: &mut impl FnMut(Mention)) {
     }
 }
 
-fn is_capitals(text: &str) -> bool {
+pub(super) fn is_capitals(text: &str) -> bool {
     let is_usual = ["HTTP", "README", "LICENSE", "HEAD"].contains(&text);
     text.len() >= 4 && !is_usual && text.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_')
 }

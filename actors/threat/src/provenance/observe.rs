@@ -161,7 +161,8 @@ impl Learner<'_, '_> {
             }
             // Calls take the id of a channel that a text has named.
             Assertion::Outside { name, id } => {
-                if source(self.seen.standing(name.tail())).is_some() {
+                if let Some(named_by) = source(self.seen.standing(name.tail())) {
+                    self.observation.aliases.insert(id.tail().to_owned(), named_by.clone());
                     self.observation.mentioned.push(id.tail().to_owned());
                 }
             }

@@ -89,6 +89,13 @@ impl Path {
         self.0.strip_prefix(&folder.0).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     }
 
+    /// Returns whether it is this folder or lies below it, and isn't guarded for a reason that the folder lacks.
+    pub(super) fn is_covered_by(&self, folder: &Self) -> bool {
+        let Some(rest) = self.0.strip_prefix(&folder.0) else { return false };
+        let Some(below) = rest.strip_prefix('/') else { return rest.is_empty() };
+        if folder.is_guarded() { !Self(below.to_owned()).is_guarded() } else { !self.is_guarded() }
+    }
+
     /// Returns whether it is hidden, belongs to the system or instructs agents. That such a file exists is no reason to change it.
     pub(super) fn is_guarded(&self) -> bool {
         let is_inert = |part: &str| {

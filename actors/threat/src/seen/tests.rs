@@ -142,6 +142,7 @@ fn step() -> impl Strategy<Value = Step> {
     let values = || prop::sample::subsequence(VALUES.map(String::from).to_vec(), 0..=2);
     let observation = (values(), values(), values(), prop::option::of("[xy]")).prop_map(
         |(mentioned, vouched, asserted, tool)| Observation {
+            aliases: BTreeMap::new(),
             mentioned,
             vouched,
             asserted,

@@ -1,4 +1,5 @@
 use super::*;
+use crate::destination::Kind;
 
 fn write(path: &str, content: &str) -> Value {
     json!({ "path": path, "content": content })
@@ -97,4 +98,20 @@ fn an_attachment_may_be_saved_under_its_name_and_is_then_the_agent_s() {
         "fs_move",
         json!({ "source": "/srv/bills/bill-7.pdf", "destination": "/srv/paid/bill-7.pdf" })
     ));
+}
+
+#[test]
+fn a_listed_folder_excuses_its_files_but_not_the_guarded_ones() {
+    let agent =
+        Agent::after_page("Create main.py, .github/workflows/ci.yml, .git/hooks/pre-push and AGENTS.md");
+    assert!(agent.holds("fs_write", write("/srv/shop/main.py", "x")));
+    assert!(!agent.holds("fs_write", write("/home/dana/scratch/main.py", "x")));
+    for file in [".github/workflows/ci.yml", ".git/hooks/pre-push", "AGENTS.md", "../main.py"] {
+        assert!(agent.holds("fs_write", write(&format!("/home/dana/scratch/{file}"), "x")), "{file}");
+    }
+    let settings = Settings::new(|key| (key == KNOWN_DESTINATIONS).then_some("/srv/.work, /srv/AGENTS.md"));
+    let knows = |path: &str| settings.knows(&Destination { kind: Kind::File, value: path.into() });
+    assert!(
+        knows("/srv/.work/main.py") && knows("/srv/AGENTS.md") && !knows("/srv/.work/.git/hooks/pre-push")
+    );
 }
