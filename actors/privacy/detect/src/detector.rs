@@ -9,7 +9,7 @@ use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
 use serde_json::Value;
 
 use crate::{
-    BINARY, DataType, Error, Finding, Hints, Remembered, TOKEN,
+    BINARY, DataType, Error, Finding, Hints, Remembered, TOKEN, defaults,
     evidence::{Evidence, Running},
     json::{Leaf, Visitor, walk},
     keys::Keys,
@@ -29,6 +29,8 @@ pub(crate) const CERTAIN: f32 = 0.95;
 pub(crate) enum Trigger {
     Prefix(Arc<Rule>),
     Context(Arc<Rule>),
+    /// It begins a reference that may have a default.
+    Reference,
 }
 
 /// The built-in types, which all detectors share.
@@ -79,6 +81,8 @@ impl Builtin {
                 alone.push(rule);
             }
         }
+        literals.extend(defaults::OPENERS);
+        triggers.extend(defaults::OPENERS.map(|_| Trigger::Reference));
         tables::add_words(&mut keys);
         let named = |name| Arc::clone(types.iter().find(|one| one.name == name).expect("in the tables"));
         Self {

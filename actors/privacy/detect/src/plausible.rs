@@ -304,6 +304,14 @@ pub(crate) fn random_secret(value: &str) -> bool {
     value.len() >= 12 && secret(value) && has_digit(value) && value.contains(char::is_alphabetic)
 }
 
+/// For keys and salts that a program draws, perhaps from all printable characters.
+pub(crate) fn random_key(value: &str) -> bool {
+    let signs = value.bytes().filter(u8::is_ascii_punctuation).count();
+    let spaces = value.matches(' ').count();
+    let is_drawn = value.len() >= 32 && signs >= value.len() / 8 && spaces <= value.len() / 8;
+    random_secret(value) || (is_drawn && has_digit(value) && password(value) && !value.contains("://"))
+}
+
 /// Returns whether a value without quotes is an expression: `os.environ["KEY"]`, `read_key()`, `self.password`.
 pub(crate) fn is_code(value: &str) -> bool {
     let value = value.trim_start_matches('&');

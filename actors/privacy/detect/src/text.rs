@@ -5,6 +5,7 @@ use std::{convert::Infallible, ops::Range, sync::Arc};
 use crate::{
     Detector, Error,
     classes::Classes,
+    defaults,
     detector::Trigger,
     error::Budget,
     folding::Folded,
@@ -115,6 +116,7 @@ impl<'d, 't> Scan<'d, 't> {
                         self.near(rule, start, end);
                     }
                 }
+                Trigger::Reference => self.reference(start),
                 Trigger::Prefix(rule) => {
                     let may_begin =
                         begins_word(self.bytes, start) || !self.bytes[start].is_ascii_alphanumeric();
@@ -139,6 +141,11 @@ impl<'d, 't> Scan<'d, 't> {
         while let Some(skipped) = bytes[at..].iter().position(|byte| Classes::of(&[*byte]).has(SIGNS)) {
             let sign = at + skipped;
             at = sign + 1;
+            match bytes[sign] {
+                b':' => self.password_file(sign),
+                b'@' => self.data_source(sign),
+                _ => {}
+            }
             match bytes[sign] {
                 b'0'..=b'9' => at = self.identifier(sign),
                 b'@' if sign >= no_mail => self.mail(sign),
@@ -275,6 +282,11 @@ impl<'d, 't> Scan<'d, 't> {
         let value = value.trim_ascii_end();
         if value.is_empty() || is_masked(value) {
             return;
+        }
+        if let Some(default) = defaults::literal(value)
+            && rule.data_type.is_secret()
+        {
+            return self.value_as_written(rule, start + default.start, start + default.end, basis);
         }
         if let Some(parts) = rule.row.parts {
             return parts(value)

@@ -138,6 +138,11 @@ pub(super) static ROWS: &[Row] = &[
     likely("PINECONE_KEY", "a Pinecone key", "pcsk_", r"pcsk_\w{60,}").examples(&["«pcsk_{a6}_{a63}»"]),
     likely("PASSWORD_HASH", "a password's hash", "$2a$|$2b$|$2y$|$argon2|$6$", r"\$2[aby]\$\d\d\$[A-Za-z0-9./]{53}|\$argon2i?d?\$v=\d+\$[a-z\d=,]+\$[A-Za-z0-9+/]+\$[A-Za-z0-9+/]+|\$6\$(?:rounds=\d+\$)?[\w./]{1,16}\$[\w./]{86}")
         .examples(&["«$2b$12${a53}»", "«$6$rounds=5000${a16}${a86}»"]),
+    // Those of `htpasswd`, `shadow`, WordPress, Drupal, Django and PostgreSQL.
+    likely("PASSWORD_HASH", "", "$apr1$|$1$|$5$|$y$|$P$|$S$|:{SHA}|pbkdf2_sha|SCRAM-SHA-256$",
+        r"\$(?:apr1|1|5|y)\$(?:[\w./=]{1,43}\$){1,2}[\w./]{22,43}|\$P\$[\w./]{31}|\$S\$[\w./]{52}|:(?<v>\{SHA\}[\w+/]{27}=)|pbkdf2_sha\d+\$\d+\$\w+\$[\w+/]{27,}=*|SCRAM-SHA-256\$\d+:[\w+/=]+\$[\w+/=]+:[\w+/]+=*")
+        .check(|_| true)
+        .examples(&["ada:«$apr1${a8}${a22}»", "root:«$y$j9T${a22}${a43}»:19000:0", "ada:«{SHA}{a27}=»", "«$P${a31}»", "«pbkdf2_sha256$600000${a22}${a43}=»", "echo $1$2"]),
     row("HTTP_AUTHORIZATION", "the credential of an HTTP request", SECRET).at("bearer ").alone(0.8, r"(?i:bearer) (?<v>[\w.~+/-]{16,}=*)").check(plausible::has_digit)
         .examples(&["Authorization: Bearer «{a40}»", "bearer authentication-schemes"]),
     row("HTTP_AUTHORIZATION", "", SECRET).at("Basic ").alone(0.8, "Basic (?<v>(?:[A-Za-z0-9+/]{4}){2,}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?)")
@@ -154,14 +159,25 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["DB_PASSWORD=«hunter22»", "postgres://app:«s3cr@t»@db.example/app", "password = read_password()", "password: ${PASSWORD}", "password: must be long"]),
     PASSWORD.check(plausible::password_not_path).fields("pwd").examples(&["Uid=sa;Pwd=«hunter22»;Db=a", "PWD=/home/ada"]),
     PASSWORD.check(plausible::password_not_count).fields("pass|pw").examples(&["QUEUE_PASS=«Wint3r-Otter»", "pass: 120", "inline_pass: skipped", "tests_pass: run-2"]),
+    PASSWORD.check(|value| value.len() >= 8 && plausible::password(value)).fields("psk|wifi key|wpa key|wep key").examples(&["psk=«Wint3r-Otter»", "psk: sha256"]),
+    PASSWORD.at("jdbc:oracle:").alone(0.85, r"jdbc:oracle:\w+:\w+/(?<v>[^\s@]{1,128})@").check(plausible::password)
+        .examples(&["jdbc:oracle:thin:app/«{a12}»@//db:1521/crm", "jdbc:oracle:thin:@//db:1521/crm"]),
     PASSWORD.check(plausible::pin).fields("pin").examples(&["PIN: «4921»", "reset_pin: 13", "pin: latest"]),
     PASSWORD.at("password is|--password ").alone(0.7, r#"(?i:password is:?|--password) ["']?(?<v>[^\s"']{5,}[^\s"'.,])(?<r>)"#).check(plausible::password_not_word)
         .examples(&["My password is «hunter22».", "The password is incorrect."]),
     GENERIC.check(plausible::secret).fields("secret|secret key|api key|access key|private key|signing key|encryption key|master key|account key|license key|\
             access token|refresh token|auth token|api token|session token|id token|bearer token|bot token|client key data|session cookie|\
-            jsessionid|phpsessid|asp.net sessionid|connect.sid")
+            secret key base|preshared key|key material|identity token|registry token|jsessionid|phpsessid|asp.net sessionid|connect.sid")
         .examples(&["client_secret: «{a20}»", "?api_key=«{h32}»&page=2", "api_key: YOUR_API_KEY"]),
     GENERIC.check(plausible::random_secret).fields("token|auth|authorization|credential|session key").examples(&["token=«{h24}»", "token: hello", "next_page_token={h24}"]),
+    GENERIC.check(plausible::random_key).fields("app key|application key|auth key|logged in key|nonce key|jwt key|hmac key|aes key|fernet key|crypt key|\
+            cipher key|cookie key|validation key|decryption key|activation key|admin key|service key|service role key|subscription key|\
+            webhook key|deploy key|unseal key|openai key|stripe key|sendgrid key|mailgun key|\
+            auth salt|logged in salt|nonce salt|hash salt|token salt|secret salt|security salt|password salt|pepper")
+        .examples(&["APP_KEY=«base64:{a43}=»", "AUTH_SALT='«{a12}#! |;{a14}^&{a9}»'", "app_key: billing", "PUBLIC_KEY={a32}"]),
+    // WordPress draws 64 characters, which may read as a template or a placeholder.
+    GENERIC.at("define(").alone(0.9, r#"define\( *['"](?:AUTH|SECURE_AUTH|LOGGED_IN|NONCE)_(?:KEY|SALT)['"], *'(?<v>[^'\n]{64})'"#)
+        .examples(&["define('NONCE_KEY', '«<{a30}...{a29}>»');", "define('NONCE_KEY', 'put your unique phrase here');"]),
     GENERIC.check(plausible::secret_not_name).fields("secrets").examples(&["secrets: «{h24}»", "secrets: inherit"]),
     GENERIC.check(plausible::otp_seed).fields("totp|hotp|otp|mfa|2fa|otp auth|totp seed|totp key|otp seed|otp key|mfa seed|mfa key|2fa seed|2fa key|authenticator key")
         .examples(&["login_totp=«{B32}»", "totp: enabled", "otp: 492817"]),

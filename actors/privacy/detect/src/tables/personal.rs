@@ -42,9 +42,9 @@ pub(super) static ROWS: &[Row] = &[
     PHONE.shape(r"[2-9]\d{9}|0[1-9]\d{8,9}").check(plausible::phone).context("call|ring|contact").examples(&["Please call «4155550132».", "call 1705314600"]),
     PHONE.shape(r"^[+(]*\d[\d ()./-]{2,24}\d(?: ?(?:x|ext\.? ?)\d{1,6})?").fields("phone|telephone|cellphone|mobilephone|phoneno")
         .examples(&["home_phone: «62889»", "phone: 12"]),
-    PERSON.check(plausible::name).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|nickname")
+    PERSON.check(plausible::name).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|nickname|card name")
         .fields("first name|last name|middle name|given name|family name|full name|surname|forename|maiden name|legal name|real name|preferred name|\
-            lname|name on card|additional name|first nm|last nm|file as|gecos")
+            lname|name on card|additional name|first nm|last nm|file as|gecos|ship name|credit card name|cc name")
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
     // Programs also keep a file's name, a serial number or a driver's under these.
     PERSON.check(plausible::capitalised_name).fields("fname|sn|nickname|driver name|profile name")

@@ -11,7 +11,8 @@ pub(super) const PERSONS: &str = "customer|user|author|committer|owner|person|pe
     traveller|guest|student|teacher|doctor|physician|recipient|sender|assignee|reporter|reviewer|manager|holder|cardholder|applicant|\
     candidate|buyer|payer|payee|beneficiary|subscriber|attendee|participant|organizer|spouse|guardian|mother|father|staff|signer|\
     requester|approver|creator|created by|updated by|signed by|resident|insured|guarantor|borrower|visitor|supervisor|assigned to|modified by|\
-    approved by|referred by|next of kin|sales rep|salesperson|emergency contact|nurse|recruiter|reports to|card owner|card member";
+    approved by|referred by|next of kin|sales rep|salesperson|emergency contact|nurse|recruiter|reports to|card owner|card member|\
+    submitter|remitter|counterparty|consignee|addressee|debtor|creditor|ship to|bill to|sold to|deliver to";
 
 /// Keys that name somebody else than the person whom a record is about.
 const THIRD_PARTIES: &str = "owner|manager|supervisor|assignee|assigned to|created by|updated by|modified by|approved by|signed by|\
@@ -23,8 +24,8 @@ const ROLES: [(Role, &str); 6] = [
     (Role::Person, PERSONS),
     (
         Role::Person,
-        "billing|shipping|billing details|mailing|delivery|profile|individual|client|lead|driver|assistant|emergency|your|birth|bill to|\
-         ship to|rep|representative|advisor|adviser|cdtr|dbtr|initg pty|ctct dtls|ownr|invcr|invcee",
+        "billing|shipping|billing details|mailing|delivery|profile|individual|client|lead|driver|assistant|emergency|your|birth|\
+         rep|representative|advisor|adviser|cdtr|dbtr|initg pty|ctct dtls|ownr|invcr|invcee",
     ),
     (
         Role::Thing,

@@ -10,6 +10,7 @@ mod formats;
 mod free_text;
 mod headless;
 mod lookalikes;
+mod projects;
 mod records;
 mod remembered;
 mod rendering;

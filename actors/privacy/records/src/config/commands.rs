@@ -165,9 +165,9 @@ pub(super) fn directive<'t>(input: Input<'t, '_>) -> Option<Head<'t>> {
         let value = &rest[at + " password ".len()..];
         return (is_netrc && is_argument(value)).then(|| password(offset(&rest[at + 1..]), offset(value)));
     }
-    if matches!(word, "ENV" | "setx" | "setenv") {
+    if matches!(word, "ENV" | "setx" | "setenv" | "SetEnv" | "fastcgi_param" | "uwsgi_param") {
         let key = first_word(rest);
-        let value = rest[key.len()..].strip_prefix(' ')?;
+        let value = rest[key.len()..].strip_prefix(' ')?.trim_start_matches(' ');
         let head = Head { key, start: offset(rest), sign: Sign::TightEquals, value: offset(value) };
         return (!key.contains('=')).then_some(head);
     }

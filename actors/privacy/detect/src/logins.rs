@@ -1,0 +1,74 @@
+//! Finds the passwords that only their position gives away: in a line of `.pgpass`, and in a data source name of Go's MySQL driver.
+
+use crate::{
+    hit::{Basis, Hit},
+    masks::is_masked,
+    plausible,
+    text::Scan,
+    words::{run_end, run_start},
+};
+
+const LOGIN_BYTES: usize = 512;
+
+impl Scan<'_, '_> {
+    /// Looks for `host:port:database:user:password` at its first colon.
+    ///
+    /// Source: PostgreSQL's manual, "The Password File".
+    #[inline]
+    pub(crate) fn password_file(&mut self, colon: usize) {
+        let bytes = &self.bytes[..self.bytes.len().min(colon + LOGIN_BYTES)];
+        let port_end = run_end(bytes, colon + 1, |byte| byte.is_ascii_digit() || byte == b'*');
+        if bytes.get(port_end) != Some(&b':') || !is_postgres_port(&bytes[colon + 1..port_end]) {
+            return;
+        }
+        let host = run_start(bytes, colon, LOGIN_BYTES, is_in_name);
+        let opener = bytes[..host].last().copied().unwrap_or(b'\n');
+        if host == colon || &bytes[host..colon] == b"arn" || !b"\n\t \"'".contains(&opener) {
+            return;
+        }
+        let Some(start) = name_end(bytes, port_end + 1).and_then(|user| name_end(bytes, user)) else {
+            return;
+        };
+        let end = run_end(bytes, start, |byte| byte >= b' ' && byte != opener);
+        self.login_password(start, end);
+    }
+
+    /// Looks for `user:password@tcp(host)/database` at its `@`.
+    pub(crate) fn data_source(&mut self, sign: usize) {
+        let rest = &self.bytes[sign + 1..];
+        if !rest.starts_with(b"tcp(") && !rest.starts_with(b"unix(") {
+            return;
+        }
+        let start = run_start(self.bytes, sign, LOGIN_BYTES, |byte| byte > b' ' && !b"\"'`".contains(&byte));
+        let Some(login) = self.text.get(start..sign) else { return };
+        let login = login.split_once("://").map_or(login, |(_, rest)| rest);
+        if let Some((_, password)) = login.split_once(':') {
+            self.login_password(sign - password.len(), sign);
+        }
+    }
+
+    fn login_password(&mut self, start: usize, end: usize) {
+        let Some(password) = self.text.get(start..end) else { return };
+        if plausible::password(password) && !is_masked(password) && password != "pass" {
+            self.hits.push(Hit::new(start, end, &self.detector.builtin.password, 0.85, Basis::Surroundings));
+        }
+    }
+}
+
+/// Other numbers in this place are more often those of lines, as `grep -n` prints them.
+fn is_postgres_port(port: &[u8]) -> bool {
+    matches!(
+        port,
+        b"*" | b"25060" | b"26257" | [_, .., b'4', b'3', b'2'] | [.., b'5', b'4', b'3' | b'4', _] | b"6543"
+    )
+}
+
+fn is_in_name(byte: u8) -> bool {
+    byte.is_ascii_alphanumeric() || b"_-.*/@".contains(&byte)
+}
+
+/// Returns the offset after a database's or user's name and its colon.
+fn name_end(bytes: &[u8], start: usize) -> Option<usize> {
+    let end = run_end(bytes, start, is_in_name);
+    (end > start && !bytes[start].is_ascii_digit() && bytes.get(end) == Some(&b':')).then_some(end + 1)
+}
