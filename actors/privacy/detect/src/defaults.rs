@@ -74,6 +74,7 @@ fn of_variable(line: &str) -> Option<Range<usize>> {
 /// Reads `ENV.fetch("A", "x")`, `ENV["A"] || "x"`, `{{ a | default('x') }}` and their like.
 fn of_expression(line: &str) -> Option<Range<usize>> {
     let takes_default = line.starts_with("os.") || line.contains("ENV.fetch(");
+    let is_template = line.starts_with(['$', '{', '<']);
     let mut at = 0;
     loop {
         let open = at + line[at..].find(['"', '\''])?;
@@ -82,7 +83,8 @@ fn of_expression(line: &str) -> Option<Range<usize>> {
         if takes_default && code == "," && !line[..at].contains([')', ']']) {
             return Some(open + 1..close);
         }
-        if code.contains([',', ';', '#']) || code.contains("}}") || code.contains("%>") {
+        let ends_expression = !is_template && code.contains([',', ';', '#']);
+        if ends_expression || code.contains("}}") || code.contains("%>") {
             return None;
         }
         if OPERATORS.iter().any(|operator| code.ends_with(operator)) {

@@ -7,7 +7,7 @@ fn the_default_of_a_reference_to_a_secret_is_found() {
     check_texts(&[
         "PG_PASSWORD=${PGPW:-«PASSWORD {a12}»}\nPORT=${PORT:-5432}\n",
         "environment:\n  POSTGRES_PASSWORD: \"${PGPW-«PASSWORD {a12}»}\"\n  API_KEY: ${A:-${B:-«SECRET {a20}»}}\n",
-        "#!/bin/bash\nset -e\nif [ -f x ]; then\n  export PGPASSWORD=\"${PW:=«PASSWORD {a12}»}\"\nfi\n",
+        "#!/bin/bash\nset -e\nif [ -f x ]; then\n  export PGPASSWORD=\"${LOGIN:=«PASSWORD {a12}»}\"\nfi\n",
         "<db><password>${db.login:«PASSWORD {a12}»}</password></db>",
         "password: <%= ENV.fetch(\"PW\") { \"«PASSWORD {a12}»\" } %>\n",
         "password: <%= ENV.fetch('PW', '«PASSWORD {a12}»') %>\n",
@@ -24,7 +24,7 @@ fn the_default_of_a_reference_to_a_secret_is_found() {
 fn the_keys_of_frameworks_and_networks_are_found() {
     check_texts(&[
         "SECRET_KEY_BASE=«SECRET {h20}»\nAPP_KEY=«SECRET base64:{a43}=»\nAPI_TOKEN_SALT=«SECRET {a22}»\nCACHE_KEY={a24}\n",
-        "<?php\ndefine( 'AUTH_KEY', '«SECRET x7#Lq!{a16}»' );\ndefine('NONCE_SALT',  '«SECRET ${ |%s<{a27} ;{a26}{ }»');\n",
+        "<?php\ndefine( 'AUTH_KEY', '«SECRET x7#Lq!{a16}»' );\ndefine('NONCE_SALT',  '«SECRET ${ |%s<{a27} ;{a25}{ }»');\n",
         "<?php\ndefine( 'AUTH_KEY', 'put your unique phrase here' );\n",
         "[Peer]\nPublicKey = {a42}A=\nPresharedKey = «SECRET {a43}=»\n",
         "network={\n  ssid=\"home\"\n  psk=\"«PASSWORD grey heron 7»\"\n}\n",
