@@ -137,7 +137,7 @@ async fn erase(tx: &Transaction, tenant: TenantId, records: &[Record]) -> Result
         // An erasure also removes these rows. The restore epoch ends the subject's connections.
         if let AuditKeyName::Subject(subject) = key {
             aesp_threat::forget(tx, tenant, subject.principal).await?;
-            aesp_privacy::forget(tx, tenant, subject.principal, row.at).await?;
+            aesp_privacy::forget(tx, tenant, subject.principal, true, row.at).await?;
         }
     }
     Ok(true)
