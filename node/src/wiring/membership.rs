@@ -34,6 +34,8 @@ pub(super) async fn join(
     options.locality = config.node.locality();
     if let Some(section) = &config.cluster {
         options.lease = section.lease();
+        // Clocks are read at renewals, so with a long lease a reading can be older than the usual limit.
+        options.skew = options.skew.max(options.lease / 2);
         // A pinned protocol means that an older release may come back.
         options.adopts_calls = section.protocol_max == 0;
     }
