@@ -20,7 +20,8 @@ const INTERNAL: [([u8; 4], u8); 5] = [
 ];
 /// The labels under which countries commonly register domains, as in `co.uk`.
 const REGISTRIES: [&str; 10] = ["ac", "co", "com", "edu", "go", "gov", "ne", "net", "or", "org"];
-const DEFANGED: [(&str, &str); 13] = [
+const DEFANGED: [(&str, &str); 14] = [
+    ("&amp;", "&"),
     ("[.]", "."),
     ("(.)", "."),
     ("{.}", "."),

@@ -16,6 +16,8 @@ use super::{
 
 /// The lines from which the format is inferred.
 const SAMPLE_LINES: usize = 100;
+/// The options of an ad blocker's rule that don't narrow it to some requests of a page.
+const WHOLE_SITE_OPTIONS: [&str; 4] = ["all", "document", "doc", "important"];
 
 pub(super) fn read(document: &[u8], column: Option<&Column>, reading: &mut Reading) -> Result<(), String> {
     let text = text::plain(document)?;
@@ -29,8 +31,8 @@ pub(super) fn read(document: &[u8], column: Option<&Column>, reading: &mut Readi
     }
     // A URL may contain a comma or semicolon, so it ends at one only in a table.
     let delimiter = table::delimiter(&sample);
-    let is_hosts_file = holds_for_most(&sample, |line| host_names(line).is_some());
-    if column.is_some() || (delimiter.is_some() && !is_hosts_file) {
+    let has_rules = holds_for_most(&sample, |line| host_names(line).is_some() || line.starts_with("||"));
+    if column.is_some() || (delimiter.is_some() && !has_rules) {
         let table = Table::new(&text, delimiter.unwrap_or(' '));
         let columns = table.columns(column);
         let starts_with_value = holds_for_most(&sample, |line| {
@@ -70,7 +72,9 @@ fn host_names(line: &str) -> Option<impl Iterator<Item = &str>> {
 /// Returns the value that a line starts with, unless the rest of the line changes its meaning.
 fn first_column(line: &str, delimiter: Option<char>) -> Option<&str> {
     if let Some(rule) = line.strip_prefix("||") {
-        return rule.strip_suffix('^').filter(|domain| !domain.contains('/'));
+        let (pattern, options) = rule.split_once('$').unwrap_or((rule, "all"));
+        let blocks_all = options.split(',').all(|option| WHOLE_SITE_OPTIONS.contains(&option));
+        return pattern.strip_suffix('^').filter(|domain| blocks_all && !domain.contains('/'));
     }
     let is_separator = |c: char| c.is_whitespace() || DELIMITERS.contains(&c);
     let (value, rest) = match line.strip_prefix('"') {
