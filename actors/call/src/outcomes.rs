@@ -142,7 +142,8 @@ fn operator_payload(settled: Settled) -> Payload {
         result.content_json = Bytes::from_static(b"null");
     } else {
         result.set_status(ResultStatus::Error);
-        let message = "an operator settled the call as failed".to_owned();
+        let status = if settled == Settled::Cancelled { "cancelled" } else { "failed" };
+        let message = format!("an operator settled the call as {status}");
         result.error = Some(ToolError { message, r#type: "RESOLVED".into() });
     }
     Payload::of(Bytes::from(result.encode_to_vec()))
