@@ -57,6 +57,8 @@ pub(crate) struct Running<'a> {
     pub(crate) dispatch: DispatchId,
     /// The attempt that the intent names, if there is an intent.
     pub(crate) intended: Option<DispatchId>,
+    /// The attempt that the intent may name instead, because the commit that renewed it failed.
+    pub(crate) unconfirmed: Option<DispatchId>,
     pub(crate) attempts: u32,
     /// Whether a Runtime may have started it.
     pub(crate) sent: bool,
@@ -202,8 +204,9 @@ impl Running<'_> {
     async fn renew_intent(&mut self) -> Result<(), Error> {
         let next = DispatchId::random(&self.calls.access().entropy);
         if let Some(before) = self.intended {
+            self.unconfirmed = Some(next);
             Box::pin(self.permitted.replace_intent(self.calls, self.fence, before, next)).await?;
-            self.intended = Some(next);
+            self.intended = self.unconfirmed.take();
         }
         self.dispatch = next;
         Ok(())

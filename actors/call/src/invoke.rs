@@ -269,6 +269,7 @@ impl Calls {
             parts,
             dispatch,
             intended,
+            unconfirmed: None,
             attempts: 0,
             sent: false,
             lost_attempts: Vec::new(),

@@ -24,9 +24,9 @@ use crate::{
     timings::Timing,
 };
 
-/// How often, and after how long, a result that could not be recorded is tried again: for about an hour.
-const RECORD_ATTEMPTS: u32 = 1_800;
-const RECORD_AFTER: Duration = Duration::from_secs(2);
+/// How often, and after how long, a result or a withdrawal that could not be recorded is tried again: for about an hour.
+pub(crate) const RECORD_ATTEMPTS: u32 = 1_800;
+pub(crate) const RECORD_AFTER: Duration = Duration::from_secs(2);
 
 /// Settles calls whose outcome is unknown from what Runtimes report after the fact. Made before the pipeline, which needs the
 /// Runtimes, which need this.

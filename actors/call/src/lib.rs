@@ -114,6 +114,7 @@ mod throttle;
 mod timings;
 mod tools;
 mod unrecorded;
+mod unsent;
 mod validated;
 mod view;
 mod views;

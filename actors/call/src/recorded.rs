@@ -87,7 +87,13 @@ impl Running<'_> {
     }
 
     /// Keeps trying to settle an open intent by its result. A Runtime that stays connected doesn't deliver that again.
+    /// The intent of a refused call that was never sent is withdrawn.
     fn record_later(&mut self, ending: Ending) {
+        if matches!(ending, Ending::Refused(_)) && !self.sent {
+            for dispatch in self.intended.into_iter().chain(self.unconfirmed) {
+                self.permitted.withdraw_later(self.calls, dispatch);
+            }
+        }
         if let Ending::Answered(result) = ending
             && let Some(dispatch) = self.intended
             && let Some(identity) = self.runtime()

@@ -1,4 +1,7 @@
-use std::sync::Arc;
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering},
+};
 
 use aesp_catalog::{Effects, Risk};
 use aesp_cluster::Fence;
@@ -209,7 +212,9 @@ impl Permitted {
         let row = Arc::new(row);
         let approved = self.approvals();
         let replaces = self.replaces_reservation;
-        let earlier = calls
+        let may_be_committed = Arc::new(AtomicBool::new(false));
+        let written = Arc::clone(&may_be_committed);
+        let recorded = calls
             .recorder()
             .record_for(tenant, move |tx| {
                 let row = Arc::clone(&row);
@@ -218,6 +223,7 @@ impl Permitted {
                 let approved = approved.clone();
                 let memory = memory.clone();
                 let hold = hold.clone();
+                let written = Arc::clone(&written);
                 Box::pin(async move {
                     let cut_off = match (&approved[..], &hold) {
                         ([], None) if !replaces => None,
@@ -241,11 +247,15 @@ impl Permitted {
                     }
                     post(tx, hold.as_ref()).await?;
                     tx.put(TenantId::PLATFORM, &dispatch, &belongs).await?;
+                    written.store(true, Ordering::Release);
                     Ok::<_, Error>((None, vec![event]))
                 })
             })
-            .await?;
-        match earlier {
+            .await;
+        if recorded.is_err() && may_be_committed.load(Ordering::Acquire) {
+            self.withdraw_later(calls, dispatch);
+        }
+        match recorded? {
             None => {
                 self.reservation.iter_mut().for_each(|reservation| reservation.mark_held());
                 Ok(None)
