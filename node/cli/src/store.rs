@@ -81,7 +81,7 @@ impl Store {
             Self::Import { file, check: false, rename } => match &ctx.named_tenant {
                 Some(named) => {
                     let tenant = named.parse::<TenantId>().map_err(|_| {
-                        let next = "aesp store import --check shows which tenant an export holds";
+                        let next = "for a whole Host, leave out --tenant and unset AESP_TENANT; aesp store import --check shows which tenant an export holds";
                         Failure::usage("an export identifies its tenant by id only", next)
                     })?;
                     import_tenant(ctx, &config, &file, tenant, rename).await
@@ -172,6 +172,13 @@ async fn export(ctx: &Context, config: &Config, file: &Path, for_key: Option<&Pa
         Some(named) => Some(tenant_source(&store, named).await?),
         None => None,
     };
+    if let Some(named) = &ctx.named_tenant
+        && std::env::var("AESP_TENANT").is_ok_and(|variable| variable == *named)
+    {
+        ctx.console.note(&format!(
+            "warning: AESP_TENANT limits this export to the tenant {named}; unset it to export the whole Host"
+        ))?;
+    }
     let what = tenant.as_ref().map_or_else(|| "store".to_owned(), |of| format!("tenant:{}", of.header.id));
     record(&store, "store.export", &what, file).await?;
     let draft = file.with_extension("part");
