@@ -7,7 +7,7 @@ fn the_default_of_a_reference_to_a_secret_is_found() {
     check_texts(&[
         "PG_PASSWORD=${PGPW:-«PASSWORD {a12}»}\nPORT=${PORT:-5432}\n",
         "environment:\n  POSTGRES_PASSWORD: \"${PGPW-«PASSWORD {a12}»}\"\n  API_KEY: ${A:-${B:-«SECRET {a20}»}}\n",
-        "#!/bin/bash\nset -e\nif [ -f x ]; then\n  export PGPASSWORD=\"${DB_PASSWORD:=«PASSWORD {a12}»}\"\nfi\n",
+        "#!/bin/bash\nset -e\nif [ -f x ]; then\n  export PGPASSWORD=\"${LOGIN:=«PASSWORD {a12}»}\"\nfi\n",
         "<db><password>${db.login:«PASSWORD {a12}»}</password></db>",
         "password: <%= ENV.fetch(\"PW\") { \"«PASSWORD {a12}»\" } %>\n",
         "password: <%= ENV.fetch('PW', '«PASSWORD {a12}»') %>\n",

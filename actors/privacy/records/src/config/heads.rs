@@ -73,8 +73,8 @@ impl<'t> Head<'t> {
         if is_colon && is_other_colon(before, key, sign, &text[value..]) {
             return None;
         }
-        // The default of `${KEY:-default}` or `${KEY:=default}`.
-        value += usize::from(before.ends_with("${") && text[value..].starts_with(['-', '=']));
+        // The default of `${KEY:-default}`.
+        value += usize::from(before.ends_with("${") && text[value..].starts_with('-'));
         Some(Self { key, start: span.start - window.len() + before.len(), sign, value })
     }
 

@@ -13,7 +13,12 @@ fn a_line_matches_what_it_names_and_no_more() {
         ("*.evil.example", "eve@mail.evil.example", "evil.example", "evil.example.org"),
         ("||evil.example^", "a.evil.example", "evil.example", "good.example"),
         ("||evil.example^$all", "a.evil.example", "evil.example", "good.example"),
-        ("a.example/x?a=1&amp;b=2", "a.example/x?a=1&b=2", "a.example/x?a=1&b=2", "a.example/x?a=1"),
+        (
+            r#"[{"url": "https://a.example/x?a=1&amp;b=2"}]"#,
+            "a.example/x?a=1&b=2",
+            "a.example/x?a=1&b=2",
+            "a.example/x?a=1",
+        ),
         ("www.blogs.example", "https://www.blogs.example/x", "blogs.example", "alice.blogs.example"),
         ("bücher.example", "https://xn--bcher-kva.example", "xn--bcher-kva.example", "bucher.example"),
         ("0.0.0.0 a.example b.example # ads", "b.example", "b.example", "0.0.0.0"),
