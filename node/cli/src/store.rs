@@ -173,7 +173,7 @@ async fn export(ctx: &Context, config: &Config, file: &Path, for_key: Option<&Pa
         None => None,
     };
     if let Some(named) = &ctx.named_tenant
-        && std::env::var("AESP_TENANT").is_ok_and(|variable| variable == *named)
+        && env::var("AESP_TENANT").is_ok_and(|variable| variable == *named)
     {
         ctx.console.note(&format!(
             "warning: AESP_TENANT limits this export to the tenant {named}; unset it to export the whole Host"
