@@ -17,7 +17,7 @@ fn the_default_of_a_reference_to_a_secret_is_found() {
         "A_PASSWORD=${PW:?not set}\nB_PASSWORD=${db-login}\nC_PASSWORD=${vault:db/app}\nD_PASSWORD=${A:-$OTHER}\n",
         "connect(password=os.getenv(\"PW\"), host=os.getenv(\"HOST\", \"db1\"))",
     ]);
-    check_marked(&[r#"{"password":"${PW:-«PASSWORD Wint3r-Otter»}","host":"${HOST:-db1}"}"#], mask);
+    check_marked(&[r#"{"password":"${LOGIN:-«PASSWORD Wint3r-Otter»}","host":"${HOST:-db1}"}"#], mask);
 }
 
 #[test]
