@@ -3,11 +3,11 @@
 use std::{sync::Arc, time::Duration};
 
 use aesp_proto::{Entropy, Error, ErrorCode, SystemClock, v1::InvokeRequest};
-use aesp_storage::{FaultEngine, FileKeyProvider, MemoryEngine, MemoryOptions, Store};
+use aesp_storage::{FaultEngine, FileKeyProvider, MemoryEngine, MemoryOptions, Store, UnknownCommit};
 use futures::future::join;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
-use crate::harness::{HELD, Pipeline};
+use crate::harness::{HELD, Pipeline, TENANT, staged::Staged};
 
 const SOON: Duration = Duration::from_secs(30);
 
@@ -64,4 +64,38 @@ async fn no_refusal_of_a_repeat_has_a_client_without_a_key_send_its_write_again(
         assert_eq!(heard("write", false), code);
         assert_eq!(heard("read", true), code);
     }
+}
+
+#[tokio::test]
+async fn an_intent_whose_commit_was_not_answered_is_withdrawn_and_its_repeat_runs_once() {
+    let folder = tempfile::tempdir().unwrap();
+    let (staged, ..) = Staged::store(&folder);
+    let key = FileKeyProvider::create(&folder.path().join("other.key")).unwrap();
+    let (engine, faults) = FaultEngine::new(Arc::new(staged.clone()));
+    let store = Store::new(Arc::new(engine), Arc::new(key), Arc::new(SystemClock), Entropy::from_system());
+    let pipeline = Pipeline::start(store).await;
+    pipeline.call("write", "first".into(), b"{}").await.unwrap();
+
+    faults.unknown(UnknownCommit::Applied);
+    staged.commits.hold_next();
+    let stop_store = async {
+        staged.commits.holds_one().await;
+        faults.fail(Some(aesp_storage::Error::Unavailable("stopped".into())));
+        staged.commits.release();
+    };
+    let call = async || pipeline.call("write", "second".into(), b"{}").await;
+    let (answer, ()) = timeout(SOON, join(call(), stop_store)).await.expect("is answered");
+    assert_eq!(answer.unwrap_err().code(), ErrorCode::ServiceUnavailable);
+    assert_eq!(pipeline.dispatches.lock().unwrap().len(), 1);
+
+    faults.fail(None);
+    let repeated = async {
+        while call().await.is_err() {
+            sleep(Duration::from_millis(200)).await;
+        }
+    };
+    timeout(SOON, repeated).await.expect("the intent is withdrawn");
+    assert_eq!(pipeline.dispatches.lock().unwrap().len(), 2);
+    let log = aesp_audit::query(&pipeline.store, &aesp_audit::Query::new(TENANT)).await.unwrap();
+    assert_eq!(log.events.iter().filter(|event| event.action == "tool.settle").count(), 1);
 }
