@@ -146,7 +146,9 @@ impl Arguments {
                 (role, _) => self.value(role, value),
             }
         }
-        if let ([owner, ..], [name, ..]) = (&owners[..], &repositories[..]) {
+        if let Some(owner) = owners.first()
+            && let Some(name) = repositories.first()
+        {
             self.string(Role::Name(Kind::Repository), &format!("{owner}/{name}"));
             owners.remove(0);
             repositories.remove(0);
