@@ -1,4 +1,4 @@
-//! Tells the platform's operators who decides on a tenant's held calls, since they can't.
+//! Explains to the platform's operators who decides on a tenant's held calls, since they can't.
 
 use aesp_proto::{Error, ErrorCode, TenantId, Timestamp};
 

@@ -1,4 +1,4 @@
-//! Why a call is flagged, and how its caller and its approvers are told. No I/O.
+//! Why a call is flagged, and the reason that its caller and its approvers get. No I/O.
 
 use std::collections::BTreeSet;
 

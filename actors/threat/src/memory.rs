@@ -111,7 +111,7 @@ impl Memory {
         Some(News { memory: self.clone(), id, record })
     }
 
-    /// Returns whether this node has recorded a finding lately. `finding` is any text that tells it from others.
+    /// Returns whether this node has recorded a finding lately. `finding` is any text that identifies it.
     #[must_use]
     pub fn is_recorded(&self, finding: &str) -> bool {
         self.replica.is_recorded(finding, self.node.clock.now())

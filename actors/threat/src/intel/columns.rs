@@ -142,7 +142,7 @@ fn profiles<'a>(sample: &'a [Vec<Field<'_>>]) -> Vec<Profile<'a>> {
     profiles
 }
 
-/// Rules out the columns of e-mail addresses whose rows have other indicators, since those addresses are whom to tell. Returns whether
+/// Rules out the columns of e-mail addresses whose rows have other indicators, since those addresses are contacts. Returns whether
 /// the first column is one.
 fn rule_out_contacts(profiles: &mut [Profile<'_>], rows: usize) -> bool {
     let mut others = 0;
