@@ -195,7 +195,7 @@ impl Platform {
 
 #[async_trait]
 impl aesp_compliance::Platform for Platform {
-    async fn facts(&self, now: Timestamp) -> Result<Facts, Error> {
+    async fn facts(&self, now: Timestamp, _since: Timestamp) -> Result<Facts, Error> {
         let mut facts = self.configured.clone();
         facts.extend(Box::pin(self.keys(now)).await?);
         facts.extend(Box::pin(self.backups(now)).await);

@@ -1,4 +1,18 @@
 //! The checks, and how one judges its facts. Pure.
+//!
+//! A check fails if one of its [facts](Fact) is wrong. Otherwise it is `not_assessed` if one is [unknown](Fact::Unknown), passes if it
+//! has any, and is `not_applicable` if its list is empty. A check with a `setting` has that setting as one more fact, so it needs no list.
+//!
+//! Code that reads facts follows these rules:
+//!
+//! - It applies no limit, but [measures](Fact::Measures), because each framework judges the measure by its own limit.
+//! - It names a principal by its id, and holds no other personal data. Evidence is recorded in the audit log, beyond the reach of that
+//!   principal's erasure. Ids are replaced by names when evidence is shown.
+//! - It gets the time `since`, shortly before the last recorded results, and reports what went wrong after it as a [lapse](Fact::Lapse).
+//!   A lapse fails the evaluation that finds it, and every period that contains its time. One that is recorded already is ignored, so
+//!   what is still wrong needs a fact of its own.
+//!
+//! In a `remedy`, `{seconds}` and `{days}` stand for the limit.
 
 use std::{collections::BTreeMap, sync::LazyLock, time::Duration};
 
@@ -9,6 +23,7 @@ pub(crate) const PASS: &str = "pass";
 pub(crate) const FAIL: &str = "fail";
 pub(crate) const EXCEPTED: &str = "excepted";
 pub(crate) const NOT_APPLICABLE: &str = "not_applicable";
+pub(crate) const NOT_ASSESSED: &str = "not_assessed";
 pub(crate) const GAP: &str = "gap";
 pub(crate) const DAY_MS: u64 = 86_400_000;
 /// The measure of what never ends, or never happened.
@@ -28,6 +43,10 @@ pub enum Fact {
     Is(bool, String),
     /// Its name, and a count or milliseconds for the check's limit.
     Measures(String, u64),
+    /// What could not be determined, and why.
+    Unknown(String),
+    /// When the control did not work, and what happened. Of a repeated failure, report the first time and the last.
+    Lapse(Timestamp, String),
 }
 
 /// The facts of each check, by its id. A check with none doesn't apply.
@@ -144,23 +163,30 @@ impl Check {
         match fact {
             Fact::Is(is_right, _) => *is_right,
             Fact::Measures(_, value) => self.is_within(*value, limit),
+            Fact::Unknown(_) | Fact::Lapse(..) => false,
         }
     }
 
     pub(crate) fn remedy(&self, limit: u64) -> String {
         let key = self.setting.as_deref().unwrap_or_default();
-        self.remedy.clone().unwrap_or_else(|| format!("aesp tenant config set {key} {}", self.wanted(limit)))
+        let Some(remedy) = &self.remedy else {
+            return format!("aesp tenant config set {key} {}", self.wanted(limit));
+        };
+        let seconds = (limit / 1_000).max(1);
+        let days = (limit / DAY_MS).max(1);
+        remedy.replace("{seconds}", &seconds.to_string()).replace("{days}", &days.to_string())
     }
 
     pub(crate) fn judge(&self, facts: &[Fact], limit: u64) -> v1::ComplianceCheck {
         let (right, wrong): (Vec<_>, Vec<_>) = facts.iter().partition(|fact| self.accepts(fact, limit));
-        let (status, shown) = match (right.is_empty(), wrong.is_empty()) {
-            (_, false) => (FAIL, wrong),
-            (false, true) => (PASS, right),
-            (true, true) => (NOT_APPLICABLE, right),
-        };
+        let (unknown, wrong): (Vec<&Fact>, Vec<&Fact>) =
+            wrong.into_iter().partition(|fact| matches!(fact, Fact::Unknown(_)));
+        let (status, shown) = [(FAIL, wrong), (NOT_ASSESSED, unknown), (PASS, right)]
+            .into_iter()
+            .find(|(_, facts)| !facts.is_empty())
+            .unwrap_or((NOT_APPLICABLE, Vec::new()));
         let mut evidence = Vec::from_iter(shown.iter().map(|fact| match fact {
-            Fact::Is(_, how) => how.clone(),
+            Fact::Is(_, how) | Fact::Unknown(how) | Fact::Lapse(_, how) => how.clone(),
             Fact::Measures(name, value) => format!("{name}: {}", self.show_rounded(*value)),
         }));
         evidence.sort();

@@ -16,7 +16,7 @@ use serde_json::Value;
 use crate::{
     Fact::{self, Is, Measures},
     Facts, Settings, Wiring,
-    check::{CHECKS, Check, DAY_MS, NEVER, millis},
+    check::{Check, DAY_MS, NEVER, millis},
 };
 
 /// Rows of one transaction, which has five seconds.
@@ -103,6 +103,8 @@ pub(crate) struct Reader<'a> {
     pub(crate) wiring: &'a Wiring,
     pub(crate) view: &'a View,
     pub(crate) now: Timestamp,
+    /// Lapses from this time on are to be reported.
+    pub(crate) since: Timestamp,
 }
 
 impl Reader<'_> {
@@ -124,12 +126,6 @@ impl Reader<'_> {
         let read = self.wiring.store.run(move |tx| {
             Box::pin(async move {
                 let mut facts = Facts::new();
-                for check in CHECKS.iter() {
-                    if let Some(key) = &check.setting {
-                        let value = aesp_tenant::config_get(tx, tenant, key).await?.value;
-                        facts.insert(&check.id, vec![check.of_setting(&value)]);
-                    }
-                }
                 let playbooks = aesp_tenant::config_get(tx, tenant, aesp_threat::PLAYBOOKS).await?.value;
                 let playbooks: Vec<Value> = serde_json::from_str(&playbooks).unwrap_or_default();
                 let acting = playbooks.iter().filter(|one| one["dry_run"] != true);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use aesp_proto::v1;
 
-use crate::check::{EXCEPTED, FAIL, GAP, NOT_APPLICABLE, PASS};
+use crate::check::{EXCEPTED, FAIL, GAP, NOT_APPLICABLE, NOT_ASSESSED, PASS};
 
 /// Results are recorded daily. They count for two hours more, so that a restart is no gap.
 pub(crate) const COVERS_MS: i64 = 26 * 3_600_000;
@@ -67,7 +67,7 @@ pub(crate) struct Timeline {
 
 /// Returns the worst of some statuses.
 pub(crate) fn worst<'a>(statuses: impl Iterator<Item = &'a str>) -> &'static str {
-    const ORDER: [&str; 5] = [FAIL, GAP, EXCEPTED, PASS, NOT_APPLICABLE];
+    const ORDER: [&str; 6] = [FAIL, GAP, NOT_ASSESSED, EXCEPTED, PASS, NOT_APPLICABLE];
     let rank = statuses.map(|status| ORDER.iter().position(|one| *one == status).unwrap_or(1)).min();
     ORDER[rank.unwrap_or(1)]
 }

@@ -14,6 +14,7 @@ mod profile;
 mod render;
 mod report;
 mod runs;
+mod setting_facts;
 mod settings;
 mod settling;
 

@@ -27,6 +27,7 @@ use crate::{
     check::{CHECKS, EXCEPTED, FAIL},
     facts::{Reader, administrators_role},
     history::{self, Results},
+    setting_facts,
     settling::Settling,
 };
 
@@ -40,8 +41,8 @@ const PLATFORM: TenantId = TenantId::PLATFORM;
 /// What only the node knows.
 #[async_trait]
 pub trait Platform: Send + Sync {
-    /// Returns the facts of the platform's checks.
-    async fn facts(&self, now: Timestamp) -> Result<Facts, Error>;
+    /// Returns the facts of the platform's checks, with the lapses from `since` on.
+    async fn facts(&self, now: Timestamp, since: Timestamp) -> Result<Facts, Error>;
 }
 
 /// What the checks read.
@@ -177,15 +178,20 @@ impl Compliance {
             let at = self.wiring.clock.now();
             let settings = wiring.store.run(move |tx| Box::pin(Settings::load(tx, tenant))).await?;
             let view = wiring.views.get(tenant).await?;
-            let mut facts = Reader { wiring, view: &view, now: at }.read(&settings).await?;
+            let recorded = self.recorded(tenant).await?;
+            let since = recorded.as_ref().map_or(at, |recorded| recorded.at);
+            let mut facts = Reader { wiring, view: &view, now: at, since }.read(&settings).await?;
+            for (id, more) in wiring.store.run(move |tx| Box::pin(setting_facts::read(tx, tenant))).await? {
+                facts.entry(id).or_default().extend(more);
+            }
             let mut of_platform = None;
             if tenant == PLATFORM {
-                facts.extend(wiring.platform.facts(at).await?);
+                facts.extend(wiring.platform.facts(at, since).await?);
             } else {
                 of_platform = Some(self.first_results(PLATFORM).await?);
             }
             let excepted = BTreeMap::from_iter(settings.exceptions(at));
-            let unknown = [Fact::Is(false, "it has not been evaluated yet".into())];
+            let unknown = [Fact::Unknown("it has not been evaluated yet".into())];
             let checks = CHECKS.iter().map(|check| {
                 let facts = facts.get(check.id.as_str()).map_or(&unknown[..], Vec::as_slice);
                 let mut result = check.judge(facts, settings.limit(check));
@@ -203,7 +209,7 @@ impl Compliance {
                 result
             });
             let checks = checks.collect();
-            Ok(Evaluation { at, checks, recorded: self.recorded(tenant).await?, settings })
+            Ok(Evaluation { at, checks, recorded, settings })
         })
     }
 
