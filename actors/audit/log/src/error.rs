@@ -2,6 +2,10 @@ use std::{sync::Arc, time::Duration};
 
 use aesp_proto::ErrorCode;
 
+/// The shortest wait that a client is given while the store is unavailable.
+const SHORT_WAIT: Duration = Duration::from_millis(500);
+const STORE_UNAVAILABLE: &str = "the store is unavailable, so the request can't be recorded";
+
 /// Why something could not be recorded or read.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum Error {
@@ -12,7 +16,7 @@ pub enum Error {
         retry_after: Duration,
     },
     /// The last commits failed, so nothing is taken on until the store is back; nothing was done.
-    #[error("the audit log cannot be written at present")]
+    #[error("the store did not take the last audit batch")]
     Parked {
         /// When a retry may succeed.
         retry_after: Duration,
@@ -113,7 +117,6 @@ impl Error {
 impl From<Error> for aesp_proto::Error {
     fn from(error: Error) -> Self {
         let code = error.code();
-        let soon = Duration::from_millis(500);
         let (text, retry_after) = match error {
             Error::Store(cause) => return cause.into(),
             Error::ColdArchive { .. } | Error::ColdArchiveDamaged { .. } => {
@@ -121,15 +124,14 @@ impl From<Error> for aesp_proto::Error {
                     .remedy("docs/operations/audit-retention.md says what to do about the archive");
                 let retryable = error.is_retryable();
                 let answer = answer.because(error);
-                return if retryable { answer.retry_after(soon) } else { answer };
+                return if retryable { answer.retry_after(SHORT_WAIT) } else { answer };
             }
             Error::Overloaded { retry_after } => {
                 ("the Host has too many requests in progress", Some(retry_after))
             }
-            Error::Parked { retry_after } => {
-                ("the audit log cannot be written at present", Some(retry_after))
-            }
-            _ if error.is_retryable() => ("the audit log cannot be written at present", Some(soon)),
+            Error::Parked { retry_after } => (STORE_UNAVAILABLE, Some(retry_after.max(SHORT_WAIT))),
+            Error::NotCommitted { .. } | Error::TimedOut => (STORE_UNAVAILABLE, Some(SHORT_WAIT)),
+            Error::Stopped | Error::Lost => ("the audit log cannot be written at present", Some(SHORT_WAIT)),
             Error::InvalidCursor => ("the cursor does not belong to this query", None),
             Error::EventTooLarge { .. } | Error::TooManyEvents(_) | Error::TooLarge => {
                 ("the audit record is too large", None)
@@ -140,6 +142,22 @@ impl From<Error> for aesp_proto::Error {
         match retry_after {
             Some(after) => answer.retry_after(after),
             None => answer,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_in_an_outage_names_the_store_and_a_real_wait() {
+        let parked = |millis| Error::Parked { retry_after: Duration::from_millis(millis) };
+        for (error, wait_ms) in [(parked(3), 500), (parked(2_000), 2_000), (Error::TimedOut, 500)] {
+            let refusal = aesp_proto::Error::from(error);
+            assert_eq!(refusal.code(), ErrorCode::ServiceUnavailable);
+            assert!(refusal.message().starts_with("the store is unavailable"), "{refusal}");
+            assert_eq!(refusal.retry_delay(), Some(Duration::from_millis(wait_ms)));
         }
     }
 }
