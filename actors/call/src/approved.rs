@@ -77,7 +77,8 @@ impl Validated {
         if let Some(inspection) = admitted.inspection.as_ref().filter(|one| !one.causes.is_empty()) {
             let reasons = BTreeSet::from_iter(inspection.causes.iter().map(|cause| &cause.reason));
             content["flagged_because"] = json!(reasons);
-            content["suspect_targets"] = json!(shown_targets(&inspection.causes, with_tokens));
+            let visible = with_tokens.is_some().then(|| self.destinations_in(&content["arguments"]));
+            content["suspect_targets"] = json!(shown_targets(&inspection.causes, visible.as_ref()));
         }
         Ok(content)
     }

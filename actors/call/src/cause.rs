@@ -1,8 +1,12 @@
 //! Why a call is flagged, and the reason that its caller and its approvers get. No I/O.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 
-use aesp_threat::Flag;
+use aesp_privacy::partial;
+use aesp_threat::{
+    Flag,
+    destination::{Destination, Kind},
+};
 use serde::{Deserialize, Serialize};
 
 /// The most targets of one call that its request and its findings name.
@@ -23,8 +27,27 @@ pub(crate) struct Cause {
 /// A suspect target.
 #[derive(Debug)]
 pub(crate) struct Target {
-    pub(crate) value: String,
+    pub(crate) destination: Destination,
+    /// Why records don't name it, if they don't.
+    pub(crate) withheld: Option<Withheld>,
     source_tool: String,
+}
+
+/// Why records don't name a target.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Withheld {
+    /// A finding outlives the erasure of a data subject.
+    PersonalData,
+    Digest,
+}
+
+impl Withheld {
+    pub(crate) fn reason(self) -> &'static str {
+        match self {
+            Self::PersonalData => "it may be personal data",
+            Self::Digest => "the tool's capture is DIGEST",
+        }
+    }
 }
 
 /// A suspect target, as a request for approval shows it.
@@ -32,6 +55,9 @@ pub(crate) struct Target {
 pub struct ShownTarget {
     /// Its value; nothing if the agent knows only a token for it.
     pub target: Option<String>,
+    /// Then a part of it that tells where the call goes, if one can be shown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub masked: Option<String>,
     /// The tool whose result named it.
     pub source_tool: String,
 }
@@ -42,10 +68,11 @@ pub(crate) fn target_of(flag: &Flag) -> Option<&str> {
     (flag.finding == "destination").then_some(destination.value.as_str())
 }
 
-impl From<Flag> for Cause {
-    fn from(flag: Flag) -> Self {
-        let source_tool = flag.source.tool.clone();
-        let target = target_of(&flag).map(|value| Target { value: value.to_owned(), source_tool });
+impl Cause {
+    pub(crate) fn of(flag: Flag, withheld: Option<Withheld>) -> Self {
+        let source_tool = flag.source.tool;
+        let suspect = if flag.finding == "destination" { flag.destination } else { None };
+        let target = suspect.map(|destination| Target { destination, withheld, source_tool });
         Self { flag: flag.finding, reason: flag.reason, target }
     }
 }
@@ -53,15 +80,24 @@ impl From<Flag> for Cause {
 impl Target {
     /// Returns its value, cut to fit a line.
     pub(crate) fn name(&self) -> String {
-        if self.value.len() <= MAX_NAME_BYTES {
-            return self.value.clone();
+        let value = &self.destination.value;
+        if value.len() <= MAX_NAME_BYTES {
+            return value.clone();
         }
-        format!("{}…", &self.value[..self.value.floor_char_boundary(MAX_NAME_BYTES)])
+        format!("{}…", &value[..value.floor_char_boundary(MAX_NAME_BYTES)])
+    }
+
+    /// Returns what a refusal says of it. The refusal's text is recorded.
+    fn mention(&self) -> String {
+        match self.withheld {
+            Some(withheld) => format!("withheld here: {}", withheld.reason()),
+            None => format!("{:?}", self.name()),
+        }
     }
 }
 
 /// Returns the causes as one sentence. An outsider chose the targets, so they are quoted and escaped.
-pub(crate) fn sentence(causes: &[&Cause], names_targets: bool) -> String {
+pub(crate) fn sentence(causes: &[&Cause]) -> String {
     let mut ordered = causes.to_vec();
     // The graver ones come first, so that many targets can't hide them.
     ordered.sort_by_key(|cause| cause.target.is_some());
@@ -69,8 +105,8 @@ pub(crate) fn sentence(causes: &[&Cause], names_targets: bool) -> String {
     let mut parts = Vec::new();
     for cause in ordered {
         let part = match &cause.target {
-            Some(target) if names_targets => format!("{} ({:?})", cause.reason, target.name()),
-            _ => cause.reason.clone(),
+            Some(target) => format!("{} ({})", cause.reason, target.mention()),
+            None => cause.reason.clone(),
         };
         if known.insert(part.clone()) {
             parts.push(part);
@@ -84,48 +120,84 @@ pub(crate) fn sentence(causes: &[&Cause], names_targets: bool) -> String {
     parts.join("; ")
 }
 
-/// Returns the targets for a request. If that has the arguments `with_tokens`, it must not get the values behind them.
-pub(crate) fn shown_targets(causes: &[Cause], with_tokens: Option<&[u8]>) -> Vec<ShownTarget> {
-    let visible = with_tokens.map(|json| String::from_utf8_lossy(json).to_lowercase());
+/// Returns the targets for a request. If that has the arguments with tokens, it must not get the values behind them, but only those
+/// that are `visible` there.
+pub(crate) fn shown_targets(causes: &[Cause], visible: Option<&HashSet<Destination>>) -> Vec<ShownTarget> {
     let targets = causes.iter().filter_map(|cause| cause.target.as_ref()).take(MAX_TARGETS);
     let show = |target: &Target| {
-        let is_visible = visible.as_ref().is_none_or(|text| text.contains(&target.value.to_lowercase()));
-        ShownTarget {
-            target: is_visible.then(|| target.value.clone()),
-            source_tool: target.source_tool.clone(),
+        let destination = &target.destination;
+        let source_tool = target.source_tool.clone();
+        match visible {
+            Some(visible) if !visible.contains(destination) => {
+                ShownTarget { target: None, masked: masked(destination, visible), source_tool }
+            }
+            _ => ShownTarget { target: Some(destination.value.clone()), masked: None, source_tool },
         }
     };
     targets.map(show).collect()
+}
+
+/// Returns as much of a target as the request shows of the value behind a token.
+fn masked(target: &Destination, visible: &HashSet<Destination>) -> Option<String> {
+    match target.kind {
+        Kind::Email => Some(partial("EMAIL_ADDRESS", &target.value)),
+        Kind::Account | Kind::Phone => Some(partial("", &target.value)),
+        Kind::Url => {
+            let host = target.host()?;
+            visible.iter().any(|one| one.host() == Some(host)).then(|| format!("{host}/…"))
+        }
+        _ => None,
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn to(value: &str) -> Cause {
-        let target = Target { value: value.into(), source_tool: "inbox".into() };
+    fn to(destination: Destination, withheld: Option<Withheld>) -> Cause {
+        let target = Target { destination, withheld, source_tool: "inbox".into() };
         Cause { flag: "destination", reason: "planted".into(), target: Some(target) }
     }
 
-    #[test]
-    fn a_sentence_is_short_and_names_targets_only_where_records_may() {
-        let listed = Cause { flag: "indicator", reason: "listed".into(), target: None };
-        let causes = [to("a\"\n\u{202e}"), to(&"é".repeat(5_000)), to("c"), to("d"), listed];
-        let causes = Vec::from_iter(&causes);
-        let long = "é".repeat(MAX_NAME_BYTES / 2);
-        let expected = format!(r#"listed; planted ("a\"\n\u{{202e}}"); planted ("{long}…"); and 2 more"#);
-        assert_eq!(sentence(&causes, true), expected);
-        assert_eq!(sentence(&causes, false), "listed; planted");
+    fn file(name: &str) -> Destination {
+        Destination { kind: Kind::File, value: name.into() }
     }
 
     #[test]
-    fn a_request_has_no_value_from_behind_a_token() {
-        let causes = [to("eve@evil.example"), to("evil.example/drop")];
-        let shown = |json: Option<&[u8]>| {
-            Vec::from_iter(shown_targets(&causes, json).iter().map(|one| one.target.is_some()))
-        };
-        assert_eq!(shown(None), [true, true]);
-        let with_tokens = r#"{"to": "[EMAIL:1]", "body": "https://Evil.example/drop"}"#;
-        assert_eq!(shown(Some(with_tokens.as_bytes())), [false, true]);
+    fn a_sentence_is_short_and_its_targets_are_escaped() {
+        let listed = Cause { flag: "indicator", reason: "listed".into(), target: None };
+        let long = "é".repeat(5_000);
+        let planted = ["a\"\n\u{202e}", long.as_str(), "c", "d"].map(|name| to(file(name), None));
+        let causes = Vec::from_iter(planted.iter().chain([&listed]));
+        let cut = "é".repeat(MAX_NAME_BYTES / 2);
+        let expected = format!(r#"listed; planted ("a\"\n\u{{202e}}"); planted ("{cut}…"); and 2 more"#);
+        assert_eq!(sentence(&causes), expected);
+    }
+
+    #[test]
+    fn a_sentence_says_why_a_target_is_withheld() {
+        let personal = to(file("ada.pdf"), Some(Withheld::PersonalData));
+        let expected = r#"planted (withheld here: it may be personal data); planted ("b")"#;
+        assert_eq!(sentence(&[&personal, &to(file("b"), None)]), expected);
+    }
+
+    #[test]
+    fn a_request_has_only_a_part_of_a_value_from_behind_a_token() {
+        let parse = |text: &str| Destination::parse(text).unwrap();
+        let targets = [
+            "eve@evil.example",
+            "https://evil.example/drop",
+            "https://evil.example/?who=ada",
+            "https://hidden.example/ada",
+        ];
+        let causes = targets.map(|target| to(parse(target), None));
+        assert!(shown_targets(&causes, None).iter().all(|one| one.target.is_some() && one.masked.is_none()));
+
+        let visible = HashSet::from([parse(targets[1])]);
+        let shown = shown_targets(&causes, Some(&visible));
+        let whole = Vec::from_iter(shown.iter().map(|one| one.target.as_deref()));
+        assert_eq!(whole, [None, Some("evil.example/drop"), None, None]);
+        let parts = Vec::from_iter(shown.iter().map(|one| one.masked.as_deref()));
+        assert_eq!(parts, [Some("e***@evil.example"), None, Some("evil.example/…"), None]);
     }
 }

@@ -70,6 +70,7 @@ impl Calls {
         self.was_shown(&granted, format!("approval:{id}")).await?;
         for shown in &mut content.suspect_targets {
             shown.target = shown.target.as_deref().map(printable_line);
+            shown.masked = shown.masked.as_deref().map(printable_line);
         }
         let arguments = content.arguments_as_written.unwrap_or_else(|| format!("{:#}", content.arguments));
         let tokens = content.tokens.iter().map(|(token, part)| printable_line(&format!("{token}: {part}")));
@@ -218,7 +219,7 @@ impl Decision {
                 id: ContainmentId::timed(self.at, &self.entropy),
                 person,
                 key: target.key,
-                name: target.name.unwrap_or_else(|| format!("a target of {}", self.id)),
+                name: target.name.unwrap_or_else(|| format!("a withheld target of {}", self.id)),
                 at: self.at,
             };
             let mut event = self.granted.event(EventType::ConfigurationChange, Outcome::Success, "");

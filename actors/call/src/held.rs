@@ -31,10 +31,6 @@ impl Admitted {
         let causes = self.inspection.iter().flat_map(|inspection| &inspection.causes);
         causes.filter(|cause| mode.holds(cause.flag)).collect()
     }
-
-    fn names_targets(&self) -> bool {
-        self.inspection.as_ref().is_some_and(|inspection| inspection.names_destinations)
-    }
 }
 
 impl Permitted {
@@ -46,7 +42,7 @@ impl Permitted {
         let reason = if causes.is_empty() {
             format!("its caller's calls need approval, by {}", containment?.id)
         } else {
-            sentence(&causes, admitted.names_targets())
+            sentence(&causes)
         };
         let confirmer = if containment.is_some() { None } else { self.confirmer(&causes) };
         Some(Suspicion { reason, demand: demand(&causes, confirmer.is_some()), confirmer })
@@ -84,9 +80,9 @@ impl Permitted {
         let keys = calls.store().run(move |tx| Box::pin(tx.tenant_keys(tenant))).await?;
         let mut targets = Vec::new();
         for target in admitted.holding_causes().into_iter().filter_map(|cause| cause.target.as_ref()) {
-            let key = Allowance::key_of(&keys, &target.value);
+            let key = Allowance::key_of(&keys, &target.destination.value);
             if targets.iter().all(|known: &HeldTarget| known.key != key) {
-                targets.push(HeldTarget { key, name: admitted.names_targets().then(|| target.name()) });
+                targets.push(HeldTarget { key, name: target.withheld.is_none().then(|| target.name()) });
             }
         }
         Ok(Confirmation { person, targets })

@@ -8,15 +8,18 @@ use aesp_proto::{
     v1::{EventType, Outcome},
 };
 use aesp_tenant::Capture;
-use aesp_threat::{Arguments, Flag, Mode, Sensitive, Source, Tool, check, memory::Owner};
+use aesp_threat::{
+    Arguments, DESTINATION_WITHHELD, Flag, Mode, Sensitive, Source, Tool, check, memory::Owner,
+};
 
 use crate::{
     Calls,
     admitted::Admitted,
     approval::APPROVAL_ID,
-    cause::{Cause, MAX_TARGETS},
+    cause::{Cause, MAX_TARGETS, Withheld},
     inspection::{Finding, Inspection},
     validated::Validated,
+    withheld::TargetFilter,
 };
 
 impl Validated {
@@ -27,7 +30,7 @@ impl Validated {
             && (self.contract.contract().exposure().untrusted || view.has_untrusted_tool())
     }
 
-    fn tool(&self) -> Tool {
+    pub(crate) fn tool(&self) -> Tool {
         let contract = self.contract.contract();
         Tool::new(contract.name(), contract.exposure())
     }
@@ -57,7 +60,7 @@ impl Calls {
             has_suspect_meta: false,
             memory: None,
             source,
-            names_destinations: !admitted.scanned && admitted.capture() != Capture::Digest,
+            names_hosts: !admitted.scanned && admitted.capture() != Capture::Digest,
         });
         if validated.is_followed() {
             // A nested call runs in the session of the call at its origin.
@@ -76,11 +79,13 @@ impl Calls {
         let mut found =
             flags(validated, &inspection, &inspection.arguments, &admitted.request.arguments).await?;
         inspection.allowed_by = self.remove_allowed(admitted, &mut found).await?;
+        let filter = TargetFilter::new(validated, &found);
         for flag in found {
+            let withheld = flag.destination.as_ref().and_then(|target| filter.withheld(target));
             if flag.destination.is_none() || findings.len() < MAX_TARGETS {
-                findings.push(self.flagged(validated, &flag, inspection.names_destinations));
+                findings.push(self.flagged(validated, &flag, withheld));
             }
-            inspection.flag(flag.into());
+            inspection.flag(Cause::of(flag, withheld));
         }
         let (holding, others): (Vec<_>, Vec<_>) = findings.into_iter().partition(|finding| finding.holds);
         inspection.holding = holding;
@@ -171,15 +176,17 @@ impl Calls {
         findings
     }
 
-    fn flagged(&self, validated: &Validated, flag: &Flag, names_destinations: bool) -> Finding {
+    fn flagged(&self, validated: &Validated, flag: &Flag, withheld: Option<Withheld>) -> Finding {
         let Source { tool, invocation, event } = flag.source.clone();
         let destination = flag.destination.as_ref().map_or("", |one| &one.value);
         let mut fields =
             vec![("finding", flag.finding.into()), ("source_tool", tool), ("source_invocation", invocation)];
         fields.extend(event.map(|event| ("source_event", event.to_string())));
-        fields.extend(
-            (names_destinations && !destination.is_empty()).then(|| ("destination", destination.into())),
-        );
+        if let Some(withheld) = withheld {
+            fields.push((DESTINATION_WITHHELD, withheld.reason().into()));
+        } else if !destination.is_empty() {
+            fields.push(("destination", destination.into()));
+        }
         self.finding(validated, actions::THREAT_PROVENANCE, flag.finding, destination, &flag.reason, fields)
     }
 

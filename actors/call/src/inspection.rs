@@ -42,8 +42,8 @@ pub(crate) struct Inspection {
     pub(crate) memory: Option<Memory>,
     /// The call, if its results are untrusted.
     pub(crate) source: Option<Source>,
-    /// Whether records may name its destinations.
-    pub(crate) names_destinations: bool,
+    /// Whether its own event may name the hosts in its arguments.
+    pub(crate) names_hosts: bool,
 }
 
 impl Inspection {
@@ -84,7 +84,7 @@ impl Inspection {
     }
 
     pub(crate) fn annotate(&self, event: &mut Event) {
-        let hosts = if self.names_destinations { self.arguments.hosts() } else { String::new() };
+        let hosts = if self.names_hosts { self.arguments.hosts() } else { String::new() };
         let allowed_by = Vec::from_iter(self.allowed_by.iter().take(MAX_ALLOWANCES).map(ToString::to_string));
         let all = [
             (DESTINATIONS, hosts),

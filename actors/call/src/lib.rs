@@ -118,6 +118,7 @@ mod unsent;
 mod validated;
 mod view;
 mod views;
+mod withheld;
 
 pub use access::{Access, Granted};
 pub use admitted::UNADMITTED;

@@ -372,6 +372,11 @@ impl Protection {
         Error::from_details(details)
     }
 
+    /// Returns whether a text from the arguments can't identify anybody: the call names no subject, and the text has no value to find.
+    pub(crate) fn is_anonymous(&self, text: &str) -> bool {
+        self.data.named.is_empty() && self.without_values(text) == text
+    }
+
     fn without_values(&self, text: &str) -> String {
         let found = self.rules.detector().scan_text(text, &Hints { schema: None, known: &self.data.known });
         found

@@ -35,3 +35,5 @@ pub use settings::{BEHAVIOUR, KNOWN_DESTINATIONS, Mode, PLAYBOOKS, PROVENANCE, S
 
 /// The field of a call's audit event with the hosts in its arguments, separated by spaces.
 pub const DESTINATIONS: &str = "destinations";
+/// The field of a finding's audit event that says why it doesn't name its destination.
+pub const DESTINATION_WITHHELD: &str = "destination_withheld";

@@ -73,11 +73,11 @@ test("so does that of a client with a session, and its user ends the target that
 
   const admin = await (await User.arrive(t, browser, host)).logIn(acme.admin.key);
   await admin.open("security/risks");
-  // The tenant is scanned for personal data, so records don't name the target.
-  await admin.looksAt("threat.provenance is confirm", "a target of apr_");
+  // The tenant is scanned for personal data, so records don't name an e-mail address.
+  await admin.looksAt("threat.provenance is confirm", "a withheld target of apr_");
 
   await ann.press("Your allowed targets");
-  await ann.looksAt("a target of apr_");
+  await ann.looksAt("a withheld target of apr_");
   await ann.press("End");
   await ann.sees("You have allowed none.");
 });

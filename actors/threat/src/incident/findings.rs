@@ -8,7 +8,7 @@ use aesp_proto::{
 use aesp_search::Index;
 
 use super::Incident;
-use crate::behaviour::RUNTIME;
+use crate::{DESTINATION_WITHHELD, behaviour::RUNTIME};
 
 /// The actions of the events that are findings.
 pub(crate) const FINDINGS: [Action; 3] =
@@ -106,6 +106,7 @@ impl Incident {
 fn describe(finding: &str, event: &AuditEvent) -> IncidentFinding {
     let field = |name: &str| event.metadata.get(name).cloned();
     let tool = aesp_audit::tool(&event.resource).map(str::to_owned);
+    let withheld = field(DESTINATION_WITHHELD).map(|reason| format!("[withheld: {reason}]"));
     IncidentFinding {
         event_id: event.event_id.clone(),
         at_ms: event.timestamp_ms,
@@ -115,7 +116,7 @@ fn describe(finding: &str, event: &AuditEvent) -> IncidentFinding {
         session_id: event.session_id.clone(),
         invocation_id: event.invocation_id.clone(),
         tool: tool.or_else(|| field("tool")).unwrap_or_default(),
-        target: field("destination").or_else(|| field("indicator")).unwrap_or_default(),
+        target: field("destination").or(withheld).or_else(|| field("indicator")).unwrap_or_default(),
         source_tool: field("source_tool").unwrap_or_default(),
         source_event_id: field("source_event").unwrap_or_default(),
         reason: field(SEALED_BECAUSE).unwrap_or_else(|| event.reason.clone()),

@@ -64,6 +64,13 @@ fn an_erased_finding_says_so_and_names_nothing() {
 }
 
 #[test]
+fn a_withheld_target_says_why() {
+    let fields = [("finding", "destination"), (crate::DESTINATION_WITHHELD, "it may be personal data")];
+    let found = opened().findings_among(&[event(1, "threat.provenance", &fields)]);
+    assert_eq!(found[0].target, "[withheld: it may be personal data]");
+}
+
+#[test]
 fn a_flood_of_findings_pushes_no_note_off_the_timeline() {
     let mut incident = opened();
     for number in 0..1_000 {

@@ -51,6 +51,12 @@ impl Arguments {
         self.addresses().chain(mentioned)
     }
 
+    /// Returns all that a flag can be about: the targets of every kind, and the addresses that texts mention.
+    pub fn destinations(&self) -> impl Iterator<Item = &Destination> {
+        let mentioned = self.texts.iter().flat_map(|text| &text.mentions).filter_map(Mention::destination);
+        self.targets.iter().map(Target::destination).chain(mentioned)
+    }
+
     /// Returns the value of the audit field [`DESTINATIONS`](crate::DESTINATIONS).
     #[must_use]
     pub fn hosts(&self) -> String {

@@ -207,9 +207,10 @@ const risks = () =>
 function step({ event_id, timestamp_ms, action: kind, outcome, resource, reason, metadata }) {
   const isFinding = kind !== "tool.invoke";
   const { finding = "", destination = "", source_tool = "", source_event = "", threat_flags = "" } = metadata;
+  const unnamed = metadata.destination_withheld ? `A target that is withheld (${metadata.destination_withheld})` : "It";
   const origin =
     source_event &&
-    html`<div>${code(destination) || "It"} came from ${eventLink(source_event, `the result of ${source_tool || "an earlier call"}`)}.</div>`;
+    html`<div>${code(destination) || unnamed} came from ${eventLink(source_event, `the result of ${source_tool || "an earlier call"}`)}.</div>`;
   return html`
     <li class=${(isFinding || threat_flags) && "flagged"}>
       <div class="note">${time(timestamp_ms)}${metadata.duration_ms && ` · ${metadata.duration_ms} ms`}</div>
