@@ -43,7 +43,7 @@ impl Authentication {
     pub(super) async fn issue(&self, grant: &Grant) -> Result<TokenResponse, Error> {
         let base = &self.base;
         let principal = &grant.principal;
-        let style = base.token_style(principal).await?;
+        let style = self.token_style(principal).await?;
         let issued = self.tokens.issue_for(grant, &style, &base.entropy, base.clock.now())?;
         Ok(TokenResponse {
             access_token: issued.reveal().to_owned(),

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use aesp_node_guard::forward;
+use aesp_node_platform_api::{Backup, Certificates, Keys, NodeHandles, Nodes, Registry, Tenants};
 
 use super::{
     Base, access, access_evaluation::AccessEvaluation, access_report, agent, alerts, approval_links, audit,
-    audit_sinks, authentication, authorization, backup, catalog, cluster, compliance, configuration,
-    connections, cost, credentials, directory, governance, identity, keys, lifecycle, lint, pki,
-    platform_log, policy, privacy, providers, registry, retention, reviews, runtime, saml::Saml, scim,
-    separation, servers, session_history, tenant, threat,
+    audit_sinks, authentication, authorization, catalog, compliance, configuration, connections, cost,
+    credentials, directory, governance, identity, lifecycle, lint, platform_log, policy, privacy, providers,
+    retention, reviews, runtime, saml::Saml, scim, separation, servers, session_history, threat,
 };
 
 /// The call path.
@@ -62,26 +62,6 @@ pub struct PolicyHandles {
     pub security_tests: Arc<aesp_screening::Settings>,
     /// Simulation and lint.
     pub analyser: aesp_analysis::Analyser,
-}
-
-/// The node itself.
-pub struct NodeHandles {
-    /// Membership and shards.
-    pub cluster: aesp_cluster::Cluster,
-    /// Links to the other nodes.
-    pub others: aesp_node_guard::Others,
-    /// Admits new nodes.
-    pub joins: Arc<aesp_node_ops::joining::JoinGate>,
-    /// Certificates.
-    pub pki: aesp_node_ops::pki::Pki,
-    /// Backups.
-    pub backups: aesp_backup::ops::Backups,
-    /// Key rotation.
-    pub rotation: aesp_node_ops::keys::Rotation,
-    /// Background jobs.
-    pub jobs: aesp_supervision::Jobs,
-    /// The health of the jobs and components.
-    pub status: aesp_node_guard::OwnStatus,
 }
 
 /// The components of a node, from which its services are made. No service keeps all of them.
@@ -165,8 +145,8 @@ impl Components {
         }
     }
 
-    pub fn backup_service(&self) -> backup::Backup {
-        backup::Backup::new(&self.base, &self.node)
+    pub fn backup_service(&self) -> Backup {
+        Backup::new(&self.base, &self.node)
     }
 
     pub fn catalog_service(&self) -> catalog::Catalog {
@@ -180,8 +160,8 @@ impl Components {
         }
     }
 
-    pub fn cluster_service(&self) -> cluster::Nodes {
-        cluster::Nodes {
+    pub fn cluster_service(&self) -> Nodes {
+        Nodes {
             base: self.base.clone(),
             cluster: self.node.cluster.clone(),
             own: self.node.status.clone(),
@@ -242,8 +222,8 @@ impl Components {
         }
     }
 
-    pub fn keys_service(&self) -> keys::Keys {
-        keys::Keys {
+    pub fn keys_service(&self) -> Keys {
+        Keys {
             base: self.base.clone(),
             cluster: self.node.cluster.clone(),
             rotation: self.node.rotation.clone(),
@@ -258,8 +238,8 @@ impl Components {
         lint::Lint { base: self.base.clone(), analyser: self.policy.analyser.clone() }
     }
 
-    pub fn pki_service(&self) -> pki::Certificates {
-        pki::Certificates {
+    pub fn pki_service(&self) -> Certificates {
+        Certificates {
             base: self.base.clone(),
             pki: self.node.pki.clone(),
             joins: self.node.joins.clone(),
@@ -294,8 +274,8 @@ impl Components {
         providers::Providers { base: self.base.clone(), federation: self.identity.federation.clone() }
     }
 
-    pub fn registry_service(&self) -> registry::Registry {
-        registry::Registry { base: self.base.clone(), runtimes: self.calls.runtimes.clone() }
+    pub fn registry_service(&self) -> Registry {
+        Registry { base: self.base.clone(), runtimes: self.calls.runtimes.clone() }
     }
 
     pub fn retention_service(&self) -> retention::Retention {
@@ -331,8 +311,8 @@ impl Components {
         session_history::SessionHistories { base: self.base.clone() }
     }
 
-    pub fn tenant_service(&self) -> tenant::Tenants {
-        tenant::Tenants {
+    pub fn tenant_service(&self) -> Tenants {
+        Tenants {
             base: self.base.clone(),
             sessions: self.calls.sessions.clone(),
             tenants: self.calls.tenants.clone(),

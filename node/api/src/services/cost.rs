@@ -21,6 +21,7 @@ use super::{
     Base, enter,
     governed::{content, known},
     limit, parse,
+    warnings::cost::{budget_warnings, card_warnings},
 };
 
 /// What calls cost, and what they may.
@@ -184,7 +185,7 @@ impl EnterpriseCostManagementService for Cost {
         let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
         let wanted = asked.budget.unwrap_or_default();
         let budget = Box::pin(self.put_budget(&granted, &view, wanted, asked.replace)).await?;
-        let warnings = self.base.budget_warnings(granted.tenant(), &view, &budget).await;
+        let warnings = budget_warnings(&self.base, granted.tenant(), &view, &budget).await;
         Ok(warning::respond(budget, &warnings))
     }
 
@@ -313,7 +314,7 @@ impl EnterpriseCostManagementService for Cost {
             Box::pin(async move { aesp_cost::add_card(tx, tenant, &card, now).await })
         });
         let added = added.await?;
-        let warnings = self.base.card_warnings(tenant, &view, &added).await;
+        let warnings = card_warnings(&self.base, tenant, &view, &added).await;
         Ok(warning::respond(added, &warnings))
     }
 

@@ -1,14 +1,13 @@
-use aesp_directory::{Report, Settings, Settle, State};
+use aesp_directory::{Report, Settings, State};
 use aesp_identity::SourceName;
 use aesp_proto::{
-    Error, PrincipalId, TenantId,
+    Error, TenantId,
     v1::{
         ApplyDirectoryRequest, Directory, DirectoryServer, EventType, ListDirectoriesRequest,
         ListDirectoriesResponse, Outcome, RemoveDirectoryRequest, RemoveDirectoryResponse,
         SyncDirectoryRequest, TestDirectoryRequest, TestDirectoryResponse, directory_service_server,
     },
 };
-use aesp_session::Origin;
 use aesp_storage::Transaction;
 use tonic::{Request, Response, Status};
 
@@ -170,14 +169,5 @@ impl directory_service_server::DirectoryService for Directories {
             .await?;
         self.base.shut_out(&granted, &parsed, "its directory was removed").await?;
         Ok(Response::new(RemoveDirectoryResponse {}))
-    }
-}
-
-/// Makes what directories take hold on every node.
-#[tonic::async_trait]
-impl Settle for Base {
-    async fn settle(&self, tenant: TenantId, revoked: Vec<PrincipalId>) -> Result<(), Error> {
-        let why = "its directory does not let it in any more";
-        self.settle_people(tenant, &revoked, why, Origin::default()).await
     }
 }

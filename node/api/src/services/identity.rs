@@ -59,23 +59,6 @@ pub(super) async fn wire(
     })
 }
 
-impl Base {
-    /// Checks that somebody may let an account have these roles. To give more than one has oneself, and for ever, is a right of its own.
-    pub(super) async fn may_give(
-        &self,
-        caller: &Caller,
-        tenant: TenantId,
-        roles: &[String],
-    ) -> Result<(), Error> {
-        let view = self.views.get(caller.tenant()).await?;
-        let lasting = view.policy.roles_of(caller.principal_id(), Timestamp(i64::MAX));
-        if caller.tenant() != tenant || !roles.iter().all(|role| lasting.contains(role)) {
-            self.access.permit_tenant(caller, &actions::ROLE_ASSIGN, tenant).await?;
-        }
-        Ok(())
-    }
-}
-
 impl Identity {
     /// Returns the living sessions of a principal that `ListSessions` would show the caller.
     async fn sessions_of(

@@ -1,7 +1,7 @@
 use aesp_accounts::{DAY, Unused};
 use aesp_identity::Exemption;
 use aesp_proto::{
-    Error, PrincipalId, TenantId, Timestamp,
+    Error, Timestamp,
     v1::{
         self, EnableAccountRequest, ExemptAccountRequest, HandOverAccountsRequest, HandOverAccountsResponse,
         ListUnusedAccountsRequest, ListUnusedAccountsResponse, SetSuccessorRequest, Successor, UnusedAccount,
@@ -9,22 +9,12 @@ use aesp_proto::{
     },
 };
 use tonic::{Request, Response, Status};
-use tracing::warn;
 
 use super::{Base, enter, identity::wire};
 
 /// What becomes of accounts that nobody uses, or whose owner leaves.
 pub struct Lifecycle {
     pub(super) base: Base,
-}
-
-impl Base {
-    /// Has somebody else answer for the accounts of an owner who has left. Where that fails it is tried again by itself.
-    pub(super) async fn pass_on(&self, tenant: TenantId, left: PrincipalId) {
-        if let Err(error) = self.accounts.hand_over(tenant, left, None).await {
-            warn!(%tenant, owner = %left, %error, "failed to transfer a former owner's accounts; retrying");
-        }
-    }
 }
 
 fn unused_account(

@@ -1,9 +1,9 @@
 //! Federated users and workloads: login, mapping to principals, and logout.
 
-use std::{collections::HashSet, net::IpAddr, sync::Arc};
+use std::{net::IpAddr, sync::Arc};
 
 use aesp_audit::Details;
-use aesp_call::{Authenticator, Caller, Granted, Means, Source};
+use aesp_call::{Authenticator, Caller, Means, Source};
 use aesp_cluster::Lease;
 use aesp_federation::{Answered, Arrival, LoggedOut, Polled};
 use aesp_identity::{
@@ -12,118 +12,21 @@ use aesp_identity::{
 use aesp_node_guard::guard::bearer;
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{
-    Error, ErrorCode, PrincipalId, TenantId,
+    Error, ErrorCode, TenantId,
     v1::{
         self, BeginLoginRequest, BeginLoginResponse, EndProviderLoginRequest, EventType,
         ExchangeTokenRequest, FinishLoginRequest, FinishLoginResponse, Outcome, SessionStatus, TokenResponse,
         UsernamePassword, WhoAmIResponse,
     },
 };
-use aesp_session::{Origin, Scope};
+use aesp_session::Origin;
 use aesp_tenant::ClaimSource;
 use tonic::Request;
 
-use super::{Base, Entry, authentication::Authentication, base::source, login_causes::for_federated_user};
+use super::{Entry, authentication::Authentication, base::source, login_causes::for_federated_user};
 
 /// How many sessions are shown with a principal.
 pub(super) const SESSIONS_SHOWN: usize = 100;
-
-impl Base {
-    /// Makes what another system said of a tenant's people hold everywhere, and ends the sessions of those whom it does not let in.
-    pub(crate) async fn settle_people(
-        &self,
-        tenant: TenantId,
-        revoked: &[PrincipalId],
-        reason: &str,
-        origin: Origin,
-    ) -> Result<(), Error> {
-        let mut settled = self.propagation.apply(tenant).await;
-        // Computed once for all of them, because it scans every principal.
-        let view = if revoked.len() > 1 { self.views.peek(tenant) } else { None };
-        let owners: Option<HashSet<_>> =
-            view.map(|view| view.identity.principals().filter_map(|one| one.owner).collect());
-        for principal in revoked {
-            let scope = Scope::Principal(tenant, *principal);
-            settled = settled.and(self.propagation.end_sessions(scope, reason, origin.clone()).await);
-            if owners.as_ref().is_none_or(|owners| owners.contains(principal)) {
-                self.pass_on(tenant, *principal).await;
-            }
-        }
-        settled
-    }
-
-    /// Shuts out, some at a time, whoever has come in by a system that can't let anybody in any more, and takes its groups from all.
-    pub(crate) async fn shut_out(
-        &self,
-        granted: &Granted,
-        source: &SourceName,
-        why: &str,
-    ) -> Result<(), Error> {
-        let tenant = granted.tenant();
-        let now = self.clock.now();
-        let mut cursor = String::new();
-        let mut changed = false;
-        loop {
-            let source = source.clone();
-            let entropy = self.entropy.clone();
-            let step = self.store.run(move |tx| {
-                let source = source.clone();
-                let cursor = cursor.clone();
-                let entropy = entropy.clone();
-                Box::pin(async move {
-                    aesp_directory::shut_out(tx, tenant, &source, &cursor, &entropy, now).await
-                })
-            });
-            let step = step.await?;
-            if step.changed {
-                changed = true;
-                self.settle_people(tenant, &step.lost_access, why, granted.origin()).await?;
-            }
-            cursor = step.next_cursor;
-            // Until a pass finds nobody: a login that was on its way may have come in behind the cursor.
-            if cursor.is_empty() && !std::mem::take(&mut changed) {
-                return self.propagation.apply(tenant).await;
-            }
-        }
-    }
-
-    /// Returns how the principal's tenant wants its access tokens, and what they say of the principal.
-    pub(super) async fn token_style(&self, principal: &Principal) -> Result<TokenStyle, Error> {
-        let view = self.views.get(principal.tenant).await?;
-        let config = view.tenant.config();
-        let persons = &principal.persons;
-        let first = |text: fn(&Person) -> Option<String>| persons.iter().find_map(text).into_iter().collect();
-        let known = |place: &ClaimSource| match place {
-            ClaimSource::Name => vec![principal.name.to_string()],
-            ClaimSource::DisplayName => first(|person| person.display_name.clone()),
-            ClaimSource::Email => first(|person| person.email.clone()),
-            ClaimSource::Groups => principal.groups().collect(),
-            ClaimSource::Roles => view.policy.roles_of(principal.id, self.clock.now()),
-            ClaimSource::Attribute(name) => {
-                persons.iter().find_map(|person| person.attributes.get(name).cloned()).into_iter().collect()
-            }
-        };
-        Ok(TokenStyle {
-            lifetime: config.token_lifetime(),
-            longest: config.longest_token(),
-            own_issuer: config.token_issuer(),
-            claims: config.token_claims().fill(known),
-        })
-    }
-
-    /// Finds the tenant that an unauthenticated client names by id or name.
-    pub(super) async fn tenant_before_login(&self, named: &str) -> Result<TenantId, Error> {
-        if let Ok(id) = named.parse() {
-            return Ok(id);
-        }
-        let name = named.to_owned();
-        let found = self.store.run(move |tx| {
-            let name = name.clone();
-            Box::pin(async move { Ok::<_, Error>(aesp_tenant::resolve(tx, &name).await?) })
-        });
-        found.await?.ok_or_else(|| aesp_federation::Error::Unknown.into())
-    }
-}
 
 /// Returns where browsers come back to that log in for somebody else's program.
 pub fn callback(issuer: &str) -> String {
@@ -146,9 +49,46 @@ fn details(source: &Source) -> Details {
 }
 
 impl Authentication {
+    /// Returns how the principal's tenant wants its access tokens, and what they say of the principal.
+    pub(super) async fn token_style(&self, principal: &Principal) -> Result<TokenStyle, Error> {
+        let view = self.base.views.get(principal.tenant).await?;
+        let config = view.tenant.config();
+        let persons = &principal.persons;
+        let first = |text: fn(&Person) -> Option<String>| persons.iter().find_map(text).into_iter().collect();
+        let known = |place: &ClaimSource| match place {
+            ClaimSource::Name => vec![principal.name.to_string()],
+            ClaimSource::DisplayName => first(|person| person.display_name.clone()),
+            ClaimSource::Email => first(|person| person.email.clone()),
+            ClaimSource::Groups => principal.groups().collect(),
+            ClaimSource::Roles => view.policy.roles_of(principal.id, self.base.clock.now()),
+            ClaimSource::Attribute(name) => {
+                persons.iter().find_map(|person| person.attributes.get(name).cloned()).into_iter().collect()
+            }
+        };
+        Ok(TokenStyle {
+            lifetime: config.token_lifetime(),
+            longest: config.longest_token(),
+            own_issuer: config.token_issuer(),
+            claims: config.token_claims().fill(known),
+        })
+    }
+
+    /// Finds the tenant that an unauthenticated client names by id or name.
+    pub(super) async fn tenant_before_login(&self, named: &str) -> Result<TenantId, Error> {
+        if let Ok(id) = named.parse() {
+            return Ok(id);
+        }
+        let name = named.to_owned();
+        let found = self.base.store.run(move |tx| {
+            let name = name.clone();
+            Box::pin(async move { Ok::<_, Error>(aesp_tenant::resolve(tx, &name).await?) })
+        });
+        found.await?.ok_or_else(|| aesp_federation::Error::Unknown.into())
+    }
+
     /// Finds the tenant of a login, and waits until calls leave room for it.
     async fn turn_at(&self, source: &Source, tenant: &str) -> Result<TenantId, Error> {
-        let tenant = self.base.tenant_before_login(tenant).await?;
+        let tenant = self.tenant_before_login(tenant).await?;
         let known = self.base.views.peek(tenant).map(|_| tenant);
         self.precedence.admit(known, source.ip).await?;
         Ok(tenant)
@@ -222,7 +162,7 @@ impl Authentication {
     }
 
     pub(super) async fn begin(&self, asked: BeginLoginRequest) -> Result<BeginLoginResponse, Error> {
-        let tenant = self.base.tenant_before_login(&asked.tenant_id).await?;
+        let tenant = self.tenant_before_login(&asked.tenant_id).await?;
         let named = provider(&asked.provider)?;
         if asked.redirect_uri.is_empty() {
             let (provider, device) = self.federation.begin_device(tenant, named.as_ref()).await?;
@@ -310,7 +250,7 @@ impl Authentication {
         from: &Source,
         asked: EndProviderLoginRequest,
     ) -> Result<(), Error> {
-        let tenant = self.base.tenant_before_login(&asked.tenant_id).await?;
+        let tenant = self.tenant_before_login(&asked.tenant_id).await?;
         let named = provider(&asked.provider)?.ok_or(aesp_federation::Error::Unknown)?;
         let left = self.federation.logout(tenant, &named, &asked.logout_token).await?;
         self.end_logins_of(from, tenant, left).await
@@ -371,7 +311,7 @@ impl Authentication {
         let entropy = &self.base.entropy;
         let now = self.base.clock.now();
         let represented = self.base.views.get(tenant).await?.identity.principal(subject.principal).cloned();
-        let style = self.base.token_style(represented.as_deref().unwrap_or(caller.principal())).await?;
+        let style = self.token_style(represented.as_deref().unwrap_or(caller.principal())).await?;
         // A bound token buys no unbound one.
         let bound = if let Means::Token(claims) = caller.means() { claims.key } else { None };
         let key = bound.or(caller.source().shown.key());

@@ -11,46 +11,31 @@ mod audit;
 mod audit_sinks;
 mod authentication;
 mod authorization;
-mod backup;
-mod base;
 mod catalog;
 mod checks;
-mod cluster;
 mod compliance;
 mod components;
 mod configuration;
 mod connections;
 mod cost;
 mod credentials;
-mod damage;
-mod decisions;
 mod directory;
-mod enrolment;
 mod explanation;
 mod governance;
-mod governed;
 mod identity;
-mod join;
-mod join_tokens;
-mod keys;
 mod lifecycle;
 mod lint;
 mod lock_out;
 mod login_causes;
 mod logins;
-mod names;
 mod one_time_codes;
 mod overrides;
-mod page;
-mod permitted;
-mod pki;
 mod platform_log;
 mod policy;
 mod privacy;
 mod proofs;
 mod providers;
 mod refresh;
-mod registry;
 mod retention;
 mod reviews;
 mod role_edit;
@@ -60,12 +45,14 @@ mod scim;
 mod separation;
 mod servers;
 mod session_history;
-mod tenant;
 mod threat;
 mod tiles;
 mod usage;
 mod warnings;
 
+pub use aesp_node_platform_api::{Backup, NodeHandles};
+pub use aesp_node_service::{Base, Damage};
+use aesp_node_service::{Entry, base, cursor, decisions, enter, governed, limit, optional, parse};
 use aesp_proto::v1::{
     access_evaluation_service_server::AccessEvaluationServiceServer,
     access_report_service_server::AccessReportServiceServer,
@@ -97,13 +84,8 @@ use aesp_proto::v1::{
 };
 use tonic::{codec::CompressionEncoding, service::Routes};
 
-pub use backup::Backup;
-pub use base::Base;
-pub(crate) use base::{Entry, enter};
-pub use components::{AuditHandles, CallHandles, Components, IdentityHandles, NodeHandles, PolicyHandles};
-pub use damage::Damage;
+pub use components::{AuditHandles, CallHandles, Components, IdentityHandles, PolicyHandles};
 pub use logins::callback;
-pub(crate) use page::{cursor, limit, optional, parse};
 pub use saml::MESSAGE_BYTES as SAML_BYTES;
 
 /// The longest message that an unauthenticated client may send, which bounds what it can cost.

@@ -9,7 +9,7 @@ use aesp_audit::{DATA_SUBJECT, Event};
 use aesp_call::{Calls, Granted};
 use aesp_privacy::{Erased, Erasure, Linked, SubjectName};
 use aesp_proto::{
-    Error, ErrorCode, PrincipalId, SubjectRequestId, TenantId,
+    Error, PrincipalId, SubjectRequestId,
     v1::{self, Consent, Consents, EventType, Outcome, privacy_service_server::PrivacyService},
 };
 use aesp_retention::Enforcer;
@@ -26,59 +26,6 @@ pub struct Privacy {
     pub(super) sessions: Sessions,
     pub(super) index: Index,
     pub(super) retention: Enforcer,
-}
-
-impl Base {
-    /// Returns the id of a data subject: the id itself, that of the account with this name, or a customer's pseudonym.
-    pub(super) async fn data_subject(&self, tenant: TenantId, named: &str) -> Result<PrincipalId, Error> {
-        let name = SubjectName::resolve(&self.store, tenant, named).await?;
-        self.subject_id(tenant, &name).await
-    }
-
-    async fn subject_id(&self, tenant: TenantId, name: &SubjectName) -> Result<PrincipalId, Error> {
-        let named = name.identifier.as_str();
-        // A token stands for a value in a tool's data, never for an account.
-        if name.token.is_some() {
-            return self.customer(tenant, named).await;
-        }
-        if let Ok(id) = named.trim().parse() {
-            return Ok(id);
-        }
-        let found = self.store.run_borrowing(|tx| {
-            Box::pin(async move {
-                let customer = aesp_privacy::pseudonym(&*tx.tenant_keys(tenant).await?, named)?;
-                let has_key = !tx.audit_subjects(tenant, customer).await?.is_empty();
-                // A repeated erasure must not go on to an account of the same name.
-                Ok::<_, Error>((
-                    customer,
-                    has_key || !tx.destroyed_subjects(tenant, customer).await?.is_empty(),
-                ))
-            })
-        });
-        let (customer, is_known) = found.await?;
-        match self.views.get(tenant).await?.identity.by_name(named.trim()) {
-            None => Ok(customer),
-            Some(account) if !is_known => Ok(account.id),
-            Some(account) => {
-                Err(Error::new(ErrorCode::StateConflict, "both an account and a customer have this name")
-                    .remedy(format!(
-                        "give the id: {} for the account, {customer} for the customer",
-                        account.id
-                    )))
-            }
-        }
-    }
-
-    async fn customer(&self, tenant: TenantId, identifier: &str) -> Result<PrincipalId, Error> {
-        let keys = self.store.run(move |tx| Box::pin(tx.tenant_keys(tenant))).await?;
-        aesp_privacy::pseudonym(&keys, identifier)
-    }
-
-    /// Returns the pseudonym under which calls look for a subject's consent.
-    async fn consenting(&self, tenant: TenantId, named: &str) -> Result<(PrincipalId, SubjectName), Error> {
-        let name = SubjectName::resolve(&self.store, tenant, named).await?;
-        Ok((self.customer(tenant, &name.identifier).await?, name))
-    }
 }
 
 impl Privacy {

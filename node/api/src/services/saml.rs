@@ -25,7 +25,7 @@ pub struct Saml(pub(crate) Authentication);
 
 impl Saml {
     async fn named(&self, tenant: &str, provider: &str) -> Result<(TenantId, SourceName), Error> {
-        let tenant = self.0.base.tenant_before_login(tenant).await?;
+        let tenant = self.0.tenant_before_login(tenant).await?;
         Ok((tenant, provider.parse().map_err(|_| FederationError::Unknown)?))
     }
 

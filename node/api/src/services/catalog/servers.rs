@@ -10,31 +10,18 @@ use aesp_proto::{
         ContractToActivate, DeleteServerResponse, ServerStatus, UpgradeServerRequest, UpgradeServerResponse,
     },
 };
-use aesp_server_tools::{Progress, Report};
+use aesp_server_tools::Progress;
 use futures::{FutureExt as _, future::join_all};
 use serde_json::json;
 
 use super::{Catalog, batch::MAX_CHANGES};
-use crate::services::{Base, governed};
+use crate::services::governed;
 
 /// The caller's permissions for the parts of an upgrade.
 struct Grants {
     create: Granted,
     activate: Granted,
     retire: Granted,
-}
-
-impl Base {
-    /// Stores the list that a bridge reports of a server's tools, and returns its digest. Fails as
-    /// [`ServerTools::report`](aesp_server_tools::ServerTools::report) does.
-    pub async fn store_server_tools(&self, report: Report, list: Vec<u8>) -> Result<String, Error> {
-        let tenant = report.tenant;
-        let reported = self.server_tools.report(report, list).boxed().await?;
-        if reported.has_drafts {
-            self.propagation.apply(tenant).await?;
-        }
-        Ok(reported.digest)
-    }
 }
 
 impl Catalog {

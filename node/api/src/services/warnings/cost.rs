@@ -14,49 +14,47 @@ use super::{Base, MAX_MISSING};
 /// How many unpriced tools a warning names.
 const NAMED_UNPRICED: usize = 3;
 
-impl Base {
-    pub(in crate::services) async fn budget_warnings(
-        &self,
-        tenant: TenantId,
-        view: &View,
-        budget: &BudgetDefinition,
-    ) -> Vec<String> {
-        let subject = format!("the budget {:?}", budget.name);
-        let mut warnings = Vec::new();
-        if let Some(tool) = sole_tool(budget) {
-            let references = BTreeSet::from([Reference::new(NameKind::Tool, tool)]);
-            warnings = self.unknown_names(tenant, &subject, &references).await;
-        }
-        // A tool that doesn't exist needs no second warning.
-        if warnings.is_empty() {
-            warnings.extend(unpriced(view, budget, self.clock.now()));
-        }
-        warnings.extend(unknown_cost_center(view, budget));
-        if !budget.approval_workflow.is_empty() {
-            let references = BTreeSet::from([Reference::new(NameKind::Workflow, &budget.approval_workflow)]);
-            warnings.extend(self.unknown_names(tenant, &subject, &references).await);
-        }
-        if budget.scope() == BudgetScope::Session {
-            warnings.push(format!(
-                "{subject} counts by session, and a new session starts from nothing; to limit an agent, add a budget for its principal"
-            ));
-        }
-        warnings
+pub(in crate::services) async fn budget_warnings(
+    base: &Base,
+    tenant: TenantId,
+    view: &View,
+    budget: &BudgetDefinition,
+) -> Vec<String> {
+    let subject = format!("the budget {:?}", budget.name);
+    let mut warnings = Vec::new();
+    if let Some(tool) = sole_tool(budget) {
+        let references = BTreeSet::from([Reference::new(NameKind::Tool, tool)]);
+        warnings = base.unknown_names(tenant, &subject, &references).await;
     }
+    // A tool that doesn't exist needs no second warning.
+    if warnings.is_empty() {
+        warnings.extend(unpriced(view, budget, base.clock.now()));
+    }
+    warnings.extend(unknown_cost_center(view, budget));
+    if !budget.approval_workflow.is_empty() {
+        let references = BTreeSet::from([Reference::new(NameKind::Workflow, &budget.approval_workflow)]);
+        warnings.extend(base.unknown_names(tenant, &subject, &references).await);
+    }
+    if budget.scope() == BudgetScope::Session {
+        warnings.push(format!(
+            "{subject} counts by session, and a new session starts from nothing; to limit an agent, add a budget for its principal"
+        ));
+    }
+    warnings
+}
 
-    /// `card` is as it was stored.
-    pub(in crate::services) async fn card_warnings(
-        &self,
-        tenant: TenantId,
-        view: &View,
-        card: &RateCard,
-    ) -> Vec<String> {
-        let tools: BTreeSet<Reference> =
-            card.rates.iter().map(|rate| Reference::new(NameKind::Tool, &rate.tool)).collect();
-        let mut warnings = self.unknown_names(tenant, "the rate card", &tools).await;
-        warnings.extend(aesp_cost::idle_rates(card, &view.catalog).take(MAX_MISSING));
-        warnings
-    }
+/// `card` is as it was stored.
+pub(in crate::services) async fn card_warnings(
+    base: &Base,
+    tenant: TenantId,
+    view: &View,
+    card: &RateCard,
+) -> Vec<String> {
+    let tools: BTreeSet<Reference> =
+        card.rates.iter().map(|rate| Reference::new(NameKind::Tool, &rate.tool)).collect();
+    let mut warnings = base.unknown_names(tenant, "the rate card", &tools).await;
+    warnings.extend(aesp_cost::idle_rates(card, &view.catalog).take(MAX_MISSING));
+    warnings
 }
 
 fn sole_tool(budget: &BudgetDefinition) -> Option<&str> {

@@ -22,10 +22,14 @@ const RESOURCE: &str = "certificates";
 
 /// Certificates of nodes and Runtimes.
 pub struct Certificates {
-    pub(super) base: Base,
-    pub(super) pki: Pki,
-    pub(super) joins: Arc<JoinGate>,
-    pub(super) cluster: Cluster,
+    /// What every service gets.
+    pub base: Base,
+    /// This node's certificates.
+    pub pki: Pki,
+    /// Admits new nodes.
+    pub joins: Arc<JoinGate>,
+    /// Membership and shards.
+    pub cluster: Cluster,
 }
 
 fn standing(from: i64, until: i64, now: Timestamp) -> String {

@@ -12,16 +12,19 @@ use super::Base;
 
 /// What somebody says on a request.
 #[derive(Clone, Debug)]
-pub(crate) struct Said {
-    pub(crate) verdict: Verdict,
-    pub(crate) comments: String,
-    pub(crate) conditions: Vec<String>,
+pub struct Said {
+    /// Whether the approver agrees.
+    pub verdict: Verdict,
+    /// The approver's comments.
+    pub comments: String,
+    /// The conditions that the approver attaches.
+    pub conditions: Vec<String>,
     /// The only stage in which it counts, if it was said for one.
-    pub(crate) stage: Option<usize>,
+    pub stage: Option<usize>,
 }
 
 /// INVARIANT T1: nobody of another tenant, the platform's operators included, sees a call or decides on it.
-pub(super) fn may_see(granted: &Granted, approval: &Approval) -> Result<(), Error> {
+pub fn may_see(granted: &Granted, approval: &Approval) -> Result<(), Error> {
     if approval.artifact.sort == Sort::Call && granted.caller().tenant() != granted.tenant() {
         return Err(aesp_call::held_call_is_the_tenants(granted.tenant()));
     }
@@ -30,7 +33,7 @@ pub(super) fn may_see(granted: &Granted, approval: &Approval) -> Result<(), Erro
 
 impl Base {
     /// Returns all that the caller is for workflows and reviews of the tenant, and in whose place it may decide.
-    pub(crate) async fn decider(&self, granted: &Granted) -> Result<Decider, Error> {
+    pub async fn decider(&self, granted: &Granted) -> Result<Decider, Error> {
         let caller = granted.caller();
         let tenant = granted.tenant();
         let now = self.clock.now();
@@ -51,12 +54,7 @@ impl Base {
 
     /// Takes a decision on a request, on record. If it is the last agreement to a request for access, that is given in the same
     /// transaction, and counts on every node when this returns.
-    pub(crate) async fn adjudicate(
-        &self,
-        granted: &Granted,
-        id: ApprovalId,
-        said: Said,
-    ) -> Result<Approval, Error> {
+    pub async fn adjudicate(&self, granted: &Granted, id: ApprovalId, said: Said) -> Result<Approval, Error> {
         let tenant = granted.tenant();
         let by = granted.caller().principal_id();
         let now = self.clock.now();

@@ -42,7 +42,7 @@ impl Damage {
 
 impl Base {
     /// Records `log.damaged` if that is why the log of a tenant, or without one the platform log, could not be read.
-    pub(crate) async fn note_damage(&self, log: Option<TenantId>, failure: &Error) {
+    pub async fn note_damage(&self, log: Option<TenantId>, failure: &Error) {
         let Some(what) = damage(failure) else { return };
         if !self.damage.is_news(log) {
             return;

@@ -12,7 +12,7 @@ const MAX_IDS: usize = 1_000;
 
 impl Base {
     /// Returns the names that the caller may read, by id.
-    pub(super) async fn names(
+    pub async fn names(
         &self,
         caller: &Caller,
         asked: GetNamesRequest,
@@ -53,7 +53,8 @@ impl Base {
         Ok(names)
     }
 
-    pub(super) async fn may_read(&self, caller: &Caller, action: &str, tenant: TenantId) -> bool {
+    /// Returns whether the caller would be permitted the action on the tenant.
+    pub async fn may_read(&self, caller: &Caller, action: &str, tenant: TenantId) -> bool {
         self.access.would_permit(caller, action, tenant, Resource::Tenant(tenant)).await.is_ok()
     }
 
@@ -63,7 +64,7 @@ impl Base {
     }
 
     /// Replaces each `PREFIX` and a principal's name with `PREFIX` and its id.
-    pub(super) async fn resolve_principals(
+    pub async fn resolve_principals(
         &self,
         granted: &Granted,
         prefix: &str,

@@ -1,8 +1,6 @@
 //! Warns of settings that can have no effect, because what they name doesn't exist. They are stored all the same: it may come later.
 
-mod cost;
 mod held_calls;
-pub(super) mod privacy;
 
 use std::collections::BTreeSet;
 
@@ -16,13 +14,13 @@ use tracing::warn;
 use super::Base;
 
 /// How many missing names of one setting are looked into: each is compared with every name of its kind.
-const MAX_MISSING: usize = 20;
+pub const MAX_MISSING: usize = 20;
 /// How many drafts of a tool are searched for a version.
 const MAX_DRAFTS: usize = 100;
 
 impl Base {
     /// Returns a warning for each reference of `subject` that names nothing.
-    pub(super) async fn unknown_names(
+    pub async fn unknown_names(
         &self,
         tenant: TenantId,
         subject: &str,
@@ -139,12 +137,13 @@ impl Base {
         Ok(!page.contracts.is_empty())
     }
 
-    pub(super) async fn role_warnings(&self, tenant: TenantId, role: &Role) -> Vec<String> {
+    /// Returns the warnings about what a role names.
+    pub async fn role_warnings(&self, tenant: TenantId, role: &Role) -> Vec<String> {
         self.unknown_names(tenant, &format!("the role {:?}", role.name), &role.references()).await
     }
 
     /// Returns the warnings about owners or reviewers.
-    pub(super) async fn approver_warnings(
+    pub async fn approver_warnings(
         &self,
         tenant: TenantId,
         subject: &str,
@@ -154,12 +153,14 @@ impl Base {
         self.unknown_names(tenant, subject, &references).await
     }
 
-    pub(super) async fn group_warnings(&self, tenant: TenantId, group: &str) -> Vec<String> {
+    /// Returns the warnings about a group's provider.
+    pub async fn group_warnings(&self, tenant: TenantId, group: &str) -> Vec<String> {
         let references = BTreeSet::from([Reference::to_provider_of(group)]);
         self.unknown_names(tenant, &format!("the group {group:?}"), &references).await
     }
 
-    pub(super) async fn workflow_warnings(&self, tenant: TenantId, workflow: &Workflow) -> Vec<String> {
+    /// Returns the warnings about what a workflow names, and about the calls that it holds.
+    pub async fn workflow_warnings(&self, tenant: TenantId, workflow: &Workflow) -> Vec<String> {
         // Its names are those of every tenant.
         if workflow.everywhere {
             return Vec::new();
@@ -177,12 +178,7 @@ impl Base {
     }
 
     /// Returns the warnings for the value that a key has now. `receivers` are those that the tenant may name.
-    pub(super) async fn setting_warnings(
-        &self,
-        tenant: TenantId,
-        key: &str,
-        receivers: &[&str],
-    ) -> Vec<String> {
+    pub async fn setting_warnings(&self, tenant: TenantId, key: &str, receivers: &[&str]) -> Vec<String> {
         let Ok(view) = self.views.get(tenant).await else { return Vec::new() };
         let config = view.tenant.config();
         if key == aesp_threat::PROVENANCE {

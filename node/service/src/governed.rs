@@ -1,3 +1,5 @@
+//! Changes that may need an approval first.
+
 use std::sync::Arc;
 
 use aesp_call::Granted;
@@ -16,12 +18,12 @@ use super::{
 };
 
 /// What may need an approval, each with its content for those who decide.
-pub(crate) type Wanted = Vec<(Artifact, Value)>;
+pub type Wanted = Vec<(Artifact, Value)>;
 
 impl Base {
     /// As [`Base::change`], for what workflows of approval may be demanded for. `wanted` says what that is. Where an approval is
     /// missing it is asked for, and the refusal names the request; the same change succeeds when it is repeated after the approval.
-    pub(crate) async fn governed<T, W, F>(
+    pub async fn governed<T, W, F>(
         &self,
         granted: &Granted,
         resource: String,
@@ -38,8 +40,8 @@ impl Base {
         Ok(value)
     }
 
-    /// As [`Base::governed`], and leaves [`Base::apply`] to the caller.
-    pub(super) async fn commit_governed<T, W, F>(
+    /// As [`Base::governed`], and leaves [`Propagation::apply`](aesp_node_propagation::Propagation::apply) to the caller.
+    pub async fn commit_governed<T, W, F>(
         &self,
         granted: &Granted,
         resource: String,
@@ -59,7 +61,7 @@ impl Base {
     }
 
     /// As [`Base::commit_governed`], with fields in the record that only the transaction knows.
-    pub(super) async fn commit_governed_noting<T, W, F>(
+    pub async fn commit_governed_noting<T, W, F>(
         &self,
         granted: &Granted,
         resource: String,
@@ -155,7 +157,7 @@ impl Base {
 
 /// Returns the roles that an account or a group is to get, each with all that it inherits: what is demanded for a role is demanded
 /// under whatever name somebody gets it.
-pub(crate) async fn roles(
+pub async fn roles(
     tx: &Transaction,
     tenant: TenantId,
     account: &str,
@@ -182,7 +184,7 @@ pub(crate) async fn roles(
 }
 
 /// Says for [`Base::governed`] what is to hold of one thing, where that is known beforehand.
-pub(crate) fn known(
+pub fn known(
     sort: Sort,
     name: &str,
     content: Value,
@@ -195,12 +197,12 @@ pub(crate) fn known(
 }
 
 /// Returns a change whose content may be shown to those who decide.
-pub(crate) fn change(sort: Sort, name: &str, id: String, content: Value) -> (Artifact, Value) {
+pub fn change(sort: Sort, name: &str, id: String, content: Value) -> (Artifact, Value) {
     (Artifact::change(sort, name, id, content.to_string().as_bytes()), content)
 }
 
 /// Returns what approvers see of the message `aesp.v1.NAME`, and what its approval is for.
-pub(crate) fn content(name: &str, message: &impl prost::Message) -> Result<Value, Error> {
+pub fn content(name: &str, message: &impl prost::Message) -> Result<Value, Error> {
     let descriptor = aesp_proto::descriptors().get_message_by_name(&format!("aesp.v1.{name}"));
     let descriptor = descriptor.ok_or_else(|| Error::internal("the message is unknown"))?;
     let dynamic = prost_reflect::DynamicMessage::decode(descriptor, &*message.encode_to_vec())
@@ -213,11 +215,7 @@ pub(crate) fn content(name: &str, message: &impl prost::Message) -> Result<Value
 }
 
 /// Makes a change that weakens a compliance profile need an approval even without a workflow, and shows its approvers why.
-pub(crate) fn weakening(
-    mut artifact: Artifact,
-    mut content: Value,
-    profile: Option<&str>,
-) -> (Artifact, Value) {
+pub fn weakening(mut artifact: Artifact, mut content: Value, profile: Option<&str>) -> (Artifact, Value) {
     if let Some(profile) = profile {
         artifact.always = true;
         content["weakens_profile"] = profile.into();
@@ -226,12 +224,7 @@ pub(crate) fn weakening(
 }
 
 /// Returns a draft of a contract that is to go into service; what is in service needs nothing.
-pub(crate) async fn contract(
-    tx: &Transaction,
-    owner: TenantId,
-    name: &str,
-    version: &str,
-) -> Result<Wanted, Error> {
+pub async fn contract(tx: &Transaction, owner: TenantId, name: &str, version: &str) -> Result<Wanted, Error> {
     let found = aesp_governance::contract(tx, owner, name, version).await?;
     Ok(found.map(|contract| (Artifact::contract(&contract), contract.document())).into_iter().collect())
 }

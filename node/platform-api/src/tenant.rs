@@ -16,10 +16,14 @@ use super::{Base, enter};
 
 /// The tenants' life cycle, quotas and usage.
 pub struct Tenants {
-    pub(super) base: Base,
-    pub(super) sessions: Sessions,
-    pub(super) tenants: aesp_tenant::Tenants,
-    pub(super) cluster: Cluster,
+    /// What every service gets.
+    pub base: Base,
+    /// Sessions.
+    pub sessions: Sessions,
+    /// Tenants' limits.
+    pub tenants: aesp_tenant::Tenants,
+    /// Membership and shards.
+    pub cluster: Cluster,
 }
 
 async fn wire(tx: &Transaction, row: TenantRow) -> Result<Tenant, Error> {

@@ -18,8 +18,10 @@ const DRAIN: Duration = Duration::from_secs(30);
 
 /// Who may be a Runtime. Registrations are the platform's: a certificate may serve several tenants.
 pub struct Registry {
-    pub(super) base: Base,
-    pub(super) runtimes: Runtimes,
+    /// What every service gets.
+    pub base: Base,
+    /// Connected Runtimes.
+    pub runtimes: Runtimes,
 }
 
 impl runtime_registry_service_server::RuntimeRegistryService for Registry {

@@ -23,9 +23,12 @@ const ROTATIONS: usize = 1_000;
 
 /// The keys that protect the data.
 pub struct Keys {
-    pub(super) base: Base,
-    pub(super) cluster: Cluster,
-    pub(super) rotation: Rotation,
+    /// What every service gets.
+    pub base: Base,
+    /// Membership and shards.
+    pub cluster: Cluster,
+    /// Key rotation.
+    pub rotation: Rotation,
 }
 
 impl Keys {

@@ -1,3 +1,5 @@
+//! Authorises a request, and commits its change together with its audit events.
+
 use std::sync::Arc;
 
 use aesp_accounts::Accounts;
@@ -43,20 +45,23 @@ pub struct Base {
 }
 
 /// What is done in a transaction. Behind a pointer, what runs it is compiled once and not for each closure.
-pub(super) type Body<T> = dyn for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync;
+pub(crate) type Body<T> = dyn for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync;
 
 /// What a record says beside its resource.
-pub(super) type Fields = Vec<(String, String)>;
+pub type Fields = Vec<(String, String)>;
 
 /// A request that the guard let through.
-pub(crate) struct Entry<T> {
-    pub(crate) caller: Caller,
-    pub(crate) action: String,
-    pub(crate) message: T,
+pub struct Entry<T> {
+    /// Who sent it.
+    pub caller: Caller,
+    /// The action that its RPC declares.
+    pub action: String,
+    /// The request message.
+    pub message: T,
 }
 
 /// Takes what the guard found out of the request.
-pub(crate) fn enter<T>(request: Request<T>) -> Result<Entry<T>, Status> {
+pub fn enter<T>(request: Request<T>) -> Result<Entry<T>, Status> {
     let (_, extensions, message) = request.into_parts();
     let caller = extensions.get::<Caller>().cloned();
     let operation = extensions.get::<Operation>().cloned();
@@ -68,13 +73,13 @@ pub(crate) fn enter<T>(request: Request<T>) -> Result<Entry<T>, Status> {
 }
 
 /// Takes the source of a request that needs no authentication.
-pub(crate) fn source<T>(request: &Request<T>) -> Source {
+pub fn source<T>(request: &Request<T>) -> Source {
     request.extensions().get::<Source>().cloned().unwrap_or_default()
 }
 
 impl Base {
     /// Resolves the tenant that a request names by id or name; empty is the caller's own.
-    pub(crate) async fn tenant(&self, caller: &Caller, named: &str) -> Result<TenantId, Error> {
+    pub async fn tenant(&self, caller: &Caller, named: &str) -> Result<TenantId, Error> {
         async move {
             if named.is_empty() {
                 return Ok(caller.tenant());
@@ -97,17 +102,12 @@ impl Base {
     }
 
     /// Permits the RPC's own action on the tenant that the request names.
-    pub(crate) async fn grant<T>(&self, entry: &Entry<T>, tenant: &str) -> Result<Granted, Error> {
+    pub async fn grant<T>(&self, entry: &Entry<T>, tenant: &str) -> Result<Granted, Error> {
         self.grant_named(&entry.caller, &entry.action, tenant).await
     }
 
     /// As [`Base::grant`], for a request that is no RPC.
-    pub(crate) async fn grant_named(
-        &self,
-        caller: &Caller,
-        action: &str,
-        tenant: &str,
-    ) -> Result<Granted, Error> {
+    pub async fn grant_named(&self, caller: &Caller, action: &str, tenant: &str) -> Result<Granted, Error> {
         async move {
             // An unknown name is refused like another's tenant, with a record.
             let target = match self.tenant(caller, tenant).await {
@@ -136,7 +136,7 @@ impl Base {
     }
 
     /// Performs a change and records it, in one transaction; when this returns, every decision sees it.
-    pub(crate) async fn change<T, F>(&self, granted: &Granted, resource: String, body: F) -> Result<T, Error>
+    pub async fn change<T, F>(&self, granted: &Granted, resource: String, body: F) -> Result<T, Error>
     where
         T: Send + 'static,
         F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync + 'static,
@@ -148,7 +148,7 @@ impl Base {
 
     /// Performs a change and records it, in one transaction, and leaves [`Propagation::apply`] to the caller, who has more to end
     /// than decisions: that must be ended also when a view can't be loaded.
-    pub(crate) async fn commit<T, F>(&self, granted: &Granted, resource: String, body: F) -> Result<T, Error>
+    pub async fn commit<T, F>(&self, granted: &Granted, resource: String, body: F) -> Result<T, Error>
     where
         T: Send + 'static,
         F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync + 'static,
@@ -157,7 +157,7 @@ impl Base {
     }
 
     /// As [`Base::commit`], with further fields in the record.
-    pub(crate) async fn commit_with<T, F>(
+    pub async fn commit_with<T, F>(
         &self,
         granted: &Granted,
         resource: String,
@@ -172,12 +172,7 @@ impl Base {
     }
 
     /// As [`Base::commit`], with fields in the record that only the transaction knows.
-    pub(super) async fn commit_noting<T, F>(
-        &self,
-        granted: &Granted,
-        resource: &str,
-        body: F,
-    ) -> Result<T, Error>
+    pub async fn commit_noting<T, F>(&self, granted: &Granted, resource: &str, body: F) -> Result<T, Error>
     where
         T: Send + 'static,
         F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<(Fields, T), Error>> + Send + Sync + 'static,
@@ -222,7 +217,7 @@ impl Base {
     }
 
     /// Records that a change under a grant came to nothing, before the client hears of it.
-    pub(crate) async fn checked<T, E: Into<Error>>(
+    pub async fn checked<T, E: Into<Error>>(
         &self,
         granted: &Granted,
         resource: &str,
@@ -233,7 +228,7 @@ impl Base {
 
     /// As [`Base::checked`], for what is no change of the tenant's configuration. What is refused for load is only counted: a
     /// record of each would be more load.
-    pub(crate) async fn settled<T, E: Into<Error>>(
+    pub async fn settled<T, E: Into<Error>>(
         &self,
         granted: &Granted,
         kind: EventType,
@@ -271,7 +266,7 @@ impl Base {
     }
 
     /// Records a refusal that comes after the grant, before the client hears of it.
-    pub(crate) async fn denied<T>(
+    pub async fn denied<T>(
         &self,
         granted: &Granted,
         resource: &str,
@@ -286,7 +281,7 @@ impl Base {
     }
 
     /// Finds a principal of the grant's tenant by name or id (empty is the caller), and records that it was looked up.
-    pub(crate) async fn principal(
+    pub async fn principal(
         &self,
         granted: &Granted,
         named: &str,
@@ -309,7 +304,7 @@ impl Base {
     }
 
     /// Reads under a grant, and records that it was read, or looked for in vain. What is read goes out only if it may be still.
-    pub(crate) async fn read<T, F>(&self, granted: &Granted, resource: String, body: F) -> Result<T, Error>
+    pub async fn read<T, F>(&self, granted: &Granted, resource: String, body: F) -> Result<T, Error>
     where
         T: Send,
         F: for<'t> Fn(&'t Transaction) -> BoxFuture<'t, Result<T, Error>> + Send + Sync,
@@ -319,7 +314,8 @@ impl Base {
         value
     }
 
-    pub(super) async fn was_read(
+    /// Records a read and how it ended, then checks that the grant still holds.
+    pub async fn was_read(
         &self,
         granted: &Granted,
         resource: String,
@@ -335,7 +331,7 @@ impl Base {
     }
 
     /// Returns what a principal of the tenant may do, as its roles say now.
-    pub(crate) async fn permissions(
+    pub async fn permissions(
         &self,
         entry: &Entry<GetUserPermissionsRequest>,
     ) -> Result<GetUserPermissionsResponse, Error> {

@@ -30,12 +30,18 @@ const JOBS_WITHIN: Duration = Duration::from_secs(1);
 
 /// The nodes of the cluster.
 pub struct Nodes {
-    pub(super) base: Base,
-    pub(super) cluster: Cluster,
-    pub(super) own: OwnStatus,
-    pub(super) others: Others,
-    pub(super) joins: Arc<JoinGate>,
-    pub(super) index: Index,
+    /// What every service gets.
+    pub base: Base,
+    /// Membership and shards.
+    pub cluster: Cluster,
+    /// The health of this node's jobs and components.
+    pub own: OwnStatus,
+    /// Links to the other nodes.
+    pub others: Others,
+    /// Admits new nodes.
+    pub joins: Arc<JoinGate>,
+    /// The search index of the audit log.
+    pub index: Index,
 }
 
 /// One life of a node.

@@ -1,8 +1,8 @@
-//! Returns what a caller may do, so that its client offers nothing else.
+//! Says what a caller may do, so that its client offers nothing else, and which roles it may give.
 
 use aesp_call::Caller;
 use aesp_policy::Resource;
-use aesp_proto::{Error, ErrorCode, v1::GetPermittedActionsRequest};
+use aesp_proto::{Error, ErrorCode, TenantId, Timestamp, actions, v1::GetPermittedActionsRequest};
 
 use super::Base;
 
@@ -10,7 +10,7 @@ const MAX_ACTIONS: usize = 200;
 
 impl Base {
     /// Returns the actions that are permitted, or would be after an approval or a second factor.
-    pub(super) async fn permitted(
+    pub async fn permitted(
         &self,
         caller: &Caller,
         asked: GetPermittedActionsRequest,
@@ -34,5 +34,15 @@ impl Base {
             }
         }
         Ok(permitted)
+    }
+
+    /// Checks that somebody may let an account have these roles. To give more than one has oneself, and for ever, is a right of its own.
+    pub async fn may_give(&self, caller: &Caller, tenant: TenantId, roles: &[String]) -> Result<(), Error> {
+        let view = self.views.get(caller.tenant()).await?;
+        let lasting = view.policy.roles_of(caller.principal_id(), Timestamp(i64::MAX));
+        if caller.tenant() != tenant || !roles.iter().all(|role| lasting.contains(role)) {
+            self.access.permit_tenant(caller, &actions::ROLE_ASSIGN, tenant).await?;
+        }
+        Ok(())
     }
 }
