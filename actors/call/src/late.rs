@@ -169,7 +169,7 @@ impl Calls {
         let result_bytes = result.map_or(0, |result| result.content_json.len() as u64);
         let time = self.timings().ran(dispatch, row.written_at, now);
         let used = Used { time, result_bytes, reported, is_cut_short: false };
-        let bill = Bill::late(&row, settled, &used, &mut event)?;
+        let bill = Bill::late(self, &row, settled, &used, &mut event)?;
         let posting = bill.posting.clone();
         let recorded = self
             .recorder()

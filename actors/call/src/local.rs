@@ -241,7 +241,7 @@ impl Calls {
             reported: request.usage,
             is_cut_short: false,
         };
-        let bill = Bill::late(&row, settled, &used, &mut event)?;
+        let bill = Bill::late(self, &row, settled, &used, &mut event)?;
         let posting = bill.posting.clone();
         let recorded = self
             .recorder()

@@ -106,7 +106,7 @@ impl Calls {
         // Nobody knows what it has used beside the call itself.
         let bill = open
             .as_ref()
-            .map(|row| Bill::late(row, settled, &Used::default(), &mut event))
+            .map(|row| Bill::late(self, row, settled, &Used::default(), &mut event))
             .transpose()?
             .unwrap_or_default();
         let invocation = invocation.to_owned();

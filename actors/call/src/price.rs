@@ -128,6 +128,7 @@ impl Bill {
 
     /// Does the same for a reservation that an intent has stored.
     pub(crate) fn late(
+        calls: &Calls,
         row: &OutcomeRow,
         settled: Settled,
         used: &Used,
@@ -139,7 +140,7 @@ impl Bill {
             Settled::Failed => Some(Ended::Failed),
             Settled::Cancelled => None,
         };
-        let settled = held.as_ref().map(|held| held.settle(ended, used));
+        let settled = held.as_ref().map(|held| held.settle(calls.costs(), ended, used));
         Ok(Self { held, ..Self::default() }.with(settled, event))
     }
 

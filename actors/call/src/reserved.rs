@@ -5,7 +5,7 @@ use std::sync::{
 
 use aesp_catalog::{Effects, Risk};
 use aesp_cluster::Fence;
-use aesp_cost::{Held, Used};
+use aesp_cost::Held;
 use aesp_proto::{
     DispatchId, Error, ErrorCode, TenantId, actions,
     v1::{EventType, Outcome},
@@ -243,7 +243,7 @@ impl Permitted {
                     }
                     // This attempt's reservation takes the place of the earlier one's.
                     if let Some(held) = cut_off.and_then(|row| row.held) {
-                        post(tx, Some(&Held::read(&held)?.settle(None, &Used::default()).1)).await?;
+                        post(tx, Some(&Held::read(&held)?.release())).await?;
                     }
                     post(tx, hold.as_ref()).await?;
                     tx.put(TenantId::PLATFORM, &dispatch, &belongs).await?;

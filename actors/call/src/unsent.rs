@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use aesp_audit::Event;
-use aesp_cost::{Held, Used};
+use aesp_cost::Held;
 use aesp_proto::{
     ApprovalId, DispatchId, Error, SessionId, TenantId, actions,
     v1::{EventType, Outcome},
@@ -85,7 +85,7 @@ impl Calls {
                     aesp_governance::give_back(tx, tenant, *approval, now).await?;
                 }
                 if let Some(held) = &row.held {
-                    let release = Held::read(held)?.settle(None, &Used::default()).1;
+                    let release = Held::read(held)?.release();
                     post(tx, Some(&release)).await?;
                 }
                 tx.delete::<DispatchRow>(TenantId::PLATFORM, &unsent.dispatch).await?;

@@ -10,7 +10,7 @@ use aesp_proto::{Error, ErrorCode, TenantId, Timestamp, v1};
 use aesp_storage::{Kind, Row, Transaction};
 use serde::{Deserialize, Serialize};
 
-use crate::{Ended, Micros, Settings, calendar, label, money::bounded};
+use crate::{Ended, Micros, Settings, calendar, exact::Exact, label, money::bounded, quantity::Quantity};
 
 const MAX_RATES: usize = 10_000;
 const MAX_CARDS: usize = 1_000;
@@ -53,7 +53,7 @@ impl Row for Card {
 
 /// Returns a unit's name as rates have it.
 pub(crate) fn unit(text: &str) -> Result<String, Error> {
-    let unit = text.trim().to_lowercase().replace([' ', '-'], "_");
+    let unit = text.trim().to_lowercase().replace([' ', '-'], "_").replace('/', "_per_");
     let is_plain = unit.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
     if !is_plain || !(1..=32).contains(&unit.len()) {
         return Err(Error::invalid(format!("the unit {text:?} is not 1 to 32 letters, digits or `_`")));
@@ -76,17 +76,25 @@ impl Rate {
     }
 
     /// Prices a measured quantity by graduated tiers, to the nearest micro-unit.
-    pub(crate) fn cost(&self, tiers: &[(i64, i64)], quantity: i128) -> Micros {
-        let scale = i128::from(self.scale());
-        let mut sum = 0;
-        let mut left = quantity;
+    pub(crate) fn cost(&self, tiers: &[(i64, i64)], quantity: Quantity) -> Micros {
+        self.exact_cost(tiers, quantity).nearest()
+    }
+
+    /// Prices a measured quantity by graduated tiers.
+    pub(crate) fn exact_cost(&self, tiers: &[(i64, i64)], quantity: Quantity) -> Exact {
+        let per = i128::from(self.per) * i128::from(self.scale());
+        // Whole multiples of `per` are priced apart from the rest, because the plain product needs more than 128 bits.
+        let mut of_multiples = 0_i128;
+        let mut of_rest = 0;
+        let mut left = quantity.trillionths;
         for (above, price) in tiers.iter().rev().chain([&(0, self.price)]) {
-            let within = (left - i128::from(*above) * scale).max(0);
-            sum += within * i128::from(*price);
+            let price = i128::from(*price);
+            let within = (left - Quantity::of(*above).times(self.scale()).trillionths).max(0);
+            of_multiples = of_multiples.saturating_add((within / per).saturating_mul(price));
+            of_rest += within % per * price;
             left -= within;
         }
-        let per = i128::from(self.per) * scale;
-        (sum + per / 2) / per
+        Exact(of_multiples.saturating_add(of_rest / per))
     }
 
     fn from_wire(wire: &v1::Rate) -> Result<Self, Error> {
@@ -407,12 +415,14 @@ mod tests {
             ..Rate::default()
         };
         assert_eq!(
-            [0, 100, 101, 200, 10_000].map(|quantity| tokens.cost(&tokens.tiers, quantity)),
+            [0, 100, 101, 200, 10_000].map(|quantity| tokens.cost(&tokens.tiers, Quantity::of(quantity))),
             [0, 300, 302, 450, 450]
         );
         let time =
             Rate { unit: SECOND.into(), price: 1_000, per: 1, tiers: vec![(2, 100)], ..Rate::default() };
-        assert_eq!([1, 2_500].map(|ms| time.cost(&time.tiers, ms)), [1, 2_050]);
+        assert_eq!([1, 2_500].map(|ms| time.cost(&time.tiers, Quantity::of(ms))), [1, 2_050]);
+        let across_a_tier = Quantity::try_from("100.25".to_owned()).unwrap();
+        assert_eq!(tokens.exact_cost(&tokens.tiers, across_a_tier), Exact(300_375_000_000_000));
     }
 
     #[test]

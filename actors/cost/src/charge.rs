@@ -4,6 +4,8 @@ use aesp_audit::{Event, fields};
 use aesp_proto::{PrincipalId, SessionId, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use crate::quantity::Quantity;
+
 /// Who pays for a call.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Attribution {
@@ -54,11 +56,21 @@ impl Ended {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Item {
     pub(crate) unit: String,
+    /// The whole units.
     pub(crate) quantity: i64,
+    /// The units with their fraction. Only usage from outside has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) quantity_decimal: Option<Quantity>,
     pub(crate) cost_micros: i64,
     /// What was used, if the cap is lower.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) uncapped: Option<u64>,
+}
+
+impl Item {
+    pub(crate) fn exact_quantity(&self) -> Quantity {
+        self.quantity_decimal.unwrap_or_else(|| Quantity::of(self.quantity))
+    }
 }
 
 /// What one audit event is charged. docs/reference/audit-events.md has the format.

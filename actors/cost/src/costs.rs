@@ -12,7 +12,7 @@ use futures::future::BoxFuture;
 use prometheus::{IntCounter, IntCounterVec, Registry};
 use tokio::time::Instant;
 
-use crate::{Charge, account::Account, lease::AccountKey, ledger};
+use crate::{Charge, account::Account, lease::AccountKey, ledger, remainder::Remainders};
 
 /// Hands a payload to [`Costs::recalled`] on another node, and waits for that or for the link to fail.
 pub type Recall = Arc<dyn Fn(Incarnation, Bytes) -> BoxFuture<'static, ()> + Send + Sync>;
@@ -46,6 +46,7 @@ pub(crate) struct Inner {
     pub(crate) recall: Recall,
     pub(crate) metrics: Metrics,
     pub(crate) accounts: DashMap<(TenantId, AccountKey), Arc<Account>>,
+    pub(crate) remainders: Remainders,
     /// The tenants that are known to have a ledger.
     ledgers: DashSet<TenantId>,
     /// When each tenant's roll-ups last reached the end of its log.
@@ -89,6 +90,7 @@ impl Costs {
         let Wiring { store, recorder, clock, entropy, node, recall } = wiring;
         let metrics = Metrics::register(registry)?;
         let accounts = DashMap::new();
+        let remainders = Remainders::new(entropy.clone());
         let ledgers = DashSet::new();
         let rolled_up = DashMap::new();
         Ok(Self(Arc::new(Inner {
@@ -100,6 +102,7 @@ impl Costs {
             recall,
             metrics,
             accounts,
+            remainders,
             ledgers,
             rolled_up,
         })))

@@ -4,7 +4,7 @@ use aesp_audit_formats::csv;
 use aesp_proto::{Error, Timestamp, v1};
 use serde_json::{Value, json};
 
-use crate::{Micros, Period, Zone, decimal, money};
+use crate::{Micros, Period, Zone, decimal, measure::Measure, money};
 
 /// What a report must be grouped by to be exported.
 pub const GROUP_BY: [&str; 6] = ["day", "cost_center", "project", "tool", "unit", "adjusts"];
@@ -76,14 +76,7 @@ pub fn focus(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
     let month = zone.period(Period::Month, start);
     let period = zone.format("%Y-%m", start);
     let if_usage = |text: &str| if is_usage { text.to_owned() } else { String::new() };
-    let price =
-        (Micros::from(row.cost_micros) * 1_000_000_000).checked_div(row.quantity.into()).unwrap_or_default();
-    let price = format!("{}.{:015}", price / 10_i128.pow(15), price % 10_i128.pow(15));
-    let unit = match row.unit.as_str() {
-        "call" => "Requests".to_owned(),
-        "byte" => "B".to_owned(),
-        other => format!("{}{}s", other[..1].to_uppercase(), other[1..].trim_end_matches('s')),
-    };
+    let measure = Measure::of(row);
     let tags = [("cost_center", &row.cost_center), ("project", &row.project)]
         .into_iter()
         .filter(|(_, label)| !label.is_empty());
@@ -101,8 +94,8 @@ pub fn focus(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
         "ChargeFrequency" => if is_usage { "Usage-Based" } else { "One-Time" }.into(),
         "ChargeClass" if !row.adjusts.is_empty() => "Correction".into(),
         "ChargeDescription" => description(row),
-        "ConsumedQuantity" | "PricingQuantity" => if_usage(&format!("{}.0", row.quantity)),
-        "ConsumedUnit" | "PricingUnit" => if_usage(&unit),
+        "ConsumedQuantity" | "PricingQuantity" => if_usage(&measure.quantity),
+        "ConsumedUnit" | "PricingUnit" => if_usage(&measure.unit),
         "InvoiceId" if account.closed.contains(&period) => format!("{}/{period}", account.id),
         "InvoiceIssuerName" | "ProviderName" | "PublisherName" => PROVIDER.into(),
         "PricingCategory" => if_usage("Standard"),
@@ -117,7 +110,7 @@ pub fn focus(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
         "SubAccountType" if !row.cost_center.is_empty() => "Cost Center".into(),
         "Tags" if !tags.is_empty() => Value::Object(tags.clone()).to_string(),
         _ if column.ends_with("Cost") => decimal(row.cost_micros.into()),
-        _ if column.ends_with("UnitPrice") => if_usage(&price),
+        _ if column.ends_with("UnitPrice") => if_usage(&measure.unit_price),
         _ => String::new(),
     };
     csv_line(out, Vec::from_iter(FOCUS.split_whitespace().map(cell)).iter().map(String::as_str));

@@ -4,6 +4,7 @@
 //!
 //! A [`Quote`] holds a call's prices and the most that it can cost. Its [`Charge`] is a field of the call's own audit event, so it is
 //! recorded exactly once and needs no commit of its own. The ledger is derived from the log: a follower rolls the charges up.
+//! A cost that is not a whole number of millionths is rounded, and its remainder is carried to the next like charge.
 //!
 //! # Budgets
 //!
@@ -23,15 +24,20 @@ mod calendar;
 mod card;
 mod charge;
 mod costs;
+mod exact;
 pub mod export;
 mod forecast;
 mod jobs;
 mod lease;
 mod ledger;
+mod measure;
 mod money;
+mod number;
 mod outlook;
+mod quantity;
 mod quote;
 mod recommend;
+mod remainder;
 mod report;
 mod reservation;
 mod rollup;

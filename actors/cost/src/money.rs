@@ -2,6 +2,8 @@
 
 use aesp_proto::Error;
 
+use crate::number::{self, Notation, Number, TOO_LARGE};
+
 /// Millionths of the tenant's currency. Wider than on the wire, so that no sum overflows.
 pub type Micros = i128;
 
@@ -50,10 +52,7 @@ pub(crate) fn wire(sum: Micros) -> Result<i64, Error> {
 /// Writes an amount in whole units, with two to six decimals.
 #[must_use]
 pub fn decimal(micros: Micros) -> String {
-    let sign = if micros < 0 { "-" } else { "" };
-    let size = micros.unsigned_abs();
-    let fraction = format!("{:06}", size % 1_000_000);
-    format!("{sign}{}.{:0<2}", size / 1_000_000, fraction.trim_end_matches('0'))
+    number::write(micros, DECIMALS.cast_unsigned(), 2)
 }
 
 /// Reads an amount such as `12.50`, `$1,234.50`, `1.234,50 EUR` or `1.5E-05`. `comma_locale` says that the text comes from a spreadsheet
@@ -62,6 +61,12 @@ pub fn decimal(micros: Micros) -> String {
 /// # Errors
 /// Why it is no amount, is in another currency, or could mean two things.
 pub fn parse_amount(text: &str, currency: &str, comma_locale: bool) -> Result<i64, String> {
+    number(&without_currency(text, currency), DECIMALS, comma_locale)
+        .map_err(|why| format!("{text:?} is not an amount in {currency}: {why}"))
+}
+
+/// Returns an amount without the sign or the code of this currency.
+pub(crate) fn without_currency(text: &str, currency: &str) -> String {
     let mut rest = text.trim().to_uppercase();
     let symbols = SYMBOLS.iter().filter(|(_, codes)| codes.contains(currency)).map(|(symbol, _)| *symbol);
     for mark in symbols.chain([currency]) {
@@ -69,71 +74,17 @@ pub fn parse_amount(text: &str, currency: &str, comma_locale: bool) -> Result<i6
             rest = bare.trim().to_owned();
         }
     }
-    number(&rest, DECIMALS, comma_locale)
-        .map_err(|why| format!("{text:?} is not an amount in {currency}: {why}"))
-}
-
-/// Returns whether a number's decimal mark is a comma, if it has one that can't be a mark of thousands.
-pub(crate) fn has_decimal_comma(text: &str) -> Option<bool> {
-    let (before, after) = text.trim_matches(|c: char| !c.is_ascii_digit()).rsplit_once(['.', ','])?;
-    let is_comma = text.rfind(',') > text.rfind('.');
-    let is_decimal = after.len() != 3 || before == "0" || before.contains(if is_comma { '.' } else { ',' });
-    is_decimal.then_some(is_comma)
+    rest
 }
 
 /// Reads a number that is whole once it is multiplied by `10^decimals`, and returns that.
 pub(crate) fn number(text: &str, decimals: i32, comma_locale: bool) -> Result<i64, &'static str> {
-    const FORM: &str = "write it like 1234.5";
-    let text = text.trim().replace([' ', '\u{a0}', '\u{202f}', '\'', '’', '_'], "");
-    if text.starts_with(['-', '−', '(']) {
-        return Err("it is negative");
+    let notation = Notation { has_decimal_comma: comma_locale, reads_thousands: decimals == 0 };
+    let number = Number::parse(text, notation)?;
+    if !number.fits(decimals) {
+        return Err(if decimals == 0 { "it is not whole" } else { "it has more than six decimals" });
     }
-    let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((&text, "0"));
-    let exponent: i16 = exponent.parse().map_err(|_| FORM)?;
-    let (whole, fraction) = match mantissa.rfind(['.', ',']).map(|at| mantissa.split_at(at)) {
-        None => (mantissa, ""),
-        Some((before, marked)) => {
-            let (mark, after) = marked.split_at(1);
-            let may_group = after.len() == 3
-                && (1..=3).contains(&before.len())
-                && !before.starts_with('0')
-                && exponent == 0;
-            let is_foreign = may_group && (mark == ",") != comma_locale;
-            if before.contains(mark) || (is_foreign && decimals == 0) {
-                (mantissa, "")
-            } else if is_foreign {
-                return Err("its separator could mark thousands or decimals; leave thousands unmarked");
-            } else {
-                (before, after)
-            }
-        }
-    };
-    let groups: Vec<_> = whole.split(['.', ',']).collect();
-    let is_grouped = groups.len() == 1
-        || (!(whole.contains('.') && whole.contains(','))
-            && (1..=3).contains(&groups[0].len())
-            && groups[1..].iter().all(|group| (2..=3).contains(&group.len()))
-            && groups[groups.len() - 1].len() == 3);
-    let digits = groups.concat() + fraction;
-    if !is_grouped || digits.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
-        return Err(FORM);
-    }
-    let significant = digits.trim_end_matches('0');
-    if significant.is_empty() {
-        return Ok(0);
-    }
-    let zeros = digits.len() - significant.len();
-    let shift = i64::from(decimals) + i64::from(exponent) + zeros as i64 - fraction.len() as i64;
-    let Ok(shift) = u32::try_from(shift) else {
-        return Err(if decimals == 0 {
-            "it is not whole"
-        } else {
-            "it has more than six decimals; price more units at once"
-        });
-    };
-    let value =
-        significant.parse::<i64>().ok().and_then(|value| value.checked_mul(10_i64.checked_pow(shift)?));
-    value.filter(|value| *value <= MAX).ok_or("it is too large")
+    i64::try_from(number.scaled(decimals)?).ok().filter(|value| *value <= MAX).ok_or(TOO_LARGE)
 }
 
 #[cfg(test)]

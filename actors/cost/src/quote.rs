@@ -10,7 +10,9 @@ use crate::{
     Attribution, Charge, Ended, Micros, Snapshot,
     card::{self, BYTE, CALL, Rate, SECOND},
     charge::Item,
+    exact::Exact,
     money::MAX,
+    quantity::Quantity,
 };
 
 /// The bytes of a result that are charged, unless the contract has a cap.
@@ -117,9 +119,9 @@ impl Quote {
         Ok(Some(quote))
     }
 
-    /// Returns the most that the call can cost.
+    /// Returns the most that the call can cost, with each unit's cost rounded up.
     pub(crate) fn greatest(&self) -> Micros {
-        self.rates.iter().map(|(rate, cap)| rate.cost(&rate.tiers, (*cap).into())).sum()
+        self.rates.iter().map(|(rate, cap)| rate.exact_cost(&rate.tiers, Quantity::of(*cap)).ceil()).sum()
     }
 
     /// Returns the quote for a call that ends so without running, if that is charged.
@@ -129,8 +131,13 @@ impl Quote {
         Some(Self { rates: vec![rate.clone()], ..self.clone() })
     }
 
-    /// Returns what the call is charged, if anything is for such an end.
-    pub(crate) fn charge(&self, ended: Ended, used: &Used) -> Option<Charge> {
+    /// Returns what the call is charged, if anything is for such an end. `round` makes the cost of a measured unit whole.
+    pub(crate) fn charge(
+        &self,
+        ended: Ended,
+        used: &Used,
+        mut round: impl FnMut(&str, Exact) -> Micros,
+    ) -> Option<Charge> {
         let item = |(rate, cap): &(Arc<Rate>, u64)| {
             let all = match rate.unit.as_str() {
                 CALL => 1,
@@ -139,11 +146,13 @@ impl Quote {
                 unit => used.of(unit),
             };
             let quantity = all.min(*cap);
+            let cost = round(rate.measured_unit(), rate.exact_cost(&rate.tiers, Quantity::of(quantity)));
             Item {
                 unit: rate.measured_unit().to_owned(),
                 quantity: i64::try_from(quantity).unwrap_or(MAX),
+                quantity_decimal: None,
                 // At most the greatest cost, which was checked.
-                cost_micros: i64::try_from(rate.cost(&rate.tiers, quantity.into())).unwrap_or(MAX),
+                cost_micros: i64::try_from(cost).unwrap_or(MAX),
                 uncapped: (all > quantity).then_some(all),
             }
         };

@@ -101,7 +101,7 @@ impl Costs {
         caught_up(&self.0.store, tenant).await?;
         let mut sums = BTreeMap::<(usize, [String; 8]), Sum>::new();
         let summed = rollup::visit(&self.0.store, tenant, &spans, by.contains("session"), |at, row| {
-            let whole = Sum { charges: row.charges, quantity: 0, cost: row.cost() };
+            let whole = Sum { charges: row.charges, cost: row.cost(), ..Sum::default() };
             let mut key = values(row.line);
             key.iter_mut().zip(is_by).filter(|(_, is)| !is).for_each(|(value, _)| value.clear());
             let parts =
@@ -127,7 +127,8 @@ impl Costs {
             Ok(v1::UsageRow {
                 time: time.map(|(.., pattern)| zone.format(pattern, spans[at].start)).unwrap_or_default(),
                 charges: sum.charges,
-                quantity: wire(sum.quantity)?,
+                quantity: wire(sum.quantity.whole())?,
+                quantity_decimal: if unit.is_empty() { String::new() } else { sum.quantity.to_string() },
                 cost_micros: wire(sum.cost)?,
                 principal_id,
                 principal,

@@ -218,7 +218,7 @@ impl Reservation {
 
     /// Returns the call's charge, and the change to commit with it. [`Reservation::mark_charged`] follows if it does.
     pub fn settle(&mut self, ended: Option<Ended>, used: &Used) -> (Option<Charge>, Posting) {
-        let charge = ended.and_then(|ended| self.held.quote.charge(ended, used));
+        let charge = ended.and_then(|ended| self.held.charge(&self.costs, ended, used));
         let posting = self.post(charge.as_ref());
         (charge, posting)
     }
@@ -274,14 +274,32 @@ impl Held {
 
     /// Returns the charge of a call that is settled later, or by another node, and the change to commit with it.
     #[must_use]
-    pub fn settle(&self, ended: Option<Ended>, used: &Used) -> (Option<Charge>, Posting) {
+    pub fn settle(&self, costs: &Costs, ended: Option<Ended>, used: &Used) -> (Option<Charge>, Posting) {
         let charge = match &self.streamed {
-            Some(streamed) => self.quote.charge(ended.unwrap_or(Ended::Failed), &streamed.most(used)),
-            None => ended.and_then(|ended| self.quote.charge(ended, used)),
+            Some(streamed) => self.charge(costs, ended.unwrap_or(Ended::Failed), &streamed.most(used)),
+            None => ended.and_then(|ended| self.charge(costs, ended, used)),
         };
         let posting =
             self.posting(-self.amount, charge.as_ref().map_or(0, |charge| charge.cost_micros.into()));
         (charge, posting)
+    }
+
+    /// Returns the change that gives the whole amount back, for a commit that has no charge.
+    #[must_use]
+    pub fn release(&self) -> Posting {
+        self.posting(-self.amount, 0)
+    }
+
+    fn charge(&self, costs: &Costs, ended: Ended, used: &Used) -> Option<Charge> {
+        // INVARIANT B1: an intent of an earlier release may hold too little for a cost that is rounded up.
+        let may_round_up = self.amount >= self.quote.greatest();
+        self.quote.charge(ended, used, |unit, cost| {
+            if may_round_up {
+                costs.0.remainders.round(self.tenant, &self.quote.to, unit, cost)
+            } else {
+                cost.floor()
+            }
+        })
     }
 
     fn posting(&self, held: Micros, spent: Micros) -> Posting {

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Attribution, Charge, Micros, Span,
     calendar::{DAY_MS, HOUR_MS, QUARTER_HOUR_MS, floor},
+    quantity::Quantity,
 };
 
 /// The width of each level. Every time zone's days begin on a quarter of an hour.
@@ -28,10 +29,37 @@ pub(crate) struct Line {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "StoredSum", into = "StoredSum")]
 pub(crate) struct Sum {
     pub(crate) charges: i64,
-    pub(crate) quantity: i128,
+    pub(crate) quantity: Quantity,
     pub(crate) cost: Micros,
+}
+
+#[derive(Serialize, Deserialize)]
+struct StoredSum {
+    charges: i64,
+    /// The whole units.
+    quantity: i128,
+    /// The trillionths beyond them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    fraction: Option<i128>,
+    cost: Micros,
+}
+
+impl From<StoredSum> for Sum {
+    fn from(stored: StoredSum) -> Self {
+        let mut quantity = Quantity::of(stored.quantity);
+        quantity.trillionths += stored.fraction.unwrap_or_default();
+        Self { charges: stored.charges, quantity, cost: stored.cost }
+    }
+}
+
+impl From<Sum> for StoredSum {
+    fn from(Sum { charges, quantity, cost }: Sum) -> Self {
+        let fraction = (quantity.fraction() != 0).then_some(quantity.fraction());
+        Self { charges, quantity: quantity.whole(), fraction, cost }
+    }
 }
 
 impl std::ops::AddAssign for Sum {
@@ -60,7 +88,8 @@ impl Row for RollUp {
 impl RollUp {
     pub(crate) fn of(charge: Charge, adjusts: String) -> Self {
         let sum = |item: crate::charge::Item| {
-            (item.unit, Sum { charges: 1, quantity: item.quantity.into(), cost: item.cost_micros.into() })
+            let sum = Sum { charges: 1, quantity: item.exact_quantity(), cost: item.cost_micros.into() };
+            (item.unit, sum)
         };
         Self {
             line: Line { to: charge.to, adjusts },
@@ -183,6 +212,18 @@ pub(crate) async fn visit(
 mod tests {
     use super::*;
     use crate::{Zone, calendar::at};
+
+    #[test]
+    fn a_sum_is_stored_with_a_fraction_only_if_it_has_one() {
+        for (stored, quantity) in [
+            (r#"{"charges":2,"quantity":3,"cost":4}"#, "3"),
+            (r#"{"charges":2,"quantity":3,"fraction":500000000000,"cost":4}"#, "3.5"),
+        ] {
+            let sum: Sum = serde_json::from_str(stored).unwrap();
+            assert_eq!(sum.quantity.to_string(), quantity);
+            assert_eq!(serde_json::to_string(&sum).unwrap(), stored);
+        }
+    }
 
     #[test]
     fn a_month_is_read_from_its_days_and_a_few_rows_at_its_ends() {

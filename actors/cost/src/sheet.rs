@@ -103,7 +103,7 @@ fn read(
         .iter()
         .flat_map(|row| names.iter().zip(row))
         .filter(|(name, _)| NUMBERS.contains(&name.as_str()));
-    let marks = BTreeSet::from_iter(numbers.filter_map(|(_, cell)| money::has_decimal_comma(cell)));
+    let marks = BTreeSet::from_iter(numbers.filter_map(|(_, cell)| crate::number::has_decimal_comma(cell)));
     let comma_locale = if marks.len() == 1 { marks.contains(&true) } else { delimiter == b';' };
     let mut count = 0;
     for (row, number) in rows.iter().zip(skipped.len() + 2..) {

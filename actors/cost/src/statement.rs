@@ -103,7 +103,7 @@ impl Lines {
     /// Returns the statement and its total. Amounts are decimal strings, because a signed JSON number is exact only up to 2^53.
     fn statement(&self, terms: &Terms) -> Result<(Value, Micros), Error> {
         wire(self.0.values().map(|sum| sum.cost).sum())?;
-        wire(self.0.values().map(|sum| sum.quantity).max().unwrap_or_default())?;
+        wire(self.0.values().map(|sum| sum.quantity.whole()).max().unwrap_or_default())?;
         let mut direct = BTreeMap::<String, Micros>::new();
         let lines = Vec::from_iter(self.0.iter().map(|([tool, unit, adjusts, cost_center], sum)| {
             *direct.entry(cost_center.clone()).or_default() += sum.cost;

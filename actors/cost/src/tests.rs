@@ -324,7 +324,7 @@ async fn what_a_call_of_unknown_outcome_holds_is_not_waited_for_again_and_again(
     let paused = tokio::time::Instant::now();
     assert!(!cluster.spend(&node, 1).await.unwrap_err().is_retryable());
     assert!(paused.elapsed() < Duration::from_secs(1), "the second call has waited too");
-    cluster.commit(held.settle(None, &Used::default()).1, Vec::new()).await.unwrap();
+    cluster.commit(held.release(), Vec::new()).await.unwrap();
     assert_eq!(cluster.spend(&node, 10).await.unwrap(), 10);
 }
 

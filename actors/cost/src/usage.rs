@@ -14,8 +14,11 @@ use crate::{
     calendar::{self, DAY_MS},
     card,
     charge::Item,
+    exact::Exact,
     label,
-    money::{MAX, bounded},
+    money::{MAX, bounded, wire},
+    number::Number,
+    quantity::Quantity,
 };
 
 /// Older usage is charged, and counts towards no budget. Accounts are kept for longer.
@@ -41,42 +44,94 @@ async fn earlier(tx: &Transaction, tenant: TenantId, key: &str) -> Result<(Blind
     Ok((key, tx.get(tenant, &key).await?))
 }
 
-/// Prices usage by its own cost, or by the rate card of its time.
-fn priced(
-    costs: &Snapshot,
-    usage: &v1::AccountingEvent,
-    tool: &str,
-    at: Timestamp,
-) -> Result<(Item, Option<u32>), Error> {
-    let mut unit = card::unit(&usage.unit)?;
-    let mut quantity = i128::from(bounded("the quantity", usage.quantity)?);
-    let each = usage.unit_cost.map(|each| bounded("unit_cost", each)).transpose()?;
-    let (cost, version) = match (usage.total_cost, each.map(|each| Micros::from(each) * quantity)) {
-        (Some(total), Some(product)) if Micros::from(total) != product => {
-            return Err(Error::invalid("total_cost is not quantity times unit_cost")
-                .remedy("give only one of the two costs"));
-        }
-        (Some(total), _) => (bounded("total_cost", total)?.into(), None),
-        (None, Some(product)) => (product, None),
-        (None, None) => {
-            let card = costs.card_at(at);
-            let rates = card.map(|card| card.rates_of(tool)).unwrap_or_default();
-            let rate = rates.iter().find(|rate| rate.unit == unit).ok_or_else(|| {
-                Error::invalid(format!("no rate card of that time prices {tool:?} by {unit:?}"))
-                    .remedy("give the usage its cost, or add a rate: aesp cost card add --help")
-            })?;
-            (rate.cost(&rate.tiers, quantity * i128::from(rate.scale())), card.map(|card| card.version))
-        }
-    };
-    if unit == card::SECOND {
-        unit = card::MILLISECOND.into();
-        quantity *= 1_000;
+/// Usage with its cost, before that is rounded.
+struct Priced {
+    /// The unit that charges count in.
+    unit: String,
+    quantity: Quantity,
+    cost: Exact,
+    rate_card: Option<u32>,
+}
+
+impl Priced {
+    fn item(self, cost: Micros) -> Result<Item, Error> {
+        Ok(Item {
+            unit: self.unit,
+            quantity: wire(self.quantity.whole())?,
+            quantity_decimal: Some(self.quantity),
+            cost_micros: wire(cost)?,
+            uncapped: None,
+        })
     }
-    let fit = |value: i128| i64::try_from(value).ok().filter(|value| *value <= MAX);
-    let (quantity, cost_micros) = fit(quantity)
-        .zip(fit(cost))
-        .ok_or_else(|| Error::invalid("the usage is beyond 10^15 units or micro-units"))?;
-    Ok((Item { unit, quantity, cost_micros, uncapped: None }, version))
+}
+
+/// Reads the field `NAME_decimal`, which stands in place of the integer `NAME`.
+fn decimal_field<T>(
+    name: &str,
+    text: &str,
+    has_integer: bool,
+    convert: fn(&Number) -> Result<T, &'static str>,
+) -> Result<T, Error> {
+    if has_integer {
+        return Err(Error::invalid(format!("give {name} or {name}_decimal, not both")));
+    }
+    let read = Number::plain(text).and_then(|number| convert(&number));
+    read.map_err(|why| Error::invalid(format!("{name}_decimal can't be {text:?}: {why}")))
+}
+
+fn quantity(usage: &v1::AccountingEvent) -> Result<Quantity, Error> {
+    if usage.quantity_decimal.is_empty() {
+        return Ok(Quantity::of(bounded("the quantity", usage.quantity)?));
+    }
+    decimal_field("quantity", &usage.quantity_decimal, usage.quantity != 0, Quantity::from_number)
+}
+
+fn amount(name: &str, micros: Option<i64>, decimal: &str) -> Result<Option<Exact>, Error> {
+    if decimal.is_empty() {
+        return micros.map(|micros| bounded(name, micros).map(Exact::of_micros)).transpose();
+    }
+    decimal_field(name, decimal, micros.is_some(), Exact::from_number).map(Some)
+}
+
+/// Returns the cost that usage states itself.
+fn own_cost(usage: &v1::AccountingEvent, quantity: Quantity) -> Result<Option<Exact>, Error> {
+    let total = amount("total_cost", usage.total_cost, &usage.total_cost_decimal)?;
+    let each = amount("unit_cost", usage.unit_cost, &usage.unit_cost_decimal)?;
+    let product = each.map(|each| each.times(quantity));
+    if let (Some(total), Some(product)) = (total, product)
+        && Exact((total.0 - product.0).abs()).floor() > 0
+    {
+        return Err(Error::invalid("total_cost is not quantity times unit_cost")
+            .remedy("give only one of the two costs"));
+    }
+    Ok(total.or(product))
+}
+
+/// Prices usage by its own cost, or by the rate card of its time.
+fn priced(costs: &Snapshot, usage: &v1::AccountingEvent, tool: &str, at: Timestamp) -> Result<Priced, Error> {
+    let unit = card::unit(&usage.unit)?;
+    let given = quantity(usage)?;
+    let mut priced = Priced { unit: unit.clone(), quantity: given, cost: Exact::default(), rate_card: None };
+    if unit == card::SECOND {
+        priced.unit = card::MILLISECOND.into();
+        priced.quantity = given.times(1_000);
+    }
+    if let Some(cost) = own_cost(usage, given)? {
+        priced.cost = cost;
+    } else {
+        let card = costs.card_at(at);
+        let rates = card.map(|card| card.rates_of(tool)).unwrap_or_default();
+        let rate = rates.iter().find(|rate| rate.unit == unit).ok_or_else(|| {
+            Error::invalid(format!("no rate card of that time prices {tool:?} by {unit:?}"))
+                .remedy("give the usage its cost, or add a rate: aesp cost card add --help")
+        })?;
+        priced.cost = rate.exact_cost(&rate.tiers, priced.quantity);
+        priced.rate_card = card.map(|card| card.version);
+    }
+    if priced.quantity > Quantity::of(MAX) || priced.cost > Exact::of_micros(MAX) {
+        return Err(Error::invalid("the usage is beyond 10^15 units or micro-units"));
+    }
+    Ok(priced)
 }
 
 /// Returns the time of the usage, at most `now`.
@@ -145,20 +200,21 @@ impl Costs {
         costs.settings().check_currency(&usage.currency)?;
         let at = time_of(usage, now)?;
         attribute(&mut to, usage)?;
-        let (item, rate_card) = priced(costs, usage, &to.tool, at)?;
+        let priced = priced(costs, usage, &to.tool, at)?;
         let none = Snapshot::empty(tenant);
         let covered =
             self.cover(if now.0 - at.0 < BUDGETED_DAYS * DAY_MS { costs } else { &none }, &to, at).await?;
         let quote = Quote {
             at,
             to,
-            rate_card,
+            rate_card: priced.rate_card,
             currency: costs.settings().currency().into(),
             rates: Vec::new(),
             argument_bytes: 0,
         };
-        let charge = quote.charge_of(Ended::Succeeded, vec![item]);
-        let mut reservation = self.reserve_amount(&covered, quote, charge.cost_micros.into(), &[]).await?;
+        let mut reservation = self.reserve_amount(&covered, quote.clone(), priced.cost.ceil(), &[]).await?;
+        let cost = self.0.remainders.round(tenant, &quote.to, &priced.unit, priced.cost);
+        let charge = quote.charge_of(Ended::Succeeded, vec![priced.item(cost)?]);
         let uncharged = events.clone();
         let own = events
             .iter_mut()

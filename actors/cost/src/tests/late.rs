@@ -7,7 +7,7 @@ impl Cluster {
     async fn spend_late(&self, [began, settles]: [&Costs; 2], amount: u64) {
         let held = self.intend(began, amount).await;
         began.watch().await.unwrap();
-        let (charge, posting) = held.settle(Some(Ended::Succeeded), &rows_used(amount));
+        let (charge, posting) = held.settle(settles, Some(Ended::Succeeded), &rows_used(amount));
         self.commit(posting, Vec::new()).await.unwrap();
         settles.mark_charged_late(&held, &charge.unwrap());
     }

@@ -10,7 +10,10 @@ use async_trait::async_trait;
 use bytes::Bytes;
 
 use super::*;
-use crate::rollup::{Line, RollUp, Sum};
+use crate::{
+    quantity::Quantity,
+    rollup::{Line, RollUp, Sum},
+};
 
 /// An engine or one of its snapshots, and the rows read so far.
 struct Counting<T>(T, Arc<AtomicUsize>);
@@ -56,7 +59,8 @@ async fn add_a_million(cluster: &Cluster, month: Span) {
             to: Attribution { session, tool: format!("tool{}", number % 4), ..attribution() },
             adjusts: String::new(),
         };
-        let units = [("call".into(), Sum { charges: 1_000, quantity: 1_000, cost: 1_000 })].into();
+        let units =
+            [("call".into(), Sum { charges: 1_000, quantity: Quantity::of(1_000), cost: 1_000 })].into();
         let began = Timestamp(month.start.0 + (month.end.0 - month.start.0) * number / 1_000);
         (began, RollUp { line, charges: 1_000, units })
     };

@@ -83,6 +83,11 @@ impl Report {
             return ctx.console.value(&value);
         }
         in_units(&mut value);
+        for row in value[items].as_array_mut().into_iter().flatten() {
+            if row["quantity_decimal"].as_str().is_some_and(|quantity| !quantity.is_empty()) {
+                row["quantity"] = row["quantity_decimal"].clone();
+            }
+        }
         let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         if self.csv {
             let mut out = Vec::new();
