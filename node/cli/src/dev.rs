@@ -10,6 +10,7 @@ use std::{
 use aesp_bridge::{Bridge, HostServers, Network};
 use aesp_node_config as config;
 use aesp_node_ops::{init, logs};
+use aesp_node_platform_cli::Listeners;
 use aesp_node_server_file::Servers;
 use aesp_node_servers::Scope;
 use aesp_proto::{Entropy, Error, SystemClock, v1};
@@ -29,7 +30,6 @@ use super::{
     context::Context,
     failure::Failure,
     import,
-    listeners::Listeners,
     setup::{self, Onboarded},
 };
 use crate::{Addresses, Bound};

@@ -3,13 +3,14 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use aesp_node_platform_cli::pinned;
 use aesp_sdk::{Enrolment, Tls};
 use aws_lc_rs::digest::{SHA256, digest};
 use clap::Args;
 use data_encoding::HEXLOWER;
 use serde_json::json;
 
-use super::{context::Context, failure::Failure, file, pinned};
+use super::{context::Context, failure::Failure, file};
 
 /// The file with the digest of the join token that a directory's certificate came from.
 const USED_TOKEN: &str = "join-token.sha256";

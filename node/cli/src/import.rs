@@ -17,7 +17,7 @@ use futures::{StreamExt as _, stream};
 use serde_json::{Value, json};
 
 use super::{
-    activate::activate, cluster::seconds, console::Format, context::Context, failure::Failure, file,
+    activate::activate, console::Format, context::Context, failure::Failure, file,
     server_entries::create_isolated, tool::COLUMNS,
 };
 
@@ -76,7 +76,7 @@ pub(crate) struct Drafts {
 }
 
 fn timeout_ms(text: &str) -> Result<u32, String> {
-    let within = seconds(text).ok().filter(|seconds| *seconds <= 600);
+    let within = crate::when::seconds_up_to_a_day(text).ok().filter(|seconds| *seconds <= 600);
     within.map(|seconds| seconds * 1_000).ok_or_else(|| "use a time such as 90s or 5m, up to 10m".to_owned())
 }
 

@@ -3,24 +3,17 @@
 mod access;
 mod account;
 mod activate;
-mod admin;
-mod adopt;
 mod alert;
 mod approval;
 mod audit;
 mod audit_sink;
-mod backup;
 mod call;
-mod cluster;
 mod compliance;
-mod config;
 mod confirm;
 mod cost;
 mod credential;
 mod dev;
 mod directory;
-mod doctor;
-mod drill;
 mod emergency;
 mod enrol;
 mod expose;
@@ -28,31 +21,20 @@ mod help;
 mod identity;
 mod import;
 mod incident;
-mod init;
-mod join;
-mod keep;
-mod key;
-mod listeners;
 mod login;
 mod logout;
 mod manual;
 mod mcp;
-mod node;
-mod pinned;
-mod pki;
 mod platform_log;
 mod policy;
 mod privacy;
 mod proof;
 mod receipt;
-mod restore;
-mod restored;
 mod role;
 mod runtime;
 mod server_entries;
 mod session;
 mod setup;
-mod store;
 mod tenant;
 mod tenant_config;
 mod threat;
@@ -98,9 +80,9 @@ struct Cli {
 #[derive(Subcommand, Debug)]
 enum Command {
     /// Run a node until it is stopped, or join a cluster.
-    Node(node::Node),
+    Node(aesp_node_platform_cli::Node),
     /// Create a data directory with a store, keys, development certificates, the first administrator and a configuration.
-    Init(init::Init),
+    Init(aesp_node_platform_cli::Init),
     /// Run a temporary Host for development until Ctrl-C, with a tenant in DEVELOPMENT mode.
     Dev(dev::Dev),
     /// Put the MCP servers listed in a file behind the Host, and print the configuration for an MCP client.
@@ -183,31 +165,31 @@ enum Command {
     Mcp(mcp::Mcp),
     /// Manage the nodes of the cluster.
     #[command(subcommand)]
-    Cluster(cluster::Cluster),
+    Cluster(aesp_node_platform_cli::Cluster),
     /// Manage backups of the store.
     #[command(subcommand)]
-    Backup(backup::Backup),
+    Backup(aesp_node_platform_cli::Backup),
     /// Restore a backup into an empty directory, offline.
-    Restore(restore::Restore),
+    Restore(aesp_node_platform_cli::Restore),
     /// Restore the latest backup into a scratch directory and verify it.
-    Drill(drill::Drill),
+    Drill(aesp_node_platform_cli::Drill),
     /// Export or import the store, offline.
     #[command(subcommand)]
-    Store(store::Store),
+    Store(aesp_node_platform_cli::Store),
     /// Recover access when the administrator's key is lost.
     #[command(subcommand)]
-    Admin(admin::Admin),
+    Admin(aesp_node_platform_cli::Admin),
     /// Manage encryption keys.
     #[command(subcommand)]
-    Key(key::Key),
+    Key(aesp_node_platform_cli::Key),
     /// Check or print a node's configuration.
     #[command(subcommand)]
-    Config(config::Config),
+    Config(aesp_node_platform_cli::Config),
     /// Check a node's set-up, from its files to its peers and backups, and say what to do. Changes nothing.
     Doctor,
     /// Manage certificates from your organisation's PKI or the development CA.
     #[command(subcommand)]
-    Pki(pki::Pki),
+    Pki(aesp_node_platform_cli::Pki),
     /// Run an independent witness for other parties' logs.
     #[command(subcommand)]
     Witness(witness::Witness),
@@ -329,7 +311,7 @@ async fn run(mut cli: Cli, server: Box<dyn Server>) -> Result<(), Failure> {
         Command::Store(command) => command.run(&ctx).await,
         Command::Key(command) => command.run(&ctx).await,
         Command::Config(command) => command.run(&ctx).await,
-        Command::Doctor => doctor::run(&ctx).await,
+        Command::Doctor => aesp_node_platform_cli::doctor::run(&ctx).await,
         Command::Admin(command) => command.run(&ctx).await,
         Command::Pki(command) => command.run(&ctx).await,
         Command::Login(command) => command.run(&ctx).await,

@@ -5,7 +5,7 @@ use aesp_proto::v1;
 use clap::Subcommand;
 
 use self::mcp::Mcp;
-use super::{audit, cluster::seconds, context::Context, enrol::Enrol, failure::Failure, page::Page};
+use super::{audit, context::Context, enrol::Enrol, failure::Failure, page::Page};
 
 const CONNECTED: &[&str] =
     &["runtime_id", "connection_id", "state", "outstanding", "credits", "tools", "connected_at_ms"];
@@ -33,7 +33,7 @@ pub(crate) enum Runtime {
         /// The Runtime's id.
         runtime_id: String,
         /// How long the token is valid, such as 90s, 15m or 2h; at most 24h.
-        #[arg(long, default_value = "15m", value_parser = seconds)]
+        #[arg(long, default_value = "15m", value_parser = crate::when::seconds_up_to_a_day)]
         ttl: u32,
     },
     /// List open Runtime join tokens, and the outcome of the others from the last day.

@@ -34,6 +34,12 @@ pub fn seconds(text: &str) -> Result<u32, String> {
         .ok_or_else(|| "use whole seconds, such as 90s, 1h30m or 2w".into())
 }
 
+/// Reads a duration of at least a second and at most 24 hours, in whole seconds.
+pub fn seconds_up_to_a_day(text: &str) -> Result<u32, String> {
+    let seconds = seconds(text).ok().filter(|seconds| (1..=86_400).contains(seconds));
+    seconds.ok_or_else(|| "use a time such as 90s, 15m or 2h, up to 24h".into())
+}
+
 fn moment(text: &str, now: Timestamp, direction: i64) -> Result<i64, String> {
     if text == "now" {
         return Ok(now.0);
@@ -92,7 +98,7 @@ fn calendar(text: &str) -> Option<i64> {
 #[cfg(any(test, fuzzing))]
 pub(crate) fn fuzz(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
-    drop(seconds(&text));
+    drop(seconds_up_to_a_day(&text));
     for ms in [past(&text), absolute(&text)].into_iter().flatten() {
         if let Some(printed) = Timestamp(ms).rfc3339() {
             assert_eq!(absolute(&printed), Ok(ms), "{text:?}");
@@ -152,6 +158,17 @@ mod tests {
     fn a_duration_without_a_unit_is_seconds() {
         assert_eq!((seconds("90"), seconds("1h30m")), (Ok(90), Ok(5_400)));
         assert!(seconds("1500ms").is_err());
+    }
+
+    #[test]
+    fn a_short_duration_is_between_a_second_and_a_day() {
+        assert_eq!(seconds_up_to_a_day("15m"), Ok(900));
+        assert_eq!(seconds_up_to_a_day("90s"), Ok(90));
+        assert_eq!(seconds_up_to_a_day("90"), Ok(90));
+        assert_eq!(seconds_up_to_a_day("24h"), Ok(86_400));
+        for wrong in ["", "0", "25h", "m", "-1m", "5d", "99999999h"] {
+            assert!(seconds_up_to_a_day(wrong).is_err(), "{wrong}");
+        }
     }
 
     #[test]

@@ -10,7 +10,7 @@ use super::{context::Context, failure::Failure, listeners::Listeners};
 
 /// Make a data directory: store, keys, development certificates, first administrator, configuration.
 #[derive(Args, Debug)]
-pub(crate) struct Init {
+pub struct Init {
     /// The data directory to create. Existing data is never overwritten.
     #[arg(long, default_value = "aesp-data", value_name = "DIR")]
     data_dir: PathBuf,
@@ -32,7 +32,8 @@ pub(crate) struct Init {
 }
 
 impl Init {
-    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+    /// Runs the command.
+    pub async fn run(self, ctx: &Context) -> Result<(), Failure> {
         if let Err(error) = init::ensure_free(&self.data_dir) {
             let next = "use it with aesp node, or choose another directory with --data-dir";
             return Err(Failure::local(error.to_string(), next));

@@ -23,7 +23,7 @@ use super::failure::Failure;
 const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Reads a fingerprint as `openssl x509 -fingerprint -sha256` or `aesp cluster join-token` writes it.
-pub(crate) fn fingerprint_text(text: &str) -> Result<String, String> {
+pub fn fingerprint_text(text: &str) -> Result<String, String> {
     let digits = text.trim().trim_start_matches("sha256:").replace(':', "").to_ascii_lowercase();
     if digits.len() == 64 && digits.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return Ok(digits);
@@ -33,7 +33,7 @@ pub(crate) fn fingerprint_text(text: &str) -> Result<String, String> {
 
 /// Asks a node whose certificate nobody can check yet for its authorities, and returns the one with the fingerprint, PEM. Nothing
 /// else is said to that node: the next connection trusts this authority alone.
-pub(crate) async fn authority(endpoints: &[Endpoint], wanted: &str) -> Result<Vec<u8>, Failure> {
+pub async fn authority(endpoints: &[Endpoint], wanted: &str) -> Result<Vec<u8>, Failure> {
     let mut last = Failure::usage("no endpoint is given", "give --endpoint");
     for endpoint in endpoints {
         let asked = timeout(FETCH_TIMEOUT, ask(endpoint)).await;

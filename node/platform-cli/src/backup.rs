@@ -13,7 +13,7 @@ const LOOK: Duration = Duration::from_millis(500);
 
 /// Backups of the store.
 #[derive(Subcommand, Debug)]
-pub(crate) enum Backup {
+pub enum Backup {
     /// Take a snapshot now. The journal is shipped continuously.
     #[command(visible_alias = "create")]
     Now {
@@ -35,7 +35,8 @@ pub(crate) enum Backup {
 }
 
 impl Backup {
-    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+    /// Runs the command.
+    pub async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let mut backup = ctx.client()?.backup();
         match self {
             Self::Now { wait } => {

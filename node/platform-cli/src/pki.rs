@@ -12,7 +12,7 @@ use super::{config, context::Context, failure::Failure, keep::Keep};
 
 /// Certificates: which there are, and those of the development authority that `aesp init` made.
 #[derive(Subcommand, Debug)]
-pub(crate) enum Pki {
+pub enum Pki {
     /// Show the certificates and revocation lists of all nodes and Runtimes, with their expiry, renewal source and errors.
     #[command(visible_alias = "show", visible_alias = "list")]
     Status,
@@ -104,7 +104,8 @@ fn lines(status: &Value) -> Vec<Value> {
 }
 
 impl Pki {
-    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+    /// Runs the command.
+    pub async fn run(self, ctx: &Context) -> Result<(), Failure> {
         match self {
             Self::Status => {
                 let answer = ctx.client()?.pki().get_pki_status(v1::GetPkiStatusRequest {}).await?;

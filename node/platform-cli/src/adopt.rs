@@ -8,8 +8,9 @@ use serde_json::json;
 
 use super::{context::Context, failure::Failure, progress, restored};
 
+/// Take a PostgreSQL database into use that was restored, or promoted after it lost commits. Stop all nodes first.
 #[derive(Args, Debug)]
-pub(crate) struct Adopt {
+pub struct Adopt {
     /// A later state of the store, such as the old database, so that the keys destroyed since stay destroyed. A URL, or a reference to
     /// one such as env:NAME; may be repeated. Each is marked as replaced, so that no node serves on it.
     #[arg(long, value_name = "URL")]

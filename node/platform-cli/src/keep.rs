@@ -19,7 +19,7 @@ const LOOK: Duration = Duration::from_millis(500);
 
 /// Get the certificate of a client or Runtime from the issuer that --config names, and renew it until the process is stopped.
 #[derive(Args, Debug)]
-pub(crate) struct Keep {
+pub struct Keep {
     /// The certificate's identity: a SPIFFE id or DNS name. With ACME, a DNS name of this machine.
     #[arg(long)]
     identity: String,

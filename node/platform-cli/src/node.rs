@@ -6,7 +6,7 @@ use super::{config, context::Context, failure::Failure, join::Join};
 /// Run a node, or join a cluster first.
 #[derive(Args, Debug)]
 #[command(args_conflicts_with_subcommands = true)]
-pub(crate) struct Node {
+pub struct Node {
     #[command(subcommand)]
     first: Option<First>,
     #[command(flatten)]
@@ -20,7 +20,8 @@ enum First {
 }
 
 impl Node {
-    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+    /// Runs the command.
+    pub async fn run(self, ctx: &Context) -> Result<(), Failure> {
         match self.first {
             Some(First::Join(join)) => join.run(ctx).await,
             None => Box::pin(self.serve.run(ctx)).await,

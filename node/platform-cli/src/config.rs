@@ -13,8 +13,9 @@ use super::{context::Context, failure::Failure};
 /// Looked for when no file is named: of one's own, then as `aesp init` makes it.
 const USUAL_FILES: [&str; 2] = ["aesp.toml", "aesp-data/aesp.toml"];
 
+/// Check or print a node's configuration.
 #[derive(Subcommand, Debug)]
-pub(crate) enum Config {
+pub enum Config {
     /// Check that a node can start: the configuration, certificates, master key and store.
     Check,
     /// Show the effective configuration, from the file and environment variables.
@@ -24,7 +25,8 @@ pub(crate) enum Config {
 }
 
 impl Config {
-    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+    /// Runs the command.
+    pub async fn run(self, ctx: &Context) -> Result<(), Failure> {
         match self {
             Self::Default => ctx.console.value(&DEFAULT_FILE.trim_end().into()),
             Self::Show => {

@@ -14,7 +14,7 @@ use super::{config, context::Context, failure::Failure, progress, restored};
 /// Restore the latest backup into a scratch folder or cluster, check everything, and record how long it took and what would be
 /// lost.
 #[derive(Args, Debug)]
-pub(crate) struct Drill {
+pub struct Drill {
     /// Where to restore to [default: backup.scratch_dir, or backup.fdb.drill_cluster for FoundationDB]. The restored data is removed
     /// afterwards.
     #[arg(long, value_name = "PATH")]
@@ -31,7 +31,8 @@ pub(crate) struct Drill {
 }
 
 impl Drill {
-    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+    /// Runs the command.
+    pub async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let mut config = config::load(ctx, Vec::new())?;
         if config.store.engine() == Some(Engine::Postgres) {
             return Box::pin(self.run_postgres(ctx, &config)).await;

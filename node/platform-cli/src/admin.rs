@@ -9,8 +9,9 @@ use serde_json::json;
 
 use super::{config, context::Context, failure::Failure, store};
 
+/// Recover access when the administrator's key is lost.
 #[derive(Subcommand, Debug)]
-pub(crate) enum Admin {
+pub enum Admin {
     /// Create a new platform administrator with the store and the master key. It is recorded, and raises an alert.
     Recover {
         /// The new account's name, which must be unused [default: admin-EPOCH_SECONDS].
@@ -20,7 +21,8 @@ pub(crate) enum Admin {
 }
 
 impl Admin {
-    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+    /// Runs the command.
+    pub async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let Self::Recover { name } = self;
         let name = name.unwrap_or_else(|| format!("admin-{}", SystemClock.now().0 / 1_000));
         let config = config::load(ctx, Vec::new())?;

@@ -34,7 +34,7 @@ const FDB_KEEPS: Duration = Duration::from_secs(3);
 
 /// The store as a whole or one tenant of it, offline: which one and under which key, the node's configuration says.
 #[derive(Subcommand, Debug)]
-pub(crate) enum Store {
+pub enum Store {
     /// Create the store and its first administrator, unless they exist. For containers whose configuration and keys are mounted.
     Init {
         /// The SPIFFE id or DNS name in the client certificate with which the administrator logs in.
@@ -68,7 +68,8 @@ pub(crate) enum Store {
 }
 
 impl Store {
-    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+    /// Runs the command.
+    pub async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let config = config::load(ctx, Vec::new())?;
         match self {
             Self::Init { admin_identity } => {

@@ -5,7 +5,7 @@ use super::{context::Context, failure::Failure};
 
 /// The keys that protect the data.
 #[derive(Subcommand, Debug)]
-pub(crate) enum Key {
+pub enum Key {
     /// Show the key provider, the keys still wrapped under older master key versions, and unfinished rotations.
     #[command(visible_alias = "show", visible_alias = "list")]
     Status {
@@ -33,7 +33,8 @@ pub(crate) enum Key {
 }
 
 impl Key {
-    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+    /// Runs the command.
+    pub async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let client = ctx.client()?;
         let mut keys = client.keys();
         match self {

@@ -23,15 +23,9 @@ const COLUMNS: &[&str] = &[
 
 const TOKEN_COLUMNS: &[&str] = &["token_id", "state", "node", "created_at_ms", "expires_at_ms", "used_by"];
 
-/// Reads a time such as 15m, in seconds.
-pub(super) fn seconds(text: &str) -> Result<u32, String> {
-    let seconds = crate::when::seconds(text).ok().filter(|seconds| (1..=86_400).contains(seconds));
-    seconds.ok_or_else(|| "use a time such as 90s, 15m or 2h, up to 24h".into())
-}
-
 /// The nodes of the cluster.
 #[derive(Subcommand, Debug)]
-pub(crate) enum Cluster {
+pub enum Cluster {
     /// Show each node's shards, lease age, load and failing background jobs.
     #[command(visible_alias = "show", visible_alias = "list")]
     Status {
@@ -55,7 +49,7 @@ pub(crate) enum Cluster {
         #[arg(long = "host", value_name = "NAME")]
         hosts: Vec<String>,
         /// How long the token is valid, such as 90s, 15m or 2h; at most 24h.
-        #[arg(long, default_value = "15m", value_parser = seconds)]
+        #[arg(long, default_value = "15m", value_parser = crate::when::seconds_up_to_a_day)]
         ttl: u32,
     },
     /// List open join tokens, and the outcome of the others from the last day.
@@ -73,7 +67,8 @@ pub(crate) enum Cluster {
 }
 
 impl Cluster {
-    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+    /// Runs the command.
+    pub async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let mut cluster = ctx.client()?.cluster();
         match self {
             Self::Status { jobs } => {
@@ -138,20 +133,4 @@ fn show_jobs(ctx: &Context, status: &v1::ClusterStatus, all: bool) -> Result<(),
     ctx.console.line("")?;
     let columns = ["node", "job", "last_success_at_ms", "failures", "lag_ms", "failed_at_ms", "error"];
     ctx.console.rows("ClusterStatus", status, |_| rows, &columns)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn times_are_read_as_people_write_them() {
-        assert_eq!(seconds("15m"), Ok(900));
-        assert_eq!(seconds("90s"), Ok(90));
-        assert_eq!(seconds("90"), Ok(90));
-        assert_eq!(seconds("24h"), Ok(86_400));
-        for wrong in ["", "0", "25h", "m", "-1m", "5d", "99999999h"] {
-            assert!(seconds(wrong).is_err(), "{wrong}");
-        }
-    }
 }

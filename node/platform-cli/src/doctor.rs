@@ -13,7 +13,8 @@ use serde_json::json;
 use self::check::Status;
 use super::{console::Format, context::Context, failure::Failure};
 
-pub(crate) async fn run(ctx: &Context) -> Result<(), Failure> {
+/// Runs every check and prints the results. Fails if a check failed.
+pub async fn run(ctx: &Context) -> Result<(), Failure> {
     let mut checks = Box::pin(local::checks(ctx)).await;
     checks.extend(Box::pin(host::checks(ctx)).await);
     match ctx.console.format {

@@ -15,7 +15,7 @@ use super::{config, context::Context, failure::Failure, progress};
 
 /// Restore a backup into an empty store, offline. Which archive and which keys, the node's configuration says.
 #[derive(Args, Debug)]
-pub(crate) struct Restore {
+pub struct Restore {
     /// The point to restore to: `latest`, a time such as 2026-11-26T14:03:05.250Z or 90m (ago), or a version. A number is a version.
     #[arg(long, value_parser = point)]
     at: Point,
@@ -41,7 +41,8 @@ fn point(text: &str) -> Result<Point, String> {
 }
 
 impl Restore {
-    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+    /// Runs the command.
+    pub async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let scope = match &ctx.named_tenant {
             None => Scope::Everything,
             Some(named) => Scope::Tenant(named.parse::<TenantId>().map_err(|_| {
