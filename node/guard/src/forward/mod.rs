@@ -10,6 +10,7 @@ mod encoding;
 mod gateway;
 mod metrics;
 mod owner;
+mod passage;
 mod route;
 mod wire;
 
