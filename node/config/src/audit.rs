@@ -58,6 +58,9 @@ impl Check<'_> {
                     "batch_ms" => sink.batch_ms.to_string(),
                     "object_lock_days" => sink.object_lock_days.to_string(),
                     "secret" => sink.secret.as_ref().map(SecretRef::to_string).unwrap_or_default(),
+                    "token" => sink.token.as_ref().map(SecretRef::to_string).unwrap_or_default(),
+                    // A value may be a secret.
+                    "headers" => Vec::from_iter(sink.headers.keys().map(String::as_str)).join(", "),
                     _ => String::new(),
                 };
                 return self.invalid(&key(wrong), found, expected);
@@ -72,10 +75,18 @@ impl Check<'_> {
             sink.ca = sink.ca.take().map(|path| beside("ca", path));
             sink.certificate = sink.certificate.take().map(|path| beside("certificate", path));
             sink.certificate_key = sink.certificate_key.take().map(|path| beside("certificate_key", path));
-            sink.secret = sink.secret.take().map(|secret| match secret {
-                SecretRef::File(path) => SecretRef::File(beside("secret", path)),
-                other => other,
-            });
+            let place = |key: &str, reference: &mut SecretRef| {
+                if let SecretRef::File(path) = reference {
+                    *path = beside(key, std::mem::take(path));
+                }
+            };
+            sink.secret.iter_mut().for_each(|secret| place("secret", secret));
+            sink.token.iter_mut().for_each(|token| place("token", token));
+            for source in sink.headers.values_mut() {
+                if let aesp_sinks::HeaderSource::Secret(reference) = source {
+                    place("headers", reference);
+                }
+            }
         }
         Ok(audit)
     }

@@ -1,4 +1,5 @@
 use aesp_keys::SecretRef;
+use aesp_sinks::HeaderSource;
 
 use super::Config;
 
@@ -15,6 +16,12 @@ impl Config {
         }
         for (at, sink) in self.audit.sinks.iter().enumerate() {
             add(&format!("audit.sinks.{at}.secret"), &sink.secret);
+            add(&format!("audit.sinks.{at}.token"), &sink.token);
+            for (name, source) in &sink.headers {
+                if let HeaderSource::Secret(reference) = source {
+                    add(&format!("audit.sinks.{at}.headers.{name}"), &Some(reference.clone()));
+                }
+            }
         }
         for (at, point) in self.decision_points.iter().enumerate() {
             add(&format!("decision_points.{at}.secret"), &point.secret);

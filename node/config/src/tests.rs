@@ -494,6 +494,20 @@ fn each_sink_of_audit_events_is_checked_and_its_files_lie_beside() {
 }
 
 #[test]
+fn a_billing_sink_takes_its_token_and_secret_headers_by_reference() {
+    let good = "[[audit.sinks]]\nname = 'a'\nkind = 'cloudevents'\ntarget = 'https://a.example/'\ntoken = 'file:token'\n\
+                headers = { X-Api-Key = 'file:key', X-Region = 'eu' }\n";
+    let references = load_text(good, &[]).unwrap().secret_references();
+    let keys = Vec::from_iter(references.iter().map(|(key, _)| key.as_str()));
+    assert_eq!(keys, ["audit.sinks.0.token", "audit.sinks.0.headers.X-Api-Key"]);
+    assert!(references.iter().all(|(_, reference)| reference.to_string().starts_with("file:/")));
+    for reference in ["file:token", "file:key"] {
+        let error = load_text(&good.replace(reference, "canary7z"), &[]).unwrap_err();
+        assert!(error.contains("file:PATH, env:NAME") && !error.contains("canary7z"), "{error}");
+    }
+}
+
+#[test]
 fn witnesses_and_anchors_are_checked_and_their_files_lie_beside() {
     const KEY: &str = "w+1fc0af23+BIqI49Pc1Vt1EfS5eJ3jV4l6mQeE1J0yJkqYyDqzJb0N";
     let key = aesp_merkle::Cosigner::new("w", [7; 32]).unwrap().to_string();

@@ -1,4 +1,4 @@
-use std::{path::PathBuf, time::Duration};
+use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
 use aesp_keys::SecretRef;
 use aesp_outbound::Endpoint;
@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Severity,
     filter::{self, Filter},
+    headers::{self, HeaderSource},
     state::Limits,
 };
 
@@ -35,10 +36,16 @@ pub struct Config {
     pub certificate_key: Option<PathBuf>,
     /// Whether it may speak TLS 1.2 as well as 1.3.
     pub tls12: bool,
-    /// A reference to its secret. Webhook: what signs (needed). Splunk: the HEC token (needed). Elasticsearch: the API key, or the
-    /// password of `user`. OpenTelemetry: a bearer token. Objects: the secret access key, account key or service account.
+    /// A reference to its secret. Webhook (needed) and CloudEvents: what signs. Splunk: the HEC token (needed). Elasticsearch: the API key,
+    /// or the password of `user`. OpenTelemetry: a bearer token. Objects: the secret access key, account key or service account.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub secret: Option<SecretRef>,
+    /// Webhook and CloudEvents: a reference to a bearer token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub token: Option<SecretRef>,
+    /// Webhook and CloudEvents: further headers, by name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub headers: BTreeMap<String, HeaderSource>,
     /// Elasticsearch: the user, where `secret` is a password. Objects: the access key id.
     pub user: String,
     /// Splunk: the index, if not the token's own. Elasticsearch: the index or data stream.
@@ -83,7 +90,7 @@ pub enum Kind {
     Objects,
     /// OpenTelemetry logs over HTTP.
     Otlp,
-    /// A signed POST of charges alone, as a batch of CloudEvents.
+    /// A POST of charges alone, as a batch of CloudEvents.
     Cloudevents,
 }
 aesp_proto::any_case!(Kind);
@@ -128,6 +135,8 @@ impl Default for Config {
             certificate_key: None,
             tls12: false,
             secret: None,
+            token: None,
+            headers: BTreeMap::new(),
             user: String::new(),
             index: String::new(),
             require_ack: true,
@@ -159,6 +168,7 @@ impl Config {
         }
         self.check_target()?;
         self.check_secret()?;
+        self.check_headers()?;
         if self.certificate.is_some() != self.certificate_key.is_some() {
             return Err(("certificate", "given together with `certificate_key`, or both left out"));
         }
@@ -226,7 +236,7 @@ impl Config {
 
     fn check_secret(&self) -> Result<(), (&'static str, &'static str)> {
         match self.kind {
-            Kind::Webhook | Kind::Cloudevents if self.secret.is_none() => {
+            Kind::Webhook if self.secret.is_none() => {
                 Err(("secret", "a reference to the secret that signs, such as `file:PATH` or `vault:…`"))
             }
             Kind::Splunk if self.secret.is_none() => {
@@ -239,6 +249,22 @@ impl Config {
             _ if !self.user.is_empty() => Err(("user", "left out: only elasticsearch and objects have one")),
             _ => Ok(()),
         }
+    }
+
+    fn check_headers(&self) -> Result<(), (&'static str, &'static str)> {
+        if matches!(self.kind, Kind::Webhook | Kind::Cloudevents) {
+            return headers::check(&self.headers, self.token.is_some()).map_err(|right| ("headers", right));
+        }
+        if self.token.is_some() {
+            return Err((
+                "token",
+                "left out: only webhook and cloudevents have one; the others use `secret`",
+            ));
+        }
+        if !self.headers.is_empty() {
+            return Err(("headers", "left out: only webhook and cloudevents have them"));
+        }
+        Ok(())
     }
 
     /// Returns the host and the port of a syslog receiver.
@@ -321,6 +347,10 @@ mod tests {
         Config { name: "soc".into(), kind, target: target.into(), secret, index, ..Config::default() }
     }
 
+    fn add_header(config: &mut Config) {
+        config.headers.insert("X-Team".into(), HeaderSource::Text("labs".into()));
+    }
+
     #[test]
     fn each_kind_has_its_form_of_target() {
         let targets = [
@@ -365,6 +395,8 @@ mod tests {
         assert_eq!(wrong(Kind::Webhook, hook, |config| config.object_lock_days = 1), "object_lock_days");
         assert_eq!(wrong(Kind::Webhook, hook, |config| config.certificate = Some("c".into())), "certificate");
         assert_eq!(wrong(Kind::Webhook, hook, |config| config.require_ack = false), "require_ack");
+        assert_eq!(wrong(Kind::Splunk, hook, |config| config.token = "env:TOKEN".parse().ok()), "token");
+        assert_eq!(wrong(Kind::Otlp, hook, add_header), "headers");
         assert_eq!(wrong(Kind::Objects, "s3://bucket", |config| config.tls12 = true), "tls12");
         assert_eq!(wrong(Kind::Elasticsearch, hook, |config| config.index.clear()), "index");
         assert_eq!(wrong(Kind::Elasticsearch, hook, |config| config.index = "a/_all".into()), "index");

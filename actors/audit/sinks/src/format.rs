@@ -50,7 +50,7 @@ pub(crate) fn json(event: &AuditEvent) -> Bytes {
 ///
 /// Source: CloudEvents 1.0.2, JSON event format.
 pub(crate) fn cloud_event(event: &AuditEvent) -> Bytes {
-    let charge = aesp_audit::fields::charge(event).unwrap_or_default();
+    let Some(charge) = aesp_audit::fields::charge(event) else { return test_event(event) };
     let data: Value = serde_json::from_str(charge).unwrap_or_default();
     let event = json!({
         "specversion": "1.0",
@@ -61,6 +61,21 @@ pub(crate) fn cloud_event(event: &AuditEvent) -> Bytes {
         "time": Timestamp(data["at_ms"].as_i64().unwrap_or(event.timestamp_ms)).rfc3339_millis(),
         "datacontenttype": "application/json",
         "data": data,
+    });
+    event.to_string().into()
+}
+
+/// Returns what an operator's test of the sink sends. It has its own type, so that no meter counts it.
+fn test_event(event: &AuditEvent) -> Bytes {
+    let event = json!({
+        "specversion": "1.0",
+        "id": event.event_id,
+        "source": format!("urn:aesp:{}", event.tenant_id),
+        "type": "aesp.test.v1",
+        "subject": event.principal_id,
+        "time": Timestamp(event.timestamp_ms).rfc3339_millis(),
+        "datacontenttype": "application/json",
+        "data": {},
     });
     event.to_string().into()
 }
@@ -93,6 +108,14 @@ pub(crate) fn texts(event: &AuditEvent) -> Vec<(&'static str, String)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_test_of_a_billing_sink_has_a_subject_and_is_no_charge() {
+        let event = AuditEvent { principal_id: "p".into(), ..AuditEvent::default() };
+        let sent: Value = serde_json::from_slice(&cloud_event(&event)).unwrap();
+        assert_eq!(sent["type"], "aesp.test.v1");
+        assert_eq!(sent["subject"], "p");
+    }
 
     #[test]
     fn what_is_empty_is_left_out_and_the_order_is_fixed() {

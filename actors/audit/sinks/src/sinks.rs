@@ -20,6 +20,7 @@ use tokio::{sync::watch, time::Instant};
 
 use crate::{
     Config, Error, Metrics, Report, SinkRow, Start,
+    headers::Headers,
     read::Reader,
     rows,
     transport::{self, Means, Transport},
@@ -202,6 +203,7 @@ async fn prepare(config: &Config, wiring: &Wiring) -> Result<(Sink, Vec<Worker>)
     let (id, row) = known.await?;
     let means = Means {
         secret: Arc::new(LateSecret::new(wiring.secrets.clone(), config.secret.clone())),
+        headers: Arc::new(Headers::new(&wiring.secrets, config.token.clone(), &config.headers)),
         clock: Arc::clone(&wiring.clock),
         entropy: wiring.entropy.clone(),
         node: wiring.name.clone(),

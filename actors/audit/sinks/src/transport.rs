@@ -14,7 +14,7 @@ use aesp_proto::{Clock, Entropy, v1::AuditEvent};
 use async_trait::async_trait;
 use bytes::Bytes;
 
-use crate::{Config, Error, Kind, delivery::Receipt, parcel::Parcel};
+use crate::{Config, Error, Kind, delivery::Receipt, headers::Headers, parcel::Parcel};
 
 /// A way to a sink.
 #[async_trait]
@@ -30,6 +30,7 @@ pub(crate) trait Transport: Send + Sync + 'static {
 #[derive(Clone)]
 pub(crate) struct Means {
     pub(crate) secret: Arc<LateSecret>,
+    pub(crate) headers: Arc<Headers>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) entropy: Entropy,
     /// Names the node in events.

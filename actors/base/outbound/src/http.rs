@@ -149,6 +149,8 @@ impl Http {
         let (client, request) = request.build_split();
         let request = request.map_err(|error| failed(&self.endpoint, error))?;
         let authorization = request.headers().get(AUTHORIZATION).cloned();
+        let sensitive =
+            Vec::from_iter(request.headers().values().filter(|value| value.is_sensitive()).cloned());
         let mut answer = self.execute(&client, request).await?;
         let status = answer.status();
         let retry_after = retry_after(answer.headers());
@@ -159,7 +161,11 @@ impl Http {
         let redactor = if status.is_success() {
             Redactor::default()
         } else {
-            redactor(answer.url(), authorization.as_ref())
+            let mut redactor = redactor(answer.url(), authorization.as_ref());
+            for secret in &sensitive {
+                redactor.add(&String::from_utf8_lossy(secret.as_bytes()));
+            }
+            redactor
         };
         Ok(Answer { status, retry_after, content_type, cookies, body, redactor })
     }

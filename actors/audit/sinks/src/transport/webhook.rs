@@ -10,8 +10,8 @@ use reqwest::header::{CONTENT_TYPE, HeaderValue};
 use super::{Means, Transport};
 use crate::{Config, Kind, delivery::Receipt, format, parcel::Parcel};
 
-/// POSTs `{"events":[…]}`, or a batch of CloudEvents, signed as the Standard Webhooks specification has it. The id is made of the events,
-/// so that it is the same when the same batch is sent again.
+/// POSTs `{"events":[…]}`, or a batch of CloudEvents. With a secret it is signed as the Standard Webhooks specification has it. The id is
+/// made of the events, so that it is the same when the same batch is sent again.
 pub(super) struct Webhook {
     http: Http,
     config: Config,
@@ -40,7 +40,10 @@ impl Transport for Webhook {
         let digest = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, &body);
         let id = format!("aesp_{}", HEXLOWER.encode(&digest.as_ref()[..16]));
         let seconds = self.means.clock.now().0.div_euclid(1_000);
-        let mut headers = sign_webhook(self.means.secret.needed().await?.expose(), &id, seconds, &body)?;
+        let mut headers = self.means.headers.current().await?;
+        if let Some(secret) = self.means.secret.newest().await? {
+            headers.extend(sign_webhook(secret.expose(), &id, seconds, &body)?);
+        }
         headers.insert(CONTENT_TYPE, HeaderValue::from_static(media));
         let url = self
             .config

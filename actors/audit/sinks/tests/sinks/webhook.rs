@@ -1,10 +1,10 @@
-use aesp_sinks::Kind;
+use aesp_sinks::{HeaderSource, Kind};
 use aws_lc_rs::hmac;
 use data_encoding::BASE64;
 use serde_json::Value;
 
 use crate::{
-    fixture::{TENANT, World, seconds, sink, until},
+    fixture::{TENANT, World, seconds, sink, until, until_cause},
     raw::{Asked, Deed, Raw},
 };
 
@@ -102,4 +102,34 @@ async fn a_charge_is_a_cloud_event_that_keeps_its_id_when_it_is_sent_again() {
                 && asked.header("content-type") == Some("application/cloudevents-batch+json")
         );
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_billing_sink_sends_its_token_and_headers_and_reports_neither() {
+    use aesp_proto::v1::{EventType, Outcome};
+    let world = World::new().await;
+    let quoting = Deed::status("401 Unauthorized", "", "neither canary-token nor canary-gateway is known");
+    let raw = Raw::start(Vec::new(), quoting).await;
+    let gateway = world.folder.path().join("gateway");
+    std::fs::write(&gateway, "canary-gateway\n").unwrap();
+    let mut config = sink(Kind::Cloudevents, format!("http://127.0.0.1:{}/", raw.port));
+    config.token = Some(world.secret("canary-token\n").parse().unwrap());
+    config.headers.insert("X-Api-Key".into(), HeaderSource::from(format!("file:{}", gateway.display())));
+    config.headers.insert("X-Region".into(), HeaderSource::Text("eu".into()));
+    let mut charged = aesp_audit::Event::new(
+        &world.entropy,
+        TENANT,
+        EventType::ToolInvocation,
+        "tool.invoke",
+        Outcome::Success,
+    );
+    charged.details.fields.push(("charge".into(), r#"{"at_ms":1000,"principal":"p"}"#.into()));
+    world.recorder.append(vec![charged]).await.unwrap();
+    let running = world.start(&[config], &[TENANT]).await;
+
+    let why = until_cause(&running, "refused").await;
+    assert!(why.contains("neither [redacted] nor [redacted] is known"), "{why}");
+    let asked = raw.asked().remove(0);
+    let sent = ["authorization", "x-api-key", "x-region", "webhook-signature"].map(|name| asked.header(name));
+    assert_eq!(sent, [Some("Bearer canary-token"), Some("canary-gateway"), Some("eu"), None]);
 }
