@@ -12,7 +12,7 @@
 //!   A lapse fails the evaluation that finds it, and every period that contains its time. One that is recorded already is ignored, so
 //!   what is still wrong needs a fact of its own.
 //!
-//! In a `remedy`, `{seconds}` and `{days}` stand for the limit.
+//! In a `remedy`, `{seconds}` and `{days}` stand for the limit. A check that can fail in several ways lists its other [`Cause`]s.
 
 use std::{collections::BTreeMap, sync::LazyLock, time::Duration};
 
@@ -78,7 +78,24 @@ pub(crate) struct Check {
     at_least: Option<String>,
     remedy: Option<String>,
     #[serde(default)]
+    pub(crate) causes: Vec<Cause>,
+    #[serde(default)]
     pub(crate) events: Vec<String>,
+}
+
+/// A failure that the check's own remedy doesn't mend.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Cause {
+    /// The words by which its evidence is recognised.
+    pub(crate) evidence: String,
+    pub(crate) remedy: String,
+}
+
+fn with_limit(remedy: &str, limit: u64) -> String {
+    let seconds = (limit / 1_000).max(1);
+    let days = (limit / DAY_MS).max(1);
+    remedy.replace("{seconds}", &seconds.to_string()).replace("{days}", &days.to_string())
 }
 
 impl Check {
@@ -172,9 +189,16 @@ impl Check {
         let Some(remedy) = &self.remedy else {
             return format!("aesp tenant config set {key} {}", self.wanted(limit));
         };
-        let seconds = (limit / 1_000).max(1);
-        let days = (limit / DAY_MS).max(1);
-        remedy.replace("{seconds}", &seconds.to_string()).replace("{days}", &days.to_string())
+        with_limit(remedy, limit)
+    }
+
+    /// Returns the remedy of the first cause that the evidence shows, or else the check's own.
+    pub(crate) fn remedy_for(&self, evidence: &[String], limit: u64) -> String {
+        let is_shown = |cause: &&Cause| evidence.iter().any(|line| line.contains(&cause.evidence));
+        match self.causes.iter().find(is_shown) {
+            Some(cause) => with_limit(&cause.remedy, limit),
+            None => self.remedy(limit),
+        }
     }
 
     pub(crate) fn judge(&self, facts: &[Fact], limit: u64) -> v1::ComplianceCheck {
@@ -198,8 +222,8 @@ impl Check {
             platform: self.platform,
             status: status.into(),
             limit: self.show(limit),
+            remedy: self.remedy_for(&evidence, limit),
             evidence,
-            remedy: self.remedy(limit),
         }
     }
 }
