@@ -35,7 +35,7 @@ pub fn authorize(snapshot: &Snapshot, entropy: &Entropy, request: &Request<'_>) 
     decided
 }
 
-fn answer(snapshot: &Snapshot, request: &Request<'_>, decision: DecisionId, lot: Lot) -> Decision {
+pub(crate) fn answer(snapshot: &Snapshot, request: &Request<'_>, decision: DecisionId, lot: Lot) -> Decision {
     let basis = Basis {
         decision,
         revision: snapshot.revision(),
@@ -155,7 +155,7 @@ fn decide(snapshot: &Snapshot, request: &Request<'_>, mut basis: Basis, lot: Lot
     Ok(Permit::new(request.principal, request.on_behalf_of, request.action, obligations, basis))
 }
 
-fn tenants_allow(snapshot: &Snapshot, request: &Request<'_>, action: &Action) -> bool {
+pub(crate) fn tenants_allow(snapshot: &Snapshot, request: &Request<'_>, action: &Action) -> bool {
     if snapshot.tenant() != request.tenant {
         return false;
     }

@@ -205,6 +205,14 @@ pub(crate) struct Lot {
     pub(crate) shadows: bool,
 }
 
+/// The policies that can apply to a principal, whatever its session.
+#[derive(Default)]
+pub(crate) struct Candidates<'a> {
+    pub(crate) always: Vec<&'a Entry>,
+    /// Those of a canary, and of the version that it replaces, which each decide for some sessions.
+    pub(crate) sometimes: Vec<&'a Entry>,
+}
+
 /// The policies of a tenant by their scopes, so that a decision evaluates only those that can apply.
 ///
 /// A scope names at most one entity for principal and resource. A request is within it only if that entity is the principal
@@ -269,6 +277,35 @@ impl Index {
             places.find(action, parties, &mut found);
         }
         found
+    }
+
+    /// Returns the policies that can apply to a principal in any of its sessions.
+    pub(crate) fn possible_candidates(
+        &self,
+        action: ActionIndex,
+        parties: &Parties,
+        principal: PrincipalId,
+    ) -> Candidates<'_> {
+        let mut found = Candidates::default();
+        self.places.find(action, parties, &mut found.always);
+        for trial in &self.trials {
+            let canary = &trial.canary;
+            let is_taken = canary.percent >= 100 || canary.principals.contains(&principal);
+            if is_taken && !canary.shadow {
+                trial.tried.find(action, parties, &mut found.always);
+            } else if canary.shadow || canary.percent == 0 {
+                trial.usual.find(action, parties, &mut found.always);
+            } else {
+                trial.usual.find(action, parties, &mut found.sometimes);
+                trial.tried.find(action, parties, &mut found.sometimes);
+            }
+        }
+        found
+    }
+
+    /// Returns whether a version that is tried decides for some.
+    pub(crate) fn has_canary(&self) -> bool {
+        self.trials.iter().any(|trial| !trial.canary.shadow)
     }
 
     /// Returns the policies about a tool that read arguments, whoever calls it; of a trial those of both versions.

@@ -15,6 +15,7 @@
 //! the scope only where it asks more (`is`, some `==`). Only the entities and context that the candidate policies read are built
 //! (`needs.rs`), or all of them where that can't be determined. A condition must give the same result either way.
 
+mod ability;
 mod annotations;
 mod arguments;
 mod assignments;
@@ -62,6 +63,7 @@ mod wire;
 #[cfg(test)]
 mod tests;
 
+pub use ability::{Abilities, Ability, Grants};
 pub use arguments::{BlindSpot, CallArguments, CedarType, Visible};
 pub use assignments::{
     Terms, all_assignments, assign_role, list_assignments, note_origin, revoke_role, set_roles,

@@ -270,6 +270,18 @@ impl Snapshot {
         found
     }
 
+    /// Returns every role that a principal may have at `now`, on whatever terms, inherited ones included, each once.
+    pub(crate) fn possible_closure_of(&self, principal: PrincipalId, now: Timestamp) -> Vec<&RoleName> {
+        let mut found: Vec<&RoleName> = Vec::new();
+        self.given(principal, now).for_each(|given| given.role.join(&mut found));
+        found
+    }
+
+    /// Returns a role with all that it inherits from; nothing if there is no such role.
+    pub(crate) fn closure_of_role(&self, name: &str) -> Vec<&RoleName> {
+        self.roles.get(name).into_iter().flat_map(|role| &role.closure).collect()
+    }
+
     /// Returns the roles of the one who asks, with those whose conditions this request meets.
     pub(crate) fn closure_for(&self, request: &Request<'_>, action: &Action) -> Vec<&RoleName> {
         let now = request.context.now;

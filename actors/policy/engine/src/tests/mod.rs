@@ -1,5 +1,6 @@
 //! Decisions, as users of the crate notice them.
 
+mod abilities;
 mod arguments;
 mod cached;
 mod decisions;

@@ -1,0 +1,193 @@
+//! Says what a principal can do by its roles and by policies, without a request in hand.
+//!
+//! A condition is evaluated as far as the principal, the action, the resource and the tenant's environment decide it. What is left depends
+//! on a call's context. A forbid that a step-up or an approval lifts takes no ability away.
+
+mod classes;
+mod truth;
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use aesp_proto::{DecisionId, PrincipalId, Timestamp};
+use cedar_policy::Effect;
+
+use self::truth::Truth;
+use crate::{
+    Context, History, Request, Resource, Snapshot,
+    authorize::{answer, tenants_allow},
+    entities::{Parties, Slice},
+    index::{Entry, Lot},
+    needs::Needs,
+    schema::vocabulary,
+    snapshot::RoleName,
+};
+
+/// Whether a principal can do something; the more certain is the greater. A source is `role:NAME` or a policy's id.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Ability {
+    /// In no circumstances.
+    No,
+    /// This source may grant it, depending on the circumstances of a request.
+    Depends(Arc<str>),
+    /// This source grants it.
+    Yes(Arc<str>),
+}
+
+/// The sources that grant something, whatever forbids it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Grants {
+    /// Those that grant it in all circumstances.
+    pub certain: BTreeSet<Arc<str>>,
+    /// Those, and the ones that grant it in some.
+    pub possible: BTreeSet<Arc<str>>,
+}
+
+/// Answers questions about one principal.
+pub struct Abilities<'a> {
+    snapshot: &'a Snapshot,
+    principal: PrincipalId,
+    kind: &'a str,
+    now: Timestamp,
+    roles: Vec<&'a RoleName>,
+    /// With the roles that it has on a condition.
+    possible_roles: Vec<&'a RoleName>,
+    /// That of a new session.
+    history: History,
+}
+
+#[derive(Default)]
+struct Weighed {
+    grants: Grants,
+    forbidden: Truth,
+}
+
+impl Snapshot {
+    /// Returns the abilities of a principal of this kind, such as `USER`, at `now`.
+    #[must_use]
+    pub fn abilities<'a>(&'a self, principal: PrincipalId, kind: &'a str, now: Timestamp) -> Abilities<'a> {
+        Abilities {
+            snapshot: self,
+            principal,
+            kind,
+            now,
+            roles: self.closure_of(principal, now),
+            possible_roles: self.possible_closure_of(principal, now),
+            history: History::default(),
+        }
+    }
+
+    /// Returns the abilities of a new account of this kind with one role, or with none if there is no such role.
+    #[must_use]
+    pub fn abilities_of_role<'a>(&'a self, role: &str, kind: &'a str, now: Timestamp) -> Abilities<'a> {
+        let roles = self.closure_of_role(role);
+        let nobody = self.abilities(PrincipalId::from_bytes([0; 16]), kind, now);
+        Abilities { possible_roles: roles.clone(), roles, ..nobody }
+    }
+}
+
+impl Abilities<'_> {
+    /// Returns the roles that it has on whatever terms, inherited ones included.
+    pub fn roles(&self) -> impl Iterator<Item = &str> {
+        self.possible_roles.iter().map(|role| &*role.name)
+    }
+
+    /// Returns whether it can do this.
+    #[must_use]
+    pub fn to(&self, action: &str, resource: &Resource<'_>) -> Ability {
+        let Weighed { grants, forbidden } = self.weigh(&self.request(action, resource));
+        let Some(source) = grants.certain.first().or(grants.possible.first()).cloned() else {
+            return Ability::No;
+        };
+        match forbidden {
+            Truth::True => Ability::No,
+            Truth::False if !grants.certain.is_empty() => Ability::Yes(source),
+            // One permitted request shows that it can.
+            _ => self.plainly(action, resource).map_or(Ability::Depends(source), Ability::Yes),
+        }
+    }
+
+    /// Returns what grants it this.
+    #[must_use]
+    pub fn grants(&self, action: &str, resource: &Resource<'_>) -> Grants {
+        self.weigh(&self.request(action, resource)).grants
+    }
+
+    /// Returns the source that permits a plain request now: one without an address, a second factor, arguments or earlier calls.
+    #[must_use]
+    pub fn plainly(&self, action: &str, resource: &Resource<'_>) -> Option<Arc<str>> {
+        let lot = Lot { principal: self.principal, session: None, shadows: false };
+        let request = self.request(action, resource);
+        let decision = answer(self.snapshot, &request, DecisionId::from_bytes([0; 16]), lot);
+        decision.into_permit().ok()?.policies().first().cloned()
+    }
+
+    fn request<'r>(&'r self, action: &'r str, resource: &Resource<'r>) -> Request<'r> {
+        Request {
+            principal: self.principal,
+            principal_kind: self.kind,
+            tenant: self.snapshot.tenant(),
+            on_behalf_of: None,
+            action,
+            resource: resource.clone(),
+            context: Context { history: Some(&self.history), ..Context::at(self.now) },
+        }
+    }
+
+    /// Only what holds both without and with the conditional roles is certain.
+    fn weigh(&self, request: &Request<'_>) -> Weighed {
+        let without = self.weigh_with(request, &self.roles);
+        if self.roles.len() == self.possible_roles.len() {
+            return without;
+        }
+        let with = self.weigh_with(request, &self.possible_roles);
+        let certain = &without.grants.certain & &with.grants.certain;
+        let possible = &without.grants.possible | &with.grants.possible;
+        Weighed { grants: Grants { certain, possible }, forbidden: without.forbidden.either(with.forbidden) }
+    }
+
+    fn weigh_with(&self, request: &Request<'_>, roles: &[&RoleName]) -> Weighed {
+        let mut weighed = Weighed::default();
+        let Some((index, action)) = vocabulary().action(request.action) else { return weighed };
+        let parties = Parties::of(self.snapshot, request, roles);
+        let found = self.snapshot.index.possible_candidates(index, &parties, self.principal);
+        let entries = || found.always.iter().chain(&found.sometimes);
+        if !tenants_allow(self.snapshot, request, action) || !entries().any(|entry| is_permit(entry)) {
+            return weighed;
+        }
+        let needs: Needs = entries().map(|entry| entry.needs).collect();
+        let has_conditions = entries().any(|entry| entry.residual.is_some());
+        let slice = has_conditions.then(|| Slice::new(self.snapshot, request, action, parties, needs));
+        let slice = slice.and_then(Result::ok);
+        let evaluator = slice.as_ref().map(Slice::evaluator);
+        for entry in &found.always {
+            weighed.add(entry, truth::of(entry, evaluator.as_ref()));
+        }
+        for entry in &found.sometimes {
+            weighed.add(entry, truth::of(entry, evaluator.as_ref()).min(Truth::Open));
+        }
+        if let Resource::Tool { required_roles, .. } = &request.resource
+            && required_roles.iter().any(|required| !roles.iter().any(|role| *role.name == **required))
+        {
+            weighed.forbidden = Truth::True;
+        }
+        weighed
+    }
+}
+
+impl Weighed {
+    fn add(&mut self, entry: &Entry, holds: Truth) {
+        if entry.policy.effect() == Effect::Forbid && entry.remedy.is_none() {
+            self.forbidden = self.forbidden.max(holds);
+        }
+        if is_permit(entry) && holds != Truth::False {
+            self.grants.possible.insert(Arc::clone(&entry.source));
+        }
+        if is_permit(entry) && holds == Truth::True {
+            self.grants.certain.insert(Arc::clone(&entry.source));
+        }
+    }
+}
+
+fn is_permit(entry: &Entry) -> bool {
+    entry.policy.effect() == Effect::Permit && !entry.only_obliges
+}

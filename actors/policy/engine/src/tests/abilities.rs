@@ -1,0 +1,132 @@
+//! What a principal can do, asked without a request.
+
+use std::collections::{BTreeSet, HashMap};
+
+use proptest::prelude::*;
+
+use super::*;
+use crate::{Ability, Canary, History, StoredCanary, Subject, Version};
+
+const PERMIT: &str = "permit(principal, action, resource);";
+const FROM_OFFICE: &str = r#"context has sourceIp && context.sourceIp.isInRange(ip("10.0.0.0/8"))"#;
+
+/// Principal 1 has no role, 2 may pay, 3 may pay from the office, and 4 is in a group and has a department.
+fn parts(texts: &[String]) -> Parts {
+    let conditional = Assignment { condition: Some(FROM_OFFICE.into()), ..assigned(3, "payer") };
+    let attributes = [("department".to_owned(), "it".to_owned())].into();
+    Parts {
+        roles: vec![role("payer", &[], &[(&["tool.invoke"], &["tool:pay"])])],
+        assignments: vec![assigned(2, "payer"), conditional],
+        subjects: HashMap::from([(principal(4), Subject { groups: vec!["okta:it".into()], attributes })]),
+        policies: texts.iter().zip(1..).map(|(text, number)| policy(number, text)).collect(),
+        ..Parts::default()
+    }
+}
+
+fn built(parts: Parts) -> Snapshot {
+    Snapshot::from_parts(tenant(), Revision(7), parts).expect("well-formed")
+}
+
+fn pays(snapshot: &Snapshot, number: u8) -> Ability {
+    snapshot.abilities(principal(number), "SERVICE_ACCOUNT", NOW).to("tool.invoke", &tool("pay", &[], &[]))
+}
+
+/// Returns whether each of the principals 1 to 4 can pay: `y`, `n`, or `?` if that depends.
+fn who_pays(snapshot: &Snapshot) -> String {
+    let letter = |number| match pays(snapshot, number) {
+        Ability::No => 'n',
+        Ability::Depends(_) => '?',
+        Ability::Yes(_) => 'y',
+    };
+    (1..=4).map(letter).collect()
+}
+
+fn when(effect: &str, condition: &str) -> String {
+    format!("{effect}(principal, action, resource) when {{ {condition} }};")
+}
+
+fn rules() -> Vec<(String, &'static str)> {
+    let cel = r#"{"applies_to": ["*"], "rule": {"condition": "context.hour > 99", "effect": "ALLOW", "actions": ["tool.invoke"]}}"#;
+    let in_it = r#"principal.hasTag("department") && principal.getTag("department") == "it""#;
+    vec![
+        (PERMIT.into(), "yyyy"),
+        (r#"permit(principal in AESP::Group::"okta:it", action, resource is AESP::Tool);"#.into(), "ny?y"),
+        (format!(r#"permit(principal == AESP::Principal::"{}", action, resource);"#, principal(1)), "yy?n"),
+        (when("permit", in_it), "ny?y"),
+        (when("permit", FROM_OFFICE), "?y??"),
+        (when("permit", &format!("{FROM_OFFICE} && {in_it}")), "ny??"),
+        (when("permit", "context.depth == 0"), "yyyy"),
+        (when("permit", r#"context.environment == "STAGING""#), "ny?n"),
+        (when("forbid", "context.depth > 0"), "ny?n"),
+        (when("forbid", &format!("!({FROM_OFFICE})")), "n??n"),
+        (r#"@step_up("a code") forbid(principal, action, resource);"#.into(), "ny?n"),
+        (cel.into(), "?y??"),
+    ]
+}
+
+#[test]
+fn roles_and_policies_say_who_can_and_the_context_is_left_open() {
+    assert_eq!(who_pays(&built(parts(&[]))), "ny?n");
+    for (text, expected) in rules() {
+        assert_eq!(who_pays(&built(parts(std::slice::from_ref(&text)))), expected, "{text}");
+    }
+    let forbidden = parts(&[PERMIT.into(), "forbid(principal, action, resource);".into()]);
+    assert_eq!(who_pays(&built(forbidden)), "nnnn");
+}
+
+#[test]
+fn a_canary_counts_for_whom_it_takes_and_a_shadow_for_nobody() {
+    for (shadow, expected) in [(false, "yy?n"), (true, "ny?n")] {
+        let canary =
+            Canary { version: Version::new(1, 0, 0), percent: 0, principals: vec![principal(1)], shadow };
+        let stored = StoredCanary {
+            policy: TokenId::from_bytes([9; 16]),
+            text: PERMIT.into(),
+            schema: schema_fingerprint(),
+            canary,
+            strict: true,
+        };
+        assert_eq!(who_pays(&built(Parts { canaries: vec![stored], ..parts(&[]) })), expected);
+    }
+}
+
+#[test]
+fn a_role_is_asked_about_without_a_holder_and_a_tool_may_require_another() {
+    let snapshot = built(parts(&[]));
+    let payer = snapshot.abilities_of_role("payer", "USER", NOW);
+    assert_eq!(payer.to("tool.invoke", &tool("pay", &[], &[])), Ability::Yes("role:payer".into()));
+    assert_eq!(payer.to("tool.invoke", &tool("pay", &[], &["auditor".to_owned()])), Ability::No);
+    assert_eq!(payer.to("role.assign", &Resource::Tenant(tenant())), Ability::No);
+}
+
+#[test]
+fn many_principals_with_the_same_roles_are_one_class() {
+    let principals = Vec::from_iter((1..=200).map(|number| (principal(number), "USER")));
+    let classes = built(parts(&[PERMIT.into()])).classes(&principals, NOW);
+    assert_eq!(BTreeSet::from_iter(classes.iter().map(Vec::len)), [1, 198].into());
+}
+
+proptest! {
+    #[test]
+    fn who_cannot_is_never_permitted_and_a_class_has_one_answer(
+        chosen in prop::sample::subsequence(rules(), 0..4),
+        is_in_office in any::<bool>(),
+        depth in 0..2_u32,
+    ) {
+        let snapshot = built(parts(&Vec::from_iter(chosen.into_iter().map(|(text, _)| text))));
+        let history = History::default();
+        for number in 1..=5 {
+            let mut request = request(number, "tool.invoke", tool("pay", &[], &[]));
+            request.context.source_ip = is_in_office.then(|| [10, 0, 0, 1].into());
+            request.context.depth = depth;
+            request.context.history = Some(&history);
+            let is_permitted = matches!(ask(&snapshot, &request), Decision::Permit(_));
+            prop_assert!(!is_permitted || pays(&snapshot, number) != Ability::No);
+        }
+        let principals = Vec::from_iter((1..=5).map(|number| (principal(number), "SERVICE_ACCOUNT")));
+        for class in snapshot.classes(&principals, NOW) {
+            let answers = BTreeSet::from_iter(class.iter().map(|member| pays(&snapshot, member.as_bytes()[0])));
+            prop_assert_eq!(answers.len(), 1);
+        }
+    }
+}
