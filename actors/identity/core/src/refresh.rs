@@ -165,6 +165,11 @@ async fn live_principal(
     if now >= row.expires_at {
         return Err(Error::Credentials(Refusal::Expired));
     }
+    // A login by the API key alone must not outlast the enrolment of a second factor.
+    let is_by_key_alone = row.proof.is_none() && principal.certificate_identities.is_empty();
+    if is_by_key_alone && crate::has_codes(tx, tenant, principal.id).await? {
+        return Err(Error::Credentials(Refusal::Revoked));
+    }
     Ok(principal)
 }
 

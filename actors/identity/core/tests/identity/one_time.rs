@@ -65,10 +65,11 @@ async fn a_key_alone_is_not_enough_once_codes_count() {
     let world = World::new().await;
     let (ann, key) = world.account(world.acme, "ann").await.unwrap();
     let app = world.enroll(&ann).await.unwrap();
-    world.login(&key).await.unwrap();
+    let earlier = world.login(&key).await.unwrap();
     assert!(matches!(world.confirm(&ann, "000000".into()).await, Err(Error::WrongCode)));
     world.confirm(&ann, app.code(&world)).await.unwrap();
     assert!(matches!(world.login(&key).await, Err(Error::CodeNeeded)));
+    assert!(matches!(world.refresh(&earlier.refresh_token).await, Err(Error::Credentials(_))));
     assert!(
         matches!(world.enroll(&ann).await, Err(Error::CodesInUse)),
         "a thief of the key can't take it over"
@@ -80,6 +81,7 @@ async fn a_key_alone_is_not_enough_once_codes_count() {
     let CodeLogin::Granted(grant) = world.login_with(&key, &code).await.unwrap() else {
         panic!("it is right")
     };
+    assert!(world.refresh(&grant.refresh_token).await.is_ok());
     assert_eq!(grant.proof.unwrap().amr, ["mfa", "otp"]);
     let _ = pause(world.login_with(&key, &code).await.unwrap());
 
