@@ -185,6 +185,12 @@ impl Approval {
         }
     }
 
+    /// Returns whether every stage has agreed, whatever became of the approval afterwards.
+    #[must_use]
+    pub fn was_granted(&self) -> bool {
+        self.stages.iter().enumerate().all(|(number, stage)| self.agreed(number) >= stage.quorum as usize)
+    }
+
     /// Returns when it was approved, or ended.
     #[must_use]
     pub fn settled_at(&self) -> Option<Timestamp> {

@@ -60,15 +60,15 @@ pub use owners::{Owners, list_owners, set_owners};
 pub use rejections::{Rejection, Rejections};
 pub use reports::{ToolReport, keep_report, report_of};
 pub use requests::{
-    NewRequest, Wish, content, contract, decide, get, history, is_approved, open_requests, request,
-    request_demanded, require, time_to_approve_ms,
+    NewRequest, Wish, approvable_contract, content, contract, decide, get, history, is_approved,
+    last as last_request, open_requests, request, request_demanded, require, time_to_approve_ms,
 };
 pub use review::{AccessReview, Counts, Fate, Outcome, Plan, ReviewItem, Unconfirmed};
 pub use reviews::{
     Alive, Lapsed, ReviewDecision, begin_review, cancel_review, decide_review, due_reviews, forget_reviews,
     get_review, lapse_reviews, list_reviews, note_reminded, reminders, review_items,
 };
-pub use sweep::{Happening, is_due, sweep};
+pub use sweep::{Happening, KEPT as APPROVALS_KEPT, is_due, sweep};
 pub use view::{TenantView, TenantViews, email_address};
 pub use workflow::{Approver, Condition, Stage, Workflow};
 pub use workflows::{

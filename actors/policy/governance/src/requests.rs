@@ -129,6 +129,22 @@ pub async fn contract(
     }
 }
 
+/// Returns a contract whose approval can be requested: the tenant's own draft, or one that is in service there already.
+///
+/// # Errors
+/// The catalogue's.
+pub async fn approvable_contract(
+    tx: &Transaction,
+    tenant: TenantId,
+    name: &str,
+    version: &str,
+) -> Result<Option<Contract>, Error> {
+    match aesp_catalog::get_contract(tx, tenant, name, Some(version)).await {
+        Ok((_, stored)) if stored.status == aesp_catalog::Status::Active => Ok(Some(stored.contract())),
+        _ => contract(tx, tenant, name, version).await,
+    }
+}
+
 /// A request for an approval, before it is stored.
 #[derive(Clone, Copy, Debug)]
 pub struct NewRequest<'a> {
@@ -246,7 +262,10 @@ pub async fn time_to_approve_ms(
 }
 
 /// Returns the last request for the thing.
-pub(crate) async fn last(
+///
+/// # Errors
+/// [`Error::Store`].
+pub async fn last(
     tx: &Transaction,
     tenant: TenantId,
     artifact: &Artifact,

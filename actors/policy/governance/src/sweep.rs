@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// How long a request is kept. What it said is in the audit log.
-const KEPT: Duration = Duration::from_secs(400 * 24 * 3_600);
+pub const KEPT: Duration = Duration::from_secs(400 * 24 * 3_600);
 /// How many old requests one transaction removes.
 const STEP: usize = 200;
 

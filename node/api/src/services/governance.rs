@@ -93,15 +93,16 @@ impl enterprise_governance_service_server::EnterpriseGovernanceService for Gover
             let wish = wish.clone();
             Box::pin(async move {
                 let (name, version) = version_of(&asked.artifact_id)?;
-                let draft = aesp_governance::contract(tx, tenant, name, version).await?.ok_or_else(|| {
-                    Error::new(ErrorCode::NotFound, "there is no such draft of a contract")
+                let found = aesp_governance::approvable_contract(tx, tenant, name, version).await?;
+                let contract = found.ok_or_else(|| {
+                    Error::new(ErrorCode::NotFound, "there is no such contract, as a draft or in service")
                         .remedy("list what there is: aesp tool list")
                 })?;
-                if !asked.artifact_data.is_empty() && asked.artifact_data != draft.digest().as_bytes() {
+                if !asked.artifact_data.is_empty() && asked.artifact_data != contract.digest().as_bytes() {
                     return Err(aesp_catalog::Error::DigestMismatch.into());
                 }
-                let artifact = &Artifact::contract(&draft);
-                let content = &draft.document();
+                let artifact = &Artifact::contract(&contract);
+                let content = &contract.document();
                 let new = aesp_governance::NewRequest { id, artifact, content, requester, wish: &wish };
                 Ok(aesp_governance::request(tx, tenant, new, now).await?)
             })
