@@ -124,14 +124,7 @@ impl Caller {
     /// Returns whether the login had a second factor, by its methods (RFC 8176) or its SAML context.
     #[must_use]
     pub fn has_second_factor(&self) -> bool {
-        const CONTEXTS: [&str; 2] =
-            ["https://refeds.org/profile/mfa", "http://schemas.microsoft.com/claims/multipleauthn"];
-        self.proof().is_some_and(|proof| {
-            let has = |method: &str| proof.amr.iter().any(|own| own == method);
-            has("mfa")
-                || (has("pwd") && ["otp", "hwk", "swk"].into_iter().any(has))
-                || proof.acr.as_deref().is_some_and(|acr| CONTEXTS.contains(&acr))
-        })
+        self.proof().is_some_and(Proof::has_second_factor)
     }
 
     /// Returns how and when the caller logged in, where an identity provider says so.

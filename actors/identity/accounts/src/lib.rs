@@ -11,4 +11,5 @@ mod logins;
 mod unused;
 
 pub use accounts::{Accounts, Host};
+pub use logins::SECOND_FACTOR;
 pub use unused::{DAY, Unused};

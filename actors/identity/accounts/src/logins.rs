@@ -12,6 +12,9 @@ use aesp_proto::{
 
 use crate::Accounts;
 
+/// The field of a federated login's event that says whether it had a second factor: `true` or `false`.
+pub const SECOND_FACTOR: &str = "second_factor";
+
 impl Accounts {
     /// Creates or updates the principal of a user whom a provider has authenticated, and begins its login, in one transaction with the
     /// audit events. The address that a correct password came `from` becomes a familiar one. The provider may shorten the `usual` terms.
@@ -44,6 +47,7 @@ impl Accounts {
             Box::pin(async move {
                 let (person, session) = arrival.weigh(tx, tenant, now).await?;
                 let Arrival { proof, on_taken_name, came_of, key, .. } = arrival;
+                login.details.fields.push((SECOND_FACTOR.into(), proof.has_second_factor().to_string()));
                 let lifetime = RefreshTerms { idle: usual.idle.min(session), total: session, key };
                 let known =
                     aesp_identity::provision_from(tx, tenant, &person, from, on_taken_name, &entropy, now)

@@ -20,6 +20,19 @@ pub struct Proof {
     pub amr: Vec<String>,
 }
 
+impl Proof {
+    /// Returns whether the login had a second factor, by its methods (RFC 8176) or its SAML context.
+    #[must_use]
+    pub fn has_second_factor(&self) -> bool {
+        const CONTEXTS: [&str; 2] =
+            ["https://refeds.org/profile/mfa", "http://schemas.microsoft.com/claims/multipleauthn"];
+        let has = |method: &str| self.amr.iter().any(|own| own == method);
+        has("mfa")
+            || (has("pwd") && ["otp", "hwk", "swk"].into_iter().any(has))
+            || self.acr.as_deref().is_some_and(|acr| CONTEXTS.contains(&acr))
+    }
+}
+
 /// The login at an identity provider that one here came of, so that both can end together.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProviderLogin {
