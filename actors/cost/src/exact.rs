@@ -1,9 +1,11 @@
 //! Prices and costs that are finer than a micro-unit.
 
+use std::fmt;
+
 use crate::{
     Micros,
     money::MAX,
-    number::{Number, TOO_LARGE},
+    number::{self, Number, TOO_LARGE},
     quantity::{ONE, Quantity},
 };
 
@@ -31,6 +33,11 @@ impl Exact {
         Self(self.0.saturating_mul(quantity.whole()).saturating_add(of_fraction))
     }
 
+    /// Returns it in micro-units, if it is a whole number of them within the limit.
+    pub(crate) fn micros(self) -> Option<i64> {
+        i64::try_from(self.floor()).ok().filter(|micros| *micros <= MAX && self.remainder() == 0)
+    }
+
     pub(crate) fn floor(self) -> Micros {
         self.0 / ONE
     }
@@ -46,6 +53,13 @@ impl Exact {
     /// Returns what it has beyond whole micro-units.
     pub(crate) fn remainder(self) -> i128 {
         self.0 % ONE
+    }
+}
+
+/// Writes it in whole units of the currency.
+impl fmt::Display for Exact {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&number::write(self.0, DECIMALS, 0))
     }
 }
 

@@ -2,6 +2,7 @@
 
 const FORM: &str = "write it like 1234.5";
 pub(crate) const TOO_LARGE: &str = "it is too large";
+pub(crate) const AMBIGUOUS: &str = "its separator could mark thousands or decimals; leave thousands unmarked";
 /// What marks thousands beside a point or a comma.
 const GAPS: [char; 7] = [' ', '\u{a0}', '\u{202f}', '\u{2009}', '\'', '’', '_'];
 
@@ -92,7 +93,7 @@ fn split_decimals(
         None if has_exponent || is_comma == notation.has_decimal_comma => true,
         None if after.len() != 3 || before.is_empty() => true,
         None if notation.reads_thousands => false,
-        None => return Err("its separator could mark thousands or decimals; leave thousands unmarked"),
+        None => return Err(AMBIGUOUS),
     };
     Ok(if is_decimal { (before, after) } else { (mantissa, "") })
 }
@@ -122,6 +123,12 @@ pub(crate) fn has_decimal_comma(text: &str) -> Option<bool> {
         && before.len() <= 3
         && !before.starts_with('0');
     (!may_mark_thousands).then_some(mark == ',')
+}
+
+/// Returns whether a number's one mark could be for decimals or for thousands.
+pub(crate) fn is_ambiguous(text: &str) -> bool {
+    let has_mark = text.trim_matches(|c: char| !c.is_ascii_digit()).contains(['.', ',']);
+    has_mark && has_decimal_comma(text).is_none()
 }
 
 /// Writes `value ÷ 10^decimals` with the decimals that it needs, and at least `least`.
