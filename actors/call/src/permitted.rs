@@ -26,8 +26,8 @@ pub(crate) struct Permitted {
     pub(crate) reservation: Option<Box<Reservation>>,
     /// The approvals of a suspect call, and to go beyond budgets.
     pub(crate) further_approvals: Vec<Approved>,
-    /// Whether an earlier attempt still holds a reservation, which this one's intent releases.
-    pub(crate) replaces_reservation: bool,
+    /// The reservation that an earlier attempt was seen to hold. This one's intent takes it over.
+    pub(crate) earlier_hold: Option<Arc<serde_json::Value>>,
     /// For a server that uses OAuth, once nothing holds the call.
     pub(crate) token: Option<Box<Token>>,
 }
@@ -50,7 +50,7 @@ impl Validated {
                 standing,
                 reservation: None,
                 further_approvals: Vec::new(),
-                replaces_reservation: false,
+                earlier_hold: None,
                 token: None,
             })),
             Err(refused) => Err(Box::new((self, refused))),

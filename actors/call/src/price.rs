@@ -3,7 +3,7 @@
 use aesp_audit::Event;
 use aesp_cost::{Charge, Ended, Held, Posting, Quote, Reservation, TAGS, Used};
 use aesp_policy::{Context, Resource, Spending};
-use aesp_proto::{Error, PrincipalId, actions};
+use aesp_proto::{Error, ErrorCode, PrincipalId, actions};
 use aesp_session::{OutcomeRow, Settled};
 use aesp_storage::Transaction;
 
@@ -170,11 +170,26 @@ pub(crate) async fn post(tx: &Transaction, posting: Option<&Posting>) -> Result<
     }
 }
 
+/// Gives back the hold that is `stored` for an earlier attempt. An attempt that has `counted_on` a hold needs it to be that one.
+pub(crate) async fn release_earlier(
+    tx: &Transaction,
+    stored: Option<serde_json::Value>,
+    counted_on: Option<&serde_json::Value>,
+) -> Result<(), Error> {
+    if counted_on.is_some() && counted_on != stored.as_ref() {
+        let error =
+            Error::new(ErrorCode::ServiceUnavailable, "an earlier attempt of the call has just ended");
+        return Err(error.remedy("call again with the same invocation_id"));
+    }
+    let release = stored.as_ref().map(Held::read).transpose()?.map(|held| held.release());
+    post(tx, release.as_ref()).await
+}
+
 /// Refuses a transaction whose call no longer holds the reservation that it is about to settle: another attempt has replaced it.
 pub(crate) fn is_same_attempt(now: &OutcomeRow, read: Option<&serde_json::Value>) -> Result<(), Error> {
     if now.held.as_ref() == read {
         return Ok(());
     }
-    Err(Error::new(aesp_proto::ErrorCode::ServiceUnavailable, "another attempt of the call has begun")
+    Err(Error::new(ErrorCode::ServiceUnavailable, "another attempt of the call has begun")
         .remedy("try again"))
 }

@@ -5,7 +5,6 @@ use std::sync::{
 
 use aesp_catalog::{Effects, Risk};
 use aesp_cluster::Fence;
-use aesp_cost::Held;
 use aesp_proto::{
     DispatchId, Error, ErrorCode, TenantId, actions,
     v1::{EventType, Outcome},
@@ -21,7 +20,7 @@ use crate::{
     ending::{Reply, outcome_unknown, replay},
     past::Before,
     permitted::Permitted,
-    price::post,
+    price::{post, release_earlier},
 };
 
 /// What the reservation of an invocation id found.
@@ -100,7 +99,7 @@ impl Permitted {
         let invocation = admitted.request.invocation.as_str();
         match calls.recorded_outcome(tenant, admitted.session.id, invocation).await? {
             Some(row) => {
-                self.replaces_reservation = row.held.is_some();
+                self.earlier_hold = row.held.clone().map(Arc::new);
                 Box::pin(self.settle(calls, row)).await
             }
             None => Ok(None),
@@ -176,7 +175,7 @@ impl Permitted {
             // It takes its approval with the intent.
             || self.validated.approved.is_some()
             || !self.further_approvals.is_empty()
-            || self.replaces_reservation
+            || self.earlier_hold.is_some()
             // A token is reversed only on record.
             || self.standing.released.as_ref().is_some_and(|released| !released.restored.is_empty())
     }
@@ -211,7 +210,7 @@ impl Permitted {
         let memory = running.memory();
         let row = Arc::new(row);
         let approved = self.approvals();
-        let replaces = self.replaces_reservation;
+        let earlier_hold = self.earlier_hold.clone();
         let may_be_committed = Arc::new(AtomicBool::new(false));
         let written = Arc::clone(&may_be_committed);
         let recorded = calls
@@ -223,10 +222,11 @@ impl Permitted {
                 let approved = approved.clone();
                 let memory = memory.clone();
                 let hold = hold.clone();
+                let earlier_hold = earlier_hold.clone();
                 let written = Arc::clone(&written);
                 Box::pin(async move {
                     let cut_off = match (&approved[..], &hold) {
-                        ([], None) if !replaces => None,
+                        ([], None) if earlier_hold.is_none() => None,
                         _ => aesp_session::read_outcome(tx, tenant, session, &row.invocation).await?,
                     };
                     let intent = aesp_session::write_intent(tx, fence, tenant, session, &row, may_repeat);
@@ -241,10 +241,7 @@ impl Permitted {
                     for approved in approved {
                         approved.take(tx, tenant, cut_off.is_some(), row.written_at).await?;
                     }
-                    // This attempt's reservation takes the place of the earlier one's.
-                    if let Some(held) = cut_off.and_then(|row| row.held) {
-                        post(tx, Some(&Held::read(&held)?.release())).await?;
-                    }
+                    release_earlier(tx, cut_off.and_then(|row| row.held), earlier_hold.as_deref()).await?;
                     post(tx, hold.as_ref()).await?;
                     tx.put(TenantId::PLATFORM, &dispatch, &belongs).await?;
                     written.store(true, Ordering::Release);

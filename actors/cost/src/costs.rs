@@ -114,9 +114,13 @@ impl Costs {
         )
     }
 
+    pub(crate) fn has_ledger(&self, tenant: TenantId) -> bool {
+        self.0.ledgers.contains(&tenant)
+    }
+
     /// Makes sure that the tenant's log is rolled up from here on. The log of a tenant without charges is never read.
     pub(crate) async fn open_ledger(&self, tenant: TenantId) -> Result<(), Error> {
-        if !self.0.ledgers.contains(&tenant) {
+        if !self.has_ledger(tenant) {
             Box::pin(self.0.store.run(move |tx| Box::pin(ledger::open(tx, tenant)))).await?;
             self.0.ledgers.insert(tenant);
         }

@@ -144,11 +144,48 @@ pub(crate) async fn renew(
     Ok(growth)
 }
 
+/// Moves a part of one node's lease to another's. The account's sum stays as it is.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Transfer {
+    pub(crate) from: LeaseKey,
+    pub(crate) to: Incarnation,
+    pub(crate) amount: Micros,
+}
+
+impl Transfer {
+    async fn apply(self, tx: &Transaction, tenant: TenantId) -> Result<(), Error> {
+        let to = (self.from.0, self.to);
+        if to == self.from {
+            return Ok(());
+        }
+        let (giving, taking) =
+            try_join(tx.get::<LeaseRow>(tenant, &self.from), tx.get::<LeaseRow>(tenant, &to)).await?;
+        // Its budget may have been deleted since.
+        let Some(mut giving) = giving else { return Ok(()) };
+        let mut taking = taking.unwrap_or_default();
+        giving.granted -= self.amount;
+        taking.granted += self.amount;
+        // INVARIANT B1: what is spent or held stays covered.
+        if giving.unused() < 0 {
+            return Err(lost_lease());
+        }
+        tx.put(tenant, &self.from, &giving).await?;
+        Ok(tx.put(tenant, &to, &taking).await?)
+    }
+}
+
+fn lost_lease() -> Error {
+    Error::new(ErrorCode::ServiceUnavailable, "this node has lost its lease on a budget")
+        .remedy("call again with the same invocation_id")
+}
+
 /// What a commit changes in the leases of a call's budgets.
 #[derive(Clone, Debug)]
 pub struct Posting {
     pub(crate) tenant: TenantId,
     pub(crate) leases: Vec<LeaseKey>,
+    /// Made before the other changes.
+    pub(crate) transfers: Vec<Transfer>,
     pub(crate) held: Micros,
     pub(crate) spent: Micros,
 }
@@ -159,6 +196,9 @@ impl Posting {
     /// # Errors
     /// `SERVICE_UNAVAILABLE` if a lease was taken back because its node was found dead; the store's.
     pub async fn apply(&self, tx: &Transaction) -> Result<(), Error> {
+        for transfer in &self.transfers {
+            Box::pin(transfer.apply(tx, self.tenant)).await?;
+        }
         if self.held != 0 || self.spent != 0 {
             try_join_all(Vec::from_iter(self.leases.iter().map(|key| self.apply_to(tx, key)))).await?;
         }
@@ -171,11 +211,7 @@ impl Posting {
         let lease = LeaseRow { spent: before.spent + self.spent, held: before.held + self.held, ..before };
         // INVARIANT B1: no charge commits beyond its lease.
         if lease.unused() < 0 {
-            return Err(Error::new(
-                ErrorCode::ServiceUnavailable,
-                "this node has lost its lease on a budget",
-            )
-            .remedy("call again with the same invocation_id"));
+            return Err(lost_lease());
         }
         Ok(tx.put(self.tenant, key, &lease).await?)
     }

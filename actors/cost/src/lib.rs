@@ -16,6 +16,7 @@
 //!
 //! Before a node refuses, it recalls the unused part of the other nodes' leases, and takes back that of dead nodes. A dead node's spend is
 //! in its lease, so nothing is lost. The reservation of a call with an intent is stored with the intent, because its result may come late.
+//! Another attempt of that call takes it over, with that part of the lease.
 
 mod account;
 mod allocation;
@@ -27,6 +28,7 @@ mod costs;
 mod exact;
 pub mod export;
 mod forecast;
+mod held;
 mod jobs;
 mod lease;
 mod ledger;
@@ -55,13 +57,14 @@ pub use card::{add_card, cards, check_caps, delete_card, idle_rates, stored_rate
 pub use charge::{Attribution, Charge, Ended};
 pub use costs::{Costs, Recall, Wiring};
 pub use forecast::{Estimate, Forecast};
+pub use held::Held;
 pub use lease::Posting;
 pub use ledger::{caught_up, rebuild};
 pub use money::{Micros, decimal, parse_amount};
 pub use quote::{Quote, Used};
 pub use recommend::Inventory;
 pub use report::dimension;
-pub use reservation::{Covered, Held, Reservation, Shortfall};
+pub use reservation::{Covered, Reservation, Shortfall};
 pub use settings::{Settings, TAGS, assign, label, set_settings};
 pub use snapshot::{Snapshot, Update};
 pub use statement::{STATEMENT, Verified, statements, verify};

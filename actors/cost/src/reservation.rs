@@ -3,14 +3,13 @@
 use std::{sync::Arc, time::Duration};
 
 use aesp_proto::{BudgetId, Error, ErrorCode, TenantId, Timestamp};
-use serde::{Deserialize, Serialize};
 
 use crate::{
-    Attribution, Budget, Charge, Costs, Ended, Micros, Posting, Quote, Snapshot, Used,
+    Attribution, Budget, Charge, Costs, Ended, Held, Micros, Posting, Quote, Snapshot, Used,
     account::{Account, Short},
     budget::{Applied, Enforcement, Scope},
     decimal,
-    lease::{LeaseKey, Want},
+    lease::{Transfer, Want},
 };
 
 /// How old the other nodes' spend may be in `context.budget`.
@@ -45,23 +44,21 @@ impl From<Shortfall> for Error {
 pub struct Reservation {
     costs: Costs,
     pub(crate) held: Held,
-    budgets: Vec<(Applied, Arc<Account>)>,
+    parts: Vec<Part>,
+    /// What its intent takes over from the hold of an earlier attempt.
+    transfers: Vec<Transfer>,
     /// Whether an intent has taken it over from the node's memory.
     is_stored: bool,
     /// What goes back to the lease in memory. Nothing while a commit's outcome is unknown.
     refund: Micros,
 }
 
-/// A reservation as an intent stores it, for whoever settles the call.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Held {
-    tenant: TenantId,
-    quote: Quote,
-    pub(crate) amount: Micros,
-    leases: Vec<LeaseKey>,
-    /// What a stream had used when its end became unknown.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    streamed: Option<Box<Used>>,
+/// A reservation's part in one budget.
+struct Part {
+    applied: Applied,
+    account: Arc<Account>,
+    /// What it has taken from the lease in memory.
+    taken: Micros,
 }
 
 impl Costs {
@@ -110,6 +107,49 @@ impl Costs {
         self.reserve_amount(covered, quote, need, approved).await
     }
 
+    /// Reserves as [`Costs::reserve`] does if that needs neither the store nor a wait.
+    #[must_use]
+    pub fn try_reserve(&self, covered: &Covered, quote: Quote) -> Option<Reservation> {
+        let need = quote.greatest();
+        let mut reservation = self.begin_reservation(covered.tenant, quote, need);
+        if need > 0 {
+            for (applied, account) in &covered.budgets {
+                if !account.take(need, applied.budget.version) {
+                    return None;
+                }
+                reservation.add(applied, account, need);
+            }
+        }
+        self.has_ledger(covered.tenant).then_some(reservation)
+    }
+
+    /// Reserves for another attempt of a call, so that what the `earlier` one holds counts for it. The call needs an intent, which
+    /// commits [`Held::release`] and then [`Reservation::hold`], and only if `earlier` is still the stored hold.
+    ///
+    /// # Errors
+    /// As [`Costs::reserve`].
+    pub async fn reserve_again(
+        &self,
+        covered: &Covered,
+        quote: Quote,
+        approved: &[BudgetId],
+        earlier: &Held,
+    ) -> Result<Reservation, Shortfall> {
+        let need = quote.greatest();
+        let mut reservation = self.begin_reservation(covered.tenant, quote, need);
+        for (applied, _) in &covered.budgets {
+            if let Some(from) = earlier.lease_on(applied.key) {
+                reservation.transfers.push(Transfer {
+                    from,
+                    to: self.0.node,
+                    amount: earlier.amount.min(need),
+                });
+            }
+        }
+        self.take_from_budgets(&mut reservation, covered, approved).await?;
+        Ok(reservation)
+    }
+
     pub(crate) async fn reserve_amount(
         &self,
         covered: &Covered,
@@ -117,26 +157,47 @@ impl Costs {
         need: Micros,
         approved: &[BudgetId],
     ) -> Result<Reservation, Shortfall> {
+        let mut reservation = self.begin_reservation(covered.tenant, quote, need);
+        self.take_from_budgets(&mut reservation, covered, approved).await?;
+        Ok(reservation)
+    }
+
+    fn begin_reservation(&self, tenant: TenantId, quote: Quote, need: Micros) -> Reservation {
+        Reservation {
+            costs: self.clone(),
+            held: Held { tenant, quote, amount: need, leases: Vec::new(), streamed: None },
+            parts: Vec::new(),
+            transfers: Vec::new(),
+            is_stored: false,
+            refund: need,
+        }
+    }
+
+    /// Takes from each budget what the reservation's transfers leave open.
+    async fn take_from_budgets(
+        &self,
+        reservation: &mut Reservation,
+        covered: &Covered,
+        approved: &[BudgetId],
+    ) -> Result<(), Shortfall> {
         self.open_ledger(covered.tenant).await.map_err(Shortfall::Refused)?;
-        let held = Held { tenant: covered.tenant, quote, amount: need, leases: Vec::new(), streamed: None };
-        let mut reservation =
-            Reservation { costs: self.clone(), held, budgets: Vec::new(), is_stored: false, refund: need };
-        if need <= 0 {
-            return Ok(reservation);
+        if reservation.held.amount <= 0 {
+            return Ok(());
         }
         for (applied, account) in &covered.budgets {
             let budget = &applied.budget;
-            if !account.take(need, budget.version) {
+            let transfer = reservation.transfers.iter().find(|transfer| transfer.from.0 == applied.key);
+            let need = reservation.held.amount - transfer.map_or(0, |transfer| transfer.amount);
+            if need > 0 && !account.take(need, budget.version) {
                 let is_unlimited = budget.enforcement == Enforcement::Soft || approved.contains(&budget.id);
                 let want = Want { applied: applied.clone(), need, is_unlimited };
                 if let Err(short) = Box::pin(self.claim(account, &want)).await.map_err(Shortfall::Refused)? {
                     return Err(self.shortfall(account, &want, &short, &reservation.held.quote.currency));
                 }
             }
-            reservation.budgets.push((applied.clone(), Arc::clone(account)));
-            reservation.held.leases.push((applied.key, self.0.node));
+            reservation.add(applied, account, need);
         }
-        Ok(reservation)
+        Ok(())
     }
 
     fn shortfall(
@@ -185,6 +246,11 @@ impl Costs {
 }
 
 impl Reservation {
+    fn add(&mut self, applied: &Applied, account: &Arc<Account>, taken: Micros) {
+        self.parts.push(Part { applied: applied.clone(), account: Arc::clone(account), taken });
+        self.held.leases.push((applied.key, self.costs.0.node));
+    }
+
     /// Returns what an intent stores.
     #[must_use]
     pub fn stored(&self) -> serde_json::Value {
@@ -194,7 +260,7 @@ impl Reservation {
     /// Returns the change that the intent commits. [`Reservation::mark_held`] follows if it does.
     pub fn hold(&mut self) -> Posting {
         self.refund = 0;
-        self.held.posting(self.held.amount, 0)
+        Posting { transfers: self.transfers.clone(), ..self.held.posting(self.held.amount, 0) }
     }
 
     /// Notes what a stream has used whose outcome is unknown. However the call is settled later, it pays at least for that.
@@ -208,7 +274,7 @@ impl Reservation {
     pub fn mark_held(&mut self) {
         self.release();
         self.is_stored = true;
-        for (applied, account) in &self.budgets {
+        for Part { applied, account, .. } in &self.parts {
             let mut local = account.local();
             // An earlier call may have ended after the account had left this node's memory.
             local.changed.get_or_insert_with(|| applied.clone());
@@ -232,7 +298,7 @@ impl Reservation {
     /// Notes that the charge is durable.
     pub fn mark_charged(self, charge: &Charge) {
         self.costs.count(charge);
-        for (applied, account) in &self.budgets {
+        for Part { applied, account, .. } in &self.parts {
             let mut local = account.local();
             local.own = local.own.map(|own| own + Micros::from(charge.cost_micros));
             local.changed.get_or_insert_with(|| applied.clone());
@@ -243,10 +309,10 @@ impl Reservation {
         if self.is_stored {
             return;
         }
-        for (_, account) in &self.budgets {
-            let mut local = account.local();
-            local.running -= self.held.amount;
-            local.free += self.refund;
+        for part in &self.parts {
+            let mut local = part.account.local();
+            local.running -= part.taken;
+            local.free += self.refund.min(part.taken);
         }
     }
 }
@@ -260,66 +326,5 @@ impl Drop for Reservation {
 impl std::fmt::Debug for Reservation {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         self.held.fmt(f)
-    }
-}
-
-impl Held {
-    /// Reads what an intent stored.
-    ///
-    /// # Errors
-    /// `INTERNAL_ERROR` if it is damaged.
-    pub fn read(stored: &serde_json::Value) -> Result<Self, Error> {
-        Self::deserialize(stored).map_err(Error::internal)
-    }
-
-    /// Returns the charge of a call that is settled later, or by another node, and the change to commit with it.
-    #[must_use]
-    pub fn settle(&self, costs: &Costs, ended: Option<Ended>, used: &Used) -> (Option<Charge>, Posting) {
-        let charge = match &self.streamed {
-            Some(streamed) => self.charge(costs, ended.unwrap_or(Ended::Failed), &streamed.most(used)),
-            None => ended.and_then(|ended| self.charge(costs, ended, used)),
-        };
-        let posting =
-            self.posting(-self.amount, charge.as_ref().map_or(0, |charge| charge.cost_micros.into()));
-        (charge, posting)
-    }
-
-    /// Returns the change that gives the whole amount back, for a commit that has no charge.
-    #[must_use]
-    pub fn release(&self) -> Posting {
-        self.posting(-self.amount, 0)
-    }
-
-    fn charge(&self, costs: &Costs, ended: Ended, used: &Used) -> Option<Charge> {
-        // INVARIANT B1: an intent of an earlier release may hold too little for a cost that is rounded up.
-        let may_round_up = self.amount >= self.quote.greatest();
-        self.quote.charge(ended, used, |unit, cost| {
-            if may_round_up {
-                costs.0.remainders.round(self.tenant, &self.quote.to, unit, cost)
-            } else {
-                cost.floor()
-            }
-        })
-    }
-
-    fn posting(&self, held: Micros, spent: Micros) -> Posting {
-        Posting { tenant: self.tenant, leases: self.leases.clone(), held, spent }
-    }
-}
-
-impl Costs {
-    /// Notes that the charge of a call that was settled later is durable.
-    pub fn mark_charged_late(&self, held: &Held, charge: &Charge) {
-        self.count(charge);
-        for (key, node) in &held.leases {
-            let account = self.account(held.tenant, *key);
-            let mut local = account.local();
-            local.changed = local.changed.take().or_else(|| local.held_under.clone());
-            if *node == self.0.node {
-                local.own = local.own.map(|own| own + Micros::from(charge.cost_micros));
-            } else {
-                local.read_at = None;
-            }
-        }
     }
 }

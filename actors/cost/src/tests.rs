@@ -1,7 +1,9 @@
 //! Budgets on several nodes that share a store, and what depends on the clock.
 
 mod advice;
+mod amounts;
 mod late;
+mod retries;
 mod scale;
 
 use std::{

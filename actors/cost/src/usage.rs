@@ -39,6 +39,24 @@ impl Row for UsageKey {
     type Key = Blind;
 }
 
+impl UsageKey {
+    /// Answers a request whose usage has this digest.
+    fn answer(&self, digest: [u8; 32], replayed: bool) -> Result<v1::RecordUsageResponse, Error> {
+        if self.digest != digest {
+            return Err(Error::new(
+                ErrorCode::StateConflict,
+                "this idempotency_key was used for other usage",
+            )
+            .remedy("give each usage its own key"));
+        }
+        Ok(v1::RecordUsageResponse {
+            event_id: self.event.to_string(),
+            cost_micros: self.cost_micros,
+            replayed,
+        })
+    }
+}
+
 async fn earlier(tx: &Transaction, tenant: TenantId, key: &str) -> Result<(Blind, Option<UsageKey>), Error> {
     let key = tx.blind(tenant, Kind::USAGE_KEY, key).await?;
     Ok((key, tx.get(tenant, &key).await?))
@@ -178,24 +196,9 @@ impl Costs {
             )));
         }
         let plain = v1::AccountingEvent { metadata: Default::default(), ..usage.clone() };
-        let digest = Sha256::digest(plain.encode_to_vec()).into();
-        let answer = |row: UsageKey, replayed| {
-            if row.digest != digest {
-                return Err(Error::new(
-                    ErrorCode::StateConflict,
-                    "this idempotency_key was used for other usage",
-                )
-                .remedy("give each usage its own key"));
-            }
-            Ok(v1::RecordUsageResponse {
-                event_id: row.event.to_string(),
-                cost_micros: row.cost_micros,
-                replayed,
-            })
-        };
-        if let (_, Some(row)) = self.0.store.run_borrowing(|tx| Box::pin(earlier(tx, tenant, key))).await? {
-            self.0.recorder.append(events).await?;
-            return answer(row, true);
+        let digest: [u8; 32] = Sha256::digest(plain.encode_to_vec()).into();
+        if let Some(row) = self.repeated(tenant, key, &events).await? {
+            return row.answer(digest, true);
         }
         costs.settings().check_currency(&usage.currency)?;
         let at = time_of(usage, now)?;
@@ -212,7 +215,15 @@ impl Costs {
             rates: Vec::new(),
             argument_bytes: 0,
         };
-        let mut reservation = self.reserve_amount(&covered, quote.clone(), priced.cost.ceil(), &[]).await?;
+        let mut reservation =
+            match self.reserve_amount(&covered, quote.clone(), priced.cost.ceil(), &[]).await {
+                Ok(reservation) => reservation,
+                // What it lacks may have gone to an earlier request with this key, which was still running.
+                Err(shortfall) => {
+                    let row = self.repeated(tenant, key, &events).await?.ok_or(shortfall)?;
+                    return row.answer(digest, true);
+                }
+            };
         let cost = self.0.remainders.round(tenant, &quote.to, &priced.unit, priced.cost);
         let charge = quote.charge_of(Ended::Succeeded, vec![priced.item(cost)?]);
         let uncharged = events.clone();
@@ -243,6 +254,20 @@ impl Costs {
         if !replayed {
             reservation.mark_charged(&charge);
         }
-        answer(row, replayed)
+        row.answer(digest, replayed)
+    }
+
+    /// Returns what is stored under a key that was seen before, once the repeat's events are recorded.
+    async fn repeated(
+        &self,
+        tenant: TenantId,
+        key: &str,
+        events: &[Event],
+    ) -> Result<Option<UsageKey>, Error> {
+        let (_, row) = self.0.store.run_borrowing(|tx| Box::pin(earlier(tx, tenant, key))).await?;
+        if row.is_some() {
+            self.0.recorder.append(events.to_vec()).await?;
+        }
+        Ok(row)
     }
 }

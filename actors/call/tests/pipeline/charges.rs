@@ -167,3 +167,23 @@ async fn replays_and_refusals_are_charged_where_the_card_says_so_and_never_beyon
     );
     assert_eq!(budget(&pipeline).await, (31, 0));
 }
+
+#[tokio::test]
+async fn a_repeat_takes_over_the_hold_of_its_open_intent_at_the_end_of_a_budget() {
+    let pipeline = priced("read,call,0.000010", 10).await;
+    let open = pipeline.authorize("read").await.expect("is answered").invocation_id;
+    assert_eq!(budget(&pipeline).await, (0, 10));
+    pipeline.call("read", open, b"{}").await.expect("its own hold covers it");
+    assert_eq!(charges(&pipeline).await, ["tool.invoke succeeded 10"]);
+    assert_eq!(budget(&pipeline).await, (10, 0));
+}
+
+#[tokio::test]
+async fn a_repeat_of_unknown_outcome_is_told_so_at_the_end_of_a_budget() {
+    let pipeline = priced("write,call,0.000010", 10).await;
+    for _ in 0..2 {
+        let unknown = pipeline.call("write", "once".into(), UNANSWERED).await.expect_err("no answer");
+        assert_eq!(unknown.code(), ErrorCode::OutcomeUnknown, "{unknown}");
+    }
+    assert_eq!(budget(&pipeline).await, (0, 10));
+}
