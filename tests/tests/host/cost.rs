@@ -243,6 +243,35 @@ async fn a_closed_month_never_changes_and_its_statement_verifies_offline() {
 }
 
 #[tokio::test]
+async fn small_prices_and_fractions_reach_reports_statements_and_exports() {
+    let world = World::new().await.unwrap();
+    offer(&world.acme).await;
+    let _worker = Worker::start(serve(world.runtime().unwrap())).await.unwrap();
+    let officer = Officer::of(&world.host, &world.acme).await;
+    officer.write("typed.csv", "tool,unit,price,per\nsearch,call,0,05,\n");
+    assert!(fails(officer.command("cost card add typed.csv")).await.contains("5 cells"));
+    officer.write("prices.csv", "tool,unit,price\nsearch,call,0.0000004\ngpu,GPU-Hours,2.50\n");
+    officer.run("cost card add prices.csv --start 2025-01-01").await;
+    let session = world.session().await.unwrap();
+    for _ in 0..10 {
+        call(&session, "search", text()).await.unwrap();
+    }
+    assert_eq!(officer.run("cost report").await["total_micros"], 4);
+
+    officer.write("usage.csv", "key,resource,quantity,unit,time\na,gpu,1.5,GPU-Hours,2025-01-05\n");
+    assert_eq!(officer.run("cost record usage.csv").await["cost"], "3.75");
+    let report = officer.run("cost report --month 2025-01 --by unit").await;
+    assert_eq!(report["rows"][0]["quantity_decimal"], "1.5");
+    officer.run("cost close 2025-01 -f january.json").await;
+    assert_eq!(officer.run("cost statement 2025-01").await["statement"]["lines"][0]["quantity"], "1.5");
+    officer.run("audit export -f log.jsonl").await;
+    assert_eq!(officer.run("cost verify january.json log.jsonl").await["total"], "3.75");
+    officer.run("cost export --month 2025-01 -f focus.csv").await;
+    let focus = std::fs::read_to_string(world.host.folder().join("focus.csv")).unwrap();
+    assert!(focus.contains(",1.5,\"GPU-Hours\",3.75,2.500000000000000,"), "{focus}");
+}
+
+#[tokio::test]
 async fn a_stream_that_is_cancelled_pays_for_the_units_that_it_delivered() {
     let world = World::new().await.unwrap();
     let mut runtime = world.runtime().unwrap();
