@@ -26,6 +26,12 @@ pub(crate) enum Scope {
     Principal,
     Tool,
     Session,
+    Project,
+}
+
+impl Scope {
+    pub(crate) const ALL: [Self; 6] =
+        [Self::Tenant, Self::CostCenter, Self::Principal, Self::Tool, Self::Session, Self::Project];
 }
 
 /// What happens to a call that a budget can't cover.
@@ -128,14 +134,7 @@ impl Budget {
             (true, _) => Enforcement::Hard,
             (false, _) => Enforcement::Soft,
         };
-        let period =
-            match BudgetPeriod::try_from(wire.period).map_err(|_| Error::invalid("the period is unknown"))? {
-                BudgetPeriod::Unspecified => None,
-                BudgetPeriod::Day => Some(Period::Day),
-                BudgetPeriod::Week => Some(Period::Week),
-                BudgetPeriod::Month => Some(Period::Month),
-                BudgetPeriod::Quarter => Some(Period::Quarter),
-            };
+        let period = period(wire)?;
         let mut budget = Self {
             id: BudgetId::random(entropy),
             name: wire.name.clone(),
@@ -168,6 +167,25 @@ impl Budget {
         Ok(budget)
     }
 
+    /// Checks that the nodes of these `releases` can read it. One that can't would refuse all of the tenant's calls.
+    ///
+    /// # Errors
+    /// `STATE_CONFLICT` if it is by project or by year, and a release is older than `own`.
+    pub fn check_releases<'a>(
+        &self,
+        own: &str,
+        releases: impl IntoIterator<Item = &'a str>,
+    ) -> Result<(), Error> {
+        let has_new_terms = self.scope == Scope::Project || self.period == Some(Period::Year);
+        let own = release_numbers(own);
+        if has_new_terms && releases.into_iter().any(|release| release_numbers(release) < own) {
+            let problem = "a node runs an earlier release, which may not read a budget by project or by year";
+            return Err(Error::new(ErrorCode::StateConflict, problem)
+                .remedy("finish the upgrade first; an operator sees the releases with aesp cluster status"));
+        }
+        Ok(())
+    }
+
     fn counts(&self) -> impl PartialEq + use<'_> {
         (self.scope, &self.target, self.period.map(|period| (period, self.zone.name())), self.starts_at)
     }
@@ -181,6 +199,7 @@ impl Budget {
             Some(Period::Week) => BudgetPeriod::Week,
             Some(Period::Month) => BudgetPeriod::Month,
             Some(Period::Quarter) => BudgetPeriod::Quarter,
+            Some(Period::Year) => BudgetPeriod::Year,
         };
         let scope = match self.scope {
             Scope::Tenant => BudgetScope::Tenant,
@@ -188,6 +207,7 @@ impl Budget {
             Scope::Principal => BudgetScope::Principal,
             Scope::Tool => BudgetScope::Tool,
             Scope::Session => BudgetScope::Session,
+            Scope::Project => BudgetScope::Project,
         };
         let workflow =
             if let Enforcement::Approval(workflow) = &self.enforcement { Some(workflow) } else { None };
@@ -272,6 +292,22 @@ impl Budget {
     }
 }
 
+fn period(wire: &v1::BudgetDefinition) -> Result<Option<Period>, Error> {
+    Ok(match BudgetPeriod::try_from(wire.period).map_err(|_| Error::invalid("the period is unknown"))? {
+        BudgetPeriod::Unspecified => None,
+        BudgetPeriod::Day => Some(Period::Day),
+        BudgetPeriod::Week => Some(Period::Week),
+        BudgetPeriod::Month => Some(Period::Month),
+        BudgetPeriod::Quarter => Some(Period::Quarter),
+        BudgetPeriod::Year => Some(Period::Year),
+    })
+}
+
+/// Returns the numbers of a release such as `0.3.1`.
+fn release_numbers(release: &str) -> Vec<u32> {
+    release.split(['.', '-', '+']).take(3).map_while(|number| number.parse().ok()).collect()
+}
+
 fn scope(wire: &v1::BudgetDefinition) -> Result<(Scope, String), Error> {
     let target = label("the target", &wire.target)?;
     let cost_center = label("cost_center", &wire.cost_center)?;
@@ -282,6 +318,7 @@ fn scope(wire: &v1::BudgetDefinition) -> Result<(Scope, String), Error> {
         BudgetScope::Principal => Scope::Principal,
         BudgetScope::Tool => Scope::Tool,
         BudgetScope::Session => Scope::Session,
+        BudgetScope::Project => Scope::Project,
     };
     let why = match scope {
         Scope::CostCenter if target.is_empty() => return Ok((scope, cost_center)),

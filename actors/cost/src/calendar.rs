@@ -35,6 +35,8 @@ pub enum Period {
     Month,
     /// From January, April, July or October.
     Quarter,
+    /// From January.
+    Year,
 }
 
 /// A time range without its end.
@@ -98,6 +100,7 @@ impl Zone {
             Period::Week => (date - date.weekday().to_monday_zero_offset().days(), 7.days()),
             Period::Month => (date.first_of_month(), 1.month()),
             Period::Quarter => (date.first_of_month() - ((date.month() - 1) % 3).months(), 3.months()),
+            Period::Year => (date.first_of_year(), 1.year()),
         };
         Span { start: self.start_of(first), end: self.start_of(first + length) }
     }
@@ -177,6 +180,7 @@ mod tests {
             ("America/New_York", Week, "2026-11-02T04:59Z", "2026-10-26T04:00Z", "2026-11-02T05:00Z"),
             ("Asia/Kathmandu", Month, "2028-02-29T18:14Z", "2028-01-31T18:15Z", "2028-02-29T18:15Z"),
             ("Pacific/Auckland", Quarter, "2026-12-31T11:00Z", "2026-12-31T11:00Z", "2027-03-31T11:00Z"),
+            ("Europe/Berlin", Year, "2027-12-31T23:00Z", "2027-12-31T23:00Z", "2028-12-31T23:00Z"),
             ("UTC", Quarter, "2026-12-31T23:59Z", "2026-10-01T00:00Z", "2027-01-01T00:00Z"),
         ] {
             let found = Zone::named(zone).unwrap().period(period, at(now));

@@ -245,6 +245,10 @@ impl Costs {
         let budgets =
             costs.budgets_after("").filter(|budget| budget.period.is_some() && !budget.has_many_accounts());
         for applied in Vec::from_iter(budgets.filter_map(before)) {
+            // Its account may have been purged, and would read as unused.
+            if now.0 - applied.span.end.0 > crate::usage::BUDGETED_DAYS * DAY_MS {
+                continue;
+            }
             let budget = &applied.budget;
             let key = applied.key;
             let spent = self.0.store.run(move |tx| Box::pin(lease::survey(tx, tenant, key))).await?.spent();

@@ -220,7 +220,9 @@ impl Costs {
         let mut spent = BTreeMap::<String, Micros>::new();
         let spans = [rounded(span.start, Timestamp(now.0 + 1))];
         let summed = rollup::visit(&self.0.store, tenant, &spans, by_session, |_, row| {
-            if !row.line.adjusts.is_empty() {
+            // Late usage is booked in a later month than its own.
+            let adjusts = &row.line.adjusts;
+            if !adjusts.is_empty() && budget.zone().month(adjusts)?.start < span.start {
                 return Ok(());
             }
             let own = targets(budget.scope, &row.line.to).into_iter();

@@ -25,6 +25,13 @@ pub struct Covered {
     pub state: Option<&'static str>,
 }
 
+impl Covered {
+    /// Leaves out the budgets whose period had ended by `now`.
+    pub(crate) fn drop_ended(&mut self, now: Timestamp) {
+        self.budgets.retain(|(applied, _)| applied.span.end > now);
+    }
+}
+
 /// Why a call has no reservation.
 #[derive(Debug)]
 pub enum Shortfall {

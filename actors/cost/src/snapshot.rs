@@ -49,7 +49,7 @@ pub struct Snapshot {
     by_key: HashTrieMapSync<Blind, Arc<Budget>>,
     by_name: RedBlackTreeMapSync<String, Arc<Budget>>,
     /// For each scope, by target.
-    by_target: [HashTrieMapSync<String, Vec<Arc<Budget>>>; 5],
+    by_target: [HashTrieMapSync<String, Vec<Arc<Budget>>>; Scope::ALL.len()],
     assignments: HashTrieMapSync<PrincipalId, Assignment>,
 }
 
@@ -166,7 +166,7 @@ impl Snapshot {
     /// Returns the budgets that a charge counts towards, in the order of their accounts.
     pub(crate) fn applying(&self, to: &Attribution, at: Timestamp) -> Vec<Applied> {
         let mut applied = Vec::new();
-        for scope in [Scope::Tenant, Scope::CostCenter, Scope::Principal, Scope::Tool, Scope::Session] {
+        for scope in Scope::ALL {
             let budgets = &self.by_target[scope as usize];
             if budgets.is_empty() {
                 continue;
@@ -210,6 +210,7 @@ pub(crate) fn targets(scope: Scope, to: &Attribution) -> Vec<String> {
     match scope {
         Scope::Tenant => vec![String::new()],
         Scope::CostCenter => Vec::from_iter(Some(to.cost_center.clone()).filter(|name| !name.is_empty())),
+        Scope::Project => Vec::from_iter(Some(to.project.clone()).filter(|name| !name.is_empty())),
         Scope::Principal => {
             let user = to.user.filter(|user| *user != to.principal);
             [to.principal].into_iter().chain(user).map(|id| id.to_string()).collect()

@@ -5,6 +5,7 @@ mod amounts;
 mod late;
 mod retries;
 mod scale;
+mod scopes;
 
 use std::{
     sync::{Arc, Mutex},

@@ -21,7 +21,7 @@ use crate::{
     quantity::Quantity,
 };
 
-/// Older usage is charged, and counts towards no budget. Accounts are kept for longer.
+/// Older usage is charged, and counts only in periods that still run. Accounts are kept for longer after their end.
 pub(crate) const BUDGETED_DAYS: i64 = 90;
 /// How far a client's clock may be ahead.
 const SKEW_MS: i64 = 300_000;
@@ -204,9 +204,10 @@ impl Costs {
         let at = time_of(usage, now)?;
         attribute(&mut to, usage)?;
         let priced = priced(costs, usage, &to.tool, at)?;
-        let none = Snapshot::empty(tenant);
-        let covered =
-            self.cover(if now.0 - at.0 < BUDGETED_DAYS * DAY_MS { costs } else { &none }, &to, at).await?;
+        let mut covered = self.cover(costs, &to, at).await?;
+        if now.0 - at.0 >= BUDGETED_DAYS * DAY_MS {
+            covered.drop_ended(now);
+        }
         let quote = Quote {
             at,
             to,

@@ -11,9 +11,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::locale::Locale;
 
-const SCOPES: [(&str, BudgetScope); 5] = [
+const SCOPES: [(&str, BudgetScope); 6] = [
     ("tenant", BudgetScope::Tenant),
     ("cost-center", BudgetScope::CostCenter),
+    ("project", BudgetScope::Project),
     ("principal", BudgetScope::Principal),
     ("tool", BudgetScope::Tool),
     ("session", BudgetScope::Session),
@@ -27,8 +28,8 @@ pub struct Terms {
     #[arg(long, allow_hyphen_values = true)]
     #[serde(deserialize_with = "text")]
     pub amount: Option<String>,
-    /// What the budget covers: tenant, cost-center, principal, tool or session. `tool:search` covers that tool only, and `tool` gives
-    /// each tool the whole amount [default: tenant].
+    /// What the budget covers: tenant, cost-center, project, principal, tool or session. `tool:search` covers that tool only, and `tool`
+    /// gives each tool the whole amount [default: tenant].
     #[arg(long = "for", value_name = "SCOPE")]
     #[serde(rename = "for")]
     pub scope: Option<String>,
@@ -74,14 +75,17 @@ pub enum Period {
     Month,
     #[value(alias = "quarterly")]
     Quarter,
+    #[value(alias = "yearly", alias = "annual", alias = "annually")]
+    Year,
 }
 
-const PERIODS: [(Period, BudgetPeriod); 5] = [
+const PERIODS: [(Period, BudgetPeriod); 6] = [
     (Period::Never, BudgetPeriod::Unspecified),
     (Period::Day, BudgetPeriod::Day),
     (Period::Week, BudgetPeriod::Week),
     (Period::Month, BudgetPeriod::Month),
     (Period::Quarter, BudgetPeriod::Quarter),
+    (Period::Year, BudgetPeriod::Year),
 ];
 
 /// What happens to a call that a budget can't cover.
@@ -211,5 +215,17 @@ mod tests {
         assert_eq!((budget.end_date - budget.start_date, budget.auto_shutdown), (25 * 3_600_000, false));
         let error = toml::from_str::<Terms>("mode = 'strict'").unwrap_err();
         assert_eq!(error.message(), "use one of hard, soft, approval");
+    }
+
+    #[test]
+    fn a_yearly_budget_for_a_project_is_exported_as_it_is_read() {
+        let terms: Terms =
+            toml::from_str("amount = 5\nfor = 'project:q4: launch'\nperiod = 'yearly'").unwrap();
+        let locale = Locale { currency: "EUR".into(), zone: Zone::default() };
+        let budget = terms.over("b", None, &locale).unwrap();
+        assert_eq!((budget.scope(), budget.period()), (BudgetScope::Project, BudgetPeriod::Year));
+        assert_eq!(budget.target, "q4: launch");
+        let exported: Terms = toml::from_str(&toml::to_string(&Terms::of(&budget)).unwrap()).unwrap();
+        assert_eq!(exported.over("b", None, &locale).unwrap(), budget);
     }
 }

@@ -299,19 +299,25 @@ async fn apply_does_not_warn_of_a_workflow_that_its_policy_names() {
 }
 
 #[tokio::test]
-async fn a_budget_warns_of_a_cost_center_that_no_account_has() {
+async fn a_budget_warns_of_a_cost_center_or_project_that_no_account_has() {
     let world = World::new().await.unwrap();
     let folder = tempfile::tempdir().unwrap();
     let card = write(folder.path(), "card.csv", "tool,unit,price\n*,call,1\n");
     warnings(&world, &format!("cost card add {card}")).await;
-    warnings(&world, &format!("cost assign {} --cost-center support", world.agent.principal.principal_id))
-        .await;
+    warnings(
+        &world,
+        &format!("cost assign {} --cost-center support --project chat", world.agent.principal.principal_id),
+    )
+    .await;
     for (scope, expected) in [
         ("cost-center:Support", r#"did you mean "support"?"#),
         ("cost-center:suport", r#"did you mean "support"?"#),
         ("cost-center:legal", "aesp cost assign"),
         ("cost-center:support", ""),
         ("cost-center", ""),
+        ("project:Chat", r#"did you mean "chat"?"#),
+        ("project:support", "aesp cost assign ACCOUNT --project"),
+        ("project:chat", ""),
     ] {
         expect(&world, &format!("cost budget set cap --amount 2 --for {scope}"), expected).await;
     }

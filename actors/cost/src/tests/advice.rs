@@ -78,3 +78,13 @@ async fn a_budget_is_unused_if_its_last_period_cost_less_than_a_fifth() {
     cluster.clock.advance(DAY);
     assert_eq!(cluster.advice(&[], None).await, []);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_year_whose_account_is_no_longer_kept_is_not_called_unused() {
+    let mut cluster = Cluster::start("2026-05-01T12:00Z").await;
+    cluster.set_budget(100, BudgetPeriod::Year).await;
+    cluster.clock.set(at("2027-02-01T12:00Z"));
+    assert_eq!(subjects(&cluster.advice(&[], None).await), ["unused_budget all"]);
+    cluster.clock.set(at("2027-05-01T12:00Z"));
+    assert_eq!(cluster.advice(&[], None).await, []);
+}

@@ -197,6 +197,7 @@ impl Components {
     pub fn cost_service(&self) -> cost::Cost {
         cost::Cost {
             base: self.base.clone(),
+            cluster: self.node.cluster.clone(),
             costs: self.calls.calls.costs().clone(),
             runtimes: self.calls.runtimes.clone(),
         }

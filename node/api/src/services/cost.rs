@@ -27,6 +27,7 @@ use super::{
 /// What calls cost, and what they may.
 pub struct Cost {
     pub(super) base: Base,
+    pub(super) cluster: aesp_cluster::Cluster,
     pub(super) costs: Costs,
     pub(super) runtimes: Runtimes,
 }
@@ -103,7 +104,13 @@ impl Cost {
                 &self.base.entropy,
             )?;
             let is_new = before.as_ref().is_none_or(|before| before.id != budget.id);
-            let opening = if is_new { self.costs.opening(tenant, &budget, now).await? } else { Vec::new() };
+            let mut opening = Vec::new();
+            if is_new {
+                let nodes = self.cluster.status().await?;
+                let releases = Vec::from_iter(nodes.iter().map(|node| node.version.as_str()));
+                budget.check_releases(env!("CARGO_PKG_VERSION"), releases)?;
+                opening = self.costs.opening(tenant, &budget, now).await?;
+            }
             Ok::<_, Error>((Arc::new(budget), opening))
         };
         let (budget, opening) = self.base.checked(granted, &resource, prepared.await).await?;

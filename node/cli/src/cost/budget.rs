@@ -25,7 +25,7 @@ pub(crate) enum Budget {
     List {
         /// Only this budget.
         name: Option<String>,
-        /// Whose spend to show, of a budget for each principal, tool, cost centre or session.
+        /// Whose spend to show, of a budget for each principal, tool, cost centre, project or session.
         #[arg(long, requires = "name")]
         target: Option<String>,
         #[command(flatten)]
@@ -35,7 +35,7 @@ pub(crate) enum Budget {
     Show {
         /// The budget's name.
         name: String,
-        /// Whose spend to show, of a budget for each principal, tool, cost centre or session.
+        /// Whose spend to show, of a budget for each principal, tool, cost centre, project or session.
         #[arg(long)]
         target: Option<String>,
     },

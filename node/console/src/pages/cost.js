@@ -11,6 +11,7 @@ import { who } from "../ui/names.js";
 import { eventsLink } from "./events.js";
 
 const MAX_ROWS = 100;
+const FORECAST_DAYS = 92;
 const DIMENSIONS = ["tool", "principal", "user", "cost_center", "project", "session", "unit", "day", "month"];
 
 /** @param {Api.UsageRow} row */
@@ -58,6 +59,10 @@ const spend = () =>
     },
   );
 
+/** @param {Api.BudgetForecast} budget */
+const lasts = ({ renews_at_ms }) =>
+  renews_at_ms && renews_at_ms < Date.now() + FORECAST_DAYS * DAY ? "not before it renews" : `not within ${FORECAST_DAYS} days`;
+
 const forecast = () =>
   load(
     () => api("GET /v1/cost/forecast"),
@@ -76,7 +81,7 @@ const forecast = () =>
         [
           ["Budget", (one) => one.name],
           ["Left", (one) => amount(one.left_micros), "number"],
-          ["Runs out", (one) => one.unavailable || one.runs_out || "not before it renews"],
+          ["Runs out", (one) => one.unavailable || one.runs_out || lasts(one)],
           ["At the earliest", (one) => one.earliest],
         ],
         "No budgets to forecast.",
@@ -110,12 +115,19 @@ const setBudget = () =>
         name: "period",
         label: "Renews",
         value: "MONTH",
-        options: { DAY: "daily", WEEK: "weekly", MONTH: "monthly", QUARTER: "quarterly", UNSPECIFIED: "never" },
+        options: { DAY: "daily", WEEK: "weekly", MONTH: "monthly", QUARTER: "quarterly", YEAR: "yearly", UNSPECIFIED: "never" },
       },
       {
         name: "scope",
         label: "For",
-        options: { TENANT: "the tenant", COST_CENTER: "a cost centre", PRINCIPAL: "a principal", TOOL: "a tool", SESSION: "a session" },
+        options: {
+          TENANT: "the tenant",
+          COST_CENTER: "a cost centre",
+          PROJECT: "a project",
+          PRINCIPAL: "a principal",
+          TOOL: "a tool",
+          SESSION: "a session",
+        },
       },
       { name: "target", label: "Which one", hint: "If empty, each of them has the whole amount." },
       { name: "beyond", label: "Beyond it", options: { refuse: "refuse calls", approve: "ask for approval", alert: "only alert" } },

@@ -30,7 +30,7 @@ pub(in crate::services) async fn budget_warnings(
     if warnings.is_empty() {
         warnings.extend(unpriced(view, budget, base.clock.now()));
     }
-    warnings.extend(unknown_cost_center(view, budget));
+    warnings.extend(unknown_label(view, budget));
     if !budget.approval_workflow.is_empty() {
         let references = BTreeSet::from([Reference::new(NameKind::Workflow, &budget.approval_workflow)]);
         warnings.extend(base.unknown_names(tenant, &subject, &references).await);
@@ -61,26 +61,30 @@ fn sole_tool(budget: &BudgetDefinition) -> Option<&str> {
     (budget.scope() == BudgetScope::Tool && !budget.target.is_empty()).then_some(budget.target.as_str())
 }
 
-/// Warns of a budget for a cost centre that no account has.
-fn unknown_cost_center(view: &View, budget: &BudgetDefinition) -> Option<String> {
-    if budget.scope() != BudgetScope::CostCenter || budget.target.is_empty() {
-        return None;
-    }
-    let mut centers = BTreeSet::new();
+/// Warns of a budget for a cost centre or project that no account has.
+fn unknown_label(view: &View, budget: &BudgetDefinition) -> Option<String> {
+    let (kind, flag) = match budget.scope() {
+        _ if budget.target.is_empty() => return None,
+        BudgetScope::CostCenter => ("cost centre", "--cost-center"),
+        BudgetScope::Project => ("project", "--project"),
+        _ => return None,
+    };
+    let mut labels = BTreeSet::new();
     for principal in view.identity.principals() {
-        let [center, _project] = view.cost_labels(principal.id, None);
-        if center == budget.target {
+        let [center, project] = view.cost_labels(principal.id, None);
+        let label = if budget.scope() == BudgetScope::Project { project } else { center };
+        if label == budget.target {
             return None;
         }
-        centers.insert(center);
+        labels.insert(label);
     }
-    let known: Vec<&str> = centers.iter().map(String::as_str).filter(|name| !name.is_empty()).collect();
+    let known: Vec<&str> = labels.iter().map(String::as_str).filter(|name| !name.is_empty()).collect();
     let remedy = match nearest(&budget.target, &known) {
         Some(name) => format!("did you mean {name:?}?"),
-        None => "assign it: aesp cost assign ACCOUNT --cost-center NAME".to_owned(),
+        None => format!("assign it: aesp cost assign ACCOUNT {flag} NAME"),
     };
     Some(format!(
-        "the budget {:?} names the cost centre {:?}, but no account has it; {remedy}",
+        "the budget {:?} names the {kind} {:?}, but no account has it; {remedy}",
         budget.name, budget.target
     ))
 }
