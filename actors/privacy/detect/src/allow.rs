@@ -1,15 +1,13 @@
 //! An allow-list: values, patterns and places that are no findings.
 
+mod places;
+
 use std::sync::Arc;
 
 use ahash::AHashSet;
 use regex::{Regex, RegexBuilder};
 
-use crate::{
-    BINARY, Error, Finding, REPEATED, TOKEN, as_scanned,
-    json::{Leaf, Visitor, walk},
-    tenant,
-};
+use crate::{BINARY, Finding, REPEATED, TOKEN, tenant};
 
 /// A pattern that matches all of these would allow anything.
 const SAMPLES: [&str; 3] = ["Ada.Quill@example.org", "4111111111111111", "x7-Kq_9!zR"];
@@ -126,13 +124,11 @@ impl AllowList {
         let has_value = |finding: &Finding| {
             self.0.iter().any(|entry| entry.covers(finding) && entry.has_value(&finding.value))
         };
-        let mut places =
-            Places { list: self, findings, next: 0, is_allowed: findings.iter().map(has_value).collect() };
+        let mut is_allowed: Vec<bool> = findings.iter().map(has_value).collect();
         if self.0.iter().any(|entry| !entry.pointers.is_empty()) {
-            // The scan has walked the same document. Were it malformed, the findings would stay.
-            let _ = walk(as_scanned(json, findings), &mut places, &mut ());
+            places::mark(self, json, findings, &mut is_allowed);
         }
-        let mut is_allowed = places.is_allowed.into_iter();
+        let mut is_allowed = is_allowed.into_iter();
         let mut allowed_values = AHashSet::new();
         findings.retain(|finding| {
             let goes = is_allowed.next() == Some(true) && !is_protected(&finding.value);
@@ -145,35 +141,5 @@ impl AllowList {
             allowed_values.remove(&finding.value);
         }
         findings.retain(|finding| !allowed_values.contains(&finding.value));
-    }
-}
-
-/// Marks the findings at allowed places. JSON inside a string has pointers of its own, which findings don't carry.
-struct Places<'a> {
-    list: &'a AllowList,
-    findings: &'a [Finding],
-    /// The first finding that no leaf has had.
-    next: usize,
-    /// By the index of the finding.
-    is_allowed: Vec<bool>,
-}
-
-impl Visitor for Places<'_> {
-    type Scope = ();
-
-    fn leaf(&mut self, (): &mut (), leaf: &Leaf<'_>) -> Result<(), Error> {
-        let span = leaf.in_input(0)..leaf.in_input(leaf.text.len());
-        let mut pointer = None;
-        while let Some(finding) = self.findings.get(self.next).filter(|finding| finding.span.start < span.end)
-        {
-            let own = pointer.get_or_insert_with(|| leaf.pointer());
-            let is_inner = finding.span.start >= span.start;
-            let has_place =
-                |entry: &Allowance| entry.has_place(&finding.pointer) || (is_inner && entry.has_place(own));
-            self.is_allowed[self.next] |=
-                self.list.0.iter().any(|entry| entry.covers(finding) && has_place(entry));
-            self.next += 1;
-        }
-        Ok(())
     }
 }

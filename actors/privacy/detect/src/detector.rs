@@ -15,7 +15,7 @@ use crate::{
     keys::Keys,
     literals::Literals,
     locate::{Known, Locate},
-    parts, qualifier,
+    parts, password_commands, qualifier,
     rule::{Rule, ascii, list},
     tables,
     tenant::Tenant,
@@ -31,6 +31,8 @@ pub(crate) enum Trigger {
     Context(Arc<Rule>),
     /// It begins a reference that may have a default.
     Reference,
+    /// It is a part of a command that may be given a password.
+    Command,
 }
 
 /// The built-in types, which all detectors share.
@@ -83,6 +85,8 @@ impl Builtin {
         }
         literals.extend(defaults::OPENERS);
         triggers.extend(defaults::OPENERS.map(|_| Trigger::Reference));
+        literals.extend(password_commands::SIGNS);
+        triggers.extend(password_commands::SIGNS.map(|_| Trigger::Command));
         tables::add_words(&mut keys);
         let named = |name| Arc::clone(types.iter().find(|one| one.name == name).expect("in the tables"));
         Self {

@@ -3,10 +3,11 @@
 mod attributes;
 mod captions;
 mod certainty;
-mod colours;
+pub(crate) mod colours;
 mod doubts;
 mod headless;
 mod names;
+mod places;
 mod prose;
 mod scope;
 mod text_records;

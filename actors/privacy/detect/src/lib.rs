@@ -37,6 +37,7 @@ mod lookalikes;
 mod masks;
 mod member_names;
 mod parts;
+mod password_commands;
 mod plausible;
 mod qualifier;
 mod remembered;

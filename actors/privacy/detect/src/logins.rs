@@ -47,11 +47,15 @@ impl Scan<'_, '_> {
         }
     }
 
-    fn login_password(&mut self, start: usize, end: usize) {
+    pub(crate) fn login_password(&mut self, start: usize, end: usize) {
         let Some(password) = self.text.get(start..end) else { return };
         if plausible::password(password) && !is_masked(password) && password != "pass" {
-            self.hits.push(Hit::new(start, end, &self.detector.builtin.password, 0.85, Basis::Surroundings));
+            self.add_password(start, end);
         }
+    }
+
+    pub(crate) fn add_password(&mut self, start: usize, end: usize) {
+        self.hits.push(Hit::new(start, end, &self.detector.builtin.password, 0.85, Basis::Surroundings));
     }
 }
 

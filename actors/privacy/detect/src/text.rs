@@ -108,6 +108,7 @@ impl<'d, 't> Scan<'d, 't> {
         let builtin = self.detector.builtin;
         // How far each rule has read, so that no run of characters is read again for each prefix in it.
         let mut read: Vec<(&Rule, usize)> = Vec::new();
+        let mut no_command = 0;
         builtin.literals.find(self.bytes, |index, Range { start, end }| {
             match &builtin.triggers[index] {
                 Trigger::Context(rule) => {
@@ -117,6 +118,8 @@ impl<'d, 't> Scan<'d, 't> {
                     }
                 }
                 Trigger::Reference => self.reference(start),
+                Trigger::Command if start >= no_command => no_command = self.password_command(start),
+                Trigger::Command => {}
                 Trigger::Prefix(rule) => {
                     let may_begin =
                         begins_word(self.bytes, start) || !self.bytes[start].is_ascii_alphanumeric();

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use super::scope::{IN_DEPARTMENT, IN_SHOP, OF_OBJECT, OF_PERSON};
+use super::scope::{HOLDS_PLACES, IN_DEPARTMENT, IN_SHOP, OF_ACCOUNT, OF_OBJECT, OF_PERSON, OF_PLACE};
 use crate::{
     keys::trie::{Trie, is_separator},
     rule::{is_among, list},
@@ -18,6 +18,13 @@ const PERSONAL_NAMES: &str =
 const DEPARTMENT_NAMES: &str = "department|dept|department name|abteilung|département|departamento|afdeling";
 const OBJECT_NAMES: &str = "host|hostname|ip|ip address|cpu|cpus|cores|memory|ram|disk|os|uptime|port|replicas|namespace|ready|cluster|\
     serial|serial number|asset tag|manufacturer|supplier|aisle|product id|item id|material|budget|headcount|species|breed|vintage";
+/// Those of a kubeconfig's users, of cloud-init's and of Ansible's.
+const ACCOUNT_NAMES: &str = "user|shell|sudo|ssh authorized keys|lock passwd";
+const PLACE_NAMES: &str = "opening hours|open hours|business hours|opens|closes|stars|rating|reviews|review count|cuisine|amenities|rooms|\
+    seats|capacity|population|industry|employees|founded|place id|store id|store number|store no|shop id|branch id|branch code|hotel id|\
+    restaurant id|office id|site id|warehouse id|venue id|business id|school id";
+const PLACE_CONTAINERS: &str = "office|offices|branch|branches|site|sites|venue|venues|warehouse|warehouses|place|places|locations|school|\
+    schools|hospital|hospitals|clinic|clinics|station|stations|buildings|facilities|outlets|suppliers|hosts|servers|cities";
 /// Capitalised words with one of these name a thing, a unit or a job.
 #[rustfmt::skip]
 const NOUNS: [&str; 44] = [
@@ -44,6 +51,9 @@ static TRIE: LazyLock<Trie> = LazyLock::new(|| {
         (OF_PERSON, PERSONAL_NAMES),
         (IN_DEPARTMENT, DEPARTMENT_NAMES),
         (OF_OBJECT, OBJECT_NAMES),
+        (OF_ACCOUNT, ACCOUNT_NAMES),
+        (OF_PLACE, PLACE_NAMES),
+        (HOLDS_PLACES, PLACE_CONTAINERS),
     ] {
         list(names).for_each(|name| *trie.entry(name.as_bytes()) = bits);
     }

@@ -8,13 +8,13 @@ use crate::folding::Folded;
 
 /// Returns a text without its control sequences, if it has real ones. Those that source code spells out are parts of its strings.
 #[inline]
-pub(super) fn removed(text: &str) -> Option<Folded> {
+pub(crate) fn removed(text: &str) -> Option<Folded> {
     memchr::memchr2(0x1b, 0, text.as_bytes())?;
     Folded::without_controls(text)
 }
 
 /// Moves the events that were read from such a copy to the text.
-pub(super) fn restored<'t>(events: &[Event<'t>], plain: &Folded) -> Vec<Event<'t>> {
+pub(crate) fn restored<'t>(events: &[Event<'t>], plain: &Folded) -> Vec<Event<'t>> {
     let offset = |at: usize| plain.written(Range { start: at, end: at + 1 }).start;
     let moved = |event: &Event<'t>| match event.clone() {
         Event::Open { key, container, start } => Event::Open { key, container, start: offset(start) },

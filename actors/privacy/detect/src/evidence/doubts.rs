@@ -5,8 +5,10 @@ use std::{collections::BTreeMap, mem::take, ops::Range, sync::Arc};
 use aesp_records::Form;
 
 use super::{
-    Evidence, attributes, certainty,
-    scope::{ADDRESS, NAMES_PERSON, PAIR, PERSONAL, PERSONAL_KEY, Scope, THING},
+    Evidence, attributes, certainty, places,
+    scope::{
+        ADDRESS, NAMES_PERSON, OF_ACCOUNT, OF_OBJECT, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY, Scope, THING,
+    },
 };
 use crate::{DataType, hit::Hit, json::Leaf, plausible, rule_names};
 
@@ -18,6 +20,8 @@ pub(super) enum Kind {
     Name,
     /// Under a weak key: `ada`.
     Word,
+    /// Under a weak key that its parent settles, and written as a login is: the `ada` of `user.name`.
+    Login,
     /// Under a weak key: `Leeds`.
     Place,
     /// Under a weak key, and without its form: `Test User`.
@@ -44,7 +48,7 @@ impl Kind {
     }
 
     fn is_plausible(self) -> bool {
-        matches!(self, Self::FullName | Self::Name | Self::Word | Self::Place)
+        matches!(self, Self::FullName | Self::Name | Self::Word | Self::Login | Self::Place)
     }
 
     fn is_weak(self) -> bool {
@@ -60,10 +64,16 @@ impl Kind {
             // The `name` beside a `value` is a setting's, and that beside a `version` a package's.
             Self::Name | Self::WeakOdd => has(PERSONAL) && !has(PAIR),
             Self::Word => has(PERSONAL) && !has(PAIR | THING),
+            Self::Login => !is_account(shows),
             Self::Binary(needed) => has(needed),
             Self::Odd | Self::Number => false,
         }
     }
+}
+
+/// Returns whether a record that shows this is a login's, with nothing of a person.
+fn is_account(shows: u16) -> bool {
+    shows & (OF_ACCOUNT | PERSONAL) == OF_ACCOUNT
 }
 
 struct Doubt<'d> {
@@ -76,6 +86,8 @@ struct Doubt<'d> {
     column: u64,
     /// What its record showed.
     shows: u16,
+    /// Whether it may be whom an address is for: a name, and neither it nor its record is that of a place or a thing.
+    may_be_addressee: bool,
 }
 
 /// What the cells of one column have shown.
@@ -92,6 +104,10 @@ struct Column<'d> {
     alike: usize,
     /// The cells that read as a person's full name, beside a member such as `salary`.
     described: usize,
+    /// The cells that may be an addressee, and read as a full name.
+    addressees: usize,
+    /// Whether one of those stands beside a postal address.
+    has_address: bool,
     /// Whether a person's record has a member such as `price`, as in a table of orders.
     has_things: bool,
     /// That of the first finding.
@@ -100,6 +116,12 @@ struct Column<'d> {
 
 impl Column<'_> {
     fn takes(&self, doubt: &Doubt<'_>) -> bool {
+        if self.takes_addressee(doubt) {
+            return true;
+        }
+        if is_account(doubt.shows) && doubt.kind != Kind::FullName && doubt.hit.data_type.name == "PERSON" {
+            return false;
+        }
         let is_thing = doubt.shows & (THING | PAIR) != 0 && !self.has_things;
         let is_of_people = 2 * (self.personal + self.keyed) >= self.cells || 3 * self.alike >= 2 * self.cells;
         // Paragraphs of prose need not be about things of one kind.
@@ -110,6 +132,15 @@ impl Column<'_> {
         };
         let is_described = self.described > 0 && 3 * self.described >= 2 * self.cells;
         ((self.personal > 0 && is_of_people) || is_described) && fits && !(is_thing && doubt.kind.is_weak())
+    }
+
+    /// A list of shops has a few names that could be people's, and a list of customers a few shops.
+    fn takes_addressee(&self, doubt: &Doubt<'_>) -> bool {
+        let is_of_people = match doubt.kind {
+            Kind::FullName => 2 * self.addressees >= self.cells,
+            _ => doubt.form != Form::Prose && 3 * self.addressees >= 2 * self.cells,
+        };
+        self.has_address && doubt.may_be_addressee && is_of_people
     }
 }
 
@@ -138,6 +169,17 @@ impl<'d> Doubts<'d> {
         }
     }
 
+    fn may_be_addressee(&self, doubt: &Doubt<'d>) -> bool {
+        let is_name = match doubt.kind {
+            Kind::FullName => true,
+            Kind::Name | Kind::Word => doubt.shows & ADDRESS != 0,
+            _ => false,
+        };
+        is_name
+            && doubt.shows & (THING | PAIR | OF_OBJECT | OF_PLACE) == 0
+            && !places::names_place(&self.values[doubt.value.clone()])
+    }
+
     fn count(&mut self, doubt: &Doubt<'d>, is_personal: bool) {
         let is_thing = doubt.shows & THING != 0;
         let is_described = doubt.kind == Kind::FullName
@@ -147,6 +189,10 @@ impl<'d> Doubts<'d> {
         let column = self.columns.entry(doubt.column).or_default();
         column.cells += 1;
         column.described += usize::from(is_described);
+        if doubt.may_be_addressee && doubt.kind == Kind::FullName {
+            column.addressees += 1;
+            column.has_address |= doubt.shows & ADDRESS != 0;
+        }
         column.plausible += usize::from(doubt.kind.is_plausible());
         column.personal += usize::from(is_personal);
         column.keyed += usize::from(!is_personal && doubt.kind.is_weak() && doubt.shows & PERSONAL_KEY != 0);
@@ -165,8 +211,16 @@ impl<'d> Evidence<'d> {
         }
         let value = first..values.len();
         let hit = self.placed(leaf, hit);
-        let doubt =
-            Doubt { leaf: self.leaves, hit, kind, form: leaf.form(), value, column: scope.column, shows: 0 };
+        let doubt = Doubt {
+            leaf: self.leaves,
+            hit,
+            kind,
+            form: leaf.form(),
+            value,
+            column: scope.column,
+            shows: 0,
+            may_be_addressee: false,
+        };
         self.doubts.waiting.push(doubt);
         self.marks += 1;
     }
@@ -183,8 +237,11 @@ impl<'d> Evidence<'d> {
                 self.hits.extend(counts.then_some((doubt.leaf, doubt.hit)));
                 continue;
             }
+            doubt.may_be_addressee = !counts && !record.is_place && self.doubts.may_be_addressee(&doubt);
             self.doubts.count(&doubt, counts);
-            if counts && doubt.kind.is_plausible() {
+            if counts && doubt.kind == Kind::Login {
+                self.accept(&doubt, rule_names::PARENT);
+            } else if counts && doubt.kind.is_plausible() {
                 self.accept(&doubt, rule_names::RECORD);
             } else {
                 self.doubts.unsettled.push(doubt);

@@ -37,6 +37,12 @@ pub(super) const OF_OBJECT: u16 = 1 << 9;
 pub(super) const IN_DEPARTMENT: u16 = 1 << 10;
 /// That department is a shop's.
 pub(super) const IN_SHOP: u16 = 1 << 11;
+/// A member such as `shell`, which a login has.
+pub(super) const OF_ACCOUNT: u16 = 1 << 12;
+/// A member such as `opening_hours`, or a container such as `offices`.
+pub(super) const OF_PLACE: u16 = 1 << 13;
+/// The name of such a container.
+pub(super) const HOLDS_PLACES: u16 = 1 << 14;
 /// What a wrapper passes on.
 const ABOUT_PERSON: u16 = PERSONAL | NAMES_PERSON | ADDRESS | PERSONAL_KEY;
 
@@ -80,6 +86,8 @@ pub(crate) struct Scope<'d> {
     pub(super) uses: Uses,
     /// What its name shows about the enclosing record.
     pub(super) attribute: u16,
+    /// Whether it is, or is an entry of, a member such as `offices`.
+    pub(super) is_place: bool,
     /// Whether its name is known to hold no built-in type.
     pub(super) has_plain_name: bool,
     schemas: Vec<&'d Value>,
@@ -257,6 +265,8 @@ impl<'d> Evidence<'d> {
             scope.schemas = schema::below(self.schema, &outer.schemas, member.step);
             schema::annotate(self.detector, &scope.schemas, &mut scope.declared, &mut scope.key);
         }
+        scope.is_place =
+            scope.attribute & HOLDS_PLACES != 0 || (outer.is_place && scope.source == Source::Container);
         self.signs.note_member(scope.uses);
         outer.shows |= scope.attribute;
         outer.has_wrapped |= matches!(scope.source, Source::Wrapper | Source::Pair);

@@ -153,11 +153,14 @@ impl<'d> Evidence<'d> {
             leaf.text.len(),
             Basis::Surroundings,
         );
+        let is_login = rule.row.name == "PERSON" && is_written_as_login(leaf.text);
         match (self.scratch.pop(), settled) {
+            (Some(hit), Some(_)) if is_login => self.doubt(scope, hit, Kind::Login, leaf),
             (Some(hit), Some(_)) => self.scratch.push(hit.by(rule_names::PARENT)),
             (Some(hit), None) => {
                 self.doubt(scope, hit, Kind::of_weak(&hit, &leaf.text[hit.start..hit.end]), leaf)
             }
+            (None, Some(_)) if is_login && leaf.text.contains(['@', ':']) => {}
             (None, Some(_)) => self.odd(scope, rule, Kind::Odd, leaf),
             (None, None) => self.odd(scope, rule, Kind::WeakOdd, leaf),
         }
@@ -252,6 +255,10 @@ fn is_quoted(value: &Leaf<'_>) -> bool {
 
 fn is_person(key: Key<'_>) -> bool {
     key.rules.first().map(|rule| &**rule).or(key.weak).is_some_and(|rule| rule.row.name == "PERSON")
+}
+
+fn is_written_as_login(value: &str) -> bool {
+    value.starts_with(|first: char| first.is_ascii_lowercase()) && !value.contains(' ')
 }
 
 /// In source code, one word such as `root`, `TestUserName` or `typing.Any` is a login or an identifier.

@@ -41,6 +41,36 @@ fn a_pointer_covers_both_copies_of_an_mcp_result_and_its_value_is_not_spread() {
 }
 
 #[test]
+fn a_pointer_reaches_the_records_of_a_text() {
+    for (pointer, text) in [
+        ("/*/author", "[{'author': 'Ada Quillon', 'last_name': 'Renner'}]"),
+        ("/0/author", "author,last_name\nAda Quillon,Renner\n"),
+        ("/author", "| author | last_name |\n|---|---|\n| Ada Quillon | Renner |\n"),
+        ("/*/desk", "desk,last_name\nhelp@example.org,Renner\n"),
+        ("/*/2", "[(1, None, 'help@example.org', 'x', {'last_name': 'Renner'})]"),
+        ("/books/*/author", "INSERT INTO books (author, last_name) VALUES ('Ada O''Quillon', 'Renner');"),
+        ("/*/author", "INSERT INTO books (author, last_name) VALUES ('Ada Quillon', 'Renner');"),
+        ("/books/*/author", "books:\n  - author: Ada Quillon\nlast_name: Renner\n"),
+        ("/books", "books:\n  - author: Ada Quillon\n    note: ask help@example.org\nlast_name: Renner\n"),
+        ("/site/help/email", "last_name = \"Renner\"\n[site.help]\nemail = \"help@example.org\"\n"),
+        ("/help/email", "help.email=help@example.org\nlast_name=Renner\n"),
+        ("/book/author", "<book><author>Ada Quillon</author><last_name>Renner</last_name></book>"),
+    ] {
+        let result = json!({ "content": [{ "type": "text", "text": text }], "structuredContent": { "content": text } });
+        assert_eq!(left(&json!({ "pointers": [pointer] }), &result), ["Renner"; 2], "{text}");
+        assert!(left(&json!({ "pointers": ["/*/other"] }), &result).len() > 2, "{text}");
+    }
+}
+
+#[test]
+fn a_pointer_allows_no_other_row_and_nothing_after_a_label() {
+    let rows = json!("author,title\nAda Quillon,Tides\nTobias Renner,Dunes\n");
+    assert_eq!(left(&json!({ "pointers": ["/0/author"] }), &rows), ["Tobias Renner"]);
+    let prose = json!("Author: Ada Quillon wrote to marit@example.org about it.");
+    assert_eq!(left(&json!({ "pointers": ["/Author"] }), &prose), ["marit@example.org"]);
+}
+
+#[test]
 fn an_entry_that_allows_nothing_or_everything_is_refused() {
     for (written, why) in [
         (json!({ "types": ["PERSON"] }), "no values, patterns or pointers"),

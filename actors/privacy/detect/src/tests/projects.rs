@@ -7,8 +7,8 @@ fn the_default_of_a_reference_to_a_secret_is_found() {
     check_texts(&[
         "PG_PASSWORD=${PGPW:-«PASSWORD {a12}»}\nPORT=${PORT:-5432}\n",
         "environment:\n  POSTGRES_PASSWORD: \"${PGPW-«PASSWORD {a12}»}\"\n  API_KEY: ${A:-${B:-«SECRET {a20}»}}\n",
-        "#!/bin/bash\nset -e\nif [ -f x ]; then\n  export PGPASSWORD=\"${LOGIN:=«PASSWORD {a12}»}\"\nfi\n",
-        "<db><password>${db.login:«PASSWORD {a12}»}</password></db>",
+        "#!/bin/bash\nset -e\nif [ -f x ]; then\n  export PGPASSWORD=\"${DB_PASSWORD:=«PASSWORD {a12}»}\"\nfi\n",
+        "<db><password>${db.password:«PASSWORD {a12}»}</password></db>",
         "password: <%= ENV.fetch(\"PW\") { \"«PASSWORD {a12}»\" } %>\n",
         "password: <%= ENV.fetch('PW', '«PASSWORD {a12}»') %>\n",
         "db_password: \"{{ lookup('env', 'PW') | default('«PASSWORD {a12}»') }}\"\n",
@@ -17,7 +17,108 @@ fn the_default_of_a_reference_to_a_secret_is_found() {
         "A_PASSWORD=${PW:?not set}\nB_PASSWORD=${db-login}\nC_PASSWORD=${vault:db/app}\nD_PASSWORD=${A:-$OTHER}\n",
         "connect(password=os.getenv(\"PW\"), host=os.getenv(\"HOST\", \"db1\"))",
     ]);
-    check_marked(&[r#"{"password":"${LOGIN:-«PASSWORD Wint3r-Otter»}","host":"${HOST:-db1}"}"#], mask);
+    check_marked(&[r#"{"password":"${PW:-«PASSWORD Wint3r-Otter»}","host":"${HOST:-db1}"}"#], mask);
+}
+
+#[test]
+fn a_variable_with_a_secrets_name_keeps_its_sign() {
+    check_texts(&[
+        "DB_PASSWORD=${DB_PASSWORD:-«PASSWORD {a12}»}\n",
+        ": \"${DB_PASSWORD:=«PASSWORD {a12}»}\"\n",
+        "services:\n  db:\n    environment:\n      - POSTGRES_PASSWORD=${POSTGRES_PASSWORD:-«PASSWORD {a12}»}\n",
+        "environment:\n  LOGIN: ${PW:-«PASSWORD Wint3r-Otter»}\n  KEY: \"${API_KEY-«SECRET {a20}»}\"\n",
+        "psql postgres://app:${DB_PASSWORD:-«PASSWORD {a12}»}@db/crm",
+        "run ${DB_PASSWORD:-${ROOT_PASSWORD:-«PASSWORD {a12}»}} now",
+        "A=${DB_PASSWORD:?missing}\nB=${DB_PASSWORD:+set}\nC=${DB_PASSWORD:0:4}\nD=${DB_PASSWORD:-}\nE=${DB_PASSWORD:-$OTHER}\n",
+    ]);
+}
+
+#[test]
+fn a_password_that_a_command_reads_is_found() {
+    check_texts(&[
+        "echo \"root:«PASSWORD {a12}»\" | chpasswd",
+        "echo root:«PASSWORD q7» | chpasswd",
+        "useradd -m app -p «PASSWORD {a12}» && mkdir -p /srv/app",
+        "RUN useradd app && echo 'app:«PASSWORD grey heron»' | sudo /usr/sbin/chpasswd -c SHA512 && echo root:«PASSWORD toor»|chpasswd\n",
+        "RUN echo \"${USER:-app}:«PASSWORD a:b|{a9}»\" \\\n  | chpasswd\n",
+        "runcmd:\n  - sh -c \"echo root:'«PASSWORD ${a11}»' | chpasswd\"\n",
+        "os.system(\"echo \\\"root:«PASSWORD {a12}»\\\" | chpasswd\")",
+        "echo \"root:${LOGIN:-«PASSWORD {a12}»}\" | chroot /mnt chpasswd",
+        "chpasswd <<< 'u:«PASSWORD {a12}»'\nsudo chpasswd <<<\"v:«PASSWORD {a13}»\"\n",
+        "chpasswd <<EOF\nroot:«PASSWORD {a12}»\napp:«PASSWORD {a13}»\nEOF\nhost:port\n",
+        "cat <<'END' | sudo chpasswd\r\nroot:«PASSWORD {a12}»\r\nEND\r\n",
+        "printf 'a:«PASSWORD {a12}»\\nb:«PASSWORD {a13}»\\n' | chpasswd",
+        "printf '%s:%s\\n' root «PASSWORD {a12}» | chpasswd",
+        "echo 'app:«PASSWORD {a12}»:1001:1001::/home/app:/bin/sh' | newusers",
+        "#cloud-config\nchpasswd:\n  expire: false\n  list: |\n    root:«PASSWORD {a12}»\n    app:RANDOM\nruncmd:\n  - a:bcd\n",
+        "echo «PASSWORD {a12}» | passwd --stdin app",
+        "echo -e \"«PASSWORD {a12}»\\n«PASSWORD {a12}»\" | passwd app",
+        "(echo «PASSWORD heron»; echo «PASSWORD heron») | smbpasswd -s -a app",
+        "echo '«PASSWORD {a12}»' | sudo -S apt-get update",
+        "echo «PASSWORD {a12}» | docker login -u app --password-stdin registry.example",
+        "htpasswd -bc /etc/nginx/.htpasswd app «PASSWORD {a12}»\nhtpasswd -nbB -C 10 app '«PASSWORD {a13}»' > users\n",
+        "openssl passwd -6 -salt abc «PASSWORD {a12}»",
+        "net user app «PASSWORD Wint3r-Otter» /add",
+    ]);
+}
+
+#[test]
+fn other_input_of_commands_is_no_password() {
+    check_texts(&[
+        "echo \"root:$PW\" | chpasswd; echo \"$USER:${PASS}\" | chpasswd; echo \"app:$(cat /run/pw)\" | chpasswd",
+        "echo user:password | chpasswd\necho \"{{ user }}:{{ secret }}\" | chpasswd\n",
+        "run(\"echo root:\" + secret + \" | chpasswd\")",
+        "echo 'app:x:1000:1000::/home/app:/bin/sh' | sudo tee -a /etc/passwd",
+        "echo building; cat users.txt | chpasswd\necho hello | grep passwd\necho done || passwd app\n",
+        "echo deb stable | sudo -u app tee list\necho stable | sudo -E tee list\n",
+        "Run htpasswd -b to give it on the command line. The net user command adds accounts.",
+    ]);
+}
+
+#[test]
+fn the_users_of_a_cluster_or_a_machine_are_no_people() {
+    check_texts(&[
+        "apiVersion: v1\nkind: Config\ncontexts:\n- context:\n    cluster: prod\n    user: admin@cluster\n  name: admin@cluster\nusers:\n- name: admin@cluster\n  user:\n    token: «SECRET {a20}7»\n- name: minikube\n  user:\n    client-key: /home/app/client.key\n- name: gke_shop_europe-west1_main\n  user:\n    exec:\n      command: helper\n",
+        "users:\n- name: admin@cluster\n  user:\n    client-key-data: «SECRET {a40}»\n",
+        "users:\n- name: admin@cluster\n",
+        "users:\n- name: kubernetes-admin\n  user: {{}}\n- name: admin@cluster\n  user: {{}}\n",
+        "users:\n  - name: deploy\n    shell: /bin/bash\n  - name: «PERSON Marit Oldenkamp»\n    shell: /bin/sh\n",
+        "users:\n  - name: «PERSON marit»\n    plan: gold\n",
+    ]);
+    check_marked(
+        &[r#"{"users":[{"name":"docker-desktop","user":{}},{"name":"admin@cluster","user":{}}]}"#],
+        mask,
+    );
+}
+
+#[test]
+fn a_persons_name_beside_a_postal_address_is_found() {
+    check_texts(&[
+        "name,address,city,zip\n«PERSON Marit Oldenkamp»,«LOCATION 12 Mill Lane»,«LOCATION Leeds»,«LOCATION 78750»\n",
+        "name,address\n«PERSON Min Park»,«LOCATION 12 Mill Lane»\nCorner Bakery,«LOCATION 3 Oak Rd»\n«PERSON Piet van der Quill»,\n",
+        "name,street\n«PERSON Ilse Hall»,«LOCATION 1 Elm Rd»\n«PERSON Quillon»,«LOCATION 2 Elm Rd»\n«PERSON TOBIAS RENNER»,«LOCATION 3 Elm Rd»\n",
+        "[{'id': 1, 'name': '«PERSON Sean O’Driscoll»', 'address': '«LOCATION 12 Mill Lane»'}]",
+        "INSERT INTO t (name, address) VALUES ('«PERSON Marit Oldenkamp»', '«LOCATION 12 Mill Lane»');",
+        "Name: «PERSON Marit Oldenkamp»\nAddress: «LOCATION 12 Mill Lane»\n",
+    ]);
+    check_marked(
+        &[r#"{"name":"«PERSON Marit Oldenkamp»","address":{"street":"«LOCATION 12 Mill Lane»"}}"#],
+        mask,
+    );
+}
+
+#[test]
+fn the_name_of_a_place_beside_its_address_is_not_found() {
+    check_texts(&[
+        "name,address\nCorner Bakery,«LOCATION 1 Elm Rd»\nHotel Miramar,«LOCATION 2 Elm Rd»\nLeeds Office,«LOCATION 3 Elm Rd»\nTobias Renner,«LOCATION 4 Elm Rd»\n",
+        "name,address\nRosa's Cantina,«LOCATION 1 Elm Rd»\n",
+        "name,zip\nSan Remo,«LOCATION 18038»\n",
+        "name,address,stars\nMaple Grove,«LOCATION 1 Elm Rd»,4\n",
+        "INSERT INTO offices (name, address) VALUES ('Maple Grove', '«LOCATION 1 Elm Rd»');",
+        "branches:\n  - name: Maple Grove\n    address: «LOCATION 1 Elm Rd»\n",
+        "name,address\nGrey Heron,db1.example.org\nMaple Grove,«IP_ADDRESS 10.1.2.3»\n",
+        "name,city\nGrey Heron,Leeds\n",
+    ]);
 }
 
 #[test]

@@ -55,8 +55,10 @@ pub(crate) fn literals<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> V
         let name_length = bytes[read_to..at].iter().rev().take_while(|byte| is_word_byte(**byte)).count();
         let start = if bytes[read_to..at].ends_with(b"#") { at - 1 } else { at - name_length };
         let first = bracket(bytes, start).or_else(|| bracket(bytes, at));
+        // `${NAME:-default}` is a variable, not a map.
+        let is_variable = bytes[..=at].ends_with(b"${");
         match first {
-            Some(first) if holds_data(bytes, &first) && !is_aside(bytes, &first) => {
+            Some(first) if !is_variable && holds_data(bytes, &first) && !is_aside(bytes, &first) => {
                 let reading = Reader::new(input.text, records).read(None, start, &first);
                 pairs::read(input.part(start..reading.end), records);
                 ranges.extend(reading.is_complete.then_some(start..reading.end));

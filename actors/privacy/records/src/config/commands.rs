@@ -16,7 +16,18 @@ const MYSQL: [&str; 7] =
 /// Returns the programs and subcommands whose short option takes a password.
 fn programs(option: u8) -> &'static [&'static str] {
     match option {
-        b'p' => &["sshpass", "login", "mongo", "mongosh", "mongodump", "mongorestore", "cqlsh", "twine"],
+        b'p' => &[
+            "sshpass",
+            "login",
+            "mongo",
+            "mongosh",
+            "mongodump",
+            "mongorestore",
+            "cqlsh",
+            "twine",
+            "useradd",
+            "usermod",
+        ],
         b'P' => &["sqlcmd", "bcp", "mosquitto_pub", "mosquitto_sub", "ipmitool"],
         b'a' => &["redis-cli", "valkey-cli"],
         b'w' => &["ldapsearch", "ldapadd", "ldapmodify", "ldapdelete", "ldapwhoami"],

@@ -13,7 +13,7 @@ use super::{
     quotes::Quoted,
     scalars, sentences,
 };
-use crate::{Event, Form, Records, Value, code, model::Input, words::is_among};
+use crate::{Container, Event, Form, Records, Value, code, model::Input, words::is_among};
 
 const SECTION_BYTES: usize = 128;
 /// A line of this length may have been folded by the program that wrote it.
@@ -210,7 +210,12 @@ impl<'t, 'r> Reader<'t, 'r> {
         }
         let first_event = self.blocks.records.events().len();
         let input = Input { start: head.value, ..self.input };
-        let Some(end) = code::literal(input, key, self.blocks.records) else { return false };
+        let Some(end) = code::literal(input, key.clone(), self.blocks.records) else { return false };
+        // The key of an empty map still says what its record is, as `user: {}` does.
+        if key.is_some() && input.text[head.value..end].trim_matches(['{', ' ']) == "}" {
+            self.blocks.records.open(key, Container::Record, head.value);
+            self.blocks.records.close(end);
+        }
         self.collection_end = end;
         self.blocks.end = self.blocks.end.max(end);
         for event in &self.blocks.records.events()[first_event..] {

@@ -178,7 +178,14 @@ fn is_other_colon(before: &str, key: &str, sign: Sign, value: &str) -> bool {
         let is_format = before.ends_with('{') && value.starts_with(['<', '>', '^', '#', '?', '.', '+', '0']);
         // The Host's own `[TYPE:hash]`.
         let is_mask = before.ends_with('[') && !key.contains(char::is_lowercase);
-        return is_format || is_mask || key.contains('/') || before.ends_with([':', '/', '@']);
+        // `${KEY:?message}`, `${KEY:+other}`, `${KEY:0:4}`
+        let is_expansion =
+            before.ends_with("${") && matches!(value.as_bytes(), [b'?' | b'+', ..] | [b'0'..=b'9', b':', ..]);
+        return is_format
+            || is_mask
+            || is_expansion
+            || key.contains('/')
+            || before.ends_with([':', '/', '@']);
     }
     let word = || before.rsplit([' ', '\n', '\'', '"']).next().unwrap_or_default();
     let is_path = before.ends_with('/') && word().starts_with(['/', '.', '~']) && word() != "//";

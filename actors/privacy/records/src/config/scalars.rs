@@ -35,6 +35,8 @@ pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Optio
     } else {
         whole
     };
+    // The default of `${KEY:-default}` ends with the variable.
+    let run = if before.ends_with("${") { run.split('}').next().unwrap_or_default() } else { run };
     let run = trim_separators(&run[..length(run)]);
     let follower = text[start + run.len()..].trim_start_matches(' ');
     let (value, form) = match head.sign {

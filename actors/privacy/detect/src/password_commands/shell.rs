@@ -1,0 +1,98 @@
+//! Splits a shell's command into words. The command may stand in a string of another language, whose closing quote then ends it.
+
+/// A part of the text that knows its offset.
+#[derive(Clone, Copy)]
+pub(super) struct Word<'t> {
+    pub(super) text: &'t str,
+    pub(super) start: usize,
+}
+
+impl<'t> Word<'t> {
+    pub(super) fn end(self) -> usize {
+        self.start + self.text.len()
+    }
+
+    pub(super) fn skip(self, bytes: usize) -> Self {
+        Self { text: &self.text[bytes..], start: self.start + bytes }
+    }
+
+    /// Removes the quotes around it, or the one that is left of a pair.
+    pub(super) fn unquoted(self) -> Self {
+        let opener = ["$'", "\\\"", "\"", "'"].into_iter().find(|quote| self.text.starts_with(quote));
+        let inside = self.skip(opener.map_or(0, str::len));
+        let closed = QUOTES.into_iter().find_map(|quote| inside.text.strip_suffix(quote));
+        Self { text: closed.unwrap_or(inside.text), ..inside }
+    }
+
+    /// Splits it at line feeds, also those that are written as `\n`.
+    pub(super) fn lines(self) -> impl Iterator<Item = Word<'t>> {
+        let mut start = self.start;
+        self.text.split("\\n").flat_map(move |part| {
+            let mut at = start;
+            start += part.len() + "\\n".len();
+            part.split('\n').map(move |line| {
+                let word = Word { text: line.trim_end_matches('\r'), start: at };
+                at += line.len() + 1;
+                word
+            })
+        })
+    }
+}
+
+const QUOTES: [&str; 3] = ["\\\"", "\"", "'"];
+
+/// The words of one command.
+pub(super) struct Command<'t> {
+    pub(super) words: Vec<Word<'t>>,
+    /// The offset of what ends it.
+    pub(super) end: usize,
+}
+
+/// Reads the command that begins at an offset. A `<<` or `<<<` is a word of its own.
+pub(super) fn command(text: &str, start: usize) -> Command<'_> {
+    let mut words = Vec::new();
+    let mut at = start;
+    loop {
+        let length = match text.as_bytes()[at..] {
+            [b' ' | b'\t', ..] => {
+                at += 1;
+                continue;
+            }
+            [b'\\', b'\n', ..] => {
+                at += 2;
+                continue;
+            }
+            [b'<', b'<', b'<' | b'-', ..] => 3,
+            [b'<', b'<', ..] => 2,
+            [b'#', ..] => 0,
+            _ => word_length(&text[at..]),
+        };
+        if length == 0 {
+            return Command { words, end: at };
+        }
+        words.push(Word { text: &text[at..at + length], start: at });
+        at += length;
+    }
+}
+
+fn word_length(text: &str) -> usize {
+    let bytes = text.as_bytes();
+    let mut at = 0;
+    while at < bytes.len() {
+        let quote = QUOTES.into_iter().find(|quote| bytes[at..].starts_with(quote.as_bytes()));
+        at += match (quote, &bytes[at..]) {
+            (Some(quote), _) => {
+                let may_open = matches!(bytes[..at], [] | [.., b':' | b'$' | b'=']);
+                match text[at + quote.len()..].find(quote) {
+                    Some(length) if may_open => length + 2 * quote.len(),
+                    _ => break,
+                }
+            }
+            (None, [b'{', b'{', ..]) => text[at..].find("}}").map_or(bytes.len() - at, |length| length + 2),
+            (None, [b'$', b'(', ..]) => text[at..].find(')').map_or(bytes.len() - at, |length| length + 1),
+            (None, [..=b' ' | b';' | b'&' | b'|' | b')' | b'`', ..] | [b'<', b'<', ..]) => break,
+            (None, _) => 1,
+        };
+    }
+    at
+}
