@@ -1,0 +1,18 @@
+//! Reads a Swagger 2.0, OpenAPI 3.0 or OpenAPI 3.1 document into [`Operation`]s, each of which is one MCP tool. It does no I/O: a
+//! reference fetches nothing and reads no file.
+//!
+//! An operation has all that its request needs, so it can be stored and sent to a bridge without the document. Its tool has one argument for
+//! each parameter, and the argument `body`. It has no output schema, because real answers often break the document's.
+
+mod document;
+mod error;
+mod operation;
+mod selection;
+mod tool;
+
+pub use document::{Document, Draft, MAX_DOCUMENT_BYTES, Skipped};
+pub use error::Error;
+pub use operation::{
+    BODY, Body, BodyFormat, Credential, Field, Location, Method, Operation, Parameter, Serialization, Style,
+};
+pub use selection::Selection;
