@@ -7,7 +7,7 @@ use std::{
 
 use aesp_audit::{PublicKey, Statement};
 use aesp_merkle::{Checkpoint, Hash, leaf_hash, root_of_path, sha256};
-use aesp_proto::{Error, EventId, TenantId, v1};
+use aesp_proto::{Error, EventId, TenantId, actions::COMPLIANCE_EVIDENCE, v1};
 use aesp_transparency::{Entry, Error as LogError, Log};
 use data_encoding::{BASE64, HEXLOWER};
 use prost::Message as _;
@@ -24,6 +24,7 @@ const CHECKPOINT: &str = "checkpoint.txt";
 /// The file of a bundle that lists the Host's public keys, as `GetLogKeys` does.
 pub const KEYS_FILE: &str = "keys.json";
 const SAMPLED_RUNS: usize = 25;
+const SAMPLED_LAPSES: usize = 25;
 const SAMPLES_OF_ACTION: usize = 3;
 const SEALED_WITHIN: Duration = Duration::from_secs(15);
 
@@ -86,8 +87,16 @@ impl Compliance {
         keys: &v1::GetLogKeysResponse,
     ) -> Result<(), Error> {
         let step = timeline.runs.len().div_ceil(SAMPLED_RUNS).max(1);
-        let mut events =
-            Vec::from_iter(timeline.runs.iter().rev().step_by(step).map(|run| run.event.clone()));
+        let mut events = Vec::new();
+        for run in timeline.runs.iter().rev().step_by(step) {
+            let at = run.event.timestamp_ms;
+            events.push(run.event.clone());
+            // Results and their evidence are one commit, with one time.
+            events.extend(self.events(tenant, &COMPLIANCE_EVIDENCE, at, at + 1, usize::MAX).await?);
+        }
+        let is_reported = |id: &str| report.checks.iter().any(|check| check.id == id);
+        let lapses = timeline.lapses.iter().filter(|lapse| is_reported(&lapse.check.id));
+        events.extend(lapses.take(SAMPLED_LAPSES).map(|lapse| lapse.event.clone()));
         let actions = BTreeSet::from_iter(
             report.checks.iter().filter_map(|one| Check::find(&one.id).ok()).flat_map(|check| &check.events),
         );
@@ -96,7 +105,10 @@ impl Compliance {
                 self.events(tenant, action, report.start_ms, report.end_ms, SAMPLES_OF_ACTION).await?,
             );
         }
-        events.sort_by_key(|event| event.timestamp_ms);
+        events.sort_by(|one, other| {
+            (one.timestamp_ms, &one.event_id).cmp(&(other.timestamp_ms, &other.event_id))
+        });
+        events.dedup_by(|one, other| one.event_id == other.event_id);
         let mut samples = Vec::new();
         for event in &events {
             samples

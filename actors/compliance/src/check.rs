@@ -1,4 +1,4 @@
-//! The checks, and how one judges its facts. Pure.
+//! The checks, their facts and their limits. Pure.
 //!
 //! A check fails if one of its [facts](Fact) is wrong. Otherwise it is `not_assessed` if one is [unknown](Fact::Unknown), passes if it
 //! has any, and is `not_applicable` if its list is empty. A check with a `setting` has that setting as one more fact, so it needs no list.
@@ -8,16 +8,18 @@
 //! - It applies no limit, but [measures](Fact::Measures), because each framework judges the measure by its own limit.
 //! - It names a principal by its id, and holds no other personal data. Evidence is recorded in the audit log, beyond the reach of that
 //!   principal's erasure. Ids are replaced by names when evidence is shown.
-//! - It gets the time `since`, shortly before the last recorded results, and reports what went wrong after it as a [lapse](Fact::Lapse).
+//! - It gets the time `since`, shortly before the last evaluation, and reports what went wrong after it as a [lapse](Fact::Lapse).
 //!   A lapse fails the evaluation that finds it, and every period that contains its time. One that is recorded already is ignored, so
 //!   what is still wrong needs a fact of its own.
 //!
 //! In a `remedy`, `{seconds}` and `{days}` stand for the limit. A check that can fail in several ways lists its other [`Cause`]s.
 
-use std::{collections::BTreeMap, sync::LazyLock, time::Duration};
+use std::{cmp::Ordering, collections::BTreeMap, sync::LazyLock, time::Duration};
 
-use aesp_proto::{Error, ErrorCode, Timestamp, format_duration, parse_duration, v1};
+use aesp_proto::{Error, ErrorCode, TenantId, Timestamp, format_duration, parse_duration};
 use serde::Deserialize;
+
+use crate::facts::administrators_role;
 
 pub(crate) const PASS: &str = "pass";
 pub(crate) const FAIL: &str = "fail";
@@ -28,7 +30,6 @@ pub(crate) const GAP: &str = "gap";
 pub(crate) const DAY_MS: u64 = 86_400_000;
 /// The measure of what never ends, or never happened.
 pub(crate) const NEVER: u64 = u64::MAX;
-const EVIDENCE: usize = 10;
 
 pub(crate) static CHECKS: LazyLock<Vec<Check>> = LazyLock::new(|| {
     let mut file: BTreeMap<String, Vec<Check>> =
@@ -76,6 +77,9 @@ pub(crate) struct Check {
     one_of: Vec<String>,
     at_most: Option<String>,
     at_least: Option<String>,
+    /// Whether its measures are ages, which grow until something is renewed.
+    #[serde(default)]
+    pub(crate) ages: bool,
     remedy: Option<String>,
     #[serde(default)]
     pub(crate) causes: Vec<Cause>,
@@ -92,18 +96,12 @@ pub(crate) struct Cause {
     pub(crate) remedy: String,
 }
 
-fn with_limit(remedy: &str, limit: u64) -> String {
-    let seconds = (limit / 1_000).max(1);
-    let days = (limit / DAY_MS).max(1);
-    remedy.replace("{seconds}", &seconds.to_string()).replace("{days}", &days.to_string())
-}
-
 impl Check {
     pub(crate) fn find(id: &str) -> Result<&'static Self, Error> {
         CHECKS.iter().find(|check| check.id.eq_ignore_ascii_case(&id.trim().replace('_', "-"))).ok_or_else(
             || {
                 Error::new(ErrorCode::NotFound, format!("there is no check {id:.80?}"))
-                    .remedy("list them: aesp compliance status")
+                    .remedy("list them: aesp compliance status --all")
             },
         )
     }
@@ -131,10 +129,23 @@ impl Check {
         if self.at_least.is_some() { value >= limit } else { value <= limit }
     }
 
+    pub(crate) fn stricter(&self, limit: u64, other: u64) -> u64 {
+        if self.is_within(limit, other) { limit } else { other }
+    }
+
+    pub(crate) fn worst_first(&self, value: u64, other: u64) -> Ordering {
+        if self.at_least.is_some() { value.cmp(&other) } else { other.cmp(&value) }
+    }
+
+    /// Returns the default limit; 0 if the check has no limit.
+    pub(crate) fn default_value(&self) -> u64 {
+        self.strictest([].into_iter())
+    }
+
     /// Returns the strictest of these limits and the default; 0 if the check has no limit.
     pub(crate) fn strictest<'a>(&'a self, limits: impl Iterator<Item = &'a str>) -> u64 {
         let all = limits.chain(self.default_limit()).filter_map(|limit| self.read(limit).ok());
-        all.reduce(|kept, other| if self.is_within(other, kept) { other } else { kept }).unwrap_or_default()
+        all.reduce(|kept, other| self.stricter(kept, other)).unwrap_or_default()
     }
 
     pub(crate) fn show(&self, value: u64) -> String {
@@ -148,7 +159,7 @@ impl Check {
     }
 
     /// Shows a measure as exactly as a reader needs it.
-    fn show_rounded(&self, value: u64) -> String {
+    pub(crate) fn show_rounded(&self, value: u64) -> String {
         let unit =
             [DAY_MS, 1_000].into_iter().find(|unit| value >= 2 * unit && value != NEVER && !self.counts());
         self.show(value - value % unit.unwrap_or(1))
@@ -173,7 +184,13 @@ impl Check {
 
     /// Returns a value of its setting that passes.
     pub(crate) fn wanted(&self, limit: u64) -> String {
-        self.one_of.first().cloned().unwrap_or_else(|| (limit / self.unit()).max(1).to_string())
+        self.one_of.first().cloned().unwrap_or_else(|| self.whole(limit, self.unit()))
+    }
+
+    /// Returns the number of whole units that is closest to the limit and within it.
+    fn whole(&self, limit: u64, unit: u64) -> String {
+        let units = if self.at_least.is_some() { limit.div_ceil(unit) } else { limit / unit };
+        units.max(1).to_string()
     }
 
     pub(crate) fn accepts(&self, fact: &Fact, limit: u64) -> bool {
@@ -189,41 +206,24 @@ impl Check {
         let Some(remedy) = &self.remedy else {
             return format!("aesp tenant config set {key} {}", self.wanted(limit));
         };
-        with_limit(remedy, limit)
+        self.with_limit(remedy, limit)
+    }
+
+    fn with_limit(&self, remedy: &str, limit: u64) -> String {
+        remedy.replace("{seconds}", &self.whole(limit, 1_000)).replace("{days}", &self.whole(limit, DAY_MS))
     }
 
     /// Returns the remedy of the first cause that the evidence shows, or else the check's own.
     pub(crate) fn remedy_for(&self, evidence: &[String], limit: u64) -> String {
         let is_shown = |cause: &&Cause| evidence.iter().any(|line| line.contains(&cause.evidence));
         match self.causes.iter().find(is_shown) {
-            Some(cause) => with_limit(&cause.remedy, limit),
+            Some(cause) => self.with_limit(&cause.remedy, limit),
             None => self.remedy(limit),
         }
     }
 
-    pub(crate) fn judge(&self, facts: &[Fact], limit: u64) -> v1::ComplianceCheck {
-        let (right, wrong): (Vec<_>, Vec<_>) = facts.iter().partition(|fact| self.accepts(fact, limit));
-        let (unknown, wrong): (Vec<&Fact>, Vec<&Fact>) =
-            wrong.into_iter().partition(|fact| matches!(fact, Fact::Unknown(_)));
-        let (status, shown) = [(FAIL, wrong), (NOT_ASSESSED, unknown), (PASS, right)]
-            .into_iter()
-            .find(|(_, facts)| !facts.is_empty())
-            .unwrap_or((NOT_APPLICABLE, Vec::new()));
-        let mut evidence = Vec::from_iter(shown.iter().map(|fact| match fact {
-            Fact::Is(_, how) | Fact::Unknown(how) | Fact::Lapse(_, how) => how.clone(),
-            Fact::Measures(name, value) => format!("{name}: {}", self.show_rounded(*value)),
-        }));
-        evidence.sort();
-        evidence.truncate(EVIDENCE);
-        evidence.extend((shown.len() > EVIDENCE).then(|| format!("and {} more", shown.len() - EVIDENCE)));
-        v1::ComplianceCheck {
-            id: self.id.clone(),
-            title: self.title.clone(),
-            platform: self.platform,
-            status: status.into(),
-            limit: self.show(limit),
-            remedy: self.remedy_for(&evidence, limit),
-            evidence,
-        }
+    /// Returns the remedy with the name that the administrators' role has in this tenant.
+    pub(crate) fn remedy_in(&self, tenant: TenantId, evidence: &[String], limit: u64) -> String {
+        self.remedy_for(evidence, limit).replace("tenant-admin", administrators_role(tenant))
     }
 }

@@ -1,10 +1,14 @@
 //! Frameworks: the built-in files, and those that operators add.
 
-use std::{collections::BTreeSet, sync::LazyLock};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::LazyLock,
+};
 
 use aesp_proto::{Error, ErrorCode, TenantId, v1};
 use aesp_storage::{Blind, Kind, Row, Transaction};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::Value;
 
 use crate::{check::Check, oscal};
 
@@ -43,6 +47,9 @@ pub struct Framework {
     /// Whether its report has a record of processing.
     #[serde(default)]
     pub(crate) processing: bool,
+    /// The limits that it states, by check. Release 0.2.0 reads a row only without them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "texts")]
+    pub(crate) limits: BTreeMap<String, String>,
     pub(crate) controls: Vec<Control>,
 }
 
@@ -61,6 +68,13 @@ pub(crate) struct Control {
 impl Row for Framework {
     const KIND: Kind = Kind::COMPLIANCE_FRAMEWORK;
     type Key = Blind;
+}
+
+/// Reads a table whose numbers may be written without quotes.
+fn texts<'de, D: Deserializer<'de>>(table: D) -> Result<BTreeMap<String, String>, D::Error> {
+    let values = BTreeMap::<String, Value>::deserialize(table)?;
+    let text = |value: Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    Ok(values.into_iter().map(|(name, value)| (name, text(value))).collect())
 }
 
 /// Removes differences of spelling, so that `SOC 2` is `soc2`.
@@ -108,7 +122,36 @@ impl Framework {
                 *check = Check::find(check).map_err(|error| invalid(error.message()))?.id.clone();
             }
         }
+        framework.limits = framework.checked_limits()?;
         Ok(framework)
+    }
+
+    /// Returns the limits in the spelling in which they are stored.
+    fn checked_limits(&self) -> Result<BTreeMap<String, String>, Error> {
+        let invalid = |why: &str| Error::invalid(format!("limits: {why}"));
+        let mut limits = BTreeMap::new();
+        for (id, text) in &self.limits {
+            let check = Check::find(id).map_err(|error| invalid(error.message()))?;
+            let limit = check.read(text).map_err(|error| invalid(error.message()))?;
+            let id = &check.id;
+            if !self.uses(id) {
+                return Err(invalid(&format!("no control has the check {id}")));
+            }
+            if let Some(key) = &check.setting
+                && !check.accepts(&check.of_setting(&check.wanted(limit)), limit)
+            {
+                return Err(invalid(&format!("no value of {key} is within {}", check.show(limit))));
+            }
+            if limits.insert(id.clone(), check.show(limit)).is_some() {
+                return Err(invalid(&format!("{id} is named twice")));
+            }
+        }
+        Ok(limits)
+    }
+
+    /// Returns the limit that it states for a check.
+    pub(crate) fn limit(&self, check: &Check) -> Option<u64> {
+        check.read(self.limits.get(&check.id)?).ok()
     }
 
     fn is_called(&self, name: &str) -> bool {

@@ -1,32 +1,24 @@
-//! Results as fields of an audit event, and what a series of them says about a period. Pure.
+//! What a series of recorded results and lapses says about a period. Pure.
 
-use std::collections::BTreeMap;
-
+use aesp_identity::Snapshot;
 use aesp_proto::v1;
 
-use crate::check::{EXCEPTED, FAIL, GAP, NOT_APPLICABLE, NOT_ASSESSED, PASS};
+use crate::{
+    check::{Check, EXCEPTED, GAP},
+    entries::{self, Evidence},
+    finding::{Finding, is_worse, worst},
+};
 
 /// Results are recorded daily. They count for two hours more, so that a restart is no gap.
 pub(crate) const COVERS_MS: i64 = 26 * 3_600_000;
 const PERIODS: usize = 100;
-const CHECK: &str = "check.";
-const EXCEPTION: &str = "exception.";
 
-/// The status and limit of each check.
-pub(crate) type Results = BTreeMap<String, (String, String)>;
-
-pub(crate) fn results(checks: &[v1::ComplianceCheck]) -> Results {
-    checks.iter().map(|check| (check.id.clone(), (check.status.clone(), check.limit.clone()))).collect()
-}
-
-pub(crate) fn fields(results: &Results, exceptions: &[v1::ComplianceException]) -> Vec<(String, String)> {
-    let results = results
-        .iter()
-        .map(|(id, (status, limit))| (format!("{CHECK}{id}"), format!("{status} {limit}").trim().into()));
-    let exceptions = exceptions.iter().map(|one| {
-        (format!("{EXCEPTION}{}", one.check), format!("{} {} {}", one.until_ms, one.owner_id, one.reason))
-    });
-    results.chain(exceptions).collect()
+/// The events that bear on a period, each kind in the order of the log.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Logged {
+    pub(crate) results: Vec<v1::AuditEvent>,
+    pub(crate) evidence: Vec<v1::AuditEvent>,
+    pub(crate) lapses: Vec<v1::AuditEvent>,
 }
 
 /// Recorded results, and the time that they cover.
@@ -35,65 +27,54 @@ pub(crate) struct Run {
     pub(crate) start_ms: i64,
     pub(crate) end_ms: i64,
     pub(crate) event: v1::AuditEvent,
+    pub(crate) evidence: Evidence,
 }
 
-impl Run {
-    fn result(&self, check: &str) -> (&str, &str) {
-        let field = self.event.metadata.get(&format!("{CHECK}{check}"));
-        field.map_or((GAP, ""), |field| field.split_once(' ').unwrap_or((field, "")))
-    }
-
-    pub(crate) fn exceptions(&self) -> impl Iterator<Item = v1::ComplianceException> {
-        self.event.metadata.iter().filter_map(|(name, value)| {
-            let check = name.strip_prefix(EXCEPTION)?.into();
-            let (until, rest) = value.split_once(' ')?;
-            let (owner, reason) = rest.split_once(' ')?;
-            Some(v1::ComplianceException {
-                check,
-                owner_id: owner.into(),
-                reason: reason.into(),
-                until_ms: until.parse().ok()?,
-            })
-        })
-    }
+/// The part of a lapse that lies in the period.
+#[derive(Debug)]
+pub(crate) struct Stretch {
+    pub(crate) check: &'static Check,
+    pub(crate) event: v1::AuditEvent,
+    start_ms: i64,
+    end_ms: i64,
+    finding: Finding,
 }
 
-/// The runs that cover some of a period, in order, and the rest of it.
+/// The runs that cover some of a period, in order, the rest of it, and its lapses.
 #[derive(Debug, Default)]
 pub(crate) struct Timeline {
     pub(crate) runs: Vec<Run>,
     pub(crate) gaps: Vec<v1::CompliancePeriod>,
-}
-
-/// Returns the worst of some statuses.
-pub(crate) fn worst<'a>(statuses: impl Iterator<Item = &'a str>) -> &'static str {
-    const ORDER: [&str; 6] = [FAIL, GAP, NOT_ASSESSED, EXCEPTED, PASS, NOT_APPLICABLE];
-    let rank = statuses.map(|status| ORDER.iter().position(|one| *one == status).unwrap_or(1)).min();
-    ORDER[rank.unwrap_or(1)]
+    pub(crate) lapses: Vec<Stretch>,
 }
 
 impl Timeline {
-    /// `events` are in the order of the log. One whose fields retention has erased covers nothing.
-    pub(crate) fn of(events: Vec<v1::AuditEvent>, start_ms: i64, end_ms: i64) -> Self {
+    /// Results whose fields retention has erased cover nothing.
+    pub(crate) fn of(logged: Logged, start_ms: i64, end_ms: i64) -> Self {
         let mut timeline = Self::default();
+        let mut evidence = entries::evidence(logged.evidence);
         let mut covered = start_ms;
-        let mut events = events.into_iter().peekable();
+        let mut events = logged.results.into_iter().peekable();
         while let Some(event) = events.next() {
             let next = events.peek().map_or(end_ms, |next| next.timestamp_ms.min(end_ms));
             let run = Run {
                 start_ms: event.timestamp_ms.max(covered),
                 end_ms: next.min(event.timestamp_ms + COVERS_MS),
+                evidence: evidence.remove(&event.event_id).unwrap_or_default(),
                 event,
             };
             // Results that the next replace at once, also by another node's clock, count all the same.
             let is_inside = run.start_ms < run.end_ms || (start_ms..end_ms).contains(&run.event.timestamp_ms);
-            if is_inside && run.event.metadata.keys().any(|name| name.starts_with(CHECK)) {
+            if is_inside && entries::has_results(&run.event) {
                 timeline.gap(covered, run.start_ms);
                 covered = run.end_ms.max(run.start_ms);
                 timeline.runs.push(Run { end_ms: covered, ..run });
             }
         }
         timeline.gap(covered, end_ms);
+        for event in logged.lapses {
+            timeline.lapse(event, start_ms, end_ms);
+        }
         timeline
     }
 
@@ -102,24 +83,129 @@ impl Timeline {
         self.gaps.extend((start_ms < end_ms).then_some(gap));
     }
 
-    pub(crate) fn history(&self, id: &str, title: &str) -> v1::ComplianceHistory {
-        let mut periods = Vec::<v1::CompliancePeriod>::new();
+    fn lapse(&mut self, event: v1::AuditEvent, start_ms: i64, end_ms: i64) {
+        let at = event.timestamp_ms;
+        let Some(lapse) = entries::lapse(&event) else {
+            // An erased lapse could have been of any check.
+            if !self.gaps.iter().any(|gap| (gap.start_ms..gap.end_ms).contains(&at)) {
+                self.gap(at.max(start_ms), (at + 1).min(end_ms));
+            }
+            return;
+        };
+        let until = lapse.until.map_or(at, |until| until.0 + 1).max(lapse.from.0 + 1);
+        let stretch = Stretch {
+            check: lapse.check,
+            start_ms: lapse.from.0.max(start_ms),
+            end_ms: until.min(end_ms),
+            finding: lapse.finding,
+            event,
+        };
+        if stretch.start_ms < stretch.end_ms {
+            self.lapses.push(stretch);
+        }
+    }
+
+    /// Judges a check over the period, by the limit that a framework states for it.
+    pub(crate) fn history(
+        &self,
+        check: &Check,
+        stated: Option<u64>,
+        identity: &Snapshot,
+    ) -> v1::ComplianceHistory {
+        let judged = |finding: &Finding, event: &v1::AuditEvent| {
+            let limit = finding.limit_for(check, stated);
+            v1::CompliancePeriod {
+                status: finding.status(check, limit).into(),
+                limit: check.show(limit),
+                event_id: event.event_id.clone(),
+                evidence: finding.evidence(check, limit, identity),
+                ..Default::default()
+            }
+        };
+        let mut periods = Vec::new();
         for run in &self.runs {
-            let (status, limit) = run.result(id);
-            match periods.last_mut().filter(|last| last.status == status && last.limit == limit) {
-                Some(last) => last.end_ms = run.end_ms,
-                None => periods.push(v1::CompliancePeriod {
-                    status: status.into(),
-                    start_ms: run.start_ms,
-                    end_ms: run.end_ms,
-                    limit: limit.into(),
-                    event_id: run.event.event_id.clone(),
-                }),
+            let period = judged(&entries::finding(check, &run.event, &run.evidence), &run.event);
+            append(
+                &mut periods,
+                v1::CompliancePeriod { start_ms: run.start_ms, end_ms: run.end_ms, ..period },
+            );
+        }
+        for lapse in self.lapses.iter().filter(|lapse| lapse.check.id == check.id) {
+            let period = judged(&lapse.finding, &lapse.event);
+            let period = v1::CompliancePeriod { start_ms: lapse.start_ms, end_ms: lapse.end_ms, ..period };
+            if !is_worse(EXCEPTED, &period.status) {
+                overlay(&mut periods, &period);
             }
         }
-        let status = worst(periods.iter().chain(&self.gaps).map(|period| period.status.as_str())).into();
+        let mut merged = Vec::new();
+        for period in periods {
+            append(&mut merged, period);
+        }
+        self.summarise(check, stated, merged)
+    }
+
+    fn summarise(
+        &self,
+        check: &Check,
+        stated: Option<u64>,
+        mut periods: Vec<v1::CompliancePeriod>,
+    ) -> v1::ComplianceHistory {
+        let status = worst(periods.iter().chain(&self.gaps).map(|period| period.status.as_str()));
+        let evidence = match periods.iter().rfind(|period| period.status == status) {
+            Some(period) => period.evidence.clone(),
+            None => vec!["no results were recorded for some of the period".into()],
+        };
+        let limit = match periods.last() {
+            Some(last) => last.limit.clone(),
+            None => check.show(stated.unwrap_or_else(|| check.default_value())),
+        };
         let further_periods = periods.len().saturating_sub(PERIODS).try_into().unwrap_or(u32::MAX);
         periods.truncate(PERIODS);
-        v1::ComplianceHistory { id: id.into(), title: title.into(), status, periods, further_periods }
+        v1::ComplianceHistory {
+            id: check.id.clone(),
+            title: check.title.clone(),
+            status: status.into(),
+            periods,
+            further_periods,
+            evidence,
+            limit,
+            remedy: String::new(),
+        }
     }
+}
+
+/// Adds a period, or lengthens the last if it has the same result.
+fn append(periods: &mut Vec<v1::CompliancePeriod>, period: v1::CompliancePeriod) {
+    match periods.last_mut() {
+        Some(last) if last.status == period.status && last.limit == period.limit => {
+            last.end_ms = period.end_ms
+        }
+        _ => periods.push(period),
+    }
+}
+
+/// Puts a lapse in the place of the better results of its time.
+fn overlay(periods: &mut Vec<v1::CompliancePeriod>, lapse: &v1::CompliancePeriod) {
+    let first = periods.partition_point(|period| period.end_ms <= lapse.start_ms);
+    let end = periods.partition_point(|period| period.start_ms < lapse.end_ms).max(first);
+    let mut parts = Vec::new();
+    for period in &periods[first..end] {
+        if !is_worse(&lapse.status, &period.status) {
+            parts.push(period.clone());
+            continue;
+        }
+        let start_ms = period.start_ms.max(lapse.start_ms);
+        let end_ms = period.end_ms.min(lapse.end_ms);
+        if period.start_ms < start_ms {
+            parts.push(v1::CompliancePeriod { end_ms: start_ms, ..period.clone() });
+        }
+        parts.push(v1::CompliancePeriod { start_ms, end_ms, ..lapse.clone() });
+        if end_ms < period.end_ms {
+            parts.push(v1::CompliancePeriod { start_ms: end_ms, ..period.clone() });
+        }
+    }
+    if parts.is_empty() {
+        parts.push(lapse.clone());
+    }
+    periods.splice(first..end, parts);
 }

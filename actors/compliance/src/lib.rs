@@ -1,22 +1,28 @@
 //! Evidence that controls operated.
 //!
-//! A check (`data/checks.toml`) judges a setting, or facts that are read from the running Host. A job records the results in the audit
-//! log. A [`Framework`] maps controls to checks, and a report is computed from the recorded results alone. A [`Profile`] sets what a
+//! A check (`data/checks.toml`) judges a setting, or facts that are read from the running Host. Each evaluation records what is new
+//! in the audit log: results with their measures and evidence, and the lapses since the evaluation before. A [`Framework`] maps controls to
+//! checks and states its own limits, by which a report judges those events alone. A [`Profile`] sets what a
 //! framework needs, and afterwards a change that [weakens](weakens_setting) it needs an approval.
 
 mod bundle;
 mod check;
+mod entries;
+mod evaluation;
 mod facts;
+mod finding;
 mod framework;
 mod history;
+mod job;
+mod lapse;
 mod oscal;
 mod profile;
+mod recorded;
 mod render;
 mod report;
 mod runs;
-mod setting_facts;
+mod scope;
 mod settings;
-mod settling;
 
 pub use bundle::{KEYS_FILE, Verified, verify};
 pub use check::{Fact, Facts};

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::{
     Framework,
-    check::{NOT_APPLICABLE, PASS},
+    check::{FAIL, NOT_APPLICABLE, PASS},
     render::time,
 };
 
@@ -95,6 +95,32 @@ pub(crate) fn component(report: &v1::ComplianceReport, framework: &Framework) ->
     } }))
 }
 
+/// Evidence goes into properties, whose values are plain text. A description is Markdown.
+fn evidence(description: &str, limit: &str, lines: &[String]) -> Value {
+    let texts = [("limit", limit)].into_iter().chain(lines.iter().map(|line| ("evidence", line.as_str())));
+    let props = texts.filter(|(_, text)| !text.trim().is_empty()).map(|(name, text)| property(name, text));
+    json!({ "description": description, "props": Vec::from_iter(props) })
+}
+
+fn relevant_evidence(check: &v1::ComplianceHistory) -> Vec<Value> {
+    let mut all = vec![evidence(&format!("{} over the period", check.status), &check.limit, &check.evidence)];
+    for period in &check.periods {
+        let description =
+            format!("{} from {} to {}", period.status, time(period.start_ms), time(period.end_ms));
+        all.push(evidence(&description, &period.limit, &period.evidence));
+    }
+    all
+}
+
+/// OSCAL has no state for what is undecided, so the reason tells it from a failure.
+fn objective_status(status: &str) -> Value {
+    match status {
+        PASS => json!({ "state": "satisfied", "reason": "pass" }),
+        FAIL => json!({ "state": "not-satisfied", "reason": "fail" }),
+        _ => json!({ "state": "not-satisfied", "reason": "other" }),
+    }
+}
+
 pub(crate) fn results(report: &v1::ComplianceReport) -> Value {
     let checked = Vec::from_iter(report.controls.iter().filter(|control| !control.checks.is_empty()));
     let observations = report.checks.iter().map(|check| {
@@ -113,6 +139,7 @@ pub(crate) fn results(report: &v1::ComplianceReport) -> Value {
             "description": format!("{}.\n{}", check.title, String::from_iter(periods)).trim(),
             "props": [property("status", &check.status)],
             "methods": ["TEST"],
+            "relevant-evidence": relevant_evidence(check),
             "collected": time(report.end_ms),
         })
     });
@@ -126,7 +153,7 @@ pub(crate) fn results(report: &v1::ComplianceReport) -> Value {
             "target": {
                 "type": "objective-id",
                 "target-id": format!("{}_obj", control_id(&control.id)),
-                "status": { "state": if control.status == PASS { "satisfied" } else { "not-satisfied" } },
+                "status": objective_status(&control.status),
             },
             "related-observations": Vec::from_iter(observed),
         })

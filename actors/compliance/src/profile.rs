@@ -231,9 +231,9 @@ impl Compliance {
         profile: &'static Profile,
         has_mfa: bool,
     ) -> Result<Plan, Error> {
-        let checks = self.status(tenant, None, false).await?.checks;
-        let may_require_mfa =
-            has_mfa && !checks.iter().any(|check| check.id == "admin-mfa" && check.status == FAIL);
+        let enrolled = Check::find("admin-mfa")?;
+        let finding = self.evaluate(tenant).await?.find(enrolled, None);
+        let may_require_mfa = has_mfa && finding.bare_status(enrolled, 0) != FAIL;
         let limits = self.wiring.retention;
         let planned = self.wiring.store.run(move |tx| {
             Box::pin(async move {

@@ -27,21 +27,42 @@ pub(crate) fn time(ms: i64) -> String {
     Timestamp(ms).rfc3339().unwrap_or_default()
 }
 
+fn evidence(check: &v1::ComplianceHistory) -> String {
+    let limit = if check.limit.is_empty() { String::new() } else { format!(" (limit {})", check.limit) };
+    format!("{}{limit}: {}", check.id, check.evidence.join("; "))
+}
+
 pub(crate) fn csv(report: &v1::ComplianceReport) -> String {
     let mut out = Vec::new();
     let since = time(report.start_ms);
     let until = time(report.end_ms);
     line(
         &mut out,
-        ["id", "title", "responsibility", "status", "checks", "note", "framework", "since", "until"]
-            .into_iter(),
+        [
+            "id",
+            "title",
+            "responsibility",
+            "status",
+            "checks",
+            "note",
+            "framework",
+            "since",
+            "until",
+            "evidence",
+        ]
+        .into_iter(),
     );
     for control in &report.controls {
-        let checks = report.checks.iter().filter(|check| control.checks.contains(&check.id));
-        let checks = Vec::from_iter(checks.map(|check| format!("{}: {}", check.id, check.status))).join("; ");
+        let used = Vec::from_iter(report.checks.iter().filter(|check| control.checks.contains(&check.id)));
+        let checks =
+            Vec::from_iter(used.iter().map(|check| format!("{}: {}", check.id, check.status))).join("; ");
+        let evidence = Vec::from_iter(used.into_iter().map(evidence)).join(" | ");
         let cells =
             [&control.id, &control.title, &control.responsibility, &control.status, &checks, &control.note];
-        line(&mut out, cells.into_iter().chain([&report.framework, &since, &until]).map(String::as_str));
+        line(
+            &mut out,
+            cells.into_iter().chain([&report.framework, &since, &until, &evidence]).map(String::as_str),
+        );
     }
     String::from_utf8_lossy(&out).into_owned()
 }

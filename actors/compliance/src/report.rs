@@ -1,22 +1,29 @@
 //! Computes a report from the results in a tenant's audit log.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+};
 
 use aesp_audit::{Filter, Query};
 use aesp_call::View;
+use aesp_identity::Snapshot;
 use aesp_proto::{Error, TenantId, Timestamp, actions, v1};
 
 use crate::{
     Compliance, Framework,
     check::{CHECKS, DAY_MS, NEVER},
-    facts,
+    entries, facts,
+    finding::worst,
     framework::BUILT_IN,
-    history::{COVERS_MS, Timeline, worst},
+    history::{COVERS_MS, Logged, Timeline},
     oscal, render,
 };
 
 /// Of one report: a change each hour for two years.
 const MAX_RUNS: usize = 20_000;
+/// How long after its end a lapse may still be found, while the Host runs.
+const FOUND_WITHIN_MS: i64 = 2 * 3_600_000;
 const RECIPIENTS: usize = 50;
 const NOTICE: &str = "This report shows what the Host's own checks recorded. It is not an audit or a certification, and says nothing of \
                       controls that are the operator's alone.";
@@ -80,9 +87,19 @@ impl Format {
 }
 
 /// Returns what the timeline says of each control.
-pub(crate) fn assess(framework: &Framework, timeline: &Timeline) -> v1::ComplianceReport {
+pub(crate) fn assess(
+    tenant: TenantId,
+    framework: &Framework,
+    timeline: &Timeline,
+    identity: &Snapshot,
+) -> v1::ComplianceReport {
     let used = CHECKS.iter().filter(|check| framework.uses(&check.id));
-    let checks = Vec::from_iter(used.map(|check| timeline.history(&check.id, &check.title)));
+    let checks = Vec::from_iter(used.map(|check| {
+        let history = timeline.history(check, framework.limit(check), identity);
+        let limit = check.read(&history.limit).unwrap_or_default();
+        let remedy = check.remedy_in(tenant, &history.evidence, limit);
+        v1::ComplianceHistory { remedy, ..history }
+    }));
     let controls = framework.controls.iter().map(|control| {
         let status = match (control.checks.is_empty(), control.responsibility.as_str()) {
             (true, "product") => "by_design",
@@ -100,8 +117,8 @@ pub(crate) fn assess(framework: &Framework, timeline: &Timeline) -> v1::Complian
             note: control.note.clone(),
         }
     });
-    let exceptions =
-        timeline.runs.iter().flat_map(|run| run.exceptions()).filter(|one| framework.uses(&one.check));
+    let exceptions = timeline.runs.iter().flat_map(|run| entries::exceptions(&run.event, &run.evidence));
+    let exceptions = exceptions.filter(|one| framework.uses(&one.check));
     let exceptions = BTreeMap::from_iter(exceptions.map(|one| ((one.check.clone(), one.until_ms), one)));
     let mapping = if BUILT_IN.contains(framework) { MAPPING } else { "The mapping is the operator's own." };
     v1::ComplianceReport {
@@ -131,30 +148,25 @@ impl Compliance {
         format: Option<Format>,
         keys: &v1::GetLogKeysResponse,
     ) -> Result<v1::ComplianceReport, Error> {
-        self.first_results(tenant).await?;
+        // What has happened since the last evaluation belongs to the period too.
+        Box::pin(self.update(tenant, None)).await?;
         let view = self.wiring.views.get(tenant).await?;
         let now = self.wiring.clock.now().0;
         let end_ms = if end_ms == 0 { now + 1 } else { end_ms.min(now + 1) };
         if start_ms < 0 || start_ms >= end_ms {
             return Err(Error::invalid("the period must begin in the past, and before it ends"));
         }
-        let events = self
-            .events(tenant, &actions::COMPLIANCE_RESULTS, start_ms - COVERS_MS, end_ms, MAX_RUNS + 1)
-            .await?;
-        if events.len() > MAX_RUNS {
-            return Err(Error::invalid(format!("the period has more than {MAX_RUNS} recorded results"))
-                .remedy("ask for a shorter one"));
-        }
-        let first = events.first().map_or(view.tenant.row().created_at.0, |first| first.timestamp_ms);
+        let logged = Box::pin(self.logged(tenant, start_ms..end_ms, now)).await?;
+        let first = logged.results.first().map_or(view.tenant.row().created_at.0, |first| first.timestamp_ms);
         let start_ms = if start_ms == 0 { first.min(end_ms - 1) } else { start_ms };
-        let timeline = Timeline::of(events, start_ms, end_ms);
+        let timeline = Timeline::of(logged, start_ms, end_ms);
         let mut report = v1::ComplianceReport {
             tenant_id: tenant.to_string(),
             tenant_name: view.tenant.row().name.clone(),
             start_ms,
             end_ms,
             generated_at_ms: now,
-            ..assess(framework, &timeline)
+            ..assess(tenant, framework, &timeline, &view.identity)
         };
         if framework.processing {
             report.processing = self.processing(&view).await?;
@@ -167,7 +179,35 @@ impl Compliance {
         Ok(v1::ComplianceReport { files, ..report })
     }
 
-    /// Returns the first events of an action in a period. Those that clients have reported don't count.
+    async fn logged(&self, tenant: TenantId, period: Range<i64>, now_ms: i64) -> Result<Logged, Error> {
+        let too_many = |what: &str| {
+            Error::invalid(format!("the period has more than {MAX_RUNS} recorded {what}"))
+                .remedy("ask for a shorter one")
+        };
+        let start_ms = period.start - COVERS_MS;
+        let results =
+            self.events(tenant, &actions::COMPLIANCE_RESULTS, start_ms, period.end, MAX_RUNS + 1).await?;
+        if results.len() > MAX_RUNS {
+            return Err(too_many("results"));
+        }
+        let evidence =
+            self.events(tenant, &actions::COMPLIANCE_EVIDENCE, start_ms, period.end, usize::MAX).await?;
+
+        // A lapse is recorded when it is found, at the latest with the first results that come well after it.
+        let late_ms = period.end + FOUND_WITHIN_MS;
+        let mut end_ms = now_ms + 1;
+        if late_ms < end_ms {
+            let later = self.events(tenant, &actions::COMPLIANCE_RESULTS, late_ms, end_ms, 1).await?;
+            end_ms = later.first().map_or(end_ms, |first| first.timestamp_ms + 1);
+        }
+        let lapses = self.events(tenant, &actions::COMPLIANCE_LAPSE, start_ms, end_ms, MAX_RUNS + 1).await?;
+        if lapses.len() > MAX_RUNS {
+            return Err(too_many("lapses"));
+        }
+        Ok(Logged { results, evidence, lapses })
+    }
+
+    /// Returns the first events of an action in a period.
     pub(crate) async fn events(
         &self,
         tenant: TenantId,
@@ -176,9 +216,21 @@ impl Compliance {
         end_ms: i64,
         most: usize,
     ) -> Result<Vec<v1::AuditEvent>, Error> {
-        let filter = Filter { actions: vec![action.into()], external: Some(false), ..Filter::default() };
-        let start = Some(Timestamp(start_ms.max(0)));
-        let end = Some(Timestamp(end_ms));
+        let filter = Filter { actions: vec![action.into()], ..Filter::default() };
+        self.search(tenant, filter, start_ms..end_ms, most).await
+    }
+
+    /// Returns the first events of a period that pass the filter. Those that clients have reported don't count.
+    pub(crate) async fn search(
+        &self,
+        tenant: TenantId,
+        filter: Filter,
+        period: Range<i64>,
+        most: usize,
+    ) -> Result<Vec<v1::AuditEvent>, Error> {
+        let filter = Filter { external: Some(false), ..filter };
+        let start = Some(Timestamp(period.start.max(0)));
+        let end = Some(Timestamp(period.end));
         let mut query = Query { start, end, filter, limit: most.min(500), ..Query::new(tenant) };
         let mut events = Vec::new();
         loop {

@@ -1,42 +1,28 @@
-//! Evaluates the checks, and records their results: daily, after changes and on request.
+//! Evaluates the checks, and records what each evaluation has found.
 
-use std::{
-    collections::{BTreeMap, HashMap},
-    sync::Arc,
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use aesp_accounts::Accounts;
-use aesp_audit::{Event, Filter, Query, Recorder};
+use aesp_audit::Recorder;
 use aesp_call::Views;
 use aesp_cluster::{Fence, Ownership};
+use aesp_identity::Snapshot;
 use aesp_metrics::Register;
-use aesp_proto::{
-    Clock, Entropy, Error, Revision, TenantId, Timestamp, actions,
-    v1::{self, EventType, Outcome},
-};
+use aesp_proto::{Clock, Entropy, Error, TenantId, Timestamp, v1};
 use aesp_search::Index;
-use aesp_storage::{Kind, Row, Store, Transaction};
-use aesp_supervision::{JobError, Jobs, Schedule, TenantJob};
+use aesp_storage::Store;
+use aesp_supervision::Jobs;
 use async_trait::async_trait;
 use prometheus::{IntCounterVec, Registry};
-use serde::{Deserialize, Serialize};
 
 use crate::{
-    Fact, Facts, Framework, Settings,
-    check::{CHECKS, EXCEPTED, FAIL},
-    facts::{Reader, administrators_role},
-    history::{self, Results},
-    setting_facts,
-    settling::Settling,
+    Facts, Framework,
+    check::CHECKS,
+    entries,
+    evaluation::Evaluation,
+    job::{Job, SCHEDULE},
+    recorded::{Recorded, Step},
 };
-
-const MINUTE: Duration = Duration::from_secs(60);
-const DAY: Duration = Duration::from_secs(86_400);
-const JOB: Schedule = Schedule::new("compliance", MINUTE).optional();
-/// Backups, sinks and nodes fail without a change on record.
-const PLATFORM_EVERY: Duration = Duration::from_secs(300);
-const PLATFORM: TenantId = TenantId::PLATFORM;
 
 /// What only the node knows.
 #[async_trait]
@@ -67,41 +53,13 @@ pub struct Compliance {
     failures: IntCounterVec,
 }
 
-/// The results that were last recorded.
-#[derive(Clone, Serialize, Deserialize)]
-struct Recorded {
-    /// When their evaluation began.
-    at: Timestamp,
-    /// When they are recorded again, changed or not.
-    due: Timestamp,
-    results: Results,
-}
-
-impl Row for Recorded {
-    const KIND: Kind = Kind::COMPLIANCE_RESULTS;
-    type Key = ();
-}
-
-#[derive(Clone)]
-struct Evaluation {
-    at: Timestamp,
-    checks: Vec<v1::ComplianceCheck>,
-    settings: Settings,
-    recorded: Option<Recorded>,
-}
-
-impl Recorded {
-    /// Returns whether the check fails now, and did not in these results.
-    fn has_begun_to_fail(&self, check: &v1::ComplianceCheck) -> bool {
-        check.status == FAIL && self.results.get(&check.id).is_some_and(|(status, _)| status != FAIL)
-    }
-}
-
-impl Evaluation {
-    fn has_new_platform_failure(&self) -> bool {
-        let Some(recorded) = &self.recorded else { return false };
-        self.checks.iter().any(|check| check.platform && recorded.has_begun_to_fail(check))
-    }
+/// What recording an evaluation has done.
+struct Stored {
+    /// When the evaluation began whose results the log got last.
+    recorded_at: Timestamp,
+    /// The time of each check's last lapse that was recorded before.
+    lapsed: BTreeMap<String, Timestamp>,
+    failed: Vec<String>,
 }
 
 impl Compliance {
@@ -122,15 +80,12 @@ impl Compliance {
         )?;
         let compliance = Self { wiring: Arc::new(wiring), failures };
         let own = compliance.clone();
-        jobs.per_tenant(JOB, ownership, move || Job {
-            compliance: own.clone(),
-            evaluated: HashMap::new(),
-            settling: Settling::default(),
-        });
+        jobs.per_tenant(SCHEDULE, ownership, move || Job::new(own.clone()));
         Ok(compliance)
     }
 
-    /// Evaluates the checks, and records the results if `records`. Returns those of the framework, or all.
+    /// Evaluates the checks, and returns all, or those of the framework by its limits. The results are recorded if they are new, so that no
+    /// report passes what this has shown to fail; with `records` they are recorded anyway.
     ///
     /// # Errors
     /// Those of the store and the audit log.
@@ -140,234 +95,94 @@ impl Compliance {
         framework: Option<&Framework>,
         records: bool,
     ) -> Result<v1::ComplianceStatus, Error> {
-        let evaluation = self.evaluate(tenant).await?;
-        if records {
-            self.record(tenant, &evaluation, None).await?;
-        }
-        let Evaluation { at, mut checks, settings, recorded } = evaluation;
-        checks.retain(|check| framework.is_none_or(|framework| framework.uses(&check.id)));
-        let recorded_at = if records { at } else { recorded.map(|recorded| recorded.at).unwrap_or_default() };
+        let evaluation = Arc::new(self.evaluate(tenant).await?);
+        let stored = self.record(Arc::clone(&evaluation), records, None).await?;
+        let view = self.wiring.views.get(tenant).await?;
         Ok(v1::ComplianceStatus {
-            checks,
-            settings: Some(settings.to_wire(at)),
-            recorded_at_ms: recorded_at.0,
+            checks: shown(&evaluation, &stored.lapsed, framework, &view.identity),
+            settings: Some(evaluation.settings.to_wire(evaluation.at)),
+            recorded_at_ms: stored.recorded_at.0,
+            chosen_frameworks: evaluation.scope.chosen.iter().map(|one| one.id.clone()).collect(),
         })
     }
 
-    /// Returns the last recorded results, which it records now if there are none yet.
-    pub(crate) async fn first_results(&self, tenant: TenantId) -> Result<Results, Error> {
-        if let Some(recorded) = self.recorded(tenant).await? {
-            return Ok(recorded.results);
-        }
-        let evaluation = self.evaluate(tenant).await?;
-        self.record(tenant, &evaluation, None).await?;
-        Ok(history::results(&evaluation.checks))
+    /// Evaluates the checks, and records what is new.
+    pub(crate) async fn update(&self, tenant: TenantId, fence: Option<Fence>) -> Result<(), Error> {
+        let evaluation = Arc::new(self.evaluate(tenant).await?);
+        self.record(evaluation, false, fence).await?;
+        Ok(())
     }
 
-    async fn recorded(&self, tenant: TenantId) -> Result<Option<Recorded>, Error> {
+    pub(crate) async fn recorded(&self, tenant: TenantId) -> Result<Option<Recorded>, Error> {
         self.wiring
             .store
             .run(move |tx| Box::pin(async move { Ok::<_, Error>(tx.get::<Recorded>(tenant, &()).await?) }))
             .await
     }
 
-    /// The future is boxed because a tenant's evaluation may wait for the platform's.
-    fn evaluate(&self, tenant: TenantId) -> futures::future::BoxFuture<'_, Result<Evaluation, Error>> {
-        Box::pin(async move {
-            let wiring = &*self.wiring;
-            let at = self.wiring.clock.now();
-            let settings = wiring.store.run(move |tx| Box::pin(Settings::load(tx, tenant))).await?;
-            let view = wiring.views.get(tenant).await?;
-            let recorded = self.recorded(tenant).await?;
-            let since = recorded.as_ref().map_or(at, |recorded| recorded.at);
-            let mut facts = Reader { wiring, view: &view, now: at, since }.read(&settings).await?;
-            for (id, more) in wiring.store.run(move |tx| Box::pin(setting_facts::read(tx, tenant))).await? {
-                facts.entry(id).or_default().extend(more);
-            }
-            let mut of_platform = None;
-            if tenant == PLATFORM {
-                facts.extend(wiring.platform.facts(at, since).await?);
-            } else {
-                of_platform = Some(self.first_results(PLATFORM).await?);
-            }
-            let excepted = BTreeMap::from_iter(settings.exceptions(at));
-            let unknown = [Fact::Unknown("it has not been evaluated yet".into())];
-            let checks = CHECKS.iter().map(|check| {
-                let facts = facts.get(check.id.as_str()).map_or(&unknown[..], Vec::as_slice);
-                let mut result = check.judge(facts, settings.limit(check));
-                result.remedy = result.remedy.replace("tenant-admin", administrators_role(tenant));
-                // The platform's evidence names its nodes, sinks and archives.
-                if check.platform
-                    && let Some((status, limit)) = of_platform.as_ref().and_then(|all| all.get(&check.id))
-                {
-                    result.status = status.clone();
-                    result.limit = limit.clone();
-                    result.evidence = vec!["as last recorded by the platform".into()];
-                } else if result.status == FAIL && excepted.contains_key(&check.id) {
-                    result.status = EXCEPTED.into();
-                }
-                result
-            });
-            let checks = checks.collect();
-            Ok(Evaluation { at, checks, recorded, settings })
-        })
-    }
-
     async fn record(
         &self,
-        tenant: TenantId,
-        evaluation: &Evaluation,
+        evaluation: Arc<Evaluation>,
+        is_requested: bool,
         fence: Option<Fence>,
-    ) -> Result<(), Error> {
-        let evaluation = Arc::new(evaluation.clone());
+    ) -> Result<Stored, Error> {
+        let tenant = evaluation.tenant;
         let entropy = self.wiring.entropy.clone();
-        let failed = self.wiring.recorder.record(move |tx| {
+        let stored = self.wiring.recorder.record_for(tenant, move |tx| {
             let evaluation = Arc::clone(&evaluation);
             let entropy = entropy.clone();
             Box::pin(async move {
                 if let Some(fence) = fence {
                     fence.check(tx).await?;
                 }
-                store(tx, tenant, &evaluation, &entropy).await
+                let before = tx.get::<Recorded>(tenant, &()).await?;
+                let step = Step::of(before.as_ref(), &evaluation, is_requested);
+                tx.put(tenant, &(), &step.next).await?;
+                let stored = Stored {
+                    recorded_at: step.next.at,
+                    lapsed: before.map(|before| before.lapsed).unwrap_or_default(),
+                    failed: step.failed.iter().map(|check| check.id.clone()).collect(),
+                };
+                Ok::<_, Error>((stored, entries::events(&step, &evaluation, &entropy)))
             })
         });
-        for check in failed.await? {
-            self.failures.with_label_values(&[check]).inc();
+        let stored = stored.await?;
+        for check in &stored.failed {
+            self.failures.with_label_values(&[check.as_str()]).inc();
         }
-        Ok(())
+        Ok(stored)
     }
 }
 
-/// Stores the results, and returns the checks that have begun to fail, with the events.
-async fn store(
-    tx: &Transaction,
-    tenant: TenantId,
-    Evaluation { at, checks, settings, .. }: &Evaluation,
-    entropy: &Entropy,
-) -> Result<(Vec<String>, Vec<Event>), Error> {
-    let before = tx.get::<Recorded>(tenant, &()).await?;
-    // Another evaluation began later, and has ended first.
-    if before.as_ref().is_some_and(|before| before.at > *at) {
-        return Ok(Default::default());
-    }
-    let due =
-        settings.exceptions(*at).map(|(_, exception)| exception.until).fold(at.plus(DAY), Timestamp::min);
-    let results = history::results(checks);
-    let mut run =
-        Event::new(entropy, tenant, EventType::SystemEvent, actions::COMPLIANCE_RESULTS, Outcome::Success);
-    run.details.resource = "compliance".into();
-    run.details.fields = history::fields(&results, &settings.to_wire(*at).exceptions);
-    tx.put(tenant, &(), &Recorded { at: *at, due, results }).await?;
-    let mut failed = Vec::new();
-    let mut events = vec![run];
-    for check in checks.iter().filter(|check| tenant == PLATFORM || !check.platform) {
-        if before.as_ref().is_some_and(|before| before.has_begun_to_fail(check)) {
-            let mut event = Event::new(
-                entropy,
-                tenant,
-                EventType::SystemEvent,
-                actions::COMPLIANCE_FAILED,
-                Outcome::Failure,
-            );
-            event.details.resource = format!("check:{}", check.id);
-            event.details.reason = check.title.clone();
-            event.details.fields.push(("remedy".into(), check.remedy.clone()));
-            events.push(event);
-            failed.push(check.id.clone());
-        }
-    }
-    Ok((failed, events))
-}
-
-struct Job {
-    compliance: Compliance,
-    /// When this node last evaluated each tenant, and at which revision.
-    evaluated: HashMap<TenantId, (Timestamp, Revision)>,
-    settling: Settling,
-}
-
-impl Job {
-    /// Returns whether the results may be others than the recorded ones.
-    async fn has_changed(
-        &self,
-        tenant: TenantId,
-        recorded: &Recorded,
-        revision: Revision,
-    ) -> Result<bool, Error> {
-        let wiring = &self.compliance.wiring;
-        let (at, then) = self.evaluated.get(&tenant).copied().unwrap_or((recorded.at, revision));
-        let platform_has_changed = match self.compliance.recorded(PLATFORM).await? {
-            _ if tenant == PLATFORM => wiring.clock.now().since(at) >= PLATFORM_EVERY,
-            platform => platform.is_some_and(|platform| {
-                let mut checks = CHECKS.iter().filter(|check| check.platform);
-                checks.any(|check| platform.results.get(&check.id) != recorded.results.get(&check.id))
-            }),
+/// Returns the checks as `status` shows them, with the lapses that are later than `lapsed`.
+pub(crate) fn shown(
+    evaluation: &Evaluation,
+    lapsed: &BTreeMap<String, Timestamp>,
+    framework: Option<&Framework>,
+    identity: &Snapshot,
+) -> Vec<v1::ComplianceCheck> {
+    let scope = &evaluation.scope;
+    let used = CHECKS.iter().filter(|check| framework.is_none_or(|framework| framework.uses(&check.id)));
+    let checks = used.map(|check| {
+        let known = lapsed.get(&check.id).copied().unwrap_or_default();
+        let finding = evaluation.find(check, Some(known));
+        let limit = match framework {
+            Some(framework) => finding.limit_for(check, framework.limit(check)),
+            None => scope.chosen_limit(check, &finding),
         };
-        if platform_has_changed || then != revision {
-            return Ok(true);
+        // Without a framework, the remedy is one that no framework's report will fail.
+        let wanted = if framework.is_some() { limit } else { scope.strictest(check, &finding) };
+        let evidence = finding.evidence(check, limit, identity);
+        v1::ComplianceCheck {
+            id: check.id.clone(),
+            title: check.title.clone(),
+            platform: check.platform,
+            status: finding.status(check, limit).into(),
+            limit: check.show(limit),
+            remedy: check.remedy_in(evaluation.tenant, &evidence, wanted),
+            evidence,
+            chosen: scope.chosen.iter().any(|chosen| chosen.uses(&check.id)),
         }
-        // A change is stamped a moment before it can be read.
-        let start = Some(Timestamp(at.0 - 10_000));
-        let filter = Filter {
-            kinds: vec![EventType::ConfigurationChange],
-            external: Some(false),
-            ..Filter::default()
-        };
-        let found = wiring.index.search(&Query { start, filter, limit: 1, ..Query::new(tenant) }).await?.page;
-        Ok(!found.events.is_empty() || !found.next_cursor.is_empty())
-    }
-}
-
-#[async_trait]
-impl TenantJob for Job {
-    /// A tenant in its first minute is being set up.
-    async fn tenants(&mut self) -> Result<Vec<TenantId>, JobError> {
-        let wiring = &self.compliance.wiring;
-        let mut tenants = Vec::new();
-        let mut after = None;
-        let now = wiring.clock.now();
-        loop {
-            let page = wiring.store.run(move |tx| {
-                Box::pin(async move { Ok::<_, Error>(aesp_tenant::list(tx, after, 500).await?) })
-            });
-            let page = page.await?;
-            let Some(last) = page.last() else { break };
-            after = Some(last.id);
-            let due = page.iter().filter(|row| {
-                row.status != aesp_tenant::Status::Deleted && now.since(row.created_at) >= MINUTE
-            });
-            tenants.extend(due.map(|row| row.id));
-        }
-        tenants.sort_by_key(|tenant| *tenant != PLATFORM);
-        Ok(tenants)
-    }
-
-    async fn run(&mut self, tenant: TenantId, fence: Fence) -> Result<(), JobError> {
-        let compliance = &self.compliance;
-        let wiring = &self.compliance.wiring;
-        let revision = wiring
-            .store
-            .run(move |tx| Box::pin(async move { Ok::<_, Error>(tx.revision(tenant).await?) }))
-            .await?;
-        let current = compliance.recorded(tenant).await?.filter(|recorded| wiring.clock.now() < recorded.due);
-        if let Some(recorded) = &current
-            && !self.has_changed(tenant, recorded, revision).await?
-        {
-            return Ok(());
-        }
-        let evaluation = compliance.evaluate(tenant).await?;
-        if tenant == PLATFORM && !self.settling.step(evaluation.at, evaluation.has_new_platform_failure()) {
-            return Ok(());
-        }
-        // An exception that was added must end on time.
-        let ends_first =
-            |due| evaluation.settings.exceptions(evaluation.at).any(|(_, exception)| exception.until < due);
-        if current.is_none_or(|recorded| {
-            recorded.results != history::results(&evaluation.checks) || ends_first(recorded.due)
-        }) {
-            compliance.record(tenant, &evaluation, Some(fence)).await?;
-        }
-        self.evaluated.insert(tenant, (evaluation.at, revision));
-        Ok(())
-    }
+    });
+    checks.collect()
 }

@@ -1,14 +1,16 @@
 use std::{collections::BTreeSet, fmt::Write as _, fs};
 
-use aesp_proto::v1;
+use aesp_identity::Snapshot;
+use aesp_proto::{TenantId, v1};
 use proptest::prelude::*;
 use serde_json::json;
 
 use crate::{
     Fact, Framework,
     check::{CHECKS, Check, DAY_MS, NEVER},
+    finding::Finding,
     framework::BUILT_IN,
-    history::{COVERS_MS, Timeline, fields},
+    history::{COVERS_MS, Logged, Timeline},
     profile::{PROFILES, unmasks},
     render,
     report::{MAPPING, assess},
@@ -26,12 +28,16 @@ checks = ["Admin_MFA"]
 "#;
 
 fn run(at_ms: i64, status: &str) -> v1::AuditEvent {
-    let results = [("admin-mfa".to_owned(), (status.to_owned(), String::new()))].into();
-    v1::AuditEvent {
-        timestamp_ms: at_ms,
-        metadata: fields(&results, &[]).into_iter().collect(),
-        ..Default::default()
-    }
+    let metadata = [("check.admin-mfa".to_owned(), status.to_owned())].into();
+    v1::AuditEvent { timestamp_ms: at_ms, metadata, ..Default::default() }
+}
+
+fn timeline(results: Vec<v1::AuditEvent>, start_ms: i64, end_ms: i64) -> Timeline {
+    Timeline::of(Logged { results, ..Logged::default() }, start_ms, end_ms)
+}
+
+fn report(framework: &Framework, timeline: &Timeline) -> v1::ComplianceReport {
+    assess(TenantId::PLATFORM, framework, timeline, &Snapshot::empty(TenantId::PLATFORM))
 }
 
 #[test]
@@ -47,6 +53,11 @@ fn the_data_files_agree() {
     }
     for profile in PROFILES.iter() {
         let framework = BUILT_IN.iter().find(|one| one.id == profile.framework).unwrap();
+        for check in CHECKS.iter().filter(|check| profile.enforces(&check.id)) {
+            let set = check.strictest(profile.limit(check).into_iter());
+            let is_met = framework.limit(check).is_none_or(|stated| check.is_within(set, stated));
+            assert!(is_met, "the profile {} misses its framework's limit of {}", profile.name, check.id);
+        }
         for id in profile.enforces.iter().chain(profile.limits.keys()) {
             assert!(framework.uses(id), "{} doesn't use {id}", framework.id);
         }
@@ -61,12 +72,18 @@ fn the_data_files_agree() {
 fn a_check_names_what_fails_it() {
     let check = Check::find("api-key-age").unwrap();
     let age = |name: &str, ms| Fact::Measures(name.into(), ms);
-    let judged =
-        check.judge(&[age("new", 90 * DAY_MS), age("old", 91 * DAY_MS + 5), age("lost", NEVER)], 90 * DAY_MS);
-    assert_eq!((&*judged.status, &*judged.limit), ("fail", "90d"));
-    assert_eq!(judged.evidence, ["lost: never", "old: 91d"]);
-    assert_eq!(check.judge(&[], 1).status, "not_applicable");
-    assert_eq!(check.judge(&vec![age("a", 1); 12], 1).evidence[10], "and 2 more");
+    let limit = 90 * DAY_MS;
+    let judged = |facts: &[Fact]| {
+        let finding = Finding::of(check, facts, limit);
+        let evidence = finding.evidence(check, limit, &Snapshot::empty(TenantId::PLATFORM));
+        format!("{}; {}", finding.status(check, limit), evidence.join("; "))
+    };
+    let unknown = Fact::Unknown("unread".into());
+    let ages = [age("new", limit), age("old", 91 * DAY_MS + 5), age("lost", NEVER), unknown.clone()];
+    assert_eq!(judged(&ages), "fail; lost: never; old: 91d");
+    assert_eq!(judged(&[age("new", limit), unknown]), "not_assessed; unread");
+    assert_eq!(judged(&[]), "not_applicable; ");
+    assert!(judged(&vec![age("a", 1); 12]).ends_with("a: 1ms; and 2 more"));
     check.read("90").expect_err("a number without a unit could be anything");
 }
 
@@ -74,7 +91,7 @@ fn a_check_names_what_fails_it() {
 fn a_period_with_a_gap_reports_the_gap() {
     let framework = Framework::read(OWN).unwrap();
     let status = |events: &[v1::AuditEvent], hours: (i64, i64)| {
-        let report = assess(&framework, &Timeline::of(events.to_vec(), hours.0 * HOUR_MS, hours.1 * HOUR_MS));
+        let report = report(&framework, &timeline(events.to_vec(), hours.0 * HOUR_MS, hours.1 * HOUR_MS));
         let gaps =
             Vec::from_iter(report.gaps.iter().map(|gap| (gap.start_ms / HOUR_MS, gap.end_ms / HOUR_MS)));
         (report.controls[0].status.clone(), gaps)
@@ -104,8 +121,8 @@ proptest! {
             run(at, if *fails { "fail" } else { "pass" })
         }));
         let fails = events.iter().zip(&steps).any(|(event, (_, fails))| *fails && (start..end).contains(&event.timestamp_ms));
-        let timeline = Timeline::of(events, start, end);
-        prop_assert!(!fails || timeline.history("admin-mfa", "").status == "fail");
+        let timeline = timeline(events, start, end);
+        prop_assert!(!fails || report(&Framework::read(OWN).unwrap(), &timeline).checks[0].status == "fail");
         prop_assert!(timeline.runs.iter().all(|run| run.end_ms - run.start_ms <= COVERS_MS));
         let mut parts = Vec::from_iter(timeline.runs.iter().map(|run| (run.start_ms, run.end_ms)));
         parts.extend(timeline.gaps.iter().map(|gap| (gap.start_ms, gap.end_ms)));
@@ -132,8 +149,30 @@ fn a_framework_is_read_as_editors_save_it_or_refused_with_its_cause() {
 }
 
 #[test]
+fn a_framework_s_limits_are_read_as_people_write_them_or_refused() {
+    let with = |limits: &str| {
+        let checks = "['admin-count', 'api-key-age', 'unused-accounts-disabled', 'admin-mfa']";
+        Framework::read(&format!("{}[limits]\n{limits}", OWN.replace("[\"Admin_MFA\"]", checks)))
+    };
+    let framework = with("Admin_Count = 3\napi-key-age = '2w'").unwrap();
+    assert_eq!(Vec::from_iter(framework.limits.values()), ["3", "14d"]);
+    assert_eq!(Framework::read(&framework.to_toml()).unwrap(), framework);
+    assert_eq!(serde_json::from_value::<Framework>(json!(framework)).unwrap(), framework);
+    for (limits, cause) in [
+        ("api-key-age = 90", "written like 365d"),
+        ("admin-mfa = '1d'", "has no limit"),
+        ("login-idle-timeout = '5m'", "no control has"),
+        ("unused-accounts-disabled = '12h'", "no value of"),
+        ("admin-count = 2\nadmin_count = 3", "named twice"),
+    ] {
+        let error = with(limits).unwrap_err();
+        assert!(error.message().contains(cause), "{error}");
+    }
+}
+
+#[test]
 fn a_framework_s_text_stays_text() {
-    let report = assess(&Framework::read(OWN).unwrap(), &Timeline::default());
+    let report = report(&Framework::read(OWN).unwrap(), &Timeline::default());
     let page = render::html(&report).unwrap();
     assert!(page.contains("alert(1)") && !page.contains("<script") && !page.contains("<b>Ours"));
     assert!(render::csv(&report).contains("\"'=1+1\""));
@@ -172,11 +211,18 @@ fn page(framework: &Framework) -> String {
     }
     let others = Vec::from_iter(others.iter().map(|control| control.id.as_str()));
     let lines = Vec::from_iter(others.chunks(10).map(|ids| ids.join(", ")));
+    if !framework.limits.is_empty() {
+        page += "\n## Limits\n\n| check | limit |\n|---|---|\n";
+    }
+    for (check, limit) in &framework.limits {
+        writeln!(page, "| `{check}` | {limit} |").unwrap();
+    }
     format!("{page}\n## The operator's alone\n\n{}.\n", lines.join(",\n"))
 }
 
 fn checks_page() -> String {
-    let mut page = "# Checks\n\nThe [guide](../guides/compliance.md) says how they run. A profile sets the checks that name it, to the limit in brackets.\n\n\
+    let mut page = "# Checks\n\nThe [guide](../guides/compliance.md) says how they run. A profile sets the checks that name it, to the limit in brackets.\n\
+                    A framework's page has the limits that it states, which replace these.\n\n\
                     | check | of | passes if | limit | profiles | remedy |\n|---|---|---|---|---|---|\n"
         .to_owned();
     for check in CHECKS.iter() {

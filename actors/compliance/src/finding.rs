@@ -1,0 +1,217 @@
+//! What an evaluation found for one check, in a form that any limit can judge. Pure.
+
+use std::collections::BTreeMap;
+
+use aesp_identity::Snapshot;
+use aesp_proto::PrincipalId;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    Fact,
+    check::{Check, EXCEPTED, FAIL, GAP, NOT_APPLICABLE, NOT_ASSESSED, PASS},
+};
+
+/// Lines of evidence that are shown or recorded.
+const LINES: usize = 10;
+/// Characters of a line that are recorded.
+const LINE_CHARS: usize = 200;
+const WORST_FIRST: [&str; 6] = [FAIL, GAP, NOT_ASSESSED, EXCEPTED, PASS, NOT_APPLICABLE];
+
+/// The finding of each check, by its id.
+pub(crate) type Findings = BTreeMap<String, Finding>;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Finding {
+    /// Its status if every measure is within the limit.
+    status: String,
+    /// The facts, other than measures, that give that status.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    notes: Vec<String>,
+    /// How many further notes were left out.
+    further: usize,
+    /// The worst first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) measures: Vec<Measure>,
+    /// The tenant's limit, or 0 if the check has none.
+    pub(crate) limit: u64,
+    /// Whether the check has an exception.
+    pub(crate) excepted: bool,
+    /// Whether only its status under `limit` is known.
+    summary: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Measure {
+    pub(crate) name: String,
+    pub(crate) value: u64,
+}
+
+fn rank(status: &str) -> usize {
+    WORST_FIRST.iter().position(|one| *one == status).unwrap_or(1)
+}
+
+pub(crate) fn is_worse(status: &str, other: &str) -> bool {
+    rank(status) < rank(other)
+}
+
+/// Returns the worst of some statuses. None at all, or an unknown one, is a gap.
+pub(crate) fn worst<'a>(statuses: impl Iterator<Item = &'a str>) -> &'static str {
+    statuses.map(rank).min().map_or(GAP, |rank| WORST_FIRST[rank])
+}
+
+fn status_of(fact: &Fact) -> &'static str {
+    match fact {
+        Fact::Is(true, _) | Fact::Measures(..) => PASS,
+        Fact::Is(false, _) | Fact::Lapse(..) => FAIL,
+        Fact::Unknown(_) => NOT_ASSESSED,
+    }
+}
+
+/// Replaces the ids of active principals by their names. One who has left stays an id.
+fn named(line: &str, identity: &Snapshot) -> String {
+    let is_separator = |letter: char| !letter.is_ascii_alphanumeric() && letter != '_';
+    let pieces = line.split_inclusive(is_separator).map(|piece| {
+        let word = piece.trim_end_matches(is_separator);
+        match word.parse::<PrincipalId>().ok().and_then(|id| identity.active(id)) {
+            Some(principal) => piece.replacen(word, principal.name.as_str(), 1),
+            None => piece.to_owned(),
+        }
+    });
+    pieces.collect()
+}
+
+impl Finding {
+    pub(crate) fn of<'a>(check: &Check, facts: impl IntoIterator<Item = &'a Fact>, limit: u64) -> Self {
+        let facts = Vec::from_iter(facts);
+        let status = worst(facts.iter().copied().map(status_of).chain([NOT_APPLICABLE]));
+        let mut finding = Self { status: status.into(), limit, ..Self::default() };
+        for fact in facts {
+            match fact {
+                Fact::Measures(name, value) => {
+                    finding.measures.push(Measure { name: name.clone(), value: *value });
+                }
+                Fact::Is(_, note) | Fact::Unknown(note) | Fact::Lapse(_, note) => {
+                    if status_of(fact) == status {
+                        finding.notes.push(note.clone());
+                    }
+                }
+            }
+        }
+        finding.notes.sort();
+        finding.notes.dedup();
+        finding.measures.sort_by(|one, other| {
+            check.worst_first(one.value, other.value).then_with(|| one.name.cmp(&other.name))
+        });
+        finding
+    }
+
+    /// Makes the finding of a result whose facts aren't at hand. `note` says why.
+    pub(crate) fn summary(check: &Check, status: &str, limit: &str, note: &str) -> Self {
+        let excepted = status == EXCEPTED;
+        Self {
+            status: if excepted { FAIL } else { status }.into(),
+            notes: vec![note.into()],
+            limit: check.read(limit).unwrap_or_else(|_| check.default_value()),
+            excepted,
+            summary: true,
+            ..Self::default()
+        }
+    }
+
+    /// Returns the limit that judges it for a framework that states this one. That replaces the default, but loosens no limit of the
+    /// tenant's choice.
+    pub(crate) fn limit_for(&self, check: &Check, stated: Option<u64>) -> u64 {
+        match stated {
+            None => self.limit,
+            Some(stated) if self.limit == check.default_value() && !self.summary => stated,
+            Some(stated) => check.stricter(stated, self.limit),
+        }
+    }
+
+    /// Returns its status under a limit, whether or not it has an exception.
+    pub(crate) fn bare_status(&self, check: &Check, limit: u64) -> &str {
+        if self.measures.first().is_some_and(|worst| !check.is_within(worst.value, limit)) {
+            FAIL
+        } else if self.lacks_measure(check, limit) {
+            NOT_ASSESSED
+        } else {
+            &self.status
+        }
+    }
+
+    pub(crate) fn status(&self, check: &Check, limit: u64) -> &str {
+        match self.bare_status(check, limit) {
+            FAIL if self.excepted => EXCEPTED,
+            status => status,
+        }
+    }
+
+    /// A pass under one limit says nothing of a stricter one.
+    fn lacks_measure(&self, check: &Check, limit: u64) -> bool {
+        self.summary && self.status == PASS && !check.is_within(self.limit, limit)
+    }
+
+    /// Returns the facts that give its status under a limit.
+    pub(crate) fn evidence(&self, check: &Check, limit: u64, identity: &Snapshot) -> Vec<String> {
+        let status = self.bare_status(check, limit);
+        let mut lines = Vec::new();
+        let mut further = 0;
+        if status == self.status || self.summary {
+            lines.extend(self.notes.iter().map(|note| named(note, identity)));
+            lines.sort();
+            further = self.further;
+        }
+        if self.lacks_measure(check, limit) {
+            lines.push(format!("it passed the limit {}, and its value is unknown", check.show(self.limit)));
+        }
+        for measure in &self.measures {
+            if status == PASS || !check.is_within(measure.value, limit) {
+                let value = check.show_rounded(measure.value);
+                lines.push(format!("{}: {value}", named(&measure.name, identity)));
+            }
+        }
+        further += lines.len().saturating_sub(LINES);
+        lines.truncate(LINES);
+        if further > 0 {
+            lines.push(format!("and {further} more"));
+        }
+        lines
+    }
+
+    /// Returns it with only the first notes and the worst measures, each of a bounded length.
+    pub(crate) fn abridged(&self) -> Self {
+        let cut = |text: &String| String::from_iter(text.chars().take(LINE_CHARS));
+        let measures = self.measures.iter().take(LINES);
+        Self {
+            status: self.status.clone(),
+            notes: self.notes.iter().take(LINES).map(cut).collect(),
+            further: self.further + self.notes.len().saturating_sub(LINES),
+            measures: measures.map(|one| Measure { name: cut(&one.name), value: one.value }).collect(),
+            limit: self.limit,
+            excepted: self.excepted,
+            summary: self.summary,
+        }
+    }
+
+    pub(crate) fn without_notes(&self) -> Self {
+        Self { notes: Vec::new(), further: 0, ..self.abridged() }
+    }
+
+    /// Returns it as JSON that fits a field of an audit event.
+    pub(crate) fn to_field(&self) -> String {
+        let mut finding = self.abridged();
+        loop {
+            let text = serde_json::to_string(&finding).expect("strings and numbers have a form in JSON");
+            if text.len() <= aesp_audit::fields::VALUE_BYTES {
+                return text;
+            }
+            if finding.notes.len() > finding.measures.len() {
+                finding.notes.pop();
+                finding.further += 1;
+            } else {
+                finding.measures.pop();
+            }
+        }
+    }
+}

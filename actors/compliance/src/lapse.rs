@@ -1,0 +1,87 @@
+//! What went wrong between two evaluations.
+
+mod ages;
+mod changes;
+mod versions;
+
+use aesp_proto::Timestamp;
+
+pub(crate) use self::{
+    changes::Change,
+    versions::{Version, versions},
+};
+use crate::{
+    Fact,
+    check::{Check, EXCEPTED},
+    evaluation::Evaluation,
+    finding::{Finding, is_worse},
+    scope::Scope,
+};
+
+/// A stretch of time in which a check failed, or may have.
+#[derive(Clone, Debug)]
+pub(crate) struct Lapse {
+    pub(crate) check: &'static Check,
+    pub(crate) from: Timestamp,
+    /// None if it lasts until the results that are recorded with it.
+    pub(crate) until: Option<Timestamp>,
+    pub(crate) finding: Finding,
+}
+
+/// One check from the last evaluation to this one.
+pub(crate) struct Interval<'a> {
+    pub(crate) check: &'static Check,
+    pub(crate) since: Timestamp,
+    pub(crate) now: Timestamp,
+    pub(crate) before: &'a Finding,
+    pub(crate) after: &'a Finding,
+    pub(crate) scope: &'a Scope,
+}
+
+impl Interval<'_> {
+    fn lapse(&self, from: Timestamp, until: Option<Timestamp>, facts: &[Fact]) -> Lapse {
+        let mut finding = Finding::of(self.check, facts, self.before.limit).abridged();
+        finding.excepted = self.before.excepted || self.after.excepted;
+        Lapse { check: self.check, from, until, finding }
+    }
+
+    /// Returns the present finding as a lapse that began earlier.
+    pub(crate) fn present(&self, from: Timestamp, until: Option<Timestamp>) -> Lapse {
+        Lapse { check: self.check, from, until, finding: self.after.abridged() }
+    }
+
+    /// Returns the lapses after `known` that the facts report, as one.
+    pub(crate) fn reported(&self, facts: &[Fact], known: Timestamp) -> Option<Lapse> {
+        let mut times = Vec::new();
+        let mut new = Vec::new();
+        for fact in facts {
+            if let Fact::Lapse(at, _) = fact
+                && *at > known
+            {
+                times.push(*at);
+                new.push(fact.clone());
+            }
+        }
+        let first = *times.iter().min()?;
+        Some(self.lapse(first, times.into_iter().max(), &new))
+    }
+
+    /// Returns the lapses that follow from the settings' history, from the log's changes and from the passing of time.
+    pub(crate) fn inferred(&self, evaluation: &Evaluation) -> Vec<Lapse> {
+        let versions = evaluation.versions.get(self.check.id.as_str()).map_or(&[][..], Vec::as_slice);
+        let mut lapses = versions::lapses(self, versions);
+        lapses.extend(changes::lapses(self, &evaluation.changes));
+        lapses.extend(ages::lapses(self));
+        lapses
+    }
+
+    /// Returns whether the lapse tells a report of any framework something that the last results don't.
+    pub(crate) fn is_news(&self, lapse: &Lapse) -> bool {
+        self.scope.limits(self.check, &lapse.finding).into_iter().any(|limit| {
+            let status = lapse.finding.bare_status(self.check, limit);
+            let is_covered =
+                lapse.from >= self.since && !is_worse(status, self.before.bare_status(self.check, limit));
+            is_worse(status, EXCEPTED) && !is_covered
+        })
+    }
+}

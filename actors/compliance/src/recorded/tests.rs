@@ -1,0 +1,309 @@
+//! Evaluations, the events that they write, and the reports that are made of those.
+
+use std::ops::Range;
+
+use aesp_identity::Snapshot;
+use aesp_proto::{Entropy, PrincipalId, v1};
+use proptest::prelude::*;
+
+use super::*;
+use crate::{
+    Fact, Framework, Settings,
+    check::DAY_MS,
+    entries,
+    framework::BUILT_IN,
+    history::{Logged, Timeline},
+    lapse::{Change, Version},
+    oscal, render,
+    report::assess,
+    runs::shown,
+    scope::Scope,
+};
+
+const ACME: TenantId = TenantId::from_bytes([1; 16]);
+const MINUTE: i64 = 60_000;
+const IDLE: &str = "login-idle-timeout";
+
+/// A tenant's row and log.
+struct Tenant {
+    id: TenantId,
+    entropy: Entropy,
+    recorded: Option<Recorded>,
+    events: Vec<v1::AuditEvent>,
+}
+
+fn framework(id: &str) -> &'static Framework {
+    BUILT_IN.iter().find(|framework| framework.id == id).unwrap()
+}
+
+fn idle(seconds: u32) -> Fact {
+    Check::find(IDLE).unwrap().of_setting(&seconds.to_string())
+}
+
+fn right() -> Fact {
+    Fact::Is(true, "as it should be".into())
+}
+
+impl Tenant {
+    fn new(id: TenantId) -> Self {
+        Self { id, entropy: Entropy::from_seed(1), recorded: None, events: Vec::new() }
+    }
+
+    fn evaluation(&self, at_ms: i64, check: &'static str, facts: Vec<Fact>) -> Evaluation {
+        let settings = Settings::default();
+        let scope = Scope::of(BUILT_IN.iter().map(|one| (None, one.clone())).collect(), &settings);
+        let mut evaluation = Evaluation::new(self.id, Timestamp(at_ms), settings, scope);
+        evaluation.facts.insert(check, facts);
+        evaluation
+    }
+
+    fn record(&mut self, mut evaluation: Evaluation) {
+        evaluation.judge();
+        let step = Step::of(self.recorded.as_ref(), &evaluation, false);
+        for event in entries::events(&step, &evaluation, &self.entropy) {
+            let fields = event.details.fields;
+            assert!(fields.len() <= 64 && fields.iter().all(|(_, value)| value.len() <= 4_096));
+            assert!(fields.iter().map(|(name, value)| name.len() + value.len()).sum::<usize>() < 60_000);
+            self.events.push(v1::AuditEvent {
+                event_id: event.id.to_string(),
+                timestamp_ms: evaluation.at.0,
+                action: event.action,
+                resource: event.details.resource,
+                metadata: fields.into_iter().collect(),
+                ..Default::default()
+            });
+        }
+        let row = serde_json::to_string(&step.next).unwrap();
+        self.recorded = Some(serde_json::from_str(&row).unwrap());
+    }
+
+    fn finds(&mut self, at_ms: i64, check: &'static str, facts: Vec<Fact>) {
+        self.record(self.evaluation(at_ms, check, facts));
+    }
+
+    fn written(&self, action: &str) -> Vec<v1::AuditEvent> {
+        self.events.iter().filter(|event| event.action == action).cloned().collect()
+    }
+
+    fn report(&self, framework_id: &str, period: Range<i64>) -> v1::ComplianceReport {
+        let logged = Logged {
+            results: self.written("compliance.results"),
+            evidence: self.written("compliance.evidence"),
+            lapses: self.written("compliance.lapse"),
+        };
+        let timeline = Timeline::of(logged, period.start, period.end);
+        assess(self.id, framework(framework_id), &timeline, &Snapshot::empty(self.id))
+    }
+
+    fn history(&self, framework: &str, check: &str, period: Range<i64>) -> v1::ComplianceHistory {
+        self.report(framework, period).checks.into_iter().find(|one| one.id == check).unwrap()
+    }
+}
+
+fn statuses(history: &v1::ComplianceHistory) -> Vec<&str> {
+    history.periods.iter().map(|period| period.status.as_str()).collect()
+}
+
+#[test]
+fn each_framework_judges_a_measure_by_its_own_limit() {
+    let days = |days: u64| Fact::Measures("it".into(), days * DAY_MS);
+    for (framework, check, fact, status) in [
+        ("pci-dss", IDLE, idle(900), "pass"),
+        ("pci-dss", IDLE, idle(901), "fail"),
+        ("nist-800-53", IDLE, idle(901), "fail"),
+        ("soc2", IDLE, idle(3_600), "pass"),
+        ("pci-dss", "unused-accounts-disabled", days(91), "fail"),
+        ("pci-dss", "admin-access-reviewed", days(185), "fail"),
+        ("nist-800-53", "admin-access-reviewed", days(93), "fail"),
+        ("hipaa", "audit-retention", days(2_191), "fail"),
+        ("hipaa", "audit-retention", days(2_192), "pass"),
+        ("pci-dss", "audit-retention", days(200), "fail"),
+        ("eu-ai-act", "audit-retention", days(200), "pass"),
+    ] {
+        let mut tenant = Tenant::new(ACME);
+        tenant.finds(0, check, vec![fact]);
+        assert_eq!(tenant.history(framework, check, 0..1).status, status, "{check} in {framework}");
+    }
+}
+
+#[test]
+fn status_judges_by_the_framework_and_its_remedy_meets_the_limit() {
+    let evaluation = Tenant::new(ACME).evaluation(0, IDLE, vec![idle(3_600)]);
+    let result = |framework: Option<&Framework>| {
+        let checks = shown(&evaluation, &BTreeMap::new(), framework, &Snapshot::empty(ACME));
+        let check = checks.into_iter().find(|check| check.id == IDLE).unwrap();
+        format!("{} {} {}", check.status, check.limit, check.remedy.rsplit(' ').next().unwrap())
+    };
+    assert_eq!(result(Some(framework("pci-dss"))), "fail 15m 900");
+    assert_eq!(result(Some(framework("soc2"))), "pass 1h 3600");
+    assert_eq!(result(None), "pass 1h 900");
+}
+
+#[test]
+fn results_without_their_measure_pass_no_stricter_limit() {
+    let mut tenant = Tenant::new(ACME);
+    tenant.finds(0, IDLE, vec![idle(600)]);
+    tenant.events.retain(|event| event.action == "compliance.results");
+    assert_eq!(tenant.history("soc2", IDLE, 0..1).status, "pass");
+    assert_eq!(tenant.history("pci-dss", IDLE, 0..1).status, "not_assessed");
+
+    let released = r#"{"at":0,"due":86400000,"results":{"login-idle-timeout":["pass","1h"]}}"#;
+    tenant.recorded = Some(serde_json::from_str(released).unwrap());
+    tenant.finds(MINUTE, IDLE, vec![idle(600)]);
+    assert_eq!(statuses(&tenant.history("pci-dss", IDLE, 0..2 * MINUTE)), ["not_assessed", "pass"]);
+}
+
+#[test]
+fn a_reported_lapse_fails_its_own_time_once_and_every_format_has_its_evidence() {
+    const CARDS: &str = "card-data-masked";
+    let mut tenant = Tenant::new(ACME);
+    let facts = || vec![right(), Fact::Lapse(Timestamp(MINUTE), "<i>a card left</i>".into())];
+    tenant.finds(0, CARDS, vec![right()]);
+    tenant.finds(5 * MINUTE, CARDS, facts());
+    tenant.finds(6 * MINUTE, CARDS, facts());
+    assert_eq!(tenant.written("compliance.lapse").len(), 1);
+    assert_eq!(tenant.written("compliance.failed").len(), 1);
+    assert_eq!(statuses(&tenant.history("pci-dss", CARDS, 0..2 * MINUTE)), ["pass", "fail", "pass"]);
+    assert_eq!(tenant.history("pci-dss", CARDS, 2 * MINUTE..7 * MINUTE).status, "pass");
+
+    let report = tenant.report("pci-dss", 0..7 * MINUTE);
+    let page = render::html(&report).unwrap();
+    assert!(page.contains("a card left") && !page.contains("<i>"));
+    assert!(render::csv(&report).contains("card-data-masked: <i>a card left</i>"));
+    assert!(oscal::results(&report).to_string().contains(r#""value":"<i>a card left</i>""#));
+
+    let lapse = tenant.events.iter_mut().find(|event| event.action == "compliance.lapse").unwrap();
+    lapse.metadata.clear();
+    assert_eq!(tenant.history("pci-dss", CARDS, 0..7 * MINUTE).status, "gap", "an erased lapse is no pass");
+}
+
+#[test]
+fn what_is_renewed_after_its_limit_has_failed_until_then() {
+    const REVIEWED: &str = "admin-access-reviewed";
+    let age = |ms: i64| vec![Fact::Measures("review".into(), ms.cast_unsigned())];
+    let limit = (184 * DAY_MS).cast_signed();
+    for (renewed, expected) in [(10 * MINUTE, vec!["pass"]), (11 * MINUTE, vec!["pass", "fail", "pass"])] {
+        let mut tenant = Tenant::new(ACME);
+        tenant.finds(0, REVIEWED, age(limit - 10 * MINUTE));
+        assert_eq!(tenant.recorded.as_ref().unwrap().due, Timestamp(10 * MINUTE + 1));
+        tenant.finds(12 * MINUTE, REVIEWED, age(12 * MINUTE - renewed));
+        assert_eq!(statuses(&tenant.history("pci-dss", REVIEWED, 0..13 * MINUTE)), expected);
+        assert_eq!(tenant.history("soc2", REVIEWED, 0..13 * MINUTE).status, "pass");
+    }
+}
+
+#[test]
+fn a_state_that_no_evaluation_saw_is_not_assessed() {
+    const WILDCARDS: &str = "no-wildcard-grants";
+    let change = |at_ms: i64, action: &str, resource: &str| Change {
+        at: Timestamp(at_ms),
+        action: action.into(),
+        resource: resource.into(),
+        event_id: String::new(),
+    };
+    for (deleted, status) in [("role:all", "not_assessed"), ("role:another", "pass")] {
+        let mut tenant = Tenant::new(ACME);
+        tenant.finds(0, WILDCARDS, vec![right()]);
+        let mut evaluation = tenant.evaluation(MINUTE, WILDCARDS, vec![right()]);
+        evaluation.changes = vec![change(10, "role.create", "role:all"), change(20, "role.delete", deleted)];
+        tenant.record(evaluation);
+        assert_eq!(tenant.history("soc2", WILDCARDS, 0..MINUTE).status, status);
+        assert_eq!(tenant.history("soc2", WILDCARDS, 21..MINUTE).status, "pass");
+    }
+}
+
+#[test]
+fn a_failure_is_kept_if_a_later_evaluation_is_recorded_first() {
+    let mut tenant = Tenant::new(ACME);
+    tenant.finds(0, IDLE, vec![idle(900)]);
+    tenant.finds(20, IDLE, vec![idle(900)]);
+    tenant.finds(10, IDLE, vec![idle(0)]);
+    assert_eq!(statuses(&tenant.history("pci-dss", IDLE, 0..30)), ["pass", "fail", "pass"]);
+}
+
+#[test]
+fn a_short_failure_of_the_platform_reaches_tenants_without_its_evidence_and_raises_no_alert() {
+    const NODES: &str = "redundancy";
+    let nodes = |count: u64| vec![Fact::Measures("secret nodes".into(), count)];
+    let mut platform = Tenant::new(TenantId::PLATFORM);
+    let mut tenant = Tenant::new(ACME);
+    let mut copy = |at_ms: i64, platform: &Tenant| {
+        let mut evaluation = tenant.evaluation(at_ms, IDLE, vec![idle(900)]);
+        evaluation.platform = platform.recorded.clone();
+        tenant.record(evaluation);
+    };
+    platform.finds(0, NODES, nodes(2));
+    copy(0, &platform);
+    platform.finds(MINUTE, NODES, nodes(1));
+    platform.finds(2 * MINUTE, NODES, nodes(2));
+    copy(3 * MINUTE, &platform);
+    copy(4 * MINUTE, &platform);
+    assert_eq!(platform.history("soc2", NODES, 0..5 * MINUTE).evidence, ["secret nodes: 1"]);
+    assert_eq!(statuses(&tenant.history("soc2", NODES, 0..5 * MINUTE)), ["pass", "fail", "pass"]);
+    assert!(!format!("{:?}", tenant.events).contains("secret"));
+    assert!(platform.written("compliance.failed").is_empty());
+
+    for minute in 10..20 {
+        platform.finds(minute * MINUTE, NODES, nodes(1));
+    }
+    let alerts = platform.written("compliance.failed");
+    assert_eq!(Vec::from_iter(alerts.iter().map(|event| event.timestamp_ms)), [13 * MINUTE]);
+}
+
+#[test]
+fn the_longest_evidence_and_an_exception_for_every_check_fit_the_log() {
+    let mut tenant = Tenant::new(TenantId::PLATFORM);
+    let mut evaluation = tenant.evaluation(0, IDLE, Vec::new());
+    for check in CHECKS.iter() {
+        let facts = (0..20).map(|number| Fact::Is(false, format!("{number}{}", "\u{1}".repeat(300))));
+        evaluation.facts.insert(check.id.as_str(), facts.collect());
+        let asked = v1::AddComplianceExceptionRequest {
+            check: check.id.clone(),
+            reason: "€".repeat(500),
+            until_ms: MINUTE,
+            ..Default::default()
+        };
+        let owner = PrincipalId::from_bytes([2; 16]);
+        evaluation.settings.add_exception(TenantId::PLATFORM, owner, &asked, Timestamp(0)).unwrap();
+    }
+    tenant.record(evaluation);
+    let report = tenant.report("nist-800-53", 0..1);
+    assert_eq!(report.exceptions.len(), report.checks.len());
+    assert!(report.checks.iter().all(|check| check.status == "excepted" && check.evidence.len() > 1));
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(48))]
+
+    /// Each step sets the idle time, and an evaluation may follow. The model knows every value.
+    #[test]
+    fn a_period_passes_only_if_the_setting_was_within_the_limit_all_the_time(
+        steps in prop::collection::vec((prop::sample::select(vec![0, 600, 900, 1_800, 7_200]), any::<bool>()), 1..10),
+        first in 0..10_usize,
+        length in 1..10_usize,
+    ) {
+        let at = |step: usize| i64::try_from(step).unwrap() * MINUTE;
+        let mut tenant = Tenant::new(ACME);
+        tenant.finds(0, IDLE, vec![idle(900)]);
+        let mut values = vec![900];
+        let mut versions = Vec::new();
+        for (seconds, is_evaluated) in &steps {
+            let set_at = at(values.len());
+            values.push(*seconds);
+            versions.push(Version { set_at: Timestamp(set_at), fact: idle(*seconds) });
+            if *is_evaluated || values.len() > steps.len() {
+                let mut evaluation = tenant.evaluation(set_at + 10, IDLE, vec![idle(*seconds)]);
+                evaluation.versions.insert(IDLE, std::mem::take(&mut versions));
+                tenant.record(evaluation);
+            }
+        }
+        let first = first % values.len();
+        let end = (first + length).min(values.len());
+        for (framework, limit) in [("pci-dss", 900), ("soc2", 3_600)] {
+            let has_failed = |values: &[u32]| values.iter().any(|seconds| *seconds == 0 || *seconds > limit);
+            let status = tenant.history(framework, IDLE, at(first)..at(end)).status;
+            prop_assert!(status == "fail" || !has_failed(&values[first..end]));
+            prop_assert!(status == "pass" || has_failed(&values[..end]));
+        }
+    }
+}
