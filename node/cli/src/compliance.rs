@@ -1,15 +1,15 @@
 //! Commands for compliance checks, exceptions, profiles and frameworks.
 
 mod report;
+mod status;
 
 use std::path::PathBuf;
 
 use aesp_node_command::confirm::confirm;
 use aesp_proto::v1;
-use clap::{Args, Subcommand};
-use serde_json::json;
+use clap::Subcommand;
 
-use super::{console::Format, context::Context, failure::Failure, file, render, when};
+use super::{console::Format, context::Context, failure::Failure, file, when};
 
 const EXCEPTION_COLUMNS: &[&str] = &["check", "owner_id", "until_ms", "reason"];
 
@@ -17,9 +17,9 @@ const EXCEPTION_COLUMNS: &[&str] = &["check", "owner_id", "until_ms", "reason"];
 pub(crate) enum Compliance {
     /// Evaluate the checks now, and show what fails and how to mend it.
     #[command(visible_alias = "show")]
-    Status(Status),
-    /// Evaluate the checks, and record the results in the audit log. The Host also does this daily and after changes.
-    Check(Status),
+    Status(status::Status),
+    /// Evaluate the checks, and record the results in the audit log even if they are the same as before.
+    Check(status::Status),
     /// Report how a framework's controls operated over a period.
     Report(report::Report),
     /// Verify an evidence bundle, offline.
@@ -32,7 +32,7 @@ pub(crate) enum Compliance {
     Exception(Exception),
     /// Make the limit of a check stricter than its default.
     Limit {
-        /// The check's id, from aesp compliance status.
+        /// The check's id, from aesp compliance status --all.
         check: String,
         /// A number, or a duration such as 90d. Without it, the default applies again.
         limit: Option<String>,
@@ -40,13 +40,6 @@ pub(crate) enum Compliance {
     /// List frameworks, and add your own.
     #[command(subcommand)]
     Framework(Framework),
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct Status {
-    /// Show only the checks of this framework.
-    #[arg(long, value_name = "ID")]
-    framework: Option<String>,
 }
 
 #[derive(Subcommand, Debug)]
@@ -73,7 +66,7 @@ pub(crate) enum Exception {
     /// Add or replace the exception of a check.
     #[command(visible_alias = "set")]
     Add {
-        /// The check's id, from aesp compliance status.
+        /// The check's id, from aesp compliance status --all.
         check: String,
         /// The principal who is responsible for the exception.
         #[arg(long)]
@@ -150,53 +143,6 @@ impl Compliance {
             }
         };
         ctx.show("ComplianceSettings", settings)
-    }
-}
-
-impl Status {
-    async fn run(self, ctx: &Context, records: bool) -> Result<(), Failure> {
-        let request = v1::GetComplianceStatusRequest {
-            tenant_id: ctx.tenant(),
-            framework: self.framework.unwrap_or_default(),
-        };
-        let mut client = ctx.client()?.compliance();
-        let answer = if records {
-            client.run_compliance_checks(request).await
-        } else {
-            client.get_compliance_status(request).await
-        };
-        let status = answer?.into_inner();
-        let console = ctx.console;
-        let shown = render::to_json("ComplianceStatus", &status)?;
-        if console.format == Format::Json {
-            return console.value(&shown);
-        }
-        let (failing, others): (Vec<_>, Vec<_>) =
-            status.checks.iter().partition(|check| check.status == "fail");
-        let rows = others
-            .iter()
-            .map(|check| json!({ "check": check.id, "status": check.status, "title": check.title }));
-        console.table(&Vec::from_iter(rows), &["check", "status", "title"])?;
-        for check in &failing {
-            let limit =
-                if check.limit.is_empty() { String::new() } else { format!(" (limit {})", check.limit) };
-            console.line("")?;
-            console.line(&format!("FAIL  {}: {}{limit}", check.id, check.title))?;
-            console.line(&format!("      found: {}", check.evidence.join("; ")))?;
-            console.line(&format!("      next:  {}", check.remedy))?;
-        }
-        if let Some(exceptions) = shown["settings"]["exceptions"].as_array().filter(|rows| !rows.is_empty()) {
-            console.line("\nExceptions")?;
-            console.table(exceptions, EXCEPTION_COLUMNS)?;
-        }
-        let profiles =
-            status.settings.map(|settings| settings.profiles.join(", ")).filter(|names| !names.is_empty());
-        let profiles = profiles.unwrap_or_else(|| "none".into());
-        console.line(&format!(
-            "\n{} of {} checks fail. Profiles: {profiles}.",
-            failing.len(),
-            status.checks.len()
-        ))
     }
 }
 

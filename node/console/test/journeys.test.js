@@ -223,6 +223,8 @@ test("finance reads the spend, sets a budget and closes a month", async (t) => {
 test("a compliance officer accepts a failing check, and gets a framework's controls with evidence", async (t) => {
   const user = await visit(t);
   await user.press("Compliance");
+  await user.looksAt("No framework is chosen");
+  await user.press("Show all checks");
   await user.act("Accept", { Reason: HOSTILE });
   await user.act("Record results");
   await user.looksAt("excepted", "To mend it");

@@ -9,7 +9,7 @@ use std::{
 };
 
 use aesp_compliance::KEYS_FILE;
-use aesp_proto::v1;
+use aesp_proto::{Timestamp, v1};
 use clap::Args;
 use serde_json::json;
 
@@ -131,6 +131,22 @@ fn show(ctx: &Context, report: &v1::ComplianceReport) -> Result<(), Failure> {
         .cloned()
         .partition(|control| control["responsibility"] == "operator");
     console.table(&ours, &["id", "responsibility", "status", "title"])?;
+    console.line("\nEvidence")?;
+    for check in &report.checks {
+        let limit = if check.limit.is_empty() { String::new() } else { format!(" (limit {})", check.limit) };
+        console.line(&format!("{}: {}{limit}", check.id, check.status))?;
+        let last = check.periods.iter().rfind(|period| period.status == check.status);
+        if let Some(period) = last
+            && check.periods.len() > 1
+            && check.further_periods == 0
+        {
+            let time = |ms: i64| Timestamp(ms).rfc3339().unwrap_or_default();
+            console.line(&format!("      last:  {} to {}", time(period.start_ms), time(period.end_ms)))?;
+        }
+        if !check.evidence.is_empty() {
+            console.line(&format!("      found: {}", check.evidence.join("; ")))?;
+        }
+    }
     if let Some(gaps) = shown["gaps"].as_array().filter(|gaps| !gaps.is_empty()) {
         console.line("\nNo results were recorded in these periods:")?;
         console.table(gaps, &["start_ms", "end_ms"])?;

@@ -2,13 +2,14 @@ import { api } from "../api.js";
 import { DAY, time } from "../format.js";
 import { html } from "../html.js";
 import { me } from "../me.js";
-import { param, to } from "../route.js";
+import { here, param, to } from "../route.js";
 import { action, filters } from "../ui/form.js";
 import { badge, card, code, link, list, note, save, table, text } from "../ui/layout.js";
 import { load } from "../ui/load.js";
 import { eventLink } from "./events.js";
 
 const ORDER = ["fail", "gap", "excepted", "pass", "by_design", "not_applicable", "not_assessed"];
+const CHECK_STATES = ["fail", "not_assessed", "excepted", "pass", "not_applicable"];
 
 /** @param {string[]} states */
 const statusFilter = (states) => ({
@@ -22,7 +23,7 @@ const statusFilter = (states) => ({
  * @template {{ status: string }} T
  * @param {T[]} all
  */
-const chosen = (all) =>
+const worstFirst = (all) =>
   all.filter((one) => [one.status, ""].includes(param("status"))).sort((a, b) => ORDER.indexOf(a.status) - ORDER.indexOf(b.status));
 
 /** @param {Api.ComplianceCheck} check */
@@ -47,7 +48,8 @@ const except = ({ id, title }) =>
   });
 
 /** @param {Api.ComplianceStatus} status */
-function checks({ checks, recorded_at_ms }) {
+function checks({ checks, recorded_at_ms, chosen_frameworks }) {
+  const shown = checks.filter((one) => one.chosen || param("checks") === "all");
   const record = action({
     label: "Record results",
     needs: "compliance.check",
@@ -55,7 +57,7 @@ function checks({ checks, recorded_at_ms }) {
     run: () => api("POST /v1/compliance:check"),
   });
   const rows = table(
-    chosen(checks),
+    worstFirst(shown),
     [
       ["Status", (one) => badge(one.status)],
       ["Check", (one) => html`${text(one.title)}${note(one.platform ? `${one.id} · of the platform` : one.id)}`, "wide"],
@@ -66,9 +68,12 @@ function checks({ checks, recorded_at_ms }) {
       ],
       ["Actions", (one) => one.status === "fail" && except(one), "buttons"],
     ],
-    "No check has this status.",
+    shown.length ? "No check has this status." : "No framework is chosen. Choose one with: aesp compliance profile apply",
   );
-  return card("Checks, as of now", html`<p class="note">Last recorded: ${time(recorded_at_ms)}</p>${rows}`, record);
+  const hidden = checks.length - shown.length;
+  const all = hidden > 0 && html`<p>No chosen framework needs ${hidden} checks. ${link(here({ checks: "all" }), "Show all checks")}</p>`;
+  const about = `Chosen frameworks: ${chosen_frameworks.join(", ") || "none"}. Last recorded: `;
+  return card("Checks, as of now", html`<p class="note">${text(about)}${time(recorded_at_ms)}</p>${rows}${all}`, record);
 }
 
 const frameworks = () =>
@@ -100,11 +105,12 @@ function controls(framework) {
   const show = (/** @type {Api.ComplianceReport} */ report) => {
     const evidence = (/** @type {string} */ id) => {
       const check = report.checks.find((one) => one.id === id);
-      const last = check?.periods.at(-1);
-      return html`<div>${badge(check?.status ?? "gap")} ${last?.event_id ? eventLink(last.event_id, check?.title) : text(check?.title ?? id)}</div>`;
+      const last = check?.periods.filter((period) => period.status === check.status).at(-1);
+      const title = last?.event_id ? eventLink(last.event_id, check?.title) : text(check?.title ?? id);
+      return html`<div>${badge(check?.status ?? "gap")} ${title}${note(check?.evidence.join("; ") ?? "")}</div>`;
     };
     const rows = table(
-      chosen(report.controls),
+      worstFirst(report.controls),
       [
         ["Status", (one) => badge(one.status)],
         ["Control", (one) => html`<strong>${text(one.id)}</strong> ${text(one.title)}${note(one.note)}`, "wide"],
@@ -132,8 +138,7 @@ export const compliance = {
     checks: {
       label: "Checks",
       needs: "compliance.read",
-      show: () =>
-        html`${filters([statusFilter(["fail", "excepted", "pass", "not_applicable"])])}${load(() => api("GET /v1/compliance"), checks)}`,
+      show: () => html`${filters([statusFilter(CHECK_STATES)])}${load(() => api("GET /v1/compliance"), checks)}`,
     },
     frameworks: { label: "Frameworks", needs: "compliance.read", show: () => card("Frameworks", frameworks()) },
     framework: { needs: "compliance.read", show: controls },

@@ -90,8 +90,10 @@ const checks = () =>
   load(
     () => api("GET /v1/compliance"),
     ({ checks }) => {
-      const failing = checks.filter((check) => check.status === "fail").length;
-      return tile(to(["compliance"], { status: "fail" }), "Failing checks", number(failing), `Of ${checks.length}`);
+      const chosen = checks.filter((check) => check.chosen);
+      if (!chosen.length) return tile(to(["compliance"]), "Failing checks", "–", "No framework is chosen");
+      const failing = chosen.filter((check) => check.status === "fail").length;
+      return tile(to(["compliance"], { status: "fail" }), "Failing checks", number(failing), `Of ${chosen.length}`);
     },
     { every: 60_000 },
   );
