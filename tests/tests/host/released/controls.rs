@@ -45,6 +45,7 @@ async fn requests_incidents_and_compliance_results_are_read() {
         ("-t acme compliance framework list", "Our security standard"),
         ("-t acme compliance status --framework internal", r#""limit":"90d""#),
         ("-t acme compliance report --framework soc2", "planned"),
+        ("-t acme compliance report --framework pci-dss", "recorded without evidence"),
         ("-t sandbox compliance status", r#""profiles":["gdpr"]"#),
     ] {
         released.shows(&nodes[0], line, expected).await;
@@ -56,6 +57,15 @@ async fn the_cost_statement_verifies() {
     let released = Released::unpack(V0_2).await;
     let verified = json_of(released.offline("cost verify statement.json audit.jsonl")).await.unwrap();
     assert_eq!(verified["total"], "30.00", "{verified}");
+}
+
+#[tokio::test]
+async fn the_evidence_bundle_verifies() {
+    let released = Released::unpack_archive(V0_2, "bundle.tar.xz", "administrator").await;
+    let key = std::fs::read_to_string(released.file("log-key.txt")).unwrap();
+    let verify = released.offline(&format!("compliance verify bundle --log-key {key}"));
+    let verified = json_of(verify).await.unwrap();
+    assert!(verified["trusted"] == true && verified["events"].as_u64() > Some(0), "{verified}");
 }
 
 #[tokio::test]
