@@ -11,6 +11,8 @@ use crate::support::fails;
 
 const OWN: &str = "id = 'internal'\nname = 'Our rules'\n\
                    controls = [{ id = '1 (a)', title = 'Only known tools', responsibility = 'product', checks = ['strict-runtimes'] }]";
+const STRICTER: &str = "id = 'strict'\nname = 'Short sessions'\nlimits = { session-lifetime = '2d' }\n\
+                        controls = [{ id = '1', title = 'Sessions end', responsibility = 'shared', checks = ['session-lifetime'] }]";
 
 fn statuses(report: &Value) -> Vec<&str> {
     report["checks"][0]["periods"]
@@ -66,6 +68,51 @@ async fn the_next_owner_records_a_change_once_and_a_report_shows_it_and_the_gap_
         .await
         .unwrap();
     assert_eq!(failed.len(), 1, "{failed:?}");
+}
+
+#[tokio::test]
+async fn a_framework_s_own_limits_judge_the_status_and_every_moment_of_a_period() {
+    let world = World::new().await.unwrap();
+    let operator = Operator::of(&world.host, "acme");
+    let mut table = world.host.command();
+    table.env("AESP_API_KEY", operator.key).args([
+        "--output",
+        "table",
+        "--tenant",
+        "acme",
+        "compliance",
+        "status",
+    ]);
+    let overview = String::from_utf8(table.output().await.unwrap().stdout).unwrap();
+    assert!(overview.contains("No framework is chosen") && !overview.contains("FAIL"), "{overview}");
+
+    operator.write("own.toml", STRICTER);
+    operator.run("compliance framework add own.toml").await;
+    operator.run("tenant config set sessions.max_lifetime_seconds 604800").await;
+    let failing = operator.command("compliance status --exit-code").output().await.unwrap();
+    assert_eq!(failing.status.code(), Some(1));
+    let check = operator.run("compliance status --framework strict").await["checks"][0].clone();
+    assert_eq!([&check["status"], &check["limit"]], ["fail", "2d"], "{check}");
+    operator.run(check["remedy"].as_str().unwrap().strip_prefix("aesp ").unwrap()).await;
+    operator.run("compliance status --exit-code").await;
+
+    let since = operator.run("compliance report --framework strict").await["end_ms"].clone();
+    let report =
+        async |id: &str| operator.run(&format!("compliance report --framework {id} --since {since}")).await;
+    operator.run("tenant config set sessions.max_lifetime_seconds 259200").await;
+    operator.run("tenant config set sessions.max_lifetime_seconds 172800").await;
+    let strict = report("strict").await;
+    assert_eq!(strict["controls"][0]["status"], "fail");
+    assert_eq!(strict["checks"][0]["evidence"], json!(["sessions.max_lifetime_seconds: 3d"]));
+    assert_eq!(statuses(&strict), ["pass", "fail", "pass"]);
+    let checks = report("soc2").await["checks"].as_array().unwrap().clone();
+    assert_eq!(checks.iter().find(|check| check["id"] == "session-lifetime").unwrap()["status"], "pass");
+
+    // The log's evidence has no name that an erasure would miss.
+    assert!(report("soc2").await["checks"].to_string().contains("assistant"));
+    let request = v1::QueryEventsRequest { action: "compliance.evidence".into(), ..Default::default() };
+    let evidence = format!("{:?}", world.acme.events(request).await.unwrap());
+    assert!(evidence.contains(&world.agent.principal.principal_id) && !evidence.contains("assistant"));
 }
 
 #[tokio::test]
@@ -134,6 +181,12 @@ async fn trestle_validates_the_oscal() {
         said
     };
     run(&["init", "--local"]).await;
+    // The reports get a lapse, and a time that is not assessed.
+    operator.run("compliance check").await;
+    for change in ["runtime.mode DEVELOPMENT", "runtime.mode STRICT", "audit.capture {}"] {
+        operator.run(&format!("tenant config set {change}")).await;
+    }
+    operator.run(r#"tenant config set audit.capture {"*":"DIGEST"}"#).await;
     for framework in ["nist-800-53", "hipaa"] {
         for (format, folder, name) in [
             ("oscal", "assessment-results", "assessment-results"),
@@ -146,6 +199,11 @@ async fn trestle_validates_the_oscal() {
                 .run(&format!("compliance report --framework {framework} --format {format} --file {file}"))
                 .await;
         }
+    }
+    let results = workspace.path().join("assessment-results/nist-800-53/assessment-results.json");
+    let results = fs::read_to_string(results).unwrap();
+    for part in ["relevant-evidence", "runtime.mode: DEVELOPMENT", "not_assessed from"] {
+        assert!(results.contains(part), "{part}");
     }
     let said = run(&["validate", "--all"]).await;
     assert_eq!(said.matches("VALID: ").count() - said.matches("INVALID: ").count(), 4, "{said}");
