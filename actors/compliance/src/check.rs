@@ -80,6 +80,9 @@ pub(crate) struct Check {
     /// Whether its measures are ages, which grow until something is renewed.
     #[serde(default)]
     pub(crate) ages: bool,
+    /// Whether its facts apply the tenant's limit themselves, so that a pass says nothing of a stricter one.
+    #[serde(default)]
+    pub(crate) applies_limit: bool,
     remedy: Option<String>,
     #[serde(default)]
     pub(crate) causes: Vec<Cause>,

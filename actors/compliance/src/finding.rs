@@ -85,7 +85,8 @@ impl Finding {
     pub(crate) fn of<'a>(check: &Check, facts: impl IntoIterator<Item = &'a Fact>, limit: u64) -> Self {
         let facts = Vec::from_iter(facts);
         let status = worst(facts.iter().copied().map(status_of).chain([NOT_APPLICABLE]));
-        let mut finding = Self { status: status.into(), limit, ..Self::default() };
+        let mut finding =
+            Self { status: status.into(), limit, summary: check.applies_limit, ..Self::default() };
         for fact in facts {
             match fact {
                 Fact::Measures(name, value) => {

@@ -88,6 +88,14 @@ fn a_check_names_what_fails_it() {
 }
 
 #[test]
+fn facts_that_apply_the_limit_themselves_pass_no_stricter_one() {
+    let check = Check::find("unused-accounts").unwrap();
+    let finding = Finding::of(check, &[Fact::Is(true, "no account is unused".into())], 90 * DAY_MS);
+    assert_eq!(finding.status(check, 90 * DAY_MS), "pass");
+    assert_eq!(finding.status(check, 35 * DAY_MS), "not_assessed");
+}
+
+#[test]
 fn a_period_with_a_gap_reports_the_gap() {
     let framework = Framework::read(OWN).unwrap();
     let status = |events: &[v1::AuditEvent], hours: (i64, i64)| {
