@@ -2,10 +2,11 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use aesp_catalog::{Classification, Compiled};
-use aesp_policy::{Data, Decision, Found, Resource};
+use aesp_catalog::{Classification, Compiled, Contract};
+use aesp_identity::Principal;
+use aesp_policy::{Context, Data, Decision, Found, Request, Resource};
 use aesp_privacy::{Action, DataType, Direction, Mode, Report, Rules, Scope, TOKEN};
-use aesp_proto::{Error, ErrorCode, SessionId, actions};
+use aesp_proto::{Entropy, Error, ErrorCode, SessionId, Timestamp, actions};
 
 use crate::{Caller, Calls, View};
 
@@ -39,6 +40,58 @@ impl View {
     pub(crate) fn masks(&self) -> bool {
         self.privacy_mode() == Mode::Enforce
     }
+
+    /// Returns what a principal would get of a type in a tool's results, if the rules give it the action `ruled`. Policies are asked
+    /// without a request, so one that depends on an address, a login or a session doesn't apply.
+    #[must_use]
+    pub fn masking_for(
+        &self,
+        principal: &Principal,
+        tool: &Contract,
+        data: &DataType,
+        ruled: Action,
+        entropy: &Entropy,
+        now: Timestamp,
+    ) -> Action {
+        let data = resource(data, tool.name(), tool.classification(), Direction::Results);
+        let request = Request {
+            principal: principal.id,
+            principal_kind: principal.kind.as_str_name(),
+            tenant: principal.tenant,
+            on_behalf_of: None,
+            action: &actions::DATA_DISCLOSE,
+            resource: Resource::Data { tenant: principal.tenant, data: &data },
+            context: Context::at(now),
+        };
+        decided(ruled, Ok(aesp_policy::authorize(&self.policy, entropy, &request)))
+    }
+}
+
+/// A permit for `data.disclose` replaces the rules' action by its obligation, or lets the value pass. A forbid keeps the value from
+/// passing whole.
+fn decided(ruled: Action, decision: Result<Decision, Error>) -> Action {
+    match decision {
+        Ok(Decision::Permit(permit)) => {
+            let obliged = permit.obligations().iter().filter_map(|one| Action::of_obligation(&one.text));
+            obliged.max().unwrap_or(ruled.min(Action::Record))
+        }
+        Ok(Decision::Denied(denied)) if denied.code == ErrorCode::InsufficientPermissions => ruled,
+        Ok(Decision::Denied(denied)) if denied.code != ErrorCode::PolicyViolation => Action::Refuse,
+        Ok(_) if !ruled.passes() => ruled,
+        Ok(_) | Err(_) => Action::Refuse,
+    }
+}
+
+/// Returns a type of data in the call of a tool of this classification, as policies see it.
+fn resource(data: &DataType, tool: &str, of_tool: Classification, direction: Direction) -> Data {
+    Data {
+        classification: classification(data.classification).max(of_tool).as_str().to_owned(),
+        tool: Some(tool.to_owned()),
+        data_type: Some(data.name.clone()),
+        labels: Some(data.labels.clone()),
+        direction: Some(direction.as_str().to_owned()),
+        ..Data::default()
+    }
 }
 
 impl Disclosure<'_> {
@@ -68,23 +121,12 @@ impl Disclosure<'_> {
         Ok(actions)
     }
 
-    /// A permit for `data.disclose` replaces the rules' action by its obligation, or lets the value pass. A forbid keeps the value from
-    /// passing whole.
     fn action(&self, rules: &Rules, data: &DataType, direction: Direction) -> Action {
         if self.view.privacy_mode() == Mode::Off {
             return Action::Record;
         }
         let ruled = rules.action(data, direction, self.tool);
-        let each = self.decisions(&actions::DATA_DISCLOSE, data, direction).map(|decision| match decision {
-            Ok(Decision::Permit(permit)) => {
-                let obliged = permit.obligations().iter().filter_map(|one| Action::of_obligation(&one.text));
-                obliged.max().unwrap_or(ruled.min(Action::Record))
-            }
-            Ok(Decision::Denied(denied)) if denied.code == ErrorCode::InsufficientPermissions => ruled,
-            Ok(Decision::Denied(denied)) if denied.code != ErrorCode::PolicyViolation => Action::Refuse,
-            Ok(_) if !ruled.passes() => ruled,
-            Ok(_) | Err(_) => Action::Refuse,
-        });
+        let each = self.decisions(&actions::DATA_DISCLOSE, data, direction).map(|one| decided(ruled, one));
         each.max().unwrap_or(Action::Refuse)
     }
 
@@ -141,17 +183,7 @@ impl Disclosure<'_> {
         data: &DataType,
         direction: Direction,
     ) -> impl Iterator<Item = Result<Decision, Error>> {
-        let data = Data {
-            classification: classification(data.classification)
-                .max(self.classification())
-                .as_str()
-                .to_owned(),
-            tool: Some(self.tool.to_owned()),
-            data_type: Some(data.name.clone()),
-            labels: Some(data.labels.clone()),
-            direction: Some(direction.as_str().to_owned()),
-            ..Data::default()
-        };
+        let data = resource(data, self.tool, self.classification(), direction);
         let access = self.calls.access();
         std::iter::once(self.caller).chain(self.behalf).map(move |caller| {
             let resource = Resource::Data { tenant: caller.tenant(), data: &data };

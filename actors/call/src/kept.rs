@@ -7,7 +7,7 @@ use std::{
 
 use aesp_audit::Event;
 use aesp_privacy::{Action, DataRows, Direction, LookUp, Plan, Scope, Unsealed, redacted};
-use aesp_proto::{Error, SessionId, TenantId, v1::FunctionResult};
+use aesp_proto::{Error, SessionId, TenantId, actions, v1::FunctionResult};
 use aesp_session::{OutcomeRow, OutcomeState, Payload};
 use bytes::Bytes;
 use prost::Message;
@@ -202,6 +202,10 @@ impl Calls {
             Ok(()) => {}
         }
         protection.data.was_not_passed_on();
+        // An agent has seen the whole result of a tool that it ran itself.
+        if event.action != actions::TOOL_LOG_RESULT.as_str() {
+            protection.data.was_not_shown();
+        }
         let content = protection.annotate(event);
         let entropy = &self.access().entropy;
         let captured = contract
@@ -228,7 +232,7 @@ impl Calls {
             result.error.as_ref().map(|error| Bytes::from(json!([error.message, error.r#type]).to_string()));
         // The content comes last: it is what may be captured.
         for (json, schema) in [(&error.unwrap_or_default(), None), (&result.content_json, schema)] {
-            let findings = self.privacy().scan(&protection.rules, &protection.data, json, schema).await?;
+            let findings = self.privacy().scan(&protection.rules, &mut protection.data, json, schema).await?;
             let actions =
                 findings.iter().map(|finding| (finding.data_type.name.clone(), Action::Record)).collect();
             let plan = Plan {

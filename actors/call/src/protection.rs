@@ -344,7 +344,7 @@ impl Protection {
         if json.is_empty() {
             return Ok(None);
         }
-        match who.calls.privacy().scan(&self.rules, &self.data, json, schema).await {
+        match who.calls.privacy().scan(&self.rules, &mut self.data, json, schema).await {
             Ok(findings) => Ok(Some(findings)),
             Err(error) => self.tolerate(who, error).map(|()| None),
         }

@@ -25,6 +25,7 @@ use crate::{
     spelling::Spelling,
     subject::normalised,
     tokens::{self, TokenId, short_digest, spelled_token_id, token_id},
+    unmasked::Unmasked,
 };
 
 /// How many different values one call, or one part of a stream, may have tokenised.
@@ -114,6 +115,7 @@ pub struct CallData {
     pub(crate) hidden: Option<Hidden>,
     /// The tokens that were reversed, by their values.
     restored: HashMap<String, Reversed>,
+    unmasked: Unmasked,
 }
 
 impl CallData {
@@ -135,6 +137,7 @@ impl CallData {
             unsaved_placeholders: BTreeSet::new(),
             hidden: None,
             restored: HashMap::new(),
+            unmasked: Unmasked::default(),
         }
     }
 
@@ -162,6 +165,17 @@ impl CallData {
     /// Notes that the data so far reached nobody, as those of a result that came after its call.
     pub fn was_not_passed_on(&mut self) {
         self.received.clear();
+    }
+
+    /// Notes that the results so far were only scanned, and that their caller has not seen them.
+    pub fn was_not_shown(&mut self) {
+        self.unmasked = Unmasked::default();
+    }
+
+    /// Returns the field of an audit event with the labels of what the caller got unmasked, if there is any.
+    #[must_use]
+    pub fn unmasked_field(&self) -> Option<(String, String)> {
+        self.unmasked.field()
     }
 
     /// Notes a value that the tool got for a token. Wherever it comes back, it becomes that token again.
@@ -228,8 +242,10 @@ impl CallData {
 
     /// Removes the findings that the rules' allow-list has for the tool. A value that the tool got for a token is never allowed. For plain
     /// text, `json` is empty.
-    pub fn drop_allowed(&self, rules: &Rules, json: &[u8], findings: &mut Vec<Finding>) {
-        rules.allow_list(&self.scope.tool).apply(json, findings, |value| self.restored.contains_key(value));
+    pub fn drop_allowed(&mut self, rules: &Rules, json: &[u8], findings: &mut Vec<Finding>) {
+        let list = rules.allow_list(&self.scope.tool);
+        let allowed = list.apply(json, findings, |value| self.restored.contains_key(value));
+        self.unmasked.begin(&list, &allowed);
     }
 
     /// Returns a document masked by the plan, and notes its findings.
@@ -275,6 +291,7 @@ impl CallData {
                 refused.insert(data.name.clone());
             }
             if !plan.enforce || action.passes() {
+                self.unmasked.note(plan.direction, finding);
                 return None;
             }
             if plan.direction == Direction::Results {
@@ -304,6 +321,7 @@ impl CallData {
             return Err(refusal);
         }
         self.received.extend(received);
+        self.unmasked.deliver(plan.direction);
         Ok(masked)
     }
 

@@ -40,6 +40,7 @@ mod subject;
 #[cfg(test)]
 mod tests;
 mod tokens;
+mod unmasked;
 mod warnings;
 
 pub use aesp_detect::{

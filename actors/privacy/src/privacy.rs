@@ -108,7 +108,7 @@ impl Privacy {
     pub async fn scan(
         &self,
         rules: &Rules,
-        data: &CallData,
+        data: &mut CallData,
         json: &Bytes,
         schema: Option<&Value>,
     ) -> Result<Vec<Finding>, Error> {

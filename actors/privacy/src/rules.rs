@@ -261,17 +261,29 @@ impl Rules {
     /// Returns the action of the first rule that matches, or else the strictest of the presets, or else [`Action::Record`].
     #[must_use]
     pub fn action(&self, data: &DataType, direction: Direction, tool: &str) -> Action {
-        let matches = |rule: &&Rule| {
-            rule.covers(data)
-                && rule.direction.is_none_or(|only| only == direction)
-                && (rule.tools.is_empty() || names(&rule.tools, tool))
-        };
         let presets = if direction == Direction::Results { self.presets.as_slice() } else { &[] };
         let preset = presets
             .iter()
             .flat_map(|preset| data.labels.iter().filter_map(|label| preset.action(label)))
             .max();
-        self.rules.iter().find(matches).map(|rule| rule.action).or(preset).unwrap_or(Action::Record)
+        self.action_of_rule(data, direction, tool).or(preset).unwrap_or(Action::Record)
+    }
+
+    /// Returns the action of the first rule that matches. No preset changes that.
+    #[must_use]
+    pub fn action_of_rule(&self, data: &DataType, direction: Direction, tool: &str) -> Option<Action> {
+        let matches = |rule: &&Rule| {
+            rule.covers(data)
+                && rule.direction.is_none_or(|only| only == direction)
+                && (rule.tools.is_empty() || names(&rule.tools, tool))
+        };
+        self.rules.iter().find(matches).map(|rule| rule.action)
+    }
+
+    /// Returns whether they have a preset.
+    #[must_use]
+    pub fn has_preset(&self) -> bool {
+        !self.presets.is_empty()
     }
 
     /// Returns the entries of the allow-list that apply to a tool. An empty name gets those that apply to all.

@@ -19,6 +19,7 @@ mod erasure;
 mod hidden_values;
 mod look_up;
 mod people;
+mod unmasked;
 mod write_back;
 
 const TENANT: TenantId = TenantId::from_bytes([7; 16]);

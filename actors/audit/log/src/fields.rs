@@ -48,6 +48,8 @@ pub const BEHALF_AUTHENTICATION: &str = "behalf_authentication";
 pub const ARGUMENT_LABELS: &str = "argument_labels";
 /// The classification of the data in a call's arguments, where it is above the contract's.
 pub const ARGUMENT_CLASSIFICATION: &str = "argument_classification";
+/// The labels of the values that a scanned call's caller got unmasked, with [`BETWEEN`] between them.
+pub const UNMASKED_LABELS: &str = "unmasked_labels";
 /// The size of a call's result and of the parts of its stream.
 pub const RESULT_BYTES: &str = "result_bytes";
 /// How long Runtimes had a call, in milliseconds.
@@ -62,6 +64,12 @@ pub const PRINCIPAL_RISK: &str = "principal_risk";
 pub const CHARGE: &str = "charge";
 /// The total of that, in millionths of the tenant's currency.
 pub const COST: &str = "cost_micros";
+
+/// Returns the word that finds the events with this label in [`UNMASKED_LABELS`]. No text has such a word, because of its colon.
+#[must_use]
+pub fn unmasked_word(label: &str) -> String {
+    format!("unmasked:{label}")
+}
 
 /// Returns whether the Host's events of this action can have a charge.
 #[must_use]

@@ -147,7 +147,7 @@ pub fn words(text: &str) -> BTreeSet<String> {
 }
 
 /// Returns the words by which an event can be found: those of its resource, its reason and the values of its fields, at most
-/// 128 in all.
+/// 128 in all. It also has an [`unmasked_word`](fields::unmasked_word) for each such label, however many others there are.
 #[must_use]
 pub fn words_of(event: &AuditEvent) -> BTreeSet<Cow<'_, str>> {
     let mut found = BTreeSet::new();
@@ -162,6 +162,9 @@ pub fn words_of(event: &AuditEvent) -> BTreeSet<Cow<'_, str>> {
     fields.sort();
     for (_, value) in fields {
         collect(value, &mut found);
+    }
+    if let Some(labels) = event.metadata.get(fields::UNMASKED_LABELS) {
+        found.extend(labels.split(fields::BETWEEN).map(|label| Cow::Owned(fields::unmasked_word(label))));
     }
     found
 }
@@ -198,6 +201,8 @@ mod tests {
         assert_eq!(Vec::from_iter(words_of(&event)), ["many", "too", "value"]);
         event.reason = (0..1_000).map(|n| format!("w{n} ")).collect();
         assert_eq!(words_of(&event).len(), WORDS);
+        event.metadata.insert(fields::UNMASKED_LABELS.into(), "pci; pii".into());
+        assert!(words_of(&event).contains(fields::unmasked_word("pii").as_str()));
         assert!(words(&"ü".repeat(1_000)).iter().all(|word| word.len() <= WORD_BYTES));
     }
 

@@ -61,6 +61,7 @@ impl Protection {
         }
         details.reason = self.without_values(&details.reason);
         details.fields.extend(report.fields().into_iter().chain(self.notes.iter().cloned()));
+        details.fields.extend(self.data.unmasked_field());
         if !found.labels.is_empty() {
             details
                 .fields

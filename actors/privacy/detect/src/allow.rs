@@ -116,10 +116,15 @@ impl FromIterator<Arc<Allowance>> for AllowList {
 
 impl AllowList {
     /// Removes the allowed findings of a JSON document, and those that were found only because they repeat one. A finding whose value
-    /// `is_protected` stays. For plain text, `json` is empty.
-    pub fn apply(&self, json: &[u8], findings: &mut Vec<Finding>, is_protected: impl Fn(&str) -> bool) {
+    /// `is_protected` stays. For plain text, `json` is empty. Returns the allowed ones.
+    pub fn apply(
+        &self,
+        json: &[u8],
+        findings: &mut Vec<Finding>,
+        is_protected: impl Fn(&str) -> bool,
+    ) -> Vec<Finding> {
         if self.0.is_empty() || findings.is_empty() {
-            return;
+            return Vec::new();
         }
         let has_value = |finding: &Finding| {
             self.0.iter().any(|entry| entry.covers(finding) && entry.has_value(&finding.value))
@@ -129,17 +134,20 @@ impl AllowList {
             places::mark(self, json, findings, &mut is_allowed);
         }
         let mut is_allowed = is_allowed.into_iter();
-        let mut allowed_values = AHashSet::new();
-        findings.retain(|finding| {
-            let goes = is_allowed.next() == Some(true) && !is_protected(&finding.value);
-            if goes && finding.is_certain {
-                allowed_values.insert(finding.value.clone());
-            }
-            !goes
-        });
+        let goes = |finding: &mut Finding| is_allowed.next() == Some(true) && !is_protected(&finding.value);
+        let allowed = Vec::from_iter(findings.extract_if(.., goes));
+        let certain = allowed.iter().filter(|finding| finding.is_certain);
+        let mut allowed_values: AHashSet<String> = certain.map(|finding| finding.value.clone()).collect();
         for finding in findings.iter().filter(|finding| finding.rule != REPEATED) {
             allowed_values.remove(&finding.value);
         }
         findings.retain(|finding| !allowed_values.contains(&finding.value));
+        allowed
+    }
+
+    /// Returns whether an entry lists this very value.
+    #[must_use]
+    pub fn spells_out(&self, value: &str) -> bool {
+        self.0.iter().any(|entry| entry.values.contains(value))
     }
 }

@@ -149,7 +149,7 @@ async fn the_allow_list_applies_to_its_tools_and_never_to_a_value_that_the_tool_
     data.was_restored("EMAIL_ADDRESS", "bob@help.example");
     let json: bytes::Bytes =
         json!(["desk@help.example", "bob@help.example", "ada@example.org"]).to_string().into();
-    let findings = fixture.privacy.scan(&rules, &data, &json, None).await.unwrap();
+    let findings = fixture.privacy.scan(&rules, &mut data, &json, None).await.unwrap();
     let values = Vec::from_iter(findings.iter().map(|finding| finding.value.as_str()));
     assert_eq!(values, ["bob@help.example", "ada@example.org"]);
 
