@@ -9,6 +9,7 @@ use crate::{
     budget::Scope,
     calendar::{self, QUARTER_HOUR_MS, floor},
     caught_up,
+    filter::Filter,
     money::wire,
     rollup::{self, Line, Sum},
     snapshot::targets,
@@ -73,7 +74,8 @@ fn values(Line { to, adjusts }: Line) -> [String; 8] {
 }
 
 impl Costs {
-    /// Sums the charges. `name_of` gives a principal's name, which is left out if the principal was erased.
+    /// Sums the charges that pass the filter, which has principals' ids. `name_of` gives a principal's name, which is left out if the
+    /// principal was erased.
     ///
     /// # Errors
     /// `INVALID_REQUEST`; those of [`caught_up`].
@@ -98,9 +100,12 @@ impl Costs {
         }
         let span = range(zone, asked.start_ms, asked.end_ms, self.0.clock.now())?;
         let spans = time.map_or(Ok(vec![span]), |(_, period, _)| cut(span, zone, *period))?;
+        let filter = Filter::from_wire(asked.filter.as_ref())?;
+        let by_session = by.contains("session") || filter.is_by_session();
         caught_up(&self.0.store, tenant).await?;
         let mut sums = BTreeMap::<(usize, [String; 8]), Sum>::new();
-        let summed = rollup::visit(&self.0.store, tenant, &spans, by.contains("session"), |at, row| {
+        let summed = rollup::visit(&self.0.store, tenant, &spans, by_session, |at, row| {
+            let Some(row) = filter.apply(row) else { return Ok(()) };
             let whole = Sum { charges: row.charges, cost: row.cost(), ..Sum::default() };
             let mut key = values(row.line);
             key.iter_mut().zip(is_by).filter(|(_, is)| !is).for_each(|(value, _)| value.clear());
@@ -144,10 +149,17 @@ impl Costs {
         };
         let currency = costs.settings().currency().to_owned();
         let rows = sums.into_iter().map(row).collect::<Result<_, Error>>()?;
-        Ok(v1::UsageReport { currency, start_ms: span.start.0, end_ms: span.end.0, total_micros, rows })
+        Ok(v1::UsageReport {
+            currency,
+            start_ms: span.start.0,
+            end_ms: span.end.0,
+            total_micros,
+            rows,
+            filter: None,
+        })
     }
 
-    async fn unerased(
+    pub(crate) async fn unerased(
         &self,
         tenant: TenantId,
         names: &[(PrincipalId, String)],
@@ -181,7 +193,7 @@ impl Costs {
             group_by: vec!["cost_center".into()],
             ..Default::default()
         };
-        let v1::UsageReport { currency, start_ms, end_ms, total_micros, rows } =
+        let v1::UsageReport { currency, start_ms, end_ms, total_micros, rows, .. } =
             self.report(costs, &asked, |_| None).await?;
         let direct = rows.into_iter().map(|row| (row.cost_center, row.cost_micros.into())).collect();
         let row = |(cost_center, [own, part]): (String, [Micros; 2])| {

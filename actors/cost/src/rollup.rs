@@ -17,6 +17,8 @@ use crate::{
 const WIDTHS_MS: [i64; 4] = [QUARTER_HOUR_MS, QUARTER_HOUR_MS, HOUR_MS, DAY_MS];
 /// The only level that distinguishes sessions. It is the first, so that one range holds its old rows.
 pub(crate) const SESSIONS: u8 = 0;
+/// The level of whole days, in UTC.
+pub(crate) const DAYS: u8 = 3;
 pub(crate) const PAGE: usize = 1_000;
 
 /// What the charges of a row have in common. It names nobody, so it outlives an erasure.

@@ -2,6 +2,7 @@
 
 mod advice;
 mod amounts;
+mod filters;
 mod late;
 mod retries;
 mod scale;

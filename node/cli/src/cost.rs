@@ -2,9 +2,12 @@
 
 mod assignment;
 mod budget;
+mod filter;
 mod prices;
 mod report;
 mod statement;
+mod table;
+mod tenants;
 
 use aesp_cost::decimal;
 use aesp_node_as_code::locale::Locale;

@@ -210,6 +210,9 @@ test("finance reads the spend, sets a budget and closes a month", async (t) => {
   await user.fill({ By: "principal" });
   await user.press("Apply");
   await user.looksAt("clerk", "Next 30 days", "Expected");
+  await user.fill({ Named: "tokenz" });
+  await user.press("Apply");
+  await user.sees('No charge has the tool "tokenz"');
   await user.press("Budgets");
   await user.act("Add a budget", { Name: "all", Amount: "1,000" }, { result: "decimal point only" });
   await user.act("Add a budget", { Name: "all", Amount: "1000.07" });

@@ -776,6 +776,7 @@ impl Owned {
             "CreateRateCard" => rate_card(&tenant_id, 1).encode_to_vec(),
             "GetUsageReport" => v1::GetUsageReportRequest { tenant_id, ..Default::default() }.encode_to_vec(),
             "GetTenantCosts" => v1::GetTenantCostsRequest { tenant_id, ..Default::default() }.encode_to_vec(),
+            "GetPlatformCosts" => v1::GetPlatformCostsRequest::default().encode_to_vec(),
             "ListBudgets" => v1::ListBudgetsRequest { tenant_id, ..Default::default() }.encode_to_vec(),
             "GetCostForecast" => {
                 v1::GetCostForecastRequest { tenant_id, ..Default::default() }.encode_to_vec()
@@ -1269,6 +1270,7 @@ impl Owned {
             "RotateLogKey",
             "CreateTenant",
             "ListTenants",
+            "GetPlatformCosts",
             "UpdateTenantQuotas",
             "SuspendTenant",
             "ResumeTenant",

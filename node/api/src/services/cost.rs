@@ -6,7 +6,7 @@ use aesp_call::{Granted, View};
 use aesp_cost::{Attribution, Budget, Costs, Inventory};
 use aesp_governance::Sort;
 use aesp_proto::{
-    Error, ErrorCode, PrincipalId, SessionId,
+    Error, ErrorCode, PrincipalId, SessionId, TenantId,
     v1::{
         self, BudgetScope, EventType, Outcome,
         enterprise_cost_management_service_server::EnterpriseCostManagementService,
@@ -168,8 +168,8 @@ impl EnterpriseCostManagementService for Cost {
         request: Request<v1::GetUsageReportRequest>,
     ) -> Result<Response<v1::UsageReport>, Status> {
         let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
-        let name_of = |id| view.identity.principal(id).map(|principal| principal.name.to_string());
-        self.answer(&granted, "cost report", self.costs.report(&view.costs, &asked, name_of).await).await
+        let report = Box::pin(self.usage_report(&view, asked)).await;
+        self.answer(&granted, "cost report", report).await
     }
 
     async fn get_tenant_costs(
@@ -177,12 +177,21 @@ impl EnterpriseCostManagementService for Cost {
         request: Request<v1::GetTenantCostsRequest>,
     ) -> Result<Response<v1::TenantCosts>, Status> {
         let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
-        self.answer(
-            &granted,
-            "chargeback",
-            self.costs.chargeback(&view.costs, asked.start_ms, asked.end_ms).await,
-        )
-        .await
+        let costs = Box::pin(self.chargeback(&view, asked)).await;
+        self.answer(&granted, "chargeback", costs).await
+    }
+
+    async fn get_platform_costs(
+        &self,
+        request: Request<v1::GetPlatformCostsRequest>,
+    ) -> Result<Response<v1::PlatformCosts>, Status> {
+        let entry = enter(request)?;
+        let access = &self.base.access;
+        let granted = access.permit_tenant(&entry.caller, &entry.action, TenantId::PLATFORM).await?;
+        let listing = access.permit_tenant(&entry.caller, "tenant.list", TenantId::PLATFORM).await?;
+        let costs = Box::pin(self.platform_costs(&granted, &entry.message)).await;
+        access.still(&listing).await?;
+        self.answer(&granted, "platform cost report", costs).await
     }
 
     async fn create_budget(

@@ -2,12 +2,16 @@
 
 use std::{io::Write, path::PathBuf};
 
-use aesp_cost::{Period, dimension, export};
+use aesp_cost::{Period, Zone, decimal, dimension, export};
 use aesp_proto::{Timestamp, v1};
 use clap::{Args, ValueEnum};
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::{Locale, in_units};
+use super::{
+    Locale,
+    filter::{Filter, ignored},
+    table, tenants,
+};
 use crate::{console::Format, context::Context, failure::Failure, progress, render::to_json};
 
 #[derive(Args, Debug)]
@@ -37,88 +41,103 @@ impl Range {
 
 #[derive(Args, Debug)]
 pub(crate) struct Report {
-    /// Any of principal, user, tool, session, cost-center, project, unit, adjusts, and one of hour, day and month.
-    #[arg(long, value_delimiter = ',', default_value = "tool")]
+    /// Any of principal, user, tool, session, cost-center, project, unit, adjusts, and one of hour, day and month [default: tool; with
+    /// --all-tenants, none].
+    #[arg(long, value_delimiter = ',')]
     by: Vec<String>,
     /// Show each cost centre's total after shared costs are split.
     #[arg(long, conflicts_with = "by")]
     chargeback: bool,
+    /// Show every tenant's costs, with a total for each currency. It is for the platform's accounts. Dates are then in UTC.
+    #[arg(long, conflicts_with = "chargeback")]
+    all_tenants: bool,
     #[command(flatten)]
     range: Range,
     /// Write CSV.
     #[arg(long)]
     csv: bool,
+    #[command(flatten)]
+    filter: Filter,
 }
 
 impl Report {
     pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+        if self.all_tenants {
+            return Box::pin(self.of_all_tenants(ctx)).await;
+        }
         let client = ctx.client()?;
         let tenant_id = ctx.tenant();
         let (start_ms, end_ms) = self.range.read(&Locale::of(&client, ctx.tenant()).await?)?;
-        let by = Vec::from_iter(self.by.iter().map(|name| dimension(name)));
-        let (mut value, items, columns) = if self.chargeback {
-            let answer = client
-                .costs()
-                .get_tenant_costs(v1::GetTenantCostsRequest { tenant_id, start_ms, end_ms })
-                .await?;
+        let mut group_by = Vec::from_iter(self.by.iter().map(|name| dimension(name)));
+        if group_by.is_empty() {
+            group_by.push("tool".into());
+        }
+        let (value, items, columns) = if self.chargeback {
+            let cost_centers = self.filter.into_cost_centers()?;
+            let request = v1::GetTenantCostsRequest { tenant_id, start_ms, end_ms, cost_centers };
+            let answer = chargeback(&client, request).await?;
             (
-                to_json("TenantCosts", answer.get_ref())?,
+                to_json("TenantCosts", &answer)?,
                 "cost_centers",
                 vec!["cost_center", "direct", "shared", "total"],
             )
         } else {
-            let request = v1::GetUsageReportRequest { tenant_id, start_ms, end_ms, group_by: by.clone() };
-            let columns = by.iter().flat_map(|name| match name.as_str() {
-                "hour" | "day" | "month" => vec!["time"],
-                "principal" => vec!["principal", "principal_id"],
-                "user" => vec!["user", "user_id"],
-                "session" => vec!["session_id"],
-                "unit" => vec!["unit", "quantity"],
-                other => vec![other],
-            });
-            let answer = client.costs().get_usage_report(request).await?;
-            (to_json("UsageReport", answer.get_ref())?, "rows", columns.chain(["charges", "cost"]).collect())
+            let filter = self.filter.into_wire();
+            let is_filtered = filter.is_some();
+            let request =
+                v1::GetUsageReportRequest { tenant_id, start_ms, end_ms, group_by: group_by.clone(), filter };
+            let answer = client.costs().get_usage_report(request).await?.into_inner();
+            if is_filtered && answer.filter.is_none() {
+                return Err(ignored());
+            }
+            (to_json("UsageReport", &answer)?, "rows", table::columns(&group_by))
         };
         if ctx.console.format == Format::Json && !self.csv {
             return ctx.console.value(&value);
         }
-        in_units(&mut value);
-        for row in value[items].as_array_mut().into_iter().flatten() {
-            if row["quantity_decimal"].as_str().is_some_and(|quantity| !quantity.is_empty()) {
-                row["quantity"] = row["quantity_decimal"].clone();
-            }
-        }
-        let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        let rows = table::rows(&value, items);
         if self.csv {
-            let mut out = Vec::new();
-            export::csv_line(&mut out, columns.iter().copied().chain(["currency"]));
-            for row in value[items].as_array().into_iter().flatten() {
-                let cells = Vec::from_iter(
-                    columns.iter().map(|name| text(&row[name])).chain([text(&value["currency"])]),
-                );
-                export::csv_line(&mut out, cells.iter().map(String::as_str));
-            }
-            return std::io::stdout().write_all(&out).map_err(Failure::of_output);
+            return table::write_csv(&rows, &columns);
         }
-        // A table has the name, or the id of one who was erased.
-        for row in value[items].as_array_mut().into_iter().flatten() {
-            for name in ["principal", "user"] {
-                if row[name] == "" {
-                    row[name] = row[format!("{name}_id")].clone();
-                }
-            }
-        }
-        let columns =
-            Vec::from_iter(columns.into_iter().filter(|name| !["principal_id", "user_id"].contains(name)));
-        ctx.console.listing(&value, items, &columns)?;
+        table::show(ctx, rows, &columns)?;
         let [start, end] = ["start_ms", "end_ms"]
             .map(|name| Timestamp(value[name].as_i64().unwrap_or_default()).rfc3339().unwrap_or_default());
-        ctx.console.note(&format!(
-            "Total: {} {}, from {start} to {end}",
-            text(&value["total"]),
-            text(&value["currency"])
-        ))
+        let total = decimal(value["total_micros"].as_i64().unwrap_or_default().into());
+        let currency = value["currency"].as_str().unwrap_or_default();
+        ctx.console.note(&format!("Total: {total} {currency}, from {start} to {end}"))
     }
+
+    async fn of_all_tenants(self, ctx: &Context) -> Result<(), Failure> {
+        if self.filter.into_wire().is_some() {
+            return Err(Failure::usage(
+                "--all-tenants takes no filter, because names belong to one tenant",
+                "group by that dimension with --by, or choose a tenant with -t NAME",
+            ));
+        }
+        let mut request = v1::GetPlatformCostsRequest {
+            group_by: self.by.iter().map(|name| dimension(name)).collect(),
+            ..Default::default()
+        };
+        if let Some(month) = &self.range.month {
+            // An empty month is no month on the wire.
+            Zone::default().month(month)?;
+            request.month.clone_from(month);
+        } else {
+            let utc = Locale { currency: String::new(), zone: Zone::default() };
+            (request.start_ms, request.end_ms) = self.range.read(&utc)?;
+        }
+        tenants::report(ctx, &request, self.csv).await
+    }
+}
+
+async fn chargeback(
+    client: &aesp_sdk::Client,
+    request: v1::GetTenantCostsRequest,
+) -> Result<v1::TenantCosts, Failure> {
+    let wanted = request.cost_centers.clone();
+    let answer = client.costs().get_tenant_costs(request).await?.into_inner();
+    let is_wanted = |row: &v1::CostCenterCost| wanted.iter().any(|name| name.trim() == row.cost_center);
+    if wanted.is_empty() || answer.cost_centers.iter().all(is_wanted) { Ok(answer) } else { Err(ignored()) }
 }
 
 #[derive(Args, Debug)]
@@ -154,6 +173,7 @@ impl Export {
             start_ms,
             end_ms,
             group_by: vec!["day".into()],
+            filter: None,
         };
         let days = costs.get_usage_report(request.clone()).await?.into_inner();
         let tenant =

@@ -1,4 +1,4 @@
-import { api } from "../api.js";
+import { api, host } from "../api.js";
 import { DAY, micros, money, number, time, words } from "../format.js";
 import { html } from "../html.js";
 import { pretty } from "../json.js";
@@ -30,9 +30,21 @@ const nameOf = (row) =>
 
 const start = () => (Number(param("days")) ? Date.now() - Number(param("days")) * DAY : 0);
 
+const FILTERS = {
+  tools: "tool",
+  principals: "principal",
+  users: "user",
+  cost_centers: "cost centre",
+  projects: "project",
+  sessions: "session",
+  units: "unit",
+};
+
+const filter = () => (param("named") ? { [param("only") || "tools"]: [param("named")] } : {});
+
 const spend = () =>
   load(
-    () => api("POST /v1/cost/report", { group_by: [param("by") || "tool"], start_ms: start() }),
+    () => api("POST /v1/cost/report", { group_by: [param("by") || "tool"], start_ms: start(), filter: filter() }),
     ({ rows, currency, total_micros, start_ms, end_ms }) => {
       const events = (/** @type {Api.UsageRow} */ row) => ({
         tool: row.tool,
@@ -221,8 +233,31 @@ const report = () => html`
   ${filters([
     { name: "by", label: "By", options: Object.fromEntries(DIMENSIONS.map((name) => [name, words(name).replace("center", "centre")])) },
     { name: "days", label: "Time", options: { "": "this month", 7: "last 7 days", 30: "last 30 days", 365: "last 365 days" } },
+    { name: "only", label: "Only the", options: FILTERS },
+    { name: "named", label: "Named", type: "search" },
   ])}
   ${spend()}${forecast()}`;
+
+/** @param {Api.PlatformCosts} found */
+function tenantCosts({ tenants, totals }) {
+  const list = table(
+    tenants,
+    [
+      ["Tenant", (one) => text(one.tenant)],
+      ["Cost", (one) => (one.report ? money(one.report.total_micros, one.report.currency) : text(one.unavailable)), "number"],
+    ],
+    "None of these tenants was charged.",
+  );
+  const sums = totals.map((total) => money(total.total_micros, total.currency)).join(" and ");
+  return html`${list}${sums && note(`On this page: ${sums}. For all pages: aesp cost report --all-tenants`)}`;
+}
+
+const allTenants = () => html`
+  ${filters([{ name: "month", label: "Month", type: "month" }])}
+  ${card(
+    `Spend in ${param("month") || "this month"}`,
+    paged((page) => host("GET /v1/cost/tenants", { ...page, month: param("month") }), tenantCosts),
+  )}`;
 
 /** @type {import("../main.js").Page} */
 export const cost = {
@@ -232,5 +267,6 @@ export const cost = {
     spend: { label: "Spend", needs: "cost.read", show: report },
     budgets: { label: "Budgets", needs: "budget.list", show: () => card("Budgets", budgets(), setBudget()) },
     statements: { label: "Statements", needs: "cost.read", show: () => card("Statements", statements(), closeMonth()) },
+    tenants: { label: "All tenants", needs: "tenant.list", show: allTenants },
   },
 };

@@ -1,0 +1,141 @@
+//! Filtered cost reports, and the platform's report across tenants.
+
+use aesp_call::{Caller, Granted, View};
+use aesp_cost::Dimension;
+use aesp_proto::{Error, ErrorCode, TenantId, v1};
+use aesp_tenant::{Status, TenantRow};
+use futures::future::join_all;
+
+use super::{cost::Cost, cursor, limit};
+
+/// The most tenants on a page. Each may wait for its roll-ups.
+const MAX_TENANTS: usize = 100;
+const AT_ONCE: usize = 16;
+/// A page ends early once its tenants have this many rows.
+const PAGE_ROWS: usize = 20_000;
+
+/// Returns the values of a dimension that a tenant has now, with or without charges.
+fn current(view: &View, dimension: Dimension) -> Vec<String> {
+    let principals = view.identity.principals();
+    match dimension {
+        Dimension::Principal | Dimension::User => principals.map(|one| one.id.to_string()).collect(),
+        Dimension::Tool => view.catalog.all().map(|tool| tool.contract().name().to_owned()).collect(),
+        Dimension::CostCenter | Dimension::Project => {
+            let labels = principals.map(|one| view.cost_labels(one.id, None));
+            let is_project = dimension == Dimension::Project;
+            labels.map(|[center, project]| if is_project { project } else { center }).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+impl Cost {
+    async fn resolved(&self, view: &View, filter: v1::CostFilter) -> Result<v1::CostFilter, Error> {
+        let id_of = |name: &str| view.identity.by_name(name).map(|principal| principal.id);
+        let resolving =
+            self.costs.resolve_filter(&view.costs, filter, id_of, |dimension| current(view, dimension));
+        Box::pin(resolving).await
+    }
+
+    pub(super) async fn usage_report(
+        &self,
+        view: &View,
+        mut asked: v1::GetUsageReportRequest,
+    ) -> Result<v1::UsageReport, Error> {
+        if let Some(filter) = asked.filter.take() {
+            asked.filter = Some(self.resolved(view, filter).await?);
+        }
+        let name_of = |id| view.identity.principal(id).map(|principal| principal.name.to_string());
+        let report = self.costs.report(&view.costs, &asked, name_of).await?;
+        Ok(v1::UsageReport { filter: asked.filter, ..report })
+    }
+
+    pub(super) async fn chargeback(
+        &self,
+        view: &View,
+        asked: v1::GetTenantCostsRequest,
+    ) -> Result<v1::TenantCosts, Error> {
+        let filter = v1::CostFilter { cost_centers: asked.cost_centers, ..Default::default() };
+        let filter = self.resolved(view, filter).await?;
+        let whole = self.costs.chargeback(&view.costs, asked.start_ms, asked.end_ms).await?;
+        aesp_cost::only_cost_centers(whole, &filter.cost_centers)
+    }
+
+    /// Returns a page of the tenants that have charges. `granted` is for the platform.
+    pub(super) async fn platform_costs(
+        &self,
+        granted: &Granted,
+        asked: &v1::GetPlatformCostsRequest,
+    ) -> Result<v1::PlatformCosts, Error> {
+        let page = asked.page.clone().unwrap_or_default();
+        let after = cursor::<TenantId>(&page)?;
+        let most = limit(&page).min(MAX_TENANTS);
+        let listed = self.base.store.run(move |tx| {
+            Box::pin(async move { Ok::<_, Error>(aesp_tenant::list(tx, after, most).await?) })
+        });
+        let listed = listed.await?;
+        let mut answer = v1::PlatformCosts::default();
+        let mut done = 0;
+        while done < listed.len() && row_count(&answer.tenants) < PAGE_ROWS {
+            let mut reports = Vec::new();
+            for tenant in listed.iter().skip(done).take(AT_ONCE) {
+                reports.push(Box::pin(self.tenant_report(granted, tenant, asked)));
+            }
+            done += reports.len();
+            for report in join_all(reports).await {
+                answer.tenants.extend(report?);
+            }
+        }
+        if done < listed.len() || done == most {
+            answer.next_cursor = listed[done - 1].id.to_string();
+        }
+        answer.totals = aesp_cost::currency_totals(&answer.tenants)?;
+        Ok(answer)
+    }
+
+    /// Returns nothing for a tenant without charges. One tenant's fault doesn't hide the others' costs.
+    async fn tenant_report(
+        &self,
+        granted: &Granted,
+        tenant: &TenantRow,
+        asked: &v1::GetPlatformCostsRequest,
+    ) -> Result<Option<v1::TenantUsageReport>, Error> {
+        // Its sums went with its keys.
+        if tenant.status == Status::Deleted {
+            return Ok(None);
+        }
+        let mut entry = v1::TenantUsageReport {
+            tenant_id: tenant.id.to_string(),
+            tenant: tenant.name.clone(),
+            ..Default::default()
+        };
+        match self.read_tenant(granted.caller(), granted.action(), tenant.id, asked).await {
+            Ok(report) if report.rows.is_empty() => return Ok(None),
+            Ok(report) => entry.report = Some(report),
+            Err(error) if error.code() == ErrorCode::InvalidRequest => return Err(error),
+            Err(error) => entry.unavailable = error.message().to_owned(),
+        }
+        Ok(Some(entry))
+    }
+
+    /// Reads as a request for this tenant alone does: policies decide for it, and its log has the read.
+    async fn read_tenant(
+        &self,
+        caller: &Caller,
+        action: &str,
+        tenant: TenantId,
+        asked: &v1::GetPlatformCostsRequest,
+    ) -> Result<v1::UsageReport, Error> {
+        let granted = self.base.access.permit_tenant(caller, action, tenant).await?;
+        let view = self.base.views.get(tenant).await?;
+        let own = view.costs.own_request(asked)?;
+        let report = Box::pin(self.usage_report(&view, own)).await;
+        let failure = report.as_ref().err().map(Error::code);
+        self.base.was_read(&granted, "cost report".to_owned(), failure).await?;
+        report
+    }
+}
+
+fn row_count(tenants: &[v1::TenantUsageReport]) -> usize {
+    tenants.iter().filter_map(|tenant| tenant.report.as_ref()).map(|report| report.rows.len()).sum()
+}
