@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::{Event, MAX_NESTING, Vocabulary, read, table_around};
+use crate::{Event, MAX_NESTING, Vocabulary, read, slots, table_around};
 
 /// Knows enough keys for the fuzzer to find some.
 struct SomeKeys;
@@ -37,6 +37,8 @@ pub fn records(bytes: &[u8]) {
     }
     assert_eq!(depth, 0);
     headless_tables(&text);
+    let spans: Vec<_> = text.match_indices('a').map(|(at, _)| at..at + 1).collect();
+    assert_eq!(slots(&text, &spans, &SomeKeys).len(), spans.len());
 }
 
 /// Reads the tables around each letter `e`.

@@ -2,6 +2,8 @@
 //!
 //! [`read`] gives each format's reader the text. A reader adds [`Event`]s in the shape of JSON: records, lists and values. A value is a range
 //! of the text, so that it can be masked in place. Readers never fail: damaged or truncated input gives the records that can be read.
+//!
+//! [`slots()`] goes the other way: it says how a value has to be written at a place of a text.
 
 mod code;
 mod config;
@@ -14,10 +16,12 @@ mod model;
 #[cfg(test)]
 mod outline;
 mod read;
+mod slots;
 mod tables;
 mod words;
 
 pub use encoding::Encoding;
 pub use model::{Container, Escapes, Event, Form, Key, MAX_NESTING, Records, Value, Vocabulary};
 pub use read::read;
+pub use slots::{Slot, slots};
 pub use tables::{HeadlessTable, table_around};

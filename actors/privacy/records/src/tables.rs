@@ -11,6 +11,7 @@ mod lines;
 mod shape;
 mod single;
 mod slice;
+mod slots;
 mod sql;
 mod table;
 #[cfg(test)]
@@ -21,6 +22,7 @@ mod words;
 use std::ops::Range;
 
 pub use self::headless::{HeadlessTable, table_around};
+pub(crate) use self::slots::assign_cells;
 use self::{
     lines::{Lines, Margin},
     slice::Slice,

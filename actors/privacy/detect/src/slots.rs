@@ -1,0 +1,135 @@
+//! Says what surrounds each finding in its string: a cell, a string of SQL, a URL.
+
+use std::cell::OnceCell;
+
+use aesp_records::{Slot, Vocabulary};
+
+use crate::{
+    Detector, Error, Finding, Place, as_scanned,
+    json::{Leaf, Visitor, walk},
+    keys::Keys,
+};
+
+/// The slots of a document's findings. The document is read when the first one is needed.
+pub struct Slots<'a> {
+    json: &'a [u8],
+    findings: &'a [Finding],
+    found: OnceCell<Vec<Slot>>,
+}
+
+impl<'a> Slots<'a> {
+    /// Takes a JSON document and its findings. In plain text every slot is [`Slot::Plain`].
+    #[must_use]
+    pub fn new(json: &'a [u8], findings: &'a [Finding]) -> Self {
+        Self { json: as_scanned(json, findings), findings, found: OnceCell::new() }
+    }
+
+    /// Returns the slot of one of the findings.
+    #[must_use]
+    pub fn of(&self, finding: &Finding) -> Slot {
+        let is_whole = finding.start == 0 && self.json.get(finding.span.end) == Some(&b'"');
+        if is_whole || finding.place != Place::Text {
+            return Slot::Plain;
+        }
+        let index = self.findings.partition_point(|other| other.span.start < finding.span.start);
+        self.found.get_or_init(|| self.read()).get(index).copied().unwrap_or(Slot::Plain)
+    }
+
+    fn read(&self) -> Vec<Slot> {
+        let mut reader =
+            Reader { keys: &Detector::builtin().builtin.keys, findings: self.findings, slots: Vec::new() };
+        // Plain text is malformed as JSON.
+        let _ = walk(self.json, &mut reader, &mut ());
+        reader.slots
+    }
+}
+
+impl Vocabulary for Keys {
+    fn knows(&self, key: &str) -> bool {
+        self.read(key.as_bytes()).is_field()
+    }
+}
+
+struct Reader<'a> {
+    keys: &'a Keys,
+    findings: &'a [Finding],
+    /// Those of the first findings.
+    slots: Vec<Slot>,
+}
+
+/// Returns the first offset of a leaf that doesn't lie before an offset of the input.
+fn offset_in(leaf: &Leaf<'_>, in_input: usize) -> usize {
+    let mut low = 0;
+    let mut high = leaf.text.len();
+    while low < high {
+        let middle = low.midpoint(high);
+        if leaf.in_input(middle) < in_input {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    leaf.text.ceil_char_boundary(low)
+}
+
+impl Visitor for Reader<'_> {
+    type Scope = ();
+
+    fn leaf(&mut self, (): &mut (), leaf: &Leaf<'_>) -> Result<(), Error> {
+        let end = leaf.in_input(leaf.text.len());
+        let own = self.findings[self.slots.len()..].iter().take_while(|finding| finding.span.start < end);
+        let spans: Vec<_> = own
+            .map(|finding| offset_in(leaf, finding.span.start)..offset_in(leaf, finding.span.end))
+            .collect();
+        match &spans[..] {
+            [] => {}
+            [whole] if whole.len() == leaf.text.len() => self.slots.push(Slot::Plain),
+            _ => self.slots.extend(aesp_records::slots(leaf.text, &spans, self.keys)),
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::{Slot, Slots};
+    use crate::{Detector, Hints};
+
+    #[test]
+    fn each_token_has_the_slot_of_its_own_string() {
+        let token = "<PERSON_0123456789abcdef>";
+        let query = format!("SELECT \"é\"\nFROM people WHERE mail = 'a@x.org' AND last_name = '{token}'");
+        let file = json!({ "name": token, "rows": format!("id,name\n1,{token}\n") }).to_string();
+        let json = json!([token, query, file]).to_string().into_bytes();
+        let findings = Detector::builtin().scan(&json, &Hints::default()).unwrap();
+        let slots = Slots::new(&json, &findings);
+        let found: Vec<_> = findings.iter().map(|finding| slots.of(finding)).collect();
+        let in_sql = Slot::SqlString('\'');
+        assert_eq!(found, [Slot::Plain, in_sql, in_sql, Slot::Plain, Slot::Cell(',')]);
+    }
+
+    #[test]
+    fn the_files_that_are_written_back_keep_their_slots() {
+        for file in [
+            "DEBUG=false\r\nADMIN=marit@post.example\r\nDB_PASSWORD=Wint3r\\Otter\r\n",
+            "https://shop.example/leave?email=marit%2Bnews%40post.example&x=1",
+            "INSERT INTO people (last_name) VALUES ('O''Renner');",
+            "<password>Wint3r&amp;Otter</password>",
+            "last_name,address,plan\nRenner,Elm Rd 7, Leeds,gold\n",
+            "db:\n  password: 'Wint3r''Otter'\n",
+            "postgres://app:Wint3r@Otter@db/crm",
+        ] {
+            let slots_in = |json: &[u8]| {
+                let findings = Detector::builtin().scan(json, &Hints::default()).unwrap();
+                let slots = Slots::new(json, &findings);
+                let found: Vec<_> = findings.iter().map(|finding| slots.of(finding)).collect();
+                (found, crate::splice(json, &findings, |_| Some("<PERSON_0123456789abcdef>".into())))
+            };
+            let (read, masked) = slots_in(json!({ "text": file }).to_string().as_bytes());
+            assert!(!read.is_empty() && !read.contains(&Slot::Plain), "{file}: {read:?}");
+            assert_eq!(slots_in(&masked).0, read, "{file}");
+        }
+    }
+}

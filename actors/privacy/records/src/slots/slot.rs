@@ -1,0 +1,159 @@
+//! The kinds of places for a value, and how a value is written in each.
+
+use std::fmt::Write;
+
+const LINE_BREAKS: [char; 2] = ['\n', '\r'];
+
+/// What surrounds a value in a text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Slot {
+    /// Prose, or nothing.
+    Plain,
+    /// All of a cell without quotes, in a table with this delimiter.
+    Cell(char),
+    /// A part of such a cell.
+    InCell(char),
+    /// A cell in these quotes.
+    QuotedCell(char),
+    /// A cell of a Markdown table.
+    MarkdownCell,
+    /// A string or a name of SQL, in these quotes.
+    SqlString(char),
+    /// SQL outside quotes.
+    SqlCode,
+    /// A string as JSON, YAML, TOML and most programming languages write it.
+    DoubleQuoted,
+    /// A string in single quotes, whose escapes differ from language to language.
+    SingleQuoted,
+    /// A string inside a string.
+    Nested,
+    /// The value of a setting without quotes, after this sign.
+    Setting(char),
+    /// A shell's command, outside quotes.
+    Command,
+    /// A shell's command, in double quotes.
+    CommandString,
+    /// The text of an element of XML or HTML.
+    Element,
+    /// An attribute of such an element.
+    Attribute,
+    /// A property of a vCard or of iCalendar.
+    Card,
+    /// A URL's path or query.
+    Url,
+    /// A URL's user or password.
+    UrlLogin,
+}
+
+impl Slot {
+    /// Returns a value as it has to be written here, or `None` if no spelling is sure to be read as that value.
+    #[must_use]
+    pub fn write(self, value: &str) -> Option<String> {
+        if !self.takes(value) {
+            return None;
+        }
+        Some(match self {
+            Self::Cell(delimiter) if value.contains([delimiter, '"', '\n', '\r']) => {
+                format!("\"{}\"", doubled(value, '"'))
+            }
+            Self::QuotedCell(quote) | Self::SqlString(quote) => doubled(value, quote),
+            Self::MarkdownCell => with_backslashes(value, "|"),
+            Self::DoubleQuoted => with_backslashes(value, "\"\\\n\r\t"),
+            Self::CommandString => with_backslashes(value, "\"\\"),
+            Self::Card => with_backslashes(&value.replace("\r\n", "\n"), "\\,;\n"),
+            Self::Element => with_references(value),
+            Self::Attribute => with_references(value).replace('"', "&quot;").replace('\'', "&#39;"),
+            Self::Url => percent_encoded(value, ""),
+            Self::UrlLogin => percent_encoded(value, "@/:[]"),
+            _ => value.to_owned(),
+        })
+    }
+
+    fn takes(self, value: &str) -> bool {
+        match self {
+            Self::InCell(delimiter) => !value.contains([delimiter, '"', '\n', '\r']),
+            Self::MarkdownCell => !value.contains(LINE_BREAKS),
+            // MySQL reads a backslash as an escape, and the standard doesn't.
+            Self::SqlString(_) => !value.contains('\\'),
+            Self::SqlCode => value.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.'),
+            Self::SingleQuoted => !value.contains(['\'', '\\', '\n', '\r']),
+            Self::Nested => !value.contains(['\'', '"', '\\', '\n', '\r']),
+            Self::Setting(sign) => {
+                let is_yaml = value.starts_with(|first| "*&!|>%@#{[`".contains(first))
+                    || value.contains(": ")
+                    || value.ends_with(':');
+                let is_syntax =
+                    value.starts_with(['"', '\'']) || value.contains(" #") || (sign == ':' && is_yaml);
+                !is_syntax && !value.contains(LINE_BREAKS)
+            }
+            Self::Command => value.chars().all(|sign| sign.is_alphanumeric() || "@%+=:,./_-".contains(sign)),
+            // The same line may be a string of another language, which doesn't know `\$`.
+            Self::CommandString => !value.contains(['$', '`']),
+            _ => true,
+        }
+    }
+
+    /// Returns a name for its kind. Stored rows have these names, so they don't change.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Plain => "plain text",
+            Self::Cell(_) => "a cell",
+            Self::InCell(_) => "a cell without quotes",
+            Self::QuotedCell(_) => "a cell in quotes",
+            Self::MarkdownCell => "a Markdown table",
+            Self::SqlString(_) => "a string of SQL",
+            Self::SqlCode => "SQL without quotes",
+            Self::DoubleQuoted => "double quotes",
+            Self::SingleQuoted => "single quotes",
+            Self::Nested => "quotes inside quotes",
+            Self::Setting(_) => "a setting without quotes",
+            Self::Command => "a command without quotes",
+            Self::CommandString => "a command's double quotes",
+            Self::Element => "an element",
+            Self::Attribute => "an attribute",
+            Self::Card => "a card",
+            Self::Url => "a URL",
+            Self::UrlLogin => "a URL's login",
+        }
+    }
+}
+
+fn doubled(value: &str, quote: char) -> String {
+    value.replace(quote, &String::from_iter([quote, quote]))
+}
+
+fn with_backslashes(value: &str, signs: &str) -> String {
+    let mut text = String::with_capacity(value.len());
+    for character in value.chars() {
+        if !signs.contains(character) {
+            text.push(character);
+            continue;
+        }
+        text.push('\\');
+        text.push(match character {
+            '\n' => 'n',
+            '\r' => 'r',
+            '\t' => 't',
+            other => other,
+        });
+    }
+    text
+}
+
+fn with_references(value: &str) -> String {
+    value.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
+}
+
+/// Encodes what has a meaning in a URL or would end it in the text around it, and `more`.
+fn percent_encoded(value: &str, more: &str) -> String {
+    let mut text = String::with_capacity(value.len());
+    for character in value.chars() {
+        if character <= ' ' || "\"#$%&'()+,;<>?\\`{|}".contains(character) || more.contains(character) {
+            write!(text, "%{:02X}", u32::from(character)).expect("a string takes any text");
+        } else {
+            text.push(character);
+        }
+    }
+    text
+}

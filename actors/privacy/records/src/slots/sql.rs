@@ -1,0 +1,91 @@
+//! Finds the values in statements of SQL, of any kind.
+
+use super::{Gaps, Slot};
+
+/// How much of a statement's beginning has to show that it is one.
+const HEAD_BYTES: usize = 512;
+/// The first word of a statement or a clause, and what has to follow it.
+#[rustfmt::skip]
+const VERBS: [(&str, &str); 16] = [
+    ("select", "from"), ("select", "'"), ("insert", "into"), ("replace", "into"), ("merge", "into"), ("update", "set"), ("delete", "from"),
+    ("with", "select"), ("explain", "select"), ("create", "table"), ("create", "view"), ("create", "user"), ("alter", "table"), ("alter", "user"),
+    ("values", "("), ("where", "="),
+];
+
+pub(super) fn assign(text: &str, gaps: &mut Gaps) {
+    let mut at = 0;
+    while at < text.len() {
+        at = text.len() - text[at..].trim_start().len();
+        at = if begins_statement(&text[at..]) {
+            statement(text, at, gaps)
+        } else {
+            // `BEGIN; UPDATE …`
+            text[at..].find(['\n', ';']).map_or(text.len(), |length| at + length + 1)
+        };
+    }
+}
+
+/// A sentence may begin with the same words, but not in capitals, and has none of a statement's signs.
+fn begins_statement(text: &str) -> bool {
+    let head = &text[..text.floor_char_boundary(HEAD_BYTES)];
+    let (verb, rest) = head.split_at(head.bytes().take_while(u8::is_ascii_alphabetic).count());
+    let mut followers = VERBS.iter().filter(|(known, _)| verb.eq_ignore_ascii_case(known)).peekable();
+    if followers.peek().is_none() || !rest.starts_with([' ', '\t', '\r', '\n', '(']) {
+        return false;
+    }
+    let rest = rest.split("\n\n").next().unwrap_or_default().to_ascii_lowercase();
+    let has = |part: &str| {
+        let mut words = rest.split(|sign: char| !sign.is_ascii_alphanumeric());
+        if part.len() == 1 { rest.contains(part) } else { words.any(|word| word == part) }
+    };
+    let has_signs =
+        rest.contains(['=', '*']) || rest.contains("('") || rest.contains(" like '") || has("values");
+    let is_code = has_signs || !verb.contains(char::is_lowercase);
+    // `values = (…)` assigns to a variable.
+    is_code && !rest.trim_start().starts_with('=') && followers.any(|(_, follower)| has(follower))
+}
+
+/// Reads a statement up to its semicolon or an empty line, and returns where it ends.
+fn statement(text: &str, start: usize, gaps: &mut Gaps) -> usize {
+    let bytes = text.as_bytes();
+    let mut code = start;
+    let mut at = start;
+    while at < bytes.len() {
+        let skip_to = |end: &str| text[at..].find(end).map_or(text.len(), |length| at + length);
+        let end = match bytes[at..] {
+            [b';', ..] | [b'\n', b'\n', ..] | [b'\n', b'\r', b'\n', ..] | [b'\n', b'`', b'`', b'`', ..] => {
+                break;
+            }
+            [b'-', b'-', ..] => skip_to("\n"),
+            [b'/', b'*', ..] => skip_to("*/"),
+            [b'\'' | b'"' | b'`', ..] => string(text, at, gaps),
+            _ => {
+                at += 1;
+                continue;
+            }
+        };
+        gaps.assign(code..at, |_| Some(Slot::SqlCode));
+        code = end;
+        at = end;
+    }
+    gaps.assign(code..at, |_| Some(Slot::SqlCode));
+    at
+}
+
+/// Reads the string whose quote is at an offset, and returns its end. A doubled quote reads as two strings.
+fn string(text: &str, opener: usize, gaps: &mut Gaps) -> usize {
+    let bytes = text.as_bytes();
+    let quote = bytes[opener];
+    let is_escaped = |at: usize| {
+        let backslashes = bytes[..at].iter().rev().take_while(|byte| **byte == b'\\').count();
+        // A path may end in a backslash.
+        backslashes % 2 == 1 && bytes.get(at + 1).is_some_and(|next| !b",); \n".contains(next))
+    };
+    let mut closers = memchr::memchr_iter(quote, &bytes[opener + 1..]).map(|length| opener + 1 + length);
+    let Some(closer) = closers.find(|at| !is_escaped(*at)) else { return text.len() };
+    let inside = &text[opener + 1..closer];
+    let is_json = inside.starts_with("{\"") || inside.starts_with("[\"") || inside.starts_with("[{");
+    let slot = if is_json { Slot::Nested } else { Slot::SqlString(char::from(quote)) };
+    gaps.assign(opener..closer, |_| Some(slot));
+    closer + 1
+}

@@ -1,0 +1,111 @@
+use crate::{outline::Common, slots};
+
+/// Writes a value in place of each `§`.
+fn filled(template: &str, value: &str) -> Option<String> {
+    let spans: Vec<_> = template.match_indices('§').map(|(at, sign)| at..at + sign.len()).collect();
+    let mut parts = template.split('§');
+    let mut text = parts.next()?.to_owned();
+    for (slot, part) in slots(template, &spans, &Common).into_iter().zip(parts) {
+        text.push_str(&slot.write(value)?);
+        text.push_str(part);
+    }
+    Some(text)
+}
+
+#[track_caller]
+fn check(value: &str, written: &str, templates: &[&str]) {
+    let is_wrong = |template: &&&str| filled(template, value) != Some(template.replace('§', written));
+    let wrong: Vec<_> =
+        templates.iter().filter(is_wrong).map(|template| (template, filled(template, value))).collect();
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+fn a_cell_gets_the_quotes_that_it_needs() {
+    let tables = [
+        "name,address\nAda,§\n",
+        "who,where,plan\r\n§,§,gold\r\n§,§,\r\n",
+        "Export of today\n\nid,address\n1,§",
+        "7,§,gold",
+        "§,§\n§,§\n",
+        "id,note,address\n1,\"two\nlines, and more\",§\n",
+    ];
+    check("Elm Rd 7, Leeds", "\"Elm Rd 7, Leeds\"", &tables);
+    check("O'Driscoll", "O'Driscoll", &tables);
+    check(
+        "Elm Rd 7, Leeds",
+        "Elm Rd 7, Leeds",
+        &["id;address\n1;§\n", "id\taddress\n1\t§\n", "id,address\n1,\"§\"\n"],
+    );
+    check("a;b", "\"a;b\"", &["id;address\n1;§\n", "1;§;2"]);
+    check(
+        "Ada \"Q\", Jr.",
+        "Ada \"\"Q\"\", Jr.",
+        &["id,name\n1,\"Dr. §\"\n", "1,\"§\",gold", "id,name\n1,\"to\n§\"\n"],
+    );
+    check("a|b", "a\\|b", &["| name | plan |\n|---|---|\n| § | gold |\n"]);
+}
+
+#[test]
+fn a_string_of_sql_doubles_its_quote() {
+    let statements = [
+        "SELECT * FROM people WHERE last_name = '§'",
+        "select id from people where last_name like '%§%' or note = 'it''s'",
+        "INSERT INTO people (id, last_name) VALUES\n(1,'§'),\n(2,'§');",
+        "-- it's new\nBEGIN; UPDATE people\nSET note = 'a;\n\nb', /* who's */ last_name = N'§' WHERE id = 1;",
+        "```sql\ndelete from people where last_name in ('O\\'Neil', '§')\n```",
+    ];
+    check("O'Driscoll", "O''Driscoll", &statements);
+    check("O'Driscoll", "O'Driscoll", &["SELECT * FROM people WHERE last_name = \"§\""]);
+    check("536904399", "536904399", &["SELECT * FROM people WHERE ssn = §"]);
+}
+
+#[test]
+fn other_formats_get_their_escapes() {
+    check(
+        "a\"b\\c",
+        "a\\\"b\\\\c",
+        &["  \"password\": \"§\",", "password = \"§\"", "login(\"it's\", \"§\")", "[\"a\",\"§\",\"b\"]"],
+    );
+    check("R&D <1>", "R&amp;D &lt;1&gt;", &["<p>\n  to §\n</p>", "  <name>§</name>"]);
+    check("a\"b", "a&quot;b", &["<user name=\"§\"/>"]);
+    check("a+b c@x.org", "a%2Bb%20c@x.org", &["https://x.example/?to=§&a=1", "see mailto:§", "/find?q=§"]);
+    check("p@ss/1", "p%40ss%2F1", &["DB=postgres://app:§@db/crm"]);
+    check("Elm Rd 7, Leeds", "Elm Rd 7\\, Leeds", &["BEGIN:VCARD\r\nADR:;;§;;;;\r\nEND:VCARD\r\n"]);
+}
+
+#[test]
+fn prose_gets_the_value_as_it_is() {
+    let texts = [
+        "Dear §,\nthanks, and it's § that we'll use.",
+        "Select a name from the list, such as §",
+        "Update the list and set § first.",
+        "We paid 1,000 to § today",
+        "Address: §",
+        "§",
+        "/srv/letters/§.txt",
+        "https://x.example §",
+    ];
+    check("O'Driscoll, \"Sean\" & Co", "O'Driscoll, \"Sean\" & Co", &texts);
+}
+
+#[test]
+fn a_value_without_a_sure_spelling_is_not_written() {
+    for (template, value) in [
+        ("id,address\n1,c/o §\n", "Elm Rd 7, Leeds"),
+        ("name, address\nAda Quill, 1 Oak Rd\nPiet Quill, §\n", "Elm Rd 7, Leeds"),
+        ("address\n§\n", "Elm Rd 7, Leeds"),
+        ("SELECT * FROM people WHERE last_name = §", "Quill"),
+        ("UPDATE people SET password = '§'", "a\\b"),
+        ("UPDATE people SET data = '{\"name\": \"§\"}'", "a\"b"),
+        ("last_name = '§'", "O'Driscoll"),
+        ("sqlite3 crm.db \"SELECT 1 FROM people WHERE last_name = '§'\"", "O'Driscoll"),
+        ("db:\n  password: §\n", "*a: b"),
+        ("DB_PASSWORD=§\n", "a\nADMIN=1"),
+        ("mysql -u app -p§ crm", "a;b"),
+        ("echo \"§\" > out", "a$b"),
+    ] {
+        assert_eq!(filled(template, value), None, "{template}");
+        assert_eq!(filled(template, "17"), Some(template.replace('§', "17")), "{template}");
+    }
+}

@@ -1,0 +1,93 @@
+//! Finds the values that stand in cells of CSV and its relatives, with or without a header.
+
+use super::{
+    Candidate, delimited,
+    dialect::Dialect,
+    lines::{Lines, Margin},
+    shape, single,
+    slice::Slice,
+    table::{Cell, Row},
+};
+use crate::{Escapes, Slot, Vocabulary, slots::Gaps};
+
+const DELIMITERS: [u8; 4] = *b"|;\t,";
+
+pub(crate) fn assign_cells(text: &str, vocabulary: &dyn Vocabulary, gaps: &mut Gaps) {
+    let mut lines = Lines::new(text, 0, Margin::None);
+    let mut previous = "";
+    let mut read_to = 0;
+    while let Some(line) = lines.next().map(Slice::without_byte_order_mark) {
+        let candidate = Candidate { line, rest: lines.clone(), previous, vocabulary };
+        let is_first = previous.is_empty() && line.start <= '\u{feff}'.len_utf8();
+        previous = line.text.trim_ascii();
+        if line.start < read_to || previous.is_empty() || previous.starts_with(['{', '}', '<', '|']) {
+            continue;
+        }
+        if let Some(table) = delimited::read(&candidate) {
+            read_to = table.span().end;
+            let delimiter = delimiter_of(text, &table.header);
+            for cell in table.rows.iter().chain([&table.header]).flat_map(|row| &row.cells) {
+                assign_cell(text, cell, delimiter, gaps);
+            }
+        } else if is_first && let Some(table) = single::read(&candidate) {
+            // It may as well be a list below a title, so no quotes are added.
+            read_to = table.span().end;
+            for cell in table.rows.iter().flat_map(|row| &row.cells) {
+                gaps.assign(cell.content.span(), |_| Some(quoted(cell).unwrap_or(Slot::InCell(','))));
+            }
+        } else if gaps.has_unknown(&line.span()) {
+            assign_lone_row(text, line, gaps);
+        }
+    }
+}
+
+fn delimiter_of(text: &str, row: &Row<'_>) -> char {
+    let [first, second, ..] = &row.cells[..] else { return ',' };
+    let between = text.as_bytes().get(first.content.end()..second.content.start).unwrap_or_default();
+    char::from(DELIMITERS.into_iter().rfind(|delimiter| between.contains(delimiter)).unwrap_or(b','))
+}
+
+fn quoted(cell: &Cell<'_>) -> Option<Slot> {
+    match cell.escapes {
+        Escapes::Doubled(quote) => Some(Slot::QuotedCell(char::from(quote))),
+        Escapes::Backslash => Some(Slot::DoubleQuoted),
+        _ => None,
+    }
+}
+
+fn assign_cell(text: &str, cell: &Cell<'_>, delimiter: char, gaps: &mut Gaps) {
+    let content = cell.content.span();
+    // A quote opens a cell only right after the delimiter.
+    let may_be_quoted = !text[..content.start].ends_with([' ', '"']) && !text[content.end..].starts_with(' ');
+    gaps.assign(content.clone(), |span| {
+        let is_whole = span == content && may_be_quoted;
+        Some(quoted(cell).unwrap_or(if is_whole { Slot::Cell(delimiter) } else { Slot::InCell(delimiter) }))
+    });
+}
+
+/// Reads a line without a header as a row, unless it is written as a sentence or as code is.
+fn assign_lone_row(text: &str, line: Slice<'_>, gaps: &mut Gaps) {
+    let split = |delimiter| {
+        let dialect = Dialect { delimiter, quote: b'"', is_spaced: false, width: None, max_breaks: 0 };
+        dialect.row(line, &mut Lines::new(text, line.end(), Margin::None))
+    };
+    let Some(row) = DELIMITERS.into_iter().map(split).max_by_key(|row| row.cells.len()) else { return };
+    let first = row.first();
+    let is_code = !shape::has_balanced_brackets(first)
+        || first.contains(['=', '\''])
+        || first.contains(": ")
+        || first.contains("\":")
+        || line.text.starts_with(' ');
+    let is_spaced =
+        row.cells.iter().any(|cell| text[..cell.content.start].trim_end_matches('"').ends_with(' '));
+    if is_code || is_spaced || row.filled().count() < 2 {
+        return;
+    }
+    let delimiter = delimiter_of(text, &row);
+    // One comma amid words may be that of a number.
+    let is_certain =
+        |cell: &&Cell<'_>| row.cells.len() > 2 || quoted(cell).is_some() || !cell.text().contains(' ');
+    for cell in row.cells.iter().filter(is_certain) {
+        assign_cell(text, cell, delimiter, gaps);
+    }
+}
