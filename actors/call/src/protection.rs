@@ -293,6 +293,7 @@ impl Protection {
         let asks = result.status() == ResultStatus::InputRequired;
         let schema = if asks { None } else { who.contract.map(|compiled| compiled.contract().result()) };
         let mut masked = result.clone();
+        self.data.hide_parts_in_error(&result.content_json, result.error.is_some());
         let restored = self.data.known.len();
         if let Some(mut findings) = self.scan(who, &result.content_json, schema).await? {
             self.captured.result = redacted(&result.content_json, &findings);

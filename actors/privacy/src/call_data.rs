@@ -1,5 +1,8 @@
 //! The personal data of one call: masks its documents, and collects what has to be stored and recorded. Pure.
 
+mod error_parts;
+mod restoring;
+
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap, HashSet},
     fmt,
@@ -7,12 +10,13 @@ use std::{
 };
 
 use aesp_audit::fields::VALUE_BYTES;
-use aesp_detect::{DataType, Detector, Finding, Place, TOKEN, as_scanned, escaped, splice};
+use aesp_detect::{DataType, Detector, Finding, Place, Slot, Slots, TOKEN, as_scanned, splice};
 use aesp_proto::{Error, ErrorCode, PrincipalId, SessionId, TenantId};
 use aesp_storage::TenantKeys;
 use data_encoding::HEXLOWER;
 use serde_json::Value;
 
+use self::restoring::Restoring;
 use crate::{
     Action, Direction, LookUp, Report, Restored, Rules,
     hidden::{Hidden, MAX_HIDDEN},
@@ -20,7 +24,6 @@ use crate::{
     owners::{Owners, Ownership},
     placeholder::form_of_partial,
     recipients::Received,
-    report::DETOKENIZE,
     schema::declared_names,
     spelling::Spelling,
     subject::normalised,
@@ -32,8 +35,6 @@ use crate::{
 const MAX_TOKENS: usize = 50_000;
 /// A longer value is redacted instead: its row would not fit one value of the store.
 const MAX_TOKEN_VALUE_BYTES: usize = 8_192;
-/// How much the values behind tokens may add to a document: as much as arguments may have.
-const MAX_RESTORED_BYTES: usize = 1 << 20;
 
 /// Whose call it is.
 #[derive(Clone, Debug)]
@@ -115,6 +116,8 @@ pub struct CallData {
     pub(crate) hidden: Option<Hidden>,
     /// The tokens that were reversed, by their values.
     restored: HashMap<String, Reversed>,
+    /// The parts of those values, with their types, while an error is masked.
+    pub(crate) parts: HashMap<String, Arc<DataType>>,
     unmasked: Unmasked,
 }
 
@@ -137,6 +140,7 @@ impl CallData {
             unsaved_placeholders: BTreeSet::new(),
             hidden: None,
             restored: HashMap::new(),
+            parts: HashMap::new(),
             unmasked: Unmasked::default(),
         }
     }
@@ -223,7 +227,8 @@ impl CallData {
     /// Returns the tokens that were reversed.
     #[must_use]
     pub fn restored_tokens(&self) -> Vec<String> {
-        self.restored.values().map(|reversed| reversed.token.clone()).collect()
+        let tokens: BTreeSet<_> = self.restored.values().map(|reversed| reversed.token.clone()).collect();
+        Vec::from_iter(tokens)
     }
 
     /// Returns the type of the value behind a token, if the text is a token of a known type.
@@ -244,7 +249,8 @@ impl CallData {
     /// text, `json` is empty.
     pub fn drop_allowed(&mut self, rules: &Rules, json: &[u8], findings: &mut Vec<Finding>) {
         let list = rules.allow_list(&self.scope.tool);
-        let allowed = list.apply(json, findings, |value| self.restored.contains_key(value));
+        let is_protected = |value: &str| self.restored.contains_key(value) || self.parts.contains_key(value);
+        let allowed = list.apply(json, findings, is_protected);
         self.unmasked.begin(&list, &allowed);
     }
 
@@ -252,6 +258,7 @@ impl CallData {
     ///
     /// # Errors
     /// `POLICY_VIOLATION` if the plan refuses a type that is there, or past the limit of tokens or of hidden values.
+    /// `INVALID_REQUEST` if the value behind a token can't be written in the token's place.
     pub fn mask(&mut self, raw: &[u8], findings: &[Finding], plan: Plan<'_>) -> Result<Vec<u8>, Error> {
         let scanned = as_scanned(raw, findings);
         let owners = self.owners_of(scanned, findings, plan.direction);
@@ -260,26 +267,18 @@ impl CallData {
         let has_names = findings.iter().any(|finding| finding.place == Place::Name);
         let structure = if has_names { declared_names(plan.schema) } else { HashSet::new() };
         let mut refused = BTreeSet::new();
-        let mut restored_bytes = 0;
+        let slots = Slots::new(raw, findings);
+        let mut restoring = Restoring::new(scanned, &slots, plan.restore);
         let masked = splice(raw, findings, |finding| {
             let data = &finding.data_type;
             if data.name == TOKEN {
-                // A schema violation would quote an argument's name to the caller. It quotes nothing from inside a string.
-                if finding.place == Place::Name && finding.depth == 1 {
-                    return None;
-                }
-                let restored = plan.restore.get(&finding.value)?;
-                restored_bytes += restored.value.len();
-                return (restored_bytes <= MAX_RESTORED_BYTES)
-                    .then(|| self.restore(scanned, finding, restored))?;
+                return restoring.replace(self, finding);
             }
-            if is_structure(finding, &structure) {
+            let is_part = self.parts.contains_key(&finding.value);
+            if is_structure(finding, &structure) || (is_part && finding.place == Place::Name) {
                 return None;
             }
-            let mut action = plan.actions.get(&data.name).copied().unwrap_or(Action::Refuse);
-            if plan.direction == Direction::Results && self.restored.contains_key(&finding.value) {
-                action = action.max(Action::Tokenize);
-            }
+            let action = self.action_for(finding, plan);
             let owners = owners.or_looked_up(self.with_earlier_owners(finding, owners.of(finding)));
             if finding.place != Place::Continuation {
                 self.report.add(plan.direction, data, action.as_str(), finding);
@@ -294,22 +293,20 @@ impl CallData {
                 self.unmasked.note(plan.direction, finding);
                 return None;
             }
-            if plan.direction == Direction::Results {
+            if plan.direction == Direction::Results && !is_part {
                 self.remember(finding, &owners);
             }
             if let Some(text) = dictated(finding) {
                 return Some(text.to_owned());
             }
             if action == Action::Tokenize && finding.value.len() <= MAX_TOKEN_VALUE_BYTES {
-                return Some(self.token(scanned, finding, owners));
+                // A chunk of a stream has only a piece of the text.
+                let slot = (!self.look_up.is_streamed).then(|| slots.of(finding));
+                return Some(self.token(scanned, finding, slot, owners));
             }
             Some(self.irreversible(finding, action, plan.direction))
         });
-        if restored_bytes > MAX_RESTORED_BYTES {
-            return Err(Error::invalid(
-                "the values behind the tokens are longer than the 1 MiB that arguments may have",
-            ));
-        }
+        restoring.finish()?;
         if plan.enforce
             && let Some(refusal) = self.why_refused(refused, plan.direction)
         {
@@ -354,22 +351,24 @@ impl CallData {
         None
     }
 
-    fn restore(&mut self, raw: &[u8], finding: &Finding, restored: &Restored) -> Option<String> {
-        let data = self.detector.data_type(&restored.data_type)?;
-        self.report.add(Direction::Arguments, data, DETOKENIZE, finding);
-        self.has_given(restored);
-        let spelled = restored.spelling.as_ref().and_then(|spelling| spelling.at(raw, finding));
-        Some(spelled.unwrap_or_else(|| escaped(&restored.value, finding.depth)))
+    /// Returns what the plan does with a finding. A value that the tool got for a token stays hidden, whatever the plan says.
+    fn action_for(&self, finding: &Finding, plan: Plan<'_>) -> Action {
+        let action = plan.actions.get(&finding.data_type.name).copied().unwrap_or(Action::Refuse);
+        match plan.direction {
+            Direction::Results if self.restored.contains_key(&finding.value) => action.max(Action::Tokenize),
+            Direction::Results if self.parts.contains_key(&finding.value) => action.max(Action::Redact),
+            Direction::Results | Direction::Arguments => action,
+        }
     }
 
-    fn token(&mut self, raw: &[u8], finding: &Finding, mut owners: Ownership) -> String {
+    fn token(&mut self, raw: &[u8], finding: &Finding, slot: Option<Slot>, mut owners: Ownership) -> String {
         let value = finding.value.as_str();
         let reversed = self.restored.get(value);
         // A value that comes back keeps its type, and the owners of the record that it was first seen in.
         let first_type = reversed.and_then(|reversed| Some(tokens::parse(&reversed.token)?.0));
         let data_type = first_type.unwrap_or(&finding.data_type.name).to_owned();
         let spelling =
-            Spelling::of(raw, finding).filter(|spelling| spelling.text.len() <= MAX_TOKEN_VALUE_BYTES);
+            Spelling::of(raw, finding, slot).filter(|spelling| spelling.text.len() <= MAX_TOKEN_VALUE_BYTES);
         let plain = token_id(&self.keys, self.scope.session, &data_type, value);
         let id = spelling.as_ref().map_or(plain, |spelling| spelled_token_id(&self.keys, plain, spelling));
         let token = tokens::text(&data_type, id);

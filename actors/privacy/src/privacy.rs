@@ -114,6 +114,7 @@ impl Privacy {
     ) -> Result<Vec<Finding>, Error> {
         let mut known = self.names(rules, &data.scope.tool, &[json]).await?;
         known.extend_from_slice(&data.known);
+        known.extend(data.parts.iter().map(|(part, data_type)| (Arc::clone(data_type), part.clone())));
         let found = if json.len() <= SHORT_BYTES {
             data.detector.scan(json, &Hints { schema, known: &known })
         } else {

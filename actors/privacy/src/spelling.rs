@@ -2,8 +2,9 @@
 //!
 //! A tool returns a JSON file as JSON inside a JSON string, and the detector decodes both levels. `"Ren\u00e9"` and `"René"` are then one
 //! value, but the file must get back what it had. The same holds for `ada%40example.org` in a URL, and `O''Neil` in SQL.
+//! A spelling is put back only into the kind of place that it came from.
 
-use aesp_detect::{Finding, escaped, is_spelling};
+use aesp_detect::{Finding, Slot, escaped, is_spelling};
 use serde::{Deserialize, Serialize};
 
 /// How far before a token the name of its member may end.
@@ -15,6 +16,9 @@ const QUOTE: &str = "\\\"";
 pub(crate) struct Spelling {
     pub(crate) text: String,
     encoding: Encoding,
+    /// The name of the slot that it stood in, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    slot: Option<String>,
 }
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -27,8 +31,24 @@ enum Encoding {
 }
 
 impl Spelling {
-    /// Returns how a finding was written, if that differs from its value.
-    pub(crate) fn of(raw: &[u8], finding: &Finding) -> Option<Self> {
+    /// Returns how a finding was written, if that differs from its value or from how its slot would get that.
+    pub(crate) fn of(raw: &[u8], finding: &Finding, slot: Option<Slot>) -> Option<Self> {
+        let spelling =
+            Self::with_escapes(raw, finding).or_else(|| Self::without_escapes(raw, finding, slot?))?;
+        Some(Self { slot: slot.map(|slot| slot.name().to_owned()), ..spelling })
+    }
+
+    /// A file may lack escapes that the Host would add, as a password with `@` in a URL does.
+    fn without_escapes(raw: &[u8], finding: &Finding, slot: Slot) -> Option<Self> {
+        if slot == Slot::Plain || slot.write(&finding.value).as_ref() == Some(&finding.value) {
+            return None;
+        }
+        let written = std::str::from_utf8(&raw[finding.span.clone()]).ok()?;
+        let text = (0..finding.depth).try_fold(written.to_owned(), |text, _| unescaped(&text))?;
+        (text == finding.value).then_some(Self { text, encoding: Encoding::Percent, slot: None })
+    }
+
+    fn with_escapes(raw: &[u8], finding: &Finding) -> Option<Self> {
         let written = std::str::from_utf8(&raw[finding.span.clone()]).ok()?;
         if written == finding.value {
             return None;
@@ -42,10 +62,29 @@ impl Spelling {
         // In a piece of JSON, which is read as plain text, the text still has its escapes.
         let is_undecoded = text.contains('\\') && has_member_name(&raw[..finding.span.start]);
         if decoded != finding.value && text == decoded && !is_undecoded {
-            return Some(Self { text, encoding: Encoding::Percent });
+            return Some(Self { text, encoding: Encoding::Percent, slot: None });
         }
         let encoding = Encoding::Json { depth: finding.depth };
-        (text != finding.value || is_undecoded).then_some(Self { text, encoding })
+        (text != finding.value || is_undecoded).then_some(Self { text, encoding, slot: None })
+    }
+
+    /// Returns the name of the one kind of slot that it suits, unless that is plain text.
+    pub(crate) fn own_slot(&self) -> Option<&str> {
+        match self.encoding {
+            Encoding::Json { .. } => None,
+            Encoding::Percent => self.slot.as_deref().filter(|name| *name != Slot::Plain.name()),
+        }
+    }
+
+    /// Returns whether a token stands in the kind of place that the value stood in.
+    pub(crate) fn suits(&self, slot: Slot, token: &Finding) -> bool {
+        let is_in_json = match slot {
+            Slot::Plain => token.depth > 1,
+            Slot::DoubleQuoted | Slot::Nested => token.depth == 1,
+            _ => false,
+        };
+        self.slot.as_deref().is_none_or(|name| name == slot.name())
+            || (is_in_json && matches!(self.encoding, Encoding::Json { .. }))
     }
 
     /// Returns the text to put in place of a token, if the token stands as the value did: in a whole file, or in a piece of one.

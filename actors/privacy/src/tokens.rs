@@ -88,7 +88,12 @@ pub(crate) fn token_id(keys: &TenantKeys, session: SessionId, data_type: &str, v
 
 /// Returns the id of a value that was written with escapes. Each spelling has its own, so that each can be put back.
 pub(crate) fn spelled_token_id(keys: &TenantKeys, plain: TokenId, spelling: &Spelling) -> TokenId {
-    short_digest(keys, &[b"spelling", &plain, spelling.text.as_bytes()])
+    match spelling.own_slot() {
+        Some(slot) => {
+            short_digest(keys, &[b"spelling in", &plain, slot.as_bytes(), spelling.text.as_bytes()])
+        }
+        None => short_digest(keys, &[b"spelling", &plain, spelling.text.as_bytes()]),
+    }
 }
 
 pub(crate) fn text(data_type: &str, id: TokenId) -> String {

@@ -32,6 +32,9 @@ async fn a_file_comes_back_byte_for_byte() {
         "https://shop.example/leave?email=marit%2Bnews%40post.example&x=1",
         "INSERT INTO people (last_name) VALUES ('O''Renner');",
         "<password>Wint3r&amp;Otter</password>",
+        "postgres://app:Wint3r@Otter@db/crm",
+        "last_name,address,plan\nRenner,Otter Rd 7, Leeds,gold\nRenner,\"Otter Rd 7, Leeds\",gold\n",
+        "db:\n  password: 'Wint3r''Otter'\n",
         r#"{"link": "mailto:marit%40post.example"}"#,
         r#"{"inner": "{\"password\": \"Wint3r\\\"Otter\"}"}"#,
     ] {
@@ -73,6 +76,72 @@ async fn an_address_from_a_url_is_decoded_where_it_is_a_whole_argument() {
     let seen = fixture.read("mailto:marit%2Bnews%40post.example", Action::Tokenize).await;
     let token = seen.strip_prefix("mailto:").unwrap();
     assert_eq!(fixture.write(token).await, "marit+news@post.example");
+}
+
+#[tokio::test]
+async fn a_value_is_written_as_its_new_place_requires() {
+    let fixture = Fixture::new().await;
+    let seen =
+        fixture.read(r#"{"last_name": "O'Driscoll", "street": "Elm Rd 7, Leeds"}"#, Action::Tokenize).await;
+    let seen = parsed(seen.as_bytes());
+    let name = seen["last_name"].as_str().unwrap();
+    let street = seen["street"].as_str().unwrap();
+    assert_eq!(
+        fixture.write(&format!("who,where\n{name},{street}\n")).await,
+        "who,where\nO'Driscoll,\"Elm Rd 7, Leeds\"\n"
+    );
+    assert_eq!(
+        fixture.write(&format!("SELECT * FROM people WHERE last_name = '{name}'")).await,
+        "SELECT * FROM people WHERE last_name = 'O''Driscoll'"
+    );
+    assert_eq!(
+        fixture.write(&format!("Dear {name}, of {street}")).await,
+        "Dear O'Driscoll, of Elm Rd 7, Leeds"
+    );
+
+    let sent = json!({ "text": format!("id,address\n1,c/o {street}\n") }).to_string();
+    let refusal = fixture.restored(SESSION, sent.as_bytes()).await.unwrap_err();
+    assert_eq!(refusal.code(), ErrorCode::InvalidRequest);
+    assert!(refusal.message().contains("a cell without quotes") && !refusal.message().contains("Leeds"));
+}
+
+#[tokio::test]
+async fn the_escapes_of_one_format_are_not_carried_into_another() {
+    let fixture = Fixture::new().await;
+    let seen = fixture.read("INSERT INTO people (last_name) VALUES ('O''Driscoll');", Action::Tokenize).await;
+    let token = seen.split('\'').nth(1).unwrap();
+    assert_eq!(fixture.write(&format!("id,name\n1,{token}\n")).await, "id,name\n1,O'Driscoll\n");
+    assert_eq!(fixture.write(&format!("Dear Ms {token}")).await, "Dear Ms O'Driscoll");
+}
+
+#[tokio::test]
+async fn an_error_shows_no_part_of_a_restored_value() {
+    let fixture = Fixture::new().await;
+    for (text, has_failed, expected) in [
+        ("near \"Driscoll\": syntax", true, "near \"[PERSON]\": syntax"),
+        (
+            "Database error: no column driscoll in 'Drisc...'",
+            false,
+            "Database error: no column [PERSON] in '[PERSON]...'",
+        ),
+        ("Driscoll Road is closed", false, "Driscoll Road is closed"),
+    ] {
+        let mut data = fixture.call(SESSION).await;
+        data.was_restored("PERSON", "Text O'Driscoll");
+        let result = json!({ "content": [{ "type": "text", "text": text }], "isError": false });
+        let json = bytes::Bytes::from(result.to_string());
+        data.hide_parts_in_error(&json, has_failed);
+        let findings = fixture.privacy.scan(&fixture.rules, &mut data, &json, None).await.unwrap();
+        let plan = Plan {
+            direction: Direction::Results,
+            actions: &BTreeMap::from([("PERSON".to_owned(), Action::Record)]),
+            enforce: true,
+            schema: None,
+            restore: &HashMap::new(),
+        };
+        let seen = parsed(&data.mask(&json, &findings, plan).unwrap());
+        assert_eq!(seen["content"], json!([{ "type": "text", "text": expected }]));
+    }
 }
 
 #[tokio::test]

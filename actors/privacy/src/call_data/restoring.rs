@@ -1,0 +1,101 @@
+//! Puts the values behind tokens into a document, each written as the text around its token requires.
+
+use std::collections::HashMap;
+
+use aesp_detect::{Finding, Place, Slot, Slots, escaped};
+use aesp_proto::Error;
+
+use super::{CallData, Reversed};
+use crate::{Direction, Restored, report::DETOKENIZE};
+
+/// How much the values behind tokens may add to a document: as much as arguments may have.
+const MAX_RESTORED_BYTES: usize = 1 << 20;
+
+/// The tokens of one document, while they are replaced.
+pub(super) struct Restoring<'a> {
+    scanned: &'a [u8],
+    slots: &'a Slots<'a>,
+    values: &'a HashMap<String, Restored>,
+    bytes: usize,
+    /// Why the first value that doesn't fit its place can't be written.
+    refusal: Option<Error>,
+}
+
+impl<'a> Restoring<'a> {
+    pub(super) fn new(
+        scanned: &'a [u8],
+        slots: &'a Slots<'a>,
+        values: &'a HashMap<String, Restored>,
+    ) -> Self {
+        Self { scanned, slots, values, bytes: 0, refusal: None }
+    }
+
+    /// Returns the text for a token, or `None` if the token stays.
+    pub(super) fn replace(&mut self, call: &mut CallData, token: &Finding) -> Option<String> {
+        // A schema violation would quote an argument's name to the caller. It quotes nothing from inside a string.
+        if token.place == Place::Name && token.depth == 1 {
+            return None;
+        }
+        let restored = self.values.get(&token.value)?;
+        self.bytes += restored.value.len();
+        if self.bytes > MAX_RESTORED_BYTES {
+            return None;
+        }
+        let slot = self.slots.of(token);
+        let spelling = restored.spelling.as_ref().filter(|spelling| spelling.suits(slot, token));
+        if let Some(spelled) = spelling.and_then(|spelling| spelling.at(self.scanned, token)) {
+            return call.note_restored(token, restored).then_some(spelled);
+        }
+        let Some(written) = slot.write(&restored.value) else {
+            self.refusal.get_or_insert_with(|| does_not_fit(&token.value, slot));
+            return None;
+        };
+        if !call.note_restored(token, restored) {
+            return None;
+        }
+        if !written.contains(&restored.value) {
+            // The tool may repeat it with its escapes.
+            let reversed = Reversed { token: restored.token.clone(), owners: restored.owners.clone() };
+            call.note_reversed(&restored.data_type, &written, reversed);
+        }
+        Some(escaped(&written, token.depth))
+    }
+
+    /// Refuses the document if a token had to stay.
+    pub(super) fn finish(self) -> Result<(), Error> {
+        if self.bytes > MAX_RESTORED_BYTES {
+            return Err(Error::invalid(
+                "the values behind the tokens are longer than the 1 MiB that arguments may have",
+            ));
+        }
+        self.refusal.map_or(Ok(()), Err)
+    }
+}
+
+impl CallData {
+    /// Records that the tool gets a token's value. Returns `false` if the rules no longer have its type.
+    fn note_restored(&mut self, token: &Finding, restored: &Restored) -> bool {
+        let Some(data) = self.detector.data_type(&restored.data_type) else { return false };
+        self.report.add(Direction::Arguments, data, DETOKENIZE, token);
+        self.has_given(restored);
+        true
+    }
+}
+
+/// Doesn't say which character is the cause, because that is a part of the value.
+fn does_not_fit(token: &str, slot: Slot) -> Error {
+    let remedy = match slot {
+        Slot::InCell(_) => "put the whole cell in double quotes",
+        Slot::SqlCode => "put the token in single quotes",
+        Slot::SingleQuoted => "put the token in double quotes; in SQL, send the whole statement",
+        Slot::Setting(_) | Slot::Command => "put the token in double quotes",
+        Slot::CommandString => "put the token in single quotes",
+        _ => "pass the token as an argument or a parameter of its own",
+    };
+    let place = slot.name();
+    Error::invalid(format!(
+        "the value of the token {token} has a character that can't be written safely in {place}"
+    ))
+    .remedy(remedy)
+    .detail("token", token)
+}
