@@ -7,6 +7,8 @@ use crate::{ClientKey, Principal, Proof, Refusal, client_key::Confirmation, key_
 
 /// How far the clocks of the node that issued a token and of the one that verifies it may differ.
 pub(crate) const LEEWAY: Duration = Duration::from_secs(5);
+/// Stands between the Host's audience and the name of a token's toolset. Whoever knows nothing of toolsets refuses such an audience.
+const TOOLSET: &str = "#toolset=";
 
 /// What a verified access token says. Whether its principal is still active, and the token not revoked, is for
 /// [`Snapshot::check`](crate::Snapshot::check). It is serialised only between nodes; a token has another form.
@@ -34,6 +36,9 @@ pub struct Claims {
     pub proof: Option<Proof>,
     /// The key without which it is worth nothing (`cnf`). Whether it was shown is for whoever takes the token.
     pub key: Option<ClientKey>,
+    /// The only toolset that it is good for (in `aud`). Whether a request names that is for whoever takes the token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub toolset: Option<String>,
 }
 
 /// Somebody for whom another principal acts by a token of both.
@@ -109,7 +114,7 @@ pub(crate) struct Actor {
 
 impl Addressed for WireClaims {
     fn audience(&self) -> &str {
-        &self.aud
+        self.aud.split_once(TOOLSET).map_or(self.aud.as_str(), |(audience, _)| audience)
     }
 }
 
@@ -121,7 +126,10 @@ impl WireClaims {
         let proof = claims.proof.as_ref();
         Self {
             iss: issuer.to_owned(),
-            aud: audience.to_owned(),
+            aud: match &claims.toolset {
+                Some(toolset) => format!("{audience}{TOOLSET}{toolset}"),
+                None => audience.to_owned(),
+            },
             sub: subject.principal,
             client_id: claims.principal,
             tid: claims.tenant,
@@ -164,6 +172,7 @@ impl WireClaims {
             generation,
             proof: self.auth_time.map(|at| Proof { at: from_seconds(at), acr, amr }),
             key: self.cnf.map(|confirmation| confirmation.0),
+            toolset: self.aud.split_once(TOOLSET).map(|(_, toolset)| toolset.to_owned()),
         }
     }
 }

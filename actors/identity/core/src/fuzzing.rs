@@ -66,7 +66,8 @@ pub fn access_token(bytes: &[u8]) {
         if let Ok(accepted) = tokens.verify(&token, now) {
             let claims: serde_json::Value = serde_json::from_str(claims).expect("claims are JSON");
             assert!(claims["iss"] == "aesp" || claims["iss"] == issuer_of("aesp", accepted.tenant));
-            assert!(claims["aud"] == "aesp");
+            let toolset = accepted.toolset.as_ref().map(|name| format!("#toolset={name}"));
+            assert!(claims["aud"] == format!("aesp{}", toolset.unwrap_or_default()));
             assert!(header.contains("at+jwt") || header.to_ascii_lowercase().contains("jwt"));
             assert_eq!(accepted.check_time(now), Ok(()), "within its time");
         }

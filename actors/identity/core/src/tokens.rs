@@ -54,7 +54,7 @@ impl Default for TokenOptions {
     }
 }
 
-/// A tenant's settings for its access tokens.
+/// What access tokens are to be like: a tenant's settings, and what their client asked for.
 #[derive(Clone, Debug, Default)]
 pub struct TokenStyle {
     /// How long one lives, at most an hour; absent for the lifetime in [`TokenOptions`].
@@ -65,6 +65,8 @@ pub struct TokenStyle {
     pub own_issuer: bool,
     /// Extra claims about the subject. The Host itself trusts none of them.
     pub claims: Map<String, Value>,
+    /// The only toolset that they are good for.
+    pub toolset: Option<String>,
 }
 
 /// A token's payload: the Host's claims and the tenant's extra ones.
@@ -202,7 +204,7 @@ impl Tokens {
     }
 
     /// Issues an access token by which `actor` acts for the subject of another one, no longer than that one lives. It ends with the
-    /// permissions of either, and is bound to the key that the actor has shown.
+    /// permissions of either, and is bound to the key that the actor has shown and to the toolset of the subject's token.
     ///
     /// # Errors
     /// [`Error::Token`] if the subject's token is itself one by which somebody acts for another, or of another tenant; as [`Tokens::issue`].
@@ -230,6 +232,7 @@ impl Tokens {
             family: subject.family,
             proof: subject.proof.clone(),
             key,
+            toolset: subject.toolset.clone(),
             ..own
         };
         self.sign(claims, style)
@@ -253,6 +256,7 @@ impl Tokens {
             generation: principal.generation,
             proof: None,
             key: None,
+            toolset: style.toolset.clone(),
         }
     }
 

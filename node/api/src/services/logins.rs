@@ -70,6 +70,7 @@ impl Authentication {
             longest: config.longest_token(),
             own_issuer: config.token_issuer(),
             claims: config.token_claims().fill(known),
+            toolset: None,
         })
     }
 

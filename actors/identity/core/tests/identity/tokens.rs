@@ -69,6 +69,23 @@ async fn tokens_are_as_their_tenant_wants_them_and_bound_to_the_key_that_was_sho
 }
 
 #[tokio::test]
+async fn a_token_for_a_toolset_has_another_audience_and_buys_no_wider_one() {
+    let world = World::new().await;
+    let (_, api_key) = world.account(world.acme, "person").await.unwrap();
+    let (tokens, agent, _) = issued(&world).await;
+    let grant = world.login(&api_key).await.unwrap();
+    let style = TokenStyle { toolset: Some("support".into()), ..Default::default() };
+    let access = tokens.issue_for(&grant, &style, &world.entropy, world.now()).unwrap();
+    assert_eq!(payload(&access)["aud"], "aesp#toolset=support");
+    let claims = tokens.verify(access.reveal(), world.now()).unwrap();
+    assert_eq!(claims.toolset.as_deref(), Some("support"));
+
+    let plain = TokenStyle::default();
+    let both = tokens.issue_delegated(&claims, &agent, None, &plain, &world.entropy, world.now()).unwrap();
+    assert_eq!(tokens.verify(both.reveal(), world.now()).unwrap().toolset, claims.toolset);
+}
+
+#[tokio::test]
 async fn a_token_says_what_was_issued() {
     let world = World::new().await;
     let (tokens, principal, access) = issued(&world).await;
