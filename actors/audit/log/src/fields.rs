@@ -40,6 +40,8 @@ pub(crate) fn has_words(name: &str) -> bool {
 pub const POLICY_ARGUMENTS: &str = "policy_arguments";
 /// The field that says how deep a call was nested; absent of an agent's own.
 pub const DEPTH: &str = "depth";
+/// The toolset that a request came through.
+pub const TOOLSET: &str = "toolset";
 /// The field that says how the caller had logged in, JSON of `aesp_identity::Proof`; absent where there is none.
 pub const AUTHENTICATION: &str = "authentication";
 /// The same of the caller for whom a Runtime made a nested call.

@@ -238,6 +238,7 @@ impl Call {
             now: Timestamp(event.timestamp_ms),
             source_ip: event.source_ip.parse().ok(),
             session: event.session_id.parse().ok(),
+            toolset: event.metadata.get(fields::TOOLSET).cloned(),
             depth,
             arguments: arguments.clone(),
             history: None,

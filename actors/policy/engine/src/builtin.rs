@@ -84,6 +84,8 @@ fn of_every_tenant() -> Vec<Role> {
                     "server.read",
                     "server.logs",
                     "server.restart",
+                    "toolset.list",
+                    "toolset.read",
                     "session.list",
                     "session.destroy",
                     "session.history",

@@ -87,7 +87,7 @@ impl Key {
         let Request { principal, principal_kind, tenant, on_behalf_of, action, resource, context } = request;
         #[rustfmt::skip]
         let Context {
-            source_ip, session, arguments, depth, authentication, emergency, spending, threat_flags, risk_score,
+            source_ip, session, toolset, arguments, depth, authentication, emergency, spending, threat_flags, risk_score,
             found: _, call: _, now: _, history: _, approved: _, remote: _,
         } = context;
         // The roles of others end with time, too.
@@ -105,6 +105,7 @@ impl Key {
         needs.contains(Needs::RESOURCE).then_some(resource).hash(&mut key);
         needs.contains(Needs::SOURCE_IP).then_some(source_ip).hash(&mut key);
         needs.contains(Needs::SESSION).then_some(session).hash(&mut key);
+        needs.contains(Needs::TOOLSET).then_some(toolset).hash(&mut key);
         needs.contains(Needs::AUTHENTICATION).then_some(authentication).hash(&mut key);
         needs.contains(Needs::LABELS).then(|| request.found()).hash(&mut key);
         needs.contains(Needs::ENVIRONMENT).then(|| snapshot.environment()).hash(&mut key);

@@ -70,6 +70,8 @@ struct Case {
     #[serde(default)]
     source_ip: Option<IpAddr>,
     #[serde(default)]
+    toolset: Option<String>,
+    #[serde(default)]
     depth: u32,
     /// What the session did before.
     #[serde(default)]

@@ -39,6 +39,7 @@ bitflags::bitflags! {
         /// What the detector finds.
         const LABELS = 1 << 23;
         const THREAT = 1 << 24;
+        const TOOLSET = 1 << 25;
     }
 }
 
@@ -95,6 +96,7 @@ impl Needs {
             "now" => Self::NOW,
             "sourceIp" => Self::SOURCE_IP,
             "session" => Self::SESSION,
+            "toolset" => Self::TOOLSET,
             "arguments" => Self::ARGUMENTS,
             "authentication" => Self::AUTHENTICATION,
             "history" => Self::HISTORY,

@@ -28,6 +28,8 @@ pub struct Question {
     pub source_ip: Option<IpAddr>,
     /// The session that it came in.
     pub session: Option<SessionId>,
+    /// The toolset that it came through.
+    pub toolset: Option<String>,
     /// How deep calls are nested.
     pub depth: u32,
     /// The arguments that policies may read.
@@ -117,6 +119,7 @@ impl Question {
                 now: self.now,
                 source_ip: self.source_ip,
                 session: self.session,
+                toolset: self.toolset.as_deref(),
                 arguments: self.arguments.as_ref(),
                 call: None,
                 history: self.history.as_ref(),

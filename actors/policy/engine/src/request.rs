@@ -141,6 +141,8 @@ pub struct Context<'a> {
     pub source_ip: Option<IpAddr>,
     /// The session that it came in.
     pub session: Option<SessionId>,
+    /// The toolset that it came through.
+    pub toolset: Option<&'a str>,
     /// The [recorded](CallArguments::recorded) arguments; for `tool.invoke` only.
     pub arguments: Option<&'a PolicyArguments>,
     /// All arguments of the call, from which policies get the redacted ones that they read.
@@ -211,6 +213,7 @@ impl Context<'_> {
             now,
             source_ip: None,
             session: None,
+            toolset: None,
             arguments: None,
             call: None,
             history: None,

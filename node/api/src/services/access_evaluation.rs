@@ -29,7 +29,7 @@ const FOUND: u32 = 1_000;
 /// Decisions after which others get their turn on the thread.
 const TURN: usize = 64;
 /// What policies know of the circumstances; the rest of a question's context is for others.
-const CIRCUMSTANCES: [&str; 4] = ["now", "sourceIp", "session", "depth"];
+const CIRCUMSTANCES: [&str; 5] = ["now", "sourceIp", "session", "toolset", "depth"];
 
 /// Decides for others.
 pub struct AccessEvaluation(pub(crate) Authorization);

@@ -141,6 +141,7 @@ fn may(base: &Base, granted: &Granted, action: &str, snapshot: &Snapshot) -> boo
         now: base.clock.now(),
         source_ip: caller.source().ip,
         session: None,
+        toolset: None,
         depth: 0,
         arguments: None,
         history: None,

@@ -34,7 +34,7 @@ pub(crate) struct Explain {
     /// The tool's arguments as JSON, for policies that read them; @FILE reads a file, and - standard input.
     #[arg(long, default_value = "")]
     args: String,
-    /// A context value: now, sourceIp, session, depth, threatFlags (separated by commas) or riskScore; may be repeated.
+    /// A context value: now, sourceIp, session, toolset, depth, threatFlags (separated by commas) or riskScore; may be repeated.
     #[arg(long = "context", value_name = "NAME=VALUE", value_parser = pair)]
     circumstances: Vec<(String, String)>,
 }
@@ -90,6 +90,7 @@ fn hint(tenant: &str, event: &v1::AuditEvent) -> Option<String> {
         ("--resource ", if named { event.resource.as_str() } else { "" }),
         ("--context sourceIp=", event.source_ip.as_str()),
         ("--context session=", event.session_id.as_str()),
+        ("--context toolset=", field(fields::TOOLSET)),
         ("--context depth=", field(fields::DEPTH)),
         ("--context threatFlags=", threat_flags.as_str()),
         ("--context riskScore=", field(fields::PRINCIPAL_RISK)),

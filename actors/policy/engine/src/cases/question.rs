@@ -91,6 +91,7 @@ impl Case {
             now,
             source_ip: self.source_ip,
             session: Some(SessionId::from_bytes([4; 16])),
+            toolset: self.toolset.clone(),
             depth: self.depth,
             arguments: Some(arguments),
             history: Some(self.history(now).map_err(|full| wrong(full.to_string()))?),

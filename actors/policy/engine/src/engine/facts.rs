@@ -21,7 +21,7 @@ pub(super) const MEMBERS: [(&str, &str); 5] = [
     (
         "context",
         "now hour weekday environment budget depth sourceIp session onBehalfOf authentication arguments \
-         labels dataClassification costCenter project riskScore threatFlags",
+         labels dataClassification costCenter project riskScore threatFlags toolset",
     ),
     ("history", "tools tags classifications labels total lastMinute lastHour lastDay last"),
 ];
@@ -69,6 +69,7 @@ pub(super) fn of(case: &Case<'_>) -> Result<Value, String> {
             "depth": given.depth,
             "sourceIp": given.source_ip,
             "session": given.session.map(|id| id.to_string()),
+            "toolset": given.toolset,
             "onBehalfOf": request.on_behalf_of.map(|id| id.to_string()),
             "authentication": proof,
             "arguments": arguments,

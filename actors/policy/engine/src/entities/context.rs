@@ -69,6 +69,11 @@ pub(super) fn of(
     {
         put("session", session.to_string().into());
     }
+    if let Some(toolset) = given.toolset
+        && needs.contains(Needs::TOOLSET)
+    {
+        put("toolset", toolset.into());
+    }
     if let Some(origin) = request.on_behalf_of {
         put("onBehalfOf", reference(&vocabulary().principal, &origin.to_string()));
     }

@@ -6,7 +6,7 @@ use super::*;
 use crate::{Authentication, PolicyValue};
 
 /// Each is turned by one of the facts of [`decide`].
-const CONDITIONS: [&str; 19] = [
+const CONDITIONS: [&str; 20] = [
     r#"principal in AESP::Role::"mine""#,
     r#"principal in AESP::Role::"ending""#,
     r#"principal.kind == "USER""#,
@@ -16,6 +16,7 @@ const CONDITIONS: [&str; 19] = [
     "context has onBehalfOf",
     r#"context has onBehalfOf && context.onBehalfOf in AESP::Role::"ending""#,
     "context has session",
+    r#"context has toolset && context.toolset == "support""#,
     "context has sourceIp && context.sourceIp.isLoopback()",
     "context has authentication.acr",
     r#"context.now > datetime("2030-01-01")"#,
@@ -27,7 +28,7 @@ const CONDITIONS: [&str; 19] = [
     r#"AESP::Tool::"t".risk == "LOW""#,
     "(context.depth + 1) * 9223372036854775807 > 0",
 ];
-const FACTS: u32 = 15;
+const FACTS: u32 = 16;
 
 /// Decides a call of which each bit turns one fact; returns all that is said of it.
 fn decide(snapshot: &Snapshot, facts: u32) -> String {
@@ -48,6 +49,7 @@ fn decide(snapshot: &Snapshot, facts: u32) -> String {
         arguments: Some(&arguments),
         depth: is(10).into(),
         session: is(11).then(|| SessionId::from_bytes([4; 16])),
+        toolset: Some(if is(15) { "support" } else { "sales" }),
         source_ip: Some([126 + u8::from(is(12)), 0, 0, 1].into()),
         authentication: Some(Authentication { at: NOW, acr: is(13).then_some("gold"), amr: &[] }),
         ..Context::at(if is(14) { Timestamp(2 * NOW.0) } else { NOW })

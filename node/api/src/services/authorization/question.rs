@@ -53,7 +53,8 @@ impl Authorization {
         let now = self.base.clock.now();
         let flags = threat_flags(&asked.context, contract.is_some())?;
         let risk_score = view.threats.risk(principal.id, now);
-        let current = Circumstances { threat_flags: &flags, risk_score, ..Circumstances::at(now) };
+        let toolset = asked.context.get("toolset").map(String::as_str);
+        let current = Circumstances { threat_flags: &flags, risk_score, toolset, ..Circumstances::at(now) };
         let circumstances = circumstances(&asked.context, current)?;
         let resource = match (resource.split_once(':'), contract) {
             (Some(("tool", _)), Some(compiled)) => compiled.resource(tenant),
@@ -177,12 +178,12 @@ fn circumstances<'a>(
                 known.risk_score = score.ok_or_else(|| malformed(name, "a number from 0 to 100"))?;
             }
             // `known` borrows them.
-            "threatFlags" => {}
+            "threatFlags" | "toolset" => {}
             // A circumstance that nobody looks at would make the answer a wrong one.
             _ => {
                 let name: String = name.chars().take(64).collect();
                 return Err(Error::invalid(format!("unknown policy context key {name:?}"))
-                    .remedy("give now, sourceIp, session, depth, threatFlags or riskScore"));
+                    .remedy("give now, sourceIp, session, toolset, depth, threatFlags or riskScore"));
             }
         }
     }
