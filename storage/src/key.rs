@@ -47,6 +47,7 @@
 // | COST_SETTINGS …      | 0150 | prices, budgets, roll-ups, statements   |
 // | SERVER …             | 0180 | MCP servers, and what their calls leave |
 // | CONNECTION …         | 0190 | people's OAuth tokens for servers       |
+// | TOOLSET …            | 01A0 | toolsets, and their earlier definitions |
 
 use aesp_proto::TenantId;
 
@@ -438,6 +439,11 @@ kinds! {
     CONNECTION_BY_OPERATOR = 0x0195;
     /// What refreshes and revokes a connection's tokens.
     CONNECTION_GRANT = 0x0196;
+
+    /// A named selection of a tenant's contracts.
+    TOOLSET = 0x01A0;
+    /// A definition that a toolset has or had, by its digest.
+    TOOLSET_DEFINITION = 0x01A1;
 }
 
 impl Kind {

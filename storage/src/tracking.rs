@@ -16,7 +16,7 @@ use crate::{Error, Kind, Range, Row, RowKey, Scan, Transaction, encode, row_key}
 const RING: u64 = 16_384;
 /// Follows the key of a revision in the ring, and grows whenever another type of row becomes tracked. A release that tracks fewer types
 /// notes its revisions differently, so that during a rolling upgrade its changes have everything read.
-const GENERATION: u8 = 2;
+const GENERATION: u8 = 3;
 /// Rows that are read before others get their turn on the thread.
 const PAGE: usize = 1_000;
 

@@ -382,7 +382,13 @@ impl Access {
             amr: &proof.amr,
         });
         let source_ip = caller.source.ip;
-        Context { source_ip, session, authentication, ..Context::at(self.clock.now()) }
+        Context {
+            source_ip,
+            session,
+            toolset: caller.toolset(),
+            authentication,
+            ..Context::at(self.clock.now())
+        }
     }
 
     /// Records a refusal that was decided elsewhere, and hands it back for the client.

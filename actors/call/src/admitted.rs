@@ -66,9 +66,16 @@ pub(crate) struct Priced {
 impl Calls {
     /// Admits a call: its session is the caller's (or, for a Runtime, that of the call it works on) and lives, and the
     /// tenant and the node have room for it.
-    pub(crate) async fn admit(&self, caller: Caller, mut request: CallRequest) -> Result<Admitted, Error> {
+    pub(crate) async fn admit(
+        &self,
+        mut caller: Caller,
+        mut request: CallRequest,
+    ) -> Result<Admitted, Error> {
         let started = Instant::now();
         let (behalf, depth) = self.behalf(&caller, &request).await?;
+        if let Some(origin) = &behalf {
+            caller.join_toolset_of(origin);
+        }
         let owner = behalf.as_ref().unwrap_or(&caller).clone();
         let view = self.views().get(caller.tenant()).await?;
         if let Some(refusal) = view.tenant.refuses_calls() {
@@ -76,8 +83,8 @@ impl Calls {
         }
         let session = self.session_of(&caller, request.session, &owner).await;
         let session = session.map_err(|error| error.detail(UNADMITTED, true))?;
-        request.resolve_alias(&view.catalog);
-        let contract = view.catalog.find_for(session.id, &request.tool, request.version.as_deref());
+        view.resolve(&caller, &mut request)?;
+        let contract = view.contract_for(&caller, &request);
         let scanned = view.scans(contract.map(Arc::as_ref));
         let lasts = self.lasts(&view, contract, &session, &request);
         let now = self.access().clock.now();

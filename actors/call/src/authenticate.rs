@@ -13,6 +13,13 @@ use crate::{
 /// The audit reason of a token that was genuine and has expired. The rule `failed-authentications` leaves it out.
 const EXPIRED: &str = "AUTHENTICATION_FAILED: the access token has expired";
 
+/// Returns the refusal of a token that is used outside its toolset.
+#[must_use]
+pub fn bound_to_toolset() -> Error {
+    Error::new(ErrorCode::InvalidCredentials, "the access token is good for one toolset only")
+        .remedy("use it at that toolset's address, or log in for this one")
+}
+
 /// Turns a token or a certificate into a [`Caller`], or a counted refusal. Cheap to clone.
 #[derive(Clone)]
 pub struct Authenticator {
@@ -47,7 +54,7 @@ impl Authenticator {
             let error = Error::from(aesp_identity::Error::Token(Refusal::Expired));
             return Err(error.correlated(&source.correlation_id));
         }
-        let result = self.check_token(token, verified, source.shown).await;
+        let result = self.check_token(token, verified, &source).await;
         let (principal, represented, claims) =
             result.map_err(|error| self.refused(error, &source, "token"))?;
         Ok(Caller { principal, means: Means::Token(claims), source: Arc::new(source), represented })
@@ -57,7 +64,7 @@ impl Authenticator {
         &self,
         token: &str,
         verified: Result<Arc<Claims>, aesp_identity::Error>,
-        shown: Shown,
+        source: &Source,
     ) -> Result<(Arc<Principal>, Option<Arc<Principal>>, Arc<Claims>), Error> {
         let claims = match verified {
             Err(aesp_identity::Error::Token(Refusal::UnknownKey)) => {
@@ -66,8 +73,11 @@ impl Authenticator {
             }
             verified => verified?,
         };
-        if claims.key.is_some() && shown != Shown::Elsewhere && claims.key != shown.held() {
+        if claims.key.is_some() && source.shown != Shown::Elsewhere && claims.key != source.shown.held() {
             return Err(aesp_identity::Error::Token(Refusal::Bound).into());
+        }
+        if claims.toolset.is_some() && claims.toolset.as_deref() != source.toolset.as_deref() {
+            return Err(bound_to_toolset());
         }
         let view = self.views.get(claims.tenant).await?;
         let principal = view.identity.check(&claims)?;

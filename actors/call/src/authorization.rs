@@ -19,6 +19,7 @@ use crate::{
     disclosure::{Disclosure, masking_changed},
     protection::{Protection, Released},
     request::{CallRequest, digest},
+    toolset::no_such_tool,
 };
 
 /// What a call's permission depends on: enough to decide it again, wherever the call is at that moment.
@@ -90,7 +91,8 @@ impl Calls {
         self.access().authenticator.recheck(caller).await?;
         let mut request = CallRequest::parse(request, &caller.source().correlation_id)?;
         let view = self.views().get(caller.tenant()).await?;
-        let found = view.catalog.find_for(request.session, &request.tool, request.version.as_deref());
+        view.resolve(caller, &mut request)?;
+        let found = view.contract_for(caller, &request);
         if request.on_behalf_of.is_some() {
             return Err(permissions_changed());
         }
@@ -222,6 +224,10 @@ impl Authorization {
 
     /// Decides by what remote decision points have said so far.
     fn decide_now(&self, calls: &Calls, view: &View, before: Option<&History>) -> Result<Permit, Refused> {
+        // INVARIANT R1: what is taken out of a toolset is revoked for the calls that came through it.
+        if view.offer_to(&self.caller)?.is_some_and(|offer| !offer.allows(&self.contract, &self.arguments)) {
+            return Err(no_such_tool().into());
+        }
         let resource = self.contract.resource(self.caller.tenant());
         let ask = |caller: &Caller| {
             let context = Context {

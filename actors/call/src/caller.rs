@@ -1,6 +1,6 @@
 use std::{net::IpAddr, sync::Arc};
 
-use aesp_audit::Details;
+use aesp_audit::{Details, fields::TOOLSET};
 use aesp_identity::{Claims, ClientKey, Principal, Proof};
 use aesp_proto::{PrincipalId, TenantId};
 use aesp_trace::TraceContext;
@@ -46,15 +46,20 @@ pub struct Source {
     pub shown: Shown,
     /// The trace that it says it is part of, or that this node began for it.
     pub trace: Option<TraceContext>,
+    /// The toolset that it names, which may not exist.
+    pub toolset: Option<Arc<str>>,
 }
 
 impl Source {
-    /// Copies the request's address, user agent, correlation id and trace id into an audit event's details.
+    /// Copies the request's address, user agent, correlation id, trace id and toolset into an audit event's details.
     pub fn fill_details(&self, details: &mut Details) {
         details.source_ip = self.ip.map(|ip| ip.to_string()).unwrap_or_default();
         details.user_agent.clone_from(&self.user_agent);
         details.correlation_id.clone_from(&self.correlation_id);
         details.trace = self.trace.map(|trace| trace.id);
+        if let Some(toolset) = &self.toolset {
+            details.fields.push((TOOLSET.into(), toolset.to_string()));
+        }
     }
 }
 
@@ -114,6 +119,19 @@ impl Caller {
     #[must_use]
     pub fn source(&self) -> &Source {
         &self.source
+    }
+
+    /// Returns the name of the toolset that the request came through.
+    #[must_use]
+    pub fn toolset(&self) -> Option<&str> {
+        self.source.toolset.as_deref()
+    }
+
+    /// Makes a Runtime's call go through the toolset of the caller for whom it is made, or through none.
+    pub(crate) fn join_toolset_of(&mut self, origin: &Self) {
+        if self.source.toolset != origin.source.toolset {
+            Arc::make_mut(&mut self.source).toolset.clone_from(&origin.source.toolset);
+        }
     }
 
     /// Makes what the request does part of this trace.

@@ -8,6 +8,7 @@ use aesp_proto::{
     Error, SessionId, actions,
     v1::{EventType, Outcome},
 };
+use aesp_toolsets::Offer;
 
 use crate::{Caller, Calls, View, access::event_of, screened::ToolOutput};
 
@@ -51,7 +52,8 @@ impl Calls {
             let still = self.of_usable_servers(&current, caller, all).await?;
             shown.retain(|(one, _)| still.iter().any(|other| Arc::ptr_eq(one, other)));
         }
-        Ok(shown.iter().map(|(one, text)| section(one, text)).collect())
+        let offer = view.offer_to(caller)?;
+        Ok(shown.iter().map(|(one, text)| section(one, text, offer.as_ref())).collect())
     }
 
     /// Keeps the instructions of servers of which the caller may call anything. They need no grant of their own, unless they require roles.
@@ -61,8 +63,12 @@ impl Calls {
         caller: &Caller,
         all: Vec<Arc<Compiled>>,
     ) -> Result<Vec<Arc<Compiled>>, Error> {
+        let offer = view.offer_to(caller)?;
         let mut kept = Vec::new();
         for one in all {
+            if offer.as_ref().is_some_and(|offer| !offer.has(&one)) {
+                continue;
+            }
             let entries = view.catalog.siblings(&one, Role::Entry);
             if self.usable(view, caller, &entries, 1).await?.is_empty() {
                 continue;
@@ -88,13 +94,14 @@ impl Calls {
 }
 
 /// Puts a heading above a server's text, which calls its tools by their own names.
-fn section(instructions: &Compiled, text: &str) -> String {
+fn section(instructions: &Compiled, text: &str, offer: Option<&Offer<'_>>) -> String {
     let mut heading = match instructions.server() {
         Some(ServerKey::Name(name)) => format!("# Instructions of the server {name}"),
         _ => "# Instructions of a server".to_owned(),
     };
     let prefix = instructions.imported().and_then(|imported| imported.prefix.as_deref());
-    if let Some(prefix) = prefix.filter(|prefix| !prefix.is_empty()) {
+    let is_stripped = offer.is_some_and(|offer| offer.strips_prefix_of(instructions));
+    if let Some(prefix) = prefix.filter(|prefix| !prefix.is_empty() && !is_stripped) {
         heading.extend([", whose tools have the prefix ", prefix]);
     }
     format!("{heading}\n\n{text}")

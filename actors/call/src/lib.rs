@@ -21,6 +21,12 @@
 //! The authoriser does no I/O. If it lacks a remote decision point's answer, it denies and returns the query. The pipeline sends the query
 //! and authorises again; the recheck before dispatch catches any change in between.
 //!
+//! # Toolsets
+//!
+//! A caller whose [`Source`] names a toolset gets only what that offers ([`View::offer_to`]). Admission turns a short name into the
+//! contract's own, so the later stages, policies and events know only that. The offer is checked with each decision, so rechecks cover it.
+//! The crate `aesp-toolsets` describes the rest.
+//!
 //! # Idempotency and store cost
 //!
 //! A call is identified by `(session, invocation_id)` and the SHA-256 of its tool, version and canonical arguments. A repeat gets the
@@ -113,6 +119,7 @@ mod summary;
 mod throttle;
 mod timings;
 mod tools;
+mod toolset;
 mod unrecorded;
 mod unsent;
 mod validated;
@@ -124,7 +131,7 @@ pub use access::{Access, Granted};
 pub use admitted::UNADMITTED;
 pub use answers::answer_id;
 pub use approvers::{held_call_is_the_tenants, held_calls_are_hidden, no_administrator_decides};
-pub use authenticate::Authenticator;
+pub use authenticate::{Authenticator, bound_to_toolset};
 pub use caller::{Caller, Means, Shown, Source};
 pub use calls::{Calls, Parts as CallParts, RunningCalls};
 pub use cause::ShownTarget;

@@ -54,10 +54,14 @@ impl Links {
     }
 }
 
-/// An agent has other links for each person whom it acts for.
+/// An agent has other links for each person whom it acts for, and in each toolset.
 async fn digest(tx: &Transaction, caller: &Caller, uri: &str) -> Result<Blind, Error> {
     let person = caller.on_behalf_of().unwrap_or(caller.principal_id());
-    Ok(tx.blind(caller.tenant(), Kind::RESOURCE_LINK, &format!("{person} {uri}")).await?)
+    let text = match caller.toolset() {
+        Some(toolset) => format!("{person}/{toolset:?} {uri}"),
+        None => format!("{person} {uri}"),
+    };
+    Ok(tx.blind(caller.tenant(), Kind::RESOURCE_LINK, &text).await?)
 }
 
 fn key(caller: &Caller, uri: Blind) -> (PrincipalId, u8) {

@@ -68,10 +68,27 @@ impl Calls {
 }
 
 impl McpNames<'_> {
-    /// Returns whether a contract in service has this name.
+    /// Returns whether the caller reaches a contract in service by this name.
     #[must_use]
     pub fn has(&self, name: &str) -> bool {
-        self.view.catalog.find(name, None).is_some()
+        self.find(name).is_some()
+    }
+
+    /// Returns the contract that the caller means by a name, which may be a short one of its toolset.
+    #[must_use]
+    pub fn find(&self, name: &str) -> Option<&Arc<Compiled>> {
+        match self.view.offer_to(self.caller).ok()? {
+            Some(offer) => offer.find(offer.resolve(name)),
+            None => self.view.catalog.find(name, None),
+        }
+    }
+
+    /// Returns the resource that the caller reaches by a URI alone.
+    fn resource_at(&self, uri: &str) -> Option<Arc<Compiled>> {
+        match self.view.offer_to(self.caller).ok()? {
+            Some(offer) => offer.resource_at(uri),
+            None => self.view.catalog.resources_at(uri).next().cloned(),
+        }
     }
 
     /// Returns whether any server's instructions are in service.
@@ -83,7 +100,7 @@ impl McpNames<'_> {
     /// Returns whether a tool's server can run it as a task.
     #[must_use]
     pub fn runs_as_task(&self, tool: &str) -> bool {
-        let imported = self.view.catalog.find(tool, None).and_then(|tool| tool.imported());
+        let imported = self.find(tool).and_then(|tool| tool.imported());
         imported.is_some_and(|imported| imported.runs_as_task)
     }
 
@@ -124,10 +141,10 @@ impl McpNames<'_> {
         if let Some(route) = Route::parse(uri) {
             let reads =
                 |one: &Arc<Compiled>| one.contract().kind() == Kind::Resource || one.role() == Role::Links;
-            return Ok(catalog.find(&route.contract, None).is_some_and(reads).then_some(route));
+            return Ok(self.find(&route.contract).is_some_and(reads).then_some(route));
         }
-        let first = catalog.resources_at(uri).next();
-        let contract = match first {
+        let first = self.resource_at(uri);
+        let contract = match &first {
             Some(first) => {
                 let holder = self.holder(first).await?;
                 (!Arc::ptr_eq(first, &holder)).then(|| holder.contract().name().to_owned())
@@ -144,7 +161,7 @@ impl McpNames<'_> {
     /// Those of the policies.
     pub async fn qualify(&self, entry: &mut ToolSummary) -> Result<(), Error> {
         let Some(traits) = &mut entry.traits else { return Ok(()) };
-        let Some(own) = self.view.catalog.find(&entry.name, None) else { return Ok(()) };
+        let Some(own) = self.find(&entry.name) else { return Ok(()) };
         if !traits.uri.is_empty() {
             // One that masking has replaced names its contract already.
             if traits.uri == uri_of(own) && !Arc::ptr_eq(own, &self.holder(own).await?) {
@@ -172,8 +189,8 @@ impl McpNames<'_> {
     pub async fn link(&self, source: &str, uris: Vec<String>) -> Result<HashMap<String, String>, Error> {
         let catalog = &self.view.catalog;
         let mut replaced = HashMap::new();
-        let source = catalog.find(source, None).or_else(|| catalog.resources_at(source).next());
-        let Some(source) = source else { return Ok(replaced) };
+        let source = self.find(source).cloned().or_else(|| self.resource_at(source));
+        let Some(source) = &source else { return Ok(replaced) };
         let mut unlisted = Vec::new();
         for uri in uris.into_iter().filter(|uri| uri.len() <= URI_MAX).take(MAX_LINKS) {
             if self.own_resource(source, &uri).is_none() {
@@ -212,7 +229,7 @@ impl McpNames<'_> {
     /// Returns the qualified URI of a resource of `source`'s server, if the caller would reach another resource by its own.
     async fn address(&self, source: &Compiled, uri: &str) -> Result<Option<String>, Error> {
         let Some(own) = self.own_resource(source, uri) else { return Ok(None) };
-        let Some(first) = self.view.catalog.resources_at(uri).next().cloned() else { return Ok(None) };
+        let Some(first) = self.resource_at(uri) else { return Ok(None) };
         let holder = self.holder(&first).await?;
         Ok((!Arc::ptr_eq(&own, &holder)).then(|| qualified(&own, uri)))
     }

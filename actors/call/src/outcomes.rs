@@ -35,6 +35,7 @@ impl Calls {
     ) -> Result<Invocation, Error> {
         let tenant = caller.tenant();
         let mut row = self.recorded_outcome(tenant, session, invocation).await?.ok_or_else(not_recorded)?;
+        self.check_outcome_offered(caller, &row.tool, &row.version).await?;
         let known = self.unseal(tenant, session, &mut row).await?;
         let mut described = describe(session, &row);
         let view = self.views().get(tenant).await?;
@@ -63,6 +64,25 @@ impl Calls {
             }
         }
         Ok(described)
+    }
+
+    /// Refuses the outcome of a tool that the caller's toolset doesn't offer, as if there were none.
+    ///
+    /// # Errors
+    /// `NOT_FOUND`; those of the view.
+    pub async fn check_outcome_offered(
+        &self,
+        caller: &Caller,
+        tool: &str,
+        version: &str,
+    ) -> Result<(), Error> {
+        let view = self.views().get(caller.tenant()).await?;
+        let Some(offer) = view.offer_to(caller)? else { return Ok(()) };
+        let is_offered = match view.catalog.find(tool, Some(version)) {
+            Some(compiled) => offer.has(compiled),
+            None => offer.find(tool).is_some(),
+        };
+        if is_offered { Ok(()) } else { Err(not_recorded()) }
     }
 
     /// Settles a call whose outcome is unknown, as an operator says.

@@ -35,6 +35,8 @@ struct RemoteOuterCall {
     ip: Option<IpAddr>,
     user_agent: String,
     correlation_id: String,
+    #[serde(default)]
+    toolset: Option<String>,
     session: SessionId,
     depth: u32,
 }
@@ -101,8 +103,9 @@ impl Calls {
     }
 
     async fn adopt(&self, remote: RemoteOuterCall) -> Result<OuterCall, Error> {
-        let RemoteOuterCall { credentials, ip, user_agent, correlation_id, session, depth } = remote;
-        let source = Source { ip, user_agent, correlation_id, shown: Shown::Elsewhere, trace: None };
+        let RemoteOuterCall { credentials, ip, user_agent, correlation_id, toolset, session, depth } = remote;
+        let toolset = toolset.map(Arc::from);
+        let source = Source { ip, user_agent, correlation_id, shown: Shown::Elsewhere, trace: None, toolset };
         let authenticator = &self.access().authenticator;
         let origin = match credentials {
             Credentials::Token(claims) => authenticator.by_verified_claims(Arc::from(claims), source).await?,
@@ -121,6 +124,15 @@ impl RemoteOuterCall {
             Means::Link => return None,
         };
         let Source { ip, user_agent, correlation_id, .. } = outer.origin.source().clone();
-        Some(Self { credentials, ip, user_agent, correlation_id, session: outer.session, depth: outer.depth })
+        let toolset = outer.origin.toolset().map(str::to_owned);
+        Some(Self {
+            credentials,
+            ip,
+            user_agent,
+            correlation_id,
+            toolset,
+            session: outer.session,
+            depth: outer.depth,
+        })
     }
 }

@@ -23,8 +23,7 @@ impl Calls {
         let mut event = self.event_of(admitted, EventType::ToolInvocation, actions::TOOL_INVOKE, outcome);
         decided::by_refusal(&mut event, &error);
         let request = &admitted.request;
-        let tool =
-            admitted.view.catalog.find_for(admitted.session.id, &request.tool, request.version.as_deref());
+        let tool = admitted.view.contract_for(&admitted.caller, request);
         if let Some(tool) = &tool {
             captured::classify(&mut event, tool.contract());
         }

@@ -2,7 +2,7 @@ use std::pin::Pin;
 
 use aesp_audit::Receipt;
 use aesp_proto::{
-    Error, TenantId,
+    Error,
     v1::{InvokeRequest, InvokeStreamResponse, StreamChunk},
 };
 use futures::{Stream, stream};
@@ -19,7 +19,7 @@ type Ended = Result<(String, String, Reply), Error>;
 /// A call and its parts, as they are read.
 struct Flow<F> {
     calls: Calls,
-    tenant: TenantId,
+    caller: Caller,
     request: InvokeRequest,
     invocation_id: String,
     correlation_id: String,
@@ -51,16 +51,16 @@ impl Calls {
         let (sender, parts) = mpsc::channel(PARTS);
         let invocation_id = request.invocation_id.clone();
         let correlation_id = request.correlation_id.clone();
-        let tenant = caller.tenant();
         let calls = self.clone();
         let call = {
+            let caller = caller.clone();
             let request = request.clone();
             async move { calls.start(caller, request, Some(sender)).await }
         };
         let calls = self.clone();
         let flow = Flow {
             calls,
-            tenant,
+            caller,
             request,
             invocation_id,
             correlation_id,
@@ -146,7 +146,7 @@ impl<F: Future<Output = Ended>> Flow<F> {
     }
 
     fn withheld(&self, error: Error) -> Error {
-        self.calls.unfinished(self.tenant, self.request.clone(), error)
+        self.calls.unfinished(&self.caller, self.request.clone(), error)
     }
 
     fn response(&self, chunk: StreamChunk) -> InvokeStreamResponse {

@@ -14,6 +14,7 @@ use crate::{
     Caller, Calls, View,
     access::Granted,
     admitted::{Admitted, Refusal},
+    toolset::{no_such_tool, rename},
     validated::Validated,
 };
 
@@ -25,24 +26,21 @@ impl Calls {
     /// Checks the arguments against the contract.
     pub(crate) fn validated(&self, admitted: Admitted) -> Result<Validated, Refusal> {
         let Some(contract) = self.contract_of(&admitted) else {
-            let error =
-                Error::new(ErrorCode::ToolNotFound, "there is no such tool, or it is not offered to you")
-                    .remedy("list the tools that you may call: aesp session tools");
-            return Err(admitted.refused(error));
+            return Err(admitted.refused(no_such_tool()));
         };
         admitted.validate_against(contract)
     }
 
     /// Returns the call's contract; in DEVELOPMENT mode one that a Runtime registered for this session, if the catalogue has none of the name.
     pub(crate) fn contract_of(&self, admitted: &Admitted) -> Option<Arc<Compiled>> {
-        let request = &admitted.request;
-        let found =
-            admitted.view.catalog.find_for(admitted.session.id, &request.tool, request.version.as_deref());
+        let found = admitted.view.contract_for(&admitted.caller, &admitted.request);
         found.cloned().or_else(|| self.development_contract(admitted))
     }
 
     fn development_contract(&self, admitted: &Admitted) -> Option<Arc<Compiled>> {
-        if admitted.view.tenant.config().runtime_mode() != RuntimeMode::Development {
+        let develops = admitted.view.tenant.config().runtime_mode() == RuntimeMode::Development;
+        // A toolset offers only what the log can prove.
+        if !develops || admitted.caller.toolset().is_some() {
             return None;
         }
         let tools = self.runtimes().development_tools(admitted.caller.tenant(), admitted.session.id);
@@ -81,6 +79,7 @@ impl Calls {
     ) -> Result<ListToolsResponse, Error> {
         let caller = granted.caller();
         let view = self.views().get(caller.tenant()).await?;
+        view.offer_to(caller)?;
         let past = self.past_of(&view.policy, caller.tenant(), session).await?;
         let inquiries = Inquiries::default();
         let context = Context {
@@ -141,6 +140,9 @@ impl Calls {
         // A development tool is there because a Runtime registered it a moment ago.
         entry.available = entry.development
             || self.runtimes().fulfils(view.tenant.id(), session, &entry.name, &entry.version);
+        if let Some(offer) = view.offer_to(granted.caller())? {
+            rename(&offer, compiled, &mut entry);
+        }
         if !view.masks() {
             return Ok(Some(entry));
         }
@@ -181,7 +183,8 @@ impl Calls {
     /// Returns the entries that left or joined the caller's lists between two views, each with `available` false. An entry that did both
     /// is there twice. Looks at the changed contracts only.
     ///
-    /// Returns nothing if the whole lists have to be compared: more than contracts has changed, or the answer depends on the session.
+    /// Returns nothing if the whole lists have to be compared: more than contracts has changed, the answer depends on the session,
+    /// or the change concerns the caller's toolset.
     #[must_use]
     pub fn list_changes(&self, caller: &Caller, before: &View, after: &View) -> Option<Vec<ToolSummary>> {
         let develops = after.tenant.config().runtime_mode() == RuntimeMode::Development;
@@ -193,6 +196,12 @@ impl Calls {
             return None;
         }
         let names = after.catalog.changed_since(before.catalog.position())?;
+        if let Some(toolset) = caller.toolset() {
+            // One contract can change the short name of another, so only an untouched offer is answered here.
+            let offers = [before.offer(toolset)?, after.offer(toolset)?];
+            let is_touched = names.iter().any(|name| offers.iter().any(|offer| offer.find(name).is_some()));
+            return (!is_touched).then(Vec::new);
+        }
         let mut entries = Vec::new();
         for view in [before, after] {
             let catalog = &view.catalog;
@@ -247,7 +256,7 @@ impl Calls {
         Ok(usable)
     }
 
-    /// Returns those of the tools that the caller may call.
+    /// Returns those of the tools that the caller's toolset offers, and that it may call.
     fn callable(
         &self,
         view: &View,
@@ -256,8 +265,12 @@ impl Calls {
         tools: &[Arc<Compiled>],
     ) -> Result<Vec<Arc<Compiled>>, Error> {
         let deadline = Deadline::after(TURN_TIME);
+        let offer = view.offer_to(caller)?;
         let mut callable = Vec::new();
         for tool in tools {
+            if offer.as_ref().is_some_and(|offer| !offer.has(tool)) {
+                continue;
+            }
             deadline.check().map_err(|why| {
                 Error::new(ErrorCode::PolicyEvaluationFailed, why)
                     .remedy("ask an administrator of the tenant to check its policies")
@@ -315,5 +328,6 @@ fn summary(view: &View, compiled: &Compiled) -> ToolSummary {
         version,
         traits: contract.traits().map(Traits::to_wire),
         deprecation,
+        contract: String::new(),
     }
 }

@@ -5,10 +5,10 @@
 use std::error::Error as _;
 
 use aesp_catalog::Effects;
-use aesp_proto::{Error, ErrorCode, TenantId, v1::InvokeRequest};
+use aesp_proto::{Error, ErrorCode, v1::InvokeRequest};
 use aesp_session::MOVING;
 
-use crate::{Calls, Resend, ending::outcome_unknown, permitted::Permitted, request::CallRequest};
+use crate::{Caller, Calls, Resend, ending::outcome_unknown, permitted::Permitted, request::CallRequest};
 
 /// The detail of an error that came after a tool that isn't idempotent may have run. A repeat with the same id may find the outcome.
 pub const MAY_HAVE_RUN: &str = "may_have_run";
@@ -27,11 +27,11 @@ impl Calls {
     /// Returns the answer for a call that may have begun, and that then failed with `error`. That stays the answer if it invites no
     /// retry, or if the tool is known to be idempotent.
     #[must_use]
-    pub fn unfinished(&self, tenant: TenantId, request: InvokeRequest, error: Error) -> Error {
-        let Ok(request) = CallRequest::parse(request, "") else { return error };
-        let effects = self.views().peek(tenant).and_then(|view| {
-            let found = view.catalog.find_for(request.session, &request.tool, request.version.as_deref())?;
-            Some(found.contract().effects())
+    pub fn unfinished(&self, caller: &Caller, request: InvokeRequest, error: Error) -> Error {
+        let Ok(mut request) = CallRequest::parse(request, "") else { return error };
+        let effects = self.views().peek(caller.tenant()).and_then(|view| {
+            view.resolve(caller, &mut request).ok()?;
+            Some(view.contract_for(caller, &request)?.contract().effects())
         });
         if !invites_retry(&error) || effects.is_some_and(|effects| effects != Effects::NonIdempotent) {
             return error;

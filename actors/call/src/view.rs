@@ -38,8 +38,10 @@ pub struct View {
     pub threats: aesp_threat::Snapshot,
     /// Its MCP servers, without their secrets.
     pub servers: aesp_servers::Servers,
+    /// Its stored toolsets. [`View::offer`] also knows those of servers.
+    pub toolsets: aesp_toolsets::Toolsets,
     has_untrusted_tool: OnceLock<bool>,
-    /// How far `costs`, `identity`, `policy` and `servers` have followed their rows.
+    /// How far `costs`, `identity`, `policy`, `servers` and `toolsets` have followed their rows.
     mark: Mark,
 }
 
@@ -57,6 +59,7 @@ pub(crate) struct Read {
     costs: aesp_cost::Update,
     threats: aesp_threat::Snapshot,
     servers: aesp_servers::Update,
+    toolsets: aesp_toolsets::Update,
 }
 
 /// Returns what other systems say of a principal, as policies may ask for it. Where two say different things, the first counts.
@@ -104,6 +107,7 @@ impl Read {
             costs: Box::pin(aesp_cost::Update::read(tx, &changes)).await?,
             threats: Box::pin(aesp_threat::Snapshot::load(tx, tenant)).await?,
             servers: Box::pin(aesp_servers::Update::read(tx, &changes)).await?,
+            toolsets: Box::pin(aesp_toolsets::Update::read(tx, &changes)).await?,
             changes,
         }))
     }
@@ -142,6 +146,7 @@ impl Read {
                 .updated(self.costs),
             threats: self.threats,
             servers: last.map(|last| last.servers.clone()).unwrap_or_default().updated(self.servers),
+            toolsets: last.map(|last| last.toolsets.clone()).unwrap_or_default().updated(self.toolsets),
             has_untrusted_tool: OnceLock::new(),
             mark: self.changes.mark(),
         })

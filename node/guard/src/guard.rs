@@ -28,6 +28,7 @@ use tower::{Layer, Service};
 use crate::{
     forward::{Forward, Forwarded, Handles, is_call},
     possession::Possessions,
+    toolset,
 };
 
 /// The header with a request's correlation id.
@@ -110,6 +111,11 @@ impl Guard {
         if source.trace.is_none() && !is_decided && is_call(request.uri().path()) {
             source.trace = self.calls.tracer().sample();
         }
+        if source.toolset.is_some()
+            && let Err(error) = toolset::check_action(&operation.action)
+        {
+            return Err(self.authenticator.refused(error, &source, operation.action));
+        }
         match operation.access {
             Access::Public => {}
             Access::Peer => {
@@ -176,7 +182,7 @@ impl Guard {
                 return Err(self.authenticator.refused(error, caller.source(), "token"));
             }
             let tenant = caller.tenant();
-            let answer = self.calls.invoke(caller, request.clone()).await;
+            let answer = self.calls.invoke(caller.clone(), request.clone()).await;
             if answer.as_ref().is_err_and(warns_of_effect) {
                 return answer;
             }
@@ -184,7 +190,7 @@ impl Guard {
                 Ok(()) => answer,
                 Err(error) if answer.as_ref().is_err_and(invites_retry) => Err(error),
                 // Any other answer may be that of a tool that has run.
-                Err(error) => Err(self.calls.unfinished(tenant, request, error)),
+                Err(error) => Err(self.calls.unfinished(&caller, request, error)),
             }
         };
         self.forward.invoke(request, here, forward).await
@@ -256,6 +262,7 @@ impl Guard {
                 .unwrap_or_else(|| Id::<kind::Request>::random(&self.entropy).to_string()),
             shown: peer.shown,
             trace: headers.get(TRACE_HEADER).and_then(|value| TraceContext::parse(value.to_str().ok()?)),
+            toolset: toolset::named(headers),
         }
     }
 }

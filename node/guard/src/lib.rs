@@ -10,6 +10,7 @@ mod possession;
 mod precedence;
 mod slots;
 mod status;
+pub mod toolset;
 
 pub use peers::Others;
 pub use possession::Possessions;

@@ -4,7 +4,10 @@ use std::{
     task::{Context, Poll},
 };
 
-use aesp_node_guard::guard::{CORRELATION_HEADER, SamplingDecided, TRACE_HEADER};
+use aesp_node_guard::{
+    guard::{CORRELATION_HEADER, SamplingDecided, TRACE_HEADER},
+    toolset,
+};
 use aesp_node_tls::PeerInfo;
 use aesp_trace::{Span, TraceContext};
 use axum::{Router, body::Body, response::Response};
@@ -62,7 +65,7 @@ impl Inside {
     }
 }
 
-/// Returns the headers that say who sent a request.
+/// Returns the headers that say who sent a request, and through which toolset.
 pub(super) fn identifying(headers: &HeaderMap) -> HeaderMap {
     let correlation = header::HeaderName::from_static(CORRELATION_HEADER);
     let kept = [
@@ -70,6 +73,7 @@ pub(super) fn identifying(headers: &HeaderMap) -> HeaderMap {
         header::USER_AGENT,
         correlation,
         header::HeaderName::from_static(TRACE_HEADER),
+        toolset::HEADER,
     ];
     kept.into_iter().filter_map(|name| Some((name.clone(), headers.get(name)?.clone()))).collect()
 }

@@ -53,12 +53,12 @@ async fn a_read_may_be_tried_again() {
 #[tokio::test]
 async fn no_refusal_of_a_repeat_has_a_client_without_a_key_send_its_write_again() {
     let pipeline = Pipeline::start(Store::for_tests()).await;
-    let tenant = pipeline.caller().await.expect("has a token").tenant();
+    let caller = pipeline.caller().await.expect("has a token");
     for code in [ErrorCode::RateLimitExceeded, ErrorCode::ResourceUnavailable, ErrorCode::InvalidCredentials]
     {
         let heard = |tool: &str, unnamed: bool| {
             let request = InvokeRequest { unnamed, ..pipeline.request(tool, "one".into(), HELD) };
-            pipeline.calls.unfinished(tenant, request, Error::new(code, "refused")).code()
+            pipeline.calls.unfinished(&caller, request, Error::new(code, "refused")).code()
         };
         assert_eq!(heard("write", true), ErrorCode::OutcomeUnknown);
         assert_eq!(heard("write", false), code);

@@ -1,4 +1,5 @@
 mod history;
+mod rewind;
 mod update;
 
 use std::{
@@ -14,7 +15,7 @@ use rpds::{HashTrieMapSync, RedBlackTreeMapSync, RedBlackTreeSetSync};
 use sha2::{Digest, Sha256};
 
 use self::history::History;
-pub use self::update::Update;
+pub use self::{rewind::Rewind, update::Update};
 use crate::{Compiled, Deprecation, Kind, Role, ServerKey};
 
 /// The contracts in service in a tenant, compiled: its own, and those that the platform offers it. Immutable; the next snapshot shares
@@ -177,6 +178,27 @@ impl Snapshot {
         let names = names.take_while(|(own, role, _)| *own == server && *role == Role::Entry);
         let names = names.map(|(.., name)| name).filter(|name| self.owner(name) == owner);
         names.filter_map(|name| self.find(name, None)).cloned().collect()
+    }
+
+    /// Returns the default versions of all contracts of the server `name`, be it the tenant's or the platform's.
+    pub fn of_server<'a>(&'a self, name: &str) -> impl Iterator<Item = &'a Arc<Compiled>> + use<'a> {
+        let server = ServerKey::Name(name.to_owned());
+        let names = self.by_server.range((server.clone(), Role::Entry, String::new())..);
+        names.take_while(move |(own, ..)| *own == server).filter_map(|(.., name)| self.find(name, None))
+    }
+
+    /// Returns the name of each contract's server, so most names come several times.
+    pub fn server_names(&self) -> impl Iterator<Item = &str> {
+        self.by_server.iter().filter_map(|(server, ..)| match server {
+            ServerKey::Name(name) => Some(name.as_str()),
+            ServerKey::Prefix(_) => None,
+        })
+    }
+
+    /// Returns every version in service of one name.
+    pub fn versions<'a>(&'a self, name: &str) -> impl Iterator<Item = &'a Arc<Compiled>> + use<'a> {
+        let active = self.names.get(name).into_iter().flat_map(|served| served.versions().active.values());
+        active.map(|one| &one.compiled)
     }
 
     /// Returns what was said when a version in service was deprecated.

@@ -263,7 +263,10 @@ impl agent_service_server::AgentService for Agent {
         };
         let receipt = self.base.recorder.append_with_receipt(event).await.map_err(Error::from)?;
         self.base.access.still(&granted).await?;
-        Ok(Response::new(Invocation { receipt: Some(receipt.to_wire()), ..outcome? }))
+        let outcome = outcome?;
+        // INVARIANT R1: the tool may have left the toolset while the read was recorded.
+        self.calls.check_outcome_offered(&entry.caller, &outcome.tool, &outcome.version).await?;
+        Ok(Response::new(Invocation { receipt: Some(receipt.to_wire()), ..outcome }))
     }
 
     async fn resolve_invocation(

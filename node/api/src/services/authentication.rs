@@ -282,6 +282,8 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, "").await?;
         let checked = match self.read(&entry.message.token, granted.tenant()) {
+            // Whoever asks would take it for a token that is good for everything.
+            Ok(claims) if claims.toolset.is_some() => Err(aesp_call::bound_to_toolset()),
             Ok(claims) => {
                 let view = self.base.views.get(claims.tenant).await.map_err(Error::from)?;
                 view.identity.check(&claims).map(|_| claims).map_err(Error::from)

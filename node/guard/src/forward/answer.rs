@@ -123,7 +123,7 @@ impl Passing {
         Some(permitted.unwrap_or_else(|error| {
             self.ended = true;
             let error = match call(&self.body) {
-                Some(request) => self.gateway.handles.calls.unfinished(self.caller.tenant(), request, error),
+                Some(request) => self.gateway.handles.calls.unfinished(&self.caller, request, error),
                 None => error,
             };
             Frame::trailers(end(error.correlated(&self.caller.source().correlation_id)))

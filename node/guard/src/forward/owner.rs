@@ -38,6 +38,7 @@ use crate::{
     OwnStatus,
     forward::Handles,
     guard::{CORRELATION_HEADER, TRACE_HEADER},
+    toolset,
 };
 
 /// The longest that a client may give a request.
@@ -80,7 +81,7 @@ impl Owner {
     pub fn asked(&self, from: Incarnation, payload: Bytes) -> Parts {
         let owner = self.clone();
         match PeerAsk::decode(payload).map(|asked| asked.ask) {
-            Ok(Some(Ask::Request(request))) => {
+            Ok(Some(Ask::Request(request) | Ask::ToolsetRequest(request))) => {
                 stream::once(async move { owner.serve(from, request).await }).flatten().boxed()
             }
             Ok(Some(Ask::EndSessions(ask))) => {
@@ -238,6 +239,9 @@ fn as_received(from: Incarnation, request: ForwardedRequest) -> Result<Request<B
         if let Ok(value) = HeaderValue::try_from(text) {
             headers.insert(name, value);
         }
+    }
+    if let Some(name) = &request.toolset {
+        headers.insert(toolset::HEADER, toolset::header_value(name));
     }
     match request.credentials {
         Some(Credentials::Bearer(token)) => {

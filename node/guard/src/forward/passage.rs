@@ -147,7 +147,8 @@ where
             && let Some(request) = call(&self.body)
         {
             let calls = calls.clone();
-            return map_final_error(response, move |error| calls.unfinished(tenant, request.clone(), error));
+            let caller = self.caller.clone();
+            return map_final_error(response, move |error| calls.unfinished(&caller, request.clone(), error));
         }
         response
     }
@@ -156,7 +157,7 @@ where
     fn unfinished(&self, error: Error) -> Error {
         match call(&self.body) {
             Some(request) if self.method.is_call => {
-                self.gateway.handles.calls.unfinished(self.caller.tenant(), request, error)
+                self.gateway.handles.calls.unfinished(&self.caller, request, error)
             }
             _ => error,
         }

@@ -36,8 +36,9 @@ impl Endpoint {
         if helper.is_empty() {
             return Ok(mcp_request.reply(&proposed(Some(one), &asked.argument)));
         }
+        let contract = if one.contract.is_empty() { &one.name } else { &one.contract };
         let arguments = json!({
-            "contract": one.name,
+            "contract": contract,
             "argument": asked.argument.name,
             "value": asked.argument.value,
             "context": serde_json::from_str::<Value>(asked.context()).unwrap_or_default(),

@@ -224,7 +224,8 @@ impl Inquiry {
         // INVARIANT R1: a caller who may no longer call the tool gets nothing of it.
         let tools = self.endpoint.all(client, self.mcp_request.named.as_deref(), ContractKind::Tool).await?;
         let result = found.into_inner().result;
-        if result.is_none() || !tools.iter().any(|tool| tool.name == task.tool) {
+        if result.is_none() || !tools.iter().any(|tool| tool.name == task.tool || tool.contract == task.tool)
+        {
             return Err(Error::new(
                 ErrorCode::AuthorizationDenied,
                 "the tool ran, but you may no longer have its result",

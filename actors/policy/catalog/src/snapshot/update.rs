@@ -119,7 +119,7 @@ impl Snapshot {
     }
 
     /// Takes in versions as they are now. What `known` has compiled already is not compiled again.
-    fn take_contracts(
+    pub(super) fn take_contracts(
         &mut self,
         owner: TenantId,
         rows: &[StoredContract],
@@ -173,7 +173,7 @@ impl Snapshot {
     }
 
     /// Changes what an owner has in service under a name, and the indexes with it.
-    fn change(&mut self, owner: TenantId, name: &str, change: impl FnOnce(&mut Versions)) {
+    pub(super) fn change(&mut self, owner: TenantId, name: &str, change: impl FnOnce(&mut Versions)) {
         let before = self.names.get(name).cloned();
         let mut after = before.clone().unwrap_or_default();
         change(if owner == self.tenant { &mut after.own } else { &mut after.offered });

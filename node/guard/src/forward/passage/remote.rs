@@ -185,8 +185,11 @@ where
             tenant_id: self.caller.tenant().to_string(),
             tenant_revision: checked_view.map_or(0, |view| view.revision.0),
             platform_revision: checked_view.map_or(0, |view| view.platform_revision.0),
+            toolset: self.caller.toolset().map(str::to_owned),
         };
-        Ok(PeerAsk { ask: Some(Ask::Request(request)) }.encode_to_vec().into())
+        let ask =
+            if request.toolset.is_some() { Ask::ToolsetRequest(request) } else { Ask::Request(request) };
+        Ok(PeerAsk { ask: Some(ask) }.encode_to_vec().into())
     }
 
     fn current_view(&self) -> Option<Arc<View>> {

@@ -1,0 +1,84 @@
+//! Narrows a caller's lists and calls to the toolset that its request names. A caller without one pays a comparison for that.
+
+use std::sync::Arc;
+
+use aesp_catalog::Compiled;
+use aesp_proto::{Error, ErrorCode, v1::ToolSummary};
+use aesp_toolsets::{Offer, Present};
+
+use crate::{Caller, View, request::CallRequest};
+
+impl View {
+    /// Returns what the toolset of this name offers, if there is one: a stored one, or a server's own.
+    #[must_use]
+    pub fn offer(&self, toolset: &str) -> Option<Offer<'_>> {
+        self.toolsets.offer(toolset, &self.catalog, &self.servers)
+    }
+
+    /// Returns what the caller's toolset offers, or nothing if its request names none.
+    ///
+    /// # Errors
+    /// `NOT_FOUND` if there is no such toolset.
+    pub fn offer_to(&self, caller: &Caller) -> Result<Option<Offer<'_>>, Error> {
+        let Some(toolset) = caller.toolset() else { return Ok(None) };
+        self.offer(toolset).map(Some).ok_or_else(aesp_toolsets::not_found)
+    }
+
+    /// Makes a request name its contract as the catalogue does.
+    pub(crate) fn resolve(&self, caller: &Caller, request: &mut CallRequest) -> Result<(), Error> {
+        let Some(offer) = self.offer_to(caller)? else {
+            request.resolve_alias(&self.catalog);
+            return Ok(());
+        };
+        // A Runtime knows nothing of its caller's short names.
+        if request.on_behalf_of.is_none() {
+            request.tool = offer.resolve(&request.tool).to_owned();
+        }
+        request.resolve_alias(&self.catalog);
+        // A server outside the toolset may have the same URI.
+        if request.tool.contains(':')
+            && let Some(resource) = offer.resource_at(&request.tool)
+            && !self
+                .catalog
+                .resources_at(&request.tool)
+                .next()
+                .is_some_and(|first| Arc::ptr_eq(first, &resource))
+        {
+            resource.contract().name().clone_into(&mut request.tool);
+        }
+        Ok(())
+    }
+
+    /// Returns the contract of a resolved request, unless the caller's toolset leaves it out.
+    pub(crate) fn contract_for(&self, caller: &Caller, request: &CallRequest) -> Option<&Arc<Compiled>> {
+        let found = self.catalog.find_for(request.session, &request.tool, request.version.as_deref())?;
+        let offer = self.offer_to(caller).ok()?;
+        offer.is_none_or(|offer| offer.has(found)).then_some(found)
+    }
+}
+
+impl From<&View> for Present {
+    fn from(view: &View) -> Self {
+        Self {
+            tenant: view.tenant.id(),
+            toolsets: view.toolsets.clone(),
+            catalog: Arc::clone(&view.catalog),
+            servers: view.servers.clone(),
+        }
+    }
+}
+
+/// Gives a list's entry the name and description that it has in a toolset.
+pub(crate) fn rename(offer: &Offer<'_>, compiled: &Compiled, entry: &mut ToolSummary) {
+    offer.description_of(compiled).clone_into(&mut entry.description);
+    let name = offer.name_of(compiled);
+    if name != entry.name {
+        entry.contract = std::mem::replace(&mut entry.name, name.to_owned());
+    }
+}
+
+/// Returns the one answer for a tool that doesn't exist and for one that the caller's toolset leaves out.
+pub(crate) fn no_such_tool() -> Error {
+    Error::new(ErrorCode::ToolNotFound, "there is no such tool, or it is not offered to you")
+        .remedy("list the tools that you may call: aesp session tools")
+}
