@@ -14,7 +14,7 @@ use cedar_policy::Effect;
 use self::truth::Truth;
 use crate::{
     Context, History, Request, Resource, Snapshot,
-    authorize::{answer, tenants_allow},
+    authorize::{answer, fits, tenants_allow},
     entities::{Parties, Slice},
     index::{Entry, Lot},
     needs::Needs,
@@ -151,7 +151,9 @@ impl Abilities<'_> {
         let parties = Parties::of(self.snapshot, request, roles);
         let found = self.snapshot.index.possible_candidates(index, &parties, self.principal);
         let entries = || found.always.iter().chain(&found.sometimes);
-        if !tenants_allow(self.snapshot, request, action) || !entries().any(|entry| is_permit(entry)) {
+        let is_possible =
+            tenants_allow(self.snapshot, request, action) && fits(action.target, &request.resource);
+        if !is_possible || !entries().any(|entry| is_permit(entry)) {
             return weighed;
         }
         let needs: Needs = entries().map(|entry| entry.needs).collect();

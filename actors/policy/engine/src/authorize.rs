@@ -167,7 +167,7 @@ pub(crate) fn tenants_allow(snapshot: &Snapshot, request: &Request<'_>, action: 
     is_own_tenant || (operator && (!action.own_tenant_only || request.on_behalf_of.is_some()))
 }
 
-fn fits(target: Target, resource: &Resource<'_>) -> bool {
+pub(crate) fn fits(target: Target, resource: &Resource<'_>) -> bool {
     match resource {
         Resource::Tenant(_) => target == Target::Tenant,
         Resource::Session { .. } => target == Target::Session,
