@@ -1,22 +1,36 @@
 //! Reads the facts of a tenant's checks from the running Host.
 
-use std::{collections::BTreeSet, time::Duration};
+mod access;
+mod access_reviews;
+mod accounts;
+mod approvals;
+mod authority;
+mod changes;
+mod emergencies;
+mod lifetimes;
+mod logged;
+mod logins;
+mod policy_stages;
+mod privileges;
+mod separation;
+mod tools;
+mod workflows;
+
+use std::collections::BTreeSet;
 
 use aesp_call::View;
-use aesp_catalog::Risk;
-use aesp_governance::{Artifact, Entitlement, Sort};
 use aesp_privacy::{Direction, Mode};
 use aesp_proto::{Error, TenantId, Timestamp, v1};
 use aesp_retention::{Limits, NewPolicy, NewRule};
 use aesp_storage::{Store, Transaction};
 use aesp_tenant::Capture;
-use futures::future::{BoxFuture, try_join_all};
+use futures::future::BoxFuture;
 use serde_json::Value;
 
 use crate::{
     Fact::{self, Is, Measures},
     Facts, Settings, Wiring,
-    check::{Check, DAY_MS, NEVER, millis},
+    check::{DAY_MS, NEVER},
 };
 
 /// Rows of one transaction, which has five seconds.
@@ -110,10 +124,7 @@ pub(crate) struct Reader<'a> {
 impl Reader<'_> {
     pub(crate) async fn read(&self, settings: &Settings) -> Result<Facts, Error> {
         let mut facts = Box::pin(self.settings()).await?;
-        let unused_for = Duration::from_millis(settings.limit(Check::find("unused-accounts")?));
-        facts.extend(Box::pin(self.accounts(unused_for)).await?);
-        facts.extend(self.roles());
-        facts.extend(Box::pin(self.workflows_and_tools()).await?);
+        facts.extend(Box::pin(self.access(settings)).await?);
         facts.extend(Box::pin(self.reviews()).await?);
         facts.extend(Box::pin(self.personal_data()).await?);
         Ok(facts)
@@ -138,20 +149,10 @@ impl Reader<'_> {
                     kept.map(|(name, time)| Measures(format!("erasure of {name} events"), time)),
                 );
                 facts.extend([("audit-retention", kept.clone()), ("audit-retention-bounded", kept)]);
-
-                let providers = aesp_federation::list_providers(tx, tenant).await?;
-                let directories = aesp_directory::list(tx, tenant).await?;
-                let sources = providers.iter().map(|one| Is(true, format!("provider {}", one.name)));
-                let sources =
-                    sources.chain(directories.iter().map(|one| Is(true, format!("directory {}", one.name))));
-                facts.insert("single-sign-on", or_else(sources, false, "no provider or directory"));
                 Ok::<_, Error>(facts)
             })
         });
         let mut facts = read.await?;
-        let lifetime = config.token_lifetime().unwrap_or(self.wiring.token_lifetime);
-        let lifetime = lifetime.min(config.longest_token().unwrap_or(lifetime));
-        facts.insert("token-lifetime", vec![Measures("access tokens".into(), millis(lifetime))]);
         let capture = config.capture("");
         facts.insert(
             "audit-content",
@@ -160,182 +161,11 @@ impl Reader<'_> {
         Ok(facts)
     }
 
-    fn active(&self) -> impl Iterator<Item = &std::sync::Arc<aesp_identity::Principal>> {
-        self.view.identity.principals().filter(|one| one.is_active() && !one.has_ended(self.now))
-    }
-
-    async fn accounts(&self, unused_for: Duration) -> Result<Facts, Error> {
-        let tenant = self.view.tenant.id();
-        let now = self.now;
-        let local = Vec::from_iter(self.active().filter(|one| one.persons.is_empty()));
-        let mut key_ages = Vec::new();
-        let mut codes = Vec::new();
-        let mut owners = Vec::new();
-        for accounts in local.chunks(PAGE) {
-            let ids = Vec::from_iter(accounts.iter().map(|one| one.id));
-            let read = self.wiring.store.run(move |tx| {
-                Box::pin(try_join_all(ids.iter().copied().map(|id| async move {
-                    let keys = aesp_identity::api_keys(tx, tenant, id, now).await?;
-                    Ok::<_, Error>((keys, aesp_identity::has_codes(tx, tenant, id).await?))
-                })))
-            });
-            for (account, (keys, has_codes)) in accounts.iter().zip(read.await?) {
-                let name = &account.name;
-                let current = keys.iter().filter(|key| key.expires_at_ms == 0);
-                key_ages.extend(
-                    current.map(|key| Fact::age(name.to_string(), Some(Timestamp(key.created_at_ms)), now)),
-                );
-                if !keys.is_empty() && self.view.is_administrator(account.id, now) {
-                    codes.push(Is(
-                        has_codes,
-                        format!("{name}: {}", if has_codes { "enrolled" } else { "not enrolled" }),
-                    ));
-                }
-                if account.kind == v1::PrincipalType::ServiceAccount {
-                    owners.push(match account.owner.and_then(|owner| self.view.identity.active(owner)) {
-                        Some(owner) => Is(true, format!("{name}: owned by {}", owner.name)),
-                        None => Is(false, format!("{name}: no active owner")),
-                    });
-                }
-            }
-        }
-        let mut unused = self.wiring.accounts.unused(tenant, unused_for, now).await?;
-        unused.retain(|one| {
-            let is_exempt = one.care.exempt.as_ref().is_some_and(|exempt| exempt.holds(now));
-            one.account.is_active() && !one.account.has_ended(now) && !is_exempt
-        });
-        let unused = unused.iter().map(|one| Is(false, format!("{}: unused", one.account.name)));
-        Ok(Facts::from([
-            ("api-key-age", key_ages),
-            ("admin-mfa", codes),
-            ("account-owners", owners),
-            ("unused-accounts", or_else(unused, true, "no account is unused")),
-        ]))
-    }
-
-    fn roles(&self) -> Facts {
-        let policy = &self.view.policy;
-        let now = self.now;
-        let administrators =
-            Vec::from_iter(self.active().filter(|one| self.view.is_administrator(one.id, now)));
-        let calling = administrators.iter().map(|one| {
-            match policy
-                .effective(one.id, now)
-                .into_iter()
-                .find(|permission| permission.action == "tool.invoke")
-            {
-                Some(permission) => Is(false, format!("{}: calls tools as {}", one.name, permission.role)),
-                None => Is(true, format!("{}: calls no tool", one.name)),
-            }
-        });
-        let wildcards = policy.roles().into_iter().filter(|role| !role.built_in).map(|role| {
-            let all_actions =
-                role.grants.iter().any(|grant| grant.actions.iter().any(|action| action == "*"));
-            let is_any_tool = |one: &v1::EffectivePermission| {
-                one.action == "tool.invoke" && ["*", "tool:*"].contains(&one.resource.as_str())
-            };
-            let is_wide = all_actions || role.permissions().iter().any(is_any_tool);
-            Is(!is_wide, format!("role {}{}", role.name, if is_wide { ": has a wildcard" } else { "" }))
-        });
-        let defined = policy.separations().iter().map(|one| Is(true, format!("separation {}", one.name)));
-        let broken = self.active().flat_map(|one| {
-            let conflicts = policy.conflicts(one.id, policy.separations(), now);
-            conflicts.map(move |conflict| {
-                Is(false, format!("{}: holds {}", one.name, conflict.roles.join(" and ")))
-            })
-        });
-        Facts::from([
-            ("admin-count", vec![Measures("administrators".into(), administrators.len() as u64)]),
-            ("admins-call-no-tools", calling.collect()),
-            ("no-wildcard-grants", or_else(wildcards, true, "only built-in roles")),
-            ("separation-of-duty", or_else(defined.chain(broken), false, "no separation is defined")),
-        ])
-    }
-
-    async fn workflows_and_tools(&self) -> Result<Facts, Error> {
-        let tenant = self.view.tenant.id();
-        let store = &self.wiring.store;
-        let read = store.run(move |tx| {
-            Box::pin(async move {
-                let workflows = aesp_governance::list_workflows(tx, tenant).await?;
-                Ok::<_, Error>((workflows, aesp_governance::list_owners(tx, tenant).await?))
-            })
-        });
-        let (workflows, owners) = read.await?;
-        let mut facts = Facts::new();
-        // A workflow for some names covers no other; one for high risks is enough.
-        for (check, sort, name) in [
-            ("tool-approval", Sort::Contract, ""),
-            ("role-approval", Sort::Role, administrators_role(tenant)),
-            ("policy-approval", Sort::Policy, ""),
-            ("workflow-approval", Sort::Workflow, ""),
-        ] {
-            let change = Artifact::change(sort, name, "", b"");
-            let covering = workflows.iter().filter(|(_, one)| one.demands(&change));
-            let covering = covering.map(|(_, one)| Is(true, format!("workflow {}", one.name)));
-            facts.insert(check, or_else(covering, false, "no workflow covers it"));
-        }
-        let risky =
-            self.view.catalog.all().map(|tool| tool.contract()).filter(|tool| tool.risk() == Risk::High);
-        let risky = Vec::from_iter(risky.map(Artifact::contract));
-        let owned = owners
-            .iter()
-            .filter(|one| !one.owners.is_empty() && matches!(one.entitlement, Entitlement::Tool(_)));
-        let owned = BTreeSet::from_iter(owned.map(|one| one.entitlement.name()));
-        let ownership = risky.iter().map(|tool| {
-            let is_owned = owned.contains(tool.name.as_str());
-            Is(is_owned, format!("{}: {}", tool.id, if is_owned { "has an owner" } else { "no owner" }))
-        });
-        facts.insert("tool-owners", ownership.collect());
-        let mut tested = Vec::new();
-        for tools in risky.chunks(PAGE) {
-            let tools = tools.to_vec();
-            let read = store.run(move |tx| {
-                Box::pin(try_join_all(tools.iter().cloned().map(|tool| async move {
-                    // The platform tests the tools that it offers.
-                    let passed = match aesp_governance::report_of(tx, tenant, &tool).await? {
-                        None => aesp_governance::report_of(tx, TenantId::PLATFORM, &tool).await?,
-                        own => own,
-                    };
-                    let passed = passed.map(|report| report.passed);
-                    let how = passed.map_or("not tested", |passed| if passed { "passed" } else { "failed" });
-                    Ok::<_, Error>(Is(passed == Some(true), format!("{}: {how}", tool.id)))
-                })))
-            });
-            tested.extend(read.await?);
-        }
-        facts.insert("tools-tested", tested);
-        Ok(facts)
-    }
-
     /// Reads what has to be reviewed or closed in time.
     async fn reviews(&self) -> Result<Facts, Error> {
         let tenant = self.view.tenant.id();
         let store = &self.wiring.store;
         let now = self.now;
-        let reviews = pages(store, move |tx, cursor| {
-            Box::pin(async move {
-                let rows = aesp_governance::list_reviews(tx, tenant, cursor.parse().ok(), PAGE).await?;
-                Ok(page(rows, |one| one.id.to_string()))
-            })
-        });
-        let role = Entitlement::Role(administrators_role(tenant).into());
-        let completed = reviews.await?.into_iter().filter(|one| {
-            one.plan.entitlement == role && !one.was_cancelled() && one.counts.open + one.counts.reported == 0
-        });
-        let reviewed = completed.filter_map(|one| Some(one.ended?.0)).max();
-
-        let overrides = pages(store, move |tx, cursor| {
-            Box::pin(async move {
-                let rows = aesp_governance::list_overrides(tx, tenant, cursor.parse().ok(), PAGE).await?;
-                Ok(page(rows, |one| one.id.to_string()))
-            })
-        });
-        let overrides = overrides.await?.into_iter().filter(|one| one.review.is_none());
-        let overrides = overrides
-            .map(|one| Fact::age(one.id.to_string(), Some(one.ended.map_or(one.until, |end| end.0)), now));
-        let overrides = or_else(overrides, true, "no override waits for its review");
-
         let incidents = pages(store, move |tx, cursor| {
             Box::pin(async move {
                 let found = aesp_threat::incidents(tx, tenant, false, cursor.parse().ok(), PAGE).await?;
@@ -356,8 +186,6 @@ impl Reader<'_> {
         let overdue = requests.await?.into_iter().filter(|one| one.state == "overdue");
         let overdue = overdue.map(|one| Is(false, format!("{}: overdue", one.request_id)));
         Ok(Facts::from([
-            ("admin-access-reviewed", vec![Fact::age("last completed review", reviewed, now)]),
-            ("overrides-reviewed", overrides),
             ("incidents-closed", incidents),
             ("subject-requests-on-time", or_else(overdue, true, "no request is overdue")),
         ]))

@@ -1,0 +1,217 @@
+//! Whether tools, roles, policies and workflows were changed only with a second person's approval.
+
+use std::collections::{HashMap, HashSet};
+
+use aesp_governance::{APPROVALS_KEPT, Approval, Artifact, Sort};
+use aesp_policy::Policy;
+use aesp_proto::{Error, TenantId, Timestamp, v1::AuditEvent};
+use aesp_storage::Transaction;
+use futures::future::try_join_all;
+use serde_json::json;
+
+use super::{
+    PAGE, Reader,
+    authority::Authority,
+    changes::APPROVAL_ID,
+    logged::lapse,
+    workflows::{Coverage, Guard},
+};
+use crate::{
+    Fact::{self, Is, Unknown},
+    Facts,
+};
+
+/// A tool or policy that is in force, and what is stored about it.
+struct InForce {
+    name: String,
+    /// Its last request, if that was granted.
+    approval: Option<Approval>,
+    /// When it came into force, or later.
+    since: Option<Timestamp>,
+}
+
+impl Reader<'_> {
+    pub(super) async fn approvals(
+        &self,
+        authority: &Authority,
+        coverage: &Coverage,
+        policies: &[Policy],
+    ) -> Result<Facts, Error> {
+        Ok(Facts::from([
+            ("tool-approval", Box::pin(self.tool_approval(&coverage.tools)).await?),
+            ("role-approval", Box::pin(self.role_approval(authority, &coverage.roles)).await?),
+            ("policy-approval", Box::pin(self.policy_approval(&coverage.policies, policies)).await?),
+            ("workflow-approval", Box::pin(self.workflow_approval(&coverage.workflows)).await?),
+        ]))
+    }
+
+    async fn tool_approval(&self, guard: &Guard) -> Result<Vec<Fact>, Error> {
+        let changes = self.changes(&["contract.activate"], self.since).await?;
+        let mut facts = guard.facts.clone();
+        if !guard.is_complete && changes.logged.events.is_empty() {
+            return Ok(facts);
+        }
+        let tools = self.tools_in_force().await?;
+        if guard.is_complete {
+            facts.extend(tools.iter().filter_map(|tool| self.unapproved(tool)));
+        }
+        let requested =
+            tools.iter().filter_map(|tool| Some((tool.name.as_str(), tool.approval.as_ref()?.requested_at)));
+        let requested: HashMap<_, _> = requested.collect();
+        facts.extend(changes.logged.lapses(|event| {
+            let name = event.resource.strip_prefix("contract:")?;
+            // Activating a version again, as at the end of a gradual rollout, needs no second approval.
+            let is_repeated = !event.metadata.contains_key(APPROVAL_ID)
+                && requested.get(name).is_some_and(|at| at.0 < event.timestamp_ms);
+            let fault = if is_repeated { None } else { changes.fault(event) };
+            Some(lapse(event, format!("{name}: was activated {}", fault?)))
+        }));
+        Ok(facts)
+    }
+
+    async fn tools_in_force(&self) -> Result<Vec<InForce>, Error> {
+        let tenant = self.view.tenant.id();
+        let catalog = &self.view.catalog;
+        let tools = catalog.all().map(|tool| Artifact::contract(tool.contract()));
+        let tools = Vec::from_iter(tools.map(|tool| (catalog.owner(&tool.name), tool)));
+        let mut found = Vec::with_capacity(tools.len());
+        for some in tools.chunks(PAGE) {
+            let some = some.to_vec();
+            let read = self.wiring.store.run(move |tx| {
+                Box::pin(try_join_all(
+                    some.iter().cloned().map(|(owner, tool)| tool_in_force(tx, tenant, owner, tool)),
+                ))
+            });
+            found.extend(read.await?);
+        }
+        Ok(found)
+    }
+
+    async fn policy_approval(&self, guard: &Guard, policies: &[Policy]) -> Result<Vec<Fact>, Error> {
+        let tenant = self.view.tenant.id();
+        let mut facts = guard.facts.clone();
+        let examined = if guard.is_complete { policies } else { &[] };
+        for some in examined.chunks(PAGE) {
+            let some = some.to_vec();
+            let read = self.wiring.store.run(move |tx| {
+                Box::pin(try_join_all(some.iter().cloned().map(|policy| policy_in_force(tx, tenant, policy))))
+            });
+            facts.extend(read.await?.iter().flatten().filter_map(|policy| self.unapproved(policy)));
+        }
+        let changes =
+            self.changes(&["policy.create", "policy.activate", "policy.delete"], self.since).await?;
+        facts.extend(changes.logged.lapses(|event| {
+            // The way back needs no approval. The version that it leads to is judged above.
+            let fault = if event.metadata.contains_key("rolled_back") { None } else { changes.fault(event) };
+            Some(lapse(event, format!("{}: was changed {}", event.resource, fault?)))
+        }));
+        Ok(facts)
+    }
+
+    fn unapproved(&self, thing: &InForce) -> Option<Fact> {
+        let name = &thing.name;
+        match &thing.approval {
+            Some(approval) if self.is_self_approved(approval) => {
+                Some(Is(false, format!("{name}: is in force on the word of its requester's own accounts")))
+            }
+            Some(_) => None,
+            None if thing.since.is_some_and(|since| self.now.since(since) > APPROVALS_KEPT) => {
+                Some(Unknown(format!("{name}: is in force for longer than approvals are kept")))
+            }
+            None => Some(Is(false, format!("{name}: is in force without an approval"))),
+        }
+    }
+
+    async fn role_approval(&self, authority: &Authority, guard: &Guard) -> Result<Vec<Fact>, Error> {
+        let changes = self.changes(&["role.assign", "role.update", "principal.create"], self.since).await?;
+        let is_privileged = |role: &str| authority.privileged_roles.contains(role);
+        let account = |named: &str| self.view.identity.by_name(named.strip_prefix("principal:")?);
+        let assignments =
+            changes.logged.events.iter().filter_map(|event| event.resource.rsplit_once(" role:"));
+        let assigned: HashSet<_> = assignments
+            .filter(|(_, role)| is_privileged(role))
+            .filter_map(|(holder, _)| Some(account(holder)?.id))
+            .collect();
+        let describe = |event: &AuditEvent| {
+            if let Some(role) = event.resource.strip_prefix("role:") {
+                return is_privileged(role).then(|| format!("the role {role} was changed"));
+            }
+            if let Some((holder, role)) = event.resource.rsplit_once(" role:") {
+                let holder = account(holder).map_or_else(|| "a group".to_owned(), |one| one.id.to_string());
+                return is_privileged(role).then(|| format!("{holder}: got the role {role}"));
+            }
+            // The event of a new account, or of replacing all of an account's roles, doesn't name them.
+            let id = account(&event.resource).map(|one| one.id).filter(|id| !assigned.contains(id))?;
+            let roles = self.view.policy.possible_roles_of(id, self.now);
+            roles
+                .into_iter()
+                .find(|role| is_privileged(role))
+                .map(|role| format!("{id}: got the role {role}"))
+        };
+        let mut facts = guard.facts.clone();
+        facts.extend(changes.logged.lapses(|event| {
+            let fault = changes.fault(event)?;
+            Some(lapse(event, format!("{} {fault}", describe(event)?)))
+        }));
+        Ok(facts)
+    }
+
+    async fn workflow_approval(&self, guard: &Guard) -> Result<Vec<Fact>, Error> {
+        let changes = self.changes(&["approval.configure"], self.since).await?;
+        // The change that put the guard in place had nobody to ask.
+        let mut first_guards = guard.workflows.clone();
+        let mut facts = guard.facts.clone();
+        facts.extend(changes.logged.lapses(|event| {
+            let fault = changes.fault(event)?;
+            let name = event.resource.strip_prefix("workflow:")?;
+            let is_first = !event.metadata.contains_key(APPROVAL_ID) && first_guards.remove(name);
+            (!is_first).then(|| lapse(event, format!("the workflow {name} was changed {fault}")))
+        }));
+        Ok(facts)
+    }
+}
+
+async fn granted(tx: &Transaction, tenant: TenantId, artifact: &Artifact) -> Result<Option<Approval>, Error> {
+    Ok(aesp_governance::last_request(tx, tenant, artifact).await?.filter(Approval::was_granted))
+}
+
+/// A tool that the platform offers may be approved there or in the tenant.
+async fn tool_in_force(
+    tx: &Transaction,
+    tenant: TenantId,
+    owner: TenantId,
+    tool: Artifact,
+) -> Result<InForce, Error> {
+    let mut approval = granted(tx, tenant, &tool).await?;
+    if approval.is_none() && owner != tenant {
+        approval = granted(tx, owner, &tool).await?;
+    }
+    let mut since = None;
+    if approval.is_none() {
+        let version = tool.id.rsplit_once('@').map(|(_, version)| version);
+        since = match aesp_catalog::get_contract(tx, tenant, &tool.name, version).await {
+            Err(aesp_catalog::Error::NotFound) => None,
+            found => found?.1.activated.map(|(_, at)| at),
+        };
+    }
+    Ok(InForce { name: tool.id, approval, since })
+}
+
+async fn policy_in_force(
+    tx: &Transaction,
+    tenant: TenantId,
+    policy: Policy,
+) -> Result<Option<InForce>, Error> {
+    let Some(version) = &policy.active else { return Ok(None) };
+    // An approval is found by what its approvers saw: of an activation for everybody, or of `aesp policy create`.
+    let activation = json!({ "version": version.to_string(), "text": policy.text, "canary": null });
+    let mut approval = None;
+    for content in [activation, json!({ "text": policy.text })] {
+        let artifact =
+            Artifact::change(Sort::Policy, &policy.name, &policy.name, content.to_string().as_bytes());
+        if approval.is_none() {
+            approval = granted(tx, tenant, &artifact).await?;
+        }
+    }
+    Ok(Some(InForce { name: format!("{} {version}", policy.name), approval, since: Some(policy.changed_at) }))
+}

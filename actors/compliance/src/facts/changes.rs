@@ -1,0 +1,76 @@
+//! Reads changes from the log, with the approvals that they consumed.
+
+use std::collections::{BTreeSet, HashSet};
+
+use aesp_audit::Filter;
+use aesp_governance::{Approval, Verdict};
+use aesp_proto::{
+    ApprovalId, Error, Timestamp,
+    v1::{AuditEvent, EventType},
+};
+use futures::future::try_join_all;
+
+use super::{
+    PAGE, Reader,
+    authority::owners,
+    logged::{Logged, done},
+};
+
+/// The field of a change's event that lists its approvals.
+pub(super) const APPROVAL_ID: &str = "approval_id";
+
+pub(super) struct Changes {
+    pub(super) logged: Logged,
+    self_approved: HashSet<ApprovalId>,
+}
+
+fn approvals_of(event: &AuditEvent) -> Vec<ApprovalId> {
+    let ids = event.metadata.get(APPROVAL_ID).into_iter().flat_map(|ids| ids.split("; "));
+    ids.filter_map(|id| id.parse().ok()).collect()
+}
+
+impl Changes {
+    /// Returns how a change lacked a second person's approval, if it did.
+    pub(super) fn fault(&self, event: &AuditEvent) -> Option<&'static str> {
+        let approvals = approvals_of(event);
+        if approvals.is_empty() {
+            return Some("without approval");
+        }
+        approvals
+            .iter()
+            .all(|id| self.self_approved.contains(id))
+            .then_some("with approval only by the requester's accounts")
+    }
+}
+
+impl Reader<'_> {
+    pub(super) async fn changes(&self, actions: &[&str], start: Timestamp) -> Result<Changes, Error> {
+        let tenant = self.view.tenant.id();
+        let filter = Filter { kinds: vec![EventType::ConfigurationChange], ..done(actions) };
+        let mut logged = self.logged(filter, start).await?;
+        // The platform's log has copies of what its operators change in other tenants.
+        logged.events.retain(|event| !event.metadata.contains_key("tenant"));
+        let ids = Vec::from_iter(BTreeSet::from_iter(logged.events.iter().flat_map(approvals_of)));
+        let mut self_approved = HashSet::new();
+        for some in ids.chunks(PAGE) {
+            let some = some.to_vec();
+            let read = self.wiring.store.run(move |tx| {
+                Box::pin(try_join_all(some.iter().copied().map(|id| async move {
+                    match aesp_governance::get(tx, tenant, id).await {
+                        Err(aesp_governance::Error::Unknown(_)) => Ok::<_, Error>(None),
+                        found => Ok(Some(found?)),
+                    }
+                })))
+            });
+            let approvals = read.await?.into_iter().flatten();
+            self_approved.extend(approvals.filter(|one| self.is_self_approved(one)).map(|one| one.id));
+        }
+        Ok(Changes { logged, self_approved })
+    }
+
+    /// Returns whether the requester owns every account that agreed.
+    pub(super) fn is_self_approved(&self, approval: &Approval) -> bool {
+        let mut agreed = approval.votes.iter().filter(|vote| vote.verdict == Verdict::Approve);
+        agreed.all(|vote| owners(&self.view.identity, vote.by).contains(&approval.requester))
+    }
+}
