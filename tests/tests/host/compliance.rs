@@ -1,5 +1,6 @@
 //! Compliance: checks, profiles and reports, through the command line.
 
+mod controls;
 mod platform;
 mod reports;
 mod tenant;

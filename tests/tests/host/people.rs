@@ -1,6 +1,6 @@
 //! People and programs of an organisation's identity provider, a real one, at a real Host.
 
-mod brought;
+pub(crate) mod brought;
 mod held_calls;
 pub(crate) mod own;
 mod vendors;
@@ -62,7 +62,7 @@ async fn trust(
 }
 
 /// Returns whether the provider is there; a test without it shows nothing.
-fn there() -> bool {
+pub(crate) fn there() -> bool {
     oidc::package().inspect_err(|error| peers::skip(&error.to_string())).is_ok()
 }
 

@@ -1,13 +1,12 @@
 //! Each check of a tenant fails, and passes after its remedy. Profiles and their controls.
 
 use aesp_sdk::{Credentials, ErrorCode, v1};
-use aesp_tests::{Contract, Worker, World, object, platform, until};
+use aesp_tests::{Contract, Worker, World, until};
 use anyhow::Context as _;
 use serde_json::{Value, json};
 
 use super::*;
 use crate::{
-    owner::DIRECTORY,
     people::own::code,
     privacy::call,
     support::{fails, refused},
@@ -27,28 +26,10 @@ async fn enrolled(world: &World, administrator: &Operator<'_>) -> String {
 }
 
 async fn settings(operator: &Operator<'_>) {
-    for weak in [
-        "runtime.mode DEVELOPMENT",
-        "threat.provenance off",
-        "threat.behaviour off",
-        "tokens.lifetime_seconds 3600",
-    ] {
+    for weak in ["threat.provenance off", "threat.behaviour off"] {
         operator.run(&format!("tenant config set {weak}")).await;
     }
-    for id in [
-        "token-lifetime",
-        "login-idle-timeout",
-        "session-lifetime",
-        "unused-accounts-disabled",
-        "policy-stages",
-        "strict-runtimes",
-        "emergency-second-person",
-        "masking-enforced",
-        "provenance",
-        "flagged-calls-held",
-        "behaviour-baselines",
-        "mfa-required",
-    ] {
+    for id in ["masking-enforced", "provenance", "flagged-calls-held", "behaviour-baselines"] {
         let check = operator.check(id).await;
         operator.mends(id, check["remedy"].as_str().unwrap().strip_prefix("aesp ").unwrap()).await;
     }
@@ -59,25 +40,6 @@ async fn settings(operator: &Operator<'_>) {
     operator.mends("playbooks", &format!("tenant config set threat.playbooks {playbooks}")).await;
     operator.mends("audit-retention-bounded", "audit retention set --standard-days 30").await;
     operator.mends("audit-retention", "audit retention set --standard-days 400").await;
-}
-
-async fn tools(world: &World, operator: &Operator<'_>) {
-    let risky = || {
-        let mut contract = Contract::new("pay").takes(&object(&json!({ "to": { "type": "string" } })));
-        contract.0.set_risk(v1::Risk::High);
-        contract
-    };
-    let sandbox = platform::create_tenant(&world.administrator, "sandbox").await.unwrap();
-    sandbox.role("caller", &["*"]).await.unwrap();
-    for tenant in [&world.acme, &sandbox] {
-        tenant.offer(risky()).await.unwrap();
-    }
-    let certificate = platform::register(&world.host, "sandboxed", &[&sandbox]).await.unwrap();
-    let runtime = Worker::builder(&world.host, "sandboxed", &certificate).unwrap();
-    let _sandboxed = Worker::start(runtime.tool("pay", async |_, _| Ok(json!({})))).await.unwrap();
-    let tester = sandbox.account("tester", &["caller"]).await.unwrap();
-    operator.mends("tools-tested", &format!("tool check pay 1.0.0 --sandbox-key {}", tester.api_key)).await;
-    operator.mends("tool-owners", "access set-owners --tool pay --owner role:tenant-admin").await;
 }
 
 async fn personal_data(world: &World, operator: &Operator<'_>) {
@@ -119,19 +81,6 @@ async fn personal_data(world: &World, operator: &Operator<'_>) {
 async fn each_check_of_a_tenant_fails_and_passes_after_its_remedy() {
     let world = World::new().await.unwrap();
     let operator = Operator::of(&world.host, "acme");
-    let ann = world.acme.account("ann", &["tenant-admin", "emergency"]).await.unwrap();
-    let bob = world.acme.account("bob", &["tenant-admin", "caller"]).await.unwrap();
-    let ann = operator.with_key(&ann.api_key);
-    let bob = operator.with_key(&bob.api_key);
-
-    operator.run("tenant config set emergency.second_person NOT_REQUIRED").await;
-    let emergency =
-        ann.run("override begin --action policy.delete --reason outage --ticket T-1 --minutes 5").await;
-    let emergency = emergency["override_id"].as_str().unwrap();
-    ann.run(&format!("override end {emergency}")).await;
-    operator.run("compliance limit overrides-reviewed 1ms").await;
-    operator.mends("overrides-reviewed", &format!("override review {emergency} --findings fine")).await;
-
     operator.write("rules.toml", THREATENS);
     operator.run("alert rules apply --file rules.toml").await;
     let incident = until("there is an incident", async || {
@@ -145,66 +94,8 @@ async fn each_check_of_a_tenant_fails_and_passes_after_its_remedy() {
     operator.run("compliance limit incidents-closed 1ms").await;
     operator.mends("incidents-closed", &format!("incident update {incident} --state closed")).await;
 
-    operator.fails("admin-access-reviewed", "access review").await;
-    let review = operator.run("access review begin --role tenant-admin --for 14d").await["review_id"]
-        .as_str()
-        .unwrap()
-        .to_owned();
-    for item in 0..2 {
-        // Neither can confirm their own.
-        for reviewer in [&ann, &bob] {
-            reviewer
-                .command(&format!("access review confirm {review} {item} --reason needed"))
-                .output()
-                .await
-                .unwrap();
-        }
-    }
-    operator.passes("admin-access-reviewed").await;
-    operator.mends("admins-call-no-tools", "role revoke caller --from bob").await;
-    operator.run("compliance limit admin-count 1").await;
-    operator.mends("admin-count", "role revoke tenant-admin --from bob").await;
-    operator.mends("separation-of-duty", "role separate audit tenant-admin auditor").await;
-    operator.write("directory.toml", DIRECTORY);
-    operator.mends("single-sign-on", "directory add corp --file directory.toml").await;
-    operator.fails("admin-mfa", "account enroll-codes").await;
-    enrolled(&world, &ann).await;
-    operator.passes("admin-mfa").await;
-
     Box::pin(settings(&operator)).await;
-    Box::pin(tools(&world, &operator)).await;
     Box::pin(personal_data(&world, &operator)).await;
-
-    operator.mends("no-wildcard-grants", "role update caller --grant tool.invoke=tool:echo").await;
-    operator.fails("account-owners", "account update").await;
-    operator.run("compliance limit unused-accounts 1ms").await;
-    operator.fails("unused-accounts", "account exempt").await;
-    for (account, owner) in [("ann", "bob"), ("bob", "ann"), ("assistant", "ann")] {
-        operator.run(&format!("account update {account} --owner {owner}")).await;
-        operator.run(&format!("account exempt {account} --reason seasonal --for 1d")).await;
-    }
-    operator.passes("account-owners").await;
-    operator.passes("unused-accounts").await;
-    operator
-        .renews(
-            "api-key-age",
-            &["account rotate-key ann", "account rotate-key bob", "account rotate-key assistant"],
-        )
-        .await;
-
-    for (id, artifact) in [
-        ("tool-approval", "contract"),
-        ("role-approval", "role"),
-        ("policy-approval", "policy"),
-        ("workflow-approval", "workflow"),
-    ] {
-        operator.write(
-            "workflow.toml",
-            &format!("name = '{artifact}'\nartifact_types = ['{artifact}']\n[[stages]]\nname = 'one'"),
-        );
-        operator.mends(id, "approval workflow apply --file workflow.toml").await;
-    }
-    assert_eq!(operator.others(false).await, [""; 0]);
 }
 
 #[tokio::test]

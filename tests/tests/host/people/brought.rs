@@ -14,7 +14,7 @@ async fn trusting() -> (World, OidcProvider) {
 }
 
 /// Returns a token that was made so many seconds ago and has a hundred left.
-pub(super) async fn token(idp: &OidcProvider, age: i64, mut claims: Value) -> String {
+pub(crate) async fn token(idp: &OidcProvider, age: i64, mut claims: Value) -> String {
     let now = SystemClock.now().0 / 1_000;
     claims["iat"] = json!(now - age);
     claims["exp"] = json!(now + 100);
@@ -23,7 +23,7 @@ pub(super) async fn token(idp: &OidcProvider, age: i64, mut claims: Value) -> St
     signed.unwrap().text().await.unwrap()
 }
 
-pub(super) async fn bring(client: &Client, token: &str) -> Result<v1::TokenResponse, aesp_sdk::Error> {
+pub(crate) async fn bring(client: &Client, token: &str) -> Result<v1::TokenResponse, aesp_sdk::Error> {
     let method = Some(Method::OauthToken(token.into()));
     let request = v1::AuthenticateUserRequest { tenant_id: "acme".into(), method, ..Default::default() };
     let answer = client.authentication().authenticate_user(request).await;

@@ -1,0 +1,95 @@
+//! Approvals, when a workflow covers only part, came too late, or can be passed alone.
+
+use aesp_tests::{Contract, World};
+
+use crate::compliance::Operator;
+
+const REQUIRED: &str = "APPROVAL_REQUIRED";
+const QUIET: &str =
+    r#"forbid(principal, action == AESP::Action::"tool.invoke", resource) when { context.depth > 5 };"#;
+
+impl Operator<'_> {
+    /// Writes a workflow for one type of artifact to `workflow.toml`, with further lines for the workflow and for its stage.
+    fn write_workflow(&self, artifact: &str, own: &str, of_stage: &str) {
+        let text = format!(
+            "name = '{artifact}'\nartifact_types = ['{artifact}']\n{own}\n[[stages]]\nname = 'one'\n{of_stage}"
+        );
+        self.write("workflow.toml", &text);
+    }
+
+    async fn apply_workflow(&self, artifact: &str, own: &str, of_stage: &str) {
+        self.write_workflow(artifact, own, of_stage);
+        self.run("approval workflow apply --file workflow.toml").await;
+    }
+
+    /// Sees the check fail for a gap in its workflow, and closes the gap by the printed remedy.
+    async fn complete_workflow(&self, id: &str, artifact: &str, gap: &str) {
+        let remedy = self.failing(id, &format!("no workflow covers {gap}")).await;
+        self.write_workflow(artifact, "", "");
+        self.run(&remedy.command(0, &[("FILE", "workflow.toml")])).await;
+    }
+}
+
+#[tokio::test]
+async fn tools_and_policies_are_in_force_only_with_a_second_person_s_approval() {
+    let world = World::new().await.unwrap();
+    let operator = Operator::of(&world.host, "acme");
+    let ann = world.acme.account("ann", &["tenant-admin"]).await.unwrap();
+    let eve = world.acme.account("eve", &["approver"]).await.unwrap();
+    let ann = operator.with_key(&ann.api_key);
+    let eve = operator.with_key(&eve.api_key);
+
+    operator.apply_workflow("contract", "when = { min_risk = 'HIGH' }", "").await;
+    world.acme.offer(Contract::new("notes")).await.expect("its author calls it harmless");
+    operator.run("tool retire notes 1.0.0 --reason unapproved").await;
+    operator.complete_workflow("tool-approval", "contract", "every tool").await;
+    assert!(world.acme.offer(Contract::new("more_notes")).await.is_err());
+    let remedy = operator.failing("tool-approval", "echo@1.0.0: is in force without an approval").await;
+    let request =
+        ann.run(&remedy.command(0, &[("NAME", "echo"), ("VERSION", "1.0.0"), ("REASON", "used")])).await;
+    eve.run(&remedy.command(1, &[("APPROVAL", request["approval_id"].as_str().unwrap())])).await;
+    operator.passing("tool-approval").await;
+
+    ann.run("account create helper --role approver").await;
+    let remedy = operator.failing("tool-approval", "ann: can approve alone, as the owner of helper").await;
+    operator.run(&remedy.command(0, &[("ACCOUNT", "helper"), ("OWNER", "eve")])).await;
+    operator.passing("tool-approval").await;
+
+    operator.apply_workflow("policy", "", "when = { names = ['other'] }").await;
+    world.acme.policy("quiet", QUIET).await.expect("the only stage is skipped");
+    operator.complete_workflow("policy-approval", "policy", "every policy").await;
+    assert!(world.acme.policy("quieter", QUIET).await.is_err());
+    let remedy = operator.failing("policy-approval", "quiet 1.0.0: is in force without an approval").await;
+    let refusal =
+        ann.is_refused(&remedy.command(0, &[("POLICY", "quiet"), ("VERSION", "1.0.0")]), REQUIRED).await;
+    eve.run(&remedy.command(1, &[("APPROVAL", refusal.rsplit(' ').next().unwrap())])).await;
+    operator.passing("policy-approval").await;
+}
+
+#[tokio::test]
+async fn roles_and_workflows_change_only_with_a_second_person_s_approval() {
+    let world = World::new().await.unwrap();
+    let operator = Operator::of(&world.host, "acme");
+    operator.apply_workflow("role", "when = { names = ['tenant-admin', 'approver'] }", "").await;
+    operator.passing("role-approval").await;
+    operator.run("role create ops --grant role.*=*").await;
+    operator.run("role assign ops --to assistant").await;
+    operator.run("role revoke ops --from assistant").await;
+    operator.complete_workflow("role-approval", "role", "the role ops").await;
+    operator.is_refused("role assign ops --to assistant", REQUIRED).await;
+    operator.passing("role-approval").await;
+
+    operator.apply_workflow("workflow", "when = { names = ['contract'] }", "").await;
+    operator.run("approval workflow delete role").await;
+    operator.run("role assign tenant-admin --to assistant").await;
+    operator.apply_workflow("role", "", "").await;
+    let remedy =
+        operator.lapsed("role-approval", "assistant: got the role tenant-admin without approval").await;
+    operator.run(&remedy.command(0, &[("ROLE", "tenant-admin"), ("ACCOUNT", "assistant")])).await;
+    operator.with_key(&world.agent.api_key).is_refused("role list", "INSUFFICIENT_PERMISSIONS").await;
+    operator.passing("role-approval").await;
+
+    operator.complete_workflow("workflow-approval", "workflow", "every workflow").await;
+    operator.is_refused("approval workflow delete role", REQUIRED).await;
+    operator.passing("workflow-approval").await;
+}
