@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use aesp_audit::Filter;
 use aesp_catalog::Risk;
 use aesp_governance::{Approver, Artifact, Entitlement, ToolReport};
 use aesp_proto::{Error, TenantId, Timestamp, actions};
@@ -14,7 +13,6 @@ use super::{
     PAGE, Reader,
     authority::Authority,
     logged::{done, lapse},
-    privileges::INVOKE,
 };
 use crate::{
     Fact::{self, Is, Unknown},
@@ -37,7 +35,7 @@ impl Reader<'_> {
         Ok(Facts::from([
             ("tools-tested", self.tests(&risky).await?),
             ("tool-owners", self.tool_owners(authority, &risky).await?),
-            ("strict-runtimes", self.development_calls().await?),
+            ("strict-runtimes", self.own_contracts().await?),
         ]))
     }
 
@@ -106,17 +104,12 @@ impl Reader<'_> {
         Ok(facts.collect())
     }
 
-    /// Returns the calls of tools that Runtimes registered themselves. That takes the development mode, which has ended if the check is
-    /// to pass now.
-    async fn development_calls(&self) -> Result<Vec<Fact>, Error> {
-        if self.setting("runtime.mode").await?.changed_at < self.since {
-            return Ok(Vec::new());
-        }
-        let filter = Filter { words: aesp_audit::words("true"), outcomes: Vec::new(), ..done(&[INVOKE]) };
-        let calls = self.logged(filter, self.since).await?;
-        Ok(calls.lapses(|call| {
-            let what = format!("{}: was served without a contract of the Host's", call.resource);
-            call.metadata.contains_key("development").then(|| lapse(call, what))
+    /// Returns the times at which Runtimes registered tools of their own, which the development mode allows.
+    async fn own_contracts(&self) -> Result<Vec<Fact>, Error> {
+        let registered = self.logged(done(&[actions::RUNTIME_REGISTER_TOOLS.as_str()]), self.since).await?;
+        Ok(registered.lapses(|event| {
+            let what = format!("the Runtime {} has served contracts of its own", event.resource);
+            Some(lapse(event, what))
         }))
     }
 }

@@ -75,7 +75,7 @@ async fn what_ran_before_a_setting_was_put_in_place_fails_its_check() {
     let session = world.session().await.unwrap();
     session.call("greet", json!({})).await.unwrap();
     operator.run("tenant config set runtime.mode STRICT").await;
-    let remedy = operator.lapsed("strict-runtimes", "was served without a contract").await;
+    let remedy = operator.lapsed("strict-runtimes", "worker has served contracts of its own").await;
     operator.run(&remedy.command(0, &[])).await;
     assert!(session.call("greet", json!({})).await.is_err());
     operator.passing("strict-runtimes").await;
