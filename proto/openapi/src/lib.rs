@@ -4,15 +4,19 @@
 //! An operation has all that its request needs, so it can be stored and sent to a bridge without the document. Its tool has one argument for
 //! each parameter, and the argument `body`. It has no output schema, because real answers often break the document's.
 
+mod answer;
 mod document;
 mod error;
 mod operation;
+mod request;
 mod selection;
 mod tool;
 
+pub use answer::{Answer, TooLong};
 pub use document::{Document, Draft, MAX_DOCUMENT_BYTES, Skipped};
 pub use error::Error;
 pub use operation::{
     BODY, Body, BodyFormat, Credential, Field, Location, Method, Operation, Parameter, Serialization, Style,
 };
+pub use request::{Request, RequestError, Supplied};
 pub use selection::Selection;
