@@ -1,11 +1,21 @@
 //! A document, and the operations that are drafted from it.
 
-use serde::{Deserialize, Serialize};
+use std::collections::{HashMap, HashSet};
 
-use crate::{Error, Operation, Selection};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::{
+    Error, Operation, Selection,
+    read::{self, Budget, Dialect, Reader, References, line, scalar},
+};
 
 /// The longest document.
 pub const MAX_DOCUMENT_BYTES: usize = 64 << 20;
+/// The most that the chosen operations take together: their JSON, and the bytes and steps spent on them.
+const MAX_DRAFT_BYTES: usize = 32 << 20;
+const MAX_DRAFT_WORK: usize = 64 << 20;
+const MAX_LINE_BYTES: usize = 250;
 
 /// A parsed document.
 #[derive(Debug)]
@@ -16,6 +26,8 @@ pub struct Document {
     pub version: String,
     /// The base URLs of the operations that have none of their own: see [`Operation::base_urls`].
     pub base_urls: Vec<String>,
+    dialect: Dialect,
+    root: Value,
 }
 
 /// The chosen operations of a document, in the order of their paths and methods.
@@ -45,8 +57,16 @@ impl Document {
     ///
     /// # Errors
     /// [`Error::Document`] if it is no such document, or exceeds a limit.
-    pub fn parse(_bytes: &[u8]) -> Result<Self, Error> {
-        Err(Error::Document("can't be read yet".to_owned()))
+    pub fn parse(bytes: &[u8]) -> Result<Self, Error> {
+        let root = read::parse(bytes).map_err(Error::Document)?;
+        let dialect = dialect(&root).map_err(Error::Document)?;
+        Ok(Self {
+            title: short(&root["info"]["title"]),
+            version: short(&root["info"]["version"]),
+            base_urls: read::base_urls(&root, dialect),
+            dialect,
+            root,
+        })
     }
 
     /// Drafts the chosen operations. A tool's name doesn't depend on the selection. Not for an async thread.
@@ -54,13 +74,89 @@ impl Document {
     /// # Errors
     /// [`Error::Selection`] if an entry of the selection matches no operation, or all together choose none.
     /// [`Error::Document`] if the operations together exceed a limit.
-    pub fn draft(&self, _selection: &Selection) -> Result<Draft, Error> {
-        Ok(Draft::default())
+    pub fn draft(&self, selection: &Selection) -> Result<Draft, Error> {
+        let references = References::new(&self.root);
+        let entries = read::entries(&self.root, &references).map_err(Error::Document)?;
+        let reader = Reader::new(&self.root, self.dialect, &self.base_urls, &references);
+        let mut draft = Draft::default();
+        let mut names = HashSet::new();
+        let mut bytes = 0;
+        let mut work = 0;
+        for entry in selection.choose(&entries).map_err(Error::Selection)? {
+            let mut budget = Budget::default();
+            let outcome = if names.insert(&entry.name) {
+                reader.read(entry, &mut budget)
+            } else {
+                Err("another operation has the same name: give it an operationId of its own".to_owned())
+            };
+            match outcome {
+                Ok(operation) => {
+                    bytes += serde_json::to_vec(&operation).map_or(0, |json| json.len());
+                    draft.operations.push(operation);
+                }
+                Err(reason) => draft.skipped.push(Skipped {
+                    name: entry.name.clone(),
+                    method: entry.method.to_owned(),
+                    path: line(entry.path, MAX_LINE_BYTES),
+                    reason,
+                }),
+            }
+            work += budget.spent();
+            if bytes > MAX_DRAFT_BYTES || work > MAX_DRAFT_WORK {
+                let most = MAX_DRAFT_BYTES >> 20;
+                return Err(Error::Document(format!(
+                    "has more than {most} MiB of tools: choose fewer operations"
+                )));
+            }
+        }
+        Ok(draft)
+    }
+}
+
+fn short(value: &Value) -> String {
+    line(&scalar(value, MAX_LINE_BYTES), MAX_LINE_BYTES)
+}
+
+fn dialect(root: &Value) -> Result<Dialect, String> {
+    let Some(version) = ["openapi", "swagger", "swaggerVersion"].into_iter().find_map(|key| root.get(key))
+    else {
+        return Err("has no member openapi or swagger at its top, so it is some other file".to_owned());
+    };
+    let version = short(version);
+    let numbers: Vec<_> = version.split('.').take(2).collect();
+    match numbers.as_slice() {
+        ["2"] | ["2", "0"] => Ok(Dialect::Swagger),
+        ["3"] | ["3", "0" | "1"] => Ok(Dialect::OpenApi),
+        _ => Err(format!("has the version {version:?}: convert it to Swagger 2.0, OpenAPI 3.0 or 3.1")),
     }
 }
 
 impl Draft {
     /// Gives operations the names that they had in an earlier draft. A name differs only if another operation with the same id has come or
     /// gone, so an upgrade calls this to keep every name.
-    pub fn keep_names(&mut self, _earlier: &[Operation]) {}
+    pub fn keep_names(&mut self, earlier: &[Operation]) {
+        let mut names_before = HashMap::<_, Vec<_>>::new();
+        for operation in earlier {
+            names_before.entry(identity(operation)).or_default().push(&operation.name);
+        }
+        let mut taken = HashSet::new();
+        let mut others = Vec::new();
+        for operation in &mut self.operations {
+            // Paths that differ only in their fragments have one identity.
+            match names_before.get(&identity(operation)).map(Vec::as_slice) {
+                Some([name]) if taken.insert((*name).clone()) => operation.name.clone_from(name),
+                _ => others.push(operation),
+            }
+        }
+        for operation in others {
+            while !taken.insert(operation.name.clone()) {
+                let identity = format!("{} {}", operation.name, identity(operation));
+                operation.name = read::with_digest(&operation.name, &identity);
+            }
+        }
+    }
+}
+
+fn identity(operation: &Operation) -> String {
+    format!("{} {}?{} {}", operation.method, operation.path, operation.fixed_query, operation.id)
 }

@@ -6,8 +6,12 @@
 
 mod answer;
 mod document;
+#[cfg(test)]
+mod document_tests;
 mod error;
+pub mod fuzzing;
 mod operation;
+mod read;
 mod request;
 mod selection;
 mod tool;
