@@ -97,6 +97,8 @@ actions! {
     CONTRACT_CREATE = "contract.create",
     CONTRACT_RETIRE = "contract.retire",
     COST_ANOMALY = "cost.anomaly",
+    COST_CORRECT = "cost.correct",
+    COST_DISCOUNT = "cost.discount",
     COST_TAG = "cost.tag",
     DATA_DETOKENIZE = "data.detokenize",
     DATA_DISCLOSE = "data.disclose",

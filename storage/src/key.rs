@@ -381,6 +381,10 @@ kinds! {
     COST_STATEMENT = 0x0159;
     /// The idempotency key of usage from outside.
     USAGE_KEY = 0x015A;
+    /// A credit or an adjustment.
+    COST_CORRECTION = 0x015B;
+    /// Its idempotency key.
+    COST_CORRECTION_KEY = 0x015C;
 
     /// Where the destinations that a session has seen came from. Only releases up to 0.2.0 write it.
     SESSION_PROVENANCE = 0x0160;

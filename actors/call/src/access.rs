@@ -126,7 +126,7 @@ impl Granted {
         let mut own = event.clone();
         own.id = Event::new_id(&self.entropy);
         own.tenant = self.caller.tenant();
-        own.details.fields.push(("tenant".into(), self.tenant.to_string()));
+        own.details.fields.push((aesp_audit::fields::OTHER_TENANT.into(), self.tenant.to_string()));
         vec![event, own]
     }
 }

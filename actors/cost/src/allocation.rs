@@ -39,19 +39,22 @@ pub(crate) fn read(rules: &[v1::SharedCost]) -> Result<Shared, Error> {
     }
 }
 
-/// Splits an amount in proportion to weights, by the largest remainder method. Returns nothing if all weights are 0.
+/// Splits an amount in proportion to weights, which are not negative, by the largest remainder method. Returns nothing if all are 0.
 pub(crate) fn split<K: Ord + Clone>(amount: Micros, weights: &BTreeMap<K, Micros>) -> Vec<(K, Micros)> {
     let all: Micros = weights.values().sum();
     if all == 0 {
         return Vec::new();
     }
-    let mut parts = Vec::from_iter(weights.iter().map(|(key, weight)| (key, amount * weight)));
+    let size = amount.abs();
+    let mut parts = Vec::from_iter(weights.iter().map(|(key, weight)| (key, size * weight)));
     parts.sort_by_key(|(_, share)| Reverse(share % all));
-    let left = amount - parts.iter().map(|(_, share)| share / all).sum::<Micros>();
+    let left = size - parts.iter().map(|(_, share)| share / all).sum::<Micros>();
     parts
         .into_iter()
         .zip(0..)
-        .map(|((key, share), rank)| (key.clone(), share / all + Micros::from(rank < left)))
+        .map(|((key, share), rank)| {
+            (key.clone(), amount.signum() * (share / all + Micros::from(rank < left)))
+        })
         .collect()
 }
 
@@ -62,7 +65,8 @@ pub(crate) fn chargeback(
 ) -> BTreeMap<String, [Micros; 2]> {
     let mut all = BTreeMap::from_iter(direct.iter().map(|(name, cost)| (name.clone(), [*cost, 0])));
     let mut takers = direct.clone();
-    takers.retain(|name, _| !name.is_empty() && !shared.contains_key(name));
+    // Credits can leave a cost centre with less than nothing.
+    takers.retain(|name, cost| *cost >= 0 && !name.is_empty() && !shared.contains_key(name));
     for (name, weights) in shared {
         let Some(cost) = direct.get(name) else { continue };
         let weights =
@@ -84,7 +88,7 @@ mod tests {
     proptest! {
         #[test]
         fn the_parts_sum_to_the_whole_and_each_is_within_a_micro_of_its_share(
-            amount in 0..i64::MAX,
+            amount in -i64::MAX..i64::MAX,
             weights in prop::collection::btree_map(0..20_u8, 1..Micros::from(i64::MAX / 20), 1..20),
         ) {
             let amount = Micros::from(amount);

@@ -13,6 +13,8 @@ use serde::{Deserialize, Serialize};
 pub(crate) const QUARTER_HOUR_MS: i64 = 900_000;
 pub(crate) const HOUR_MS: i64 = 3_600_000;
 pub(crate) const DAY_MS: i64 = 86_400_000;
+/// The second day of the year 2000, from which every zone's months can be closed.
+pub(crate) const FIRST_BILLED: Timestamp = Timestamp(946_771_200_000);
 /// The start of the year 3000. Times from the wire lie before it, so that calendar arithmetic can't overflow.
 const LATEST_MS: i64 = 32_503_680_000_000;
 
@@ -46,6 +48,17 @@ pub struct Span {
     pub start: Timestamp,
     /// The first one after it.
     pub end: Timestamp,
+}
+
+impl Span {
+    pub(crate) fn contains(self, at: Timestamp) -> bool {
+        self.start <= at && at < self.end
+    }
+
+    /// Returns its last millisecond.
+    pub(crate) fn last(self) -> Timestamp {
+        Timestamp(self.end.0 - 1)
+    }
 }
 
 /// Checks a time from the wire, where 0 means none.

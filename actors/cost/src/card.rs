@@ -10,7 +10,9 @@ use aesp_proto::{Error, ErrorCode, TenantId, Timestamp, v1};
 use aesp_storage::{Kind, Row, Transaction};
 use serde::{Deserialize, Serialize};
 
-use crate::{Ended, Micros, Settings, calendar, exact::Exact, label, money::bounded, quantity::Quantity};
+use crate::{
+    Ended, Micros, Settings, calendar, closings, exact::Exact, label, money::bounded, quantity::Quantity,
+};
 
 const MAX_RATES: usize = 10_000;
 const MAX_CARDS: usize = 1_000;
@@ -224,6 +226,10 @@ impl Card {
         }
     }
 
+    pub(crate) fn has_monthly_tiers(&self) -> bool {
+        self.rates.values().flatten().any(|rate| !rate.monthly_tiers.is_empty())
+    }
+
     fn overlaps(&self, other: &Self) -> bool {
         let (first, second) = if self.starts_at <= other.starts_at { (self, other) } else { (other, self) };
         first.starts_at == second.starts_at || first.ends_at.is_some_and(|end| end > second.starts_at)
@@ -242,7 +248,7 @@ pub fn stored_rates(rates: Vec<v1::Rate>) -> Result<Vec<v1::Rate>, Error> {
 /// Adds a rate card.
 ///
 /// # Errors
-/// `STATE_CONFLICT` if it overlaps another; `INVALID_REQUEST`.
+/// `STATE_CONFLICT` if it overlaps another or starts in a closed month; `INVALID_REQUEST`.
 pub async fn add_card(
     tx: &Transaction,
     tenant: TenantId,
@@ -275,6 +281,7 @@ pub async fn add_card(
         return Err(Error::new(ErrorCode::StateConflict, message)
             .remedy("leave out the start, so that it starts now"));
     }
+    closings::check_card_start(tx, tenant, &settings.zone, card.starts_at).await?;
     tx.put(tenant, &card.version, &card).await?;
     tx.bump_revision(tenant).await?;
     Ok(card.to_wire(settings.currency(), true))

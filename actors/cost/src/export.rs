@@ -1,13 +1,14 @@
 //! Costs as other systems read them: FOCUS 1.2, an hledger journal, and CSV.
 
 use aesp_audit_formats::csv;
-use aesp_proto::{Error, Timestamp, v1};
+use aesp_proto::v1;
 use serde_json::{Value, json};
 
-use crate::{Micros, Period, Zone, decimal, measure::Measure, money};
+use crate::{Micros, Period, Zone, correction::Category, decimal, measure::Measure};
 
 /// What a report must be grouped by to be exported.
-pub const GROUP_BY: [&str; 6] = ["day", "cost_center", "project", "tool", "unit", "adjusts"];
+pub const GROUP_BY: [&str; 8] =
+    ["day", "cost_center", "project", "tool", "unit", "adjusts", "category", "reason"];
 
 /// Source: FinOps Open Cost and Usage Specification 1.2.
 const FOCUS: &str = "BilledCost BillingAccountId BillingAccountName BillingAccountType BillingCurrency BillingPeriodEnd BillingPeriodStart \
@@ -15,7 +16,7 @@ const FOCUS: &str = "BilledCost BillingAccountId BillingAccountName BillingAccou
     ConsumedQuantity ConsumedUnit ContractedCost ContractedUnitPrice EffectiveCost InvoiceId InvoiceIssuerName ListCost ListUnitPrice \
     PricingCategory PricingCurrency PricingCurrencyContractedUnitPrice PricingCurrencyEffectiveCost PricingCurrencyListUnitPrice \
     PricingQuantity PricingUnit ProviderName PublisherName ResourceId ResourceName ResourceType ServiceCategory ServiceName \
-    ServiceSubcategory SkuId SkuMeter SkuPriceId SubAccountId SubAccountName SubAccountType Tags";
+    ServiceSubcategory SkuId SkuMeter SkuPriceId SubAccountId SubAccountName SubAccountType Tags SkuPriceDetails";
 const PROVIDER: &str = "AESP Host";
 
 /// Whose costs are exported.
@@ -30,22 +31,6 @@ pub struct Account {
     pub zone: Zone,
     /// Its closed months.
     pub closed: Vec<String>,
-}
-
-/// Returns a statement's volume discounts as rows of its month's last day, with negative costs.
-///
-/// # Errors
-/// `INVALID_REQUEST` if it is no statement.
-pub fn discounts(account: &Account, invoice: &v1::Invoice) -> Result<Vec<v1::UsageRow>, Error> {
-    let signed: Value = serde_json::from_slice(&invoice.statement_json).map_err(Error::internal)?;
-    let time = account.zone.format("%Y-%m-%d", Timestamp(account.zone.month(&invoice.period)?.end.0 - 1));
-    let row = |discount: &Value| {
-        let [tool, unit, cost_center, amount] = ["tool", "unit", "cost_center", "amount"]
-            .map(|name| discount[name].as_str().unwrap_or_default().to_owned());
-        let cost_micros = -money::number(amount.trim_start_matches('-'), 6, false).map_err(Error::invalid)?;
-        Ok(v1::UsageRow { time: time.clone(), tool, unit, cost_center, cost_micros, ..Default::default() })
-    };
-    signed["statement"]["discounts"].as_array().into_iter().flatten().map(row).collect()
 }
 
 /// Appends a line of CSV in which no text can become a formula. An empty cell has no quotes, so that it reads as null.
@@ -70,7 +55,7 @@ pub fn focus_head(out: &mut Vec<u8>) {
 /// Appends a row in FOCUS. Its unit price is the average, since a day's calls may have had several.
 pub fn focus(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
     let zone = &account.zone;
-    let is_usage = row.cost_micros >= 0;
+    let is_usage = category(row) == Category::Usage;
     let start = zone.day(&row.time).unwrap_or_default();
     let day = zone.period(Period::Day, start);
     let month = zone.period(Period::Month, start);
@@ -90,8 +75,9 @@ pub fn focus(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
         "BillingPeriodEnd" => month.end.rfc3339().unwrap_or_default(),
         "ChargePeriodStart" => day.start.rfc3339().unwrap_or_default(),
         "ChargePeriodEnd" => day.end.rfc3339().unwrap_or_default(),
-        "ChargeCategory" => if is_usage { "Usage" } else { "Credit" }.into(),
+        "ChargeCategory" => charge_category(row).into(),
         "ChargeFrequency" => if is_usage { "Usage-Based" } else { "One-Time" }.into(),
+        // FOCUS calls only that a correction which concerns an invoiced period.
         "ChargeClass" if !row.adjusts.is_empty() => "Correction".into(),
         "ChargeDescription" => description(row),
         "ConsumedQuantity" | "PricingQuantity" => if_usage(&measure.quantity),
@@ -100,7 +86,7 @@ pub fn focus(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
         "InvoiceIssuerName" | "ProviderName" | "PublisherName" => PROVIDER.into(),
         "PricingCategory" => if_usage("Standard"),
         "ResourceId" | "ResourceName" => row.tool.clone(),
-        "ResourceType" => "Tool".into(),
+        "ResourceType" if !row.tool.is_empty() => "Tool".into(),
         "ServiceCategory" => "AI and Machine Learning".into(),
         "ServiceSubcategory" => "Other (AI and Machine Learning)".into(),
         "ServiceName" => "Tool calls".into(),
@@ -116,11 +102,28 @@ pub fn focus(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
     csv_line(out, Vec::from_iter(FOCUS.split_whitespace().map(cell)).iter().map(String::as_str));
 }
 
+fn category(row: &v1::UsageRow) -> Category {
+    Category::named(&row.category).unwrap_or_default()
+}
+
+/// Source: FOCUS 1.2, "Charge Category", and "Discount Handling" for what is credited after the fact.
+fn charge_category(row: &v1::UsageRow) -> &'static str {
+    match category(row) {
+        Category::Usage => "Usage",
+        Category::Discount | Category::Credit => "Credit",
+        Category::Adjustment => "Adjustment",
+    }
+}
+
 fn description(row: &v1::UsageRow) -> String {
-    match (row.cost_micros < 0, row.adjusts.as_str()) {
-        (true, _) => format!("Volume discount on {} by {}", row.tool, row.unit),
-        (false, "") => format!("Usage of {} by {}", row.tool, row.unit),
-        (false, month) => format!("Late usage of {} by {} in {month}", row.tool, row.unit),
+    let v1::UsageRow { tool, unit, adjusts, reason, .. } = row;
+    let of_month = if adjusts.is_empty() { String::new() } else { format!(" for {adjusts}") };
+    match category(row) {
+        Category::Usage if adjusts.is_empty() => format!("Usage of {tool} by {unit}"),
+        Category::Usage => format!("Late usage of {tool} by {unit} in {adjusts}"),
+        Category::Discount => format!("Volume discount on {tool} by {unit}{of_month}"),
+        Category::Credit => format!("Credit{of_month} - {reason}"),
+        Category::Adjustment => format!("Adjustment{of_month} - {reason}"),
     }
 }
 
@@ -134,13 +137,13 @@ pub fn journal(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
         if row.cost_center.is_empty() { "unassigned".to_owned() } else { plain(&row.cost_center) };
     let project =
         if row.project.is_empty() { String::new() } else { format!("  ; project:{}", plain(&row.project)) };
+    let subject = if row.tool.is_empty() { "corrections".to_owned() } else { plain(&row.tool) };
     let cost = Micros::from(row.cost_micros);
     let currency = &account.currency;
     let entry = format!(
-        "{} {}{project}\n    expenses:tools:{cost_center}:{}  {} {currency}\n    liabilities:tools  {} {currency}\n\n",
+        "{} {}{project}\n    expenses:tools:{cost_center}:{subject}  {} {currency}\n    liabilities:tools  {} {currency}\n\n",
         row.time,
         plain(&description(row)),
-        plain(&row.tool),
         decimal(cost),
         decimal(-cost),
     );
@@ -165,6 +168,8 @@ mod tests {
             tool: "-1+1".into(),
             unit: "call".into(),
             cost_center: "=cmd()  5 EUR ; a:b".into(),
+            category: "credit".into(),
+            reason: "=1 ; a:b".into(),
             cost_micros: -1_500_000,
             ..Default::default()
         };
@@ -178,5 +183,6 @@ mod tests {
             "{focus}"
         );
         assert!(journal.contains("    expenses:tools:=cmd() 5 EUR _ a_b:-1+1  -1.50 EUR\n"), "{journal}");
+        assert!(journal.starts_with("2026-11-02 Credit - =1 _ a_b\n"), "{journal}");
     }
 }

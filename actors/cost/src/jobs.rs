@@ -21,7 +21,7 @@ use crate::{
     caught_up,
     lease::{AccountRow, LeaseRow},
     ledger::Ledger,
-    rollup::{self, RollUp},
+    rollup::{self, RollUp, SESSION_DAYS},
     usage::BUDGETED_DAYS,
 };
 
@@ -30,7 +30,6 @@ const COST: Schedule = Schedule::new("cost", Duration::from_secs(60)).optional()
 /// An unused account leaves the node's memory after so many runs. Its lease stays in the store until it is recalled.
 const IDLE_RUNS: u32 = 60;
 const AT_ONCE: usize = 32;
-const SESSION_DAYS: i64 = 400;
 
 /// Returns whether a session's row is still there.
 type SessionExists = dyn Fn(TenantId, SessionId) -> BoxFuture<'static, Result<bool, Error>> + Send + Sync;

@@ -14,8 +14,8 @@ use tokio::time::{Instant, sleep};
 
 use crate::{
     Charge, Costs, Settings,
+    closings::{CLOSE, Closings},
     rollup::{self, RollUp},
-    statement::{CLOSE, Closings},
 };
 
 /// Between steps at the end of the log, so that one step sums many calls.
@@ -34,6 +34,12 @@ pub(crate) struct Ledger {
     /// The end of the last month whose closing was read. An earlier charge is booked then.
     closed_until: Option<Timestamp>,
     rebuild: Option<Rebuild>,
+    /// How many rebuilds have begun.
+    #[serde(default)]
+    rebuilds: u32,
+    /// Whether the roll-ups name their rate cards. A node of release 0.2.0 drops this whenever it adds some that don't.
+    #[serde(default)]
+    names_cards: bool,
 }
 
 /// A rebuild leaves alone the sums of principals with erased events, which the log can't give again.
@@ -63,7 +69,8 @@ impl Row for Ledger {
 pub(crate) async fn open(tx: &Transaction, tenant: TenantId) -> Result<(), Error> {
     if tx.get::<Ledger>(tenant, &()).await?.is_none() {
         let end = end_of_log(tx, tenant).await?;
-        tx.put(tenant, &(), &Ledger { opened_after: end, cursor: end, ..Ledger::default() }).await?;
+        let ledger = Ledger { opened_after: end, cursor: end, names_cards: true, ..Ledger::default() };
+        tx.put(tenant, &(), &ledger).await?;
     }
     Ok(())
 }
@@ -75,14 +82,35 @@ pub(crate) async fn open(tx: &Transaction, tenant: TenantId) -> Result<(), Error
 pub async fn rebuild(tx: &Transaction, tenant: TenantId) -> Result<(), Error> {
     if let Some(ledger) = tx.get::<Ledger>(tenant, &()).await?.filter(|ledger| ledger.rebuild.is_none()) {
         let rebuild = Some(Rebuild { until: ledger.cursor, kept: BTreeSet::new(), phase: Phase::Survey });
-        tx.put(tenant, &(), &Ledger { cursor: ledger.opened_after, closed_until: None, rebuild, ..ledger })
-            .await?;
+        let restarted = Ledger {
+            opened_after: ledger.opened_after,
+            cursor: ledger.opened_after,
+            closed_until: None,
+            rebuild,
+            rebuilds: ledger.rebuilds.wrapping_add(1),
+            names_cards: true,
+        };
+        tx.put(tenant, &(), &restarted).await?;
     }
     Ok(())
 }
 
-pub(crate) async fn is_rebuilding(tx: &Transaction, tenant: TenantId) -> Result<bool, Error> {
-    Ok(tx.get::<Ledger>(tenant, &()).await?.is_some_and(|ledger| ledger.rebuild.is_some()))
+/// Has the roll-ups rebuilt if they don't name their rate cards, on which discounts depend.
+pub(crate) async fn learn_cards(tx: &Transaction, tenant: TenantId) -> Result<(), Error> {
+    if tx.get::<Ledger>(tenant, &()).await?.is_some_and(|ledger| !ledger.names_cards) {
+        rebuild(tx, tenant).await?;
+    }
+    Ok(())
+}
+
+/// Returns how often the roll-ups were rebuilt. Fails during a rebuild, when they are incomplete.
+pub(crate) async fn rebuilds(tx: &Transaction, tenant: TenantId) -> Result<u32, Error> {
+    let ledger = tx.get::<Ledger>(tenant, &()).await?.unwrap_or_default();
+    if ledger.rebuild.is_some() { Err(being_rebuilt()) } else { Ok(ledger.rebuilds) }
+}
+
+pub(crate) fn being_rebuilt() -> Error {
+    Error::new(ErrorCode::ServiceUnavailable, "the roll-ups are being rebuilt").remedy("try again")
 }
 
 /// Waits until every charge that is in the log now is rolled up.
@@ -194,11 +222,8 @@ async fn book(
         }
         if leaf.action == CLOSE {
             let closings = tx.get::<Closings>(tenant, &()).await?.unwrap_or_default();
-            let own = closings
-                .0
-                .iter()
-                .find(|closing| EventId::from_slice(&leaf.event_id).is_ok_and(|id| id == closing.event));
-            ledger.closed_until = own.map(|closing| closing.span.end).or(ledger.closed_until);
+            let until = EventId::from_slice(&leaf.event_id).ok().and_then(|id| closings.until_at(id));
+            ledger.closed_until = until.or(ledger.closed_until);
             continue;
         }
         event.action.clone_from(&leaf.action);

@@ -6,6 +6,12 @@
 //! recorded exactly once and needs no commit of its own. The ledger is derived from the log: a follower rolls the charges up.
 //! A cost that is not a whole number of millionths is rounded, and its remainder is carried to the next like charge.
 //!
+//! # Statements
+//!
+//! A month closes at an event in the log, and whatever concerns it afterwards is booked in the first open month. Its statement is a pure
+//! function of its terms, its roll-ups and its corrections, so [`verify()`] can recompute it from an export. Reports take a closed month's
+//! discounts and shares from its statement, and never from today's rules.
+//!
 //! # Budgets
 //!
 //! An **account** is one budget in one period, for one target. Nodes take **leases** on it in the store, and reserve from their lease in
@@ -20,11 +26,17 @@
 
 mod account;
 mod allocation;
+mod billed;
 mod budget;
 mod calendar;
 mod card;
 mod charge;
+mod chargeback;
+mod close;
+mod closings;
+mod correction;
 mod costs;
+mod discount;
 mod exact;
 pub mod export;
 mod filter;
@@ -49,14 +61,18 @@ mod settings;
 pub mod sheet;
 mod snapshot;
 mod statement;
+mod sums;
 #[cfg(test)]
 mod tests;
 mod usage;
+mod verify;
 
 pub use budget::{Budget, budgets, delete_budget, put_budget};
 pub use calendar::{Period, Span, Zone};
 pub use card::{add_card, cards, check_caps, delete_card, idle_rates, stored_rates};
 pub use charge::{Attribution, Charge, Ended};
+pub use closings::statements;
+pub use correction::{NewCorrection, Recorded};
 pub use costs::{Costs, Recall, Wiring};
 pub use filter::{Dimension, only_cost_centers};
 pub use forecast::{Estimate, Forecast};
@@ -71,4 +87,5 @@ pub use report::dimension;
 pub use reservation::{Covered, Reservation, Shortfall};
 pub use settings::{Settings, TAGS, assign, label, set_settings};
 pub use snapshot::{Snapshot, Update};
-pub use statement::{STATEMENT, Verified, statements, verify};
+pub use statement::{STATEMENT, STATEMENT_V1};
+pub use verify::{Verified, verify};

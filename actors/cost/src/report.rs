@@ -1,11 +1,12 @@
-//! Reports: sums of the roll-ups over a time range, by any of their dimensions.
+//! Reports: sums of what is billed in a time range, by any of its dimensions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use aesp_proto::{Error, PrincipalId, TenantId, Timestamp, v1};
 
 use crate::{
-    Budget, Costs, Micros, Period, Snapshot, Span, Zone, allocation,
+    Budget, Costs, Micros, Period, Snapshot, Span, Zone,
+    billed::NOBODY,
     budget::Scope,
     calendar::{self, QUARTER_HOUR_MS, floor},
     caught_up,
@@ -17,8 +18,20 @@ use crate::{
 
 const MAX_ROWS: usize = 20_000;
 /// In the order of a row's key.
-const DIMENSIONS: [&str; 8] =
-    ["principal", "user", "tool", "session", "cost_center", "project", "adjusts", "unit"];
+const DIMENSIONS: [&str; 10] = [
+    "principal",
+    "user",
+    "tool",
+    "session",
+    "cost_center",
+    "project",
+    "adjusts",
+    "unit",
+    "category",
+    "reason",
+];
+/// A row's value of each dimension.
+type Key = [String; DIMENSIONS.len()];
 const TIMES: [(&str, Option<Period>, &str); 3] = [
     ("hour", None, "%Y-%m-%dT%H:%M%:z"),
     ("day", Some(Period::Day), "%Y-%m-%d"),
@@ -38,7 +51,7 @@ pub(crate) fn rounded(start: Timestamp, end: Timestamp) -> Span {
     }
 }
 
-fn range(zone: &Zone, start_ms: i64, end_ms: i64, now: Timestamp) -> Result<Span, Error> {
+pub(crate) fn range(zone: &Zone, start_ms: i64, end_ms: i64, now: Timestamp) -> Result<Span, Error> {
     let end = calendar::given("end_ms", end_ms)?.unwrap_or(Timestamp(now.0 + 1));
     let start = calendar::given("start_ms", start_ms)?
         .unwrap_or(zone.period(Period::Month, Timestamp(end.0 - 1)).start);
@@ -65,12 +78,45 @@ pub(crate) fn cut(span: Span, zone: &Zone, period: Option<Period>) -> Result<Vec
     Ok(parts)
 }
 
-fn values(Line { to, adjusts }: Line) -> [String; 8] {
+fn values(Line { to, adjusts, category, reason, .. }: Line) -> Key {
+    let principal = if to.principal == NOBODY { String::new() } else { to.principal.to_string() };
     let user = to.user.map(|id| id.to_string());
     let session = to.session.map(|id| id.to_string());
     let user = user.unwrap_or_default();
     let session = session.unwrap_or_default();
-    [to.principal.to_string(), user, to.tool, session, to.cost_center, to.project, adjusts, String::new()]
+    let category = category.name().to_owned();
+    [principal, user, to.tool, session, to.cost_center, to.project, adjusts, String::new(), category, reason]
+}
+
+/// `names` has those of the principals, by their ids.
+fn usage_row(
+    time: String,
+    key: Key,
+    sum: Sum,
+    names: &BTreeMap<String, String>,
+) -> Result<v1::UsageRow, Error> {
+    let [principal_id, user_id, tool, session_id, cost_center, project, adjusts, unit, category, reason] =
+        key;
+    let [principal, user] = [&principal_id, &user_id].map(|id| names.get(id).cloned().unwrap_or_default());
+    Ok(v1::UsageRow {
+        time,
+        charges: sum.charges,
+        quantity: wire(sum.quantity.whole())?,
+        quantity_decimal: if unit.is_empty() { String::new() } else { sum.quantity.to_string() },
+        cost_micros: wire(sum.cost)?,
+        principal_id,
+        principal,
+        user_id,
+        user,
+        tool,
+        session_id,
+        cost_center,
+        project,
+        unit,
+        adjusts,
+        category,
+        reason,
+    })
 }
 
 impl Costs {
@@ -103,8 +149,8 @@ impl Costs {
         let filter = Filter::from_wire(asked.filter.as_ref())?;
         let by_session = by.contains("session") || filter.is_by_session();
         caught_up(&self.0.store, tenant).await?;
-        let mut sums = BTreeMap::<(usize, [String; 8]), Sum>::new();
-        let summed = rollup::visit(&self.0.store, tenant, &spans, by_session, |at, row| {
+        let mut sums = BTreeMap::<(usize, Key), Sum>::new();
+        let summed = self.visit_billed(tenant, &spans, by_session, |at, row| {
             let Some(row) = filter.apply(row) else { return Ok(()) };
             let whole = Sum { charges: row.charges, cost: row.cost(), ..Sum::default() };
             let mut key = values(row.line);
@@ -117,7 +163,7 @@ impl Costs {
             }
             if sums.len() > MAX_ROWS { Err(too_many_rows()) } else { Ok(()) }
         });
-        summed.await?;
+        Box::pin(summed).await?;
         let ids = sums.keys().flat_map(|(_, key)| &key[..2]).filter_map(|id| id.parse().ok());
         let names =
             Vec::from_iter(BTreeSet::from_iter(ids).into_iter().filter_map(|id| Some((id, name_of(id)?))));
@@ -125,30 +171,12 @@ impl Costs {
         let mut sums = Vec::from_iter(sums);
         sums.sort_by_key(|((at, _), sum)| (*at, -sum.cost));
         let total_micros = wire(sums.iter().map(|(_, sum)| sum.cost).sum())?;
-        let row = |((at, key), sum): ((usize, [String; 8]), Sum)| {
-            let [principal_id, user_id, tool, session_id, cost_center, project, adjusts, unit] = key;
-            let [principal, user] =
-                [&principal_id, &user_id].map(|id| names.get(id).cloned().unwrap_or_default());
-            Ok(v1::UsageRow {
-                time: time.map(|(.., pattern)| zone.format(pattern, spans[at].start)).unwrap_or_default(),
-                charges: sum.charges,
-                quantity: wire(sum.quantity.whole())?,
-                quantity_decimal: if unit.is_empty() { String::new() } else { sum.quantity.to_string() },
-                cost_micros: wire(sum.cost)?,
-                principal_id,
-                principal,
-                user_id,
-                user,
-                tool,
-                session_id,
-                cost_center,
-                project,
-                unit,
-                adjusts,
-            })
-        };
+        let mut rows = Vec::new();
+        for ((at, key), sum) in sums {
+            let time = time.map(|(.., pattern)| zone.format(pattern, spans[at].start)).unwrap_or_default();
+            rows.push(usage_row(time, key, sum, &names)?);
+        }
         let currency = costs.settings().currency().to_owned();
-        let rows = sums.into_iter().map(row).collect::<Result<_, Error>>()?;
         Ok(v1::UsageReport {
             currency,
             start_ms: span.start.0,
@@ -175,40 +203,6 @@ impl Costs {
             kept.extend(unerased.map(|((id, name), _)| (id.to_string(), name.clone())));
         }
         Ok(kept)
-    }
-
-    /// Returns each cost centre's costs, before and after the shared ones are split.
-    ///
-    /// # Errors
-    /// As [`Costs::report`].
-    pub async fn chargeback(
-        &self,
-        costs: &Snapshot,
-        start_ms: i64,
-        end_ms: i64,
-    ) -> Result<v1::TenantCosts, Error> {
-        let asked = v1::GetUsageReportRequest {
-            start_ms,
-            end_ms,
-            group_by: vec!["cost_center".into()],
-            ..Default::default()
-        };
-        let v1::UsageReport { currency, start_ms, end_ms, total_micros, rows, .. } =
-            self.report(costs, &asked, |_| None).await?;
-        let direct = rows.into_iter().map(|row| (row.cost_center, row.cost_micros.into())).collect();
-        let row = |(cost_center, [own, part]): (String, [Micros; 2])| {
-            Ok(v1::CostCenterCost {
-                cost_center,
-                direct_micros: wire(own)?,
-                shared_micros: wire(part)?,
-                total_micros: wire(own + part)?,
-            })
-        };
-        let cost_centers = allocation::chargeback(&direct, &costs.settings().shared)
-            .into_iter()
-            .map(row)
-            .collect::<Result<_, Error>>()?;
-        Ok(v1::TenantCosts { currency, start_ms, end_ms, total_micros, cost_centers })
     }
 
     /// Returns what each target of a new budget has spent in its period so far.

@@ -10,6 +10,8 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Attribution, Charge, Micros, Span,
     calendar::{DAY_MS, HOUR_MS, QUARTER_HOUR_MS, floor},
+    correction::Category,
+    ledger,
     quantity::Quantity,
 };
 
@@ -19,7 +21,13 @@ const WIDTHS_MS: [i64; 4] = [QUARTER_HOUR_MS, QUARTER_HOUR_MS, HOUR_MS, DAY_MS];
 pub(crate) const SESSIONS: u8 = 0;
 /// The level of whole days, in UTC.
 pub(crate) const DAYS: u8 = 3;
+/// How long its rows are kept.
+pub(crate) const SESSION_DAYS: i64 = 400;
+/// The finest level that is kept for ever.
+const QUARTER_HOURS: u8 = 1;
 pub(crate) const PAGE: usize = 1_000;
+/// In place of a rate card's version, which counts from 1.
+pub(crate) const NO_CARD: u32 = 0;
 
 /// What the charges of a row have in common. It names nobody, so it outlives an erasure.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -28,6 +36,22 @@ pub(crate) struct Line {
     /// The closed month in which they happened, if they came late.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) adjusts: String,
+    /// The version that they name, or [`NO_CARD`]. Rows that release 0.2.0 wrote don't say.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) rate_card: Option<u32>,
+    /// Stored rows are usage. Reports read corrections and discounts in the same form.
+    #[serde(skip)]
+    pub(crate) category: Category,
+    /// Of a correction.
+    #[serde(skip)]
+    pub(crate) reason: String,
+}
+
+impl Line {
+    pub(crate) fn of_usage(to: Attribution, adjusts: String, rate_card: Option<u32>) -> Self {
+        let rate_card = Some(rate_card.unwrap_or(NO_CARD));
+        Self { to, adjusts, rate_card, category: Category::Usage, reason: String::new() }
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,7 +118,7 @@ impl RollUp {
             (item.unit, sum)
         };
         Self {
-            line: Line { to: charge.to, adjusts },
+            line: Line::of_usage(charge.to, adjusts, charge.rate_card),
             charges: 1,
             units: charge.items.into_iter().map(sum).collect(),
         }
@@ -161,7 +185,8 @@ fn plan(spans: &[Span], by_session: bool) -> Vec<(u8, Span)> {
                 let width_ms = WIDTHS_MS[usize::from(*level)];
                 floor(at, width_ms) == at && at.0 + width_ms <= span.end.0
             };
-            let level = if by_session { SESSIONS } else { [3, 2].into_iter().find(fits).unwrap_or(1) };
+            let level =
+                if by_session { SESSIONS } else { [3, 2].into_iter().find(fits).unwrap_or(QUARTER_HOURS) };
             let end = if by_session { span.end } else { Timestamp(at.0 + WIDTHS_MS[usize::from(level)]) };
             match plan.last_mut() {
                 Some((last, before)) if *last == level && before.end == at => before.end = end,
@@ -173,6 +198,17 @@ fn plan(spans: &[Span], by_session: bool) -> Vec<(u8, Span)> {
     plan
 }
 
+/// Returns the first quarter of an hour from a time on in which a charge is booked.
+pub(crate) async fn first(
+    tx: &Transaction,
+    tenant: TenantId,
+    from: Timestamp,
+) -> Result<Option<Timestamp>, Error> {
+    let after = Some(encode(&(QUARTER_HOURS, from)));
+    let scan = Scan { prefix: encode(&QUARTER_HOURS), after, limit: 1, reverse: false };
+    Ok(tx.scan::<RollUp>(tenant, scan).await?.first().map(|((_, at, _), _)| *at))
+}
+
 /// Visits the rows of ascending spans, each with the index of its span.
 pub(crate) async fn visit(
     store: &Store,
@@ -181,6 +217,7 @@ pub(crate) async fn visit(
     by_session: bool,
     mut visit: impl FnMut(usize, RollUp) -> Result<(), Error> + Send,
 ) -> Result<(), Error> {
+    let rebuilds = store.run(move |tx| Box::pin(ledger::rebuilds(tx, tenant))).await?;
     // For each level, a time before which no unread row lies, so that empty spans cost no read.
     let mut next = [Timestamp(i64::MIN); WIDTHS_MS.len()];
     for (level, span) in plan(spans, by_session) {
@@ -206,6 +243,10 @@ pub(crate) async fn visit(
             after = last;
             limit = PAGE.min(limit * 4);
         }
+    }
+    // A rebuild deletes rows, so one that began meanwhile has left the sums short.
+    if store.run(move |tx| Box::pin(ledger::rebuilds(tx, tenant))).await? != rebuilds {
+        return Err(ledger::being_rebuilt());
     }
     Ok(())
 }

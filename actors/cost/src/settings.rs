@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Zone,
     allocation::{self, Shared},
+    closings::Closings,
     ledger::Ledger,
     money,
-    statement::Closings,
 };
 
 /// The entries of a session's metadata that name its cost centre and its project.
@@ -112,9 +112,7 @@ pub async fn set_settings(
     };
     if !wanted.currency.is_empty() {
         let currency = money::currency(&wanted.currency)?;
-        if currency != settings.currency()
-            && (has_closed || (settings.currency.is_some() && tx.get::<Ledger>(tenant, &()).await?.is_some()))
-        {
+        if currency != settings.currency() && tx.get::<Ledger>(tenant, &()).await?.is_some() {
             return Err(fixed(format!(
                 "the currency stays {}: there are charges in it",
                 settings.currency()

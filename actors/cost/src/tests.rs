@@ -2,6 +2,8 @@
 
 mod advice;
 mod amounts;
+mod books;
+mod closing;
 mod filters;
 mod late;
 mod retries;

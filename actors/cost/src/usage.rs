@@ -158,6 +158,9 @@ fn time_of(usage: &v1::AccountingEvent, now: Timestamp) -> Result<Timestamp, Err
     if at.0 > now.0 + SKEW_MS {
         return Err(Error::invalid("the usage is dated in the future"));
     }
+    if at < calendar::FIRST_BILLED {
+        return Err(Error::invalid("the usage is dated before the year 2000, so no statement could have it"));
+    }
     Ok(at.min(now))
 }
 

@@ -2,6 +2,7 @@
 
 mod assignment;
 mod budget;
+mod correction;
 mod filter;
 mod prices;
 mod report;
@@ -44,6 +45,10 @@ pub(crate) enum Cost {
     Assign(assignment::Assign),
     /// Show or change the currency, the time zone, and how shared costs are split.
     Settings(prices::Settings),
+    /// Credit an amount, which lowers a month's costs.
+    Credit(correction::Credit),
+    /// Raise or lower a month's costs, to correct a wrong charge.
+    Adjust(correction::Adjust),
     /// Close a month, and get its signed statement.
     Close(statement::Close),
     /// List the closed months, or get one month's statement.
@@ -71,6 +76,8 @@ impl Cost {
             Self::Record(command) => command.run(ctx).await,
             Self::Assign(command) => command.run(ctx).await,
             Self::Settings(command) => command.run(ctx).await,
+            Self::Credit(command) => command.run(ctx).await,
+            Self::Adjust(command) => command.run(ctx).await,
             Self::Close(command) => command.run(ctx).await,
             Self::Statement(command) => command.run(ctx).await,
             Self::Verify(command) => command.run(ctx),

@@ -219,7 +219,7 @@ test("finance reads the spend, sets a budget and closes a month", async (t) => {
   await user.looksAt("of US$1,000.07");
   await user.press("Statements");
   const period = new Date(new Date().setUTCDate(-2)).toISOString().slice(0, 7);
-  assert.equal(JSON.parse(await user.saved(() => user.act("Close a month", { Month: period }))).format, "aesp-cost-statement-v1");
+  assert.equal(JSON.parse(await user.saved(() => user.act("Close a month", { Month: period }))).format, "aesp-cost-statement-v2");
   await user.looksAt(period);
 });
 

@@ -228,11 +228,14 @@ async fn a_closed_month_never_changes_and_its_statement_verifies_offline() {
 
     record("late,gpu,3,hour,2025-01-20,eng\n").await;
     assert!(fails(officer.command("cost close 2025-03")).await.contains("in order"));
-    assert_eq!(officer.run("cost close 2025-02 -f february.json").await["total"], "8.00");
+    assert_eq!(officer.run("cost close 2025-02 -f february.json").await["total"], "5.00");
     officer.run("cost rebuild").await;
-    assert_eq!(officer.run("cost report --month 2025-01").await["total_micros"], 40_000_000);
+    officer.run("cost settings --unshare platform").await;
+    assert_eq!(officer.run("cost report --month 2025-01").await["total_micros"], 30_000_000);
+    let chargeback = officer.run("cost report --month 2025-01 --chargeback").await;
+    assert_eq!(chargeback["cost_centers"][0]["total_micros"], 20_000_000);
     assert_eq!(officer.run("cost close 2025-01").await, statement);
-    assert_eq!(officer.run("cost export --start 2025-01-01 -f focus.csv").await["total"], "38.00");
+    assert_eq!(officer.run("cost export --start 2025-01-01 -f focus.csv").await["total"], "35.00");
 
     officer.run("audit export -f log.jsonl").await;
     for (month, charges) in [("january", 3), ("february", 2)] {

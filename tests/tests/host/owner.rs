@@ -798,6 +798,20 @@ impl Owned {
             }
             "DeleteBudget" => v1::DeleteBudgetRequest { tenant_id, name: "removed".into() }.encode_to_vec(),
             "DeleteRateCard" => v1::DeleteRateCardRequest { tenant_id, version: 1 }.encode_to_vec(),
+            "CreateCostCorrection" => {
+                let correction = v1::CostCorrection {
+                    category: "credit".into(),
+                    cost_micros: -1,
+                    reason: "a test".into(),
+                    ..Default::default()
+                };
+                v1::CreateCostCorrectionRequest {
+                    tenant_id,
+                    correction: Some(correction),
+                    ..Default::default()
+                }
+                .encode_to_vec()
+            }
             "GenerateInvoice" => {
                 v1::GenerateInvoiceRequest { tenant_id, period: "2025-01".into() }.encode_to_vec()
             }

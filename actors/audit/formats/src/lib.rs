@@ -1,7 +1,8 @@
-//! Encodes audit events as CSV (RFC 4180), OCSF, CEF (ArcSight) and syslog (RFC 5424). These are pure functions from an event to bytes,
+//! Encodes audit events as CSV (RFC 4180), OCSF, CEF (ArcSight), syslog (RFC 5424) and CloudEvents. These are pure functions of an event,
 //! shared by exports and sinks. docs/guides/audit-search.md describes the mappings.
 
 pub mod cef;
+pub mod cloudevents;
 pub mod csv;
 mod format;
 mod names;

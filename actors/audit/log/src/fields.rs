@@ -1,6 +1,6 @@
 //! Names of the event [fields](crate::Details::fields) that the log itself interprets.
 
-use aesp_proto::v1::AuditEvent;
+use aesp_proto::{actions, v1::AuditEvent};
 
 /// The [`TraceId`](crate::TraceId) of the request.
 pub const TRACE_ID: &str = "trace_id";
@@ -66,6 +66,10 @@ pub const PRINCIPAL_RISK: &str = "principal_risk";
 pub const CHARGE: &str = "charge";
 /// The total of that, in millionths of the tenant's currency.
 pub const COST: &str = "cost_micros";
+/// A credit, an adjustment or a volume discount, as JSON.
+pub const CORRECTION: &str = "correction";
+/// In the platform's copy of an event: the tenant in which an operator acted.
+pub const OTHER_TENANT: &str = "tenant";
 
 /// Returns the word that finds the events with this label in [`UNMASKED_LABELS`]. No text has such a word, because of its colon.
 #[must_use]
@@ -87,4 +91,14 @@ pub fn is_metered(action: &str) -> bool {
 pub fn charge(event: &AuditEvent) -> Option<&str> {
     let charge = event.metadata.get(CHARGE)?;
     (!event.external && is_metered(&event.action)).then_some(charge.as_str())
+}
+
+/// Returns an event's [`CORRECTION`]. An event that a client has reported has none, and neither has the platform's copy of a tenant's.
+#[must_use]
+pub fn correction(event: &AuditEvent) -> Option<&str> {
+    let correction = event.metadata.get(CORRECTION)?;
+    let is_own = !event.external && !event.metadata.contains_key(OTHER_TENANT);
+    let can_have_one =
+        [actions::COST_CORRECT, actions::COST_DISCOUNT].iter().any(|action| action.as_str() == event.action);
+    (is_own && can_have_one).then_some(correction.as_str())
 }

@@ -1,5 +1,6 @@
 use std::str::FromStr;
 
+use aesp_audit::fields;
 use aesp_audit_formats::Severity;
 use aesp_proto::{
     TenantId, Timestamp,
@@ -31,7 +32,7 @@ impl Filter {
         (self.kinds.is_empty() || self.kinds.contains(&event.event_type()))
             && self.since.is_none_or(|since| event.timestamp_ms >= since.0)
             && Severity::of(event) >= self.least
-            && (!self.charges_only || aesp_audit::fields::charge(event).is_some())
+            && (!self.charges_only || fields::charge(event).is_some() || fields::correction(event).is_some())
     }
 }
 

@@ -2,13 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use aesp_audit_formats::Severity;
-use aesp_proto::{
-    Timestamp,
-    v1::{AuditEvent, EventType, Outcome},
-};
+use aesp_audit::fields;
+use aesp_audit_formats::{Severity, cloudevents};
+use aesp_proto::v1::{AuditEvent, EventType, Outcome};
 use bytes::Bytes;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 /// Returns the event as a JSON object; what is empty is left out. The same event always gives the same bytes.
 pub(crate) fn value(event: &AuditEvent) -> Value {
@@ -46,38 +44,16 @@ pub(crate) fn json(event: &AuditEvent) -> Bytes {
     value(event).to_string().into()
 }
 
-/// Returns an event's charge as a CloudEvent. Its id is the audit event's, so it is the same whenever it is sent.
-///
-/// Source: CloudEvents 1.0.2, JSON event format.
+/// Returns an event's charge or correction as a CloudEvent. Only an operator's test of the sink has neither.
 pub(crate) fn cloud_event(event: &AuditEvent) -> Bytes {
-    let Some(charge) = aesp_audit::fields::charge(event) else { return test_event(event) };
-    let data: Value = serde_json::from_str(charge).unwrap_or_default();
-    let event = json!({
-        "specversion": "1.0",
-        "id": event.event_id,
-        "source": format!("urn:aesp:{}", event.tenant_id),
-        "type": "aesp.charge.v1",
-        "subject": data["principal"],
-        "time": Timestamp(data["at_ms"].as_i64().unwrap_or(event.timestamp_ms)).rfc3339_millis(),
-        "datacontenttype": "application/json",
-        "data": data,
-    });
-    event.to_string().into()
-}
-
-/// Returns what an operator's test of the sink sends. It has its own type, so that no meter counts it.
-fn test_event(event: &AuditEvent) -> Bytes {
-    let event = json!({
-        "specversion": "1.0",
-        "id": event.event_id,
-        "source": format!("urn:aesp:{}", event.tenant_id),
-        "type": "aesp.test.v1",
-        "subject": event.principal_id,
-        "time": Timestamp(event.timestamp_ms).rfc3339_millis(),
-        "datacontenttype": "application/json",
-        "data": {},
-    });
-    event.to_string().into()
+    let value = if let Some(charge) = fields::charge(event) {
+        cloudevents::charge(event, charge)
+    } else if let Some(correction) = fields::correction(event) {
+        cloudevents::correction(event, correction)
+    } else {
+        cloudevents::test(event)
+    };
+    value.to_string().into()
 }
 
 /// Returns the fields that are texts, by name; those that are empty are left out.

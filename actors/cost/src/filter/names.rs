@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use aesp_proto::{Error, ErrorCode, PrincipalId, TenantId, nearest, v1};
+use aesp_proto::{Error, ErrorCode, PrincipalId, TenantId, Timestamp, nearest, v1};
 use aesp_storage::{Scan, encode};
 
 use super::{Dimension, Filter, check_count};
 use crate::{
-    Costs, Snapshot, card, caught_up,
+    Costs, Snapshot, Span, card, caught_up, correction,
     rollup::{self, RollUp},
 };
 
@@ -70,7 +70,7 @@ impl Costs {
         Ok(ids)
     }
 
-    /// Reads the roll-ups, the newest first, until no value is `missing`. Adds the values that it meets to `known`.
+    /// Reads the roll-ups, the newest first, and then the corrections, until no value is `missing`. Adds the values that it meets to `known`.
     async fn search_charges(
         &self,
         tenant: TenantId,
@@ -96,6 +96,14 @@ impl Costs {
             }
             let Some((last, _)) = page.get(rollup::PAGE - 1) else { break };
             after = Some(encode(last));
+        }
+        if !missing.is_empty() {
+            let ever = Span { start: Timestamp(0), end: Timestamp(i64::MAX) };
+            for correction in correction::within(&self.0.store, tenant, ever).await? {
+                for value in dimension.values(&correction.into()) {
+                    missing.retain(|wanted| !dimension.matches(wanted, &value));
+                }
+            }
         }
         Ok(())
     }

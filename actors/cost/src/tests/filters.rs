@@ -13,7 +13,11 @@ fn charge(to: Attribution, units: &[(&str, Micros)]) -> RollUp {
     let sum = |(unit, cost): &(&str, Micros)| {
         ((*unit).to_owned(), Sum { charges: 1, cost: *cost, ..Sum::default() })
     };
-    RollUp { line: Line { to, adjusts: String::new() }, charges: 1, units: units.iter().map(sum).collect() }
+    RollUp {
+        line: Line::of_usage(to, String::new(), None),
+        charges: 1,
+        units: units.iter().map(sum).collect(),
+    }
 }
 
 fn of_tool(tool: &str) -> Attribution {

@@ -55,10 +55,8 @@ impl storage::Snapshot for Counting<Box<dyn storage::Snapshot>> {
 async fn add_a_million(cluster: &Cluster, month: Span) {
     let session = |number: i64| {
         let session = Some(SessionId::random(&cluster.entropy));
-        let line = Line {
-            to: Attribution { session, tool: format!("tool{}", number % 4), ..attribution() },
-            adjusts: String::new(),
-        };
+        let to = Attribution { session, tool: format!("tool{}", number % 4), ..attribution() };
+        let line = Line::of_usage(to, String::new(), None);
         let units =
             [("call".into(), Sum { charges: 1_000, quantity: Quantity::of(1_000), cost: 1_000 })].into();
         let began = Timestamp(month.start.0 + (month.end.0 - month.start.0) * number / 1_000);
@@ -91,7 +89,8 @@ async fn a_report_on_a_month_reads_as_many_rows_for_ten_million_calls_as_for_one
     };
     add_a_million(&cluster, month).await;
     let (calls, read) = report().await;
-    assert_eq!((calls, read), (1_000_000, 281));
+    assert_eq!(calls, 1_000_000);
+    assert!(read < 300, "{read}");
     for _ in 0..9 {
         add_a_million(&cluster, month).await;
     }

@@ -32,7 +32,7 @@ pub struct Cost {
     pub(super) runtimes: Runtimes,
 }
 
-fn principal(view: &View, named: &str) -> Result<PrincipalId, Error> {
+pub(super) fn principal(view: &View, named: &str) -> Result<PrincipalId, Error> {
     view.identity.by_name(named.trim()).map(|principal| principal.id).ok_or_else(|| {
         Error::new(ErrorCode::NotFound, format!("there is no principal {named:?}"))
             .remedy("list them: aesp account list")
@@ -301,6 +301,14 @@ impl EnterpriseCostManagementService for Cost {
         let resource = format!("statement:{}", asked.period);
         let closed = Box::pin(self.costs.close(&view.costs, &asked.period, granted.changed(&resource))).await;
         Ok(Response::new(self.base.checked(&granted, &resource, closed).await?))
+    }
+
+    async fn create_cost_correction(
+        &self,
+        request: Request<v1::CreateCostCorrectionRequest>,
+    ) -> Result<Response<v1::CreateCostCorrectionResponse>, Status> {
+        let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        Ok(Response::new(Box::pin(self.correct(&granted, &view, asked)).await?))
     }
 
     async fn list_invoices(

@@ -18,6 +18,7 @@ mod components;
 mod configuration;
 mod connections;
 mod cost;
+mod cost_corrections;
 mod cost_reports;
 mod credentials;
 mod directory;

@@ -41,8 +41,8 @@ impl Range {
 
 #[derive(Args, Debug)]
 pub(crate) struct Report {
-    /// Any of principal, user, tool, session, cost-center, project, unit, adjusts, and one of hour, day and month [default: tool; with
-    /// --all-tenants, none].
+    /// Any of principal, user, tool, session, cost-center, project, unit, adjusts, category, reason, and one of hour, day and month
+    /// [default: tool; with --all-tenants, none].
     #[arg(long, value_delimiter = ',')]
     by: Vec<String>,
     /// Show each cost centre's total after shared costs are split.
@@ -175,20 +175,13 @@ impl Export {
             group_by: vec!["day".into()],
             filter: None,
         };
-        let days = costs.get_usage_report(request.clone()).await?.into_inner();
         let tenant =
             client.tenants().get_tenant(v1::GetTenantRequest { tenant_id: ctx.tenant() }).await?.into_inner();
-        let statement =
-            |period: &str| v1::ListInvoicesRequest { tenant_id: ctx.tenant(), period: period.into() };
-        let closed = Vec::from_iter(
-            costs
-                .list_invoices(statement(""))
-                .await?
-                .into_inner()
-                .invoices
-                .into_iter()
-                .map(|invoice| invoice.period),
-        );
+        // First, so that no row has the id of a statement whose discounts are missing.
+        let statements = v1::ListInvoicesRequest { tenant_id: ctx.tenant(), period: String::new() };
+        let statements = costs.list_invoices(statements).await?.into_inner().invoices;
+        let closed = Vec::from_iter(statements.into_iter().map(|statement| statement.period));
+        let days = costs.get_usage_report(request.clone()).await?.into_inner();
         let account = export::Account {
             id: tenant.tenant_id,
             name: tenant.name,
@@ -208,14 +201,6 @@ impl Export {
             bar.inc(1);
         }
         bar.finish_and_clear();
-        for period in &account.closed {
-            if (days.start_ms + 1..=days.end_ms).contains(&account.zone.month(period)?.end.0) {
-                for invoice in costs.list_invoices(statement(period)).await?.into_inner().invoices {
-                    rows.extend(export::discounts(&account, &invoice)?);
-                }
-            }
-        }
-        rows.sort_by(|a, b| a.time.cmp(&b.time));
         if self.format == Kind::Focus {
             export::focus_head(&mut out);
         }

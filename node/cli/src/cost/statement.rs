@@ -6,8 +6,8 @@ use std::{
     path::PathBuf,
 };
 
-use aesp_audit::{PublicKey, Statement};
-use aesp_cost::{STATEMENT, decimal};
+use aesp_audit::{Against, PublicKey, Statement, Trust};
+use aesp_cost::{STATEMENT, STATEMENT_V1, decimal};
 use aesp_proto::v1;
 use clap::Args;
 use serde_json::{Value, json};
@@ -39,7 +39,10 @@ pub(crate) struct Verify {
     statement: PathBuf,
     /// An audit export in JSON Lines, from the start of the month until after it was closed.
     export: PathBuf,
-    /// A public key that signs the audit log's batches, from aesp audit key status; may be repeated.
+    /// The log's public key, from aesp audit key status; may be repeated. One from before or after a rotation also works.
+    #[arg(long = "log-key", value_name = "HEX", value_parser = public_key)]
+    log_keys: Vec<PublicKey>,
+    /// A public key that signs the audit log's batches, in place of the log's key; may be repeated.
     #[arg(long = "key", value_name = "HEX", value_parser = public_key)]
     keys: Vec<PublicKey>,
 }
@@ -83,16 +86,20 @@ impl Verify {
             serde_json::from_str(text)
                 .map_err(|error| Failure::usage(format!("it is no statement: {error}"), original))
         })?;
-        let signer = if signed.format == STATEMENT { signed.signer() } else { None };
+        let is_statement = [STATEMENT, STATEMENT_V1].contains(&signed.format.as_str());
+        let signer = if is_statement { signed.signer() } else { None };
         let signer = signer
             .ok_or_else(|| Failure::local("it is no cost statement with a valid signature", original))?;
         let path = self.export.display();
         let mut export = File::open(&self.export).map_err(|error| {
             Failure::usage(format!("can't read {path}: {error}"), "export the log: aesp audit export --help")
         })?;
-        let report = aesp_audit::verify(BufReader::new(&export), &self.keys)
-            .map_err(|broken| Failure::local(format!("{path}: {broken}"), original))?;
-        if !report.keys.contains(&signer) && !self.keys.contains(&signer) {
+        let trust = Trust { keys: self.keys, log_keys: self.log_keys };
+        let remedy = "use the original export, and give the key from aesp audit key status as --log-key";
+        let report = aesp_audit::verify_with(BufReader::new(&export), &trust, Against::default())
+            .map_err(|broken| Failure::local(format!("{path}: {broken}"), remedy))?;
+        // An export lists every key that has signed for its Host, and the report has those that are trusted.
+        if !report.keys.contains(&signer) && !trust.keys.contains(&signer) {
             return Err(Failure::local(
                 "the statement and the export were signed by different keys",
                 "take both from one Host, or give each key with --key",
@@ -105,12 +112,15 @@ impl Verify {
                 "use an export of this tenant from the start of the month until after it was closed",
             )
         })?;
-        let trusted = !self.keys.is_empty();
-        let aesp_cost::Verified { period, total, charges } = verified;
-        ctx.console.value(&json!({ "verified": true, "trusted": trusted, "period": period, "total": total, "charges": charges }))?;
+        let trusted = report.trusted;
+        let aesp_cost::Verified { period, total, charges, corrections } = verified;
+        ctx.console.value(&json!({
+            "verified": true, "trusted": trusted, "period": period, "total": total, "charges": charges, "corrections": corrections,
+        }))?;
         if !trusted {
-            ctx.console
-                .note("Anyone can sign with a key of their own: give --key to be sure that this Host did.")?;
+            ctx.console.note(
+                "Anyone can sign with a key of their own: give --log-key to be sure that this Host did.",
+            )?;
         }
         Ok(())
     }

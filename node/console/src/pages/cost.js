@@ -12,7 +12,7 @@ import { eventsLink } from "./events.js";
 
 const MAX_ROWS = 100;
 const FORECAST_DAYS = 92;
-const DIMENSIONS = ["tool", "principal", "user", "cost_center", "project", "session", "unit", "day", "month"];
+const DIMENSIONS = ["tool", "principal", "user", "cost_center", "project", "session", "unit", "category", "day", "month"];
 
 /** @param {Api.UsageRow} row */
 const nameOf = (row) =>
@@ -26,6 +26,7 @@ const nameOf = (row) =>
   row.project ||
   row.session_id ||
   row.unit ||
+  row.category ||
   "(none)";
 
 const start = () => (Number(param("days")) ? Date.now() - Number(param("days")) * DAY : 0);
@@ -200,7 +201,7 @@ const closeMonth = () =>
     label: "Close a month",
     needs: "cost.close",
     tone: "primary",
-    about: "Its signed statement never changes. Late usage becomes an adjustment in the next.",
+    about: "Its signed statement never changes. Late usage is booked in the next open month.",
     fields: [{ name: "period", label: "Month", required: true, hint: "Such as 2026-11." }],
     run: async (value) => saveStatement(await api("POST /v1/cost/statements", { period: value("period") })),
   });

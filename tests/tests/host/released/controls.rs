@@ -41,6 +41,9 @@ async fn requests_incidents_and_compliance_results_are_read() {
         ("-t acme privacy request list", "C-17"),
         ("-t acme cost budget list", r#""spent_micros":1000000"#),
         ("-t acme cost record usage.csv", r#""recorded_before":1"#),
+        ("-t acme cost credit 5 --month 2024-03 --reason wrong", r#""period":"2024-04""#),
+        // The call that the release has rolled up, less that credit.
+        ("-t acme cost close 2024-04", r#""total":"-4.00""#),
         ("-t acme incident list", "named a listed destination"),
         ("-t acme compliance framework list", "Our security standard"),
         ("-t acme compliance status --framework internal", r#""limit":"90d""#),
@@ -57,6 +60,15 @@ async fn the_cost_statement_verifies() {
     let released = Released::unpack(V0_2).await;
     let verified = json_of(released.offline("cost verify statement.json audit.jsonl")).await.unwrap();
     assert_eq!(verified["total"], "30.00", "{verified}");
+
+    // The release has rotated the log's key, and its export's header has both.
+    let export = std::fs::read_to_string(released.file("audit.jsonl")).unwrap();
+    let header: serde_json::Value = serde_json::from_str(export.lines().next().unwrap()).unwrap();
+    for number in 0..2 {
+        let key = header["log_keys"][number]["public"].as_str().unwrap();
+        let verify = released.offline(&format!("cost verify statement.json audit.jsonl --log-key {key}"));
+        assert_eq!(json_of(verify).await.unwrap()["trusted"], true);
+    }
 }
 
 #[tokio::test]

@@ -1,0 +1,222 @@
+//! Closes a month and issues its statement. Each step can be repeated, so a later request finishes what an earlier one began.
+
+use aesp_audit::Event;
+use aesp_proto::{
+    Error, EventId, TenantId, Timestamp, actions,
+    v1::{self, EventType, Outcome},
+};
+use aesp_storage::Transaction;
+
+use crate::{
+    Costs, Micros, Period, STATEMENT, Settings, Snapshot, Span,
+    calendar::{QUARTER_HOUR_MS, floor},
+    card::Card,
+    caught_up,
+    closings::{self, Closing, Closings, StatementRow},
+    correction::{self, Correction},
+    discount::{self, Cards, VolumeRate},
+    ledger, rollup,
+    statement::{Content, Figures, Terms},
+    statements,
+    sums::Sums,
+};
+
+/// So that a commit stays small.
+const DISCOUNTS_AT_ONCE: usize = 200;
+
+impl Costs {
+    /// Closes a month at the tenant's own one of `events`, whose action is `cost.close`, and returns its statement.
+    ///
+    /// # Errors
+    /// `STATE_CONFLICT` if the month has not ended or it is not its turn; those of [`caught_up`].
+    pub async fn close(
+        &self,
+        costs: &Snapshot,
+        period: &str,
+        events: Vec<Event>,
+    ) -> Result<v1::Invoice, Error> {
+        let store = &self.0.store;
+        let tenant = costs.tenant;
+        let now = self.0.clock.now();
+        let name = period.to_owned();
+        let own = events.iter().find(|event| event.tenant == tenant).map(|event| event.id);
+        let own = own.ok_or_else(|| Error::internal("a closing needs an event in the tenant's log"))?;
+        let has_discounts = costs.cards.iter().any(|card| card.has_monthly_tiers());
+        caught_up(store, tenant).await?;
+        let closed = self.0.recorder.record_for(tenant, move |tx| {
+            let name = name.clone();
+            let events = events.clone();
+            Box::pin(async move {
+                let is_due = closings::close(tx, tenant, &name, own, now).await?;
+                if is_due && has_discounts {
+                    ledger::learn_cards(tx, tenant).await?;
+                }
+                Ok::<_, Error>(((), events))
+            })
+        });
+        closed.await?;
+        let all = store.run(move |tx| Box::pin(Closings::load(tx, tenant))).await?;
+        for closing in &all.0 {
+            if closing.total.is_none() {
+                Box::pin(self.issue(costs, closing, all.event_before(closing))).await?;
+            }
+        }
+        let found = store.run_borrowing(|tx| Box::pin(statements(tx, tenant, period))).await?;
+        found.invoices.into_iter().next().ok_or_else(|| Error::internal("the statement was not stored"))
+    }
+
+    async fn issue(
+        &self,
+        costs: &Snapshot,
+        closing: &Closing,
+        previous: Option<EventId>,
+    ) -> Result<(), Error> {
+        let store = &self.0.store;
+        let tenant = costs.tenant;
+        let month = closing.span;
+        let content = Box::pin(self.compute(costs, closing, previous)).await?;
+        let json = serde_json::to_value(content).map_err(Error::internal)?;
+        let signed = &StatementRow(self.0.recorder.sign(STATEMENT, json));
+        let content = store.run_borrowing(|tx| Box::pin(keep_first(tx, tenant, month, signed))).await?;
+        let discounts = content.booked_discounts()?;
+        for (number, some) in discounts.chunks(DISCOUNTS_AT_ONCE).enumerate() {
+            let events = Vec::from_iter(some.iter().map(|discount| self.discount_event(&content, discount)));
+            self.record_discounts(tenant, month, number * DISCOUNTS_AT_ONCE, events).await?;
+        }
+        let total = content.figures.total.0;
+        store.run(move |tx| Box::pin(mark_issued(tx, tenant, month, total))).await
+    }
+
+    /// Reads the settings and the cards from the store, because the request's view may be older than the closing.
+    async fn compute(
+        &self,
+        costs: &Snapshot,
+        closing: &Closing,
+        previous: Option<EventId>,
+    ) -> Result<Content, Error> {
+        let store = &self.0.store;
+        let tenant = costs.tenant;
+        let span = closing.span;
+        caught_up(store, tenant).await?;
+        let settings = store.run(move |tx| Box::pin(Settings::load(tx, tenant))).await?;
+        let cards = store.run(move |tx| Box::pin(tx.scan_all::<Card>(tenant, Vec::new()))).await?;
+        let cards = Cards::from_iter(cards.into_iter().map(|card| (card.version, card)));
+        let sums = self.sums(costs, span).await?;
+        let mut terms = Terms {
+            tenant_id: tenant,
+            period: settings.zone.format("%Y-%m", span.start),
+            time_zone: settings.zone.clone(),
+            span,
+            currency: settings.currency().to_owned(),
+            closing_event: closing.event,
+            previous_closing_event: previous,
+            shared: settings.shared.clone(),
+            volume_rates: discount::volume_rates(&sums, &cards),
+        };
+        self.count_earlier(costs, &cards, &mut terms).await?;
+        let corrections = correction::within(store, tenant, span).await?;
+        let figures = Figures::of(&terms, &sums, corrections)?;
+        Ok(Content { terms, figures })
+    }
+
+    /// Finds out how far the earlier statements have taken the tiers of late usage.
+    async fn count_earlier(&self, costs: &Snapshot, cards: &Cards, terms: &mut Terms) -> Result<(), Error> {
+        let zone = &terms.time_zone;
+        let mut late: Vec<&mut VolumeRate> =
+            terms.volume_rates.iter_mut().filter(|rate| !rate.adjusts.is_empty()).collect();
+        let Some(first) = late.iter().map(|rate| rate.adjusts.clone()).min() else { return Ok(()) };
+        let mut month = zone.month(&first)?;
+        while month.start < terms.span.start {
+            let sums = self.sums(costs, month).await?;
+            let period = zone.format("%Y-%m", month.start);
+            for rate in &mut late {
+                rate.count_earlier(&period, &sums, cards);
+            }
+            month = zone.period(Period::Month, month.end);
+        }
+        Ok(())
+    }
+
+    /// Sums a month's roll-ups. Those that a rebuild has kept from release 0.2.0 name no card, and are taken to be that of their time.
+    async fn sums(&self, costs: &Snapshot, month: Span) -> Result<Sums, Error> {
+        let spans = cut_at_cards(costs, month);
+        let mut sums = Sums::default();
+        let summed = rollup::visit(&self.0.store, costs.tenant, &spans, false, |at, mut row| {
+            if row.line.rate_card.is_none() && row.line.adjusts.is_empty() {
+                row.line.rate_card = costs.card_at(spans[at].last()).map(|card| card.version);
+            }
+            sums.add(row);
+            Ok(())
+        });
+        summed.await?;
+        Ok(sums)
+    }
+
+    fn discount_event(&self, content: &Content, discount: &Correction) -> Event {
+        let tenant = content.terms.tenant_id;
+        let action = actions::COST_DISCOUNT;
+        let mut event = Event::new(&self.0.entropy, tenant, EventType::SystemEvent, action, Outcome::Success);
+        event.details.resource = format!("statement:{}", content.terms.period);
+        event.details.fields = discount.fields();
+        event
+    }
+
+    /// Records the events of a statement's discounts from the one at `offset` on, each once.
+    async fn record_discounts(
+        &self,
+        tenant: TenantId,
+        month: Span,
+        offset: usize,
+        events: Vec<Event>,
+    ) -> Result<(), Error> {
+        let recorded = self.0.recorder.record_for(tenant, move |tx| {
+            let events = events.clone();
+            Box::pin(async move {
+                let mut all = Closings::load(tx, tenant).await?;
+                let closing = all.of_month(month).ok_or_else(not_closed)?;
+                if closing.recorded_discounts != offset {
+                    return Ok(((), Vec::new()));
+                }
+                closing.recorded_discounts += events.len();
+                tx.put(tenant, &(), &all).await?;
+                Ok::<_, Error>(((), events))
+            })
+        });
+        recorded.await
+    }
+}
+
+/// Cuts a month at the quarters of an hour in which rate cards start or end.
+fn cut_at_cards(costs: &Snapshot, month: Span) -> Vec<Span> {
+    let changes = costs.cards.iter().flat_map(|card| card.ends_at.into_iter().chain([card.starts_at]));
+    let mut bounds: Vec<Timestamp> = changes.map(|at| floor(at, QUARTER_HOUR_MS)).collect();
+    bounds.retain(|at| month.contains(*at));
+    bounds.extend([month.start, month.end]);
+    bounds.sort();
+    bounds.dedup();
+    bounds.windows(2).map(|pair| Span { start: pair[0], end: pair[1] }).collect()
+}
+
+/// Stores a month's statement unless it has one, and returns the one that it has.
+async fn keep_first(
+    tx: &Transaction,
+    tenant: TenantId,
+    month: Span,
+    signed: &StatementRow,
+) -> Result<Content, Error> {
+    if let Some(first) = tx.get::<StatementRow>(tenant, &month.start).await? {
+        return first.content();
+    }
+    tx.put(tenant, &month.start, signed).await?;
+    signed.content()
+}
+
+async fn mark_issued(tx: &Transaction, tenant: TenantId, month: Span, total: Micros) -> Result<(), Error> {
+    let mut all = Closings::load(tx, tenant).await?;
+    all.of_month(month).ok_or_else(not_closed)?.total.get_or_insert(total);
+    Ok(tx.put(tenant, &(), &all).await?)
+}
+
+fn not_closed() -> Error {
+    Error::internal("the month's closing is missing")
+}
