@@ -5,6 +5,7 @@ mod amounts;
 mod books;
 mod closing;
 mod filters;
+mod history;
 mod late;
 mod retries;
 mod scale;

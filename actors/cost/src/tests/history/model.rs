@@ -1,0 +1,128 @@
+//! Billing at its plainest: a list of entries, each on one month's statement. Months are names such as `2026-03`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use aesp_proto::Timestamp;
+
+use crate::{Micros, Zone};
+
+/// What a million calls cost, and above how many in a month they cost half.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Price {
+    pub(super) per_million: i64,
+    pub(super) half_above: Option<i64>,
+}
+
+impl Price {
+    /// In ten-millionths of a micro-unit.
+    pub(super) fn exact(self, tenths: i64) -> i128 {
+        i128::from(self.per_million) * i128::from(tenths)
+    }
+
+    fn saving(self, tenths: i64) -> Micros {
+        let rounded = |exact: i128| (exact + 5_000_000) / 10_000_000;
+        let halved = self.half_above.map_or(0, |above| (tenths - above * 10).max(0));
+        rounded(self.exact(tenths)) - rounded(self.exact(tenths) - self.exact(halved) / 2)
+    }
+}
+
+pub(super) struct Card {
+    pub(super) version: u32,
+    pub(super) start: Timestamp,
+    pub(super) end: Option<Timestamp>,
+    pub(super) prices: BTreeMap<&'static str, Price>,
+}
+
+/// Where an amount belongs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Place {
+    pub(super) statement: String,
+    /// When it happened.
+    pub(super) month: String,
+    pub(super) tool: String,
+    pub(super) cost_center: String,
+}
+
+#[derive(Clone)]
+pub(super) struct Entry {
+    pub(super) place: Place,
+    pub(super) cost: Micros,
+    /// Of what a card has priced.
+    pub(super) price: Option<Price>,
+    pub(super) tenths: i64,
+}
+
+#[derive(Default)]
+pub(super) struct Model {
+    pub(super) zone: Zone,
+    pub(super) cards: Vec<Card>,
+    pub(super) entries: Vec<Entry>,
+    pub(super) closed: BTreeSet<String>,
+}
+
+impl Model {
+    pub(super) fn month_of(&self, at: Timestamp) -> String {
+        self.zone.format("%Y-%m", at)
+    }
+
+    pub(super) fn end_of(&self, month: &str) -> Timestamp {
+        self.zone.month(month).unwrap().end
+    }
+
+    pub(super) fn closed_until(&self) -> Timestamp {
+        self.closed.last().map_or(Timestamp(0), |month| self.end_of(month))
+    }
+
+    pub(super) fn price(&self, tool: &str, at: Timestamp) -> Option<Price> {
+        let card = self.cards.iter().filter(|card| card.start <= at).max_by_key(|card| card.start)?;
+        if card.end.is_some_and(|end| end <= at) { None } else { card.prices.get(tool).copied() }
+    }
+
+    /// Returns where something is booked now that happened at a time.
+    pub(super) fn place(&self, at: Timestamp, tool: &str, cost_center: &str) -> Place {
+        Place {
+            statement: self.month_of(at.max(self.closed_until())),
+            month: self.month_of(at),
+            tool: tool.to_owned(),
+            cost_center: cost_center.to_owned(),
+        }
+    }
+
+    pub(super) fn first_unbilled(&self) -> Option<String> {
+        let statements = self.entries.iter().map(|entry| &entry.place.statement);
+        statements.filter(|month| !self.closed.contains(*month)).min().cloned()
+    }
+
+    pub(super) fn may_close(&self, month: &str, now: Timestamp) -> bool {
+        let end = self.end_of(month);
+        let is_next = self.first_unbilled().is_none_or(|first| first.as_str() >= month);
+        self.closed.contains(month) || (end <= now && end > self.closed_until() && is_next)
+    }
+
+    /// Adds the discounts of a month's statement.
+    pub(super) fn close(&mut self, statement: &str) {
+        if !self.closed.insert(statement.to_owned()) {
+            return;
+        }
+        let mut groups = BTreeMap::<_, Vec<Entry>>::new();
+        for entry in &self.entries {
+            let Some(price) = entry.price else { continue };
+            let group = (entry.place.month.clone(), entry.place.tool.clone(), price);
+            groups.entry(group).or_default().push(entry.clone());
+        }
+        for ((_, _, price), entries) in groups {
+            let earlier = entries.iter().filter(|entry| entry.place.statement.as_str() < statement);
+            let before: i64 = earlier.map(|entry| entry.tenths).sum();
+            let own = Vec::from_iter(entries.iter().filter(|entry| entry.place.statement == statement));
+            let after = before + own.iter().map(|entry| entry.tenths).sum::<i64>();
+            let mut charged: Micros = own.iter().map(|entry| entry.cost).sum();
+            let mut left = (price.saving(after) - price.saving(before)).clamp(0, charged);
+            for entry in own {
+                let part = (left * entry.cost).checked_div(charged).unwrap_or_default();
+                left -= part;
+                charged -= entry.cost;
+                self.entries.push(Entry { place: entry.place.clone(), cost: -part, price: None, tenths: 0 });
+            }
+        }
+    }
+}
