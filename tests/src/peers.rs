@@ -34,6 +34,14 @@ pub fn trestle() -> anyhow::Result<PathBuf> {
     find("AESP_TRESTLE_BIN", "trestle", "trestle")
 }
 
+/// Returns the FinOps Foundation's validator of FOCUS.
+///
+/// # Errors
+/// When it is not installed.
+pub fn focus_validator() -> anyhow::Result<PathBuf> {
+    find("AESP_FOCUS_BIN", "focus", "focus-validator")
+}
+
 /// Returns the SQLite server, which needs libraries of its own.
 ///
 /// # Errors

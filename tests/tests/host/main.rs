@@ -25,6 +25,7 @@ mod connections;
 mod contracts;
 mod controls;
 mod cost;
+mod cost_corrections;
 mod cost_reports;
 mod crash;
 mod credentials;
