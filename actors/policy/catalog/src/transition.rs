@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// The fields of the event.
-pub(crate) const DIGEST: &str = "digest";
+pub(crate) const DIGEST: &str = "contract_digest";
 pub(crate) const IN_SERVICE: &str = "in_service";
 pub(crate) const IN_SERVICE_BEFORE: &str = "in_service_before";
 /// These two are absent where the name has no default version.

@@ -7,7 +7,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use aesp_analysis::Analyser;
 use aesp_call::{Calls, Granted, tenant_access_denied};
-use aesp_catalog::{Contract, Deprecation, Filter, Origin};
+use aesp_catalog::{Contract, Deprecation, Filter, Origin, Transition};
 use aesp_governance::Entitlement;
 use aesp_proto::{
     Error, TenantId, Timestamp, actions,
@@ -159,14 +159,19 @@ impl catalog_service_server::CatalogService for Catalog {
             reason: asked.reason.chars().take(500).collect(),
         });
         let deprecation = self.base.checked(&granted, &resource, deprecation).await?;
-        let stored = self.base.change(&granted, resource, move |tx| {
+        let stored = self.base.commit_noting(&granted, &resource, move |tx| {
             let asked = asked.clone();
             let deprecation = deprecation.clone();
             Box::pin(async move {
-                Ok(aesp_catalog::deprecate(tx, owner, &asked.name, &asked.version, &deprecation).await?)
+                let transition = Transition::begin(tx, owner, &asked.name, &asked.version).await?;
+                let stored =
+                    aesp_catalog::deprecate(tx, owner, &asked.name, &asked.version, &deprecation).await?;
+                Ok((transition.fields(tx).await?, stored))
             })
         });
-        Ok(Response::new(stored.await?.to_wire(owner)))
+        let stored = Box::pin(stored).await?;
+        self.base.propagation.apply(owner).await?;
+        Ok(Response::new(stored.to_wire(owner)))
     }
 
     async fn retire_contract(
@@ -177,14 +182,19 @@ impl catalog_service_server::CatalogService for Catalog {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let owner = granted.tenant();
         let asked = entry.message;
-        let stored =
-            self.base.change(&granted, format!("contract:{}@{}", asked.name, asked.version), move |tx| {
-                let asked = asked.clone();
-                Box::pin(async move {
-                    Ok(aesp_catalog::retire(tx, owner, &asked.name, &asked.version, &asked.reason).await?)
-                })
-            });
-        Ok(Response::new(stored.await?.to_wire(owner)))
+        let resource = format!("contract:{}@{}", asked.name, asked.version);
+        let stored = self.base.commit_noting(&granted, &resource, move |tx| {
+            let asked = asked.clone();
+            Box::pin(async move {
+                let transition = Transition::begin(tx, owner, &asked.name, &asked.version).await?;
+                let stored =
+                    aesp_catalog::retire(tx, owner, &asked.name, &asked.version, &asked.reason).await?;
+                Ok((transition.fields(tx).await?, stored))
+            })
+        });
+        let stored = Box::pin(stored).await?;
+        self.base.propagation.apply(owner).await?;
+        Ok(Response::new(stored.to_wire(owner)))
     }
 
     async fn get_contract(

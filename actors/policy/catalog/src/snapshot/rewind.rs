@@ -74,7 +74,7 @@ impl Rewind {
     pub fn proof(&self, offered: &v1::OfferedContract) -> Option<&str> {
         let named = VersionName { name: offered.contract.clone(), version: offered.version.clone() };
         let proof = self.proofs.get(&named)?;
-        (proof.digest == offered.digest).then_some(proof.event.as_str())
+        (proof.digest == offered.contract_digest).then_some(proof.event.as_str())
     }
 
     /// Returns a version, as `NAME@VERSION`, that the events until then had in service and that the catalogue of that time lacks.

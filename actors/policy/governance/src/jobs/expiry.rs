@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use aesp_audit::Event;
+use aesp_catalog::Transition;
 use aesp_proto::{
     Error, TenantId, actions,
     v1::{EventType, Outcome},
@@ -107,17 +108,21 @@ async fn retire(wiring: &Wiring, tenant: TenantId, due: Vec<(String, String)>) -
         let entropy = entropy.clone();
         let due = due.clone();
         Box::pin(async move {
-            let retired = aesp_catalog::retire_due(tx, tenant, &due, now).await?;
-            let events = retired.iter().map(|row| {
+            let mut events = Vec::new();
+            for candidate in &due {
+                let (name, version) = candidate;
+                let transition = Transition::begin(tx, tenant, name, version).await?;
+                let retired =
+                    aesp_catalog::retire_due(tx, tenant, std::slice::from_ref(candidate), now).await?;
+                let Some(row) = retired.into_iter().next() else { continue };
                 let kind = EventType::ConfigurationChange;
-                let contract = row.contract();
                 let mut event =
                     Event::new(&entropy, tenant, kind, actions::CONTRACT_RETIRE, Outcome::Success);
-                event.details.resource = format!("contract:{}@{}", contract.name(), contract.version());
-                event.details.reason = row.retired_because.clone().unwrap_or_default();
-                event
-            });
-            let events = events.collect();
+                event.details.resource = format!("contract:{name}@{version}");
+                event.details.reason = row.retired_because.unwrap_or_default();
+                event.details.fields = transition.fields(tx).await?;
+                events.push(event);
+            }
             Ok::<_, Error>(((), events))
         })
     });

@@ -1,7 +1,7 @@
 //! Activates contract versions, singly or in bulk.
 
 use aesp_call::Granted;
-use aesp_catalog::StoredContract;
+use aesp_catalog::{StoredContract, Transition};
 use aesp_proto::{
     Error,
     v1::{ActivateContractsResponse, ContractActivation, ContractToActivate},
@@ -37,7 +37,7 @@ impl Catalog {
         let visible = self.analyser.check_activation(owner, &wanted.name, &wanted.version).boxed().await;
         self.base.checked(granted, &resource, visible).await?;
         let named = wanted.clone();
-        let stored = self.base.commit_governed(
+        let stored = self.base.commit_governed_noting(
             granted,
             resource,
             move |tx| {
@@ -57,11 +57,14 @@ impl Catalog {
                     let digest = (!expected_digest.is_empty()).then_some(expected_digest.as_slice());
                     let activation =
                         aesp_catalog::Activation { name: &name, version: &version, digest, by, at: now };
-                    if share_percent > 0 {
+                    let transition = Transition::begin(tx, owner, &name, &version).await?;
+                    let stored = if share_percent > 0 {
                         let percent = u8::try_from(share_percent).unwrap_or(u8::MAX);
-                        return Ok(aesp_catalog::introduce(tx, owner, activation, percent).await?);
-                    }
-                    Ok(aesp_catalog::activate(tx, owner, activation).await?)
+                        aesp_catalog::introduce(tx, owner, activation, percent).await?
+                    } else {
+                        aesp_catalog::activate(tx, owner, activation).await?
+                    };
+                    Ok((transition.fields(tx).await?, stored))
                 })
             },
         );

@@ -1,7 +1,7 @@
 //! Changes all contracts of an MCP server at once: its first drafts, an upgrade, its removal.
 
 use aesp_call::Granted;
-use aesp_catalog::{Retirement, Stage, Step, Target};
+use aesp_catalog::{Retirement, Stage, Step, Target, Transition};
 use aesp_governance::{Sort, is_approved};
 use aesp_proto::{
     Error,
@@ -139,15 +139,17 @@ impl Catalog {
         let resource = format!("contract:{name}@{version}");
         let server = server.to_owned();
         let name = name.to_owned();
-        let retired = self.base.commit(granted, resource, move |tx| {
+        let retired = self.base.commit_noting(granted, &resource, move |tx| {
             let server = server.clone();
             let name = name.clone();
             let version = version.clone();
             Box::pin(async move {
-                Ok(aesp_catalog::retire_of_server(tx, owner, &server, &name, &version, retirement).await?)
+                let transition = Transition::begin(tx, owner, &name, &version).await?;
+                aesp_catalog::retire_of_server(tx, owner, &server, &name, &version, retirement).await?;
+                Ok((transition.fields(tx).await?, ()))
             })
         });
-        retired.await
+        retired.boxed().await
     }
 
     pub(crate) async fn delete_server(
