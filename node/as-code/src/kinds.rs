@@ -18,6 +18,7 @@ mod roles;
 mod separations;
 mod servers;
 mod settings;
+mod toolsets;
 mod workflows;
 
 pub(crate) use self::{
@@ -30,7 +31,7 @@ use crate::kind::AnyKind;
 
 /// Returns the kinds in the order in which they are applied: each comes after those that it names, what restricts comes before the
 /// assignments that grant, and workflows come last so that they don't hold up the folder that introduces them.
-pub(crate) fn kinds() -> [&'static dyn AnyKind; 20] {
+pub(crate) fn kinds() -> [&'static dyn AnyKind; 21] {
     [
         &quotas::Quotas,
         &retention::Retention,
@@ -42,6 +43,7 @@ pub(crate) fn kinds() -> [&'static dyn AnyKind; 20] {
         &Servers,
         &contracts::Contracts,
         &default_versions::DefaultVersions,
+        &toolsets::Toolsets,
         &owners::Owners,
         &settings::Settings,
         &cost_settings::CostSettings,

@@ -54,7 +54,7 @@ pub(crate) enum Approval {
     },
     /// List all requests, newest first.
     History {
-        /// contract, role, policy, configuration, budget, workflow, call, override, access or server.
+        /// contract, role, policy, configuration, budget, workflow, call, override, access, server or toolset.
         #[arg(long = "type", default_value = "")]
         artifact_type: String,
         /// Only requests for this artifact, as shown in the list.

@@ -23,6 +23,7 @@ pub(crate) const FINAL: &[(&str, &str)] = &[
     ("server remove", "retires all tools of the server, and deletes its definition and secrets"),
     ("tenant delete", "deletes the tenant and destroys its keys"),
     ("tool retire", "retires the version, which can't be called again"),
+    ("toolset delete", "deletes the toolset, so that its clients lose their tools"),
 ];
 
 /// Asks on a terminal. A script, which has none, is never asked.

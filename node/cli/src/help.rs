@@ -13,7 +13,7 @@ pub(crate) const GROUPS: &[(&str, &[&str])] = &[
     ),
     (
         "Tenant and tool commands",
-        &["tenant", "import", "session", "call", "runtime", "mcp", "export", "apply"],
+        &["tenant", "toolset", "import", "session", "call", "runtime", "mcp", "export", "apply"],
     ),
     ("Permission commands", &["role", "policy", "access", "approval", "override"]),
     ("Oversight commands", &["alert", "threat", "incident", "privacy", "compliance", "cost", "witness"]),

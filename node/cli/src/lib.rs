@@ -40,6 +40,7 @@ mod tenant_config;
 mod threat;
 mod tool;
 mod tool_page;
+mod toolset;
 mod update;
 mod verbs;
 mod verify;
@@ -95,6 +96,9 @@ enum Command {
     /// Manage tool contracts.
     #[command(subcommand)]
     Tool(tool::Tool),
+    /// Manage toolsets: selections of tools, each with an MCP address of its own.
+    #[command(subcommand)]
+    Toolset(toolset::Toolset),
     /// Create draft contracts from ADM manifests or MCP servers; the same as `tool import`.
     #[command(subcommand)]
     Import(import::Import),
@@ -279,6 +283,7 @@ async fn run(mut cli: Cli, server: Box<dyn Server>) -> Result<(), Failure> {
         Command::Server(command) => Box::pin(command.run(&ctx, cli.yes, server_entries::read)).await,
         Command::Tenant(command) => command.run(&ctx).await,
         Command::Tool(command) => command.run(&ctx).await,
+        Command::Toolset(command) => Box::pin(command.run(&ctx)).await,
         Command::Import(command) => command.run(&ctx).await,
         Command::Role(command) => command.run(&ctx).await,
         Command::Access(command) => command.run(&ctx).await,

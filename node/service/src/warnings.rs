@@ -289,6 +289,7 @@ fn condition_references(view: &View, workflow: &Workflow) -> BTreeSet<Reference>
         Sort::Workflow,
         Sort::Override,
         Sort::Server,
+        Sort::Toolset,
     ]) {
         return BTreeSet::new();
     }

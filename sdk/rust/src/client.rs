@@ -33,6 +33,7 @@ use aesp_proto::{
         server_service_client::ServerServiceClient,
         session_history_service_client::SessionHistoryServiceClient,
         tenant_service_client::TenantServiceClient, threat_service_client::ThreatServiceClient,
+        toolset_service_client::ToolsetServiceClient,
     },
 };
 use tokio::time::sleep;
@@ -204,6 +205,8 @@ services! {
     audit_sinks: AuditSinkServiceClient;
     /// Returns the generated client of `ServerService`: the tenant's MCP servers.
     servers: ServerServiceClient;
+    /// Returns the generated client of `ToolsetService`: named selections of the tenant's tools.
+    toolsets: ToolsetServiceClient;
     /// Returns the generated client of `ConnectionService`: people's own accounts at MCP servers.
     connections: ConnectionServiceClient;
     /// Returns the generated client of `PlatformLogService`: the log of all logs' heads, and its witnesses.

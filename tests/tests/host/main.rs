@@ -115,6 +115,7 @@ mod telemetry;
 mod terminal;
 mod threats;
 mod tokens;
+mod toolsets;
 mod traces;
 mod tutorial;
 mod updates;

@@ -78,6 +78,16 @@ fn server(tenant_id: &str, name: &str) -> v1::CreateServerRequest {
     v1::CreateServerRequest { tenant_id: tenant_id.into(), name: name.into(), ..Default::default() }
 }
 
+fn toolset(tenant_id: &str, name: &str) -> v1::CreateToolsetRequest {
+    let definition = Some(v1::ToolsetDefinition { tools: vec!["echo".into()], ..Default::default() });
+    v1::CreateToolsetRequest {
+        tenant_id: tenant_id.into(),
+        name: name.into(),
+        definition,
+        allow_unmatched: true,
+    }
+}
+
 /// A server that uses OAuth, and that no bridge has the label for.
 fn hosted(tenant_id: &str) -> v1::CreateServerRequest {
     let oauth = Some(v1::ServerOauth::default());
@@ -334,6 +344,9 @@ impl Owned {
             ok(owner.servers().create_server(server(&tenant_id, name)).await);
         }
         ok(owner.servers().create_server(hosted(&tenant_id)).await);
+        for name in ["team", "dissolved"] {
+            ok(owner.toolsets().create_toolset(toolset(&tenant_id, name)).await);
+        }
         ok(owner.costs().create_rate_card(rate_card(&tenant_id, 0)).await);
         let identity = world.host.issue("person").await.unwrap().identity;
         until("the log is sealed", async || {
@@ -532,6 +545,23 @@ impl Owned {
             "RestartServer" => v1::RestartServerRequest { tenant_id, name: "kept".into() }.encode_to_vec(),
             "GetServerLogs" => v1::GetServerLogsRequest { tenant_id, name: "kept".into() }.encode_to_vec(),
             "DeleteServer" => v1::DeleteServerRequest { tenant_id, name: "removed".into() }.encode_to_vec(),
+            "CreateToolset" => toolset(&tenant_id, "founded").encode_to_vec(),
+            "GetToolset" => v1::GetToolsetRequest { tenant_id, name: "team".into() }.encode_to_vec(),
+            "ListToolsets" => v1::ListToolsetsRequest { tenant_id, page }.encode_to_vec(),
+            "UpdateToolset" => {
+                let definition =
+                    Some(v1::ToolsetDefinition { tools: vec!["*".into()], ..Default::default() });
+                v1::UpdateToolsetRequest { tenant_id, name: "team".into(), definition, ..Default::default() }
+                    .encode_to_vec()
+            }
+            "DeleteToolset" => {
+                v1::DeleteToolsetRequest { tenant_id, name: "dissolved".into(), restore_server: false }
+                    .encode_to_vec()
+            }
+            "GetToolsetOffer" => {
+                v1::GetToolsetOfferRequest { tenant_id, name: "team".into(), ..Default::default() }
+                    .encode_to_vec()
+            }
             "GetSession" => v1::GetSessionRequest { session_id }.encode_to_vec(),
             "ListSessions" => v1::ListSessionsRequest { tenant_id, page }.encode_to_vec(),
             "RenewSession" => v1::RenewSessionRequest { session_id }.encode_to_vec(),

@@ -13,5 +13,6 @@ mod order;
 mod past;
 mod store_budget;
 mod stream_ends;
+mod toolsets;
 mod unrecorded;
 mod withheld;

@@ -32,11 +32,13 @@ pub enum Sort {
     Access,
     /// That an MCP server is added, changed or removed.
     Server,
+    /// That a toolset is created, changed or deleted.
+    Toolset,
 }
 
 impl Sort {
     /// Every sort.
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::Contract,
         Self::Role,
         Self::Policy,
@@ -47,6 +49,7 @@ impl Sort {
         Self::Override,
         Self::Access,
         Self::Server,
+        Self::Toolset,
     ];
 
     /// Returns what it is to change this setting of a tenant.
@@ -69,6 +72,7 @@ impl Sort {
             Self::Override => "override",
             Self::Access => "access",
             Self::Server => "server",
+            Self::Toolset => "toolset",
         }
     }
 }
@@ -95,7 +99,7 @@ impl FromStr for Sort {
 pub struct Artifact {
     /// What it is.
     pub sort: Sort,
-    /// What conditions of workflows name: the tool, the role, the setting, the policy, the workflow or the server.
+    /// What conditions of workflows name: the tool, the role, the setting, the policy, the workflow, the server or the toolset.
     pub name: String,
     /// Distinguishes it from all others of its sort, for people too.
     pub id: String,

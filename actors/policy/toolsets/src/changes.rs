@@ -16,8 +16,8 @@ use crate::{
 /// How many toolsets a tenant may store.
 const MAX_TOOLSETS: usize = 1_000;
 /// The fields of a change's audit event that have the digests of the definitions after and before it. Absent where there is none.
-pub(crate) const DIGEST: &str = "digest";
-pub(crate) const DIGEST_BEFORE: &str = "digest_before";
+pub(crate) const DIGEST: &str = "definition_digest";
+pub(crate) const DIGEST_BEFORE: &str = "definition_digest_before";
 
 /// The fields of an audit event.
 type Fields = Vec<(String, String)>;
@@ -98,8 +98,14 @@ impl Change {
             |definition: &Definition| Offer::new(Cow::Borrowed(definition), catalog, servers).problems();
         let known = before.map(|before| problems_of(&before.definition)).unwrap_or_default();
         let problems = problems_of(&self.definition);
-        let is_obstacle =
-            |problem: &&Problem| !self.allows_unmatched || matches!(problem, Problem::Clash { .. });
+        let is_obstacle = |problem: &&Problem| match problem {
+            Problem::Clash { .. } => true,
+            // Its tools may still be drafts.
+            Problem::Unmatched { field, entry } if *field == "servers" && servers.get(entry).is_some() => {
+                false
+            }
+            Problem::Unmatched { .. } => !self.allows_unmatched,
+        };
         let obstacle = problems.difference(&known).find(is_obstacle);
         obstacle.map_or(Ok(()), |problem| Err(refusal(problem, catalog)))
     }

@@ -43,6 +43,8 @@ mod offer;
 mod past;
 mod problems;
 mod selection;
+#[cfg(test)]
+mod tests;
 mod toolset;
 mod toolsets;
 mod wire;

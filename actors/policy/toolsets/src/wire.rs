@@ -35,7 +35,7 @@ impl Present {
         };
         if let Some(stored) = self.toolsets.get(name) {
             toolset.of_server = false;
-            toolset.digest.clone_from(&stored.digest);
+            toolset.definition_digest.clone_from(&stored.digest);
             toolset.revision = stored.revision;
             toolset.created_at_ms = stored.created_at.0;
             toolset.updated_at_ms = stored.updated_at.0;
@@ -82,7 +82,7 @@ impl Offer<'_> {
                 name: self.name_of(default).to_owned(),
                 contract: one.contract().name().to_owned(),
                 version: one.contract().version().to_string(),
-                digest: one.contract().digest().to_string(),
+                contract_digest: one.contract().digest().to_string(),
                 kind: self.kind_of(one).to_owned(),
                 is_default: one.contract().digest() == default.contract().digest(),
                 event_id: String::new(),

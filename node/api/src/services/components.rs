@@ -9,7 +9,7 @@ use super::{
     Base, access, access_evaluation::AccessEvaluation, access_report, agent, alerts, approval_links, audit,
     audit_sinks, authentication, authorization, catalog, compliance, configuration, connections, cost,
     credentials, directory, governance, identity, lifecycle, lint, platform_log, policy, privacy, providers,
-    retention, reviews, runtime, saml::Saml, scim, separation, servers, session_history, threat,
+    retention, reviews, runtime, saml::Saml, scim, separation, servers, session_history, threat, toolsets,
 };
 
 /// The call path.
@@ -310,6 +310,10 @@ impl Components {
 
     pub fn session_history_service(&self) -> session_history::SessionHistories {
         session_history::SessionHistories { base: self.base.clone() }
+    }
+
+    pub fn toolsets_service(&self) -> toolsets::Toolsets {
+        toolsets::Toolsets { base: self.base.clone(), index: self.audit.index.clone() }
     }
 
     pub fn tenant_service(&self) -> Tenants {

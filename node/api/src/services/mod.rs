@@ -49,6 +49,7 @@ mod servers;
 mod session_history;
 mod threat;
 mod tiles;
+mod toolsets;
 mod usage;
 mod warnings;
 
@@ -83,6 +84,7 @@ use aesp_proto::v1::{
     scim_service_server::ScimServiceServer, separation_of_duty_service_server::SeparationOfDutyServiceServer,
     server_service_server::ServerServiceServer, session_history_service_server::SessionHistoryServiceServer,
     tenant_service_server::TenantServiceServer, threat_service_server::ThreatServiceServer,
+    toolset_service_server::ToolsetServiceServer,
 };
 use tonic::{codec::CompressionEncoding, service::Routes};
 
@@ -109,6 +111,7 @@ pub fn routes(components: &Components, message_bytes: usize) -> Routes {
         .add_service(limited!(RuntimeServiceServer::new(components.runtime_service())))
         .add_service(limited!(CatalogServiceServer::new(components.catalog_service())))
         .add_service(limited!(ServerServiceServer::new(components.servers_service())))
+        .add_service(limited!(ToolsetServiceServer::new(components.toolsets_service())))
         .add_service(limited!(EnterpriseAuthorizationServiceServer::new(components.authorization_service())))
         .add_service(limited!(EnterpriseConfigurationServiceServer::new(components.configuration_service())))
         .add_service(limited!(EnterpriseIdentityServiceServer::new(components.identity_service())))
