@@ -30,6 +30,9 @@ pub struct Task {
     pub id: RequestId,
     /// The tool that it calls.
     pub tool: String,
+    /// The toolset that its call goes through.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub toolset: Option<String>,
     /// When it was created.
     pub created_at: Timestamp,
     /// When its state last changed.
@@ -96,7 +99,15 @@ pub enum TaskEvent {
 impl Task {
     fn new(id: RequestId, tool: String, now: Timestamp) -> Self {
         let state = TaskState::Working;
-        Self { id, tool, created_at: now, updated_at: now, state, leased_until: now.plus(LEASE) }
+        Self {
+            id,
+            tool,
+            toolset: None,
+            created_at: now,
+            updated_at: now,
+            state,
+            leased_until: now.plus(LEASE),
+        }
     }
 
     /// Applies an event at `now`. Returns whether the task has changed.
@@ -123,8 +134,13 @@ impl Sessions {
     ///
     /// # Errors
     /// The store's.
-    pub async fn create_task(&self, key: TaskKey, tool: String) -> Result<Task, Error> {
-        let task = Task::new(key.id, tool, self.now());
+    pub async fn create_task(
+        &self,
+        key: TaskKey,
+        tool: String,
+        toolset: Option<String>,
+    ) -> Result<Task, Error> {
+        let task = Task { toolset, ..Task::new(key.id, tool, self.now()) };
         let stored = self.0.context.store.run(move |tx| {
             let task = task.clone();
             Box::pin(async move {

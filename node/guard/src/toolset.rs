@@ -39,9 +39,13 @@ pub fn header_value(name: &str) -> HeaderValue {
 /// Returns the toolset that a request names. An empty or malformed header names one that doesn't exist, so it never widens a request.
 #[must_use]
 pub fn named(headers: &HeaderMap) -> Option<Arc<str>> {
-    let decoded = percent_decode(headers.get(HEADER)?.as_bytes()).decode_utf8_lossy();
-    let name: String = decoded.chars().take(MAX_CHARACTERS).collect();
-    Some(name.into())
+    Some(decode(headers.get(HEADER)?.as_bytes()).into())
+}
+
+/// Returns a toolset's name from its percent-encoded form in the header or in a path.
+#[must_use]
+pub fn decode(encoded: &[u8]) -> String {
+    percent_decode(encoded).decode_utf8_lossy().chars().take(MAX_CHARACTERS).collect()
 }
 
 /// Refuses an action that a toolset doesn't serve.

@@ -2,7 +2,10 @@ use std::time::Duration;
 
 use aesp_call::{Caller, Shown};
 use aesp_identity::{CredentialKind, kind::ApiKey};
-use aesp_node_guard::guard::{CORRELATION_HEADER, bearer};
+use aesp_node_guard::{
+    guard::{CORRELATION_HEADER, bearer},
+    toolset,
+};
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Error,
@@ -80,6 +83,8 @@ impl Logins {
     async fn log_in(&self, key: &str, headers: &HeaderMap, peer: &PeerInfo) -> Result<Login, Error> {
         let mut anonymous = headers.clone();
         anonymous.remove(header::AUTHORIZATION);
+        // The login serves the key at every address.
+        anonymous.remove(toolset::HEADER);
         // Whoever shows the API key next may have another key, or none.
         let peer = PeerInfo { shown: Shown::Nothing, ..peer.clone() };
         let services = self.inside.as_client(&anonymous, &peer);

@@ -18,13 +18,16 @@ pub struct PeerInfo {
     pub identity: Option<Arc<PeerIdentity>>,
     /// What this request shows of a key of its sender's.
     pub shown: Shown,
+    /// Whether this request came to a toolset's MCP endpoint, which alone takes the tokens that are bound to a toolset.
+    pub at_toolset: bool,
 }
 
 impl PeerInfo {
     pub(super) fn new(remote: SocketAddr, identity: Option<Arc<PeerIdentity>>) -> Self {
         let digest = identity.as_ref().and_then(|known| HEXLOWER.decode(known.fingerprint.as_bytes()).ok());
         let key = digest.and_then(|digest| digest.try_into().ok()).map(ClientKey::Certificate);
-        Self { remote: Some(remote), identity, shown: key.map_or(Shown::Nothing, Shown::Certificate) }
+        let shown = key.map_or(Shown::Nothing, Shown::Certificate);
+        Self { remote: Some(remote), identity, shown, at_toolset: false }
     }
 }
 

@@ -253,7 +253,9 @@ fn as_received(from: Incarnation, request: ForwardedRequest) -> Result<Request<B
         Some(Credentials::Voucher(word)) => voucher = Some(word),
         None => return Err(Error::new(ErrorCode::AuthenticationFailed, "no credentials were forwarded")),
     }
-    received.extensions_mut().insert(PeerInfo { remote, identity: None, shown: Shown::Elsewhere });
+    // The node that received the request has checked where its token may be used.
+    let peer = PeerInfo { remote, identity: None, shown: Shown::Elsewhere, at_toolset: true };
+    received.extensions_mut().insert(peer);
     received.extensions_mut().insert(Forwarded { gateway: from, voucher });
     Ok(received)
 }

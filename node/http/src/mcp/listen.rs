@@ -231,6 +231,16 @@ impl Listener {
         }
     }
 
+    /// Notifies the client of a deleted toolset of the lists that had entries. It then asks for them, and learns why they are gone.
+    fn withdraw(&mut self) {
+        for (of, list) in LISTS.into_iter().zip(self.lists) {
+            if list != Fingerprint::default() {
+                let notice = list_changed(of, self.subscription.as_ref());
+                self.waiting.push_back(event(notice.to_json().as_bytes()));
+            }
+        }
+    }
+
     /// Listens to the resources that the session's client wants to hear of now.
     fn follow(&mut self) {
         if let Some(subscribed) = &mut self.subscribed {
@@ -253,6 +263,10 @@ impl Listener {
         let handles = &endpoint.front.handles;
         let caller = &self.client.caller;
         let view = handles.views.get(caller.tenant()).await?;
+        if let Some(error) = view.offer_to(caller).err() {
+            self.withdraw();
+            return Err(error);
+        }
         let changes = self.view.take().and_then(|before| handles.calls.list_changes(caller, &before, &view));
         for (number, of) in LISTS.into_iter().enumerate() {
             if !wanted[number] {

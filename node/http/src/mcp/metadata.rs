@@ -12,7 +12,9 @@ use serde_json::json;
 use super::{endpoint::Endpoint, threshold::host};
 use crate::problem::problem;
 
-/// Names the issuer of the tokens that the endpoint accepts.
+const WELL_KNOWN: &str = "/.well-known/oauth-protected-resource";
+
+/// Names the issuer of the tokens that the endpoint accepts. It answers alike for every toolset's name, so it doesn't show which exist.
 ///
 /// Source: RFC 9728 §2, §3: `resource` is the address that the client used.
 pub(super) async fn serve(State(endpoint): State<Arc<Endpoint>>, request: Request) -> Response {
@@ -26,14 +28,18 @@ pub(super) async fn serve(State(endpoint): State<Arc<Endpoint>>, request: Reques
 }
 
 /// Returns the endpoint's path as the client wrote it.
-fn path(request: &Request) -> &'static str {
-    if request.uri().path().ends_with("/mcp/") { "/mcp/" } else { "/mcp" }
+fn path(request: &Request) -> &str {
+    let path = request.uri().path();
+    match path.strip_prefix(WELL_KNOWN).unwrap_or(path) {
+        "" | "/" => "/mcp",
+        path => path,
+    }
 }
 
 /// Returns the address of the metadata for a request to the endpoint.
 pub(super) fn address(request: &Request) -> String {
     let host = host(request).unwrap_or_default();
-    format!("https://{host}/.well-known/oauth-protected-resource{}", path(request))
+    format!("https://{host}{WELL_KNOWN}{}", path(request))
 }
 
 /// Refuses somebody who is not known, and says where to become known: at this [`address`].
@@ -44,6 +50,8 @@ pub(super) fn challenge(metadata: &str, shown: bool, error: &Error) -> Response 
     if response.status() != 401 {
         return response;
     }
+    // A toolset's name is the client's text, and must not end the quotes.
+    let metadata = metadata.replace('"', "%22").replace('\\', "%5C");
     let mut value = format!("Bearer resource_metadata=\"{metadata}\"");
     let code = match error.code() {
         ErrorCode::MfaRequired => Some("insufficient_user_authentication"),
@@ -70,6 +78,22 @@ mod tests {
         let response = challenge(&address(&request), shown, error);
         let value = response.headers().get(header::WWW_AUTHENTICATE);
         value.map(|value| value.to_str().unwrap().to_owned()).unwrap_or_default()
+    }
+
+    #[test]
+    fn each_address_has_its_own_metadata() {
+        let request = |path: &str| {
+            Request::get(format!("https://host.example{path}")).body(axum::body::Body::empty()).unwrap()
+        };
+        for endpoint in ["/mcp", "/mcp/", "/mcp/sales", "/mcp/my%20team/", "/mcp/mcp/"] {
+            let metadata = format!("{WELL_KNOWN}{endpoint}");
+            assert_eq!(address(&request(endpoint)), format!("https://host.example{metadata}"));
+            assert_eq!(path(&request(&metadata)), endpoint);
+        }
+        assert_eq!(path(&request(WELL_KNOWN)), "/mcp");
+        let unknown = Error::new(ErrorCode::AuthenticationFailed, "no credentials were presented");
+        let response = challenge(r#"/a"b\"#, false, &unknown);
+        assert_eq!(response.headers()[header::WWW_AUTHENTICATE], "Bearer resource_metadata=\"/a%22b%5C\"");
     }
 
     #[test]

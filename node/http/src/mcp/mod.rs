@@ -1,10 +1,11 @@
-//! The MCP endpoint: streamable HTTP at `/mcp`, on any node.
+//! The MCP endpoint: streamable HTTP at `/mcp`, and at `/mcp/NAME` for a toolset, on any node.
 //!
 //! `aesp-mcp` parses and writes the messages; requests go to `AgentService`. A client that sends `initialize` gets its own AESP session,
 //! which it can reach through any node. All other clients use their account's default session. An account has only one at a time across the
 //! cluster, so a call repeated with the same idempotency key finds the original from any node.
 //!
-//! A session's MCP revision is stored in its metadata, and content is converted for older revisions.
+//! A session's MCP revision and toolset are stored in its metadata. Content is converted for older revisions, and a session is refused at
+//! any other address than the one where it began.
 
 mod answers;
 mod batch;
@@ -30,6 +31,7 @@ mod subscribed;
 mod task_runner;
 mod tasks;
 mod threshold;
+mod toolset;
 mod unanswered;
 
 use std::sync::Arc;
@@ -45,6 +47,7 @@ use super::{Front, with_slashes};
 use endpoint::Endpoint;
 
 pub use conversations::Conversations;
+pub(crate) use toolset::toolset_segment;
 
 /// Returns the routes of the endpoint.
 pub(super) fn router(
@@ -54,10 +57,13 @@ pub(super) fn router(
 ) -> Result<Router, prometheus::Error> {
     let endpoint = Arc::new(Endpoint::new(front, config, registry)?);
     let knock = middleware::from_fn_with_state(Arc::clone(&endpoint), threshold::knock);
+    let methods = post(post::post).get(listen::get).delete(endpoint::delete);
     let routes = with_slashes([
-        ("/mcp", post(post::post).get(listen::get).delete(endpoint::delete)),
+        ("/mcp", methods.clone()),
+        ("/mcp/{toolset}", methods),
         // Clients look beside the path first, then at the root.
         ("/.well-known/oauth-protected-resource/mcp", get(metadata::serve)),
+        ("/.well-known/oauth-protected-resource/mcp/{toolset}", get(metadata::serve)),
         ("/.well-known/oauth-protected-resource", get(metadata::serve)),
     ]);
     Ok(routes.route_layer(knock).with_state(endpoint))

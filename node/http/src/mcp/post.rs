@@ -158,6 +158,9 @@ impl Endpoint {
                 Err(error) => return mcp_request.failed(&error),
             }
         }
+        if let Err(refused) = self.check_toolset(&mcp_request).await {
+            return refused;
+        }
         self.metrics.messages.with_label_values(&[&method, mcp_request.revision.as_str()]).inc();
         self.serve(mcp_request, asked).await.unwrap_or_else(|refused| refused)
     }

@@ -1,8 +1,8 @@
-use std::time::Duration;
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use aesp_mcp::{Capabilities, Revision};
 use aesp_proto::{
-    Error, PrincipalId,
+    Error, ErrorCode, PrincipalId,
     v1::{
         CreateSessionRequest, DestroySessionRequest, RenewSessionRequest, Session,
         agent_service_client::AgentServiceClient,
@@ -28,10 +28,12 @@ pub(super) struct Sessions {
 }
 
 /// A session that its client keeps.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 struct Kept {
     until: Instant,
     terms: Terms,
+    /// The toolset at whose address it began.
+    toolset: Option<Arc<str>>,
 }
 
 /// What `initialize` settled. It is in the session's metadata, so every node knows it.
@@ -45,6 +47,7 @@ pub(super) struct Terms {
 /// Their names in the metadata.
 const REVISION: &str = "mcp.revision";
 const CAPABILITIES: &str = "mcp.capabilities";
+const TOOLSET: &str = "mcp.toolset";
 
 #[derive(Clone)]
 struct DefaultSession {
@@ -65,7 +68,11 @@ fn until(session: &Session) -> Instant {
 fn kept(session: &Session) -> Kept {
     let capabilities = session.metadata.get(CAPABILITIES).map(|text| Capabilities::from_text(text));
     let revision = session.metadata.get(REVISION).map(|name| Revision::negotiate(name));
-    Kept { until: until(session), terms: Terms { revision, capabilities: capabilities.unwrap_or_default() } }
+    Kept {
+        until: until(session),
+        terms: Terms { revision, capabilities: capabilities.unwrap_or_default() },
+        toolset: session.metadata.get(TOOLSET).map(|name| Arc::from(name.as_str())),
+    }
 }
 
 impl Sessions {
@@ -80,11 +87,11 @@ impl Sessions {
         revision: Revision,
         capabilities: Capabilities,
     ) -> Result<String, Error> {
-        let metadata = [
+        let mut metadata = HashMap::from([
             (REVISION.to_owned(), revision.as_str().to_owned()),
             (CAPABILITIES.to_owned(), capabilities.to_text()),
-        ]
-        .into();
+        ]);
+        metadata.extend(client.caller.toolset().map(|name| (TOOLSET.to_owned(), name.to_owned())));
         let request = CreateSessionRequest { metadata, ..CreateSessionRequest::default() };
         let created = agent(client).create_session(request).await;
         let created = created.map_err(|status| Error::from_status(&status))?.into_inner();
@@ -112,6 +119,13 @@ impl Sessions {
                 .renewed
                 .get_or_insert_async(&key, async { Box::pin(renew(client, named)).await })
                 .await?;
+            if kept.toolset.as_deref() != client.caller.toolset() {
+                return Err(Error::new(
+                    ErrorCode::SessionInvalid,
+                    "the session belongs to another address of this Host",
+                )
+                .remedy("send initialize to this address"));
+            }
             if Instant::now() < kept.until {
                 return Ok(kept);
             }
@@ -147,6 +161,7 @@ impl Sessions {
 
     /// Ends a client's session, with what runs in it.
     pub(super) async fn end(&self, client: &HttpCaller, session: &str) -> Result<(), Error> {
+        self.kept(client, session).await?;
         self.forget(client, session);
         let request = DestroySessionRequest { session_id: session.to_owned(), force: true };
         let ended = agent(client).destroy_session(request).await;

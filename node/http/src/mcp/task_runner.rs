@@ -73,13 +73,21 @@ impl Endpoint {
         mut request: InvokeRequest,
     ) -> Result<(Task, Runner), Error> {
         let handles = &self.front.handles;
-        let tenant = mcp_request.client.caller.tenant();
-        if !handles.calls.mcp_names(&mcp_request.client.caller).await?.has(&target.name) {
+        let caller = &mcp_request.client.caller;
+        let tenant = caller.tenant();
+        // A toolset's short name may mean another tool by the time the result is read.
+        let tool = handles
+            .calls
+            .mcp_names(caller)
+            .await?
+            .find(&target.name)
+            .map(|tool| tool.contract().name().to_owned());
+        let Some(tool) = tool else {
             return Err(Error::new(
                 ErrorCode::ToolNotFound,
                 "there is no such tool, or it is not offered to you",
             ));
-        }
+        };
         handles.calls.drain().check_takes_calls()?;
         let slot = self.tasks.take(tenant)?;
         request.session_id = self.sessions.of(&mcp_request.client, mcp_request.named.as_deref()).await?;
@@ -88,7 +96,7 @@ impl Endpoint {
             session: session_id(&request.session_id)?,
             id: RequestId::random(&handles.entropy),
         };
-        let task = handles.sessions.create_task(key, target.name.clone()).await?;
+        let task = handles.sessions.create_task(key, tool, caller.toolset().map(str::to_owned)).await?;
         let runner = Runner {
             endpoint: Arc::clone(self),
             mcp_request: mcp_request.clone(),

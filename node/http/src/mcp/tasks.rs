@@ -145,7 +145,8 @@ impl Inquiry {
         let tenant = self.mcp_request.client.caller.tenant();
         let sessions = &self.endpoint.front.handles.sessions;
         let tasks = sessions.list_tasks(tenant, session_id(&self.session)?, after, PAGE).await?;
-        let all: Vec<_> = tasks.iter().map(|task| shown(self.mcp_request.revision, task)).collect();
+        let own = tasks.iter().filter(|task| self.began_here(task));
+        let all: Vec<_> = own.map(|task| shown(self.mcp_request.revision, task)).collect();
         let mut page = json!({ "tasks": all });
         if let Some(last) = tasks.get(PAGE - 1) {
             page["nextCursor"] = last.id.to_string().into();
@@ -172,7 +173,13 @@ impl Inquiry {
             session: session_id(&self.session)?,
             id: id.parse().map_err(|_| unknown_task())?,
         };
-        self.endpoint.front.handles.sessions.step_task(key, event).await?.ok_or_else(unknown_task)
+        let task = self.endpoint.front.handles.sessions.step_task(key, event).await?;
+        task.filter(|task| self.began_here(task)).ok_or_else(unknown_task)
+    }
+
+    /// Returns whether a task began at this address. An account's default session has the tasks of all addresses.
+    fn began_here(&self, task: &Task) -> bool {
+        task.toolset.as_deref() == self.mcp_request.client.caller.toolset()
     }
 
     /// Returns what a task waits for, by the ids under which the answers are expected.

@@ -9,7 +9,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 
-use super::endpoint::Endpoint;
+use super::{endpoint::Endpoint, toolset};
 use crate::problem::problem;
 
 const ALLOWED_HEADERS: &str =
@@ -17,7 +17,11 @@ const ALLOWED_HEADERS: &str =
 const EXPOSED_HEADERS: &str = "mcp-session-id, www-authenticate, retry-after";
 
 /// Admits a request that names one of the endpoint's hosts and, if a browser sent it, comes from an allowed origin.
-pub(super) async fn knock(State(endpoint): State<Arc<Endpoint>>, request: Request, next: Next) -> Response {
+pub(super) async fn knock(
+    State(endpoint): State<Arc<Endpoint>>,
+    mut request: Request,
+    next: Next,
+) -> Response {
     let origin = request.headers().get(header::ORIGIN).cloned();
     let shown = origin.as_ref().map(|origin| origin.to_str().unwrap_or_default());
     // Whoever names it twice names it the same way.
@@ -30,6 +34,9 @@ pub(super) async fn knock(State(endpoint): State<Arc<Endpoint>>, request: Reques
     }
     let mut response = if request.method() == Method::OPTIONS {
         StatusCode::NO_CONTENT.into_response()
+    } else if let Err(error) = toolset::direct(&mut request) {
+        endpoint.count_rejection(request.extensions(), "toolset");
+        problem(&error)
     } else {
         next.run(request).await
     };
