@@ -9,7 +9,9 @@ use std::{
     task::{Context as TaskContext, Poll},
 };
 
-use aesp_call::{Authenticator, Caller, Calls, MAY_HAVE_RUN, Source, Views, invites_retry};
+use aesp_call::{
+    Authenticator, Caller, Calls, MAY_HAVE_RUN, Means, Source, Views, bound_to_toolset, invites_retry,
+};
 use aesp_cluster::Lease;
 use aesp_identity::Tokens;
 use aesp_node_tls::PeerInfo;
@@ -203,7 +205,16 @@ impl Guard {
         source: &Source,
     ) -> Result<Caller, Error> {
         match (token, &peer.identity) {
-            (Some(token), _) => self.authenticator.by_token(token, source.clone()).await,
+            (Some(token), _) => {
+                let caller = self.authenticator.by_token(token, source.clone()).await?;
+                // A header can name the token's toolset at any endpoint.
+                if !peer.at_toolset
+                    && matches!(caller.means(), Means::Token(claims) if claims.toolset.is_some())
+                {
+                    return Err(self.authenticator.refused(bound_to_toolset(), source, "token"));
+                }
+                Ok(caller)
+            }
             (None, Some(identity)) => {
                 self.authenticator.by_certificate(&identity.identity, source.clone()).await
             }

@@ -29,6 +29,12 @@ impl Fingerprint {
         Self::new(keys, "family", credential, credential.secret().family())
     }
 
+    /// As [`Fingerprint::of_family`], for a family that is bound to a toolset. It differs so that a release without toolsets refuses the
+    /// family's tokens, where it would refresh them into unbound ones.
+    pub(crate) fn of_bound_family<K: CredentialKind>(keys: &TenantKeys, credential: &Credential<K>) -> Self {
+        Self::new(keys, "bound family", credential, credential.secret().family())
+    }
+
     /// Returns the fingerprint of a client's name, which may be kilobytes long.
     pub(crate) fn of_client(keys: &TenantKeys, name: &str) -> Self {
         Self(keys.digest(format!("client\0{name}").as_bytes()))

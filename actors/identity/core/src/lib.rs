@@ -9,6 +9,7 @@
 //! memory and are consulted on every request.
 
 mod accounts;
+mod audience;
 mod care;
 mod certificates;
 mod claims;
@@ -48,6 +49,7 @@ pub use accounts::{
     Page, api_keys, create_first_administrator, create_principal, create_service_account, find,
     get_principal, last_use, list, revoke_principal, rotate_api_key, set_terms,
 };
+pub use audience::{Audience, BEYOND_GRANT, bind_login};
 pub use care::{Care, Exemption, care_of, disable_unused, enable, hand_over, set_care};
 pub use certificates::{bind_certificate, certificate_principal, unbind_certificate};
 pub use claims::{Claims, Represented, issuer_of};

@@ -48,6 +48,8 @@ pub struct Grant {
     pub proof: Option<Proof>,
     /// The key that its tokens are bound to.
     pub key: Option<ClientKey>,
+    /// The only toolset that its access token is good for.
+    pub toolset: Option<String>,
 }
 
 /// Logs a principal in with its API key.
@@ -148,6 +150,7 @@ pub(crate) async fn begin_family(
         proof,
         came_of: came_of.flatten(),
         key: lifetime.key,
+        toolset: None,
     };
     tx.put(tenant, &token.id(), &row).await?;
     let mut care = crate::care_of(tx, tenant, principal.id).await?;
@@ -163,6 +166,7 @@ pub(crate) async fn begin_family(
         idle: Duration::ZERO,
         proof: row.proof,
         key: row.key,
+        toolset: None,
     })
 }
 

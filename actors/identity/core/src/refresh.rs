@@ -115,6 +115,7 @@ pub async fn refresh(
         idle,
         proof: row.proof,
         key,
+        toolset: row.toolset,
     });
     Ok(if is_current { Refresh::Granted(grant) } else { Refresh::Repeated(grant) })
 }
@@ -180,8 +181,12 @@ pub(crate) async fn authentic_family(
     token: &RefreshToken,
 ) -> Result<RefreshFamilyRow, Error> {
     let keys = keys_or_decoy(tx, token.tenant()).await?;
-    let presented = Fingerprint::of_family(&keys, token);
     let row = find_row(tx.get::<RefreshFamilyRow>(token.tenant(), &token.id()).await)?;
+    let presented = if row.as_ref().is_some_and(|row| row.toolset.is_some()) {
+        Fingerprint::of_bound_family(&keys, token)
+    } else {
+        Fingerprint::of_family(&keys, token)
+    };
     let matches = row.as_ref().map_or(&Fingerprint::absent(), |row| &row.family).matches(&presented);
     match row {
         Some(row) if matches => Ok(row),

@@ -199,6 +199,9 @@ pub(crate) struct RefreshFamilyRow {
     /// The client's key, without which nobody uses the family's tokens.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) key: Option<ClientKey>,
+    /// The only toolset that the family's access tokens are good for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) toolset: Option<String>,
 }
 
 /// A key that signs access tokens, by its id (`kid`), under the platform.

@@ -200,7 +200,8 @@ impl Tokens {
         let key = grant.key;
         let claims = self.claims(&grant.principal, style, entropy, now);
         let expires_at = claims.expires_at.min(whole_seconds(grant.refresh_expires_at));
-        self.sign(Claims { family, proof, key, expires_at, ..claims }, style)
+        let toolset = grant.toolset.clone().or_else(|| style.toolset.clone());
+        self.sign(Claims { family, proof, key, expires_at, toolset, ..claims }, style)
     }
 
     /// Issues an access token by which `actor` acts for the subject of another one, no longer than that one lives. It ends with the
@@ -232,7 +233,7 @@ impl Tokens {
             family: subject.family,
             proof: subject.proof.clone(),
             key,
-            toolset: subject.toolset.clone(),
+            toolset: subject.toolset.clone().or_else(|| style.toolset.clone()),
             ..own
         };
         self.sign(claims, style)

@@ -17,8 +17,12 @@ const LIFE: Duration = Duration::from_secs(60);
 /// Source: RFC 6749 §4.1.2 and §10.5.
 #[derive(Serialize, Deserialize)]
 pub struct Code {
+    /// The token for which the client's tokens are had.
     #[serde(rename = "t")]
-    refresh_token: String,
+    pub refresh_token: String,
+    /// The only toolset that the user has let the client use.
+    #[serde(rename = "s", default, skip_serializing_if = "Option::is_none")]
+    pub toolset: Option<String>,
     #[serde(rename = "c")]
     client: String,
     #[serde(rename = "r")]
@@ -57,6 +61,7 @@ impl Code {
     ) -> String {
         let code = Self {
             refresh_token,
+            toolset: request.toolset.clone(),
             client: sha256(&request.client_id),
             redirect_uri: request.redirect_uri.clone(),
             challenge: request.challenge.clone(),
@@ -65,11 +70,11 @@ impl Code {
         seal.seal(PURPOSE, &code)
     }
 
-    /// Returns the refresh token for which the tokens are had.
+    /// Opens a code for the client that asked for it.
     ///
     /// # Errors
     /// [`ErrorKind::InvalidGrant`], whatever is wrong.
-    pub fn redeem(shown: Redemption<'_>, seal: &Seal, now: Timestamp) -> Result<String, Error> {
+    pub fn redeem(shown: Redemption<'_>, seal: &Seal, now: Timestamp) -> Result<Self, Error> {
         let code = seal.open::<Self>(PURPOSE, shown.code);
         let good = code.filter(|code| {
             now < code.until
@@ -79,7 +84,7 @@ impl Code {
         });
         let refused =
             || Error::new(ErrorKind::InvalidGrant, "the code is not good for this client, or no longer");
-        good.map(|code| code.refresh_token).ok_or_else(refused)
+        good.ok_or_else(refused)
     }
 }
 
@@ -98,6 +103,7 @@ mod tests {
             client_name: String::new(),
             redirect_uri: "https://app.example/cb".into(),
             state: None,
+            toolset: Some("support".into()),
             // RFC 7636, appendix B.
             challenge: "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM".into(),
         };
@@ -108,7 +114,9 @@ mod tests {
             redirect_uri: "https://app.example/cb",
             verifier: "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk",
         };
-        assert_eq!(Code::redeem(good, &seal, NOW), Ok("token".into()));
+        let opened = Code::redeem(good, &seal, NOW).unwrap();
+        assert_eq!(opened.refresh_token, "token");
+        assert_eq!(opened.toolset, request.toolset);
         for (shown, at) in [
             (good, NOW.plus(LIFE)),
             (Redemption { client_id: "other", ..good }, NOW),
@@ -117,8 +125,8 @@ mod tests {
             (Redemption { code: "made-up", ..good }, NOW),
         ] {
             assert_eq!(
-                Code::redeem(shown, &seal, at).map_err(|error| error.kind),
-                Err(ErrorKind::InvalidGrant)
+                Code::redeem(shown, &seal, at).err().map(|error| error.kind),
+                Some(ErrorKind::InvalidGrant)
             );
         }
     }

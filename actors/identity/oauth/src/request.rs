@@ -7,9 +7,13 @@ use crate::{Error, ErrorKind, Registration};
 
 const MAX_VALUE_BYTES: usize = 8 * 1024;
 
-/// The parameters of a request, each once.
+/// The parameters of a request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Parameters(BTreeMap<String, String>);
+pub struct Parameters {
+    single: BTreeMap<String, String>,
+    /// The one parameter that may be repeated (RFC 8707 §2).
+    resources: Vec<String>,
+}
 
 impl Parameters {
     /// Reads a query or a form.
@@ -19,24 +23,31 @@ impl Parameters {
     ///
     /// Source: RFC 6749 §3.1.
     pub fn read(text: &str) -> Result<Self, Error> {
-        let mut read = BTreeMap::new();
+        let mut read = Self::default();
         for (name, value) in form_urlencoded::parse(text.as_bytes()) {
             let refused = |what: &str| Err(Error::new(ErrorKind::InvalidRequest, what));
             if value.len() > MAX_VALUE_BYTES {
                 return refused("a parameter is longer than 8 kB");
             }
-            // The one that may come again (RFC 8707 §2); tokens are of this Host's one resource anyway.
-            if read.insert(name.to_string(), value.into_owned()).is_some() && name != "resource" {
+            if name == "resource" {
+                read.resources.extend((!value.is_empty()).then(|| value.into_owned()));
+            } else if read.single.insert(name.into_owned(), value.into_owned()).is_some() {
                 return refused("a parameter is repeated");
             }
         }
-        Ok(Self(read))
+        Ok(read)
+    }
+
+    /// Returns the values of `resource` that are not empty.
+    #[must_use]
+    pub fn resources(&self) -> &[String] {
+        &self.resources
     }
 
     /// Returns a parameter; an empty one is none.
     #[must_use]
     pub fn get(&self, name: &str) -> Option<&str> {
-        self.0.get(name).map(String::as_str).filter(|value| !value.is_empty())
+        self.single.get(name).map(String::as_str).filter(|value| !value.is_empty())
     }
 
     /// Returns a parameter that must be there.
@@ -61,19 +72,22 @@ pub struct AuthorizationRequest {
     pub redirect_uri: String,
     /// What the client wants back with it.
     pub state: Option<String>,
+    /// The only toolset that it wants to use.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub toolset: Option<String>,
     /// The digest of what the client will show for the code.
     pub(crate) challenge: String,
 }
 
 impl AuthorizationRequest {
-    /// Reads a request of the client that its `client_id` names. `is_here` returns whether a resource is one of this Host.
+    /// Reads a request of the client that its `client_id` names. `toolset` is what its resources name, or why they are refused.
     ///
     /// # Errors
     /// Why not, and, once it is certain that the client is known and takes its answers there, where to say so.
     pub fn read(
         parameters: &Parameters,
         client: Registration,
-        is_here: impl Fn(&Url) -> bool,
+        toolset: Result<Option<String>, Error>,
     ) -> Result<Self, (Error, Option<Self>)> {
         let unsent = |error| (error, None);
         let client_id = parameters.need("client_id").map_err(unsent)?;
@@ -87,6 +101,7 @@ impl AuthorizationRequest {
             client_name: client.name,
             redirect_uri: redirect_uri.to_owned(),
             state: parameters.get("state").map(str::to_owned),
+            toolset: None,
             challenge: parameters.get("code_challenge").unwrap_or_default().to_owned(),
         };
         let refused = |kind, why: &str| Err((Error::new(kind, why), Some(request.clone())));
@@ -97,11 +112,10 @@ impl AuthorizationRequest {
         if request.challenge.len() != 43 || parameters.get("code_challenge_method") != Some("S256") {
             return refused(ErrorKind::InvalidRequest, "PKCE with code_challenge_method S256 is required");
         }
-        let resource = parameters.get("resource").map(|resource| Url::parse(resource).ok().filter(&is_here));
-        if resource == Some(None) {
-            return refused(ErrorKind::InvalidTarget, "the resource is not of this Host");
+        match toolset {
+            Ok(toolset) => Ok(Self { toolset, ..request }),
+            Err(error) => Err((error, Some(request))),
         }
-        Ok(request)
     }
 
     /// Returns where the browser takes a code.
@@ -154,17 +168,21 @@ mod tests {
             ("code_challenge", challenge),
             ("code_challenge_method", "S256"),
             ("state", "a&b"),
-            ("resource", "https://host.example/mcp"),
+            ("resource", "https://host.example/mcp/support"),
         ];
         let read = |name: &str, value: &str| {
             let pairs = good.iter().map(|(key, old)| (*key, if *key == name { value } else { *old }));
             let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
             let parameters = Parameters::read(&query).unwrap();
-            AuthorizationRequest::read(&parameters, registration.clone(), |url| {
-                url.host_str() == Some("host.example")
-            })
+            let toolset = if name == "resource" {
+                Err(Error::new(ErrorKind::InvalidTarget, "the resource is not of this Host"))
+            } else {
+                Ok(Some("support".to_owned()))
+            };
+            AuthorizationRequest::read(&parameters, registration.clone(), toolset)
         };
         let request = read("", "").unwrap();
+        assert_eq!(request.toolset.as_deref(), Some("support"));
         let back = request.answer("https://host.example", "c0de");
         assert_eq!(back, "http://127.0.0.1:7/cb?own=1&code=c0de&iss=https%3A%2F%2Fhost.example&state=a%26b");
         for (name, value, kind, sent) in [
@@ -190,7 +208,7 @@ mod tests {
         assert_eq!(Parameters::read("a=1&b=&c=%26").unwrap().get("c"), Some("&"));
         assert_eq!(Parameters::read("a=1&b=").unwrap().get("b"), None);
         assert!(Parameters::read("a=1&a=2").is_err());
-        assert!(Parameters::read("resource=1&resource=2").is_ok());
+        assert_eq!(Parameters::read("resource=1&resource=&resource=2").unwrap().resources(), ["1", "2"]);
         assert!(Parameters::read(&format!("a={}", "x".repeat(MAX_VALUE_BYTES + 1))).is_err());
     }
 }

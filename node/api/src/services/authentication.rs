@@ -1,11 +1,11 @@
 use std::sync::Arc;
 
-use aesp_audit::{Event, Refused};
+use aesp_audit::{Event, Refused, fields::TOOLSET};
 use aesp_call::Source;
 use aesp_cluster::Lease;
 use aesp_directory::Directories;
 use aesp_federation::Federation;
-use aesp_identity::{ApiKey, Claims, Grant, RefreshClient, RefreshToken, Tokens};
+use aesp_identity::{ApiKey, Audience, Claims, Grant, RefreshClient, RefreshToken, Tokens};
 use aesp_node_guard::Precedence;
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{
@@ -78,7 +78,12 @@ impl Authentication {
         error.correlated(&source.correlation_id).into()
     }
 
-    async fn by_api_key(&self, source: &Source, text: &str) -> Result<TokenResponse, Error> {
+    async fn by_api_key(
+        &self,
+        source: &Source,
+        text: &str,
+        audience: Audience,
+    ) -> Result<TokenResponse, Error> {
         let key: ApiKey = text.parse().map_err(|_| malformed())?;
         let tenant = key.tenant();
         let now = self.base.clock.now();
@@ -95,8 +100,12 @@ impl Authentication {
             let key = key.clone();
             let entropy = entropy.clone();
             let mut event = event.clone();
+            let toolset = audience.toolset().map(str::to_owned);
             Box::pin(async move {
-                let grant = aesp_identity::login_api_key(tx, &key, &entropy, now, terms).await?;
+                let mut grant = aesp_identity::login_api_key(tx, &key, &entropy, now, terms).await?;
+                grant.toolset = toolset;
+                aesp_identity::bind_login(tx, &grant).await?;
+                note_toolset(&mut event, grant.toolset.as_deref());
                 event.principal = Some(grant.principal.id);
                 event.details.resource = "api key".into();
                 Ok::<_, Error>((grant, vec![event]))
@@ -136,6 +145,16 @@ impl Authentication {
         let claims = self.tokens.verify(token, self.base.clock.now())?;
         if claims.tenant == tenant { Ok(claims) } else { Err(aesp_call::tenant_access_denied()) }
     }
+}
+
+/// Returns what a request wants its access token for. Only the node's own OAuth endpoint can set the extension.
+fn audience<T>(request: &Request<T>) -> Audience {
+    request.extensions().get().cloned().unwrap_or_default()
+}
+
+/// Records the toolset that an access token is bound to.
+pub(super) fn note_toolset(event: &mut Event, toolset: Option<&str>) {
+    event.details.fields.extend(toolset.map(|name| (TOOLSET.to_owned(), name.to_owned())));
 }
 
 /// What every failed login hears.
@@ -179,7 +198,7 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
         request: Request<AuthenticateServiceAccountRequest>,
     ) -> Result<Response<TokenResponse>, Status> {
         let source = source(&request);
-        let answer = self.by_api_key(&source, &request.get_ref().api_key).await;
+        let answer = self.by_api_key(&source, &request.get_ref().api_key, audience(&request)).await;
         answer.map(Response::new).map_err(|error| self.failed(&source, actions::AUTHENTICATION_LOGIN, error))
     }
 
@@ -190,7 +209,8 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
         let source = source(&request);
         // Only the node's own endpoints can set an extension.
         let client = request.extensions().get().cloned().unwrap_or(RefreshClient::Api);
-        let answer = self.by_refresh(&source, &request.get_ref().refresh_token, client).await;
+        let answer =
+            self.by_refresh(&source, &request.get_ref().refresh_token, client, audience(&request)).await;
         answer
             .map(Response::new)
             .map_err(|error| self.failed(&source, actions::AUTHENTICATION_REFRESH, error))
@@ -265,7 +285,8 @@ impl enterprise_authentication_service_server::EnterpriseAuthenticationService f
         &self,
         request: Request<ExchangeTokenRequest>,
     ) -> Result<Response<TokenResponse>, Status> {
-        Ok(Response::new(self.exchange(enter(request)?).await?))
+        let audience = audience(&request);
+        Ok(Response::new(self.exchange(enter(request)?, &audience).await?))
     }
 
     async fn get_signing_keys(

@@ -7,7 +7,8 @@ use aesp_call::{Authenticator, Caller, Means, Source};
 use aesp_cluster::Lease;
 use aesp_federation::{Answered, Arrival, LoggedOut, Polled};
 use aesp_identity::{
-    Change, Claims, Grant, Person, Principal, Proof, RefreshTerms, RefreshToken, SourceName, TokenStyle,
+    Audience, Change, Claims, Grant, Person, Principal, Proof, RefreshTerms, RefreshToken, SourceName,
+    TokenStyle,
 };
 use aesp_node_guard::guard::bearer;
 use aesp_node_tls::PeerInfo;
@@ -23,7 +24,12 @@ use aesp_session::Origin;
 use aesp_tenant::ClaimSource;
 use tonic::Request;
 
-use super::{Entry, authentication::Authentication, base::source, login_causes::for_federated_user};
+use super::{
+    Entry,
+    authentication::{Authentication, note_toolset},
+    base::source,
+    login_causes::for_federated_user,
+};
 
 /// How many sessions are shown with a principal.
 pub(super) const SESSIONS_SHOWN: usize = 100;
@@ -299,7 +305,11 @@ impl Authentication {
     }
 
     /// Gives the caller a token by which it acts for whoever the other token is of.
-    pub(super) async fn exchange(&self, entry: Entry<ExchangeTokenRequest>) -> Result<TokenResponse, Error> {
+    pub(super) async fn exchange(
+        &self,
+        entry: Entry<ExchangeTokenRequest>,
+        audience: &Audience,
+    ) -> Result<TokenResponse, Error> {
         let granted = self.base.grant(&entry, "").await?;
         let caller = &entry.caller;
         let tenant = granted.tenant();
@@ -309,10 +319,13 @@ impl Authentication {
                 .remedy("exchange the token with the agent's own token")),
         };
         let subject = self.base.settled(&granted, EventType::Authentication, "token", subject).await?;
+        let toolset = audience.within(subject.toolset.as_deref());
+        let toolset = self.base.settled(&granted, EventType::Authentication, "token", toolset).await?;
         let entropy = &self.base.entropy;
         let now = self.base.clock.now();
         let represented = self.base.views.get(tenant).await?.identity.principal(subject.principal).cloned();
         let style = self.token_style(represented.as_deref().unwrap_or(caller.principal())).await?;
+        let style = TokenStyle { toolset, ..style };
         // A bound token buys no unbound one.
         let bound = if let Means::Token(claims) = caller.means() { claims.key } else { None };
         let key = bound.or(caller.source().shown.key());
@@ -320,6 +333,7 @@ impl Authentication {
         let resource = format!("principal:{}", subject.principal);
         let mut event = granted.event(EventType::Authentication, Outcome::Success, resource);
         event.on_behalf_of = Some(subject.principal);
+        note_toolset(&mut event, style.toolset.as_deref());
         self.base.recorder.append(vec![event]).await?;
         self.base.access.still(&granted).await?;
         Ok(TokenResponse {

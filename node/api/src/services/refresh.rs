@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use aesp_audit::Event;
 use aesp_call::Source;
-use aesp_identity::{Grant, Refresh, RefreshClient, RefreshToken, Refusal, ReuseRules};
+use aesp_identity::{Audience, Grant, Refresh, RefreshClient, RefreshToken, Refusal, ReuseRules};
 use aesp_proto::{
     Error, TenantId, actions,
     v1::{EventType, Outcome, TokenResponse},
@@ -12,7 +12,7 @@ use aesp_proto::{
 use aesp_storage::Transaction;
 use aesp_tenant::{LOGIN_IDLE, REFRESH_GRACE, REFRESH_REUSE, config_get};
 
-use super::authentication::{Authentication, malformed};
+use super::authentication::{Authentication, malformed, note_toolset};
 
 impl Authentication {
     pub(super) async fn by_refresh(
@@ -20,6 +20,7 @@ impl Authentication {
         source: &Source,
         text: &str,
         client: RefreshClient,
+        audience: Audience,
     ) -> Result<TokenResponse, Error> {
         let token: RefreshToken = text.parse().map_err(|_| malformed())?;
         let tenant = token.tenant();
@@ -31,13 +32,20 @@ impl Authentication {
         let refreshed = self.base.recorder.record_for(tenant, move |tx| {
             let token = token.clone();
             let client = client.clone();
-            let granted = granted.clone();
+            let audience = audience.clone();
+            let mut granted = granted.clone();
             let alert = alert.clone();
             Box::pin(async move {
                 let rules = reuse_rules(tx, tenant).await?;
-                let refreshed = aesp_identity::refresh(tx, &token, &client, now, terms, rules).await?;
-                if let Refresh::Granted(grant) | Refresh::Repeated(grant) = &refreshed {
+                let mut refreshed = aesp_identity::refresh(tx, &token, &client, now, terms, rules).await?;
+                if let Refresh::Granted(grant) | Refresh::Repeated(grant) = &mut refreshed {
                     check_idle(tx, grant).await?;
+                    grant.toolset = audience.within(grant.toolset.as_deref())?;
+                    // A client gets its login with a code. After that, a resource narrows only the access token.
+                    if matches!(client, RefreshClient::Code(_)) {
+                        aesp_identity::bind_login(tx, grant).await?;
+                    }
+                    note_toolset(&mut granted, grant.toolset.as_deref());
                 }
                 let event = event_of(&refreshed, granted, alert);
                 Ok::<_, Error>((refreshed, vec![event]))

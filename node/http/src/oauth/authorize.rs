@@ -170,13 +170,8 @@ impl Server {
             Err(refusal) => Err(refusal),
         };
         let client = client.map_err(|refusal| page::problem(&refusal.description))?;
-        let is_issuer =
-            |authority: &str| Url::parse(&self.issuer).is_ok_and(|own| own.authority() == authority);
-        let is_here = |resource: &Url| {
-            let authority = resource.authority();
-            is_issuer(authority) || self.names.admit(Some(authority), None).is_ok()
-        };
-        match AuthorizationRequest::read(&parameters, client, is_here) {
+        let toolset = self.audience(&parameters).map(|audience| audience.toolset().map(str::to_owned));
+        match AuthorizationRequest::read(&parameters, client, toolset) {
             Ok(request) => Ok((request, seal)),
             // Anybody may register an address elsewhere: nobody is sent there who was not asked.
             Err((refusal, Some(request))) if is_of_this_machine(&request.redirect_uri) => {
@@ -191,6 +186,7 @@ impl Server {
         let page = Page {
             client: &request.client_name,
             redirect_uri: &request.redirect_uri,
+            toolset: request.toolset.as_deref().unwrap_or_default(),
             request: query,
             token: &token,
             problem,

@@ -7,11 +7,13 @@
 mod authorize;
 mod documents;
 mod page;
+mod resource;
 mod saml;
 mod token;
 
 use std::sync::Arc;
 
+use aesp_identity::BEYOND_GRANT;
 use aesp_mcp::Threshold;
 use aesp_node_config::Config;
 use aesp_node_tls::PeerInfo;
@@ -156,6 +158,7 @@ pub(super) fn unproven(path: &str, error: &Error) -> Response {
 fn to_refusal(error: &Error) -> Refusal {
     let kind = match error.code() {
         ErrorCode::InvalidCredentials | ErrorCode::AuthenticationFailed => ErrorKind::InvalidGrant,
+        ErrorCode::InvalidRequest if error.told(BEYOND_GRANT).is_some() => ErrorKind::InvalidTarget,
         ErrorCode::InvalidRequest => ErrorKind::InvalidRequest,
         _ if error.is_retryable() => ErrorKind::TemporarilyUnavailable,
         _ => ErrorKind::AccessDenied,

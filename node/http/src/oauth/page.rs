@@ -22,6 +22,8 @@ pub(super) struct Page<'a> {
     pub(super) client: &'a str,
     /// Where the login leads to.
     pub(super) redirect_uri: &'a str,
+    /// The only toolset that the client wants to use; empty if it wants the whole Host.
+    pub(super) toolset: &'a str,
     /// The client's whole request, to be sent again.
     pub(super) request: &'a str,
     /// Ties what is sent to this very page.
@@ -93,7 +95,14 @@ mod tests {
     #[tokio::test]
     async fn what_a_client_says_of_itself_stays_text() {
         let evil = "\"><script>alert('x')</script>";
-        let shown = Page { client: evil, redirect_uri: evil, request: evil, token: "t", problem: evil };
+        let shown = Page {
+            client: evil,
+            redirect_uri: evil,
+            toolset: evil,
+            request: evil,
+            token: "t",
+            problem: evil,
+        };
         let response = page(StatusCode::OK, &shown);
         assert_eq!(response.headers()[header::CONTENT_SECURITY_POLICY], POLICY);
         let body = response.into_body().collect().await.unwrap().to_bytes();

@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use aesp_identity::RefreshClient;
+use aesp_identity::{Audience, RefreshClient};
 use aesp_node_guard::guard::credentials;
 use aesp_node_tls::PeerInfo;
 use aesp_oauth::{Code, Error as Refusal, ErrorKind, Parameters, Redemption};
@@ -16,7 +16,7 @@ use axum::{
 };
 use data_encoding::BASE64;
 use serde_json::{Value, json};
-use tonic::Status;
+use tonic::{Request, Status};
 
 use super::{Server, UNCACHED, refused, to_refusal};
 use crate::refresh;
@@ -26,7 +26,7 @@ const ACCESS_TOKEN: &str = "urn:ietf:params:oauth:token-type:access_token";
 
 /// Gives tokens for a code, a refresh token, an API key or the token of another.
 ///
-/// Source: RFC 6749 §4.1.3, §4.4, §6; RFC 8693 §2.
+/// Source: RFC 6749 §4.1.3, §4.4, §6; RFC 8693 §2; RFC 8707 §2.2.
 pub(super) async fn give(
     State(server): State<Arc<Server>>,
     Extension(peer): Extension<PeerInfo>,
@@ -35,18 +35,20 @@ pub(super) async fn give(
 ) -> Response {
     let given = async {
         let parameters = Parameters::read(&body)?;
+        let audience = server.audience(&parameters)?;
         match parameters.need("grant_type")? {
-            "authorization_code" => server.by_code(&headers, &peer, &parameters).await,
+            "authorization_code" => server.by_code(&headers, &peer, &parameters, audience).await,
             "refresh_token" => {
                 let token = parameters.need("refresh_token")?.to_owned();
-                server.by_refresh(&headers, &peer, token, refreshing_client(&headers, &parameters)).await
+                let client = refreshing_client(&headers, &parameters);
+                server.by_refresh(&headers, &peer, token, client, audience).await
             }
             // Of a program for itself: its API key is its secret. It can ask again, so that there is nothing to refresh.
             "client_credentials" => {
-                let tokens = server.by_key(&headers, &peer, &parameters).await?;
+                let tokens = server.by_key(&headers, &peer, &parameters, audience).await?;
                 Ok(answer(TokenResponse { refresh_token: String::new(), ..tokens }, &peer))
             }
-            EXCHANGE => server.for_another(&headers, &peer, &parameters).await,
+            EXCHANGE => server.for_another(&headers, &peer, &parameters, audience).await,
             _ => Err(Refusal::new(ErrorKind::UnsupportedGrantType, "there is no such grant_type here")),
         }
     };
@@ -87,6 +89,12 @@ fn said(status: Status) -> Refusal {
     to_refusal(&Error::from_status(&status))
 }
 
+/// Tells the authentication service what the access token is for.
+fn wanting<T>(audience: Audience, mut request: Request<T>) -> Request<T> {
+    request.extensions_mut().insert(audience);
+    request
+}
+
 fn answer(tokens: TokenResponse, peer: &PeerInfo) -> Value {
     let mut answer = json!({
         "access_token": tokens.access_token,
@@ -105,6 +113,7 @@ impl Server {
         headers: &HeaderMap,
         peer: &PeerInfo,
         shown: &Parameters,
+        audience: Audience,
     ) -> Result<Value, Refusal> {
         let seal = self.front.seal().await.map_err(|error| to_refusal(&error))?;
         let shown = Redemption {
@@ -113,8 +122,11 @@ impl Server {
             redirect_uri: shown.need("redirect_uri")?,
             verifier: shown.need("code_verifier")?,
         };
-        let token = Code::redeem(shown, &seal, self.front.handles.clock.now())?;
-        self.by_refresh(headers, peer, token, RefreshClient::Code(shown.client_id.to_owned())).await
+        let code = Code::redeem(shown, &seal, self.front.handles.clock.now())?;
+        let toolset = audience.within(code.toolset.as_deref()).map_err(|error| to_refusal(&error))?;
+        let audience = toolset.map_or(Audience::Host, Audience::Toolset);
+        let client = RefreshClient::Code(shown.client_id.to_owned());
+        self.by_refresh(headers, peer, code.refresh_token, client, audience).await
     }
 
     async fn by_refresh(
@@ -123,8 +135,9 @@ impl Server {
         peer: &PeerInfo,
         refresh_token: String,
         client: RefreshClient,
+        audience: Audience,
     ) -> Result<Value, Refusal> {
-        let request = refresh::request(refresh_token, client);
+        let request = wanting(audience, refresh::request(refresh_token, client));
         let tokens = self.authentication(headers, peer).refresh_token(request).await.map_err(said)?;
         Ok(answer(tokens.into_inner(), peer))
     }
@@ -134,6 +147,7 @@ impl Server {
         headers: &HeaderMap,
         peer: &PeerInfo,
         shown: &Parameters,
+        audience: Audience,
     ) -> Result<TokenResponse, Refusal> {
         let unknown =
             || Refusal::new(ErrorKind::InvalidClient, "the client's secret is an API key of this Host");
@@ -142,7 +156,7 @@ impl Server {
             .map(str::to_owned)
             .or_else(|| Some(basic(headers)?.secret))
             .ok_or_else(unknown)?;
-        let request = AuthenticateServiceAccountRequest { api_key };
+        let request = wanting(audience, Request::new(AuthenticateServiceAccountRequest { api_key }));
         let tokens = self.authentication(headers, peer).authenticate_service_account(request).await;
         tokens.map(tonic::Response::into_inner).map_err(|status| match said(status) {
             refusal if refusal.kind == ErrorKind::InvalidGrant => unknown(),
@@ -156,10 +170,11 @@ impl Server {
         headers: &HeaderMap,
         peer: &PeerInfo,
         shown: &Parameters,
+        audience: Audience,
     ) -> Result<Value, Refusal> {
         let actor = match shown.get("actor_token") {
             Some(token) => token.to_owned(),
-            None => self.by_key(headers, peer, shown).await?.access_token,
+            None => self.by_key(headers, peer, shown, Audience::Host).await?.access_token,
         };
         let bearer = HeaderValue::try_from(format!("Bearer {actor}"));
         let bearer =
@@ -168,6 +183,7 @@ impl Server {
         headers.insert(header::AUTHORIZATION, bearer);
         let subject_token = shown.need("subject_token")?.to_owned();
         let request = ExchangeTokenRequest { subject_token, provider: String::new() };
+        let request = wanting(audience, Request::new(request));
         let tokens = self.authentication(&headers, peer).exchange_token(request).await.map_err(said)?;
         let mut answer = answer(tokens.into_inner(), peer);
         answer["issued_token_type"] = ACCESS_TOKEN.into();
