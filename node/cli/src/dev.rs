@@ -256,7 +256,8 @@ impl Dev {
         let certificate = &ground.runtime.certificate;
         let key = &ground.runtime.key;
         let agent_key = onboarded.and_then(|onboarded| onboarded.api_key.as_deref());
-        let snippet = agent_key.map(|key| setup::snippet(&rest, ca, key)).transpose()?;
+        let mcp_url = setup::endpoint_at(&rest)?;
+        let snippet = agent_key.map(|key| setup::snippet(&mcp_url, ca, key)).transpose()?;
         let console = format!("{rest}/console/#/login?token={}", ground.console_token);
         let mut environment = vec![
             ("AESP_ENDPOINT", endpoint),

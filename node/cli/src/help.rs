@@ -6,7 +6,7 @@ use clap::{Arg, Command};
 ///
 /// `tests/released/surface.py` finds the commands under headings that end in "commands".
 pub(crate) const GROUPS: &[(&str, &[&str])] = &[
-    ("Common commands", &["dev", "init", "node", "server", "setup", "tool", "audit"]),
+    ("Common commands", &["dev", "init", "node", "server", "setup", "connect", "tool", "audit"]),
     (
         "Login and identity commands",
         &["login", "logout", "whoami", "account", "identity", "directory", "credential", "connection"],

@@ -10,6 +10,7 @@ mod audit_sink;
 mod call;
 mod compliance;
 mod confirm;
+mod connect;
 mod cost;
 mod credential;
 mod dev;
@@ -90,6 +91,8 @@ enum Command {
     Setup(setup::Setup),
     /// Add, watch, upgrade and remove MCP servers.
     Server(aesp_node_servers::Command),
+    /// Print the configuration for an MCP client, such as Claude Code, Cursor or VS Code.
+    Connect(connect::Connect),
     /// Manage tenants: isolated customers or teams that share the Host.
     #[command(subcommand)]
     Tenant(tenant::Tenant),
@@ -164,7 +167,7 @@ enum Command {
     /// Manage Runtimes, the processes that run tools.
     #[command(subcommand)]
     Runtime(runtime::Runtime),
-    /// Connect an MCP client to the Host.
+    /// Relay a stdio MCP client to the Host.
     #[command(subcommand)]
     Mcp(mcp::Mcp),
     /// Manage the nodes of the cluster.
@@ -281,6 +284,7 @@ async fn run(mut cli: Cli, server: Box<dyn Server>) -> Result<(), Failure> {
         Command::Dev(command) => Box::pin(command.run(&ctx)).await,
         Command::Setup(command) => Box::pin(command.run(&ctx)).await,
         Command::Server(command) => Box::pin(command.run(&ctx, cli.yes, server_entries::read)).await,
+        Command::Connect(command) => command.run(&ctx),
         Command::Tenant(command) => command.run(&ctx).await,
         Command::Tool(command) => command.run(&ctx).await,
         Command::Toolset(command) => Box::pin(command.run(&ctx)).await,

@@ -9,16 +9,18 @@ mod tools;
 
 use std::path::{Path, PathBuf};
 
+use aesp_node_clients::{CLAUDE_DESKTOP, Credentials, Relay, Wanted};
 use aesp_node_server_file::{Purpose, Servers};
 use aesp_node_servers::{DEFAULT_TENANT, Scope, registration, stored_registration};
 use aesp_proto::v1;
 use aesp_sdk::{Client, Enrolment};
 use clap::Args;
+use reqwest::Url;
 use serde_json::{Value, json};
 
 pub(super) use self::hosted::Hosted;
 use self::{access::Access, renamed::Renamed, rows::Rows, tools::History};
-use super::{console::Format, context::Context, failure::Failure, file, import};
+use super::{console::Format, context::Context, failure::Failure, file, import, mcp};
 
 /// The account that `aesp setup` and `aesp dev` make for the client.
 pub(super) const AGENT: &str = "assistant";
@@ -60,6 +62,8 @@ pub(super) struct Onboarded {
 
 impl Setup {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+        // Before anything is made: the agent's key is shown only once, with this address.
+        let url = endpoint_at(&self.rest.clone().unwrap_or_else(|| mcp::usual_host(ctx)))?;
         let mut servers = Servers::parse_for(Purpose::Setup, &file::text(&self.servers)?, &self.servers)?;
         let tenant = ctx.profile.tenant.clone().unwrap_or_else(|| DEFAULT_TENANT.to_owned());
         let scope = Scope { ctx, client: ctx.client()?, tenant: tenant.clone() };
@@ -78,13 +82,7 @@ impl Setup {
             Box::pin(onboard(&scope, &servers, hosted, &self.agent)).await?;
         left.extend(unrestored);
         left.extend(runtime_left);
-        let rest = self.rest.clone().unwrap_or_else(|| {
-            let endpoint =
-                ctx.endpoints().ok().and_then(|all| all.first().map(ToString::to_string)).unwrap_or_default();
-            let host = endpoint.rsplit_once(':').map_or("https://localhost", |(host, _)| host);
-            format!("{host}:{}", ctx.https_port_to_show())
-        });
-        let snippet = snippet(&rest, &ctx.ca(), api_key.as_deref().unwrap_or("THE AGENT'S API KEY"))?;
+        let snippet = snippet(&url, &ctx.ca(), api_key.as_deref().unwrap_or("THE AGENT'S API KEY"))?;
         if ctx.console.format == Format::Json {
             ctx.console.value(&json!({
                 "tenant": tenant, "agent": self.agent, "api_key": api_key, "runtime_id": runtime_id, "dir": self.dir,
@@ -288,11 +286,22 @@ pub(super) fn refusals(imported: &v1::ImportResponse) -> Value {
     imported.refused.iter().map(|one| json!({ "name": one.name, "reason": one.reason })).collect()
 }
 
-/// Returns the configuration for a desktop client. Its paths are absolute, since such a client has neither our folder nor our `PATH`.
-pub(super) fn snippet(rest: &str, ca: &Path, api_key: &str) -> Result<Value, Failure> {
-    Ok(json!({ "mcpServers": { "aesp": {
-        "command": std::env::current_exe()?,
-        "args": ["mcp", "stdio", "--url", format!("{}/mcp", rest.trim_end_matches('/'))],
-        "env": { "AESP_CA": std::path::absolute(ca)?, "AESP_API_KEY": api_key },
-    } } }))
+/// Returns the MCP endpoint of the Host at this HTTPS address.
+pub(super) fn endpoint_at(rest: &str) -> Result<Url, Failure> {
+    aesp_node_stdio::address(None, rest).ok_or_else(|| {
+        Failure::usage(
+            "--rest or AESP_REST is not an https address without user and password",
+            "give the Host's address, for example --rest https://localhost:8443",
+        )
+    })
+}
+
+/// Returns a configuration with the new agent's key that every client with `mcpServers` understands.
+pub(super) fn snippet(url: &Url, ca: &Path, api_key: &str) -> Result<Value, Failure> {
+    let program = std::env::current_exe()?;
+    let ca = std::path::absolute(ca)?;
+    let relay = Relay { program: &program, profile: None };
+    let wanted =
+        Wanted { url, ca: Some(ca.as_path()), relay: Some(relay), credentials: Credentials::Key(api_key) };
+    Ok(CLAUDE_DESKTOP.configure(&wanted).map_err(mcp::refused)?.document)
 }

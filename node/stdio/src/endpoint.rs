@@ -193,7 +193,9 @@ pub(crate) fn refusal(status: StatusCode, body: &[u8]) -> Error {
             error.remedy("set AESP_API_KEY to a valid key, or log in: aesp login")
         }
         (_, Some(next)) => error.remedy(next),
-        (StatusCode::NOT_FOUND, None) => error.remedy("check --url: the Host's MCP endpoint is /mcp"),
+        (StatusCode::NOT_FOUND, None) => {
+            error.remedy("check --url: the Host's MCP endpoint is /mcp, or /mcp/NAME for a toolset")
+        }
         // A proxy answers so when it loses its node, also in the middle of a call.
         _ if status.is_server_error() && code == ErrorCode::TransportError => error.remedy(MAY_HAVE_RUN),
         _ => error,
