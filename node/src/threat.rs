@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use aesp_alerts::{Alerts, DirectMessage, ReceiverKind};
+use aesp_alerts::{Alerts, DirectMessage};
 use aesp_node_propagation::Propagation;
 use aesp_proto::{Clock, Error, ErrorCode, HoldId, PrincipalId, TenantId, v1};
 use aesp_retention::{HoldScope, NewHold, Released};
@@ -59,12 +59,8 @@ impl Host for Node {
     async fn check(&self, tenant: TenantId, measure: &Measure) -> Result<(), Error> {
         let view = self.propagation.views.get(tenant).await?;
         let target = &measure.target;
-        let serves = |receiver: &aesp_alerts::Receiver| {
-            receiver.name == *target
-                && receiver.kind == ReceiverKind::Webhook
-                && (tenant == TenantId::PLATFORM
-                    || receiver.tenants.iter().any(|one| one == "*" || one.parse() == Ok(tenant)))
-        };
+        let serves =
+            |receiver: &aesp_alerts::Receiver| receiver.name == *target && receiver.is_webhook_of(tenant);
         let (what, list) = match measure.action {
             Action::QuarantineTool if !view.catalog.all().any(|tool| tool.contract().name() == target) => {
                 ("tool", "aesp tool list")

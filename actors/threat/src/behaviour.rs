@@ -22,6 +22,7 @@ mod whereabouts;
 pub use activity::{CREDENTIAL, RESULT_BYTES, RUNTIME};
 pub use finding::weight;
 pub use follower::{Behaviour, Roles, Setting, Tenants, Wiring};
+pub use page::waiting_since;
 pub use places::{Places, PlacesError};
 pub use rows::forget;
 

@@ -75,6 +75,18 @@ impl Action {
         )
     }
 
+    /// Returns the label of an alert that a playbook takes as its target. A webhook needs none.
+    pub(crate) fn target_label(self) -> Option<&'static str> {
+        match self {
+            Self::Webhook => None,
+            Self::BlockAddress => Some("source_ip"),
+            Self::QuarantineRuntime => Some("runtime"),
+            Self::EndSession => Some("session"),
+            Self::QuarantineTool => Some("tool"),
+            _ => Some("principal"),
+        }
+    }
+
     pub(crate) fn expires(self) -> bool {
         !matches!(self, Self::RevokeTokens | Self::LegalHold | Self::Webhook)
     }

@@ -1,6 +1,10 @@
 //! A tenant's settings `threat.*`.
 
-use crate::{Playbook, PlaybookNames, destination::Destination, provenance::Known};
+use std::collections::BTreeMap;
+
+use aesp_audit_formats::Severity;
+
+use crate::{Playbook, PlaybookNames, destination::Destination, playbook::Step, provenance::Known};
 
 /// The key of whether baselines are kept.
 pub const BEHAVIOUR: &str = "threat.behaviour";
@@ -82,6 +86,21 @@ impl Settings {
         self.playbooks.iter().map(Playbook::names)
     }
 
+    /// Returns a playbook that acts on an alert with these labels: it is no dry run, and one of its steps has a target.
+    pub fn acting_playbook(
+        &self,
+        labels: &BTreeMap<String, String>,
+        severity: Severity,
+        is_webhook: impl Fn(&str) -> bool,
+    ) -> Option<&str> {
+        let has_target = |step: &Step| match step.action.target_label() {
+            Some(label) => labels.contains_key(label),
+            None => step.receiver.as_deref().is_some_and(&is_webhook),
+        };
+        let mut answering = self.playbooks.iter().filter(|one| !one.dry_run && one.answers(labels, severity));
+        answering.find(|one| one.actions.iter().any(has_target)).map(|one| one.name.as_str())
+    }
+
     /// Returns whether a destination is on the tenant's list.
     pub(crate) fn knows(&self, destination: &Destination) -> bool {
         self.known.has(destination)
@@ -91,6 +110,27 @@ impl Settings {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_playbook_acts_only_if_it_answers_the_alert_and_a_step_has_a_target() {
+        let labels = [("alertname", "probing"), ("threat", "true"), ("principal", "")];
+        let labels = BTreeMap::from_iter(labels.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        for (choice, step, acts) in [
+            (r#""min_severity": "high""#, r#""suspend""#, true),
+            (r#""min_severity": "critical""#, r#""suspend""#, false),
+            (r#""rules": ["tool-scan"]"#, r#""suspend""#, false),
+            (r#""rules": ["probing"], "dry_run": true"#, r#""suspend""#, false),
+            (r#""rules": ["probing"]"#, r#""end_session""#, false),
+            (r#""rules": ["probing"]"#, r#""webhook", "receiver": "soc""#, true),
+            (r#""rules": ["probing"]"#, r#""webhook", "receiver": "gone""#, false),
+        ] {
+            let text = format!(r#"[{{"name": "a", {choice}, "actions": [{{"action": {step}}}]}}]"#);
+            Settings::check(PLAYBOOKS, &text).unwrap();
+            let settings = Settings::new(|key| (key == PLAYBOOKS).then_some(text.as_str()));
+            let acting = settings.acting_playbook(&labels, Severity::High, |name| name == "soc");
+            assert_eq!(acting.is_some(), acts, "{text}");
+        }
+    }
 
     #[test]
     fn a_known_domain_covers_its_subdomains_and_addresses_and_no_look_alike() {

@@ -191,6 +191,13 @@ impl Config {
 }
 
 impl Receiver {
+    /// Returns whether the tenant's playbooks may call it.
+    #[must_use]
+    pub fn is_webhook_of(&self, tenant: TenantId) -> bool {
+        let is_offered = self.tenants.iter().any(|one| one == "*" || one.parse() == Ok(tenant));
+        self.kind == Kind::Webhook && (tenant == TenantId::PLATFORM || is_offered)
+    }
+
     /// Checks what can be checked without asking anybody.
     ///
     /// # Errors

@@ -310,6 +310,12 @@ impl Config {
         }
     }
 
+    /// Returns whether it gets every event of every tenant.
+    #[must_use]
+    pub fn takes_everything(&self) -> bool {
+        self.filter(None) == Filter::default()
+    }
+
     /// Returns what bounds a worker, with the kind's defaults.
     pub(crate) fn limits(&self) -> Limits {
         let (events, kib, age_ms) = match self.kind {

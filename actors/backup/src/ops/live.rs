@@ -107,6 +107,16 @@ impl Backups {
         }
     }
 
+    /// Returns whether a snapshot that the Host took has gone from the archive. The node that took it never looks for it again.
+    ///
+    /// # Errors
+    /// Those of the archive.
+    pub async fn has_lost(&self, snapshot: &str, cluster: &str) -> Result<bool, Error> {
+        let Self::Live(live) = self else { return Ok(false) };
+        let Ok(id) = snapshot.parse() else { return Ok(false) };
+        Ok(!live.archive(cluster).await?.has_snapshot(id).await?)
+    }
+
     /// Returns whether backups do what they should, as far as this node takes them.
     pub fn state(&self) -> Option<Result<(), String>> {
         Some(self.watched().ok()?.state())

@@ -2,7 +2,7 @@
 
 use aesp_audit::{Error, Opener, Position, events};
 use aesp_proto::{
-    TenantId,
+    TenantId, Timestamp,
     v1::{AuditEvent, AuditLeaf},
 };
 use aesp_storage::Transaction;
@@ -48,4 +48,15 @@ pub(super) async fn next_page(
     }));
     let hasher = Hasher::new(&*tx.tenant_keys(tenant).await?);
     Ok((Some(stored), Some(Page { events, last, is_full, hasher })))
+}
+
+/// Returns the time of the oldest event that the stored baselines have not taken in. Nothing if there is none, or no baselines are kept.
+///
+/// # Errors
+/// Those of the store and the audit log.
+pub async fn waiting_since(tx: &Transaction, tenant: TenantId) -> Result<Option<Timestamp>, Error> {
+    let Some(stored) = rows::read::<Cursor>(tx, tenant, &()).await? else { return Ok(None) };
+    let next = events::after(tx, tenant, stored.position, 1, STEP_BYTES).await?.into_iter().next();
+    let leaf = next.and_then(|(_, leaf)| AuditLeaf::decode(leaf).ok());
+    Ok(leaf.map(|leaf| Timestamp(leaf.timestamp_ms)))
 }

@@ -188,20 +188,14 @@ impl<'a> Alert<'a> {
     }
 
     fn target(&self, step: &Step) -> Result<String, Error> {
-        let label = match step.action {
-            Action::Webhook => return Ok(step.receiver.clone().unwrap_or_default()),
-            Action::BlockAddress => "source_ip",
-            Action::QuarantineRuntime => "runtime",
-            // Otherwise an unauthenticated client could name the victim.
-            _ if self.labels.get("authenticated").is_none_or(|is| is != "true") => {
-                return Err(Error::invalid(
-                    "not all of the alert's events came from somebody who had logged in",
-                ));
-            }
-            Action::EndSession => "session",
-            Action::QuarantineTool => "tool",
-            _ => "principal",
+        let Some(label) = step.action.target_label() else {
+            return Ok(step.receiver.clone().unwrap_or_default());
         };
+        let needs_login = !matches!(step.action, Action::BlockAddress | Action::QuarantineRuntime);
+        // Otherwise an unauthenticated client could name the victim.
+        if needs_login && self.labels.get("authenticated").is_none_or(|is| is != "true") {
+            return Err(Error::invalid("not all of the alert's events came from somebody who had logged in"));
+        }
         self.labels
             .get(label)
             .cloned()
