@@ -417,6 +417,8 @@ kinds! {
     COMPLIANCE_RESULTS = 0x0171;
     /// A framework that it has added.
     COMPLIANCE_FRAMEWORK = 0x0172;
+    /// What a node reports of itself for the platform's checks; in the platform's rows.
+    COMPLIANCE_NODE = 0x0173;
 
     /// An MCP server's definition.
     SERVER = 0x0180;

@@ -41,6 +41,7 @@ pub struct Wiring {
     pub index: Index,
     pub retention: aesp_retention::Limits,
     pub token_lifetime: Duration,
+    pub receivers: Vec<aesp_alerts::Receiver>,
     pub platform: Box<dyn Platform>,
     pub clock: Arc<dyn Clock>,
     pub entropy: Entropy,

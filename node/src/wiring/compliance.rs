@@ -7,7 +7,7 @@ use aesp_node_api::services::{AuditHandles, Backup, Base, CallHandles, NodeHandl
 use aesp_node_config::Config;
 
 use super::Foundation;
-use crate::compliance::{Platform, configured};
+use crate::compliance::{Handles, OwnNode, Platform};
 
 pub(super) fn start(
     node: &Foundation,
@@ -17,15 +17,27 @@ pub(super) fn start(
     audit: &AuditHandles,
     operations: &NodeHandles,
 ) -> anyhow::Result<Compliance> {
+    let handles = Handles {
+        store: node.store.clone(),
+        cluster: node.cluster.clone(),
+        alerts: audit.alerts.clone(),
+        intel: calls.calls.intel().clone(),
+        backups: operations.backups.clone(),
+        clock: Arc::clone(&node.clock),
+    };
+    let anchor = config.audit.anchor.as_ref().filter(|anchor| !anchor.target.is_empty());
     let platform = Platform {
-        configured: configured(config),
+        own: OwnNode::start(config, handles, &node.jobs),
         store: node.store.clone(),
         index: audit.index.clone(),
         cluster: node.cluster.clone(),
-        backup: operations.backups.watched().is_ok().then(|| Backup::new(base, operations)),
+        backup: Backup::new(base, operations),
+        backups: operations.backups.clone(),
         sinks: audit.sinks.clone(),
         witnessing: audit.witnessing.clone(),
-        intel: calls.calls.intel().clone(),
+        anchor_every: anchor.map(|anchor| Duration::from_secs(anchor.every_seconds.into())),
+        default_receivers: config.alerts.default.clone(),
+        feeds: config.threat.feeds.keys().cloned().collect(),
     };
     let wiring = Wiring {
         store: node.store.clone(),
@@ -35,6 +47,7 @@ pub(super) fn start(
         index: audit.index.clone(),
         retention: audit.retention.limits(),
         token_lifetime: Duration::from_secs(config.tokens.access_ttl_seconds.into()),
+        receivers: config.alerts.receivers.clone(),
         platform: Box::new(platform),
         clock: Arc::clone(&node.clock),
         entropy: node.entropy.clone(),

@@ -1,0 +1,110 @@
+//! What the audit log keeps, and for how long.
+
+use std::collections::BTreeSet;
+
+use aesp_audit::{RetentionPolicy, STANDARD_CLASS};
+use aesp_proto::{Error, Timestamp};
+use aesp_retention::{Limits, Partition};
+use aesp_storage::AuditKeyName;
+use aesp_tenant::Capture;
+
+use super::{PAGE, Reader};
+use crate::{
+    Fact::{self, Is, Measures},
+    Facts,
+    check::{DAY_MS, NEVER, millis},
+};
+
+impl Reader<'_> {
+    pub(super) async fn audit_log(&self) -> Result<Facts, Error> {
+        let tenant = self.view.tenant.id();
+        let limits = self.wiring.retention;
+        let now = self.now;
+        let read = self.wiring.store.run(move |tx| {
+            Box::pin(async move {
+                let policy = aesp_retention::policy(tx, tenant).await?;
+                let partitions = aesp_retention::partitions(tx, tenant, &limits, now).await?;
+                Ok::<_, Error>((policy, partitions))
+            })
+        });
+        let (policy, partitions) = read.await?;
+        let mut long_enough = periods(&policy, &partitions, &limits);
+        let mut bounded = long_enough.clone();
+        bounded.extend(oldest_readable(&partitions, now));
+        if let Some(end) = self.newest_erased().await? {
+            long_enough.push(Measures("age of the newest erased events".into(), whole_days(end, now)));
+        }
+        Ok(Facts::from([
+            ("audit-content", vec![self.captured_content()]),
+            ("audit-retention", long_enough),
+            ("audit-retention-bounded", bounded),
+        ]))
+    }
+
+    fn captured_content(&self) -> Fact {
+        let config = self.view.tenant.config();
+        let default = config.capture("");
+        let tools = Vec::from_iter(self.view.catalog.defaults().map(|tool| tool.contract().name()));
+        if !tools.is_empty() && tools.iter().all(|tool| config.capture(tool) == Capture::Content) {
+            return Is(false, "the content of every tool's calls is captured".into());
+        }
+        Is(default != Capture::Content, format!("capture by default: {default:?}"))
+    }
+
+    /// Returns when the period of the newest events ends that a retention rule has erased.
+    async fn newest_erased(&self) -> Result<Option<Timestamp>, Error> {
+        let tenant = self.view.tenant.id();
+        let mut newest = None;
+        let mut after = None;
+        loop {
+            let read = self.wiring.store.run(move |tx| {
+                Box::pin(async move {
+                    Ok::<_, Error>(aesp_retention::destructions(tx, tenant, after, PAGE).await?)
+                })
+            });
+            let page = read.await?;
+            for destruction in &page {
+                // The keys of subjects follow those of partitions.
+                let AuditKeyName::Partition(partition) = destruction.key else { return Ok(newest) };
+                newest = newest.max(Some(partition.period.end()));
+            }
+            if page.len() < PAGE {
+                return Ok(newest);
+            }
+            after = page.last().map(|destruction| destruction.key);
+        }
+    }
+}
+
+/// Keys are destroyed some minutes after they are due, which a rule that just meets its limit must not fail by.
+fn whole_days(end: Timestamp, now: Timestamp) -> u64 {
+    millis(now.since(end)) / DAY_MS * DAY_MS
+}
+
+/// Measures how long each class is kept. One that no rule names any more keeps its days for the events that it has.
+fn periods(policy: &RetentionPolicy, partitions: &[Partition], limits: &Limits) -> Vec<Fact> {
+    let mut classes = BTreeSet::from([STANDARD_CLASS]);
+    classes.extend(policy.rules.iter().map(|rule| rule.class));
+    classes.extend(partitions.iter().map(|one| one.partition.period.class));
+    let measure = |class: u16| {
+        let (days, name) = policy.kept(class, limits.default_days);
+        let kept = limits.bound(days).map_or(NEVER, |days| u64::from(days) * DAY_MS);
+        if class == STANDARD_CLASS {
+            Measures("erasure of standard events".into(), kept)
+        } else {
+            Measures(format!("erasure of the class {name}"), kept)
+        }
+    };
+    classes.into_iter().map(measure).collect()
+}
+
+/// Measures what is really left: a legal hold, or a job that fails, keeps events beyond their days.
+fn oldest_readable(partitions: &[Partition], now: Timestamp) -> Option<Fact> {
+    let oldest = partitions.iter().min_by_key(|one| one.partition.period.end())?;
+    let age = whole_days(oldest.partition.period.end(), now);
+    let name = match oldest.held_by {
+        Some(hold) => format!("age of the events under the legal hold {hold}"),
+        None => "age of the oldest readable events".to_owned(),
+    };
+    (age > 0).then_some(Measures(name, age))
+}

@@ -1,0 +1,178 @@
+//! Holds the data that tools were seen to return against today's rules and policies.
+
+use std::collections::BTreeSet;
+
+use aesp_privacy::{Action, BINARY, DataType, Direction, Mode, Rules, TOKEN};
+use aesp_proto::{Error, PrincipalId, v1};
+
+use super::{PAGE, Reader, flows};
+use crate::{
+    Fact::{self, Is, Unknown},
+    Facts,
+};
+
+const ENFORCED: &str = "masking-enforced";
+const PURPOSES: &str = "tool-purposes";
+/// Each check, with the label of its data.
+const MASKED: [(&str, &str); 3] =
+    [("card-data-masked", "pci"), ("health-data-masked", "phi"), ("personal-data-masked", "pii")];
+pub(super) const UNSCANNED: &str = "privacy.mode is OFF, so calls aren't scanned";
+
+/// A type of data in a tool's results, for one caller.
+struct Seen<'a> {
+    tool: &'a str,
+    data: &'a DataType,
+    /// None if it is no longer active.
+    caller: Option<PrincipalId>,
+    fate: Fate,
+}
+
+/// What would become of the data if the call were made again.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Fate {
+    Masked(Action),
+    OnlyRecorded,
+    WithoutRule,
+    PassedByRule,
+    Disclosed,
+}
+
+impl Seen<'_> {
+    fn is_masked(&self) -> bool {
+        matches!(self.fate, Fate::Masked(_))
+    }
+
+    fn to_fact(&self) -> Fact {
+        let how = match self.fate {
+            Fate::Masked(action) => action.as_str().to_owned(),
+            Fate::OnlyRecorded => "unmasked, because privacy.mode is not ENFORCE".to_owned(),
+            Fate::WithoutRule => "unmasked, because no rule covers it".to_owned(),
+            Fate::PassedByRule => "unmasked, because a rule lets it pass".to_owned(),
+            Fate::Disclosed => {
+                let caller = self.caller.map(|id| id.to_string()).unwrap_or_default();
+                format!("a policy or role discloses it to {caller}")
+            }
+        };
+        Is(self.is_masked(), format!("{} from {}: {how}", self.data.name, self.tool))
+    }
+}
+
+pub(super) fn has_label(data: &DataType, label: &str) -> bool {
+    data.labels.iter().any(|own| own == label)
+}
+
+/// A tenant's own types count too, whatever their labels.
+fn is_personal(data: &DataType) -> bool {
+    data.name != TOKEN && data.name != BINARY && !has_label(data, "secret")
+}
+
+impl Reader<'_> {
+    pub(super) async fn personal_data(&self) -> Result<Facts, Error> {
+        let privacy = self.view.tenant.config().privacy();
+        let rules = match privacy.rules() {
+            Ok(rules) => rules,
+            Err(error) => {
+                let checks = MASKED.into_iter().map(|(check, _)| check).chain([ENFORCED, PURPOSES]);
+                return Ok(checks.map(|check| (check, vec![Unknown(error.message().to_owned())])).collect());
+            }
+        };
+        let inventory = flows(&self.wiring.store, self.view.tenant.id()).await?;
+        let seen = self.seen_in_results(&inventory, &rules).await;
+        let mut facts = Facts::new();
+        facts.insert(ENFORCED, self.enforcement(&rules, &seen));
+        facts.insert(PURPOSES, self.purposes(&inventory, &rules));
+        for (check, label) in MASKED {
+            let mut own = of_label(&seen, label);
+            if privacy.mode == Mode::Off {
+                own.push(Unknown(UNSCANNED.into()));
+            }
+            own.extend(Box::pin(self.left_unmasked(label, &rules)).await?);
+            facts.insert(check, own);
+        }
+        Ok(facts)
+    }
+
+    async fn seen_in_results<'a>(&self, inventory: &'a [v1::DataFlow], rules: &'a Rules) -> Vec<Seen<'a>> {
+        let mut judged = BTreeSet::new();
+        let mut seen = Vec::new();
+        for page in inventory.chunks(PAGE) {
+            for flow in page {
+                let is_result = flow.direction == Direction::Results.as_str();
+                if is_result && judged.insert([&flow.tool, &flow.data_type, &flow.principal_id]) {
+                    seen.extend(self.judge_flow(flow, rules));
+                }
+            }
+            // Each flow is a question to the policies.
+            tokio::task::yield_now().await;
+        }
+        seen
+    }
+
+    /// Returns nothing if its tool or its type is gone.
+    fn judge_flow<'a>(&self, flow: &'a v1::DataFlow, rules: &'a Rules) -> Option<Seen<'a>> {
+        let tool = self.view.catalog.find(&flow.tool, None)?.contract();
+        let data: &DataType = rules.detector().data_type(&flow.data_type)?;
+        let caller = flow.principal_id.parse().ok().and_then(|id| self.view.identity.active(id));
+        let ruled = rules.action(data, Direction::Results, &flow.tool);
+        let action = match caller {
+            Some(caller) => self.view.masking_for(caller, tool, data, ruled, &self.wiring.entropy, self.now),
+            None => ruled,
+        };
+        let fate = if self.view.tenant.config().privacy().mode != Mode::Enforce {
+            Fate::OnlyRecorded
+        } else if !action.passes() {
+            Fate::Masked(action)
+        } else if !ruled.passes() {
+            Fate::Disclosed
+        } else if rules.action_of_rule(data, Direction::Results, &flow.tool).is_some() {
+            Fate::PassedByRule
+        } else {
+            Fate::WithoutRule
+        };
+        Some(Seen { tool: &flow.tool, data, caller: caller.map(|caller| caller.id), fate })
+    }
+
+    /// Returns whether enforcing the rules masks anything.
+    fn enforcement(&self, rules: &Rules, seen: &[Seen<'_>]) -> Vec<Fact> {
+        let personal = Vec::from_iter(seen.iter().filter(|one| is_personal(one.data)));
+        if personal.iter().any(|one| one.is_masked() && one.caller.is_some()) {
+            return vec![Is(true, "personal data that was seen in results is masked".into())];
+        }
+        if personal.iter().any(|one| one.fate == Fate::Disclosed) {
+            return vec![Is(false, "a policy or role discloses all that the rules would mask".into())];
+        }
+        let mut tools = Vec::from_iter(self.view.catalog.defaults().map(|tool| tool.contract().name()));
+        if tools.is_empty() {
+            tools.push("");
+        }
+        let types = Vec::from_iter(rules.detector().types().filter(|data| is_personal(data)));
+        let masks_some =
+            |tool: &&str| types.iter().any(|data| !rules.action(data, Direction::Results, tool).passes());
+        if !tools.iter().any(masks_some) {
+            let has_rules = |tool: &&str| {
+                types.iter().all(|data| rules.action_of_rule(data, Direction::Results, tool).is_some())
+            };
+            let is_overridden = rules.has_preset() || tools.iter().all(has_rules);
+            let cause = if is_overridden { ", because a rule lets it pass" } else { "" };
+            return vec![Is(false, format!("the rules mask no personal data in results{cause}"))];
+        }
+        let mut facts = vec![Is(true, "the rules mask personal data in results".into())];
+        // A preset says which data matter. Without one, the rules may be about data that never occur.
+        if !rules.has_preset() && personal.iter().any(|one| one.fate == Fate::WithoutRule) {
+            facts.push(Unknown("the rules mask no personal data that has been seen so far".into()));
+        }
+        facts
+    }
+}
+
+fn of_label(seen: &[Seen<'_>], label: &str) -> Vec<Fact> {
+    let mut facts = Vec::new();
+    for one in seen {
+        if has_label(one.data, label) {
+            facts.push(one.to_fact());
+        } else if one.data.name == BINARY && !one.is_masked() {
+            facts.push(Unknown(format!("binary content from {} can't be scanned", one.tool)));
+        }
+    }
+    facts
+}

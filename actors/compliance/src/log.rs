@@ -1,0 +1,115 @@
+//! Finds in a tenant's audit log when a control did not work.
+
+use std::time::Duration;
+
+use aesp_audit::{DISORDER, Filter, Query};
+use aesp_proto::{
+    Error, TenantId, Timestamp,
+    v1::{AuditEvent, Outcome},
+};
+use aesp_search::Index;
+
+use crate::Fact;
+
+/// A tenant's audit log, as one evaluation reads it.
+#[derive(Clone, Copy)]
+pub struct Log<'a> {
+    /// Searches it.
+    pub index: &'a Index,
+    /// Whose it is.
+    pub tenant: TenantId,
+    /// When the evaluation began.
+    pub now: Timestamp,
+    /// Lapses from this time on are to be reported.
+    pub since: Timestamp,
+}
+
+/// The events by which a component reports that it fails, and that it works again.
+pub struct Outage {
+    /// Begins one.
+    pub failure: Filter,
+    /// Ends it.
+    pub recovery: Filter,
+    /// A shorter one is no lapse.
+    pub tolerated: Duration,
+}
+
+/// Returns the filter for the Host's own events of an action with an outcome.
+#[must_use]
+pub fn events(action: &str, outcome: Outcome) -> Filter {
+    Filter {
+        actions: vec![action.to_owned()],
+        outcomes: vec![outcome],
+        external: Some(false),
+        ..Filter::default()
+    }
+}
+
+pub(crate) fn time_of(event: &AuditEvent) -> Timestamp {
+    Timestamp(event.timestamp_ms)
+}
+
+fn describe(event: &AuditEvent) -> String {
+    format!("{} of {}: {}", event.action, event.resource, event.reason)
+}
+
+impl Log<'_> {
+    /// Returns the first such event from `start` on.
+    ///
+    /// # Errors
+    /// Those of the store and the audit log.
+    pub async fn first(&self, filter: &Filter, start: Timestamp) -> Result<Option<AuditEvent>, Error> {
+        self.one(Query { start: Some(start), filter: filter.clone(), ..Query::new(self.tenant) }).await
+    }
+
+    /// Returns the last such event, unless it is before `start`.
+    ///
+    /// # Errors
+    /// Those of the store and the audit log.
+    pub async fn last(&self, filter: &Filter, start: Option<Timestamp>) -> Result<Option<AuditEvent>, Error> {
+        let filter = filter.clone();
+        self.one(Query { start, filter, newest_first: true, ..Query::new(self.tenant) }).await
+    }
+
+    async fn one(&self, mut query: Query) -> Result<Option<AuditEvent>, Error> {
+        query.limit = 1;
+        loop {
+            let mut page = Box::pin(self.index.search(&query)).await?.page;
+            if !page.events.is_empty() || page.next_cursor.is_empty() {
+                return Ok(page.events.pop());
+            }
+            query.cursor = page.next_cursor;
+        }
+    }
+
+    /// Returns the first and the last such event since the last evaluation, as lapses.
+    ///
+    /// # Errors
+    /// Those of the store and the audit log.
+    pub async fn lapses(&self, filter: &Filter) -> Result<Vec<Fact>, Error> {
+        let Some(last) = self.last(filter, Some(self.since)).await? else { return Ok(Vec::new()) };
+        let first = self.first(filter, self.since).await?;
+        let both = first.into_iter().chain([last]);
+        Ok(both.map(|event| Fact::Lapse(time_of(&event), describe(&event))).collect())
+    }
+
+    /// Returns the beginning and the end of each outage that the last evaluation did not see, as lapses.
+    ///
+    /// # Errors
+    /// Those of the store and the audit log.
+    pub async fn outages(&self, outage: &Outage) -> Result<Vec<Fact>, Error> {
+        let mut lapses = Vec::new();
+        let mut start = self.since.plus(DISORDER);
+        while let Some(failure) = self.first(&outage.failure, start).await? {
+            let began = time_of(&failure);
+            let ended = self.first(&outage.recovery, began).await?.as_ref().map(time_of);
+            if ended.unwrap_or(self.now).since(began) >= outage.tolerated {
+                let times = std::iter::once(began).chain(ended);
+                lapses.extend(times.map(|at| Fact::Lapse(at, describe(&failure))));
+            }
+            let Some(ended) = ended else { break };
+            start = Timestamp(ended.0 + 1);
+        }
+        Ok(lapses)
+    }
+}

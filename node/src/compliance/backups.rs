@@ -1,0 +1,74 @@
+//! Whether backups arrive, are still there, and have been restored.
+
+use std::time::Duration;
+
+use aesp_backup::ops::WAL_ARCHIVE;
+use aesp_compliance::{
+    Fact::{self, Is, Unknown},
+    Facts, Log, Outage, events,
+};
+use aesp_proto::{
+    Error, Timestamp, actions, chain,
+    v1::{BackupStatus, Outcome},
+};
+
+use super::Platform;
+
+pub(super) const UNCONFIGURED: &str = "no backup is configured";
+const NO_SNAPSHOT: &str = "the archive has no snapshot to restore";
+
+/// Of PostgreSQL's backups the Host sees only the WAL archive. Without one, a drill is the only evidence.
+fn restorable(status: &BackupStatus, now: Timestamp) -> Fact {
+    if status.restorable_to_ms > 0 {
+        return Fact::age("newest restorable moment", Some(Timestamp(status.restorable_to_ms)), now);
+    }
+    if status.target != WAL_ARCHIVE {
+        return Is(false, NO_SNAPSHOT.into());
+    }
+    match &status.last_drill {
+        Some(drill) if drill.passed => {
+            let restored = Timestamp(drill.at_ms.saturating_sub_unsigned(drill.rpo_ms));
+            Fact::age("moment that the last drill restored", Some(restored), now)
+        }
+        _ => Is(false, "PostgreSQL reports no archived WAL, and no drill has passed".into()),
+    }
+}
+
+fn last_drill(status: &BackupStatus, now: Timestamp) -> Fact {
+    let name = if status.target == WAL_ARCHIVE { "last drill of PostgreSQL" } else { "last drill" };
+    match &status.last_drill {
+        Some(drill) if !drill.passed => Is(false, format!("the {name} did not pass: {}", drill.reason)),
+        drill => Fact::age(name, drill.as_ref().map(|drill| Timestamp(drill.at_ms)), now),
+    }
+}
+
+impl Platform {
+    pub(super) async fn backups_and_drills(&self, log: Log<'_>) -> Result<Facts, Error> {
+        if self.backups.watched().is_err() {
+            return Ok(Facts::from([("restore-drill", vec![Is(false, UNCONFIGURED.into())])]));
+        }
+        let outage = Outage {
+            failure: events(&actions::BACKUP_FAILED, Outcome::Failure),
+            recovery: events(&actions::BACKUP_RECOVERED, Outcome::Success),
+            tolerated: Duration::ZERO,
+        };
+        let mut backups = log.outages(&outage).await?;
+        let mut drills = log.lapses(&events(&actions::BACKUP_DRILL, Outcome::Failure)).await?;
+        match Box::pin(self.backup.status()).await {
+            Ok(status) => {
+                backups.push(restorable(&status, log.now));
+                drills.push(last_drill(&status, log.now));
+                match Box::pin(self.backups.has_lost(&status.last_snapshot, self.cluster.id())).await {
+                    Ok(false) => {}
+                    Ok(true) => backups.push(Is(false, NO_SNAPSHOT.into())),
+                    Err(error) => backups.push(Is(false, format!("backups fail: {}", chain(&error)))),
+                }
+            }
+            Err(error) => {
+                backups.push(Is(false, format!("backups fail: {}", chain(&error))));
+                drills.push(Unknown("the state of the backups can't be read".into()));
+            }
+        }
+        Ok(Facts::from([("backup-age", backups), ("restore-drill", drills)]))
+    }
+}

@@ -1,0 +1,85 @@
+//! The age of keys and certificates, and the state of revocation lists.
+
+use std::time::Duration;
+
+use aesp_cluster::NodeStatus;
+use aesp_compliance::{
+    Fact::{self, Is, Unknown},
+    Facts,
+};
+use aesp_proto::{
+    Error, TenantId, Timestamp,
+    v1::{CertificateStatus, RevocationStatus},
+};
+use aesp_storage::MasterKeyRewrap;
+use aesp_transparency::LogKeys;
+
+use super::Platform;
+
+/// A certificate with less time left, and less than a tenth of its life, is about to expire.
+const ENDING_MS: i64 = 14 * 86_400_000;
+/// A rotation that has made no step for so long has stalled.
+const STALLED: Duration = Duration::from_secs(300);
+
+/// A rotation counts once it has reached the tenants' keys, also one that the key manager made by itself.
+fn master_key(rewrap: Option<&MasterKeyRewrap>, created: Timestamp, now: Timestamp) -> Fact {
+    match rewrap {
+        Some(rewrap) if rewrap.lost > 0 => Is(false, format!("not rewrapped: {} tenants' keys", rewrap.lost)),
+        Some(rewrap) if !rewrap.done && now.since(rewrap.at) > STALLED => {
+            Is(false, "not rewrapped: the rotation has stalled".into())
+        }
+        Some(rewrap) if rewrap.rewrapped > 0 => Fact::age("master key", Some(rewrap.at), now),
+        _ => Fact::age("master key", Some(created), now),
+    }
+}
+
+fn certificate(node: &str, one: &CertificateStatus, now: Timestamp) -> Fact {
+    let origin = if one.renewed_by.is_empty() { " (not renewed automatically)" } else { "" };
+    let name = format!("{node}, {} certificate{origin}", one.purpose);
+    let life = one.not_after_ms - one.not_before_ms;
+    if one.not_after_ms - now.0 < ENDING_MS.min(life / 10) {
+        return Is(false, format!("{name}: about to expire, or expired"));
+    }
+    Fact::age(name, Some(Timestamp(one.not_before_ms)), now)
+}
+
+fn revocation_list(node: &str, list: &RevocationStatus) -> Fact {
+    let is_current = list.state == "good";
+    let how = if is_current { "is current" } else { "is out of date, or can't be read" };
+    Is(is_current, format!("{node}: the list {} {how}", list.source))
+}
+
+impl Platform {
+    pub(super) async fn keys(&self, nodes: &[NodeStatus], now: Timestamp) -> Result<Facts, Error> {
+        let read = self.store.run(move |tx| {
+            Box::pin(async move {
+                let created = aesp_tenant::get(tx, TenantId::PLATFORM).await?.created_at;
+                let rewrap = tx.get::<MasterKeyRewrap>(TenantId::PLATFORM, &()).await?;
+                let log_key = LogKeys::since(tx).await?.pop();
+                let ages = Facts::from([
+                    ("master-key-age", vec![master_key(rewrap.as_ref(), created, now)]),
+                    ("log-key-age", vec![Fact::age("log key", log_key, now)]),
+                ]);
+                Ok::<_, Error>((ages, aesp_pki::reports(tx, now).await?))
+            })
+        });
+        let (mut facts, reports) = read.await?;
+        let mut certificates = Vec::new();
+        let mut lists = Vec::new();
+        for node in nodes {
+            let Some(report) = reports.iter().find(|report| report.incarnation == node.incarnation.0) else {
+                let unknown = Unknown(format!("{}: has not reported its certificates", node.name));
+                certificates.push(unknown.clone());
+                lists.push(unknown);
+                continue;
+            };
+            let own =
+                report.certificates.iter().filter(|one| one.purpose == "node" || one.purpose == "links");
+            certificates.extend(own.map(|one| certificate(&node.name, one, now)));
+            lists.extend(report.revocation.iter().map(|list| revocation_list(&node.name, list)));
+        }
+        facts.insert("certificate-age", certificates);
+        facts.insert("certificate-revocation", lists);
+        Ok(facts)
+    }
+}
