@@ -59,7 +59,7 @@ impl Witness {
         self.process = Some(process);
     }
 
-    async fn kill(&mut self) {
+    pub(crate) async fn kill(&mut self) {
         self.process.take().unwrap().kill().await.unwrap();
     }
 

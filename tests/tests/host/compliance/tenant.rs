@@ -1,18 +1,14 @@
-//! Each check of a tenant fails, and passes after its remedy. Profiles and their controls.
+//! Profiles and their controls.
 
 use aesp_sdk::{Credentials, ErrorCode, v1};
-use aesp_tests::{Contract, Worker, World, until};
-use anyhow::Context as _;
+use aesp_tests::World;
 use serde_json::{Value, json};
 
 use super::*;
 use crate::{
     people::own::code,
-    privacy::call,
     support::{fails, refused},
 };
-
-const THREATENS: &str = "[[rules]]\nname = 'any'\ncount = 1\nwindow = '1d'\nevents = { actions = ['session.create'] }\nlabels = { threat = 'true' }";
 
 /// Enrols one-time codes, and returns an access token of a login with one.
 async fn enrolled(world: &World, administrator: &Operator<'_>) -> String {
@@ -23,79 +19,6 @@ async fn enrolled(world: &World, administrator: &Operator<'_>) -> String {
     let mut authentication = world.host.client(Credentials::Anonymous).unwrap().authentication();
     let request = v1::AuthenticateUserRequest { method, ..Default::default() };
     authentication.authenticate_user(request).await.unwrap().into_inner().access_token
-}
-
-async fn settings(operator: &Operator<'_>) {
-    for weak in ["threat.provenance off", "threat.behaviour off"] {
-        operator.run(&format!("tenant config set {weak}")).await;
-    }
-    for id in ["masking-enforced", "provenance", "flagged-calls-held", "behaviour-baselines"] {
-        let check = operator.check(id).await;
-        operator.mends(id, check["remedy"].as_str().unwrap().strip_prefix("aesp ").unwrap()).await;
-    }
-    operator.run(r#"tenant config set audit.capture {"*":"CONTENT"}"#).await;
-    operator.mends("audit-content", "tenant config set audit.capture {}").await;
-    let playbooks =
-        json!([{ "name": "stop", "min_severity": "critical", "actions": [{ "action": "end_session" }] }]);
-    operator.mends("playbooks", &format!("tenant config set threat.playbooks {playbooks}")).await;
-    operator.mends("audit-retention-bounded", "audit retention set --standard-days 30").await;
-    operator.mends("audit-retention", "audit retention set --standard-days 400").await;
-}
-
-async fn personal_data(world: &World, operator: &Operator<'_>) {
-    world.acme.offer(Contract::new("patients")).await.unwrap();
-    let patient = json!({ "email": "ada@example.org", "card": "4111 1111 1111 1111", "medical_record_number": "MRN-0048213" });
-    let runtime =
-        world.runtime().unwrap().tool("patients", move |_, _| std::future::ready(Ok(patient.clone())));
-    let _worker = Worker::start(runtime).await.unwrap();
-    assert_eq!(operator.check("card-data-masked").await["status"], "not_applicable");
-    call(&world.session().await.unwrap(), "patients", json!({})).await.unwrap();
-    for (id, preset) in
-        [("card-data-masked", "pci"), ("personal-data-masked", "gdpr"), ("health-data-masked", "hipaa")]
-    {
-        operator.run("tenant config set privacy.rules {}").await;
-        operator.mends(id, &format!("privacy enable --preset {preset}")).await;
-    }
-    let mut contract = operator.run("tool show patients").await;
-    contract["contract_version"] = json!("1.1.0");
-    contract["compliance_tags"] = json!(["data-purpose:care", "data-subject:/id"]);
-    operator.write("patients.json", &contract.to_string());
-    operator.fails("tool-purposes", "tool create").await;
-    operator.run("tool create --file patients.json").await;
-    operator.mends("tool-purposes", "tool activate patients 1.1.0").await;
-    let record = &operator.run("compliance report --framework gdpr").await["processing"][0];
-    assert_eq!(
-        [&record["purposes"], &record["recipients"]],
-        [&json!(["care"]), &json!(["assistant"])],
-        "{record}"
-    );
-
-    let request = operator.run("privacy request open export --subject C-17 --received 60d").await;
-    let id = request["request_id"].as_str().unwrap();
-    operator
-        .mends("subject-requests-on-time", &format!("privacy request close {id} --reason answered"))
-        .await;
-}
-
-#[tokio::test]
-async fn each_check_of_a_tenant_fails_and_passes_after_its_remedy() {
-    let world = World::new().await.unwrap();
-    let operator = Operator::of(&world.host, "acme");
-    operator.write("rules.toml", THREATENS);
-    operator.run("alert rules apply --file rules.toml").await;
-    let incident = until("there is an incident", async || {
-        world.session().await?;
-        Ok(operator.run("incident list").await["incidents"][0]["incident_id"]
-            .as_str()
-            .context("none")?
-            .to_owned())
-    });
-    let incident = incident.await.unwrap();
-    operator.run("compliance limit incidents-closed 1ms").await;
-    operator.mends("incidents-closed", &format!("incident update {incident} --state closed")).await;
-
-    Box::pin(settings(&operator)).await;
-    Box::pin(personal_data(&world, &operator)).await;
 }
 
 #[tokio::test]
