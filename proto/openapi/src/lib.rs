@@ -3,6 +3,9 @@
 //!
 //! An operation has all that its request needs, so it can be stored and sent to a bridge without the document. Its tool has one argument for
 //! each parameter, and the argument `body`. It has no output schema, because real answers often break the document's.
+//!
+//! GitHub's 1,234 operations have 2.6 MB as JSON and their tools 2.0 MB, which fits the 8 MiB of a server's list. A draft may have 32 MiB,
+//! so whoever stores one checks its size. `docs/reference/openapi.md` has the rules and the other limits.
 
 mod answer;
 mod document;
