@@ -112,6 +112,8 @@ test-postgres: debug counterparts ## The system tests, slow ones included, each 
 
 test-slow: debug counterparts ## The system tests of scale and of long waits, and OAuth connections and held calls in Chromium.
 	cargo nextest run --workspace --tests --locked -E '$(SLOW_TESTS)'
+	@scripts/install-peers slow
+	cargo nextest run --workspace --tests --locked --run-ignored only openapi_tests::
 	cd node/console && AESP_BINARY=$(CARGO_TARGET_DIR)/debug/aesp npm run --silent test-slow
 
 test-rest: debug counterparts ## Lints the OpenAPI document and fuzzes the REST interface against it.

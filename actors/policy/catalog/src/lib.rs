@@ -34,6 +34,8 @@ mod violation;
 mod visible;
 
 #[cfg(test)]
+mod openapi_tests;
+#[cfg(test)]
 mod store_tests;
 #[cfg(test)]
 mod tests;

@@ -83,17 +83,38 @@ fn aliases_and_nesting_are_bounded() {
 
 #[test]
 fn a_small_document_cannot_describe_unbounded_work() {
-    let long = json!({"enum": ["x".repeat(190 << 10)]});
-    let paths: serde_json::Map<_, _> = (0..200)
+    let long = json!({"enum": ["x".repeat(210 << 10)]});
+    let paths: serde_json::Map<_, _> = (0..400)
         .map(|number| (format!("/{number}"), json!({"post": json_body(reference("Long"))})))
         .collect();
     let document = json!({"openapi": "3.0.0", "paths": paths, "components": {"schemas": {"Long": long}}});
     assert!(refusal(document.to_string()).ends_with("choose fewer operations"));
     let few = Selection { paths: vec!["/19*".into()], ..Selection::default() };
     assert_eq!(
-        Document::parse(document.to_string().as_bytes()).unwrap().draft(&few).unwrap().operations.len(),
+        Document::parse(document.to_string().as_bytes()).unwrap().draft(&few).unwrap().skipped.len(),
         11
     );
+}
+
+#[test]
+fn allocations_grow_no_faster_than_the_document() {
+    let allocated = |operations: usize| {
+        let mut document = json!({"openapi": "3.0.0"});
+        for number in 0..operations {
+            let name = format!("S{number}");
+            let mut operation = json_body(reference(&name));
+            operation["operationId"] = "same".into();
+            document["paths"][format!("/{number}/{{id}}")] = json!({ "post": operation });
+            document["components"]["schemas"][&name] = json!({"properties": {"next": reference(&name)}});
+        }
+        let text = document.to_string();
+        let read = || Document::parse(text.as_bytes()).unwrap().draft(&Selection::default()).unwrap();
+        allocation_counter::measure(|| assert_eq!(read().operations.len(), operations))
+    };
+    let small = allocated(100);
+    let large = allocated(800);
+    assert!(large.bytes_total < 9 * small.bytes_total, "{small:?} {large:?}");
+    assert!(large.bytes_max < 9 * small.bytes_max, "{small:?} {large:?}");
 }
 
 #[test]
