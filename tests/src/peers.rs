@@ -92,9 +92,19 @@ pub fn mcp_python_script(age: &str, script: &str) -> anyhow::Result<Command> {
 /// # Errors
 /// When it is not installed.
 pub fn mcp_js_client(package: &str) -> anyhow::Result<Command> {
+    let mut command = mcp_js_script("mcp-client.mjs")?;
+    command.arg(package);
+    Ok(command)
+}
+
+/// Returns a command of a script in `tests/peers` that uses MCP's TypeScript SDK.
+///
+/// # Errors
+/// When it is not installed.
+pub fn mcp_js_script(script: &str) -> anyhow::Result<Command> {
     let node = find("AESP_MCP_CLIENT_JS_BIN", "mcp-client-js", "node")?;
     let mut command = Command::new(&node);
-    command.arg(concat!(env!("AESP_REPOSITORY"), "/tests/peers/mcp-client.mjs")).arg(package);
+    command.arg(Path::new(env!("AESP_REPOSITORY")).join("tests/peers").join(script));
     command.env("MODULES", node.parent().context("a program is in a folder")?);
     Ok(command)
 }

@@ -69,6 +69,7 @@ mod mcp_resources;
 mod mcp_revisions;
 mod mcp_servers;
 mod mcp_stdio;
+mod mcp_toolsets;
 mod mcp_upstreams;
 mod monitoring;
 mod moves;
