@@ -17,6 +17,14 @@ use super::{
     server::note_uri,
 };
 
+/// The toolset that has all contracts of a run.
+pub(super) const TOOLSET: &str = "team";
+
+/// Returns the name that a tool or prompt has in [`TOOLSET`].
+pub(super) fn short_name(contract: &str) -> String {
+    format!("my_{contract}")
+}
+
 /// A call, which can be sent more than once.
 #[derive(Debug)]
 pub(super) struct Call {
@@ -70,6 +78,7 @@ pub(super) struct Client {
 
 enum Connection {
     Mcp(McpClient),
+    Toolset(McpClient),
     Rest(Rest),
     Grpc(Box<Session>),
 }
@@ -84,9 +93,17 @@ impl Client {
         };
         let owner = sdk_client(owner_node, account)?;
         let mcp = |node| McpClient::new(node, Some(&account.api_key), None);
+        let toolset = |node| {
+            let client: McpClient = mcp(node)?;
+            let url = format!("{}/{TOOLSET}", client.url());
+            anyhow::Ok(client.at(url))
+        };
         let session_id = match column.endpoint {
             Endpoint::McpSession => {
                 mcp(owner_node)?.shake_hands().await?.session().context("there is no session")?.to_owned()
+            }
+            Endpoint::McpToolset => {
+                toolset(owner_node)?.shake_hands().await?.session().context("there is no session")?.to_owned()
             }
             Endpoint::McpStateless => {
                 let default = CreateSessionRequest { standing: true, ..CreateSessionRequest::default() };
@@ -97,6 +114,7 @@ impl Client {
         let connection = match column.endpoint {
             Endpoint::McpSession => Connection::Mcp(mcp(node)?.within(&session_id)),
             Endpoint::McpStateless => Connection::Mcp(mcp(node)?),
+            Endpoint::McpToolset => Connection::Toolset(toolset(node)?.within(&session_id)),
             Endpoint::Rest => Connection::Rest(Rest::login(node, account).await?),
             Endpoint::Grpc => Connection::Grpc(sdk_client(node, account)?.resume(&session_id).await?.into()),
         };
@@ -113,7 +131,8 @@ impl Client {
     pub(super) async fn send(&self, call: &Call) -> anyhow::Result<Answer> {
         let answer = Box::pin(async {
             match &self.connection {
-                Connection::Mcp(client) => over_mcp(client, call).await,
+                Connection::Mcp(client) => over_mcp(client, call.name, call).await,
+                Connection::Toolset(client) => over_mcp(client, &short_name(call.name), call).await,
                 Connection::Rest(client) => over_rest(client, &self.session_id, call).await,
                 Connection::Grpc(session) => over_grpc(session, call).await,
             }
@@ -129,8 +148,8 @@ fn sdk_client(node: &Host, account: &Account) -> anyhow::Result<aesp_sdk::Client
     Ok(builder.credentials(credentials).retry(Retry::NEVER).build()?)
 }
 
-async fn over_mcp(client: &McpClient, call: &Call) -> anyhow::Result<Answer> {
-    let mut params = json!({ "name": call.name, "arguments": call.arguments() });
+async fn over_mcp(client: &McpClient, name: &str, call: &Call) -> anyhow::Result<Answer> {
+    let mut params = json!({ "name": name, "arguments": call.arguments() });
     let method = match call.kind {
         Target::ReadOnlyTool | Target::UnannotatedTool => "tools/call",
         Target::StreamingTool => {

@@ -9,6 +9,8 @@ pub(super) enum Endpoint {
     McpSession,
     /// MCP 2026-07-28, in the account's default session.
     McpStateless,
+    /// As `McpSession`, at the address of a toolset that renames every tool and prompt.
+    McpToolset,
     Rest,
     Grpc,
 }
@@ -66,6 +68,13 @@ impl Column {
             }
         }
         columns
+    }
+
+    /// Returns a toolset's column for each target, at nodes that depend on `shift`. Its calls differ from a session's only until admission.
+    pub(super) fn of_toolset(shift: usize) -> Vec<Self> {
+        let nodes = [Node::Owner, Node::Other].into_iter().cycle().skip(shift);
+        let column = |(target, node)| Self { endpoint: Endpoint::McpToolset, target, node };
+        Target::ALL.into_iter().zip(nodes).map(column).collect()
     }
 
     /// Returns one column for each target. Together they have every endpoint and node, in pairs that depend on `shift`.

@@ -6,6 +6,7 @@ use anyhow::{Context, ensure};
 
 use super::{
     cell::Cell,
+    client::{TOOLSET, short_name},
     column::{Column, Target},
     control::Control,
     rows::consent,
@@ -74,6 +75,9 @@ impl<'a> Run<'a> {
             run.tenant.role(target.name(), &[&format!("tool:{}*", target.name())]).await?;
         }
         run.tenant.role(SENDER, &[&format!("tool:{DELIVER}"), &format!("tool:{PUBLISH}")]).await?;
+        if run.has_toolset() {
+            run.create_toolset().await?;
+        }
         for control in Control::ALL {
             if run.has(control) {
                 Box::pin(control.enable(&run)).await.with_context(|| format!("enabling {control:?}"))?;
@@ -120,12 +124,32 @@ impl<'a> Run<'a> {
         self.aesp(&["tool", "activate", "--all"]).await
     }
 
+    /// Returns whether the run has a toolset's columns. One run of each row does, with all controls on.
+    fn has_toolset(&self) -> bool {
+        self.enabled == Enabled::WithAll || self.control == Control::Connection
+    }
+
+    async fn create_toolset(&self) -> anyhow::Result<()> {
+        let named = Target::ALL.into_iter().filter(|target| *target != Target::Resource);
+        let contracts = named.map(Target::name).chain([DELIVER, PUBLISH]);
+        let renames = Vec::from_iter(contracts.map(|name| format!("--rename={name}={}", short_name(name))));
+        let mut arguments = vec!["toolset", "create", TOOLSET, "--tool", "*"];
+        arguments.extend(renames.iter().map(String::as_str));
+        self.aesp(&arguments).await
+    }
+
     /// Returns the run's columns. A managed server's calls differ only near the dispatch, so the other rows take a sample of the paths.
     pub(super) fn columns(&self) -> Vec<Column> {
-        if self.enabled.is_imported() || self.control == Control::Connection {
-            return Column::all();
+        let shift = self.control as usize;
+        let mut columns = if self.enabled.is_imported() || self.control == Control::Connection {
+            Column::all()
+        } else {
+            Column::sample(shift + usize::from(self.enabled == Enabled::Connected))
+        };
+        if self.has_toolset() {
+            columns.extend(Column::of_toolset(shift));
         }
-        Column::sample(self.control as usize + usize::from(self.enabled == Enabled::Connected))
+        columns
     }
 
     pub(super) async fn wait_for_tools(&self) -> anyhow::Result<()> {

@@ -8,7 +8,8 @@ use anyhow::{bail, ensure};
 
 use crate::controls::{
     cell::Cell,
-    column::Target,
+    client::TOOLSET,
+    column::{Endpoint, Target},
     control::Control,
     server::{ADDRESSES, PLAIN},
 };
@@ -35,7 +36,7 @@ pub(in crate::controls) async fn check(cell: &Cell<'_>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Asserts that the account has one such event, which names the cell's session and target.
+/// Asserts that the account has one such event, which names the cell's session, target and toolset.
 pub(super) async fn only_event(
     cell: &Cell<'_>,
     action: &str,
@@ -52,5 +53,10 @@ pub(super) async fn only_event(
     ensure!(event.session_id == cell.client.session_id, "the event has another session: {event:?}");
     let resource = format!("tool:{}", cell.column.target.name());
     ensure!(event.resource.starts_with(&resource), "the event has another resource: {event:?}");
+    let toolset = matches!(cell.column.endpoint, Endpoint::McpToolset).then_some(TOOLSET);
+    ensure!(
+        event.metadata.get("toolset").map(String::as_str) == toolset,
+        "the event has another toolset: {event:?}"
+    );
     Ok(event.clone())
 }
