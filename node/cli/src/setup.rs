@@ -63,7 +63,8 @@ pub(super) struct Onboarded {
 impl Setup {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         // Before anything is made: the agent's key is shown only once, with this address.
-        let url = endpoint_at(&self.rest.clone().unwrap_or_else(|| mcp::usual_host(ctx)))?;
+        let rest = self.rest.clone().filter(|rest| !rest.is_empty());
+        let url = endpoint_at(&rest.unwrap_or_else(|| mcp::usual_host(ctx)))?;
         let mut servers = Servers::parse_for(Purpose::Setup, &file::text(&self.servers)?, &self.servers)?;
         let tenant = ctx.profile.tenant.clone().unwrap_or_else(|| DEFAULT_TENANT.to_owned());
         let scope = Scope { ctx, client: ctx.client()?, tenant: tenant.clone() };

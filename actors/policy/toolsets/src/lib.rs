@@ -12,7 +12,7 @@
 //! is forwarded to. An HTTPS endpoint sets the header before it authenticates, and all that it does for that client then goes through the
 //! toolset. Such a request can only use sessions, lists and calls.
 //!
-//! A token with `Claims::toolset` authenticates only requests that name that toolset. `TokenStyle::toolset` issues one.
+//! A token with `Claims::toolset` authenticates only requests to that toolset's MCP endpoint. `aesp_identity::Audience` asks for one.
 //!
 //! # Names and lists
 //!
