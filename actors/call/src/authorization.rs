@@ -91,12 +91,18 @@ impl Calls {
         self.access().authenticator.recheck(caller).await?;
         let mut request = CallRequest::parse(request, &caller.source().correlation_id)?;
         let view = self.views().get(caller.tenant()).await?;
+        let earlier = then.and_then(|then| then.contract_meant(caller, request.clone()));
         view.resolve(caller, &mut request)?;
         let found = view.contract_for(caller, &request);
         if request.on_behalf_of.is_some() {
             return Err(permissions_changed());
         }
         let contract = found.ok_or_else(permissions_changed)?;
+        // INVARIANT R1: in a toolset, the name may now mean another tool than the one that runs.
+        let is_same = earlier.is_some_and(|earlier| earlier.contract().name() == contract.contract().name());
+        if caller.toolset().is_some() && !is_same {
+            return Err(permissions_changed());
+        }
         let mut released = None;
         let mut as_sent = None;
         if view.scans(Some(contract)) {

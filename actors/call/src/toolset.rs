@@ -6,7 +6,10 @@ use aesp_catalog::Compiled;
 use aesp_proto::{Error, ErrorCode, v1::ToolSummary};
 use aesp_toolsets::{Offer, Present};
 
-use crate::{Caller, View, request::CallRequest};
+use crate::{
+    Caller, View,
+    request::{ALIAS_PREFIX, CallRequest},
+};
 
 impl View {
     /// Returns what the toolset of this name offers, if there is one: a stored one, or a server's own.
@@ -26,27 +29,33 @@ impl View {
 
     /// Makes a request name its contract as the catalogue does.
     pub(crate) fn resolve(&self, caller: &Caller, request: &mut CallRequest) -> Result<(), Error> {
-        let Some(offer) = self.offer_to(caller)? else {
-            request.resolve_alias(&self.catalog);
-            return Ok(());
-        };
-        // A Runtime knows nothing of its caller's short names.
-        if request.on_behalf_of.is_none() {
-            request.tool = offer.resolve(&request.tool).to_owned();
+        if let Some(offer) = self.offer_to(caller)? {
+            if let Some(resource) = self.outranked_resource(&offer, &request.tool) {
+                resource.contract().name().clone_into(&mut request.tool);
+            } else if request.on_behalf_of.is_none() {
+                // A Runtime knows nothing of its caller's short names.
+                request.tool = offer.resolve(&request.tool).to_owned();
+            }
         }
+        // Last, so that the URI behind an alias never goes to another server's template.
         request.resolve_alias(&self.catalog);
-        // A server outside the toolset may have the same URI.
-        if request.tool.contains(':')
-            && let Some(resource) = offer.resource_at(&request.tool)
-            && !self
-                .catalog
-                .resources_at(&request.tool)
-                .next()
-                .is_some_and(|first| Arc::ptr_eq(first, &resource))
-        {
-            resource.contract().name().clone_into(&mut request.tool);
-        }
         Ok(())
+    }
+
+    /// Returns the toolset's resource at a URI, if the catalogue has one outside the toolset before it.
+    fn outranked_resource(&self, offer: &Offer<'_>, uri: &str) -> Option<Arc<Compiled>> {
+        if !uri.contains(':') || uri.starts_with(ALIAS_PREFIX) {
+            return None;
+        }
+        let resource = offer.resource_at(uri)?;
+        let first = self.catalog.resources_at(uri).next()?;
+        (!Arc::ptr_eq(first, &resource)).then_some(resource)
+    }
+
+    /// Returns the contract of a request as the caller wrote it.
+    pub(crate) fn contract_meant(&self, caller: &Caller, mut request: CallRequest) -> Option<&Arc<Compiled>> {
+        self.resolve(caller, &mut request).ok()?;
+        self.contract_for(caller, &request)
     }
 
     /// Returns the contract of a resolved request, unless the caller's toolset leaves it out.

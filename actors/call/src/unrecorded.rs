@@ -28,11 +28,10 @@ impl Calls {
     /// retry, or if the tool is known to be idempotent.
     #[must_use]
     pub fn unfinished(&self, caller: &Caller, request: InvokeRequest, error: Error) -> Error {
-        let Ok(mut request) = CallRequest::parse(request, "") else { return error };
-        let effects = self.views().peek(caller.tenant()).and_then(|view| {
-            view.resolve(caller, &mut request).ok()?;
-            Some(view.contract_for(caller, &request)?.contract().effects())
-        });
+        let Ok(request) = CallRequest::parse(request, "") else { return error };
+        let view = self.views().peek(caller.tenant());
+        let contract = view.as_ref().and_then(|view| view.contract_meant(caller, request.clone()));
+        let effects = contract.map(|compiled| compiled.contract().effects());
         if !invites_retry(&error) || effects.is_some_and(|effects| effects != Effects::NonIdempotent) {
             return error;
         }

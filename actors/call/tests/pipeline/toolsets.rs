@@ -36,9 +36,8 @@ async fn start() -> Pipeline {
     pipeline
 }
 
-/// Leaves only `count` in the toolset.
-async fn take_out(pipeline: &Pipeline) {
-    let definition = Some(v1::ToolsetDefinition { tools: vec!["count".into()], ..Default::default() });
+async fn leave_only(pipeline: &Pipeline, tool: &str) {
+    let definition = Some(v1::ToolsetDefinition { tools: vec![tool.into()], ..Default::default() });
     let request = v1::UpdateToolsetRequest { name: "team".into(), definition, ..Default::default() };
     store(pipeline, &Change::try_from(request).unwrap()).await;
 }
@@ -113,7 +112,7 @@ async fn a_tool_that_is_taken_out_is_not_answered_repeated_or_read() {
     let running = pipeline.calls.invoke(team.clone(), pipeline.request("read", "held".into(), HELD));
     let change = async {
         pipeline.dispatched(2).await;
-        take_out(&pipeline).await;
+        leave_only(&pipeline, "count").await;
         pipeline.answers.add_permits(1);
     };
     let (answer, ()) = timeout(SOON, Box::pin(join(running, change))).await.unwrap();
@@ -121,6 +120,18 @@ async fn a_tool_that_is_taken_out_is_not_answered_repeated_or_read() {
     assert_eq!(call(&pipeline, &team, "read", "earlier").await.unwrap_err().code(), ErrorCode::ToolNotFound);
     assert_eq!(outcome(&team).await.unwrap_err().code(), ErrorCode::NotFound);
     assert!(outcome(&pipeline.caller().await.unwrap()).await.unwrap().result.is_some());
+}
+
+#[tokio::test]
+async fn a_gateway_passes_nothing_on_when_a_name_has_come_to_mean_another_tool() {
+    let pipeline = Box::pin(start()).await;
+    let team = through(&pipeline, "team").await;
+    let then = pipeline.views.get(TENANT).await.unwrap();
+    let request = pipeline.request("write", "forwarded".into(), b"{}");
+    let pass_on = || Box::pin(pipeline.calls.may_pass_on(&team, request.clone(), Some(&*then)));
+    pass_on().await.unwrap();
+    leave_only(&pipeline, "write").await;
+    assert_eq!(pass_on().await.unwrap_err().code(), ErrorCode::ServiceUnavailable);
 }
 
 #[tokio::test]
@@ -159,6 +170,6 @@ async fn a_listener_compares_its_lists_only_if_its_offer_is_touched() {
         assert_eq!(pipeline.calls.list_changes(&team, &before, &after), changes, "{retired}");
         before = after;
     }
-    take_out(&pipeline).await;
+    leave_only(&pipeline, "count").await;
     assert_eq!(pipeline.calls.list_changes(&team, &before, &pipeline.views.get(TENANT).await.unwrap()), None);
 }
