@@ -5,7 +5,7 @@
 
 use std::{borrow::Cow, sync::Arc};
 
-use aesp_audit::{Filter, Query};
+use aesp_audit::{Filter, Query, fields::OTHER_TENANT};
 use aesp_catalog::{Rewind, Snapshot};
 use aesp_proto::{
     Error, ErrorCode, TenantId, Timestamp,
@@ -27,8 +27,6 @@ const CONTRACT_ACTIONS: [&str; 3] = ["contract.activate", "contract.deprecate", 
 const TOOLSET_ACTIONS: [&str; 3] = ["toolset.create", "toolset.update", "toolset.delete"];
 /// Events that are read at once.
 const PAGE: usize = 1_000;
-/// The field by which the platform's log marks its copy of an operator's change in a tenant.
-const COPY_OF_TENANT: &str = "tenant";
 
 /// The parts of a tenant's view that make its offers. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -57,6 +55,8 @@ pub struct Past {
     next_change: Option<AuditEvent>,
     /// Events since then that don't say what they changed.
     unreadable: usize,
+    /// Events that count as later by their place in the log, although their time is not.
+    out_of_order: usize,
 }
 
 impl Past {
@@ -72,6 +72,7 @@ impl Past {
             last_change: None,
             next_change: None,
             unreadable: 0,
+            out_of_order: 0,
         }
     }
 
@@ -118,8 +119,11 @@ impl Past {
 
     /// Takes in the next change of `owner`'s log.
     pub(crate) fn note(&mut self, owner: TenantId, event: AuditEvent, is_later: bool) {
-        if event.metadata.contains_key(COPY_OF_TENANT) {
+        if event.metadata.contains_key(OTHER_TENANT) {
             return;
+        }
+        if is_later && event.timestamp_ms <= self.at.0 {
+            self.out_of_order += 1;
         }
         let is_readable = if event.resource == resource(&self.name) {
             if is_later {
@@ -207,6 +211,12 @@ impl Past {
                 self.unreadable
             ));
         }
+        if self.out_of_order > 0 {
+            warnings.push(format!(
+                "{} of the changes until that time follow a later one in the log, and are left out",
+                self.out_of_order
+            ));
+        }
         if !page.definition_digest.is_empty() && page.definition_event_id.is_empty() {
             warnings.push("the event that put this definition in force is no longer readable".to_owned());
         }
@@ -224,8 +234,8 @@ impl Past {
     }
 
     fn not_found(&self) -> Error {
-        let message = if self.unreadable > 0 {
-            "the log has no such toolset at that time, but some of the later changes can't be read"
+        let message = if self.unreadable > 0 || self.out_of_order > 0 {
+            "the log has no such toolset at that time, but some changes are unreadable or out of order"
         } else {
             "there was no such toolset at that time"
         };

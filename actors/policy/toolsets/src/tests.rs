@@ -116,6 +116,7 @@ impl World {
         let event_id = format!("event-{}", self.log.len());
         self.log.push(v1::AuditEvent {
             event_id,
+            timestamp_ms: (self.log.len() + 1).try_into().unwrap(),
             resource,
             metadata: fields.into_iter().collect(),
             ..Default::default()

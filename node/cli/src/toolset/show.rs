@@ -95,7 +95,11 @@ async fn whole_offer(
         request.cursor = std::mem::take(&mut whole.next_cursor);
         let page = client.toolsets().get_toolset_offer(request.clone()).await?.into_inner();
         whole.contracts.extend(page.contracts);
-        whole.warnings.extend(page.warnings);
+        for warning in page.warnings {
+            if !whole.warnings.contains(&warning) {
+                whole.warnings.push(warning);
+            }
+        }
         whole.next_cursor = page.next_cursor;
     }
     Ok(whole)

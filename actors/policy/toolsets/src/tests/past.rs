@@ -50,7 +50,7 @@ impl World {
 
     /// Returns what was offered after `count` events, from the log as it is now.
     async fn offered_after(&self, count: usize) -> Option<v1::ToolsetOffer> {
-        let mut past = Past::new(self.present().await, "set", Timestamp(0));
+        let mut past = Past::new(self.present().await, "set", Timestamp(count.try_into().unwrap()));
         for (number, event) in self.log.iter().enumerate() {
             past.note(ACME, event.clone(), number >= count);
         }
@@ -58,7 +58,8 @@ impl World {
     }
 
     fn erase(&mut self, number: usize) {
-        self.log[number] = v1::AuditEvent::default();
+        let timestamp_ms = self.log[number].timestamp_ms;
+        self.log[number] = v1::AuditEvent { timestamp_ms, ..Default::default() };
     }
 }
 
@@ -120,4 +121,18 @@ async fn what_the_log_does_not_prove_is_said() {
     world.erase(3);
     let warnings = world.offered_after(4).await.unwrap().warnings;
     assert!(warnings[0].contains("no readable event until then has the digest of 1"), "{warnings:?}");
+}
+
+#[tokio::test]
+async fn a_change_that_the_log_has_out_of_order_is_not_left_out_silently() {
+    let mut world = World::with_drafts().await;
+    for step in [Step::Choose { tag: 0 }, Step::Choose { tag: 1 }, Step::Choose { tag: 0 }] {
+        world.take(step).await.unwrap();
+    }
+    world.log[2].timestamp_ms = 1;
+    let warnings = world.offered_after(1).await.unwrap().warnings;
+    assert_eq!(
+        warnings,
+        ["1 of the changes until that time follow a later one in the log, and are left out"]
+    );
 }
