@@ -16,6 +16,8 @@ use crate::Calls;
 
 /// Longer texts are read where no other call waits for it.
 const SHORT_BYTES: usize = 2_048;
+/// How many levels of JSON inside strings are read.
+const NESTED_DOCUMENTS: u8 = 2;
 
 /// Whether the patterns are compiled, which the first screening does.
 static COMPILED: AtomicBool = AtomicBool::new(false);
@@ -61,8 +63,14 @@ impl ToolOutput {
 }
 
 /// Returns every string of a JSON text without its escapes, one a line: names too, and both values of a name that is there twice.
-fn texts(mut json: &[u8]) -> String {
+fn texts(json: &[u8]) -> String {
     let mut all = String::new();
+    push_texts(json, NESTED_DOCUMENTS, &mut all);
+    all
+}
+
+/// A string that holds JSON, as the text of an API's answer does, has escapes of its own. Its strings follow it.
+fn push_texts(mut json: &[u8], levels: u8, all: &mut String) {
     while let Some(quote) = json.iter().position(|byte| *byte == b'"') {
         let mut strings = Deserializer::from_slice(&json[quote..]).into_iter::<String>();
         let Some(Ok(text)) = strings.next() else {
@@ -70,9 +78,11 @@ fn texts(mut json: &[u8]) -> String {
             break;
         };
         all.extend([text.as_str(), "\n"]);
+        if levels > 0 && text.trim_start().starts_with(['{', '[', '"']) && text.contains('\\') {
+            push_texts(text.as_bytes(), levels - 1, all);
+        }
         json = &json[quote + strings.byte_offset()..];
     }
-    all
 }
 
 impl Calls {
@@ -118,5 +128,6 @@ mod tests {
     fn nothing_hides_in_escapes_names_or_what_is_no_json() {
         assert_eq!(texts(br#"{"a": "\u0041\"", "a": [1, "b"]}"#), "a\nA\"\na\nb\n");
         assert!(texts(br#"["\ud800", "behind"]"#).contains("behind"));
+        assert!(texts(br#"{"text": "[\"\\udb40\\udc41\"]"}"#).contains('\u{e0041}'));
     }
 }

@@ -1,7 +1,38 @@
 //! Turns an HTTP answer into the result of an MCP tool.
+//!
+//! Whatever is text becomes a text block with nothing else in it, whichever type the server gave it. The Host screens and masks those, and
+//! reads their JSON, CSV or XML by its keys. The document's schemas play no part, since real answers often break them.
+
+mod body;
+mod charset;
+mod coding;
+#[cfg(any(test, fuzzing))]
+pub(crate) mod fuzzing;
+mod headers;
+#[cfg(test)]
+mod tests;
 
 use http::{HeaderMap, StatusCode};
-use serde_json::value::RawValue;
+use serde::Serialize;
+use serde_json::value::{RawValue, to_raw_value};
+
+use self::{body::Block, coding::Undecoded};
+use crate::json;
+pub(crate) use coding::CODINGS;
+
+/// The Host takes results of 64 levels, and a result adds some to its structured content.
+const MAX_STRUCTURED_LEVELS: usize = 60;
+const ESCAPES: [(&str, &str); 9] = [
+    ("%2B", "+"),
+    ("%2b", "+"),
+    ("%2F", "/"),
+    ("%2f", "/"),
+    ("%3D", "="),
+    ("%3d", "="),
+    (r"\/", "/"),
+    (r"\u002B", "+"),
+    (r"\u003d", "="),
+];
 
 /// An HTTP answer as it arrived.
 #[derive(Clone, Copy)]
@@ -22,20 +53,121 @@ pub struct TooLong {
     pub max_bytes: usize,
 }
 
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct ToolResult {
+    content: Vec<Block>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    structured_content: Option<Box<RawValue>>,
+    is_error: bool,
+}
+
+/// What could be made of a body.
+#[derive(Default)]
+struct Read {
+    block: Option<Block>,
+    /// What the caller has to know about it.
+    note: Option<String>,
+}
+
 impl Answer<'_> {
     /// Returns the result of `tools/call`, with `isError` unless the status is 2xx or 304. Not for an async thread, if the body is long or
     /// compressed.
     ///
     /// `redact` removes the request's credentials from the body's text and from each header that is shown: APIs quote them in errors, and
-    /// percent-encoded in the links to further pages.
+    /// in the links to further pages.
     ///
     /// # Errors
-    /// [`TooLong`] if the decompressed body or the result has more than `max_bytes`.
+    /// [`TooLong`] if the decompressed body or the result has more than `max_bytes`. A failure keeps its status and loses its body instead.
     pub fn result(
         &self,
         max_bytes: usize,
-        _redact: &dyn Fn(&str) -> String,
+        redact: &dyn Fn(&str) -> String,
     ) -> Result<Box<RawValue>, TooLong> {
-        Err(TooLong { max_bytes })
+        let redact = &|text: &str| without_secrets(text, redact);
+        let result = match coding::decode(self.headers, self.body, max_bytes) {
+            Ok(bytes) => self.with_body(body::read(self.headers, &bytes, redact), redact).written(max_bytes),
+            Err(Undecoded::Unreadable(why)) => self.without_body(&why, redact).written(max_bytes),
+            Err(Undecoded::TooLong) => None,
+        };
+        let result = match result {
+            None if !self.has_succeeded() => self.without_body("is too long", redact).written(max_bytes),
+            result => result,
+        };
+        result.ok_or(TooLong { max_bytes })
+    }
+
+    fn has_succeeded(&self) -> bool {
+        self.status.is_success() || self.status == StatusCode::NOT_MODIFIED
+    }
+
+    /// A success begins with its body, and has its status only if that says something. A failure begins with its status.
+    fn with_body(&self, read: Read, redact: &dyn Fn(&str) -> String) -> ToolResult {
+        let mut lines = vec![self.status_line()];
+        lines.extend(headers::shown(self, redact));
+        lines.extend(read.note);
+        if self.status.is_redirection() && !self.has_succeeded() {
+            lines.push("The redirect was not followed.".to_owned());
+        }
+        let says_nothing = self.status == StatusCode::OK && lines.len() == 1 && read.block.is_some();
+        let head = if says_nothing { None } else { Some(Block::Text { text: lines.join("\n") }) };
+        if self.has_succeeded() {
+            let structured_content = read.block.as_ref().and_then(structured);
+            ToolResult {
+                content: read.block.into_iter().chain(head).collect(),
+                structured_content,
+                is_error: false,
+            }
+        } else {
+            ToolResult {
+                content: head.into_iter().chain(read.block).collect(),
+                structured_content: None,
+                is_error: true,
+            }
+        }
+    }
+
+    fn without_body(&self, why: &str, redact: &dyn Fn(&str) -> String) -> ToolResult {
+        let subject =
+            if self.has_succeeded() { "The request succeeded, but the answer's body" } else { "The body" };
+        let read = Read { block: None, note: Some(redact(&format!("{subject} {why}."))) };
+        ToolResult { is_error: true, ..self.with_body(read, redact) }
+    }
+
+    fn status_line(&self) -> String {
+        let reason = self.status.canonical_reason().unwrap_or_default();
+        format!("HTTP {} {reason}", self.status.as_u16()).trim_end().to_owned()
+    }
+}
+
+/// Redacts a text, also where JSON or a URL has escaped the three signs of base 64 in a secret. A text without secrets stays as it is.
+fn without_secrets(text: &str, redact: &dyn Fn(&str) -> String) -> String {
+    let text = redact(text);
+    if !ESCAPES.iter().any(|(escape, _)| text.contains(escape)) {
+        return text;
+    }
+    let unescaped = ESCAPES.iter().fold(text.clone(), |text, (escape, sign)| text.replace(escape, sign));
+    let redacted = redact(&unescaped);
+    if redacted == unescaped { text } else { redacted }
+}
+
+/// Only an object is structured content in every revision of MCP. One that the Host would refuse is passed on as text alone.
+fn structured(block: &Block) -> Option<Box<RawValue>> {
+    let Block::Text { text } = block else { return None };
+    if !text.trim_start().starts_with('{') || !json::is_interoperable(text, MAX_STRUCTURED_LEVELS) {
+        return None;
+    }
+    RawValue::from_string(json::compact(text)).ok()
+}
+
+impl ToolResult {
+    /// Returns its JSON, without the structured copy if only the text fits.
+    fn written(mut self, max_bytes: usize) -> Option<Box<RawValue>> {
+        let written = to_raw_value(&self).expect("a result serialises");
+        if written.get().len() <= max_bytes {
+            return Some(written);
+        }
+        self.structured_content.take()?;
+        self.written(max_bytes)
     }
 }

@@ -8,6 +8,7 @@ use serde_json::Value;
 use crate::{
     Error, Operation, Selection,
     read::{self, Budget, Dialect, Reader, References, line, scalar},
+    routes::Routes,
 };
 
 /// The longest document.
@@ -78,6 +79,8 @@ impl Document {
         let references = References::new(&self.root);
         let entries = read::entries(&self.root, &references).map_err(Error::Document)?;
         let reader = Reader::new(&self.root, self.dialect, &self.base_urls, &references);
+        let mut routes = Routes::default();
+        entries.iter().for_each(|entry| routes.add(entry.method, entry.path));
         let mut draft = Draft::default();
         let mut names = HashSet::new();
         let mut bytes = 0;
@@ -90,7 +93,8 @@ impl Document {
                 Err("another operation has the same name: give it an operationId of its own".to_owned())
             };
             match outcome {
-                Ok(operation) => {
+                Ok(mut operation) => {
+                    operation.other_paths = routes.near(entry.method, entry.path);
                     bytes += serde_json::to_vec(&operation).map_or(0, |json| json.len());
                     draft.operations.push(operation);
                 }

@@ -5,6 +5,8 @@ use std::collections::HashSet;
 use serde_json::Value;
 
 use crate::{BODY, Document, Location, Operation, Selection};
+#[cfg(any(test, fuzzing))]
+pub use crate::{answer::fuzzing::answer, request::fuzzing::request};
 
 /// Reads any bytes as a document.
 ///

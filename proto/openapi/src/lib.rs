@@ -13,9 +13,11 @@ mod document;
 mod document_tests;
 mod error;
 pub mod fuzzing;
+mod json;
 mod operation;
 mod read;
 mod request;
+mod routes;
 mod selection;
 mod tool;
 

@@ -31,6 +31,9 @@ pub struct Operation {
     /// The path below the base URL, as the document writes it: not percent-encoded, or partly. It begins with `/` and has no `?`, `#`,
     /// backslash, control character or dot segment. Each `{name}` in it has a parameter, and may be a part of a segment.
     pub path: String,
+    /// The document's other paths of this method that arguments could spell, with `{}` for their variables. Such a call is refused.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_paths: Vec<String>,
     /// A query that the document writes into the path, such as `Action=List`, without the `?`. It precedes the parameters.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub fixed_query: String,
@@ -110,6 +113,9 @@ pub struct Parameter {
     /// Whether a call must have it.
     #[serde(default, skip_serializing_if = "is_false")]
     pub required: bool,
+    /// The document's `x-multi-segment`. If the parameter is the path's last segment, its slashes stay and it may be empty.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub multi_segment: bool,
     /// How its value becomes text.
     pub serialization: Serialization,
 }
@@ -207,7 +213,7 @@ pub struct Body {
 pub enum BodyFormat {
     /// Any value, as JSON.
     Json,
-    /// An object, as `application/x-www-form-urlencoded`. By default a member is an exploded [`Style::Form`].
+    /// An object, as `application/x-www-form-urlencoded`. By default an array repeats its name, and an object is JSON.
     Form,
     /// An object, with a part for each member, or for each item of a member that is an array. By default an object is
     /// `application/json`, and a scalar is text.

@@ -20,6 +20,7 @@ mod text;
 
 pub(crate) use self::{
     budget::Budget,
+    media_type::MediaType,
     names::with_digest,
     operation::Reader,
     paths::{Entry, entries},

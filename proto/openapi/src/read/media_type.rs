@@ -29,17 +29,17 @@ const TEXTUAL: [&str; 14] = [
 
 /// A media type or a range of them. Ordered by preference.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct MediaType {
+pub(crate) struct MediaType {
     rank: u8,
     /// The type and subtype, in lower case.
-    pub(super) essence: String,
+    pub(crate) essence: String,
     /// Empty, or each with its semicolon.
     parameters: String,
 }
 
 impl MediaType {
     /// Reads the first of a list. Text is sent as UTF-8, so a `charset` becomes that.
-    pub(super) fn parse(written: &str) -> Option<Self> {
+    pub(crate) fn parse(written: &str) -> Option<Self> {
         if written.len() > MAX_BYTES || !written.bytes().all(|byte| (b' '..=b'~').contains(&byte)) {
             return None;
         }
@@ -73,11 +73,11 @@ impl MediaType {
         Self::parse(constant).expect("the constants are media types")
     }
 
-    pub(super) fn is_range(&self) -> bool {
+    pub(crate) fn is_range(&self) -> bool {
         self.essence.contains('*')
     }
 
-    pub(super) fn format(&self) -> BodyFormat {
+    pub(crate) fn format(&self) -> BodyFormat {
         let last = self.essence.rsplit(['/', '+']).next().unwrap_or_default().trim_start_matches("x-");
         if last == "json" || last.starts_with("amz-json") {
             BodyFormat::Json

@@ -75,6 +75,7 @@ impl<'a, 'd> Reader<'a, 'd> {
             input_schema,
             method,
             path: template.path,
+            other_paths: Vec::new(),
             fixed_query: template.fixed_query,
             has_own_base_urls: base_urls != self.base_urls,
             base_urls,

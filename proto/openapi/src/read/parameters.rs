@@ -180,8 +180,15 @@ fn argument<'d>(
         (styled(object, location, dialect).map_err(wrong)?, object.get("schema").unwrap_or(own))
     };
     let required = declared.is_none() || location == Location::Path || is_true(&object["required"]);
-    let parameter =
-        Parameter { argument: String::new(), name: name.to_owned(), location, required, serialization };
+    let multi_segment = location == Location::Path && is_true(&object["x-multi-segment"]);
+    let parameter = Parameter {
+        argument: String::new(),
+        name: name.to_owned(),
+        location,
+        required,
+        multi_segment,
+        serialization,
+    };
     Ok(Argument {
         parameter,
         schema,
