@@ -36,29 +36,38 @@ impl From<Correction> for RollUp {
 }
 
 impl Costs {
-    /// Visits what is billed in consecutive spans, each row with the index of its span.
-    pub(crate) async fn visit_billed(
+    /// Visits the charges of consecutive spans, each row with the index of its span.
+    pub(crate) async fn visit_charges(
         &self,
         tenant: TenantId,
         spans: &[Span],
         by_session: bool,
         mut visit: impl FnMut(usize, RollUp) -> Result<(), Error> + Send,
     ) -> Result<(), Error> {
+        let store = &self.0.store;
+        if !by_session {
+            return rollup::visit(store, tenant, spans, false, &mut visit).await;
+        }
+        // The sums by session are deleted in time. Older charges still count, without their session.
+        let kept = floor(Timestamp(self.0.clock.now().0 - (SESSION_DAYS - 1) * DAY_MS), DAY_MS);
+        let older = |span: &Span| Span { start: span.start.min(kept), end: span.end.min(kept) };
+        let newer = |span: &Span| Span { start: span.start.max(kept), end: span.end.max(kept) };
+        let older = Vec::from_iter(spans.iter().map(older));
+        let newer = Vec::from_iter(spans.iter().map(newer));
+        rollup::visit(store, tenant, &older, false, &mut visit).await?;
+        rollup::visit(store, tenant, &newer, true, &mut visit).await
+    }
+
+    /// Visits their corrections and their closed months' discounts in the same way.
+    pub(crate) async fn visit_corrections(
+        &self,
+        tenant: TenantId,
+        spans: &[Span],
+        mut visit: impl FnMut(usize, RollUp) -> Result<(), Error> + Send,
+    ) -> Result<(), Error> {
         let Some(last) = spans.last() else { return Ok(()) };
         let whole = Span { start: spans[0].start, end: last.end };
         let store = &self.0.store;
-        if by_session {
-            // The sums by session are deleted in time. Older charges still count, without their session.
-            let kept = floor(Timestamp(self.0.clock.now().0 - (SESSION_DAYS - 1) * DAY_MS), DAY_MS);
-            let older = |span: &Span| Span { start: span.start.min(kept), end: span.end.min(kept) };
-            let newer = |span: &Span| Span { start: span.start.max(kept), end: span.end.max(kept) };
-            let older = Vec::from_iter(spans.iter().map(older));
-            let newer = Vec::from_iter(spans.iter().map(newer));
-            rollup::visit(store, tenant, &older, false, &mut visit).await?;
-            rollup::visit(store, tenant, &newer, true, &mut visit).await?;
-        } else {
-            rollup::visit(store, tenant, spans, false, &mut visit).await?;
-        }
         let mut corrections = correction::within(store, tenant, whole).await?;
         for month in closings::stated_months(store, tenant).await? {
             if whole.contains(month.last()) {

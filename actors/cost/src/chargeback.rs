@@ -8,6 +8,7 @@ use crate::{
     Costs, Micros, Period, Snapshot, allocation, caught_up, closings,
     money::wire,
     report::{cut, range},
+    rollup::RollUp,
 };
 
 impl Costs {
@@ -29,12 +30,13 @@ impl Costs {
         let months = cut(span, &settings.zone, Some(Period::Month))?;
         caught_up(store, tenant).await?;
         let mut by_month = BTreeMap::<usize, BTreeMap<String, Micros>>::new();
-        let summed = self.visit_billed(tenant, &months, false, |at, row| {
+        let mut add = |at: usize, row: RollUp| {
             let cost = row.cost();
             *by_month.entry(at).or_default().entry(row.line.to.cost_center).or_default() += cost;
-            Ok(())
-        });
-        Box::pin(summed).await?;
+            Ok::<_, Error>(())
+        };
+        Box::pin(self.visit_charges(tenant, &months, false, &mut add)).await?;
+        Box::pin(self.visit_corrections(tenant, &months, &mut add)).await?;
 
         let stated = closings::stated_months(store, tenant).await?;
         let mut all = BTreeMap::<String, [Micros; 2]>::new();

@@ -19,6 +19,7 @@ impl Snapshot {
             start_ms: asked.start_ms,
             end_ms: asked.end_ms,
             group_by: asked.group_by.clone(),
+            as_billed: true,
             ..Default::default()
         };
         if asked.month.is_empty() {

@@ -12,7 +12,7 @@ use crate::{
     caught_up,
     filter::Filter,
     money::wire,
-    rollup::{self, Line, Sum},
+    rollup::{self, Line, RollUp, Sum},
     snapshot::targets,
 };
 
@@ -134,8 +134,7 @@ impl Costs {
         let tenant = costs.tenant;
         let zone = &costs.settings().zone;
         let by = BTreeSet::from_iter(asked.group_by.iter().map(|name| dimension(name)));
-        let mut times = TIMES.iter().filter(|(name, ..)| by.contains(*name));
-        let time = times.next();
+        let time = TIMES.iter().find(|(name, ..)| by.contains(*name));
         let is_by = DIMENSIONS.map(|name| by.contains(name));
         if by.len() != is_by.iter().filter(|is| **is).count() + usize::from(time.is_some()) {
             return Err(Error::invalid(format!(
@@ -150,7 +149,7 @@ impl Costs {
         let by_session = by.contains("session") || filter.is_by_session();
         caught_up(&self.0.store, tenant).await?;
         let mut sums = BTreeMap::<(usize, Key), Sum>::new();
-        let summed = self.visit_billed(tenant, &spans, by_session, |at, row| {
+        let mut add = |at: usize, row: RollUp| {
             let Some(row) = filter.apply(row) else { return Ok(()) };
             let whole = Sum { charges: row.charges, cost: row.cost(), ..Sum::default() };
             let mut key = values(row.line);
@@ -162,8 +161,12 @@ impl Costs {
                 *sums.entry((at, key.clone())).or_default() += sum;
             }
             if sums.len() > MAX_ROWS { Err(too_many_rows()) } else { Ok(()) }
-        });
-        Box::pin(summed).await?;
+        };
+        Box::pin(self.visit_charges(tenant, &spans, by_session, &mut add)).await?;
+        // The export of release 0.2.0 adds the discounts itself, and would take any negative row for one.
+        if asked.as_billed || by.contains("category") || by.contains("reason") {
+            Box::pin(self.visit_corrections(tenant, &spans, &mut add)).await?;
+        }
         let ids = sums.keys().flat_map(|(_, key)| &key[..2]).filter_map(|id| id.parse().ok());
         let names =
             Vec::from_iter(BTreeSet::from_iter(ids).into_iter().filter_map(|id| Some((id, name_of(id)?))));
@@ -176,9 +179,8 @@ impl Costs {
             let time = time.map(|(.., pattern)| zone.format(pattern, spans[at].start)).unwrap_or_default();
             rows.push(usage_row(time, key, sum, &names)?);
         }
-        let currency = costs.settings().currency().to_owned();
         Ok(v1::UsageReport {
-            currency,
+            currency: costs.settings().currency().to_owned(),
             start_ms: span.start.0,
             end_ms: span.end.0,
             total_micros,

@@ -126,6 +126,7 @@ impl Books {
             start_ms: span.start.0,
             end_ms: span.end.0,
             group_by,
+            as_billed: true,
             ..Default::default()
         };
         self.following(self.node.report(&self.cluster.view, &asked, |_| None)).await.unwrap()

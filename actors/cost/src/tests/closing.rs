@@ -86,6 +86,22 @@ async fn a_discount_follows_the_rate_that_priced_the_usage() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_report_has_discounts_and_corrections_only_for_a_client_that_asks() {
+    let mut books = Books::open(NOW).await;
+    books.add_card(&halving("2026-01-01T00:00Z", UNIT)).await.unwrap();
+    books.record(&calls("2026-01-05T00:00Z", 1_000)).await.unwrap();
+    books.correct(&credit("2026-01", 50), "").await.unwrap();
+    assert_eq!(books.bill("2026-01").await, "500.00");
+    books.cluster.roll_up().await;
+    for (by, as_billed, total) in [("day", false, 1_000), ("day", true, 500), ("category", false, 500)] {
+        let group_by = vec![by.to_owned()];
+        let asked = v1::GetUsageReportRequest { start_ms: 1, group_by, as_billed, ..Default::default() };
+        let report = books.node.report(&books.cluster.view, &asked, |_| None).await.unwrap();
+        assert_eq!(report.total_micros, total * UNIT, "{asked:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn no_month_closes_while_an_earlier_one_has_charges() {
     let books = Books::open(NOW).await;
     books.record(&bought("2006-01-10T00:00Z", 700)).await.unwrap();
@@ -192,6 +208,9 @@ async fn a_correction_is_made_once_and_leaves_budgets_alone() {
     let april = books.zone().month("2026-04").unwrap();
     assert_eq!(books.report(april, &[]).await.total_micros, 4 * UNIT);
     assert_eq!(books.record(&bought(NOW, 1)).await.unwrap_err().code(), ErrorCode::QuotaExceeded);
+    let budget = books.cluster.view.budget("all").unwrap();
+    let opening = books.node.opening(TENANT, budget, books.now()).await.unwrap();
+    assert_eq!(opening, [(String::new(), Micros::from(10 * UNIT))], "what a new budget would start from");
 
     for (wrong, cause) in [
         (credit("", 0), "not 0"),

@@ -84,8 +84,14 @@ impl Report {
         } else {
             let filter = self.filter.into_wire();
             let is_filtered = filter.is_some();
-            let request =
-                v1::GetUsageReportRequest { tenant_id, start_ms, end_ms, group_by: group_by.clone(), filter };
+            let request = v1::GetUsageReportRequest {
+                tenant_id,
+                start_ms,
+                end_ms,
+                group_by: group_by.clone(),
+                filter,
+                as_billed: true,
+            };
             let answer = client.costs().get_usage_report(request).await?.into_inner();
             if is_filtered && answer.filter.is_none() {
                 return Err(ignored());
@@ -174,6 +180,7 @@ impl Export {
             end_ms,
             group_by: vec!["day".into()],
             filter: None,
+            as_billed: true,
         };
         let tenant =
             client.tenants().get_tenant(v1::GetTenantRequest { tenant_id: ctx.tenant() }).await?.into_inner();

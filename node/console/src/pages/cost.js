@@ -45,7 +45,7 @@ const filter = () => (param("named") ? { [param("only") || "tools"]: [param("nam
 
 const spend = () =>
   load(
-    () => api("POST /v1/cost/report", { group_by: [param("by") || "tool"], start_ms: start(), filter: filter() }),
+    () => api("POST /v1/cost/report", { group_by: [param("by") || "tool"], start_ms: start(), filter: filter(), as_billed: true }),
     ({ rows, currency, total_micros, start_ms, end_ms }) => {
       const events = (/** @type {Api.UsageRow} */ row) => ({
         tool: row.tool,

@@ -81,7 +81,7 @@ const incidents = () =>
 
 const spend = () =>
   load(
-    () => api("POST /v1/cost/report"),
+    () => api("POST /v1/cost/report", { as_billed: true }),
     (report) => tile(to(["cost"]), "Spend", money(report.total_micros, report.currency), "This month"),
     SLOW,
   );
