@@ -248,7 +248,7 @@ pub fn stored_rates(rates: Vec<v1::Rate>) -> Result<Vec<v1::Rate>, Error> {
 /// Adds a rate card.
 ///
 /// # Errors
-/// `STATE_CONFLICT` if it overlaps another or starts in a closed month; `INVALID_REQUEST`.
+/// `STATE_CONFLICT` if it overlaps another, or would replace one in a closed month; `INVALID_REQUEST`.
 pub async fn add_card(
     tx: &Transaction,
     tenant: TenantId,
@@ -281,7 +281,12 @@ pub async fn add_card(
         return Err(Error::new(ErrorCode::StateConflict, message)
             .remedy("leave out the start, so that it starts now"));
     }
-    closings::check_card_start(tx, tenant, &settings.zone, card.starts_at).await?;
+    let earlier = others.iter().filter(|other| other.starts_at < card.starts_at);
+    let replaces_one =
+        earlier.max_by_key(|other| other.starts_at).is_some_and(|other| other.ends_at.is_none());
+    if replaces_one {
+        closings::check_card_start(tx, tenant, &settings.zone, card.starts_at).await?;
+    }
     tx.put(tenant, &card.version, &card).await?;
     tx.bump_revision(tenant).await?;
     Ok(card.to_wire(settings.currency(), true))

@@ -157,7 +157,7 @@ pub(crate) async fn close(
     Ok(true)
 }
 
-/// Refuses a rate card that would be in force in a closed month, where it would give late usage another price than the rest.
+/// Refuses to replace a rate card in a closed month, whose late usage would get another price than the rest.
 pub(crate) async fn check_card_start(
     tx: &Transaction,
     tenant: TenantId,

@@ -228,7 +228,7 @@ impl NewCorrection {
             correction.adjusts.clone_from(&self.period);
         }
         let period = settings.zone.format("%Y-%m", correction.at_ms);
-        // From here on the currency stays.
+        // As after a charge, a chosen currency stays.
         ledger::open(tx, tenant).await?;
         tx.put(tenant, &(correction.at_ms, key), &correction).await?;
         tx.put(tenant, &key, &KeyRow { content, period: period.clone() }).await?;

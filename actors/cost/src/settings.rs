@@ -112,7 +112,9 @@ pub async fn set_settings(
     };
     if !wanted.currency.is_empty() {
         let currency = money::currency(&wanted.currency)?;
-        if currency != settings.currency() && tx.get::<Ledger>(tenant, &()).await?.is_some() {
+        // Whoever tries a few calls first may still choose.
+        let is_chosen = has_closed || settings.currency.is_some();
+        if is_chosen && currency != settings.currency() && tx.get::<Ledger>(tenant, &()).await?.is_some() {
             return Err(fixed(format!(
                 "the currency stays {}: there are charges in it",
                 settings.currency()

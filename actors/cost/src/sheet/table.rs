@@ -195,7 +195,9 @@ fn may_continue(whole: &str, rest: &str, column: &str, is_short_row: bool) -> bo
     if !is_digits(rest) {
         return false;
     }
-    let is_likely = is_short_row || (whole == "0" && !["0", "1"].contains(&rest));
+    // A tier may be free. A split price that is read as one has no rate to follow, and is refused for that.
+    let is_tier = ["above", "monthly_above"].contains(&column);
+    let is_likely = is_short_row || (whole == "0" && !is_tier && !["0", "1"].contains(&rest));
     if NUMBERS.contains(&column) {
         return (rest.len() > 1 && rest.starts_with('0')) || (is_likely && rest.len() <= 3);
     }

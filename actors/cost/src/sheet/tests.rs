@@ -99,6 +99,14 @@ fn whole_numbers_side_by_side_and_short_rows_are_read() {
 }
 
 #[test]
+fn a_free_tier_is_not_taken_for_a_split_price() {
+    let head = "tool,unit,price,monthly_above\n";
+    let read = rates(&format!("{head}search,call,1,\nsearch,call,0,100"), "USD").unwrap();
+    assert_eq!(read[0].monthly_tiers[0].above, 100);
+    assert!(rates(&format!("{head}search,call,0,5"), "USD").unwrap_err().contains("a tier follows"));
+}
+
+#[test]
 fn a_price_with_more_than_six_decimals_becomes_that_of_more_units() {
     for (price, price_micros, per) in [
         ("0.0000004", 400_000, 1_000_000),

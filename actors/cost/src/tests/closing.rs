@@ -226,6 +226,18 @@ async fn a_correction_is_made_once_and_leaves_budgets_alone() {
     }
 }
 
+fn in_currency(currency: &str) -> v1::CostSettings {
+    v1::CostSettings { currency: currency.into(), ..Default::default() }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_currency_can_be_chosen_once_after_the_first_charges() {
+    let mut books = Books::open(NOW).await;
+    books.record(&bought(NOW, 1)).await.unwrap();
+    books.configure(&in_currency("EUR")).await.unwrap();
+    assert_eq!(books.configure(&in_currency("JPY")).await.unwrap_err().code(), ErrorCode::StateConflict);
+}
+
 fn session_exists(_: TenantId, _: SessionId) -> BoxFuture<'static, Result<bool, Error>> {
     Box::pin(async { Ok(true) })
 }
@@ -234,12 +246,12 @@ fn session_exists(_: TenantId, _: SessionId) -> BoxFuture<'static, Result<bool, 
 async fn no_setting_and_no_passing_of_time_changes_what_was_charged() {
     let mut books = Books::open(NOW).await;
     books.record(&bought("2026-01-10T00:00Z", 700)).await.unwrap();
-    let yen = v1::CostSettings { currency: "JPY".into(), ..Default::default() };
-    assert_eq!(books.configure(&yen).await.unwrap_err().code(), ErrorCode::StateConflict);
-
     books.bill("2026-01").await;
+    assert_eq!(books.configure(&in_currency("JPY")).await.unwrap_err().code(), ErrorCode::StateConflict);
     let tokyo = v1::CostSettings { time_zone: "Asia/Tokyo".into(), ..Default::default() };
     assert_eq!(books.configure(&tokyo).await.unwrap_err().code(), ErrorCode::StateConflict);
+    // The first card replaces none, so it may price late usage.
+    books.add_card(&halving("2026-01-01T00:00Z", UNIT)).await.unwrap();
     let refusal = books.add_card(&halving("2026-01-31T23:59Z", UNIT)).await.unwrap_err();
     assert!(refusal.message().contains("before 2026-02-01 are closed"), "{refusal}");
     books.add_card(&halving("2026-02-01T00:00Z", UNIT)).await.unwrap();

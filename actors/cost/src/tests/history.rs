@@ -193,7 +193,8 @@ impl History {
         let card = v1::RateCard { starts_at_ms: start.0, ends_at_ms, rates, ..Default::default() };
         // The tests of cards say which of them overlap.
         if let Ok(version) = self.books.add_card(&card).await {
-            assert!(start >= self.model.closed_until(), "a card starts in a closed month");
+            let is_open = start >= self.model.closed_until();
+            assert!(is_open || self.model.card_at(start).is_none(), "a closed month's card is replaced");
             self.model.cards.push(Card { version, start, end, prices });
         }
     }

@@ -21,7 +21,7 @@ pub(crate) enum Card {
     Add {
         /// The file; `-` for standard input.
         file: PathBuf,
-        /// When the prices start to apply, after the last closed month. A date is in the tenant's time zone [default: now].
+        /// When the prices start to apply. A date is in the tenant's time zone [default: now].
         #[arg(long, value_name = "TIME")]
         start: Option<String>,
         /// When the prices stop applying [default: the start of the next card].

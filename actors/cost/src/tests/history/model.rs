@@ -73,9 +73,13 @@ impl Model {
         self.closed.last().map_or(Timestamp(0), |month| self.end_of(month))
     }
 
-    pub(super) fn price(&self, tool: &str, at: Timestamp) -> Option<Price> {
+    pub(super) fn card_at(&self, at: Timestamp) -> Option<&Card> {
         let card = self.cards.iter().filter(|card| card.start <= at).max_by_key(|card| card.start)?;
-        if card.end.is_some_and(|end| end <= at) { None } else { card.prices.get(tool).copied() }
+        card.end.is_none_or(|end| at < end).then_some(card)
+    }
+
+    pub(super) fn price(&self, tool: &str, at: Timestamp) -> Option<Price> {
+        self.card_at(at)?.prices.get(tool).copied()
     }
 
     /// Returns where something is booked now that happened at a time.
