@@ -17,6 +17,8 @@ use crate::{
 };
 
 const MAX_THRESHOLDS: usize = 16;
+/// The first release that reads budgets by project and by year.
+const PROJECTS_AND_YEARS: [u32; 3] = [0, 3, 0];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -170,16 +172,13 @@ impl Budget {
     /// Checks that the nodes of these `releases` can read it. One that can't would refuse all of the tenant's calls.
     ///
     /// # Errors
-    /// `STATE_CONFLICT` if it is by project or by year, and a release is older than `own`.
-    pub fn check_releases<'a>(
-        &self,
-        own: &str,
-        releases: impl IntoIterator<Item = &'a str>,
-    ) -> Result<(), Error> {
+    /// `STATE_CONFLICT` if it is by project or by year, and a release is too old for that.
+    pub fn check_releases(&self, releases: &[&str]) -> Result<(), Error> {
         let has_new_terms = self.scope == Scope::Project || self.period == Some(Period::Year);
-        let own = release_numbers(own);
-        if has_new_terms && releases.into_iter().any(|release| release_numbers(release) < own) {
-            let problem = "a node runs an earlier release, which may not read a budget by project or by year";
+        let first = PROJECTS_AND_YEARS.to_vec();
+        if has_new_terms && releases.iter().any(|release| release_numbers(release) < first) {
+            let problem =
+                "a node runs a release before 0.3.0, which can't read a budget by project or by year";
             return Err(Error::new(ErrorCode::StateConflict, problem)
                 .remedy("finish the upgrade first; an operator sees the releases with aesp cluster status"));
         }

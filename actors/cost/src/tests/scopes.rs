@@ -91,10 +91,11 @@ async fn a_budget_that_an_earlier_release_can_t_read_waits_for_the_last_node() {
     cluster.add_yearly(&node, "apollo").await;
     cluster.set_budget(1, BudgetPeriod::Quarter).await;
     let check = |name: &str, releases: [&str; 2]| {
-        let checked = cluster.view.budget(name).unwrap().check_releases("0.10.0", releases);
+        let checked = cluster.view.budget(name).unwrap().check_releases(&releases);
         checked.map_err(|error| error.code())
     };
-    assert_eq!(check("yearly", ["0.10.0", "0.9.1"]), Err(ErrorCode::StateConflict));
-    assert_eq!(check("yearly", ["0.10.0", "0.11.0"]), Ok(()));
-    assert_eq!(check("all", ["0.10.0", "0.9.1"]), Ok(()));
+    let own = env!("CARGO_PKG_VERSION");
+    assert_eq!(check("yearly", [own, "0.2.0"]), Err(ErrorCode::StateConflict));
+    assert_eq!(check("yearly", [own, "0.10.0"]), Ok(()));
+    assert_eq!(check("all", [own, "0.2.0"]), Ok(()));
 }

@@ -108,7 +108,7 @@ impl Cost {
             if is_new {
                 let nodes = self.cluster.status().await?;
                 let releases = Vec::from_iter(nodes.iter().map(|node| node.version.as_str()));
-                budget.check_releases(env!("CARGO_PKG_VERSION"), releases)?;
+                budget.check_releases(&releases)?;
                 opening = self.costs.opening(tenant, &budget, now).await?;
             }
             Ok::<_, Error>((Arc::new(budget), opening))
