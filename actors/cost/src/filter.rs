@@ -143,7 +143,7 @@ impl Filter {
         let Some(units) = self.0.get(&Dimension::Unit) else { return Some(row) };
         if row.units.keys().any(|unit| !units.contains(unit)) {
             row.units.retain(|unit, _| units.contains(unit));
-            // A charge in several of the units counts once.
+            // A row of release 0.2.0 may have charges without these units.
             row.charges = row.units.values().map(|sum| sum.charges).max().unwrap_or_default();
         }
         Some(row)

@@ -103,7 +103,8 @@ pub(crate) struct RollUp {
     pub(crate) units: BTreeMap<String, Sum>,
 }
 
-/// The level, the start of its span, and the line.
+/// The level, the start of its span, and the line with its units. All charges of a row have all its units, so a filter by unit counts
+/// them exactly.
 pub(crate) type Key = (u8, Timestamp, Blind);
 
 impl Row for RollUp {
@@ -150,11 +151,12 @@ pub(crate) async fn add(
             if level != SESSIONS {
                 row.line.to.session = None;
             }
-            sums.entry((floor(at, width_ms), row.line.clone()))
+            let units = Vec::from_iter(row.units.keys().cloned());
+            sums.entry((floor(at, width_ms), row.line.clone(), units))
                 .and_modify(|sum| sum.add(&row))
                 .or_insert(row);
         }
-        finer = sums.into_iter().map(|((at, _), row)| (at, row)).collect();
+        finer = sums.into_iter().map(|((at, ..), row)| (at, row)).collect();
         writes.extend(finer.iter().map(|(at, row)| add_row(tx, tenant, level, *at, row.clone())));
     }
     try_join_all(writes).await.map(drop)
@@ -167,8 +169,9 @@ async fn add_row(
     at: Timestamp,
     mut row: RollUp,
 ) -> Result<(), aesp_storage::Error> {
-    let line = serde_json::to_string(&row.line).expect("texts serialise");
-    let key = (level, at, tx.blind(tenant, Kind::COST_ROLLUP, &line).await?);
+    let name =
+        serde_json::to_string(&(&row.line, Vec::from_iter(row.units.keys()))).expect("texts serialise");
+    let key = (level, at, tx.blind(tenant, Kind::COST_ROLLUP, &name).await?);
     if let Some(before) = tx.get::<RollUp>(tenant, &key).await? {
         row.add(&before);
     }

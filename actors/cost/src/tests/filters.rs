@@ -108,6 +108,23 @@ async fn a_filter_that_names_nothing_or_would_do_nothing_is_refused() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_charge_counts_once_if_it_has_any_of_the_units() {
+    let cluster = Cluster::start("2026-05-20T12:00Z").await;
+    let node = cluster.node().await;
+    let rows = vec![
+        charge(attribution(), &[("token", 1)]),
+        charge(attribution(), &[("byte", 2)]),
+        charge(attribution(), &[("call", 4)]),
+        charge(attribution(), &[("token", 8), ("byte", 16), ("call", 32)]),
+    ];
+    cluster.book("2026-05-02T00:00Z", rows).await;
+    let filter = v1::CostFilter { units: vec!["token".into(), "byte".into()], ..Default::default() };
+    let asked = v1::GetUsageReportRequest { filter: Some(filter), ..Default::default() };
+    let report = node.report(&cluster.view, &asked, |_| None).await.unwrap();
+    assert_eq!((report.rows[0].charges, report.total_micros), (3, 27));
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_filter_applies_before_the_limit_on_rows() {
     let cluster = Cluster::start("2026-05-20T12:00Z").await;
     let node = cluster.node().await;
