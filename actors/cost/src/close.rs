@@ -39,15 +39,15 @@ impl Costs {
         let tenant = costs.tenant;
         let now = self.0.clock.now();
         let name = period.to_owned();
-        let own = events.iter().find(|event| event.tenant == tenant).map(|event| event.id);
+        let own = events.iter().position(|event| event.tenant == tenant);
         let own = own.ok_or_else(|| Error::internal("a closing needs an event in the tenant's log"))?;
         let has_discounts = costs.cards.iter().any(|card| card.has_monthly_tiers());
         caught_up(store, tenant).await?;
         let closed = self.0.recorder.record_for(tenant, move |tx| {
             let name = name.clone();
-            let events = events.clone();
+            let mut events = events.clone();
             Box::pin(async move {
-                let is_due = closings::close(tx, tenant, &name, own, now).await?;
+                let is_due = closings::close(tx, tenant, &name, &mut events[own], now).await?;
                 if is_due && has_discounts {
                     ledger::learn_cards(tx, tenant).await?;
                 }

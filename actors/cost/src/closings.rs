@@ -2,10 +2,11 @@
 //!
 //! A month closes at an event in the log. A charge of that month after the event is booked in the next, so its roll-ups never change again.
 
-use aesp_audit::Statement;
+use aesp_audit::{Event, Statement, fields};
 use aesp_proto::{Error, ErrorCode, EventId, TenantId, Timestamp, v1};
 use aesp_storage::{Kind, Row, Store, Transaction};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use crate::{
     Micros, Settings, Span, Zone, calendar::FIRST_BILLED, correction, ledger, money::wire, rollup,
@@ -137,7 +138,7 @@ pub(crate) async fn close(
     tx: &Transaction,
     tenant: TenantId,
     period: &str,
-    event: EventId,
+    event: &mut Event,
     now: Timestamp,
 ) -> Result<bool, Error> {
     let zone = Settings::load(tx, tenant).await?.zone;
@@ -151,7 +152,12 @@ pub(crate) async fn close(
         let error = Error::new(ErrorCode::StateConflict, message);
         return Err(error.remedy("show its costs so far: aesp cost report"));
     }
-    closings.add(tx, tenant, &zone, month, event).await?;
+    closings.add(tx, tenant, &zone, month, event.id).await?;
+    // Closing a month that was passed over makes no charge late.
+    if closings.until() == Some(month.end) {
+        let closing = json!({ "period": zone.format("%Y-%m", month.start), "end_ms": month.end.0 });
+        event.details.fields.push((fields::CLOSING.to_owned(), closing.to_string()));
+    }
     ledger::open(tx, tenant).await?;
     tx.put(tenant, &(), &closings).await?;
     Ok(true)

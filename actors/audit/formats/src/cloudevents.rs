@@ -17,6 +17,12 @@ pub fn correction(event: &AuditEvent, correction: &str) -> Value {
     billed(event, "aesp.correction.v1", correction)
 }
 
+/// Returns that of a month's closing, which tells a receiver from where on charges are late.
+#[must_use]
+pub fn closing(event: &AuditEvent, closing: &str) -> Value {
+    billed(event, "aesp.closing.v1", closing)
+}
+
 /// Returns what an operator's test of a sink sends. It has its own type, so that no meter counts it.
 #[must_use]
 pub fn test(event: &AuditEvent) -> Value {

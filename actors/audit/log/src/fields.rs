@@ -68,6 +68,8 @@ pub const CHARGE: &str = "charge";
 pub const COST: &str = "cost_micros";
 /// A credit, an adjustment or a volume discount, as JSON.
 pub const CORRECTION: &str = "correction";
+/// The month that an event has closed, as JSON. A later charge from before its end is billed in the next month.
+pub const CLOSING: &str = "closing";
 /// In the platform's copy of an event: the tenant in which an operator acted.
 pub const OTHER_TENANT: &str = "tenant";
 
@@ -101,4 +103,11 @@ pub fn correction(event: &AuditEvent) -> Option<&str> {
     let can_have_one =
         [actions::COST_CORRECT, actions::COST_DISCOUNT].iter().any(|action| action.as_str() == event.action);
     (is_own && can_have_one).then_some(correction.as_str())
+}
+
+/// Returns an event's [`CLOSING`]. An event that a client has reported has none.
+#[must_use]
+pub fn closing(event: &AuditEvent) -> Option<&str> {
+    let closing = event.metadata.get(CLOSING)?;
+    (!event.external && event.action == "cost.close").then_some(closing.as_str())
 }

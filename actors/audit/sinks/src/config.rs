@@ -90,7 +90,7 @@ pub enum Kind {
     Objects,
     /// OpenTelemetry logs over HTTP.
     Otlp,
-    /// A POST of charges alone, as a batch of CloudEvents.
+    /// A POST of what is billed, as a batch of CloudEvents.
     Cloudevents,
 }
 aesp_proto::any_case!(Kind);

@@ -16,7 +16,7 @@ pub(crate) struct Filter {
     pub(crate) tenants: Vec<TenantId>,
     /// Nothing below.
     pub(crate) least: Severity,
-    /// Only events with a charge.
+    /// Only events with a charge, a correction or a month's closing.
     pub(crate) charges_only: bool,
     /// Nothing before.
     pub(crate) since: Option<Timestamp>,
@@ -32,8 +32,12 @@ impl Filter {
         (self.kinds.is_empty() || self.kinds.contains(&event.event_type()))
             && self.since.is_none_or(|since| event.timestamp_ms >= since.0)
             && Severity::of(event) >= self.least
-            && (!self.charges_only || fields::charge(event).is_some() || fields::correction(event).is_some())
+            && (!self.charges_only || is_for_billing(event))
     }
+}
+
+fn is_for_billing(event: &AuditEvent) -> bool {
+    fields::charge(event).is_some() || fields::correction(event).is_some() || fields::closing(event).is_some()
 }
 
 /// Reads the name of an event type: `TOOL_INVOCATION`, or `tool-invocation`.

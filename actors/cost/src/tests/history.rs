@@ -314,7 +314,7 @@ impl History {
         let focus = outputs::focus(&self.books, ever).await;
         assert_eq!(summed(&focus, |place| place), summed(&report, outputs::as_in_focus));
         let sent = outputs::cloud_events(&self.books).await;
-        assert_eq!(summed(&sent, outputs::as_in_cloud_events), summed(&report, outputs::as_in_cloud_events));
+        assert_eq!(summed(&sent, |place| place), summed(&report, |place| place));
 
         let log = self.books.audit_export().await;
         for (month, then) in &self.readings {

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, HashMap};
 
 use aesp_audit::{Query, fields};
 use aesp_audit_formats::cloudevents;
+use aesp_proto::Timestamp;
+use serde_json::Value;
 
 use super::model::Place;
 use crate::{
@@ -85,25 +87,35 @@ pub(super) async fn focus(books: &Books, span: Span) -> Amounts {
     amounts
 }
 
-/// Leaves of a place what CloudEvents have: when it happened, and not on which statement it is.
-pub(super) fn as_in_cloud_events(place: Place) -> Place {
-    Place { statement: String::new(), ..place }
-}
-
+/// Reads the events in their order, as a billing service gets them.
 pub(super) async fn cloud_events(books: &Books) -> Amounts {
     let query = Query { limit: 1_000, ..Query::new(TENANT) };
     let log = Box::pin(aesp_audit::query(&books.cluster.store, &query)).await.unwrap();
     assert!(log.events.len() < query.limit);
+    let month_of = |time: Timestamp| books.zone().format("%Y-%m", time);
+    let time_of = |sent: &Value| at(sent["time"].as_str().unwrap());
+    let mut closed_until = Timestamp(0);
     let mut amounts = Amounts::new();
     for event in &log.events {
-        let charge = fields::charge(event).map(|charge| cloudevents::charge(event, charge));
-        let correction =
-            fields::correction(event).map(|correction| cloudevents::correction(event, correction));
-        let Some(sent) = charge.or(correction) else { continue };
-        let text = |name: &str| sent["data"][name].as_str().unwrap_or_default().to_owned();
-        let month = books.zone().format("%Y-%m", at(sent["time"].as_str().unwrap()));
-        let cost = sent["data"]["cost_micros"].as_i64().unwrap();
-        amounts.push((place(&month, &text("adjusts"), &text("tool"), &text("cost_center")), cost.into()));
+        if let Some(closing) = fields::closing(event) {
+            let sent = cloudevents::closing(event, closing);
+            closed_until = Timestamp(sent["data"]["end_ms"].as_i64().unwrap());
+        } else if let Some(charge) = fields::charge(event) {
+            let sent = cloudevents::charge(event, charge);
+            let time = time_of(&sent);
+            amounts.push(sent_amount(&sent, &month_of(time.max(closed_until)), &month_of(time)));
+        } else if let Some(correction) = fields::correction(event) {
+            let sent = cloudevents::correction(event, correction);
+            let adjusts = sent["data"]["adjusts"].as_str().unwrap_or_default();
+            amounts.push(sent_amount(&sent, &month_of(time_of(&sent)), adjusts));
+        }
     }
     amounts
+}
+
+fn sent_amount(sent: &Value, statement: &str, adjusts: &str) -> (Place, Micros) {
+    let tool = sent["data"]["tool"].as_str().unwrap_or_default();
+    let cost_center = sent["data"]["cost_center"].as_str().unwrap_or_default();
+    let cost = sent["data"]["cost_micros"].as_i64().unwrap();
+    (place(statement, adjusts, tool, cost_center), cost.into())
 }
