@@ -12,7 +12,7 @@ use crate::{Erasure, Linked, SubjectName, subject::normalised, token_in};
 pub const CERTIFICATE: &str = "aesp-erasure-certificate-v1";
 
 /// What no erasure reaches.
-const REMAINS: [(&str, &str); 13] = [
+const REMAINS: [(&str, &str); 14] = [
     ("tools", "the data that tools and agents hold"),
     ("sinks", "events that sinks and exports have received"),
     ("backups", "the destroyed keys in earlier backups, until these expire"),
@@ -36,6 +36,7 @@ const REMAINS: [(&str, &str); 13] = [
         "earlier_releases",
         "content that releases before 0.3.0 captured, unless the call named the subject, and tokens that they didn't link to the subject",
     ),
+    ("cost_corrections", "what somebody wrote as the reason of a credit or an adjustment"),
     ("approvals", "values that an agent wrote in clear into a call that needed approval"),
     (
         "other_identifiers",

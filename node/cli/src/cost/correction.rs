@@ -27,7 +27,7 @@ pub(crate) struct Adjust {
 
 #[derive(Args, Debug)]
 struct Details {
-    /// Why. Statements and exports show it for ever.
+    /// Why. Statements and exports show it for ever, so name no person.
     #[arg(long)]
     reason: String,
     /// The month that it concerns, such as 2026-11. If that is closed, it is booked in the first open one [default: this month].
