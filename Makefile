@@ -30,12 +30,13 @@ NODES ?= 1,3
 # How many seeds `make simulate` runs.
 SEEDS ?= 300
 
-# System tests of scale, and those that wait for something to grow old. `make test-slow` runs them, and `make test` all others.
+# System tests of scale, of long waits, or with a large counterpart. `make test-slow` runs them, and `make test` all others.
 SLOW_TESTS = binary_id(aesp-tests::host) & ( \
 	test(large_catalog::every_node_follows_thousands) | test(isolation::a_remote_server_has_a_thousand_sessions) \
 	| test(reports::the_next_owner_records_a_change_once) | test(pki::clients::clients_and_runtimes_outlive) \
 	| test(witnesses::two_witnesses_see_one_history) | test(limits::changed::) | test(directory::calls_go_on_beside_a_storm) \
-	| test(keys::without_the_key_manager_calls_go_on) | test(keys::a_key_manager_that_hangs))
+	| test(keys::without_the_key_manager_calls_go_on) | test(keys::a_key_manager_that_hangs) \
+	| test(cost_corrections::the_focus_validator))
 
 .PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-console bench-large bench-directory bench-mcp bench-privacy fuzz coverage chaos chaos-short simulate advisories clean sdks console compatible test-mcp-servers test-all test-slow test-postgres chaos-postgres test-rest rustdoc
 
@@ -110,9 +111,9 @@ test-all: test ## Also the slow suites: slow tests, rustdoc, REST fuzzing, popul
 test-postgres: debug counterparts ## The system tests, slow ones included, each on a PostgreSQL server of its own.
 	AESP_TEST_STORE=postgres cargo nextest run --workspace --tests --locked --profile postgres
 
-test-slow: debug counterparts ## The system tests of scale and of long waits, and OAuth connections and held calls in Chromium.
-	cargo nextest run --workspace --tests --locked -E '$(SLOW_TESTS)'
+test-slow: debug counterparts ## The system tests of scale and of long waits, FOCUS's validator, and OAuth connections and held calls in Chromium.
 	@scripts/install-peers slow
+	cargo nextest run --workspace --tests --locked -E '$(SLOW_TESTS)'
 	cargo nextest run --workspace --tests --locked --run-ignored only openapi_tests::
 	cd node/console && AESP_BINARY=$(CARGO_TARGET_DIR)/debug/aesp npm run --silent test-slow
 

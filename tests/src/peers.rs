@@ -34,7 +34,7 @@ pub fn trestle() -> anyhow::Result<PathBuf> {
     find("AESP_TRESTLE_BIN", "trestle", "trestle")
 }
 
-/// Returns the FinOps Foundation's validator of FOCUS.
+/// Returns the FinOps Foundation's validator of FOCUS, which `scripts/install-peers slow` installs.
 ///
 /// # Errors
 /// When it is not installed.

@@ -39,6 +39,27 @@ async fn close_two_months(officer: &Officer<'_>) {
     assert_eq!(officer.run("cost close 2025-02 -f february.json").await["total"], "-5.00");
 }
 
+async fn check_exports(world: &World, officer: &Officer<'_>) {
+    officer.run("cost export --format journal --month 2025-02 -f costs.journal").await;
+    let journal = fs::read_to_string(world.host.folder().join("costs.journal")).unwrap();
+    let entry =
+        "2025-02-01 Credit for 2025-01 - =outage\n    expenses:tools:support:corrections  -4.00 USD\n";
+    assert!(journal.contains(entry), "{journal}");
+    assert_eq!(officer.run("cost export --start 2025-01-01 -f focus.csv").await["total"], "24.00");
+    let focus = fs::read_to_string(world.host.folder().join("focus.csv")).unwrap();
+    for cells in [
+        r#","Credit",,"Credit - welcome","One-Time","#,
+        r#","Usage","Correction","Late usage of gpu by hour in 2025-01","Usage-Based","#,
+        r#","Credit","Correction","Volume discount on gpu by hour for 2025-01","One-Time","#,
+        r#","Credit","Correction","Credit for 2025-01 - =outage","One-Time","#,
+        r#","Adjustment","Correction","Adjustment for 2025-01 - twice","One-Time","#,
+    ] {
+        assert!(focus.contains(cells), "{cells} is not in {focus}");
+    }
+    let invoice = format!("\"{}/2025-0", world.acme.id());
+    assert!(focus.lines().skip(1).all(|row| row.contains(&invoice)), "a row has no InvoiceId: {focus}");
+}
+
 #[tokio::test]
 async fn corrections_reach_the_next_statement_which_verifies_with_the_log_key_across_a_rotation() {
     let world = World::new().await.unwrap();
@@ -60,11 +81,7 @@ async fn corrections_reach_the_next_statement_which_verifies_with_the_log_key_ac
     );
     assert!(fails(officer.command("cost credit -4 --reason sign")).await.contains("no sign"));
 
-    officer.run("cost export --format journal --month 2025-02 -f costs.journal").await;
-    let journal = fs::read_to_string(world.host.folder().join("costs.journal")).unwrap();
-    let entry =
-        "2025-02-01 Credit for 2025-01 - =outage\n    expenses:tools:support:corrections  -4.00 USD\n";
-    assert!(journal.contains(entry), "{journal}");
+    check_exports(&world, &officer).await;
 
     operate(&["audit", "key", "rotate"]).await;
     officer.run("audit export -f log.jsonl").await;
@@ -166,20 +183,11 @@ async fn the_focus_validator_accepts_usage_discounts_and_corrections() {
     let world = World::new().await.unwrap();
     let officer = Officer::of(&world.host, &world.acme).await;
     close_two_months(&officer).await;
-    assert_eq!(officer.run("cost export --start 2025-01-01 -f focus.csv").await["total"], "24.00");
+    officer.run("cost export --start 2025-01-01 -f focus.csv").await;
     let file = world.host.folder().join("focus.csv");
-    let focus = fs::read_to_string(&file).unwrap();
-    for cells in [
-        r#","Credit",,"Credit - welcome","One-Time","#,
-        r#","Usage","Correction","Late usage of gpu by hour in 2025-01","Usage-Based","#,
-        r#","Credit","Correction","Volume discount on gpu by hour for 2025-01","One-Time","#,
-        r#","Credit","Correction","Credit for 2025-01 - =outage","One-Time","#,
-        r#","Adjustment","Correction","Adjustment for 2025-01 - twice","One-Time","#,
-    ] {
-        assert!(focus.contains(cells), "{cells} is not in {focus}");
-    }
 
-    // It exits with 0 whatever it finds. It can't tell whether a charge has an invoice, so one of its two rules on that always fails.
+    // It exits with 0 whatever it finds. It applies both InvoiceId-C-004-C (null without an invoice) and InvoiceId-C-005-C (not null with
+    // one) to every row, so no file passes both.
     let said = validate(&validator, &file).await;
     assert!(
         said.contains("ChargeClass-C-005-C: PASS") && said.contains("ConsumedQuantity-C-004-C: PASS"),
