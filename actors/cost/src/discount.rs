@@ -6,8 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Micros, allocation,
-    card::{Card, Rate},
+    card::Card,
     quantity::Quantity,
+    rate::Rate,
     statement::{Amount, Discount},
     sums::{Meter, Sums},
 };

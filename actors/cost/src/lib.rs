@@ -52,6 +52,7 @@ mod outlook;
 mod platform;
 mod quantity;
 mod quote;
+mod rate;
 mod recommend;
 mod remainder;
 mod report;

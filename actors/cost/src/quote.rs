@@ -8,11 +8,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Attribution, Charge, Ended, Micros, Snapshot,
-    card::{self, BYTE, CALL, Rate, SECOND},
+    card::{self, BYTE, CALL, SECOND},
     charge::Item,
     exact::Exact,
     money::MAX,
     quantity::Quantity,
+    rate::Rate,
 };
 
 /// The bytes of a result that are charged, unless the contract has a cap.

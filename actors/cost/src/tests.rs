@@ -26,7 +26,7 @@ use proptest::prelude::*;
 
 use crate::{
     calendar::{HOUR_MS, at},
-    card::Rate,
+    rate::Rate,
     *,
 };
 

@@ -9,11 +9,11 @@ use serde_json::Value;
 
 use crate::{
     Charge,
-    card::Rate,
     correction::Correction,
     decimal,
     discount::VolumeRate,
     quantity::Quantity,
+    rate::Rate,
     rollup::RollUp,
     statement::{Content, Figures, Terms},
     sums::Sums,

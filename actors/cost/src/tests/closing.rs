@@ -93,7 +93,7 @@ async fn a_report_has_discounts_and_corrections_only_for_a_client_that_asks() {
     books.correct(&credit("2026-01", 50), "").await.unwrap();
     assert_eq!(books.bill("2026-01").await, "500.00");
     books.cluster.roll_up().await;
-    for (by, as_billed, total) in [("day", false, 1_000), ("day", true, 500), ("category", false, 500)] {
+    for (by, as_billed, total) in [("tool", false, 1_000), ("tool", true, 500), ("category", false, 500)] {
         let group_by = vec![by.to_owned()];
         let asked = v1::GetUsageReportRequest { start_ms: 1, group_by, as_billed, ..Default::default() };
         let report = books.node.report(&books.cluster.view, &asked, |_| None).await.unwrap();
@@ -208,6 +208,7 @@ async fn a_correction_is_made_once_and_leaves_budgets_alone() {
     let april = books.zone().month("2026-04").unwrap();
     assert_eq!(books.report(april, &[]).await.total_micros, 4 * UNIT);
     assert_eq!(books.record(&bought(NOW, 1)).await.unwrap_err().code(), ErrorCode::QuotaExceeded);
+    books.cluster.roll_up().await;
     let budget = books.cluster.view.budget("all").unwrap();
     let opening = books.node.opening(TENANT, budget, books.now()).await.unwrap();
     assert_eq!(opening, [(String::new(), Micros::from(10 * UNIT))], "what a new budget would start from");
