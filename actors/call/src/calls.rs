@@ -11,6 +11,7 @@ use aesp_session::{OutcomeRow, Sessions};
 use aesp_storage::{Kind, Row, Store};
 use aesp_tenant::Tenants;
 use aesp_threat::{intel::Intel, memory::Memories};
+use aesp_tool_index::ToolIndex;
 use aesp_trace::Tracer;
 use dashmap::DashMap;
 use serde::{Deserialize, Serialize};
@@ -50,6 +51,8 @@ pub struct Parts {
     pub connections: Connections,
     /// Knows bad sources and destinations.
     pub intel: Intel,
+    /// Finds tools by a query.
+    pub tool_index: ToolIndex,
     /// Counts and times calls.
     pub metrics: Arc<Metrics>,
     /// Makes the spans of sampled calls.
@@ -160,6 +163,10 @@ impl Calls {
     #[must_use]
     pub fn memories(&self) -> &Memories {
         &self.0.memories
+    }
+
+    pub(crate) fn tool_index(&self) -> &ToolIndex {
+        &self.0.parts.tool_index
     }
 
     pub(crate) fn throttles(&self) -> &Throttles {

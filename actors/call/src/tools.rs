@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// Tools that are decided on before others get their turn on the thread, and the processor time that this may take.
-const TURN: usize = 32;
+pub(crate) const TURN: usize = 32;
 const TURN_TIME: Duration = Duration::from_millis(200);
 
 impl Calls {
@@ -257,7 +257,7 @@ impl Calls {
     }
 
     /// Returns those of the tools that the caller's toolset offers, and that it may call.
-    fn callable(
+    pub(crate) fn callable(
         &self,
         view: &View,
         caller: &Caller,

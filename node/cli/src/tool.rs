@@ -31,8 +31,8 @@ pub(crate) enum Tool {
         /// Only contracts whose name has this prefix.
         #[arg(long, default_value = "", hide_default_value = true)]
         prefix: String,
-        /// Only contracts whose name or description contains this text.
-        #[arg(long, default_value = "")]
+        /// Only contracts that contain this text or, if active, have its words. The best match comes first.
+        #[arg(long, visible_alias = "search", default_value = "")]
         text: String,
         /// Only tools with this tag.
         #[arg(long, default_value = "")]

@@ -11,8 +11,8 @@ use aesp_storage::LmdbOptions;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Approvals, Audit, Backup, Bridge, Cluster, DecisionPoint, Fdb, Keys, Mcp, Postgres, Privacy, Telemetry,
-    Threat,
+    Approvals, Audit, Backup, Bridge, Cluster, DecisionPoint, Embeddings, Fdb, Keys, Mcp, Postgres, Privacy,
+    Telemetry, Threat,
 };
 use crate::NamedBy;
 
@@ -62,6 +62,8 @@ pub struct Config {
     pub limits: Limits,
     /// The model that finds names in free text.
     pub privacy: Privacy,
+    /// The model with which tool search ranks by meaning.
+    pub embeddings: Embeddings,
     /// Intelligence feeds, and places.
     pub threat: Threat,
     /// The node's telemetry.

@@ -71,6 +71,9 @@ fn services<'a>(config: &'a Config) -> Vec<Service<'a>> {
     if let Some(endpoint) = &config.privacy.names_endpoint {
         add("privacy.names_endpoint".into(), endpoint.as_str(), config.privacy.names_ca.is_some());
     }
+    if let Some(url) = &config.embeddings.url {
+        add("embeddings.url".into(), url.as_str(), config.embeddings.ca.is_some());
+    }
     if let Some(endpoint) = &config.telemetry.otlp_endpoint {
         add("telemetry.otlp_endpoint".into(), endpoint.as_str(), config.telemetry.otlp_ca.is_some());
     }

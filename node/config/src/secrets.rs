@@ -29,6 +29,7 @@ impl Config {
         for (name, feed) in &self.threat.feeds {
             add(&format!("threat.feeds.{name}.secret"), &feed.secret);
         }
+        add("embeddings.secret", &self.embeddings.secret);
         add("store.postgres.password", &self.store.postgres.password);
         add("telemetry.otlp_secret", &self.telemetry.otlp_secret);
         if let Some(anchor) = &self.audit.anchor {

@@ -166,6 +166,7 @@ fn plain_http_to_a_service_needs_its_host_in_the_list() {
         ("decision_points.0.target", "[[decision_points]]\nname = 'a'\ntarget = 'URL'"),
         ("threat.feeds.a.url", "[threat.feeds.a]\nurl = 'URL'"),
         ("privacy.names_endpoint", "[privacy]\nnames_endpoint = 'URL'"),
+        ("embeddings.url", "[embeddings]\nmodel = 'a'\nurl = 'URL'"),
         ("telemetry.otlp_endpoint", "[telemetry]\notlp_endpoint = 'URL'"),
     ] {
         let with = |url: &str, hosts: &str| {
@@ -190,6 +191,18 @@ fn the_list_of_plain_hosts_covers_no_key_manager_and_no_unused_ca() {
     let collector = "[telemetry]\notlp_endpoint = 'http://otel.svc'\notlp_ca = 'ca.pem'";
     let error = load_text(collector, &listed).unwrap_err();
     assert!(error.contains("https:// while a CA"), "{error}");
+}
+
+#[test]
+fn embeddings_need_a_url_and_a_model() {
+    for (key, text) in [
+        ("embeddings.url", "model = 'a'"),
+        ("embeddings.model", "url = 'https://a.example/v1'"),
+        ("embeddings.timeout_ms", "url = 'https://a.example/v1'\nmodel = 'a'\ntimeout_ms = 0"),
+    ] {
+        let error = load_text(&format!("[embeddings]\n{text}"), &[]).unwrap_err();
+        assert!(error.contains(&format!("`{key}`")), "{error}");
+    }
 }
 
 #[test]

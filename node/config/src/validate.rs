@@ -67,6 +67,7 @@ pub(super) fn validate(mut config: Config, loaded: &Loaded) -> Result<Config, Er
     check.decision_points(&mut config.decision_points)?;
     check.telemetry(&mut config.telemetry)?;
     check.privacy(&mut config.privacy)?;
+    check.embeddings(&mut config.embeddings)?;
     check.threat(&mut config.threat)?;
     if let Some(bridge) = &mut config.bridge {
         check.bridge(bridge)?;

@@ -1,6 +1,6 @@
 //! The call path: permissions, limits, sessions, Runtimes and the stages of a call.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use aesp_call::{Access, Authenticator, CallParts, Calls, LabelBounds, Late, Views};
 use aesp_cluster::peer::Topic;
@@ -16,6 +16,7 @@ use aesp_runtime::Runtimes;
 use aesp_session::Sessions;
 use aesp_tenant::Tenants;
 use aesp_threat::intel::Intel;
+use aesp_tool_index::{Embeddings, Model, ToolIndex};
 use aesp_trace::Tracer;
 use anyhow::Context as _;
 use futures::future::BoxFuture;
@@ -80,6 +81,7 @@ pub(super) async fn start(node: &Foundation, config: &Config, intel: Intel) -> a
         tracer,
         intel,
         privacy: privacy(node, config, &sessions, &mut services)?,
+        tool_index: tool_index(node, config, &mut services)?,
         costs: costs(node, &sessions)?,
         connections: connections(node, config)?,
         metrics: Arc::new(aesp_call::Metrics::new(&node.registry, bounds)?),
@@ -124,6 +126,34 @@ fn privacy(
     let exists = Arc::new(session_exists(sessions.clone()));
     privacy.start(&node.jobs, &node.cluster.ownership(), node.recorder.clone(), node.entropy.clone(), exists);
     Ok(privacy)
+}
+
+fn tool_index(
+    node: &Foundation,
+    config: &Config,
+    services: &mut Vec<ServiceHealth>,
+) -> anyhow::Result<ToolIndex> {
+    let configured = &config.embeddings;
+    let metrics = aesp_tool_index::Metrics::new(&node.registry)?;
+    let mut embeddings = None;
+    if let Some(url) = &configured.url {
+        let model = Model {
+            url: url.clone(),
+            name: configured.model.clone().unwrap_or_default(),
+            secret: configured
+                .secret
+                .clone()
+                .map(|secret| LateSecret::new(node.secrets.clone(), Some(secret))),
+            ca: configured.ca.clone(),
+            timeout: Duration::from_millis(configured.timeout_ms().into()),
+        };
+        embeddings =
+            Some(Embeddings::new(model, &metrics).map_err(|why| anyhow::anyhow!("embeddings: {why}"))?);
+    }
+    services.extend(embeddings.as_ref().map(Embeddings::health));
+    let index = ToolIndex::new(embeddings, metrics);
+    index.start(&node.jobs);
+    Ok(index)
 }
 
 fn connections(node: &Foundation, config: &Config) -> anyhow::Result<Connections> {

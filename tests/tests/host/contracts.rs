@@ -111,6 +111,8 @@ async fn the_catalogue_is_searched_and_a_deprecated_tool_leaves_it_at_its_date()
     for (filter, expected) in [
         ("--text iNVOICE", "pay"),
         ("--text pay", "pay"),
+        ("--search settling-an-invoice", "pay"),
+        ("--text money", "pay"),
         ("--tag money", "pay"),
         ("--classification RESTRICTED", "pay"),
         ("--owner role:finance", "pay"),

@@ -3,7 +3,14 @@
 //! The store orders contracts by blind indexes, and a listing is ordered by name. So each node keeps an index of the catalogues that were
 //! listed lately, which follows their changed rows. A page reads no more contracts than it shows.
 
-use std::{collections::BTreeSet, fmt, ops::Bound, str::FromStr, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeSet, HashMap},
+    fmt,
+    ops::Bound,
+    str::FromStr,
+    sync::Arc,
+    time::Duration,
+};
 
 use aesp_proto::{TenantId, v1};
 use aesp_storage::{Mark, Store, Transaction};
@@ -36,6 +43,8 @@ pub struct Filter {
     pub name_prefix: String,
     /// What the name or the description contains, in any case.
     pub text: String,
+    /// The places, from 0, that a search for the text has given to versions. These are shown too, and the listing is in their order.
+    pub ranked: HashMap<Digest, usize>,
     /// One of its tags.
     pub tag: String,
     /// Its classification.
@@ -49,6 +58,8 @@ pub struct Filter {
 /// A version's place in a listing, which is also the cursor of the page after it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Cursor {
+    /// Comes before the name in the order. It is 0 unless versions are ranked.
+    rank: usize,
     name: String,
     version: Version,
     /// Whether the platform offers it. The tenant may have a draft of the same name and version.
@@ -101,7 +112,7 @@ impl Default for Listings {
 }
 
 impl Listings {
-    /// Returns a page of what a tenant may see, by name and version: its own contracts, and the active ones that the platform offers it.
+    /// Returns a page of what a tenant may see, by rank, name and version: its own contracts, and the active ones that the platform offers it.
     ///
     /// # Errors
     /// [`Error::Store`].
@@ -118,7 +129,11 @@ impl Listings {
         for owner in BTreeSet::from([tenant, TenantId::PLATFORM]) {
             if filter.owner.is_empty() || filter.owner == owner.to_string() {
                 let index = self.current(store, owner).await?;
-                found.extend(index.find(tenant, owner != tenant, &filter, after.as_ref(), limit + 1));
+                if filter.ranked.is_empty() {
+                    found.extend(index.find(tenant, owner != tenant, &filter, after.as_ref(), limit + 1));
+                } else {
+                    found.extend(index.find_ranked(tenant, owner != tenant, &filter, after.as_ref()));
+                }
             }
         }
         found.sort();
@@ -266,11 +281,31 @@ impl Index {
         let named = named.take_while(|((name, _), _)| name.starts_with(&filter.name_prefix));
         let allowed = named.filter(|((name, _), summary)| filter.allows(tenant, offered, name, summary));
         let places = allowed.map(|((name, version), _)| Cursor {
+            rank: 0,
             name: name.clone(),
             version: version.clone(),
             offered,
         });
         places.take(limit).collect()
+    }
+
+    /// Returns all versions after the cursor that the filter allows, in no order.
+    fn find_ranked(
+        &self,
+        tenant: TenantId,
+        offered: bool,
+        filter: &Filter,
+        after: Option<&Cursor>,
+    ) -> Vec<Cursor> {
+        let mut found = Vec::new();
+        for ((name, version), summary) in &self.versions {
+            if name.starts_with(&filter.name_prefix) && filter.allows(tenant, offered, name, summary) {
+                let rank = filter.rank(summary);
+                found.push(Cursor { rank, name: name.clone(), version: version.clone(), offered });
+            }
+        }
+        found.retain(|place| after.is_none_or(|after| place > after));
+        found
     }
 }
 
@@ -303,7 +338,18 @@ impl Filter {
             && (self.classification.is_empty()
                 || aesp_proto::choice::matches(&self.classification, summary.classification.as_str()))
             && self.names.as_ref().is_none_or(|names| names.contains(name))
-            && summary.texts.iter().any(|text| text.contains(&self.text))
+            && (self.ranked.contains_key(&summary.digest) || self.has_text(summary))
+    }
+
+    fn has_text(&self, summary: &Summary) -> bool {
+        summary.texts.iter().any(|text| text.contains(&self.text))
+    }
+
+    /// Puts the versions that contain the very text before the others, and in each group the ranked ones first.
+    fn rank(&self, summary: &Summary) -> usize {
+        let last = self.ranked.len();
+        let place = self.ranked.get(&summary.digest).copied().unwrap_or(last);
+        if self.has_text(summary) { place } else { last + 1 + place }
     }
 }
 
@@ -314,9 +360,14 @@ impl Cursor {
 }
 
 const OFFERED: &str = "@platform";
+/// Ends a cursor's rank. No name or version has it.
+const RANKED: char = ':';
 
 impl fmt::Display for Cursor {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.rank > 0 {
+            write!(f, "{}{RANKED}", self.rank)?;
+        }
         write!(f, "{}@{}{}", self.name, self.version, if self.offered { OFFERED } else { "" })
     }
 }
@@ -325,8 +376,10 @@ impl FromStr for Cursor {
     type Err = semver::Error;
 
     fn from_str(text: &str) -> Result<Self, semver::Error> {
+        let ranked = text.split_once(RANKED).and_then(|(rank, rest)| Some((rank.parse().ok()?, rest)));
+        let (rank, text) = ranked.unwrap_or((0, text));
         let own = text.strip_suffix(OFFERED);
         let (name, version) = own.unwrap_or(text).split_once('@').unwrap_or_default();
-        Ok(Self { name: name.to_owned(), version: version.parse()?, offered: own.is_some() })
+        Ok(Self { rank, name: name.to_owned(), version: version.parse()?, offered: own.is_some() })
     }
 }

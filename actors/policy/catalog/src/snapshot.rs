@@ -290,6 +290,12 @@ impl Snapshot {
         self.names.values().flat_map(|served| served.versions().active.values()).map(|one| &one.compiled)
     }
 
+    /// Returns every version in service of one name.
+    pub fn versions_of<'a>(&'a self, name: &str) -> impl Iterator<Item = &'a Arc<Compiled>> + use<'a> {
+        let served = self.names.get(name).into_iter().flat_map(|name| name.versions().active.values());
+        served.map(|one| &one.compiled)
+    }
+
     /// Returns every version in service as Runtimes name them.
     #[must_use]
     pub fn references(&self) -> Vec<v1::ContractReference> {

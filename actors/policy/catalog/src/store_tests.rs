@@ -256,6 +256,25 @@ async fn pages_are_in_order_and_follow_changes() {
 }
 
 #[tokio::test]
+async fn a_search_shows_the_very_text_first_and_then_what_else_is_ranked() {
+    let world = World::new().await;
+    let listings = Listings::default();
+    let names = ["similar", "pay_b", "close", "pay_a", "repay", "other"];
+    for name in names {
+        world.create(ACME, draft(name, "1.0.0")).await.unwrap();
+    }
+    let digest = |name| Contract::from_draft(&draft(name, "1.0.0"), BTreeSet::new()).unwrap().digest();
+    let ranked = names.map(digest).into_iter().zip(0..4).collect();
+    let filter = Filter { text: "Pay".into(), ranked, ..Filter::default() };
+    let expected = ["pay_b", "pay_a", "repay", "similar", "close"].map(|name| format!("{name}@1.0.0"));
+    for limit in 1..=5 {
+        assert_eq!(world.pages(&listings, filter.clone(), limit).await.concat(), expected);
+    }
+    let prefixed = Filter { name_prefix: "s".into(), ..filter };
+    assert_eq!(world.pages(&listings, prefixed, 9).await, [["similar@1.0.0"]]);
+}
+
+#[tokio::test]
 async fn a_page_of_large_contracts_ends_at_its_bytes() {
     let world = World::new().await;
     for number in 0..200 {

@@ -41,6 +41,11 @@ impl Toolsets {
         self.by_name.get(name).map(Arc::as_ref)
     }
 
+    /// Returns the stored toolsets, by name.
+    pub fn stored(&self) -> impl Iterator<Item = &Toolset> {
+        self.by_name.values().map(Arc::as_ref)
+    }
+
     pub(crate) fn count(&self) -> usize {
         self.by_name.size()
     }

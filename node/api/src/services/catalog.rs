@@ -3,7 +3,10 @@ mod batch;
 mod import;
 mod servers;
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::Arc,
+};
 
 use aesp_analysis::Analyser;
 use aesp_call::{Calls, Granted, tenant_access_denied};
@@ -230,9 +233,19 @@ impl catalog_service_server::CatalogService for Catalog {
         let asked = entry.message;
         let page = asked.page.unwrap_or_default();
         let after = super::optional(&page.cursor)?;
+        let status =
+            ContractStatus::try_from(asked.status).map_err(|_| Error::invalid("status is not known"))?;
+        // The index has only the contracts in service.
+        let is_ranked =
+            !asked.text.is_empty() && !matches!(status, ContractStatus::Draft | ContractStatus::Retired);
+        let ranked = if is_ranked {
+            Box::pin(self.calls.rank_contracts(granted.tenant(), &asked.text)).await?
+        } else {
+            HashMap::new()
+        };
         let filter = Filter {
-            status: ContractStatus::try_from(asked.status)
-                .map_err(|_| Error::invalid("status is not known"))?,
+            status,
+            ranked,
             name_prefix: asked.name_prefix,
             text: asked.text,
             tag: asked.tag,

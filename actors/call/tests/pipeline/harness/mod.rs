@@ -190,6 +190,10 @@ impl Pipeline {
             .unwrap(),
             connections: oauth::connections(&store, &recorder, &clock),
             intel: aesp_threat::intel::Intel::default(),
+            tool_index: aesp_tool_index::ToolIndex::new(
+                None,
+                aesp_tool_index::Metrics::new(&registry).unwrap(),
+            ),
             costs: aesp_cost::Costs::new(
                 aesp_cost::Wiring {
                     store: store.clone(),
