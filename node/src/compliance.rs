@@ -1,67 +1,53 @@
-//! The facts of the platform's checks. They come from the store, the log and each node's report, so any node finds the same.
+//! What the platform's checks read from this node's configuration, its files and its services.
 
-mod backups;
-mod deliveries;
-mod keys;
-mod own;
-mod witnesses;
+use std::{
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
 
-use std::{sync::Arc, time::Duration};
-
-use aesp_backup::ops::Backups;
-use aesp_cluster::{Cluster, MemberState, NodeStatus};
-use aesp_compliance::{Fact, Facts, Log};
+use aesp_compliance::Setup;
 use aesp_node_api::services::Backup;
-use aesp_proto::{Error, TenantId, Timestamp};
-use aesp_storage::Store;
+use aesp_node_config::{Config, KeysProvider, Tls};
+use aesp_node_tls::{Material, Stamps, stamps};
+use aesp_proto::{Clock, Error, v1::BackupStatus};
 use async_trait::async_trait;
 
-pub(crate) use self::own::{Handles, OwnNode};
-
-pub(crate) struct Platform {
-    pub(crate) own: Arc<OwnNode>,
-    pub(crate) store: Store,
-    pub(crate) index: aesp_search::Index,
-    pub(crate) cluster: Cluster,
-    pub(crate) backup: Backup,
-    pub(crate) backups: Backups,
-    pub(crate) sinks: aesp_sinks::Sinks,
-    pub(crate) witnessing: aesp_witness::Witnessing,
-    /// How often checkpoints are anchored, if there is a target.
-    pub(crate) anchor_every: Option<Duration>,
-    pub(crate) default_receivers: Vec<String>,
-    pub(crate) feeds: Vec<String>,
+pub(crate) fn setup(config: &Config) -> Setup {
+    let provider = config.keys.provider;
+    let anchor = config.audit.anchor.as_ref().filter(|anchor| !anchor.target.is_empty());
+    let receivers = config.alerts.receivers.iter().filter(|one| config.alerts.default.contains(&one.name));
+    Setup {
+        key_manager: (provider != KeysProvider::File).then_some(provider.name()),
+        is_fips: aws_lc_rs::try_fips_mode().is_ok(),
+        has_crls: !config.tls.crls.is_empty() || !config.pki.crls.is_empty(),
+        has_ocsp: config.pki.ocsp_seconds > 0,
+        is_clustered: config.cluster.is_some(),
+        anchor_every: anchor.map(|anchor| Duration::from_secs(anchor.every_seconds.into())),
+        default_receivers: receivers.cloned().collect(),
+    }
 }
 
-/// Counts the nodes that would take over another's shards.
-fn redundancy(nodes: &[NodeStatus]) -> Fact {
-    let is_alive = |node: &&NodeStatus| node.alive != Some(false) && node.lease_age_ms <= node.lease_ms;
-    let is_draining = |node: &&NodeStatus| node.state == MemberState::Draining;
-    let (draining, serving): (Vec<_>, Vec<_>) = nodes.iter().filter(is_alive).partition(is_draining);
-    let name = match draining.first() {
-        Some(node) => format!("nodes besides {}, which is drained", node.name),
-        None => "nodes".to_owned(),
-    };
-    Fact::Measures(name, serving.len() as u64)
+pub(crate) struct OwnNode {
+    pub(crate) backup: Backup,
+    pub(crate) tls: Tls,
+    pub(crate) clock: Arc<dyn Clock>,
+    /// The TLS files as they were last read, and whether they could be loaded.
+    pub(crate) loaded: Mutex<(Stamps, bool)>,
 }
 
 #[async_trait]
-impl aesp_compliance::Platform for Platform {
-    async fn facts(&self, now: Timestamp, since: Timestamp) -> Result<Facts, Error> {
-        let log = Log { index: &self.index, tenant: TenantId::PLATFORM, now, since };
-        let mut nodes = self.cluster.status().await?;
-        nodes.retain(|node| node.state != MemberState::Joining || node.incarnation == self.cluster.own());
-        let mut facts = Facts::from([("redundancy", vec![redundancy(&nodes)])]);
-        let parts = [
-            Box::pin(self.own.of_all(&nodes)).await?,
-            Box::pin(self.keys(&nodes, now)).await?,
-            Box::pin(self.witnesses_and_anchors(log)).await?,
-            Box::pin(self.deliveries(log)).await?,
-            Box::pin(self.backups_and_drills(log)).await?,
-        ];
-        for (check, more) in parts.into_iter().flatten() {
-            facts.entry(check).or_default().extend(more);
+impl aesp_compliance::Node for OwnNode {
+    /// The listeners keep what they have when new files are unusable, while `aesp pki status` describes the files.
+    fn can_load_tls(&self) -> bool {
+        let present = stamps(&self.tls);
+        let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        if loaded.0 != present {
+            *loaded = (present, Material::load(&self.tls, &self.clock).is_ok());
         }
-        Ok(facts)
+        loaded.1
+    }
+
+    async fn backup_status(&self) -> Result<BackupStatus, Error> {
+        Box::pin(self.backup.status()).await
     }
 }

@@ -39,7 +39,7 @@ pub(crate) static CHECKS: LazyLock<Vec<Check>> = LazyLock::new(|| {
 
 /// One thing that a check has examined.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Fact {
+pub(crate) enum Fact {
     /// Whether it is as it should be, and how it is.
     Is(bool, String),
     /// Its name, and a count or milliseconds for the check's limit.
@@ -51,12 +51,11 @@ pub enum Fact {
 }
 
 /// The facts of each check, by its id. A check with none doesn't apply.
-pub type Facts = BTreeMap<&'static str, Vec<Fact>>;
+pub(crate) type Facts = BTreeMap<&'static str, Vec<Fact>>;
 
 impl Fact {
     /// Measures how long ago something happened, if it did.
-    #[must_use]
-    pub fn age(name: impl Into<String>, at: Option<Timestamp>, now: Timestamp) -> Self {
+    pub(crate) fn age(name: impl Into<String>, at: Option<Timestamp>, now: Timestamp) -> Self {
         Self::Measures(name.into(), at.map_or(NEVER, |at| millis(now.since(at))))
     }
 }

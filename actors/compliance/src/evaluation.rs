@@ -106,7 +106,7 @@ impl Compliance {
             let reader = Reader { wiring, view: &view, now: at, since };
             evaluation.facts = Box::pin(reader.read(&evaluation.settings)).await?;
             if tenant == TenantId::PLATFORM {
-                let facts = wiring.platform.facts(at, since).await?;
+                let facts = Box::pin(wiring.platform.facts(reader.log())).await?;
                 evaluation.facts.extend(facts);
             } else {
                 evaluation.platform = self.platform_results().await?;

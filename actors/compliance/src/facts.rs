@@ -132,7 +132,7 @@ impl Reader<'_> {
         Ok(facts)
     }
 
-    fn log(&self) -> Log<'_> {
+    pub(crate) fn log(&self) -> Log<'_> {
         Log { index: &self.wiring.index, tenant: self.view.tenant.id(), now: self.now, since: self.since }
     }
 }

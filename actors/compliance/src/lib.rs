@@ -17,6 +17,7 @@ mod job;
 mod lapse;
 mod log;
 mod oscal;
+mod platform;
 mod profile;
 mod recorded;
 mod render;
@@ -26,13 +27,17 @@ mod scope;
 mod settings;
 
 pub use bundle::{KEYS_FILE, Verified, verify};
-pub use check::{Fact, Facts};
 pub use framework::{Framework, delete_framework, framework, frameworks, put_framework};
-pub use log::{Log, Outage, events};
+pub use platform::{Node, Platform, Setup};
 pub use profile::{Plan, Profile, weakens_retention, weakens_setting};
 pub use report::Format;
-pub use runs::{Compliance, Platform, Wiring};
+pub use runs::{Compliance, Wiring};
 pub use settings::{Settings, stored_limit};
+
+use self::{
+    check::{Fact, Facts},
+    log::{Log, Outage, events},
+};
 
 #[cfg(test)]
 mod tests;

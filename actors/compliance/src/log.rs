@@ -13,30 +13,27 @@ use crate::Fact;
 
 /// A tenant's audit log, as one evaluation reads it.
 #[derive(Clone, Copy)]
-pub struct Log<'a> {
-    /// Searches it.
-    pub index: &'a Index,
-    /// Whose it is.
-    pub tenant: TenantId,
+pub(crate) struct Log<'a> {
+    pub(crate) index: &'a Index,
+    pub(crate) tenant: TenantId,
     /// When the evaluation began.
-    pub now: Timestamp,
+    pub(crate) now: Timestamp,
     /// Lapses from this time on are to be reported.
-    pub since: Timestamp,
+    pub(crate) since: Timestamp,
 }
 
 /// The events by which a component reports that it fails, and that it works again.
-pub struct Outage {
+pub(crate) struct Outage {
     /// Begins one.
-    pub failure: Filter,
+    pub(crate) failure: Filter,
     /// Ends it.
-    pub recovery: Filter,
+    pub(crate) recovery: Filter,
     /// A shorter one is no lapse.
-    pub tolerated: Duration,
+    pub(crate) tolerated: Duration,
 }
 
 /// Returns the filter for the Host's own events of an action with an outcome.
-#[must_use]
-pub fn events(action: &str, outcome: Outcome) -> Filter {
+pub(crate) fn events(action: &str, outcome: Outcome) -> Filter {
     Filter {
         actions: vec![action.to_owned()],
         outcomes: vec![outcome],
@@ -55,18 +52,16 @@ fn describe(event: &AuditEvent) -> String {
 
 impl Log<'_> {
     /// Returns the first such event from `start` on.
-    ///
-    /// # Errors
-    /// Those of the store and the audit log.
-    pub async fn first(&self, filter: &Filter, start: Timestamp) -> Result<Option<AuditEvent>, Error> {
+    pub(crate) async fn first(&self, filter: &Filter, start: Timestamp) -> Result<Option<AuditEvent>, Error> {
         self.one(Query { start: Some(start), filter: filter.clone(), ..Query::new(self.tenant) }).await
     }
 
     /// Returns the last such event, unless it is before `start`.
-    ///
-    /// # Errors
-    /// Those of the store and the audit log.
-    pub async fn last(&self, filter: &Filter, start: Option<Timestamp>) -> Result<Option<AuditEvent>, Error> {
+    pub(crate) async fn last(
+        &self,
+        filter: &Filter,
+        start: Option<Timestamp>,
+    ) -> Result<Option<AuditEvent>, Error> {
         let filter = filter.clone();
         self.one(Query { start, filter, newest_first: true, ..Query::new(self.tenant) }).await
     }
@@ -83,10 +78,7 @@ impl Log<'_> {
     }
 
     /// Returns the first and the last such event since the last evaluation, as lapses.
-    ///
-    /// # Errors
-    /// Those of the store and the audit log.
-    pub async fn lapses(&self, filter: &Filter) -> Result<Vec<Fact>, Error> {
+    pub(crate) async fn lapses(&self, filter: &Filter) -> Result<Vec<Fact>, Error> {
         let Some(last) = self.last(filter, Some(self.since)).await? else { return Ok(Vec::new()) };
         let first = self.first(filter, self.since).await?;
         let both = first.into_iter().chain([last]);
@@ -94,10 +86,7 @@ impl Log<'_> {
     }
 
     /// Returns the beginning and the end of each outage that the last evaluation did not see, as lapses.
-    ///
-    /// # Errors
-    /// Those of the store and the audit log.
-    pub async fn outages(&self, outage: &Outage) -> Result<Vec<Fact>, Error> {
+    pub(crate) async fn outages(&self, outage: &Outage) -> Result<Vec<Fact>, Error> {
         let mut lapses = Vec::new();
         let mut start = self.since.plus(DISORDER);
         while let Some(failure) = self.first(&outage.failure, start).await? {

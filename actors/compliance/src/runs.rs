@@ -12,24 +12,17 @@ use aesp_proto::{Clock, Entropy, Error, TenantId, Timestamp, v1};
 use aesp_search::Index;
 use aesp_storage::Store;
 use aesp_supervision::Jobs;
-use async_trait::async_trait;
 use prometheus::{IntCounterVec, Registry};
 
 use crate::{
-    Facts, Framework,
+    Framework, Platform,
     check::CHECKS,
     entries,
     evaluation::Evaluation,
     job::{Job, SCHEDULE},
+    platform::start_reporting,
     recorded::{Recorded, Step},
 };
-
-/// What only the node knows.
-#[async_trait]
-pub trait Platform: Send + Sync {
-    /// Returns the facts of the platform's checks, with the lapses from `since` on.
-    async fn facts(&self, now: Timestamp, since: Timestamp) -> Result<Facts, Error>;
-}
 
 /// What the checks read.
 #[expect(missing_docs, reason = "each is the handle of its name")]
@@ -42,7 +35,7 @@ pub struct Wiring {
     pub retention: aesp_retention::Limits,
     pub token_lifetime: Duration,
     pub receivers: Vec<aesp_alerts::Receiver>,
-    pub platform: Box<dyn Platform>,
+    pub platform: Platform,
     pub clock: Arc<dyn Clock>,
     pub entropy: Entropy,
 }
@@ -80,6 +73,7 @@ impl Compliance {
             &["check"],
         )?;
         let compliance = Self { wiring: Arc::new(wiring), failures };
+        start_reporting(&compliance.wiring, jobs);
         let own = compliance.clone();
         jobs.per_tenant(SCHEDULE, ownership, move || Job::new(own.clone()));
         Ok(compliance)

@@ -1,13 +1,16 @@
 //! Compliance checks, which read all other components.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 
-use aesp_compliance::{Compliance, Wiring};
+use aesp_compliance::{Compliance, Platform, Wiring};
 use aesp_node_api::services::{AuditHandles, Backup, Base, CallHandles, NodeHandles};
 use aesp_node_config::Config;
 
 use super::Foundation;
-use crate::compliance::{Handles, OwnNode, Platform};
+use crate::compliance::{OwnNode, setup};
 
 pub(super) fn start(
     node: &Foundation,
@@ -17,27 +20,22 @@ pub(super) fn start(
     audit: &AuditHandles,
     operations: &NodeHandles,
 ) -> anyhow::Result<Compliance> {
-    let handles = Handles {
+    let own = OwnNode {
+        backup: Backup::new(base, operations),
+        tls: config.tls.clone(),
+        clock: Arc::clone(&node.clock),
+        loaded: Mutex::default(),
+    };
+    let platform = Platform {
+        node: Box::new(own),
+        setup: setup(config),
         store: node.store.clone(),
         cluster: node.cluster.clone(),
         alerts: audit.alerts.clone(),
         intel: calls.calls.intel().clone(),
         backups: operations.backups.clone(),
-        clock: Arc::clone(&node.clock),
-    };
-    let anchor = config.audit.anchor.as_ref().filter(|anchor| !anchor.target.is_empty());
-    let platform = Platform {
-        own: OwnNode::start(config, handles, &node.jobs),
-        store: node.store.clone(),
-        index: audit.index.clone(),
-        cluster: node.cluster.clone(),
-        backup: Backup::new(base, operations),
-        backups: operations.backups.clone(),
         sinks: audit.sinks.clone(),
         witnessing: audit.witnessing.clone(),
-        anchor_every: anchor.map(|anchor| Duration::from_secs(anchor.every_seconds.into())),
-        default_receivers: config.alerts.default.clone(),
-        feeds: config.threat.feeds.keys().cloned().collect(),
     };
     let wiring = Wiring {
         store: node.store.clone(),
@@ -48,7 +46,7 @@ pub(super) fn start(
         retention: audit.retention.limits(),
         token_lifetime: Duration::from_secs(config.tokens.access_ttl_seconds.into()),
         receivers: config.alerts.receivers.clone(),
-        platform: Box::new(platform),
+        platform,
         clock: Arc::clone(&node.clock),
         entropy: node.entropy.clone(),
     };

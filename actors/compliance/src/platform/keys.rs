@@ -3,10 +3,6 @@
 use std::time::Duration;
 
 use aesp_cluster::NodeStatus;
-use aesp_compliance::{
-    Fact::{self, Is, Unknown},
-    Facts,
-};
 use aesp_proto::{
     Error, TenantId, Timestamp,
     v1::{CertificateStatus, RevocationStatus},
@@ -15,6 +11,10 @@ use aesp_storage::MasterKeyRewrap;
 use aesp_transparency::LogKeys;
 
 use super::Platform;
+use crate::{
+    Fact::{self, Is, Unknown},
+    Facts,
+};
 
 /// A certificate with less time left, and less than a tenth of its life, is about to expire.
 const ENDING_MS: i64 = 14 * 86_400_000;

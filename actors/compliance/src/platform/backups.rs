@@ -3,16 +3,16 @@
 use std::time::Duration;
 
 use aesp_backup::ops::WAL_ARCHIVE;
-use aesp_compliance::{
-    Fact::{self, Is, Unknown},
-    Facts, Log, Outage, events,
-};
 use aesp_proto::{
     Error, Timestamp, actions, chain,
     v1::{BackupStatus, Outcome},
 };
 
 use super::Platform;
+use crate::{
+    Fact::{self, Is, Unknown},
+    Facts, Log, Outage, events,
+};
 
 pub(super) const UNCONFIGURED: &str = "no backup is configured";
 const NO_SNAPSHOT: &str = "the archive has no snapshot to restore";
@@ -54,7 +54,7 @@ impl Platform {
         };
         let mut backups = log.outages(&outage).await?;
         let mut drills = log.lapses(&events(&actions::BACKUP_DRILL, Outcome::Failure)).await?;
-        match Box::pin(self.backup.status()).await {
+        match self.node.backup_status().await {
             Ok(status) => {
                 backups.push(restorable(&status, log.now));
                 drills.push(last_drill(&status, log.now));

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use aesp_audit::Filter;
-use aesp_compliance::{
-    Fact::{self, Is, Measures, Unknown},
-    Facts, Log, Outage, events,
-};
 use aesp_proto::{Error, Timestamp, actions, v1::Outcome};
 
 use super::Platform;
+use crate::{
+    Fact::{self, Is, Measures, Unknown},
+    Facts, Log, Outage, events,
+};
 
 /// A sink catches up on what it has missed, so only an outage that raises its alert is a lapse.
 const SINK_OUTAGE: Duration = Duration::from_secs(60);
@@ -47,12 +47,12 @@ impl Platform {
             }
         }
         let mut receivers = Vec::new();
-        for name in &self.default_receivers {
-            receivers.extend(Box::pin(receiver(log, name)).await?);
+        for one in &self.setup.default_receivers {
+            receivers.extend(Box::pin(receiver(log, &one.name)).await?);
         }
         let mut feeds = Vec::new();
-        for name in &self.feeds {
-            let resource = format!("feed:{name}");
+        for feed in self.intel.status() {
+            let resource = format!("feed:{}", feed.name);
             let outage = Outage {
                 failure: about(&resource, &actions::THREAT_FEED, Outcome::Failure),
                 recovery: about(&resource, &actions::THREAT_FEED, Outcome::Success),

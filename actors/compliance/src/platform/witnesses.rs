@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use aesp_audit::Filter;
-use aesp_compliance::{
-    Fact::{self, Is},
-    Facts, Log, Outage, events,
-};
 use aesp_proto::{Error, Timestamp, actions, v1::Outcome};
 use aesp_witness::{AnchorRow, WitnessRow};
 
 use super::Platform;
+use crate::{
+    Fact::{self, Is},
+    Facts, Log, Outage, events,
+};
 
 /// How long an event may wait for a cosignature, or for an anchor that is due.
 const OVERDUE: Duration = Duration::from_secs(300);
@@ -74,7 +74,7 @@ impl Platform {
         let (_, quorum) = self.witnessing.configured();
         let mut facts = Facts::new();
         facts.insert("witnesses", Box::pin(cosignatures(log, &rows, quorum)).await?);
-        if let Some(every) = self.anchor_every {
+        if let Some(every) = self.setup.anchor_every {
             facts.insert("log-anchors", Box::pin(anchors(log, last_anchor, every)).await?);
         }
         Ok(facts)

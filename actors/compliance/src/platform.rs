@@ -1,0 +1,90 @@
+//! The facts of the platform's checks. They come from the store, the log and each node's report, so any node finds the same.
+
+mod backups;
+mod deliveries;
+mod keys;
+mod reports;
+mod witnesses;
+
+use std::time::Duration;
+
+use aesp_cluster::{Cluster, MemberState, NodeStatus};
+use aesp_proto::{Error, v1::BackupStatus};
+use aesp_storage::Store;
+use async_trait::async_trait;
+
+pub(crate) use self::reports::start_reporting;
+use crate::{Fact, Facts, Log};
+
+/// What only the node's own crate can read.
+#[async_trait]
+pub trait Node: Send + Sync {
+    /// Returns whether the TLS files can be loaded as they are now.
+    fn can_load_tls(&self) -> bool;
+
+    /// Returns what `aesp backup status` shows.
+    async fn backup_status(&self) -> Result<BackupStatus, Error>;
+}
+
+/// What holds until the node restarts.
+pub struct Setup {
+    /// The provider of the master key, unless that is a file.
+    pub key_manager: Option<&'static str>,
+    /// Whether the FIPS module is active.
+    pub is_fips: bool,
+    /// Whether client certificates are checked against revocation lists.
+    pub has_crls: bool,
+    /// Whether they are checked by OCSP.
+    pub has_ocsp: bool,
+    /// Whether the node can have peers.
+    pub is_clustered: bool,
+    /// How often checkpoints are anchored, if there is a target.
+    pub anchor_every: Option<Duration>,
+    /// The receivers of the alerts whose rules name none.
+    pub default_receivers: Vec<aesp_alerts::Receiver>,
+}
+
+/// What the platform's checks read.
+#[expect(missing_docs, reason = "each is the handle of its name")]
+pub struct Platform {
+    pub node: Box<dyn Node>,
+    pub setup: Setup,
+    pub store: Store,
+    pub cluster: Cluster,
+    pub alerts: aesp_alerts::Alerts,
+    pub intel: aesp_threat::intel::Intel,
+    pub backups: aesp_backup::ops::Backups,
+    pub sinks: aesp_sinks::Sinks,
+    pub witnessing: aesp_witness::Witnessing,
+}
+
+/// Counts the nodes that would take over another's shards.
+fn redundancy(nodes: &[NodeStatus]) -> Fact {
+    let is_alive = |node: &&NodeStatus| node.alive != Some(false) && node.lease_age_ms <= node.lease_ms;
+    let is_draining = |node: &&NodeStatus| node.state == MemberState::Draining;
+    let (draining, serving): (Vec<_>, Vec<_>) = nodes.iter().filter(is_alive).partition(is_draining);
+    let name = match draining.first() {
+        Some(node) => format!("nodes besides {}, which is drained", node.name),
+        None => "nodes".to_owned(),
+    };
+    Fact::Measures(name, serving.len() as u64)
+}
+
+impl Platform {
+    pub(crate) async fn facts(&self, log: Log<'_>) -> Result<Facts, Error> {
+        let mut nodes = self.cluster.status().await?;
+        nodes.retain(|node| node.state != MemberState::Joining || node.incarnation == self.cluster.own());
+        let mut facts = Facts::from([("redundancy", vec![redundancy(&nodes)])]);
+        let parts = [
+            Box::pin(self.reported(&nodes)).await?,
+            Box::pin(self.keys(&nodes, log.now)).await?,
+            Box::pin(self.witnesses_and_anchors(log)).await?,
+            Box::pin(self.deliveries(log)).await?,
+            Box::pin(self.backups_and_drills(log)).await?,
+        ];
+        for (check, more) in parts.into_iter().flatten() {
+            facts.entry(check).or_default().extend(more);
+        }
+        Ok(facts)
+    }
+}
