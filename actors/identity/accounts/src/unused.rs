@@ -52,7 +52,6 @@ impl Accounts {
         };
         let accounts: Vec<_> = identity.principals().filter(is_program).cloned().collect();
         let start = now.0.saturating_sub(i64::try_from(time.as_millis()).unwrap_or(i64::MAX));
-        let active = self.active_since(tenant, Timestamp(start)).await?;
         let mut read = Vec::with_capacity(accounts.len());
         for some in accounts.chunks(ACCOUNTS) {
             let ids: Vec<_> = some.iter().map(|one| one.id).collect();
@@ -70,14 +69,19 @@ impl Accounts {
                 account.created_at.max(used.unwrap_or_default()).max(care.enabled_at.unwrap_or_default());
             Unused { account, since, care }
         });
-        let mut found: Vec<_> =
-            known.filter(|one| now.since(one.since) >= time && !active.contains(&one.account.id)).collect();
+        let candidates = known.filter(|one| now.since(one.since) >= time).collect();
+        let mut found = self.inactive_since(tenant, Timestamp(start), candidates).await?;
         found.sort_by_key(|one| (one.since, one.account.id));
         Ok(found)
     }
 
-    /// Returns who has done anything since then, as the audit log has it.
-    async fn active_since(&self, tenant: TenantId, start: Timestamp) -> Result<HashSet<PrincipalId>, Error> {
+    /// Returns those who have done nothing since then, as the audit log has it. It is read only while some are left.
+    async fn inactive_since(
+        &self,
+        tenant: TenantId,
+        start: Timestamp,
+        mut candidates: Vec<Unused>,
+    ) -> Result<Vec<Unused>, Error> {
         let mut question = Question {
             tenant,
             start: Some(start),
@@ -86,13 +90,17 @@ impl Accounts {
             by: vec![GroupBy::Principal],
             cursor: String::new(),
         };
-        let mut active = HashSet::new();
         for _ in 0..PARTS {
+            if candidates.is_empty() {
+                return Ok(candidates);
+            }
             let counted = self.index.statistics(&question).await?;
-            active.extend(counted.groups.into_iter().filter_map(|group| group.principal));
+            let active: HashSet<PrincipalId> =
+                counted.groups.iter().filter_map(|group| group.principal).collect();
+            candidates.retain(|one| !active.contains(&one.account.id));
             question.cursor = counted.next_cursor;
             if question.cursor.is_empty() {
-                return Ok(active);
+                return Ok(candidates);
             }
         }
         Err(Error::invalid("the audit log has too many events to scan in one request")
