@@ -46,7 +46,7 @@ pub(crate) enum Fact {
     Measures(String, u64),
     /// What could not be determined, and why.
     Unknown(String),
-    /// When the control did not work, and what happened. Of a repeated failure, report the first time and the last.
+    /// When the control did not work, and what happened. All that an evaluation finds are recorded as one stretch.
     Lapse(Timestamp, String),
 }
 

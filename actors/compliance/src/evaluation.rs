@@ -32,6 +32,8 @@ pub(crate) struct Evaluation {
     pub(crate) versions: BTreeMap<&'static str, Vec<Version>>,
     /// The changes since the last evaluation that bear on a check.
     pub(crate) changes: Vec<Change>,
+    /// What was recorded when it began.
+    pub(crate) previous: Option<Recorded>,
     /// The platform's results, unless this is the platform.
     pub(crate) platform: Option<Recorded>,
 }
@@ -48,6 +50,7 @@ impl Evaluation {
             findings: Findings::new(),
             versions: BTreeMap::new(),
             changes: Vec::new(),
+            previous: None,
             platform: None,
         }
     }
@@ -94,11 +97,12 @@ impl Compliance {
             let wiring = &*self.wiring;
             let recorded = self.recorded(tenant).await?;
             let at = wiring.clock.now();
-            let last = recorded.map_or(at, |recorded| recorded.evaluated_at());
+            let last = recorded.as_ref().map_or(at, Recorded::evaluated_at);
             let settings = wiring.store.run(move |tx| Box::pin(Settings::load(tx, tenant))).await?;
             let all = wiring.store.run(move |tx| Box::pin(frameworks(tx, tenant))).await?;
             let scope = Scope::of(all, &settings);
-            let mut evaluation = Evaluation::new(tenant, at, settings, scope);
+            let mut evaluation =
+                Evaluation { previous: recorded, ..Evaluation::new(tenant, at, settings, scope) };
 
             // An event is stamped before it can be read.
             let since = Timestamp(last.0.saturating_sub_unsigned(millis(DISORDER)));

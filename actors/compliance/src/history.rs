@@ -1,5 +1,7 @@
 //! What a series of recorded results and lapses says about a period. Pure.
 
+use std::{collections::HashMap, ops::Range};
+
 use aesp_identity::Snapshot;
 use aesp_proto::v1;
 
@@ -12,13 +14,14 @@ use crate::{
 /// Results are recorded daily. They count for two hours more, so that a restart is no gap.
 pub(crate) const COVERS_MS: i64 = 26 * 3_600_000;
 const PERIODS: usize = 100;
+/// How many lapses of one check, with one outcome, are kept apart.
+const LAPSES: usize = 200;
 
-/// The events that bear on a period, each kind in the order of the log.
+/// The results that bear on a period and their evidence, each kind in the order of the log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Logged {
     pub(crate) results: Vec<v1::AuditEvent>,
     pub(crate) evidence: Vec<v1::AuditEvent>,
-    pub(crate) lapses: Vec<v1::AuditEvent>,
 }
 
 /// Recorded results, and the time that they cover.
@@ -46,12 +49,15 @@ pub(crate) struct Timeline {
     pub(crate) runs: Vec<Run>,
     pub(crate) gaps: Vec<v1::CompliancePeriod>,
     pub(crate) lapses: Vec<Stretch>,
+    period: Range<i64>,
+    /// The places in `lapses` of those that every limit judges alike.
+    alike: HashMap<String, Vec<usize>>,
 }
 
 impl Timeline {
     /// Results whose fields retention has erased cover nothing.
     pub(crate) fn of(logged: Logged, start_ms: i64, end_ms: i64) -> Self {
-        let mut timeline = Self::default();
+        let mut timeline = Self { period: start_ms..end_ms, ..Self::default() };
         let mut evidence = entries::evidence(logged.evidence);
         let mut covered = start_ms;
         let mut events = logged.results.into_iter().peekable();
@@ -72,9 +78,6 @@ impl Timeline {
             }
         }
         timeline.gap(covered, end_ms);
-        for event in logged.lapses {
-            timeline.lapse(event, start_ms, end_ms);
-        }
         timeline
     }
 
@@ -83,7 +86,9 @@ impl Timeline {
         self.gaps.extend((start_ms < end_ms).then_some(gap));
     }
 
-    fn lapse(&mut self, event: v1::AuditEvent, start_ms: i64, end_ms: i64) {
+    /// Adds a lapse. Beyond the first ones of its kind it lengthens the last, so a control that keeps failing takes bounded room.
+    pub(crate) fn add_lapse(&mut self, event: v1::AuditEvent) {
+        let Range { start: start_ms, end: end_ms } = self.period;
         let at = event.timestamp_ms;
         let Some(lapse) = entries::lapse(&event) else {
             // An erased lapse could have been of any check.
@@ -100,7 +105,17 @@ impl Timeline {
             finding: lapse.finding,
             event,
         };
-        if stretch.start_ms < stretch.end_ms {
+        if stretch.start_ms >= stretch.end_ms {
+            return;
+        }
+        let kind = format!("{} {}", stretch.check.id, stretch.finding.without_notes().to_field());
+        let places = self.alike.entry(kind).or_default();
+        if let Some(last) = places.get(LAPSES - 1) {
+            let last = &mut self.lapses[*last];
+            last.start_ms = last.start_ms.min(stretch.start_ms);
+            last.end_ms = last.end_ms.max(stretch.end_ms);
+        } else {
+            places.push(self.lapses.len());
             self.lapses.push(stretch);
         }
     }

@@ -21,12 +21,14 @@ pub(crate) struct Job {
     started: Timestamp,
     /// The revision at which this node last evaluated each tenant.
     revisions: HashMap<TenantId, Revision>,
+    /// The platform's results, which are read once in a round.
+    platform: Option<Recorded>,
 }
 
 impl Job {
     pub(crate) fn new(compliance: Compliance) -> Self {
         let started = compliance.wiring.clock.now();
-        Self { compliance, started, revisions: HashMap::new() }
+        Self { compliance, started, revisions: HashMap::new(), platform: None }
     }
 
     /// Returns whether the results may be others than the recorded ones.
@@ -39,9 +41,7 @@ impl Job {
         if self.revisions.get(&tenant).is_some_and(|then| *then != revision) {
             return Ok(true);
         }
-        if tenant != PLATFORM
-            && self.compliance.recorded(PLATFORM).await?.is_some_and(|platform| recorded.lags(&platform))
-        {
+        if tenant != PLATFORM && self.platform.as_ref().is_some_and(|platform| recorded.lags(platform)) {
             return Ok(true);
         }
         // A change is stamped a moment before it can be read.
@@ -61,6 +61,7 @@ impl Job {
 impl TenantJob for Job {
     /// A tenant in its first minute is being set up.
     async fn tenants(&mut self) -> Result<Vec<TenantId>, JobError> {
+        self.platform = self.compliance.recorded(PLATFORM).await?;
         let wiring = &self.compliance.wiring;
         let mut tenants = Vec::new();
         let mut after = None;
@@ -86,11 +87,14 @@ impl TenantJob for Job {
 
     async fn run(&mut self, tenant: TenantId, fence: Fence) -> Result<(), JobError> {
         let wiring = &self.compliance.wiring;
-        let revision = wiring
-            .store
-            .run(move |tx| Box::pin(async move { Ok::<_, Error>(tx.revision(tenant).await?) }))
-            .await?;
-        if let Some(recorded) = self.compliance.recorded(tenant).await?
+        let read = wiring.store.run(move |tx| {
+            Box::pin(async move {
+                let revision = tx.revision(tenant).await?;
+                Ok::<_, Error>((revision, tx.get::<Recorded>(tenant, &()).await?))
+            })
+        });
+        let (revision, recorded) = read.await?;
+        if let Some(recorded) = recorded
             && wiring.clock.now() < recorded.due
             && !self.has_changed(tenant, &recorded, revision).await?
         {
@@ -98,6 +102,9 @@ impl TenantJob for Job {
         }
         self.compliance.update(tenant, Some(fence)).await?;
         self.revisions.insert(tenant, revision);
+        if tenant == PLATFORM {
+            self.platform = self.compliance.recorded(PLATFORM).await?;
+        }
         Ok(())
     }
 }

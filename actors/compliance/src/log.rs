@@ -77,12 +77,22 @@ impl Log<'_> {
         }
     }
 
-    /// Returns the first and the last such event since the last evaluation, as lapses.
-    pub(crate) async fn lapses(&self, filter: &Filter) -> Result<Vec<Fact>, Error> {
+    /// Returns the events that bound those since the last evaluation.
+    pub(crate) async fn ends(&self, filter: &Filter) -> Result<Vec<AuditEvent>, Error> {
         let Some(last) = self.last(filter, Some(self.since)).await? else { return Ok(Vec::new()) };
-        let first = self.first(filter, self.since).await?;
-        let both = first.into_iter().chain([last]);
-        Ok(both.map(|event| Fact::Lapse(time_of(&event), describe(&event))).collect())
+        // The first may be on record already, so the first that the last evaluation can't have seen counts too.
+        let mut ends = Vec::new();
+        for start in [self.since, self.since.plus(DISORDER)] {
+            ends.extend(self.first(filter, start).await?);
+        }
+        ends.push(last);
+        Ok(ends)
+    }
+
+    /// Returns those events as lapses.
+    pub(crate) async fn lapses(&self, filter: &Filter) -> Result<Vec<Fact>, Error> {
+        let ends = self.ends(filter).await?;
+        Ok(ends.iter().map(|event| Fact::Lapse(time_of(event), describe(event))).collect())
     }
 
     /// Returns the beginning and the end of each outage that the last evaluation did not see, as lapses.

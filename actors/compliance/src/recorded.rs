@@ -172,10 +172,22 @@ impl Step {
             has_changed |= ends != step.next.exceptions;
             step.next.exceptions = ends;
             let is_due = step.next.findings.is_empty() || now.since(step.next.at) >= DAY;
-            step.logs_results = is_requested || is_due || has_changed || !step.lapses.is_empty();
+            step.logs_results = is_requested || is_due || has_changed;
             step.keep(evaluation);
         }
         step
+    }
+
+    /// Returns whether nothing is lost if the step isn't stored, because the next evaluation looks back as far as this one did.
+    pub(crate) fn is_idle(&self, before: &Recorded) -> bool {
+        let next = &self.next;
+        let has_events = self.logs_results || !self.lapses.is_empty() || !self.failed.is_empty();
+        !has_events
+            && next.due >= before.due
+            && next.lapsed == before.lapsed
+            && next.unannounced == before.unannounced
+            && next.copied == before.copied
+            && next.last_noted() == before.last_noted()
     }
 
     fn add_lapses(&mut self, interval: &Interval<'_>, evaluation: &Evaluation) {

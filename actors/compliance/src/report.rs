@@ -156,10 +156,11 @@ impl Compliance {
         if start_ms < 0 || start_ms >= end_ms {
             return Err(Error::invalid("the period must begin in the past, and before it ends"));
         }
-        let logged = Box::pin(self.logged(tenant, start_ms..end_ms, now)).await?;
+        let logged = Box::pin(self.logged(tenant, start_ms..end_ms)).await?;
         let first = logged.results.first().map_or(view.tenant.row().created_at.0, |first| first.timestamp_ms);
         let start_ms = if start_ms == 0 { first.min(end_ms - 1) } else { start_ms };
-        let timeline = Timeline::of(logged, start_ms, end_ms);
+        let mut timeline = Timeline::of(logged, start_ms, end_ms);
+        Box::pin(self.add_lapses(&mut timeline, tenant, start_ms..end_ms, now)).await?;
         let mut report = v1::ComplianceReport {
             tenant_id: tenant.to_string(),
             tenant_name: view.tenant.row().name.clone(),
@@ -179,20 +180,26 @@ impl Compliance {
         Ok(v1::ComplianceReport { files, ..report })
     }
 
-    async fn logged(&self, tenant: TenantId, period: Range<i64>, now_ms: i64) -> Result<Logged, Error> {
-        let too_many = |what: &str| {
-            Error::invalid(format!("the period has more than {MAX_RUNS} recorded {what}"))
-                .remedy("ask for a shorter one")
-        };
+    async fn logged(&self, tenant: TenantId, period: Range<i64>) -> Result<Logged, Error> {
         let start_ms = period.start - COVERS_MS;
         let results =
             self.events(tenant, &actions::COMPLIANCE_RESULTS, start_ms, period.end, MAX_RUNS + 1).await?;
         if results.len() > MAX_RUNS {
-            return Err(too_many("results"));
+            let message = format!("the period has more than {MAX_RUNS} recorded results");
+            return Err(Error::invalid(message).remedy("ask for a shorter one"));
         }
         let evidence =
             self.events(tenant, &actions::COMPLIANCE_EVIDENCE, start_ms, period.end, usize::MAX).await?;
+        Ok(Logged { results, evidence })
+    }
 
+    async fn add_lapses(
+        &self,
+        timeline: &mut Timeline,
+        tenant: TenantId,
+        period: Range<i64>,
+        now_ms: i64,
+    ) -> Result<(), Error> {
         // A lapse is recorded when it is found, at the latest with the first results that come well after it.
         let late_ms = period.end + FOUND_WITHIN_MS;
         let mut end_ms = now_ms + 1;
@@ -200,11 +207,21 @@ impl Compliance {
             let later = self.events(tenant, &actions::COMPLIANCE_RESULTS, late_ms, end_ms, 1).await?;
             end_ms = later.first().map_or(end_ms, |first| first.timestamp_ms + 1);
         }
-        let lapses = self.events(tenant, &actions::COMPLIANCE_LAPSE, start_ms, end_ms, MAX_RUNS + 1).await?;
-        if lapses.len() > MAX_RUNS {
-            return Err(too_many("lapses"));
+        let start = Some(Timestamp((period.start - COVERS_MS).max(0)));
+        let end = Some(Timestamp(end_ms));
+        let actions = vec![actions::COMPLIANCE_LAPSE.into()];
+        let filter = Filter { actions, external: Some(false), ..Filter::default() };
+        let mut query = Query { start, end, filter, limit: 500, ..Query::new(tenant) };
+        loop {
+            let page = self.wiring.index.search(&query).await?.page;
+            for event in page.events {
+                timeline.add_lapse(event);
+            }
+            if page.next_cursor.is_empty() {
+                return Ok(());
+            }
+            query.cursor = page.next_cursor;
         }
-        Ok(Logged { results, evidence, lapses })
     }
 
     /// Returns the first events of an action in a period.

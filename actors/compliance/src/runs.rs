@@ -121,6 +121,14 @@ impl Compliance {
         is_requested: bool,
         fence: Option<Fence>,
     ) -> Result<Stored, Error> {
+        // Only the job must store that it has run. A read that finds nothing new writes nothing.
+        if fence.is_none()
+            && evaluation.changes.is_empty()
+            && let Some(before) = &evaluation.previous
+            && Step::of(Some(before), &evaluation, is_requested).is_idle(before)
+        {
+            return Ok(Stored { recorded_at: before.at, lapsed: before.lapsed.clone(), failed: Vec::new() });
+        }
         let tenant = evaluation.tenant;
         let entropy = self.wiring.entropy.clone();
         let stored = self.wiring.recorder.record_for(tenant, move |tx| {

@@ -10,9 +10,7 @@ use super::Reader;
 use crate::Fact;
 
 /// How many pages of a thousand events one search reads.
-const MAX_PAGES: usize = 20;
-/// How many lapses are kept of the first, and of the last.
-const ENDS: usize = 4;
+pub(super) const MAX_PAGES: usize = 20;
 
 /// The events that a search has found, the newest first.
 #[derive(Default)]
@@ -37,12 +35,9 @@ pub(super) fn lapse(event: &AuditEvent, what: String) -> Fact {
 }
 
 impl Logged {
-    /// Returns the first and the last few of the lapses that `judge` finds.
+    /// Returns the lapses that `judge` finds.
     pub(super) fn lapses(&self, judge: impl FnMut(&AuditEvent) -> Option<Fact>) -> Vec<Fact> {
         let mut facts = Vec::from_iter(self.events.iter().filter_map(judge));
-        if facts.len() > 2 * ENDS {
-            facts.drain(ENDS..facts.len() - ENDS);
-        }
         facts.extend(self.gap.clone());
         facts
     }

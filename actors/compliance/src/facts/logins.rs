@@ -1,16 +1,16 @@
 //! How administrators and users log in: with a second factor, and through single sign-on.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use aesp_accounts::SECOND_FACTOR;
-use aesp_audit::Filter;
+use aesp_audit::{Filter, Query};
 use aesp_proto::{Error, PrincipalId, Timestamp, actions};
 
 use super::{
     Reader,
     accounts::Credentials,
     authority::{ADMINISTRATION, Administrator, Authority},
-    logged::{done, lapse},
+    logged::{MAX_PAGES, done, lapse},
     privileges::MAX_SEARCHED,
 };
 use crate::{
@@ -90,24 +90,57 @@ impl Reader<'_> {
         }
         let principals = administrators.iter().map(|one| one.principal.id).collect();
         let filter = Filter { principals, ..done(&[actions::AUTHENTICATION_LOGIN.as_str()]) };
-        let logins = self.logged(filter, self.oldest_login()).await?;
+        let last_logins = self.last_logins(filter.clone()).await?;
+        let logins = self.logged(filter, self.since).await?;
         let mut facts = logins.lapses(|login| {
             let is_weak = login.metadata.get(SECOND_FACTOR).is_some_and(|had| had == "false");
             let what = format!("{}: has logged in without a second factor", login.principal_id);
-            (is_weak && login.timestamp_ms >= self.since.0).then(|| lapse(login, what))
+            is_weak.then(|| lapse(login, what))
         });
         for administrator in administrators {
-            let id = administrator.principal.id.to_string();
-            let mut own = logins.events.iter().filter(|login| login.principal_id == id);
-            facts.push(match own.find_map(|login| login.metadata.get(SECOND_FACTOR)).map(String::as_str) {
-                Some("true") => administrator.fact(true, "the last login had a second factor"),
-                Some(_) => administrator.fact(false, "the last login was without a second factor"),
+            let id = administrator.principal.id;
+            facts.push(match last_logins.get(&id) {
+                Some(true) => administrator.fact(true, "the last login had a second factor"),
+                Some(false) => administrator.fact(false, "the last login was without a second factor"),
                 None => Unknown(format!(
                     "{id}: no login in {LOGIN_DAYS} days shows whether there is a second factor"
                 )),
             });
         }
         Ok(facts)
+    }
+
+    /// Returns whether the last login of each of the filter's principals had a second factor. Whoever is found leaves the search, so
+    /// that one who logs in often hides nobody.
+    async fn last_logins(&self, filter: Filter) -> Result<HashMap<PrincipalId, bool>, Error> {
+        let whole = Query::new(self.view.tenant.id());
+        let start = Some(self.oldest_login());
+        let mut query = Query { start, filter, newest_first: true, limit: MAX_SEARCHED, ..whole };
+        let mut found = HashMap::new();
+        let mut idle_pages = 0;
+        while !query.filter.principals.is_empty() && idle_pages < MAX_PAGES {
+            let page = self.wiring.index.search(&query).await?.page;
+            for login in &page.events {
+                if let Ok(id) = login.principal_id.parse::<PrincipalId>()
+                    && let Some(had) = login.metadata.get(SECOND_FACTOR)
+                {
+                    found.entry(id).or_insert(had == "true");
+                }
+            }
+            if page.next_cursor.is_empty() {
+                break;
+            }
+            let searched = query.filter.principals.len();
+            query.filter.principals.retain(|id| !found.contains_key(id));
+            // A cursor belongs to one filter.
+            if query.filter.principals.len() < searched {
+                query.cursor.clear();
+            } else {
+                query.cursor = page.next_cursor;
+                idle_pages += 1;
+            }
+        }
+        Ok(found)
     }
 
     /// Returns the administrators whom `logins.mfa` doesn't reach, because they lack the built-in role.

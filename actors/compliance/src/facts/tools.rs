@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use aesp_audit::Filter;
 use aesp_catalog::Risk;
 use aesp_governance::{Approver, Artifact, Entitlement, ToolReport};
 use aesp_proto::{Error, TenantId, Timestamp, actions};
@@ -53,7 +54,9 @@ impl Reader<'_> {
         let mut quarantined = BTreeMap::new();
         let oldest = reports.iter().flatten().map(|report| report.at).min();
         if let Some(oldest) = oldest {
-            let logged = self.logged(done(&[actions::RUNTIME_QUARANTINE.as_str()]), oldest).await?;
+            let resources = tools.iter().map(|tool| format!("tool:{}", tool.name)).collect();
+            let filter = Filter { resources, ..done(&[actions::RUNTIME_QUARANTINE.as_str()]) };
+            let logged = self.logged(filter, oldest).await?;
             // The newest comes last, and stays.
             quarantined.extend(logged.events.into_iter().rev().map(|one| (one.resource, one.timestamp_ms)));
             facts.extend(logged.gap);

@@ -55,9 +55,10 @@ impl Reader<'_> {
             return Ok(Vec::new());
         };
         let mut facts = Vec::new();
-        if let Some(first) = log.first(&filter, self.since).await? {
-            facts.push(Fact::Lapse(time_of(&first), describe(&first, label, rules)));
-            facts.push(Fact::Lapse(time_of(&last), describe(&last, label, rules)));
+        if time_of(&last) >= self.since {
+            for event in log.ends(&filter).await? {
+                facts.push(Fact::Lapse(time_of(&event), describe(&event, label, rules)));
+            }
         }
         if was_allowed(&last, label, rules) && self.rules_changed_at().await? < time_of(&last) {
             facts.push(Fact::Is(false, describe(&last, label, rules)));

@@ -89,9 +89,11 @@ impl Tenant {
         let logged = Logged {
             results: self.written("compliance.results"),
             evidence: self.written("compliance.evidence"),
-            lapses: self.written("compliance.lapse"),
         };
-        let timeline = Timeline::of(logged, period.start, period.end);
+        let mut timeline = Timeline::of(logged, period.start, period.end);
+        for event in self.written("compliance.lapse") {
+            timeline.add_lapse(event);
+        }
         assess(self.id, framework(framework_id), &timeline, &Snapshot::empty(self.id))
     }
 
@@ -175,6 +177,39 @@ fn a_reported_lapse_fails_its_own_time_once_and_every_format_has_its_evidence() 
     let lapse = tenant.events.iter_mut().find(|event| event.action == "compliance.lapse").unwrap();
     lapse.metadata.clear();
     assert_eq!(tenant.history("pci-dss", CARDS, 0..7 * MINUTE).status, "gap", "an erased lapse is no pass");
+}
+
+#[test]
+fn a_lapse_that_goes_on_logs_no_results_and_fails_all_its_time() {
+    const CARDS: &str = "card-data-masked";
+    let mut tenant = Tenant::new(ACME);
+    tenant.finds(0, CARDS, vec![right()]);
+    for minute in 1..=210 {
+        let leak = Fact::Lapse(Timestamp(minute * MINUTE - 10), "a card left".into());
+        tenant.finds(minute * MINUTE, CARDS, vec![right(), leak]);
+    }
+    assert_eq!(tenant.written("compliance.results").len(), 1);
+    assert_eq!(tenant.written("compliance.failed").len(), 1);
+    let history = tenant.history("pci-dss", CARDS, 0..211 * MINUTE);
+    assert_eq!(history.status, "fail");
+    assert_eq!(history.further_periods, 301, "the last eleven lapses are one");
+    assert_eq!(tenant.history("pci-dss", CARDS, 209 * MINUTE..211 * MINUTE).status, "fail");
+}
+
+#[test]
+fn an_evaluation_that_finds_nothing_new_need_not_be_stored() {
+    let mut tenant = Tenant::new(ACME);
+    tenant.finds(0, IDLE, vec![idle(900)]);
+    let before = tenant.recorded.as_ref().unwrap();
+    let is_idle = |at_ms: i64, facts: Vec<Fact>| {
+        let mut evaluation = tenant.evaluation(at_ms, IDLE, facts);
+        evaluation.judge();
+        Step::of(Some(before), &evaluation, false).is_idle(before)
+    };
+    assert!(is_idle(MINUTE, vec![idle(900)]));
+    assert!(!is_idle(MINUTE, vec![idle(600)]));
+    assert!(!is_idle(MINUTE, vec![idle(900), Fact::Lapse(Timestamp(10), "it didn't end".into())]));
+    assert!(!is_idle(DAY_MS.cast_signed(), vec![idle(900)]));
 }
 
 #[test]
