@@ -22,6 +22,8 @@ mod tools;
 mod unmasked;
 mod workflows;
 
+use std::collections::BTreeMap;
+
 use aesp_call::View;
 use aesp_proto::{Error, TenantId, Timestamp, v1};
 use aesp_retention::{Limits, NewPolicy, NewRule};
@@ -88,7 +90,7 @@ pub(crate) async fn flows(store: &Store, tenant: TenantId) -> Result<Vec<v1::Dat
     .await
 }
 
-/// Returns the tenant's retention rules in the form that sets them.
+/// Returns the tenant's retention rules in the form that sets them, with the former classes that still have events.
 pub(crate) async fn retention(tx: &Transaction, tenant: TenantId) -> Result<NewPolicy, Error> {
     let policy = aesp_retention::policy(tx, tenant).await?;
     let rules = policy.rules.iter().map(|rule| {
@@ -101,13 +103,25 @@ pub(crate) async fn retention(tx: &Transaction, tenant: TenantId) -> Result<NewP
             days,
         }
     });
-    Ok(NewPolicy { rules: rules.collect(), standard_days: policy.standard_days })
+    let rules = rules.collect();
+    let mut former = BTreeMap::new();
+    for partition in tx.audit_partitions(tenant).await? {
+        let class = partition.period.class;
+        if let Some(known) = policy.classes.get(&class)
+            && policy.rules.iter().all(|rule| rule.class != class)
+        {
+            former.insert(known.name.clone(), known.days);
+        }
+    }
+    Ok(NewPolicy { rules, standard_days: policy.standard_days, former })
 }
 
-/// Returns after how many milliseconds the events of each rule are erased.
+/// Returns after how many milliseconds the events of each class are erased.
 pub(crate) fn kept(policy: &NewPolicy, limits: &Limits) -> Vec<(String, u64)> {
     let standard = ("standard", policy.standard_days.unwrap_or(limits.default_days));
-    let classes = policy.rules.iter().map(|rule| (rule.name.as_str(), rule.days)).chain([standard]);
+    let former = policy.former.iter().map(|(name, days)| (name.as_str(), *days));
+    let classes =
+        policy.rules.iter().map(|rule| (rule.name.as_str(), rule.days)).chain(former).chain([standard]);
     classes
         .map(|(name, days)| (name.into(), limits.bound(days).map_or(NEVER, |days| u64::from(days) * DAY_MS)))
         .collect()

@@ -12,8 +12,9 @@ use serde_json::{Value, json};
 
 use crate::{
     Compliance, Settings,
-    check::{CHECKS, Check, DAY_MS, FAIL},
+    check::{CHECKS, Check, DAY_MS, EXCEPTED, FAIL},
     facts::{administrators_role, kept, retention},
+    finding::is_worse,
 };
 
 const PRIVACY_RULES: &str = "privacy.rules";
@@ -167,7 +168,7 @@ impl Plan {
         limits: &Limits,
     ) -> Result<(), Error> {
         let mut policy = retention(tx, tenant).await?;
-        let least = days(least_ms);
+        let least = u32::try_from(least_ms.div_ceil(DAY_MS)).unwrap_or(u32::MAX);
         let Some(shortest) =
             kept(&policy, limits).into_iter().map(|(_, time)| time).min().filter(|time| *time < least_ms)
         else {
@@ -187,6 +188,8 @@ impl Plan {
         for rule in &mut policy.rules {
             rule.days = raised(rule.days);
         }
+        policy.former.retain(|_, days| raised(*days) != *days);
+        policy.former.values_mut().for_each(|days| *days = least);
         self.show(
             "audit retention",
             format!("at least {} days", days(shortest)),
@@ -251,13 +254,14 @@ impl Compliance {
                         plan.set(before, rules.to_string());
                     }
                 }
+                let settings = Settings::load(tx, tenant).await?;
                 for check in CHECKS.iter().filter(|check| profile.enforces(&check.id)) {
-                    let limit = profile.strictest(check);
+                    let limit = check.stricter(profile.strictest(check), settings.limit(check));
                     match (check.id.as_str(), &check.setting) {
                         (RETENTION, _) => plan.add_retention(tx, tenant, limit, &limits).await?,
                         (REVIEWED, _) => plan.add_review(tx, tenant, limit).await?,
                         (id, Some(key)) => match aesp_tenant::config_get(tx, tenant, key).await? {
-                            before if profile.accepts(key, &before.value) => {}
+                            before if check.accepts(&check.of_setting(&before.value), limit) => {}
                             _ if id == "mfa-required" && !may_require_mfa => plan.shown.left.push(format!(
                                 "{key}: it would shut out administrators. Have each run aesp account enroll-codes, log in with a \
                                  second factor, and apply the profile again"
@@ -271,6 +275,20 @@ impl Compliance {
             })
         });
         planned.await
+    }
+
+    /// Returns the checks of a profile that don't pass, such as a review that is still open or sessions from before.
+    ///
+    /// # Errors
+    /// Those of the store and the audit log.
+    pub async fn unmet(
+        &self,
+        tenant: TenantId,
+        profile: &Profile,
+    ) -> Result<Vec<v1::ComplianceCheck>, Error> {
+        let mut checks = Box::pin(self.status(tenant, None, false)).await?.checks;
+        checks.retain(|check| profile.enforces(&check.id) && is_worse(&check.status, EXCEPTED));
+        Ok(checks)
     }
 
     /// Makes the changes of a plan, and marks its profile as applied.

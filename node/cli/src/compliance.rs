@@ -172,7 +172,8 @@ async fn apply(ctx: &Context, name: String, dry_run: bool, yes: bool) -> Result<
     if !yes {
         confirm("makes these changes, and weakening them then needs a second person's approval")?;
     }
-    client.apply_compliance_profile(request(false)).await?;
+    let applied = client.apply_compliance_profile(request(false)).await?.into_inner();
+    status::show_checks(console, &Vec::from_iter(&applied.unmet))?;
     console.line(&format!("Applied. See what remains: aesp compliance status --framework {}", plan.framework))
 }
 

@@ -24,6 +24,8 @@ pub struct NewPolicy {
     pub rules: Vec<NewRule>,
     /// Days of what no rule fits; the platform's default if it is not said, 0 for ever.
     pub standard_days: Option<u32>,
+    /// New days of classes that no rule names any more, by their names. The others keep theirs.
+    pub former: BTreeMap<String, u32>,
 }
 
 /// A rule as it is asked for.
@@ -97,6 +99,10 @@ pub async fn set_policy(
         return Err(Error::Changed(before.version));
     }
     let mut classes = before.classes.clone();
+    for (name, days) in &new.former {
+        let class = classes.values_mut().find(|class| class.name == *name);
+        class.ok_or_else(|| Error::Invalid(format!("there is no former class {name:.80?}")))?.days = *days;
+    }
     let mut rules = Vec::with_capacity(new.rules.len());
     for rule in &new.rules {
         let known = classes.iter().find(|(_, class)| class.name == rule.name).map(|(number, _)| *number);
@@ -177,6 +183,12 @@ fn check(new: &NewPolicy, limits: &Limits) -> Result<(), Error> {
             return refuse(format!("{other} is no classification: {}", CLASSIFICATIONS.join(", ")));
         }
         check_days(name, rule.days, limits)?;
+    }
+    for (name, kept) in &new.former {
+        if days.contains_key(name) {
+            return refuse(format!("{name} is no former class: a rule names it"));
+        }
+        check_days(name, *kept, limits)?;
     }
     new.standard_days.map_or(Ok(()), |days| check_days(STANDARD, days, limits))
 }

@@ -247,7 +247,8 @@ impl ComplianceService for Checks {
             },
         );
         Box::pin(applied).await?;
-        Ok(Response::new(v1::CompliancePlan { applied: true, ..shown }))
+        let unmet = Box::pin(self.compliance.unmet(tenant, Profile::find(&shown.profile)?)).await?;
+        Ok(Response::new(v1::CompliancePlan { applied: true, unmet, ..shown }))
     }
 
     async fn list_compliance_frameworks(

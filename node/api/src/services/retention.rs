@@ -69,6 +69,7 @@ impl retention_service_server::RetentionService for Retention {
         let new = NewPolicy {
             rules: entry.message.rules.into_iter().map(rule_asked_for).collect(),
             standard_days: entry.message.standard_days,
+            former: entry.message.former.into_iter().map(|class| (class.name, class.retain_days)).collect(),
         };
         let asked = new.clone();
         let set = self.base.commit_governed(
@@ -81,7 +82,10 @@ impl retention_service_server::RetentionService for Retention {
                     let rules = new.rules.iter().map(|rule| {
                         json!({ "name": rule.name, "types": rule.event_types, "action": rule.action_prefix, "classifications": rule.classifications, "days": rule.days })
                     });
-                    let content = json!({ "standard_days": new.standard_days, "rules": Vec::from_iter(rules) });
+                    let mut content = json!({ "standard_days": new.standard_days, "rules": Vec::from_iter(rules) });
+                    if !new.former.is_empty() {
+                        content["former"] = json!(new.former);
+                    }
                     let (artifact, content) = governed::change(Sort::Configuration, "retention", "retention".into(), content);
                     Ok(Vec::from_iter(profile.is_some().then(|| governed::weakening(artifact, content, profile))))
                 })

@@ -127,6 +127,7 @@ impl Kind for Retention {
             rules: wanted.rule.into_iter().map(Into::into).collect(),
             standard_days: wanted.standard_days,
             expected_version: held.map_or(0, |held| held.version),
+            former: Vec::new(),
         };
         tenant.client.retention().set_retention_policy(request).await?;
         Ok(())

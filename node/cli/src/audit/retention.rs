@@ -1,5 +1,5 @@
 use aesp_proto::v1;
-use clap::{Args, Subcommand};
+use clap::{Args, Subcommand, value_parser};
 
 use super::filter::{Times, event_type};
 use crate::{context::Context, failure::Failure, page::Page};
@@ -41,6 +41,41 @@ pub(crate) struct Set {
     /// Reset what is omitted: no rules, and the platform's days.
     #[arg(long)]
     replace: bool,
+    /// Lengthen every shorter period to this: of the rules, of other events, and of classes that no rule names any more.
+    #[arg(long, value_name = "DAYS", value_parser = value_parser!(u32).range(1..))]
+    #[arg(conflicts_with_all = ["rules", "standard_days", "replace"])]
+    at_least_days: Option<u32>,
+    /// Shorten every longer period to this. Events that are older are then erased.
+    #[arg(long, value_name = "DAYS", value_parser = value_parser!(u32).range(1..))]
+    #[arg(conflicts_with_all = ["rules", "standard_days", "replace", "at_least_days"])]
+    at_most_days: Option<u32>,
+}
+
+/// The shortest and the longest period that is wanted.
+#[derive(Clone, Copy)]
+struct Bounds {
+    least: Option<u32>,
+    most: Option<u32>,
+}
+
+impl Bounds {
+    /// Returns the new days of a period that is outside them. 0 days are for ever.
+    fn moved(self, days: u32) -> Option<u32> {
+        let raised = self.least.filter(|least| (1..*least).contains(&days));
+        raised.or(self.most.filter(|most| days == 0 || days > *most))
+    }
+
+    fn apply(self, stored: v1::RetentionPolicy, request: &mut v1::SetRetentionPolicyRequest) {
+        for rule in &mut request.rules {
+            rule.retain_days = self.moved(rule.retain_days).unwrap_or(rule.retain_days);
+        }
+        request.standard_days = self.moved(stored.standard_days).or(request.standard_days);
+        for class in stored.former {
+            if let Some(retain_days) = self.moved(class.retain_days) {
+                request.former.push(v1::RetentionRule { retain_days, ..class });
+            }
+        }
+    }
 }
 
 impl Set {
@@ -51,6 +86,7 @@ impl Set {
             rules: self.rules,
             standard_days: self.standard_days,
             expected_version: self.expect,
+            former: Vec::new(),
         };
         if !self.replace {
             let latest = v1::GetRetentionPolicyRequest { tenant_id: ctx.tenant(), version: 0 };
@@ -58,7 +94,7 @@ impl Set {
             let found = read.map(|policy| Some(policy.into_inner()));
             let stored = crate::update::readable(ctx, found, "the retention rules")?.unwrap_or_default();
             if request.rules.is_empty() {
-                request.rules = stored.rules;
+                request.rules.clone_from(&stored.rules);
             }
             if stored.standard_days_set {
                 request.standard_days.get_or_insert(stored.standard_days);
@@ -66,6 +102,7 @@ impl Set {
             if request.expected_version == 0 {
                 request.expected_version = stored.version;
             }
+            Bounds { least: self.at_least_days, most: self.at_most_days }.apply(stored, &mut request);
         }
         ctx.show("RetentionPolicy", retention.set_retention_policy(request).await?)
     }

@@ -67,7 +67,7 @@ fn count(checks: &[&v1::ComplianceCheck], status: &str) -> usize {
     checks.iter().filter(|check| check.status == status).count()
 }
 
-fn show_checks(console: Console, checks: &[&v1::ComplianceCheck]) -> Result<(), Failure> {
+pub(super) fn show_checks(console: Console, checks: &[&v1::ComplianceCheck]) -> Result<(), Failure> {
     let settled = checks.iter().filter(|check| check.status != FAIL && check.status != NOT_ASSESSED);
     let rows =
         settled.map(|check| json!({ "check": check.id, "status": check.status, "title": check.title }));

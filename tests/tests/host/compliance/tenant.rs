@@ -29,11 +29,15 @@ async fn a_profile_sets_what_it_shows_and_then_weakening_it_needs_an_approval() 
     let approver = world.acme.account("approver", &["approver"]).await.unwrap();
     let ann = operator.with_key(&ann.api_key);
     let approver = operator.with_key(&approver.api_key);
-    ann.run("audit retention set --standard-days 30").await;
+    // The class is left with events, and without a rule.
+    ann.run("audit retention set --rule name=brief,days=20").await;
+    ann.run("audit retention set --replace --standard-days 30").await;
 
     let shown = ann.run("compliance profile apply pci --dry-run").await;
     assert_eq!(operator.check("audit-retention").await["status"], "fail");
-    assert_eq!(ann.run("compliance profile apply pci").await["changes"], shown["changes"]);
+    let applied = ann.run("compliance profile apply pci").await;
+    assert_eq!(applied["changes"], shown["changes"]);
+    assert!(applied["unmet"].to_string().contains("last review of tenant-admin: never"), "{applied}");
     assert!(
         shown["left"][0].as_str().unwrap().starts_with("logins.mfa"),
         "ann has no second factor yet: {shown}"

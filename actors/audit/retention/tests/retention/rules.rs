@@ -77,7 +77,7 @@ async fn rules_that_can_not_be_are_refused() {
     let now = world.clock.now();
     let set = |days: u32, expected: u64| {
         world.run(move |tx| {
-            let new = NewPolicy { rules: vec![rule("calls", days)], standard_days: None };
+            let new = NewPolicy { rules: vec![rule("calls", days)], ..NewPolicy::default() };
             Box::pin(async move { set_policy(tx, tenant, &new, &limits, expected, BOSS, now).await })
         })
     };
@@ -87,4 +87,16 @@ async fn rules_that_can_not_be_are_refused() {
     assert_eq!(set(30, 0).await.unwrap().version, 1);
     assert!(matches!(set(31, 7).await, Err(Error::Changed(1))));
     assert_eq!(set(31, 1).await.unwrap().version, 2);
+
+    let set_former = |name: &'static str, days: u32| {
+        world.run(move |tx| {
+            let new = NewPolicy { former: [(name.to_owned(), days)].into(), ..NewPolicy::default() };
+            Box::pin(async move { set_policy(tx, tenant, &new, &limits, 0, BOSS, now).await })
+        })
+    };
+    assert!(matches!(set_former("calls", 29).await, Err(Error::Invalid(_))));
+    assert!(matches!(set_former("others", 40).await, Err(Error::Invalid(_))));
+    let changed = set_former("calls", 40).await.unwrap();
+    assert!(changed.rules.is_empty());
+    assert_eq!(changed.kept(1, 0), (40, "calls"));
 }

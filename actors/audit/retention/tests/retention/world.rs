@@ -89,7 +89,7 @@ impl World {
     pub(crate) async fn set(&self, rules: Vec<NewRule>, standard_days: Option<u32>) -> Result<u64, Error> {
         let tenant = self.tenant;
         let now = self.clock.now();
-        let new = NewPolicy { rules, standard_days };
+        let new = NewPolicy { rules, standard_days, ..NewPolicy::default() };
         self.run(move |tx| {
             let new = new.clone();
             Box::pin(async move {

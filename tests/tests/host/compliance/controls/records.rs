@@ -86,7 +86,7 @@ async fn an_old_version_a_distant_due_date_and_a_former_class_each_fail_until_th
         operator.run("audit retention set --replace --standard-days 2555").await;
         assert_eq!(days_of_calls(&operator).await, wrong);
         let remedy = operator.failing(id, "erasure of the class calls").await;
-        operator.run(&remedy.command(0, &[]).replace("CLASS", "calls")).await;
+        operator.run(&remedy.command(0, &[])).await;
         assert_eq!(days_of_calls(&operator).await, Some(right));
         operator.passing(id).await;
     }
