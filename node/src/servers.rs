@@ -27,7 +27,9 @@ pub(crate) fn connect(components: &Components) {
 }
 
 pub(crate) fn outline(server: &Server) -> ServerOutline {
-    let kind = if server.is_remote() {
+    let kind = if server.is_rest() {
+        ServerKind::Rest
+    } else if server.is_remote() {
         ServerKind::Remote
     } else if server.is_program() {
         ServerKind::Program

@@ -430,6 +430,10 @@ kinds! {
     RESOURCE_LINK = 0x0183;
     /// A call that runs as an MCP task.
     MCP_TASK = 0x0184;
+    /// The OpenAPI document of a server that is a REST API.
+    SERVER_DOCUMENT = 0x0185;
+    /// The operations that are chosen of it.
+    SERVER_OPERATIONS = 0x0186;
 
     /// One person's tokens for one server.
     CONNECTION = 0x0190;

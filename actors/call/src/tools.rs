@@ -326,7 +326,7 @@ fn summary(view: &View, compiled: &Compiled) -> ToolSummary {
         development: contract.is_development(),
         available: false,
         version,
-        traits: contract.traits().map(Traits::to_wire),
+        traits: contract.traits().map(Traits::to_listed),
         deprecation,
         contract: String::new(),
     }

@@ -53,6 +53,8 @@ pub struct ServerOutline {
 pub enum ServerKind {
     /// At a URL.
     Remote,
+    /// As a REST API at a URL.
+    Rest,
     /// As a child process.
     Program,
     /// As a bridge's own file says.
@@ -70,7 +72,7 @@ impl ServerOutline {
     pub fn is_for(&self, registration: &Registration) -> bool {
         let Some(bridge) = &registration.bridge else { return false };
         let may_run = match self.kind {
-            ServerKind::Remote => true,
+            ServerKind::Remote | ServerKind::Rest => true,
             // A node's child process could read the node's keys.
             ServerKind::Program => !registration.is_built_in(),
             ServerKind::File => false,

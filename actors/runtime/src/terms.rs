@@ -10,8 +10,10 @@ use crate::{Directory, PeerIdentity, Registration, placements::Process, servers}
 /// The version of the protocol that the Host speaks.
 pub(crate) const VERSION: &str = "1.0";
 /// What both sides may agree on beyond the protocol's core.
-pub(crate) const FEATURES: [&str; 7] =
-    ["streaming", "redelivery", "drain", INSTANCES, NO_PROGRAMS, servers::FEATURE, CONNECTIONS];
+pub(crate) const FEATURES: [&str; 8] =
+    ["streaming", "redelivery", "drain", INSTANCES, NO_PROGRAMS, servers::FEATURE, CONNECTIONS, OPENAPI];
+/// The feature of a bridge that runs REST APIs. Another would take one for an MCP server, and send it the secrets.
+const OPENAPI: &str = "openapi";
 /// The feature of a bridge that sends each call's access token to its server.
 const CONNECTIONS: &str = "connections";
 /// The feature of a Runtime that keeps an instance for each key.
@@ -134,6 +136,11 @@ impl Terms {
     /// Returns whether the Runtime can run servers that use OAuth.
     pub(crate) fn has_connections(&self) -> bool {
         self.features.iter().any(|feature| feature == CONNECTIONS)
+    }
+
+    /// Returns whether the Runtime can run REST APIs.
+    pub(crate) fn has_openapi(&self) -> bool {
+        self.features.iter().any(|feature| feature == OPENAPI)
     }
 
     /// As [`Registration::allows_contract`], in constant time.

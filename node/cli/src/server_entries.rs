@@ -62,7 +62,7 @@ pub(crate) async fn managed(server: &Server) -> Result<Entry, Failure> {
         timeout_ms: server.timeout_ms,
         ..Default::default()
     };
-    let mut entry = Entry { name, definition, secrets: BTreeMap::new() };
+    let mut entry = Entry { name, definition, ..Entry::default() };
     match &options.upstream {
         Upstream::Http(endpoint) => entry.definition.remote = Some(remote(endpoint)?),
         Upstream::Command(command) => entry.definition.program = Some(program(server, command)),

@@ -13,8 +13,11 @@ use tokio::time::Instant;
 use url::{Host, Url};
 
 use crate::{
-    Entries, Entry, Scope, lacks_oauth, oauth_of, pasted, role, settings::Settings, show, unfilled, upgrade,
-    wait,
+    Entries, Entry, Scope, lacks_oauth, oauth_of,
+    openapi::{Document, OpenapiOptions, is_rest},
+    pasted, role,
+    settings::Settings,
+    show, unfilled, upgrade, wait,
 };
 
 /// How long a server may take to list its tools. Its first start may download it.
@@ -27,13 +30,14 @@ const CONTRACT_COLUMNS: &[&str] =
 #[derive(Args, Debug)]
 #[command(override_usage = "aesp server add [OPTIONS] [NAME] <URL>
        aesp server add [OPTIONS] <NAME> -- <COMMAND>...
-       aesp server add [OPTIONS] --file <FILE> [NAME]...")]
+       aesp server add [OPTIONS] --file <FILE> [NAME]...
+       aesp server add [OPTIONS] --openapi <FILE|URL> [NAME] [URL]")]
 pub(crate) struct Add {
     /// The server's name and its URL. Without a name, it is named after the URL's host. With --file, the servers to add [default: all].
     #[arg(value_name = "NAME|URL")]
     words: Vec<String>,
     /// A client's file of MCP servers, or the bridge's TOML file. Its variables and files are read on this machine.
-    #[arg(long, short, conflicts_with_all = ["url", "command"])]
+    #[arg(long, short, conflicts_with_all = ["url", "command", "openapi"])]
     file: Option<PathBuf>,
     /// Activate the tools without a review. Approval workflows still apply.
     #[arg(long)]
@@ -43,6 +47,8 @@ pub(crate) struct Add {
     no_wait: bool,
     #[command(flatten)]
     settings: Settings,
+    #[command(flatten)]
+    rest: OpenapiOptions,
 }
 
 /// A server that was stored, and what came of its tools.
@@ -53,6 +59,8 @@ struct Added {
     contracts: Vec<v1::EnterpriseToolContract>,
     /// Tools that can't be contracts, or were not activated.
     refused: Vec<v1::ImportRefusal>,
+    /// A REST API's operations that can't be served.
+    skipped: Vec<v1::ImportRefusal>,
 }
 
 impl Add {
@@ -61,8 +69,18 @@ impl Add {
         ctx: &Context,
         read_file: impl AsyncFnOnce(&Path) -> Result<Entries, Failure>,
     ) -> Result<(), Failure> {
+        let remote = v1::RemoteServer {
+            url: self.given_url().unwrap_or_default().to_owned(),
+            ca_pem: if self.rest.has_document() { self.settings.ca_pem()? } else { String::new() },
+            ..Default::default()
+        };
+        if let Some(document) = Box::pin(self.rest.document(&remote)).await? {
+            let entry = self.rest_api(ctx, &document)?;
+            drop(document);
+            return Box::pin(self.add_one(&Scope::prepare(ctx).await?, entry)).await;
+        }
         let Some(path) = &self.file else {
-            let mut entry = self.single()?;
+            let mut entry = self.single(&self.words)?;
             self.complete(&mut entry)?;
             return Box::pin(self.add_one(&Scope::prepare(ctx).await?, entry)).await;
         };
@@ -73,11 +91,35 @@ impl Add {
         Box::pin(self.add_all(&Scope::prepare(ctx).await?, entries)).await
     }
 
+    fn given_url(&self) -> Option<&str> {
+        self.settings.url().or_else(|| self.words.iter().map(String::as_str).find(|word| is_url(word)))
+    }
+
+    /// Returns the REST API of a document. Unless a URL is given, it is at the document's.
+    fn rest_api(&self, ctx: &Context, document: &Document) -> Result<Entry, Failure> {
+        let follows_document = self.given_url().is_none();
+        let mut words = self.words.clone();
+        if follows_document {
+            let url = document.base_url()?;
+            ctx.console.note(&format!("the document's base URL is {url}"))?;
+            words.push(url);
+        }
+        let mut entry = self.single(&words)?;
+        self.settings.apply(&mut entry)?;
+        // The document can be read back too, so no part of its URL becomes a secret.
+        let public = follows_document.then(|| entry.definition.clone());
+        pasted::extract(&mut entry, public.as_ref());
+        document.attach(&mut entry, follows_document)?;
+        if let Some(warning) = document.missing_credential(&entry) {
+            ctx.warnings.show(&warning);
+        }
+        Ok(entry)
+    }
+
     /// Returns the server that the arguments name. No failure repeats them, since a URL may hold a secret.
-    fn single(&self) -> Result<Entry, Failure> {
-        let is_url = |word: &str| word.contains("://");
+    fn single(&self, words: &[String]) -> Result<Entry, Failure> {
         let mut entry = Entry::default();
-        match (self.words.as_slice(), self.settings.url()) {
+        match (words, self.settings.url()) {
             ([], Some(url)) => entry.name = name_of(url)?,
             ([name], _) if self.settings.has_target() && !is_url(name) => entry.name.clone_from(name),
             ([name @ .., url], _) if !self.settings.has_target() && is_url(url) && name.len() <= 1 => {
@@ -180,24 +222,29 @@ impl Add {
         }
         let name = added.server.name.clone();
         scope.ctx.console.note(&format!("waiting for the tools of {name} …"))?;
-        Box::pin(until_served(scope, &added.server, began)).await.map_err(|failure| {
-            let activate = scope.command(&format!("aesp server upgrade {name}"));
-            let next = failure.next().unwrap_or_default();
-            let next = format!(
-                "{next}\n       The server is stored. Once it serves, activate its tools: {activate}"
-            );
-            Failure::local(failure.message(), next)
-        })?;
-        // Without --activate this only finds the tools that were refused: the Host has made the drafts.
-        let request = v1::UpgradeServerRequest { dry_run: !self.activate, ..upgrade::request(scope, &name) };
+        let unserved = match Box::pin(until_served(scope, &added.server, began)).await {
+            Ok(()) => None,
+            // The Host knows a REST API's tools without a bridge.
+            Err(failure) if is_rest(&added.server) => Some(refusal(name.clone(), &failure)),
+            Err(failure) => return Err(without_tools(scope, &name, &failure)),
+        };
+        // Without --activate this only finds the tools that were refused, if the Host has made the drafts of a bridge's list.
+        let request = v1::UpgradeServerRequest {
+            dry_run: !self.activate && unserved.is_none(),
+            drafts_only: !self.activate && unserved.is_some(),
+            ..upgrade::request(scope, &name)
+        };
         match Box::pin(scope.upgrade(request)).await {
-            Ok(answer) if self.activate => added.refused = upgrade::unapplied(&answer),
-            Ok(answer) => added.refused = answer.refused,
+            Ok(answer) => {
+                added.refused = if self.activate { upgrade::unapplied(&answer) } else { answer.refused };
+                added.skipped = answer.skipped;
+            }
             Err(failure) if failure.is_denial() && !self.activate => {}
             Err(failure) => {
                 return Err(failure.about(format!("{name} is stored, but its tools are not active")));
             }
         }
+        added.refused.extend(unserved);
         added.server = scope.server(&name).await?;
         added.contracts = match scope.contracts(&name).await {
             Err(failure) if failure.is_denial() => Vec::new(),
@@ -219,6 +266,9 @@ impl Add {
         if !rows.is_empty() {
             console.table(&rows, CONTRACT_COLUMNS)?;
         }
+        for skipped in all.iter().flat_map(|added| &added.skipped) {
+            console.note(&printable_line(&format!("skipped: {}: {}", skipped.name, skipped.reason)))?;
+        }
         let mut steps = Vec::new();
         for Added { server, .. } in all {
             let name = &server.name;
@@ -231,7 +281,7 @@ impl Add {
                     scope.command("aesp tool show NAME")
                 ));
             }
-            if self.no_wait && oauth_of(server).is_some() {
+            if self.no_wait && oauth_of(server).is_some() && !is_rest(server) {
                 steps.push(format!(
                     "list its tools: {}",
                     scope.command(&format!("aesp server upgrade {name}"))
@@ -270,6 +320,7 @@ impl Added {
         shown["tools"] = names(false);
         shown["drafts"] = names(true);
         shown["refused"] = refusals(&self.refused);
+        shown["skipped"] = refusals(&self.skipped);
         Ok(shown)
     }
 }
@@ -283,6 +334,14 @@ async fn until_served(scope: &Scope<'_>, stored: &v1::Server, began: Instant) ->
     }
     let stored = scope.turn_on_oauth(&server).await?;
     wait::until_ready(scope, &stored, Instant::now(), START_TIMEOUT).await.map(drop)
+}
+
+/// Says what is left to do for a server that has not listed its tools.
+fn without_tools(scope: &Scope<'_>, name: &str, failure: &Failure) -> Failure {
+    let activate = scope.command(&format!("aesp server upgrade {name}"));
+    let next = failure.next().unwrap_or_default();
+    let next = format!("{next}\n       The server is stored. Once it serves, activate its tools: {activate}");
+    Failure::local(failure.message(), next)
 }
 
 impl Scope<'_> {
@@ -315,7 +374,11 @@ async fn store(scope: &Scope<'_>, entry: Entry) -> Result<Added, Failure> {
     scope.ctx.console.note(&format!("added the server {}{secrets}", server.name))?;
     unfilled::warn(scope, None, &server);
     let role = Box::pin(role::ensure(scope, &server.name)).await;
-    Ok(Added { server, role, contracts: Vec::new(), refused: Vec::new() })
+    Ok(Added { server, role, contracts: Vec::new(), refused: Vec::new(), skipped: Vec::new() })
+}
+
+fn is_url(word: &str) -> bool {
+    word.contains("://")
 }
 
 /// Names a server after its host: `linear` for `mcp.linear.app`.

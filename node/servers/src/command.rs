@@ -19,7 +19,7 @@ pub struct Command {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
-    /// Add a server by its URL, its command or a client's file, and wait for its tools.
+    /// Add a server by its URL, its command, a client's file or an OpenAPI document, and wait for its tools.
     #[command(visible_alias = "create")]
     Add(Box<Add>),
     /// List the servers, with their states and why they fail.

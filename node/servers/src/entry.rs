@@ -14,6 +14,8 @@ pub struct Entry {
     pub definition: v1::ServerDefinition,
     /// Values by the header, variable or placeholder that gets them.
     pub secrets: BTreeMap<String, String>,
+    /// A REST API's OpenAPI document, compressed; empty for an MCP server.
+    pub document: Vec<u8>,
 }
 
 impl Entry {

@@ -11,6 +11,7 @@ mod difference;
 mod entry;
 mod login;
 mod oauth;
+mod openapi;
 mod pasted;
 mod probe;
 mod role;

@@ -108,6 +108,7 @@ impl<'a> Scope<'a> {
             name: entry.name,
             definition: Some(entry.definition),
             secrets: entry.secrets.into_iter().collect(),
+            openapi_document: entry.document,
         };
         Ok(self.client.servers().create_server(request).await?.into_inner())
     }

@@ -71,6 +71,7 @@ impl Set {
                 secrets: entry.secrets.into_iter().collect(),
                 remove_secrets: remove_secrets.clone(),
                 expected_revision: before.revision,
+                ..Default::default()
             };
             scope.client.servers().update_server(request).await?.into_inner()
         };

@@ -58,7 +58,7 @@ pub(crate) struct Settings {
 
 #[derive(Args, Debug, Default, PartialEq)]
 struct RemoteSettings {
-    /// The server's URL: streamable HTTP, or the older HTTP+SSE.
+    /// The server's URL: streamable HTTP, or the older HTTP+SSE. Of a REST API, the base URL [default: the document's].
     #[arg(long, conflicts_with = "command", help_heading = REMOTE)]
     url: Option<String>,
     /// A header, as "Name: value"; may be repeated. A value of the form env:VARIABLE or file:PATH is read from there, and is a secret.
@@ -132,6 +132,11 @@ impl Settings {
         self.remote.url.as_deref()
     }
 
+    /// Returns the text of `--server-ca`, or nothing.
+    pub(crate) fn ca_pem(&self) -> Result<String, Failure> {
+        Ok(self.remote.server_ca.as_deref().map(file::text).transpose()?.unwrap_or_default())
+    }
+
     /// Returns whether an option is given that can be meant for one server only.
     pub(crate) fn is_for_one_server(&self) -> bool {
         let lists =
@@ -201,6 +206,9 @@ impl RemoteSettings {
             return Err(Failure::usage(message, "leave them out; a program takes --env and --secret"));
         };
         replace(&mut remote.url, self.url.clone());
+        if let Some(openapi) = &mut remote.openapi {
+            openapi.follows_document &= self.url.is_none();
+        }
         replace(&mut remote.ca_pem, self.server_ca.as_deref().map(file::text).transpose()?);
         for header in &self.headers {
             let (name, given) = split(header, &[':', '='], "--header is \"Name: value\"")?;

@@ -10,7 +10,7 @@ use aesp_proto::{printable_line, v1};
 use aesp_sdk::Client;
 use serde_json::{Value, json};
 
-use crate::{Scope, oauth::is_personal, oauth_of};
+use crate::{Scope, oauth::is_personal, oauth_of, openapi::is_rest};
 
 const COLUMNS: &[&str] = &["name", "state", "isolation", "tools", "drafts", "changed", "source", "cause"];
 /// How many lines of standard error go with a cause.
@@ -157,7 +157,8 @@ fn suggest_upgrade(scope: &Scope<'_>, server: &v1::Server) -> Result<(), Failure
 #[must_use]
 pub fn is_unlisted(server: &v1::Server) -> bool {
     let has_tools = server.active_tools > 0 || server.draft_tools > 0;
-    oauth_of(server).is_some() && server.state() == v1::ServerState::Serving && !has_tools
+    let needs_token = oauth_of(server).is_some() && !is_rest(server);
+    needs_token && server.state() == v1::ServerState::Serving && !has_tools
 }
 
 pub(crate) async fn show(scope: &Scope<'_>, name: &str) -> Result<(), Failure> {

@@ -1,13 +1,21 @@
 //! `aesp server upgrade`: shows what has changed in a server's tools, and applies exactly that.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, time::Duration};
 
 use aesp_node_command::{confirm::confirm, console::Format, failure::Failure, page};
 use aesp_proto::{printable_line, v1};
 use aesp_servers::{shared_uris, shared_uris_warning};
 use clap::Args;
+use tokio::time::Instant;
 
-use crate::{Scope, role};
+use crate::{
+    Scope,
+    openapi::{OpenapiOptions, Revision},
+    role, wait,
+};
+
+/// How long a bridge may take to offer a REST API's new operations.
+const OFFER_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Args, Debug)]
 pub(crate) struct Upgrade {
@@ -22,6 +30,8 @@ pub(crate) struct Upgrade {
     /// Upgrade only if the server's tools still have this digest, from an earlier --dry-run.
     #[arg(long, value_parser = clap::builder::NonEmptyStringValueParser::new())]
     digest: Option<String>,
+    #[command(flatten)]
+    rest: OpenapiOptions,
 }
 
 impl Upgrade {
@@ -33,16 +43,22 @@ impl Upgrade {
             tools_digest: self.digest.clone().unwrap_or_default(),
             ..request(scope, name)
         };
-        let preview = v1::UpgradeServerRequest { dry_run: true, ..wanted.clone() };
-        let plan = Box::pin(scope.upgrade(preview)).await?;
-        if console.format == Format::Table {
-            console.line(&describe(scope, &plan))?;
+        let revision = Box::pin(self.rest.revision(scope, name)).await?;
+        let plan = Box::pin(preview(scope, wanted.clone(), revision.as_ref())).await?;
+        if self.dry_run {
+            return self.finish_dry_run(scope, &plan, revision.is_some());
         }
-        if self.dry_run || plan.changes.is_empty() {
-            return self.finish_unchanged(scope, &plan);
+        if !yes && !plan.changes.is_empty() {
+            self.ask(plan.changes.len(), revision.is_some())?;
         }
-        if !yes && !self.drafts {
-            confirm(&format!("applies {} changes to the tools of {name}", plan.changes.len()))?;
+        if let Some(revision) = revision {
+            Box::pin(store(scope, revision)).await?;
+        }
+        if plan.changes.is_empty() {
+            if console.format == Format::Json {
+                console.one("UpgradeServerResponse", &plan)?;
+            }
+            return fail_for(&plan.refused);
         }
         // The server may have changed again while its changes were read.
         let request = v1::UpgradeServerRequest { tools_digest: plan.tools_digest, ..wanted };
@@ -65,20 +81,68 @@ impl Upgrade {
         fail_for(&unapplied(&answer))
     }
 
-    fn finish_unchanged(&self, scope: &Scope<'_>, plan: &v1::UpgradeServerResponse) -> Result<(), Failure> {
+    /// Asks before anything that agents would notice. `is_revised` says that a REST API gets another document or choice.
+    fn ask(&self, changes: usize, is_revised: bool) -> Result<(), Failure> {
+        let name = &self.name;
+        if !self.drafts {
+            confirm(&format!("applies {changes} changes to the tools of {name}"))?;
+        } else if is_revised {
+            confirm(&format!("stops the changed tools of {name} until their drafts are activated"))?;
+        }
+        Ok(())
+    }
+
+    fn finish_dry_run(
+        &self,
+        scope: &Scope<'_>,
+        plan: &v1::UpgradeServerResponse,
+        is_revised: bool,
+    ) -> Result<(), Failure> {
         let console = scope.ctx.console;
         if console.format == Format::Json {
             console.one("UpgradeServerResponse", plan)?;
         }
-        if !self.dry_run {
-            return fail_for(&plan.refused);
-        }
         if plan.changes.is_empty() {
             return Ok(());
         }
-        let upgrade = format!("aesp server upgrade {} --digest {}", self.name, plan.tools_digest);
-        console.note(&format!("\nNothing was changed. Next:  {}", scope.command(&upgrade)))
+        let digest = &plan.tools_digest;
+        let next = if is_revised {
+            format!("repeat the command with --digest {digest} in place of --dry-run")
+        } else {
+            scope.command(&format!("aesp server upgrade {} --digest {digest}", self.name))
+        };
+        console.note(&format!("\nNothing was changed. Next:  {next}"))
     }
+}
+
+/// Shows and returns what an upgrade would change, also with a revision that isn't stored yet.
+async fn preview(
+    scope: &Scope<'_>,
+    mut request: v1::UpgradeServerRequest,
+    revision: Option<&Revision>,
+) -> Result<v1::UpgradeServerResponse, Failure> {
+    request.dry_run = true;
+    if let Some(revision) = revision {
+        request.definition = Some(revision.definition.clone());
+        request.openapi_document.clone_from(&revision.document);
+    }
+    let plan = Box::pin(scope.upgrade(request)).await?;
+    if scope.ctx.console.format == Format::Table {
+        scope.ctx.console.line(&describe(scope, &plan))?;
+    }
+    for warning in revision.map(|revision| revision.warnings(scope)).unwrap_or_default() {
+        scope.ctx.warnings.show(&warning);
+    }
+    Ok(plan)
+}
+
+/// Stores a revision, and waits until a bridge offers it. The upgrade needs no bridge, so one that doesn't is only a warning.
+async fn store(scope: &Scope<'_>, revision: Revision) -> Result<(), Failure> {
+    let stored = revision.store(scope).await?;
+    if let Err(failure) = wait::until_ready(scope, &stored, Instant::now(), OFFER_TIMEOUT).await {
+        scope.ctx.warnings.show(failure.message());
+    }
+    Ok(())
 }
 
 impl Scope<'_> {
@@ -166,6 +230,7 @@ fn describe(scope: &Scope<'_>, plan: &v1::UpgradeServerResponse) -> String {
         }
     }
     lines.extend(plan.refused.iter().map(|one| format!("refused  {}: {}", one.name, one.reason)));
+    lines.extend(plan.skipped.iter().map(|one| format!("skipped  {}: {}", one.name, one.reason)));
     lines.extend(
         plan.retired.iter().map(|name| format!("retired  {name}: it stays so; --drafts makes a draft of it")),
     );

@@ -6,7 +6,7 @@ use aesp_node_command::failure::Failure;
 use aesp_proto::{format_duration, printable_line, v1};
 use tokio::time::{Instant, sleep};
 
-use crate::{Scope, lacks_oauth, last_lines, oauth_of};
+use crate::{Scope, lacks_oauth, last_lines, oauth_of, openapi::is_rest};
 
 /// How long a failure must last to count: another bridge may be about to start the server.
 const FAILURE_GRACE: Duration = Duration::from_secs(2);
@@ -71,8 +71,8 @@ pub(crate) async fn until_ready(
 }
 
 fn progress(server: &v1::Server, revision: u64) -> Progress {
-    // A server with OAuth lists its tools only for an upgrade.
-    let has_oauth = oauth_of(server).is_some();
+    // An MCP server with OAuth lists its tools only for an upgrade.
+    let has_oauth = oauth_of(server).is_some() && !is_rest(server);
     let at_bridge = |status: &v1::ServerStatus| match status.state() {
         // A server of the bridge's own file has no revision.
         _ if status.revision != 0 && status.revision < revision => Progress::Starting,

@@ -66,7 +66,7 @@ pub use message::Message;
 pub use meta::{Meta, own_meta};
 pub use method::{Call, Completing, Filter, List, Method, Reference, Sought, Written};
 pub use outcome::{Outcome, failed, refused, succeeded};
-pub use pin::{completion_fingerprint, fingerprint, fingerprint_of, meaning, shape_of};
+pub use pin::{HTTP_REQUEST, completion_fingerprint, fingerprint, fingerprint_of, meaning, shape_of};
 pub use progress::Progress;
 pub use question::{Abilities, Question};
 pub use read::{Reading, completed, proposed, read};

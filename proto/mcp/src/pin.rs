@@ -4,11 +4,15 @@ use sha2::{Digest, Sha256};
 
 use crate::{Feature, Listed, schema::each_schema};
 
+/// The member of a tool that says which HTTP request a bridge makes for it. Only a REST API's tools have it, and both fingerprints cover it.
+pub const HTTP_REQUEST: &str = "aesp/http";
+
 /// Returns what distinguishes a server's tool from any other: the SHA-256 over the canonical JSON (RFC 8785) of its name, description and schemas, as 43
 /// characters of base 64. What models are shown and what is checked is in it; titles, icons and hints are not.
 #[must_use]
 pub fn fingerprint(tool: &Value) -> String {
-    pinned(&json!(["name", "description", "inputSchema", "outputSchema"].map(|name| &tool[name])))
+    let said = json!(["name", "description", "inputSchema", "outputSchema"].map(|name| &tool[name]));
+    pinned(&with_request(said, tool))
 }
 
 /// As [`fingerprint`], for whatever a server has.
@@ -51,7 +55,14 @@ pub fn shape_of(listed: &Listed<'_>) -> String {
     let said = listed.described;
     let words: Vec<_> = said["description"].as_str().unwrap_or_default().split_whitespace().collect();
     let schemas = ["inputSchema", "outputSchema"].map(|name| meaning(said[name].clone()));
-    pinned(&json!(["shape", said["name"], words, schemas]))
+    pinned(&with_request(json!(["shape", said["name"], words, schemas]), said))
+}
+
+fn with_request(said: Value, tool: &Value) -> Value {
+    match &tool[HTTP_REQUEST] {
+        Value::Null => said,
+        request => json!([said, request]),
+    }
 }
 
 /// Returns a schema without examples, titles, comments and free-form defaults, and with its sets sorted. A default that chooses among fixed
@@ -95,6 +106,7 @@ mod tests {
             ("description", json!("reads, and tells nobody")),
             ("inputSchema", json!({"type": "object"})),
             ("outputSchema", json!({"type": "object"})),
+            (HTTP_REQUEST, json!({"method": "GET"})),
         ] {
             let mut other = tool.clone();
             other[name] = value;

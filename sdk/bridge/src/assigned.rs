@@ -5,6 +5,7 @@
 use std::{
     collections::{BTreeMap, HashMap},
     path::PathBuf,
+    sync::Arc,
 };
 
 use aesp_mcp::Abilities;
@@ -14,7 +15,7 @@ use secrecy::{ExposeSecret, SecretString};
 
 use crate::{
     AllowedHosts, BridgeOptions, Confinement, Destinations, Files, Late, Limits, McpCommand, McpEndpoint,
-    NamedServer, Selection, Upstream, oauth::Oauth,
+    NamedServer, Selection, Upstream, oauth::Oauth, rest::Rest,
 };
 
 /// The operator's rules for the servers that the Host assigns. By default they are remote, at public addresses, with their own secrets.
@@ -71,6 +72,7 @@ impl HostServers {
         server.exclude = definition.exclude;
         server.is_assigned = true;
         server.oauth = Oauth::of(assignment);
+        server.rest = Rest::of(assignment).map(Arc::new);
         server.private_folder = definition.program.as_ref().is_some_and(|program| program.private_folder);
         server.hosts = self.hosts(definition.program.as_ref())?;
         Ok(server)
@@ -221,7 +223,7 @@ impl Secrets {
 }
 
 /// Source: RFC 3986 §2.3.
-fn percent_encoded(value: &str) -> String {
+pub(crate) fn percent_encoded(value: &str) -> String {
     let written = |byte: u8| match byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
         true => char::from(byte).to_string(),
         false => format!("%{byte:02X}"),

@@ -44,20 +44,25 @@ impl Token {
         }
         let mut header = HeaderValue::try_from(format!("Bearer {secret}")).ok()?;
         header.set_sensitive(true);
-        let mut spellings = Vec::new();
-        for [plus, slash, equals] in ESCAPES {
-            let spelling = secret.replace('+', plus).replace('/', slash).replace('=', equals);
-            if secret.len() >= MIN_REDACTED_BYTES && !spellings.contains(&spelling) {
-                spellings.push(spelling);
-            }
-        }
-        Some(Self(Arc::new(Forms { header, spellings })))
+        Some(Self(Arc::new(Forms { header, spellings: spellings(secret) })))
     }
 
     /// Returns the value of `Authorization`.
     pub(crate) fn header(&self) -> HeaderValue {
         self.0.header.clone()
     }
+}
+
+/// Returns the ways in which a server may quote a secret; none for a short one.
+pub(crate) fn spellings(secret: &str) -> Vec<String> {
+    let mut spellings = Vec::new();
+    for [plus, slash, equals] in ESCAPES {
+        let spelling = secret.replace('+', plus).replace('/', slash).replace('=', equals);
+        if secret.len() >= MIN_REDACTED_BYTES && !spellings.contains(&spelling) {
+            spellings.push(spelling);
+        }
+    }
+    spellings
 }
 
 /// The tokens of one connection. Cheap to clone.

@@ -117,7 +117,7 @@ impl Bridge {
         let (sender, assignments) = mpsc::unbounded_channel();
         let runtime = if rules.allow_programs { runtime } else { runtime.without_programs() };
         let (lister, listings) = mpsc::unbounded_channel();
-        let mut bridge = Self::empty(runtime.servers(sender).connections(lister), rules, tracer)?;
+        let mut bridge = Self::empty(runtime.servers(sender).connections(lister).rest_apis(), rules, tracer)?;
         bridge.assignments = assignments;
         bridge.listings = listings;
         bridge.servers.read_file(file.into());

@@ -17,7 +17,7 @@ use crate::{
 };
 
 const MESSAGE_BYTES: usize = 4096;
-const MAY_HAVE_RUN: &str = "; the tool may have had its effect";
+pub(crate) const MAY_HAVE_RUN: &str = "; the tool may have had its effect";
 
 type Members<'a> = BTreeMap<String, &'a RawValue>;
 

@@ -42,6 +42,10 @@ impl Late {
         Self { hidden, ..self }
     }
 
+    pub(crate) fn hidden(&self) -> &[SecretString] {
+        &self.hidden
+    }
+
     pub(crate) fn add_hidden_to(&self, redactor: &mut Redactor) {
         self.hidden.iter().for_each(|secret| redactor.add(secret.expose_secret()));
     }

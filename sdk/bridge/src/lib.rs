@@ -1,5 +1,7 @@
 //! Turns MCP servers into a Runtime of the AESP Host: each runs as a child process or elsewhere over HTTPS, its tools are offered through the
 //! SDK, and the Host governs every call of them. A tool that its server describes in another way than when its contract was made is not served.
+//!
+//! The Host may also assign REST APIs. The bridge lists their operations as tools, and makes their requests itself.
 
 mod assigned;
 mod bearer;
@@ -32,6 +34,7 @@ mod private_folder;
 mod question_router;
 mod rejection;
 mod report;
+mod rest;
 mod selection;
 mod server;
 mod server_set;

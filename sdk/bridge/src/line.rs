@@ -10,7 +10,7 @@ use aesp_sdk::{CallContext, ToolFailure};
 use aesp_trace::Tracer;
 use tokio::sync::{Notify, watch};
 
-use crate::{NamedServer, instances::Instances, oauth::Oauth, report::Report, server::End};
+use crate::{NamedServer, instances::Instances, oauth::Oauth, report::Report, rest::RestClient, server::End};
 
 const NO_KEY: &str = "the MCP server keeps its callers apart, but this call names no instance; the tool did not run. An administrator \
     must upgrade all nodes, and check that the contract has the server's tag";
@@ -58,6 +58,8 @@ pub(crate) struct Line {
     pub(crate) server: Arc<str>,
     /// The present end of the line; none while the server is being started again.
     pub(crate) shared: watch::Receiver<Option<End>>,
+    /// Of a REST API: its client, once that is ready.
+    pub(crate) rest: Option<watch::Sender<Option<Arc<RestClient>>>>,
     /// Notified by calls that wait for the server.
     pub(crate) wanted: Arc<Notify>,
     /// The instances of single callers.
@@ -83,6 +85,7 @@ impl Line {
         Self {
             server: server.name.as_str().into(),
             shared,
+            rest: server.rest.is_some().then(|| watch::Sender::new(None)),
             wanted: Arc::default(),
             instances: Instances::new(server, report.clone()),
             report: report.clone(),

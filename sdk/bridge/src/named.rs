@@ -1,14 +1,14 @@
 //! A bridge's servers, by the names that its file or the Host gives them.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use aesp_mcp::{Listed, split};
 use aesp_proto::v1;
 use serde_json::Value;
 
 use crate::{
-    AllowedHosts, BridgeOptions, Error, launch::Launch, oauth::Oauth, report::Report, selection::Offered,
-    server::Server,
+    AllowedHosts, BridgeOptions, Error, launch::Launch, oauth::Oauth, report::Report, rest::Rest,
+    selection::Offered, server::Server,
 };
 
 /// A server that the bridge reports to the Host and names in its log.
@@ -33,6 +33,8 @@ pub struct NamedServer {
     /// Whether the Host defined it, and so knows which of its tools are wanted.
     pub(crate) is_assigned: bool,
     pub(crate) oauth: Oauth,
+    /// Present if the URL in its options is the base URL of a REST API.
+    pub(crate) rest: Option<Arc<Rest>>,
     /// What the Host takes away from the tools of a file's server.
     pub(crate) narrowing: Narrowing,
 }
@@ -85,6 +87,7 @@ impl NamedServer {
             per_session: false,
             is_assigned: false,
             oauth: Oauth::default(),
+            rest: None,
             narrowing: Narrowing::default(),
         }
     }
@@ -158,6 +161,7 @@ impl NamedServer {
         self.selects_like(other)
             && self.is_assigned == other.is_assigned
             && self.oauth == other.oauth
+            && self.rest == other.rest
             && self.credential == other.credential
             && self.private_folder == other.private_folder
             && self.isolated == other.isolated

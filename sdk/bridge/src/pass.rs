@@ -13,7 +13,7 @@ use tokio::{sync::broadcast::error::RecvError, time::timeout};
 use tracing::Instrument as _;
 
 use crate::{
-    client::Request, convert, instances::lacking, inventory::Wanted, line::Line, selection::Offered,
+    client::Request, convert, instances::lacking, inventory::Wanted, line::Line, rest, selection::Offered,
     server::End,
 };
 
@@ -36,6 +36,9 @@ struct Pinned {
 
 /// Makes the tool that passes calls on to the server.
 pub(crate) fn tool(name: &str, behind: &Offered, line: Line) -> Tool {
+    if line.rest.is_some() {
+        return rest::tool(name, behind, line);
+    }
     if line.oauth.is_on() {
         let span = line.report.span();
         return Tool::raw(name, move |context, args, chunks| {
@@ -189,12 +192,7 @@ impl Pinned {
     /// Returns our end of the line to the server: the caller's own instance, if the call has a key, a credential or a token.
     async fn server(&self, context: &CallContext) -> Result<End, ToolFailure> {
         let instances = &self.line.instances;
-        match (instances.takes_credentials(), context.credential.is_some()) {
-            // The shared server only lists the tools: its credential is not the caller's.
-            (true, false) => return Err(ToolFailure::new(NO_CREDENTIAL)),
-            (false, true) => return Err(ToolFailure::new(NO_CREDENTIAL_IN)),
-            _ => {}
-        }
+        check_credential(&self.line, context)?;
         if let Some(token) = &context.token {
             return Box::pin(instances.end(context, Wanted::Contract(&token.contract))).await;
         }
@@ -222,6 +220,16 @@ impl Pinned {
             ToolFailure::UNAVAILABLE,
             "the MCP server is unavailable; the tool did not run",
         ))
+    }
+}
+
+/// Refuses a call unless its contract and the server agree on whether the caller brings a credential.
+pub(crate) fn check_credential(line: &Line, context: &CallContext) -> Result<(), ToolFailure> {
+    match (line.instances.takes_credentials(), context.credential.is_some()) {
+        // The shared server only lists the tools: its credential is not the caller's.
+        (true, false) => Err(ToolFailure::new(NO_CREDENTIAL)),
+        (false, true) => Err(ToolFailure::new(NO_CREDENTIAL_IN)),
+        _ => Ok(()),
     }
 }
 

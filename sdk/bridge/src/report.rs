@@ -176,6 +176,11 @@ impl Report {
         self.0.doubted.notify_one();
     }
 
+    /// Notes why no call reaches the server. That holds until one is answered.
+    pub(crate) fn unreachable(&self, cause: String) {
+        self.note(Event::CallsFail(cause));
+    }
+
     /// Notes how a call ended. The body of an HTTP error is left out, because it may quote the call's arguments.
     pub(crate) fn called(&self, fault: Option<&Fault>) {
         let event = match fault {

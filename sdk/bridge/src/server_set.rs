@@ -231,6 +231,7 @@ impl ServerSet {
         let revision = slot.assigned.as_ref().map(|assigned| assigned.assignment.revision);
         if let [running] = slot.running.as_slice()
             && running.server.oauth.is_on()
+            && running.server.rest.is_none()
             && revision == Some(request.revision)
         {
             self.supervisors.list_tools(running, request);

@@ -1,6 +1,6 @@
 //! Keeps one definition of a server running, and the offered tools in step with it.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use aesp_proto::{Backoff, stall};
 use aesp_sdk::Tool;
@@ -18,7 +18,7 @@ use crate::{
     fault::Fault,
     line::Line,
     names::Offers,
-    oauth,
+    oauth, rest,
     selection::Offered,
     server::{End, Event, Server},
     stderr::without_lines,
@@ -49,6 +49,10 @@ pub(crate) struct Supervisor {
 impl Supervisor {
     /// Runs until the definition is retired and its server has stopped.
     pub(crate) async fn supervise(&self, mut running: Option<Server>) {
+        if self.server.rest.is_some() {
+            self.retired.run_until_cancelled(Box::pin(self.offer_rest())).await;
+            return;
+        }
         if self.server.oauth.is_on() {
             self.retired.run_until_cancelled(Box::pin(self.probe())).await;
             return;
@@ -85,6 +89,33 @@ impl Supervisor {
         }
     }
 
+    /// Offers a REST API's operations. The API isn't asked, since no request is known to be harmless and free.
+    async fn offer_rest(&self) {
+        let mut failures = 0;
+        let started = loop {
+            match rest::start(&self.server).await {
+                Ok(started) => break started,
+                Err(error) => {
+                    let error = error.explained();
+                    warn!(error, failures, "rest api can't be served, it is tried again");
+                    self.way.report.failing(error);
+                    self.back_off(&mut failures).await;
+                }
+            }
+        };
+        if let Some(ready) = &self.way.rest {
+            ready.send_replace(Some(Arc::new(started.client)));
+        }
+        info!(url = self.server.options.upstream.name(), tools = started.offers.len(), "rest api is bridged");
+        self.offers.replace(if self.server.oauth.is_on() { self.as_one_tool() } else { started.offers });
+        self.way.report.serving(started.list, started.missing.as_deref());
+    }
+
+    /// Returns the offer of a server that uses OAuth, whose calls name their contracts' fingerprints.
+    fn as_one_tool(&self) -> BTreeMap<String, Offered> {
+        BTreeMap::from([(Tool::name_for_server(&self.server.name), Offered::default())])
+    }
+
     /// Watches whether a server that uses OAuth is reachable. Once it has been, it stays offered as a whole.
     async fn probe(&self) {
         let mut failures = 0;
@@ -97,8 +128,7 @@ impl Supervisor {
                 continue;
             }
             failures = 0;
-            self.offers
-                .replace(BTreeMap::from([(Tool::name_for_server(&self.server.name), Offered::default())]));
+            self.offers.replace(self.as_one_tool());
             self.way.report.reachable();
             tokio::select! {
                 () = sleep(self.server.options.look_every) => {}

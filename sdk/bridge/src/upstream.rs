@@ -190,6 +190,11 @@ impl McpEndpoint {
             let follows = keeps_method && attempt.url().origin() == origin && attempt.previous().len() < 4;
             if follows { attempt.follow() } else { attempt.stop() }
         });
+        self.client_with(redirects)
+    }
+
+    /// Makes a client with these rules for redirects.
+    pub(crate) fn client_with(&self, redirects: Policy) -> Result<Client, Error> {
         let tls = self.tls().map_err(|reason| self.refused(reason))?;
         let builder = Client::builder()
             .connect_timeout(CONNECT_LIMIT)
@@ -236,10 +241,7 @@ impl Upstream {
                 Self::Command(McpCommand { secrets, ..command.clone() })
             }
             Self::Http(endpoint) => {
-                // What is stored is the token alone.
-                let bearer = name.eq_ignore_ascii_case("authorization");
-                let shown = format!("{}{}", if bearer { "Bearer " } else { "" }, credential.expose_secret());
-                let headers = endpoint.headers.with(name, shown.into());
+                let headers = endpoint.headers.with(name, header_value(name, credential));
                 Self::Http(McpEndpoint { headers, ..endpoint.clone() })
             }
         }
@@ -252,6 +254,12 @@ impl Upstream {
             Self::Http(endpoint) => endpoint.name(),
         }
     }
+}
+
+/// Returns what the header `name` holds for a caller's credential. What is stored is the token alone.
+pub(crate) fn header_value(name: &str, credential: &SecretString) -> SecretString {
+    let scheme = if name.eq_ignore_ascii_case("authorization") { "Bearer " } else { "" };
+    format!("{scheme}{}", credential.expose_secret()).into()
 }
 
 impl From<McpCommand> for Upstream {

@@ -544,6 +544,9 @@ impl Owned {
             }
             "RestartServer" => v1::RestartServerRequest { tenant_id, name: "kept".into() }.encode_to_vec(),
             "GetServerLogs" => v1::GetServerLogsRequest { tenant_id, name: "kept".into() }.encode_to_vec(),
+            "GetServerDocument" => {
+                v1::GetServerDocumentRequest { tenant_id, name: "kept".into() }.encode_to_vec()
+            }
             "DeleteServer" => v1::DeleteServerRequest { tenant_id, name: "removed".into() }.encode_to_vec(),
             "CreateToolset" => toolset(&tenant_id, "founded").encode_to_vec(),
             "GetToolset" => v1::GetToolsetRequest { tenant_id, name: "team".into() }.encode_to_vec(),

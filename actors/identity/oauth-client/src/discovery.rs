@@ -24,15 +24,33 @@ impl OauthClient {
     pub async fn discover(&self, url: &str, settings: &ServerOauth) -> Result<Provider, Failure> {
         let server = parse_url("the server's URL", url)?;
         let challenge = self.challenge(&server).await?;
-        let metadata = self.resource_metadata(&server, &challenge).await?;
-        let resource = resource(&server, metadata.as_ref(), settings)?;
+        self.follow(&server, &challenge, settings).await
+    }
+
+    /// As [`discover`](Self::discover), for a REST API. It isn't asked for a challenge, because a POST to its URL may have an effect.
+    ///
+    /// # Errors
+    /// [`Failure::Unavailable`] or [`Failure::Unusable`].
+    pub async fn discover_for_rest(&self, url: &str, settings: &ServerOauth) -> Result<Provider, Failure> {
+        let server = parse_url("the server's URL", url)?;
+        self.follow(&server, &Challenge::default(), settings).await
+    }
+
+    async fn follow(
+        &self,
+        server: &Url,
+        challenge: &Challenge,
+        settings: &ServerOauth,
+    ) -> Result<Provider, Failure> {
+        let metadata = self.resource_metadata(server, challenge).await?;
+        let resource = resource(server, metadata.as_ref(), settings)?;
         let mut provider = if has_endpoints(settings) {
             configured(settings)?
         } else {
-            self.read_provider(&issuer(&server, metadata.as_ref(), settings), settings).await?
+            self.read_provider(&issuer(server, metadata.as_ref(), settings), settings).await?
         };
         provider.resource = resource;
-        provider.scopes = first_scopes(settings, &challenge, metadata.as_ref());
+        provider.scopes = first_scopes(settings, challenge, metadata.as_ref());
         self.check_endpoints(&provider)?;
         Ok(provider)
     }

@@ -1,5 +1,6 @@
 //! Describes how an MCP server's tool differs from the contract imported from it.
 
+use aesp_mcp::HTTP_REQUEST;
 use serde_json::{Value, json};
 
 use crate::{Contract, Kind, mcp};
@@ -23,11 +24,12 @@ pub fn difference(contract: &Contract, definition: &str) -> Option<String> {
     if contract.kind() == Kind::Tool {
         before["inputSchema"] = contract.parameters().clone();
         before["outputSchema"] = output(contract.result());
+        before[HTTP_REQUEST] = imported(contract)[HTTP_REQUEST].take();
+        now[HTTP_REQUEST] = entry[HTTP_REQUEST].clone();
         now["inputSchema"] = mcp::parameters(&entry).unwrap_or_default();
         now["outputSchema"] = output(&mcp::result(&entry["outputSchema"], "").unwrap_or_default());
     } else if let Some(traits) = contract.traits() {
-        before["arguments"] =
-            serde_json::from_str::<Value>(&traits.mcp_json).unwrap_or_default()["arguments"].clone();
+        before["arguments"] = imported(contract)["arguments"].take();
         before["mimeType"] = traits.mime_type.as_str().into();
         now["arguments"] = if traits.mcp_json.is_empty() { Value::Null } else { entry["arguments"].clone() };
         now["mimeType"] = entry["mimeType"].as_str().unwrap_or_default().into();
@@ -41,6 +43,11 @@ pub fn difference(contract: &Contract, definition: &str) -> Option<String> {
     compare(Some(&before), Some(&now), "", &mut found);
     found.truncate(MOST_IN_LINE);
     (!found.is_empty()).then(|| found.join("; "))
+}
+
+/// Returns the members of the server's list entry that a contract keeps beside its schemas.
+fn imported(contract: &Contract) -> Value {
+    contract.traits().and_then(|traits| serde_json::from_str(&traits.mcp_json).ok()).unwrap_or_default()
 }
 
 /// Returns the first differences between two versions in what they say of their tool, a sentence each.

@@ -2,7 +2,9 @@
 //!
 //! Source: <https://modelcontextprotocol.io/specification>, `tools/list`, `prompts/list`, `resources/list`.
 
-use aesp_mcp::{Feature, Listed, apps, embedded, fingerprint_of, listed, shape_of, upstream::well_formed};
+use aesp_mcp::{
+    Feature, HTTP_REQUEST, Listed, apps, embedded, fingerprint_of, listed, shape_of, upstream::well_formed,
+};
 use aesp_proto::v1;
 use serde_json::{Map, Value, json};
 
@@ -165,7 +167,7 @@ fn tool(
 /// Returns what clients are shown beside the schemas. Members of the wrong type are left out: strict clients would reject the whole list for one.
 fn traits(listed: &Listed<'_>) -> v1::ContractTraits {
     let fits = |name: &str, value: &Value| match name {
-        "annotations" | "_meta" => value.is_object(),
+        "annotations" | "_meta" | HTTP_REQUEST => value.is_object(),
         "icons" => value.as_array().is_some_and(|icons| icons.iter().all(|icon| icon["src"].is_string())),
         "arguments" => {
             listed.feature == Feature::Prompt

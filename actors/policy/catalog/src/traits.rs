@@ -1,8 +1,9 @@
 //! Contract properties beyond a plain tool call: its kind (tool, resource or prompt), its URI, and what it may request from the caller.
 
+use aesp_mcp::HTTP_REQUEST;
 use aesp_proto::v1;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::{Effects, Error, document, draft::check_name, uris::Uris};
 
@@ -156,6 +157,19 @@ impl Traits {
             check_name(&self.completed_by)?;
         }
         Ok(())
+    }
+
+    /// Returns it as agents see it: without where a REST API's requests go.
+    #[must_use]
+    pub fn to_listed(&self) -> v1::ContractTraits {
+        let mut wire = self.to_wire();
+        if self.mcp_json.contains(HTTP_REQUEST)
+            && let Ok(mut entry) = serde_json::from_str::<Map<String, Value>>(&self.mcp_json)
+            && entry.remove(HTTP_REQUEST).is_some()
+        {
+            wire.mcp_json = Value::Object(entry).to_string();
+        }
+        wire
     }
 
     /// Returns it as it travels.

@@ -43,6 +43,8 @@ pub struct Plan {
     pub unseen: Vec<Step>,
     /// The tools that can't be upgraded.
     pub refused: Vec<v1::ImportRefusal>,
+    /// The operations of a REST API that have no tool.
+    pub skipped: Vec<v1::ImportRefusal>,
     /// How many tools need nothing.
     pub unchanged: usize,
 }

@@ -88,7 +88,11 @@ impl Connections {
         let (remote, settings) =
             error::oauth_of(&setup.server).map_err(|error| Failure::Unusable(error.to_string()))?;
         let oauth = self.0.oauth.trusting(&remote.ca_pem);
-        let provider = Box::pin(oauth.discover(&remote.url, settings)).await?;
+        let provider = if setup.server.is_rest() {
+            Box::pin(oauth.discover_for_rest(&remote.url, settings)).await?
+        } else {
+            Box::pin(oauth.discover(&remote.url, settings)).await?
+        };
         // INVARIANT: a server can't have a configured client's secret sent to another provider than the one that it named first.
         if setup.configured.is_some()
             && setup.known.as_ref().is_some_and(|known| known.issuer != provider.issuer)

@@ -7,6 +7,7 @@ mod choice;
 mod list;
 mod progress;
 mod report;
+mod rest;
 mod rows;
 mod tools;
 

@@ -93,15 +93,10 @@ impl Progress {
             }
             changes.push(change);
         }
-        let mut refused = self.plan.refused;
-        if refused.len() > MAX_REFUSALS {
-            let reason = format!("{} tools from this one on were refused", refused.len() - MAX_REFUSALS + 1);
-            refused.truncate(MAX_REFUSALS);
-            refused[MAX_REFUSALS - 1].reason = reason;
-        }
         v1::UpgradeServerResponse {
             changes,
-            refused,
+            refused: bounded(self.plan.refused),
+            skipped: bounded(self.plan.skipped),
             unchanged: u32::try_from(self.plan.unchanged).unwrap_or(u32::MAX),
             tools_digest: self.digest,
             listed_for: String::new(),
@@ -109,4 +104,13 @@ impl Progress {
             retired: self.plan.held.into_iter().map(|step| step.name).collect(),
         }
     }
+}
+
+fn bounded(mut refused: Vec<v1::ImportRefusal>) -> Vec<v1::ImportRefusal> {
+    if refused.len() > MAX_REFUSALS {
+        let reason = format!("{} tools from this one on were refused", refused.len() - MAX_REFUSALS + 1);
+        refused.truncate(MAX_REFUSALS);
+        refused[MAX_REFUSALS - 1].reason = reason;
+    }
+    refused
 }

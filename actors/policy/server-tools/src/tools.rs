@@ -45,6 +45,14 @@ struct Compared {
     versions: u64,
 }
 
+/// What an upgrade leads to.
+pub(crate) struct Current {
+    pub(crate) server: Option<Server>,
+    pub(crate) list: ToolList,
+    /// The operations of a REST API that have no tool.
+    pub(crate) skipped: Vec<v1::ImportRefusal>,
+}
+
 /// How many tools a server has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ToolCounts {
@@ -97,17 +105,7 @@ impl ServerTools {
         statuses: &[v1::ServerStatus],
     ) -> Result<(Plan, String), Error> {
         let name = request.name.as_str();
-        let server = self.find(tenant, name).await?;
-        let list = if request.tools_json.is_empty() {
-            let index = self.index(tenant, name).await?;
-            let digest = choice::current(name, Revision::of(server.as_ref()), &index, statuses)?;
-            self.list(tenant, name, &digest).await?.ok_or_else(|| choice::not_reported(name))?
-        } else if server.as_ref().is_none_or(Server::is_in_file) {
-            let bytes = request.tools_json.clone();
-            compute(move || ToolList::parse(&bytes)).await?
-        } else {
-            return Err(Error::invalid("tools_json is only for a server of a bridge's file"));
-        };
+        let Current { server, list, skipped } = Box::pin(self.current(tenant, request, statuses)).await?;
         let digest = list.digest().to_owned();
         if !request.tools_digest.is_empty() && request.tools_digest != digest {
             let error =
@@ -115,7 +113,40 @@ impl ServerTools {
             return Err(error.remedy(format!("review them again: aesp server upgrade {name} --dry-run")));
         }
         let list = with_known_exclusions(list, server.as_ref()).await?;
-        Ok((self.plan(tenant, name, server, list).await?, digest))
+        let plan = self.plan(tenant, name, server, list).await?;
+        Ok((Plan { skipped, ..plan }, digest))
+    }
+
+    async fn current(
+        &self,
+        tenant: TenantId,
+        request: &v1::UpgradeServerRequest,
+        statuses: &[v1::ServerStatus],
+    ) -> Result<Current, Error> {
+        let name = request.name.as_str();
+        let server = self.find(tenant, name).await?;
+        if !request.tools_json.is_empty() && server.as_ref().is_some_and(|server| !server.is_in_file()) {
+            return Err(Error::invalid("tools_json is only for a server of a bridge's file"));
+        }
+        let is_rest = server.as_ref().is_some_and(Server::is_rest);
+        let is_preview = request.definition.is_some() || !request.openapi_document.is_empty();
+        if is_preview && !(is_rest && request.dry_run) {
+            return Err(Error::invalid(
+                "definition and openapi_document are only for a dry run of a REST API",
+            ));
+        }
+        if is_rest {
+            return self.current_of_rest(tenant, request).await;
+        }
+        let list = if request.tools_json.is_empty() {
+            let index = self.index(tenant, name).await?;
+            let digest = choice::current(name, Revision::of(server.as_ref()), &index, statuses)?;
+            self.list(tenant, name, &digest).await?.ok_or_else(|| choice::not_reported(name))?
+        } else {
+            let bytes = request.tools_json.clone();
+            compute(move || ToolList::parse(&bytes)).await?
+        };
+        Ok(Current { server, list, skipped: Vec::new() })
     }
 
     /// Counts a server's tools. `statuses` are the server's.
@@ -170,7 +201,8 @@ impl ServerTools {
         list: ToolList,
     ) -> Result<Plan, Error> {
         let owned_name = name.to_owned();
-        let personal = server.clone().filter(Server::has_personal_connections);
+        // A REST API has the same operations for every account.
+        let personal = server.clone().filter(|server| server.has_personal_connections() && !server.is_rest());
         let (list, refused) = compute(move || list.drafted(tenant, &owned_name, server.as_ref())).await?;
         let stored = self.listings.of_server(&self.store, tenant, name).await?;
         let mut names = list.names.clone();

@@ -1,10 +1,13 @@
 //! Reads and changes servers in the caller's transaction.
 
+use std::sync::Arc;
+
 use aesp_proto::{TenantId, Timestamp, v1};
 use aesp_storage::Transaction;
 
 use crate::{
     Error, Plan, Server, Servers, check_name,
+    rest::{self, Rows},
     secrets::Secrets,
     server::{key, prefix},
 };
@@ -20,6 +23,10 @@ pub struct Change {
     pub(crate) definition: Option<v1::ServerDefinition>,
     pub(crate) secrets: Secrets,
     pub(crate) remove_secrets: Vec<String>,
+    /// A REST API's document, as it was sent.
+    pub(crate) document: Vec<u8>,
+    /// What [`Change::with_operations`] has made of it; absent if the stored rows stay.
+    pub(crate) rest: Option<Arc<Rows>>,
     expected: Expected,
 }
 
@@ -38,6 +45,8 @@ impl From<v1::CreateServerRequest> for Change {
             definition: request.definition,
             secrets: Secrets { values: request.secrets.into_iter().collect() },
             remove_secrets: Vec::new(),
+            document: request.openapi_document,
+            rest: None,
             expected: Expected::Nothing,
         }
     }
@@ -54,6 +63,8 @@ impl From<v1::UpdateServerRequest> for Change {
             definition: request.definition,
             secrets: Secrets { values: request.secrets.into_iter().collect() },
             remove_secrets: request.remove_secrets,
+            document: request.openapi_document,
+            rest: None,
             expected,
         }
     }
@@ -141,6 +152,9 @@ impl Plan {
         };
         tx.put(tenant, &key, &server).await?;
         tx.put(tenant, &key, &self.secrets).await?;
+        if let Some(rows) = &self.rest {
+            rows.put(tx, tenant, &key).await?;
+        }
         Ok(server)
     }
 }
@@ -169,14 +183,15 @@ pub async fn get(tx: &Transaction, tenant: TenantId, name: &str) -> Result<Optio
     Ok(tx.get(tenant, &key).await?)
 }
 
-/// Deletes a server's definition and secrets. Returns whether it had a definition.
+/// Deletes a server's definition, secrets and document. Returns whether it had a definition.
 ///
 /// # Errors
 /// [`Error::Store`].
 pub async fn delete(tx: &Transaction, tenant: TenantId, name: &str) -> Result<bool, Error> {
     let key = key(tx, tenant, name).await?;
-    if tx.get::<Server>(tenant, &key).await?.is_none() {
-        return Ok(false);
+    let Some(server) = tx.get::<Server>(tenant, &key).await? else { return Ok(false) };
+    if server.is_rest() {
+        rest::delete(tx, tenant, &key).await?;
     }
     tx.delete::<Server>(tenant, &key).await?;
     tx.delete::<Secrets>(tenant, &key).await?;

@@ -9,7 +9,7 @@ use prost::Message;
 use crate::{
     Error,
     error::invalid,
-    oauth, program, remote,
+    oauth, program, remote, rest,
     secret_text::{is_secret, placeholders},
     secrets::Secrets,
 };
@@ -43,7 +43,12 @@ pub fn check_name(name: &str) -> Result<(), Error> {
 #[must_use]
 pub fn normalised(mut definition: v1::ServerDefinition) -> v1::ServerDefinition {
     if definition.isolation == i32::from(v1::ServerIsolation::Unspecified) {
-        definition.set_isolation(v1::ServerIsolation::User);
+        let is_rest = rest::openapi_of(&definition).is_some();
+        definition.set_isolation(if is_rest {
+            v1::ServerIsolation::Shared
+        } else {
+            v1::ServerIsolation::User
+        });
     }
     for request in &mut definition.may_ask {
         request.make_ascii_lowercase();
@@ -62,6 +67,7 @@ pub(crate) fn check(name: &str, definition: &v1::ServerDefinition, secrets: &Sec
     check_sizes(definition, secrets)?;
     check_settings(definition)?;
     oauth::check(definition, secrets)?;
+    rest::check(definition)?;
     match (&definition.remote, &definition.program) {
         (Some(_), Some(_)) => {
             return invalid("a server has either a URL or a command", "add two servers, or leave one out");

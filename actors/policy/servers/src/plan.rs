@@ -1,6 +1,6 @@
 //! Works out what a change makes of a server, and which of its secrets it keeps. No I/O.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::Arc};
 
 use aesp_proto::{TenantId, v1};
 use aesp_storage::{Blind, Kind, Transaction};
@@ -10,6 +10,7 @@ use crate::{
     Change, Error, Server, definition,
     error::invalid,
     oauth, program,
+    rest::{self, Rows},
     secret_text::{is_secret_name, placeholders},
     secrets::Secrets,
 };
@@ -22,6 +23,8 @@ pub struct Plan {
     pub before: Option<Server>,
     pub(crate) definition: v1::ServerDefinition,
     pub(crate) secrets: Secrets,
+    /// A REST API's new document and operations.
+    pub(crate) rest: Option<Arc<Rows>>,
     /// The names of the secrets that are new or get another value.
     pub secrets_set: Vec<String>,
     /// The names of those that are removed, on request or because the server moves.
@@ -36,6 +39,7 @@ impl Plan {
         if let Some(old) = old {
             check_stays_in_file(&change.name, old, &definition)?;
         }
+        rest::check_change(change, old, &definition)?;
         let given = given_secrets(change, &definition, stored);
         let mut secrets = without_removed(change, &definition, stored, &given)?;
         if let Some(old) = old {
@@ -50,7 +54,16 @@ impl Plan {
         let set = secrets.values.iter().filter(|(name, value)| stored.values.get(*name) != Some(*value));
         let secrets_set = set.map(|(name, _)| name.clone()).collect();
         let secrets_removed = stored.values.keys().filter(|name| !secrets.has(name)).cloned().collect();
-        Ok(Self { name: change.name.clone(), before, definition, secrets, secrets_set, secrets_removed })
+        let rest = change.rest.clone();
+        Ok(Self {
+            name: change.name.clone(),
+            before,
+            definition,
+            secrets,
+            rest,
+            secrets_set,
+            secrets_removed,
+        })
     }
 
     /// Returns the definition that the server gets.
@@ -63,7 +76,8 @@ impl Plan {
     #[must_use]
     pub fn unchanged(&self) -> Option<&Server> {
         let same_secrets = self.secrets_set.is_empty() && self.secrets_removed.is_empty();
-        self.before.as_ref().filter(|before| same_secrets && before.definition == self.definition)
+        let same_rows = same_secrets && self.rest.is_none();
+        self.before.as_ref().filter(|before| same_rows && before.definition == self.definition)
     }
 
     /// Returns whether the change ends the connections that people have at the server.

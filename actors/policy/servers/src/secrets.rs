@@ -7,7 +7,7 @@ use aesp_storage::{Blind, Kind, Row, Transaction};
 use serde::{Deserialize, Serialize};
 use zeroize::{Zeroize, Zeroizing};
 
-use crate::{CLIENT_SECRET, PRIVATE_KEY, Server, oauth::is_client_secret, server::key};
+use crate::{CLIENT_SECRET, PRIVATE_KEY, Server, oauth::is_client_secret, rest, server::key};
 
 /// The values by name. Sealed under the tenant's key, as all rows are.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,12 +63,14 @@ pub async fn assignment(
     let mut secrets = tx.get::<Secrets>(tenant, &key).await?.unwrap_or_default();
     secrets.remove_if(is_client_secret);
     let prefix = Some(server.prefix());
+    let operations = if server.is_rest() { rest::operations(tx, tenant, &key).await? } else { Vec::new() };
     Ok(Some(v1::ServerAssignment {
         name: server.name,
         revision: server.revision,
         restart_revision: server.restart_revision,
         definition: Some(v1::ServerDefinition { prefix, ..server.definition }),
         secrets: secrets.values.clone().into_iter().collect(),
+        operations,
     }))
 }
 

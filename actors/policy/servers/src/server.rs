@@ -91,6 +91,12 @@ impl Server {
         self.definition.remote.is_some()
     }
 
+    /// Returns whether it is a REST API, and so also remote.
+    #[must_use]
+    pub fn is_rest(&self) -> bool {
+        crate::openapi_of(&self.definition).is_some()
+    }
+
     /// Returns how it is reached, if the Host knows its URL.
     #[must_use]
     pub fn remote(&self) -> Option<&v1::RemoteServer> {

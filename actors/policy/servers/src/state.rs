@@ -72,8 +72,16 @@ fn no_bridge(tenant: TenantId, name: &str, server: Option<&Server>) -> String {
     let mut labels: Vec<String> = server.labels().map(|(label, value)| format!("{label}={value}")).collect();
     labels.sort();
     let why = if !labels.is_empty() {
-        let programs = if server.is_program() { " and runs programs" } else { "" };
-        format!("no connected bridge has the labels {}{programs}", labels.join(", "))
+        let ability = if server.is_program() {
+            " and runs programs"
+        } else if server.is_rest() {
+            " and runs REST APIs, which a bridge of an earlier release doesn't"
+        } else {
+            ""
+        };
+        format!("no connected bridge has the labels {}{ability}", labels.join(", "))
+    } else if server.is_rest() {
+        "no bridge has taken it up yet; a bridge of an earlier release runs no REST APIs".to_owned()
     } else if server.is_program() {
         "a node runs no programs, and no connected bridge does".to_owned()
     } else {

@@ -1,4 +1,5 @@
 mod oauth;
+mod rest;
 
 use std::collections::HashMap;
 

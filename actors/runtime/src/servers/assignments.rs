@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use aesp_proto::v1::{AssignedServerNames, ServerAssignments};
 
-/// How many definitions are read and sent at once. With the largest ones they fit a frame of 4 MiB.
+/// How many definitions are read and sent at once. With the largest REST APIs they fit a frame of 18 MiB.
 const BATCH: usize = 7;
 
 #[derive(Debug, Default)]

@@ -160,6 +160,7 @@ impl<R> State<R> {
         let registration = Arc::clone(&basis.registration);
         let declines_programs = self.terms.as_ref().is_some_and(Terms::declines_programs);
         let has_connections = self.terms.as_ref().is_some_and(Terms::has_connections);
+        let has_openapi = self.terms.as_ref().is_some_and(Terms::has_openapi);
         let mut wanted = BTreeMap::new();
         let mut in_files = Vec::new();
         for server in self.servers.outlines.values() {
@@ -171,6 +172,7 @@ impl<R> State<R> {
             } else if !server.is_for(&registration)
                 || (declines_programs && server.kind == ServerKind::Program)
                 || (server.has_oauth && !has_connections)
+                || (server.kind == ServerKind::Rest && !has_openapi)
             {
                 continue;
             }

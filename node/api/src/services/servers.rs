@@ -113,6 +113,18 @@ impl ServerService for Servers {
         Ok(Response::new(v1::GetServerLogsResponse { statuses: found? }))
     }
 
+    async fn get_server_document(
+        &self,
+        request: Request<v1::GetServerDocumentRequest>,
+    ) -> Result<Response<v1::GetServerDocumentResponse>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let name = entry.message.name;
+        let found = self.document(granted.tenant(), &name).boxed().await;
+        self.base.was_read(&granted, resource(&name), found.as_ref().err().map(Error::code)).await?;
+        Ok(Response::new(v1::GetServerDocumentResponse { openapi_document: found? }))
+    }
+
     async fn delete_server(
         &self,
         request: Request<v1::DeleteServerRequest>,

@@ -1,10 +1,12 @@
-//! The definitions of MCP servers. Their secrets stay in the Host.
+//! The definitions of MCP servers and REST APIs. Their secrets stay in the Host.
 
+mod documents;
 mod selection;
 
 use std::collections::BTreeMap;
 
 use aesp_node_command::{failure::Failure, file, page, render};
+use aesp_openapi_server::compress_document;
 use aesp_policy::{NameKind, Reference};
 use aesp_proto::{Error, v1};
 use serde_json::Value;
@@ -21,9 +23,17 @@ const FILE: &str = "servers.toml";
 const ISOLATION: &str = "SERVER_ISOLATION_";
 const GRANT: &str = "OAUTH_GRANT_";
 /// Fields that mean something else when they are empty than when they are absent.
-const KEPT_EMPTY: [&str; 4] = ["prefix", "files", "network", "oauth"];
+const KEPT_EMPTY: [&str; 5] = ["prefix", "files", "network", "oauth", "openapi"];
 
 pub(crate) struct Servers;
+
+/// A server that has a definition.
+#[derive(Clone)]
+pub(crate) struct Defined {
+    server: v1::Server,
+    /// A REST API's OpenAPI document.
+    document: Option<String>,
+}
 
 /// Returns the tenant's servers, also those that have no definition.
 async fn list(tenant: &Tenant) -> Result<Vec<v1::Server>, Failure> {
@@ -81,7 +91,9 @@ fn table(definition: &v1::ServerDefinition) -> Value {
     if let Some(Value::String(grant)) = table.pointer_mut("/remote/oauth/grant") {
         *grant = grant.trim_start_matches(GRANT).to_lowercase();
     }
-    for message in ["/program/files", "/program/network", "/program", "/remote/oauth", "/remote", ""] {
+    for message in
+        ["/program/files", "/program/network", "/program", "/remote/oauth", "/remote/openapi", "/remote", ""]
+    {
         if let Some(Value::Object(fields)) = table.pointer_mut(message) {
             fields.retain(|name, field| {
                 !field.is_null() && (KEPT_EMPTY.contains(&name.as_str()) || !render::is_default(field))
@@ -90,6 +102,10 @@ fn table(definition: &v1::ServerDefinition) -> Value {
     }
     table.sort_all_objects();
     table
+}
+
+fn text(server: &v1::Server) -> String {
+    to_toml(&BTreeMap::from([(&server.name, table(&server.definition.clone().unwrap_or_default()))]))
 }
 
 /// Refuses to remove a server whose contracts the files still have, since its removal would retire them.
@@ -142,23 +158,25 @@ fn missing_client_secret(tenant: &Tenant, server: &v1::Server) -> Option<String>
 }
 
 impl Kind for Servers {
-    type Object = v1::Server;
+    type Object = Defined;
 
     fn name(&self) -> &'static str {
         "server"
     }
 
     fn entries(&self) -> &'static [&'static str] {
-        &[FILE]
+        &[FILE, documents::FOLDER]
     }
 
-    async fn fetch(&self, tenant: &Tenant) -> Result<Vec<v1::Server>, Failure> {
-        let mut servers = list(tenant).await?;
-        servers.retain(|server| server.definition.is_some());
-        Ok(servers)
+    async fn fetch(&self, tenant: &Tenant) -> Result<Vec<Defined>, Failure> {
+        let mut all = Vec::new();
+        for server in list(tenant).await?.into_iter().filter(|server| server.definition.is_some()) {
+            all.push(documents::fetch(tenant, server).await?);
+        }
+        Ok(all)
     }
 
-    async fn read(&self, tenant: &Tenant, folder: &Folder) -> Result<Vec<v1::Server>, Failure> {
+    async fn read(&self, tenant: &Tenant, folder: &Folder) -> Result<Vec<Defined>, Failure> {
         let mut servers = Vec::new();
         for (name, table) in folder.toml::<BTreeMap<String, Value>>(FILE)? {
             let read = definition(table).map_err(|failure| failure.about(format!("{FILE}: {name}")))?;
@@ -168,33 +186,33 @@ impl Kind for Servers {
         if folder.prunes {
             check_removals(tenant, folder, &servers).await?;
         }
-        Ok(servers)
+        documents::read(folder, servers)
     }
 
-    fn defines(&self, server: &v1::Server) -> Vec<Reference> {
-        vec![Reference::new(NameKind::Tag, &aesp_servers::tag(&server.name))]
+    fn defines(&self, defined: &Defined) -> Vec<Reference> {
+        vec![Reference::new(NameKind::Tag, &aesp_servers::tag(&defined.server.name))]
     }
 
-    fn key(&self, server: &v1::Server) -> String {
-        server.name.clone()
+    fn key(&self, defined: &Defined) -> String {
+        defined.server.name.clone()
     }
 
-    fn text(&self, server: &v1::Server) -> String {
-        to_toml(&BTreeMap::from([(&server.name, table(&server.definition.clone().unwrap_or_default()))]))
+    fn text(&self, defined: &Defined) -> String {
+        text(&defined.server)
     }
 
-    fn files(&self, all: &[v1::Server]) -> Files {
-        let texts: Vec<_> = all.iter().map(|server| self.text(server)).collect();
-        vec![(FILE.to_owned(), texts.join("\n"))]
+    fn files(&self, all: &[Defined]) -> Files {
+        let texts: Vec<_> =
+            all.iter().map(|one| text(&documents::without_digest(one.server.clone()))).collect();
+        let mut files = vec![(FILE.to_owned(), texts.join("\n"))];
+        files.extend(all.iter().filter_map(documents::file_of));
+        files
     }
 
-    async fn check(
-        &self,
-        tenant: &Tenant,
-        wanted: &v1::Server,
-        held: Option<&v1::Server>,
-    ) -> Result<(), Failure> {
-        let Some(held) = held else {
+    async fn check(&self, tenant: &Tenant, wanted: &Defined, held: Option<&Defined>) -> Result<(), Failure> {
+        let has_other_document = held.is_some_and(|held| held.document != wanted.document);
+        let wanted = &wanted.server;
+        let Some(Defined { server: held, .. }) = held else {
             tenant.warnings.borrow_mut().extend(missing_client_secret(tenant, wanted));
             return Ok(());
         };
@@ -206,30 +224,47 @@ impl Kind for Servers {
         if !dropped.is_empty() {
             warnings.push(format!("{change} will drop its secrets {}", dropped.join(", ")));
         }
+        if has_other_document {
+            let upgrade = format!("aesp server upgrade {}", held.name);
+            warnings
+                .push(format!("{change} stops the tools that its new document changes, until: {upgrade}"));
+        }
         if aesp_servers::ends_connections(old, new) {
             warnings.push(format!("{change} ends its connections: everybody has to connect again"));
         }
         Ok(())
     }
 
-    async fn put(
-        &self,
-        tenant: &Tenant,
-        wanted: v1::Server,
-        held: Option<v1::Server>,
-    ) -> Result<(), Failure> {
+    async fn put(&self, tenant: &Tenant, wanted: Defined, held: Option<Defined>) -> Result<(), Failure> {
         let mut servers = tenant.client.servers();
         let tenant_id = tenant.id.clone();
-        let v1::Server { name, definition, .. } = wanted;
-        let Some(held) = held else {
-            let request = v1::CreateServerRequest { tenant_id, name, definition, ..Default::default() };
+        let v1::Server { name, definition, .. } = wanted.server;
+        let is_stored = held.as_ref().is_some_and(|held| held.document == wanted.document);
+        let openapi_document = match &wanted.document {
+            Some(text) if !is_stored => compress_document(text)?,
+            _ => Vec::new(),
+        };
+        let Some(Defined { server: held, .. }) = held else {
+            let request = v1::CreateServerRequest {
+                tenant_id,
+                name,
+                definition,
+                openapi_document,
+                ..Default::default()
+            };
             let stored = servers.create_server(request).await?.into_inner();
             selection::warn_of_unknown(tenant, &stored, None).await;
             return Ok(());
         };
         let expected_revision = held.revision;
-        let request =
-            v1::UpdateServerRequest { tenant_id, name, definition, expected_revision, ..Default::default() };
+        let request = v1::UpdateServerRequest {
+            tenant_id,
+            name,
+            definition,
+            openapi_document,
+            expected_revision,
+            ..Default::default()
+        };
         let stored = servers.update_server(request).await?.into_inner();
         selection::warn_of_unknown(tenant, &stored, held.definition.as_ref()).await;
         let mut dropped = held.secret_names;
@@ -244,8 +279,8 @@ impl Kind for Servers {
         Ok(())
     }
 
-    async fn remove(&self, tenant: &Tenant, held: v1::Server) -> Result<(), Failure> {
-        let request = v1::DeleteServerRequest { tenant_id: tenant.id.clone(), name: held.name };
+    async fn remove(&self, tenant: &Tenant, held: Defined) -> Result<(), Failure> {
+        let request = v1::DeleteServerRequest { tenant_id: tenant.id.clone(), name: held.server.name };
         tenant.client.servers().delete_server(request).await?;
         Ok(())
     }
@@ -288,6 +323,13 @@ mod tests {
         let oauth = own.remote.unwrap().oauth.unwrap();
         assert_eq!(oauth.grant(), v1::OauthGrant::ClientCredentials);
         assert_eq!(oauth.scopes, ["a", "b"]);
+    }
+
+    #[test]
+    fn a_rest_api_without_a_choice_of_operations_stays_one() {
+        let all = read("[remote]\nurl = \"https://shop.example\"\nopenapi = {}").unwrap();
+        assert!(aesp_servers::openapi_of(&all).is_some() && all.isolation() == v1::ServerIsolation::Shared);
+        assert_eq!(read(&to_toml(&table(&all))).unwrap(), all);
     }
 
     #[test]

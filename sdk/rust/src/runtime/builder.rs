@@ -166,6 +166,13 @@ impl RuntimeBuilder {
         self
     }
 
+    /// Has a bridge get the [servers](Self::servers) that are REST APIs too.
+    #[must_use]
+    pub fn rest_apis(mut self) -> Self {
+        self.announcement.optional_features.push("openapi".to_owned());
+        self
+    }
+
     /// Has a bridge run servers that want OAuth tokens. It offers each as one tool ([`Tool::name_for_server`]), whose calls have a
     /// [`CallContext::token`]. `listings` gets the Host's requests to list such a server's tools.
     #[must_use]

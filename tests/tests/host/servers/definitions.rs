@@ -34,6 +34,7 @@ fn wiki(tenant_id: &str, secret: &str) -> v1::CreateServerRequest {
         name: "wiki".into(),
         definition: Some(remote("mcp")),
         secrets: authorization(secret),
+        ..Default::default()
     }
 }
 

@@ -16,6 +16,18 @@ fn a_change_to_one_of_many_servers_sends_only_that_one() {
 }
 
 #[test]
+fn only_a_bridge_that_runs_rest_apis_gets_one() {
+    let servers =
+        vec![server("shop", 1, ServerKind::Rest, None), server("wiki", 1, ServerKind::Remote, None)];
+    let mut earlier = Bench::with_features(bridge(None), servers.clone(), &["servers"]);
+    earlier.answer_reads();
+    assert_eq!(earlier.sent, ["wiki"]);
+    let mut current = Bench::with_features(bridge(None), servers, &["servers", "openapi"]);
+    current.answer_reads();
+    assert_eq!(current.sent, ["shop", "wiki"]);
+}
+
+#[test]
 fn what_was_read_before_a_revocation_is_not_sent() {
     let changes: [fn(&mut Inner); 6] = [
         |inner| inner.registration = None,

@@ -28,6 +28,8 @@ impl Servers {
         let tenant = granted.tenant();
         let now = self.base.clock.now();
         let resource = resource(change.name());
+        let change = Box::pin(self.base.server_tools.with_operations(tenant, change)).await;
+        let change = self.base.checked(granted, &resource, change).await?;
         let known = self.base.views.get(tenant).await?.servers.clone();
         let asked = Arc::new(Asked { tenant, change, known });
         let to_approve = Arc::clone(&asked);
@@ -109,8 +111,10 @@ fn fields(plan: &Plan) -> Fields {
     let grant = oauth.map(|oauth| oauth.grant().as_str_name().trim_start_matches("OAUTH_GRANT_"));
     let provider = oauth
         .and_then(|oauth| [&oauth.token_endpoint, &oauth.issuer].into_iter().find(|url| !url.is_empty()));
+    let document = aesp_servers::openapi_of(definition).map(|openapi| openapi.document_digest.clone());
     let all = [
         ("url", url.unwrap_or_default()),
+        ("openapi_document", document.unwrap_or_default()),
         ("program", program.cloned().unwrap_or_default()),
         ("isolation", isolation.to_ascii_lowercase()),
         ("oauth", grant.unwrap_or_default().to_ascii_lowercase()),

@@ -27,7 +27,7 @@ impl Servers {
     ) -> Result<UpgradeServerResponse, Error> {
         let tenant = granted.tenant();
         let server = self.base.views.get(tenant).await?.servers.get(&asked.name).cloned();
-        let Some(server) = server.filter(|server| server.oauth().is_some()) else {
+        let Some(server) = server.filter(|server| server.oauth().is_some() && !server.is_rest()) else {
             let statuses = self.runtimes.statuses_of_server(tenant, &asked.name).await;
             return self.catalog.upgrade_server(&granted, asked, statuses).boxed().await;
         };

@@ -77,6 +77,11 @@ impl Servers {
         Ok(statuses)
     }
 
+    /// Returns a REST API's compressed document; nothing for another server.
+    pub(super) async fn document(&self, tenant: TenantId, name: &str) -> Result<Vec<u8>, Error> {
+        Ok(self.base.store.run_borrowing(|tx| Box::pin(aesp_servers::document(tx, tenant, name))).await?)
+    }
+
     /// Returns whether a draft or a contract in service has the server's tag.
     pub(super) async fn is_tagged(&self, tenant: TenantId, name: &str) -> Result<bool, Error> {
         Ok(!self.base.server_tools.contracts(tenant, name).await?.is_empty())

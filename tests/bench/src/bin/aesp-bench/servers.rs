@@ -145,7 +145,7 @@ impl Stage {
             tenant_id: self.tenant(),
             name: name(number),
             definition: Some(v1::ServerDefinition { remote, labels: labels(), ..Default::default() }),
-            secrets: HashMap::new(),
+            ..Default::default()
         };
         let mut servers = self.world.administrator.servers();
         self.serves(&servers.create_server(request).await?.into_inner()).await?;

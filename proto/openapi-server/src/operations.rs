@@ -1,0 +1,83 @@
+//! The chosen operations of a document.
+
+use aesp_openapi::{Document, Operation, Selection, Skipped};
+use aesp_proto::{Error, v1};
+use serde::{Deserialize, Serialize};
+
+use crate::compression::{compress, decompress};
+
+const MAX_BYTES: usize = 32 << 20;
+const MAX_PACKED_BYTES: usize = 2 << 20;
+const CHOOSE_FEWER: &str =
+    "choose fewer with --tag, --path or --operation, and add the others as a second server";
+
+/// What the Host stores of a document, and sends to bridges.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Operations {
+    pub(crate) operations: Vec<Operation>,
+    pub(crate) skipped: Vec<Skipped>,
+}
+
+impl Operations {
+    /// Reads the chosen operations. Those that are among the `earlier` ones keep their names. Not for an async thread.
+    ///
+    /// # Errors
+    /// `INVALID_REQUEST` if the text is no OpenAPI document, or an entry of the choice matches nothing.
+    pub fn draft(document: &str, choice: &v1::ServerOpenapi, earlier: &Self) -> Result<Self, Error> {
+        let selection = Selection {
+            tags: choice.tags.clone(),
+            methods: choice.methods.clone(),
+            paths: choice.paths.clone(),
+            ids: choice.operations.clone(),
+        };
+        let drafted = Document::parse(document.as_bytes()).and_then(|document| document.draft(&selection));
+        let mut draft = drafted.map_err(|error| Error::invalid(error.to_string()))?;
+        draft.keep_names(&earlier.operations);
+        Ok(Self { operations: draft.operations, skipped: draft.skipped })
+    }
+
+    /// Returns the base URLs that a server's URL stands for: the document's, unless every operation has its own. One may be relative.
+    #[must_use]
+    pub fn base_urls(&self) -> &[String] {
+        let usual = self.operations.iter().find(|operation| !operation.has_own_base_urls);
+        usual.or(self.operations.first()).map(|operation| operation.base_urls.as_slice()).unwrap_or_default()
+    }
+
+    /// Describes the credential that the first operation which needs one asks for.
+    #[must_use]
+    pub fn wanted_credential(&self) -> Option<String> {
+        let mut ways = self.operations.iter().map(|operation| &operation.security);
+        let ways = ways.find(|ways| !ways.is_empty() && !ways.iter().any(Vec::is_empty))?;
+        ways.first()?.first().map(ToString::to_string)
+    }
+
+    /// Returns them as compressed JSON. Not for an async thread.
+    ///
+    /// # Errors
+    /// `INVALID_REQUEST` if they are too large to be stored.
+    pub fn pack(&self) -> Result<Vec<u8>, Error> {
+        let json = serde_json::to_vec(self).map_err(Error::internal)?;
+        let packed = compress(&json);
+        if json.len() > MAX_BYTES || packed.len() > MAX_PACKED_BYTES {
+            return Err(too_large(self.operations.len()));
+        }
+        Ok(packed)
+    }
+
+    /// Reads what [`pack`](Self::pack) wrote. Not for an async thread.
+    ///
+    /// # Errors
+    /// `INVALID_REQUEST` for anything else, such as a parameter style of a later release.
+    pub fn unpack(packed: &[u8]) -> Result<Self, Error> {
+        let unreadable = |cause: String| {
+            Error::invalid(format!("this release can't read the REST API's operations: {cause}"))
+        };
+        let json = decompress(packed, MAX_BYTES).map_err(|error| unreadable(error.to_string()))?;
+        serde_json::from_slice(&json).map_err(|error| unreadable(error.to_string()))
+    }
+}
+
+pub(crate) fn too_large(operations: usize) -> Error {
+    Error::invalid(format!("the {operations} chosen operations are too large for one server"))
+        .remedy(CHOOSE_FEWER)
+}

@@ -1,0 +1,112 @@
+use aesp_mcp::{fingerprint_of, listed, shape_of};
+use aesp_proto::v1;
+use serde_json::{Value, json};
+
+use super::*;
+
+const URL: &str = "https://shop.example/v1";
+
+fn document() -> Value {
+    let parameter =
+        |name: &str, place: &str| json!({"name": name, "in": place, "schema": {"type": "string"}});
+    let parameters =
+        [parameter("text", "query"), parameter("version", "query"), parameter("X-Team", "header")];
+    json!({
+        "openapi": "3.0.3",
+        "info": {"title": "Shop", "version": "1"},
+        "servers": [{"url": URL}],
+        "security": [{"key": []}],
+        "components": {"securitySchemes": {"key": {"type": "apiKey", "in": "query", "name": "api_key"}}},
+        "paths": {
+            "/orders": {"get": {"operationId": "find", "parameters": parameters}},
+            "/reports": {"get": {"operationId": "report", "servers": [{"url": "/v2"}]}},
+            "/uploads": {"post": {"operationId": "upload", "servers": [{"url": "https://files.example"}]}},
+        },
+    })
+}
+
+fn definition(url: &str) -> v1::ServerDefinition {
+    let remote = v1::RemoteServer { url: url.into(), ..Default::default() };
+    v1::ServerDefinition { remote: Some(remote), ..Default::default() }
+}
+
+fn operations(document: &Value, ids: &[&str]) -> Operations {
+    let choice =
+        v1::ServerOpenapi { operations: ids.iter().map(|&id| id.into()).collect(), ..Default::default() };
+    let drafted = Operations::draft(&document.to_string(), &choice, &Operations::default()).unwrap();
+    Operations::unpack(&drafted.pack().unwrap()).unwrap()
+}
+
+fn api(document: &Value, url: &str) -> Api {
+    Api::new(operations(document, &[]), &Access::new(&definition(url), [])).unwrap()
+}
+
+fn route<'a>(api: &'a Api, name: &str) -> &'a Route {
+    api.routes.iter().find(|route| route.operation.name == name).unwrap()
+}
+
+/// Returns the fingerprint and the shape of the tool `find`.
+fn pins(document: &Value, url: &str) -> [String; 2] {
+    let list = api(document, url).list();
+    let found = listed(&list, "").into_iter().find(|tool| tool.name == "find").unwrap();
+    [fingerprint_of(&found), shape_of(&found)]
+}
+
+#[test]
+fn both_pins_cover_the_method_the_path_the_base_url_and_where_arguments_go() {
+    let reviewed = pins(&document(), URL);
+    assert_eq!(pins(&document(), URL), reviewed);
+    let changed = |from: &str, to: &str| {
+        serde_json::from_str::<Value>(&document().to_string().replace(from, to)).unwrap()
+    };
+    for other in [
+        pins(&document(), "https://other.example/v1"),
+        pins(&document(), "https://shop.example/v3"),
+        pins(&changed("/orders", "/refunds"), URL),
+        pins(&changed("\"get\"", "\"head\""), URL),
+        pins(&changed("\"header\"", "\"cookie\""), URL),
+        pins(&changed("\"string\"", "\"integer\""), URL),
+    ] {
+        assert!(other[0] != reviewed[0] && other[1] != reviewed[1]);
+    }
+}
+
+#[test]
+fn an_operation_is_served_only_at_the_servers_origin() {
+    let api = api(&document(), "https://staging.example/api");
+    assert_eq!(route(&api, "find").base_path, None);
+    assert_eq!(route(&api, "report").base_path.as_deref(), Some("/v2"));
+    let [skipped] = api.skipped.as_slice() else { panic!("{:?}", api.skipped) };
+    assert!(skipped.name == "upload" && skipped.reason.contains("files.example"), "{skipped:?}");
+
+    let alone = operations(&document(), &["upload"]);
+    assert_eq!(alone.base_urls(), ["https://files.example"]);
+    let second = Api::new(alone, &Access::new(&definition("https://files.example"), [])).unwrap();
+    assert_eq!(second.routes.len(), 1);
+}
+
+#[test]
+fn what_the_definition_supplies_is_no_argument() {
+    let secrets = ["API_KEY".to_owned(), "x-team".to_owned(), "V".to_owned()];
+    let access = Access::new(&definition("https://shop.example/v1?version=${V}"), &secrets);
+    let api = Api::new(operations(&document(), &[]), &access).unwrap();
+    let names: Vec<_> =
+        route(&api, "find").operation.parameters.iter().map(|one| one.name.as_str()).collect();
+    assert_eq!(names, ["text"]);
+    assert_eq!(Vec::from_iter(api.keys), [("API_KEY".to_owned(), Key::Query("api_key".to_owned()))]);
+}
+
+#[test]
+fn a_document_is_the_same_plain_and_compressed() {
+    let text = document().to_string();
+    assert_eq!(document_text(&compress_document(&text).unwrap()).unwrap(), text);
+    assert_eq!(document_text(format!("\u{feff}{text}").as_bytes()).unwrap(), text);
+    assert!(document_text(b"\x1f\x8b damaged").is_err());
+}
+
+#[test]
+fn decompression_stops_at_its_limit() {
+    let zeros = compression::compress(&[0; 1_001]);
+    assert_eq!(compression::decompress(&zeros, 1_001).unwrap().len(), 1_001);
+    assert!(compression::decompress(&zeros, 1_000).is_err());
+}
