@@ -7,9 +7,13 @@ It speaks on standard input and output. With the argument `--http` it listens on
 There, `/oauth/mcp` wants a token of the provider at the same address. A code is `ACCOUNT SCOPE...`, which the test makes up in place of a
 login. Each call records its token's account, and a call whose text is in `REJECTIONS` may be rejected. A completion proposes the
 account. When a session of an account is closed, `ACCOUNT.closed` is created.
+
+`POST /api/orders` is the call `submit` of a REST API, with its arguments in the query. `/oauth/api/orders` wants a token.
 """
 
 import json
+import select
+import socket
 import sys
 import threading
 import uuid
@@ -99,6 +103,19 @@ def serve(request: dict[str, Any], cancelled: threading.Event, send: Send) -> No
     send({"id": request["id"], "result": result_of(request["method"], params)})
 
 
+class Disconnection(threading.Event):
+    """Cancels a request of the REST API when its client closes the connection."""
+
+    def __init__(self, connection: socket.socket) -> None:
+        """Watches a connection whose request has been read."""
+        super().__init__()
+        self.connection = connection
+
+    def wait(self, timeout: float | None = None) -> bool:
+        """Returns whether the client has left. It sends nothing else."""
+        return bool(select.select([self.connection], [], [], timeout)[0])
+
+
 def cancellation(session: str, request_id: int | str) -> threading.Event:
     """Returns the event that cancels a request. Over HTTP, a cancellation may overtake its request."""
     return cancellations.setdefault((session, request_id), threading.Event())
@@ -149,6 +166,9 @@ class Handler(BaseHTTPRequestHandler):
         if self.path == "/register":
             self.send_json(201, {**json.loads(body), "client_id": "host", "token_endpoint_auth_method": "none"})
             return
+        if "/api/orders?" in self.path:
+            self.submit()
+            return
         message = json.loads(body)
         if self.path == PROTECTED and not self.admit(message):
             return
@@ -160,6 +180,13 @@ class Handler(BaseHTTPRequestHandler):
         self.send_header("mcp-session-id", session)
         self.end_headers()
         receive(message, session, self.send_event)
+
+    def submit(self) -> None:
+        """Handles the REST API's operation."""
+        arguments = dict(parse_qsl(self.path.partition("?")[2]))
+        message = {"id": 0, "method": "tools/call", "params": {"name": "submit", "arguments": arguments}}
+        if not self.path.startswith("/oauth/") or self.admit(message):
+            serve(message, Disconnection(self.connection), self.send_text)
 
     def admit(self, message: dict[str, Any]) -> bool:
         """Notes the token's account in the message, or answers with a challenge."""
@@ -201,6 +228,13 @@ class Handler(BaseHTTPRequestHandler):
             self.send_header("www-authenticate", challenge)
         self.end_headers()
         self.wfile.write(json.dumps(body).encode())
+
+    def send_text(self, message: dict[str, Any]) -> None:
+        """Writes a result's text as a whole answer."""
+        self.send_response(200)
+        self.send_header("content-type", "text/plain")
+        self.end_headers()
+        self.wfile.write(message["result"]["content"][0]["text"].encode())
 
     def send_event(self, message: dict[str, Any]) -> None:
         """Writes one message to the request's stream."""

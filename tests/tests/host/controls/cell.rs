@@ -38,7 +38,11 @@ impl<'a> Cell<'a> {
             consent::give(&cell).await?;
         }
         if run.has(Control::Connection) {
-            server::connect(&cell.account.client(&run.cluster.nodes[0])?, &cell.customer).await?;
+            let client = cell.account.client(&run.cluster.nodes[0])?;
+            server::connect(&client, &cell.customer).await?;
+            if column.target == Target::RestOperation {
+                server::connect_to(&client, server::REST_API, &cell.customer).await?;
+            }
         }
         Ok(cell)
     }

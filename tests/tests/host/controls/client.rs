@@ -151,7 +151,7 @@ fn sdk_client(node: &Host, account: &Account) -> anyhow::Result<aesp_sdk::Client
 async fn over_mcp(client: &McpClient, name: &str, call: &Call) -> anyhow::Result<Answer> {
     let mut params = json!({ "name": name, "arguments": call.arguments() });
     let method = match call.kind {
-        Target::ReadOnlyTool | Target::UnannotatedTool => "tools/call",
+        Target::ReadOnlyTool | Target::UnannotatedTool | Target::RestOperation => "tools/call",
         Target::StreamingTool => {
             params["_meta"] = json!({ "progressToken": call.number });
             "tools/call"

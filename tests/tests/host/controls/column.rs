@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use super::server::{NAME, REST_API};
+
 /// How the client talks to the Host.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Endpoint {
@@ -23,6 +25,8 @@ pub(super) enum Target {
     StreamingTool,
     Resource,
     Prompt,
+    /// A `POST` of a REST API, which only a run with managed servers has.
+    RestOperation,
 }
 
 /// Which node the client is connected to.
@@ -42,6 +46,7 @@ pub(super) struct Column {
 }
 
 impl Target {
+    /// Those of the MCP server, which every run has.
     pub(super) const ALL: [Self; 5] =
         [Self::ReadOnlyTool, Self::UnannotatedTool, Self::StreamingTool, Self::Resource, Self::Prompt];
 
@@ -53,7 +58,13 @@ impl Target {
             Self::StreamingTool => "report",
             Self::Resource => "note",
             Self::Prompt => "letter",
+            Self::RestOperation => "submit",
         }
+    }
+
+    /// Returns the name of its server at the Host.
+    pub(super) fn server(self) -> &'static str {
+        if self == Self::RestOperation { REST_API } else { NAME }
     }
 }
 
@@ -75,6 +86,13 @@ impl Column {
         let nodes = [Node::Owner, Node::Other].into_iter().cycle().skip(shift);
         let column = |(target, node)| Self { endpoint: Endpoint::McpToolset, target, node };
         Target::ALL.into_iter().zip(nodes).map(column).collect()
+    }
+
+    /// Returns a REST API's column, on a path that depends on `shift`. Its calls differ from an MCP tool's only at the bridge.
+    pub(super) fn of_rest_api(shift: usize) -> Self {
+        let paths =
+            Vec::from_iter(Self::all().into_iter().filter(|column| column.target == Target::UnannotatedTool));
+        Self { target: Target::RestOperation, ..paths[shift % paths.len()] }
     }
 
     /// Returns one column for each target. Together they have every endpoint and node, in pairs that depend on `shift`.

@@ -100,13 +100,16 @@ impl<'a> Run<'a> {
         self.aesp(&arguments).await
     }
 
-    /// Adds the server, and reviews its drafts: they get the tags for consent.
+    /// Adds the MCP server and the REST API, and reviews their drafts: they get the tags for consent.
     async fn add_server(&self) -> anyhow::Result<()> {
         if self.has(Control::Connection) {
             self.server.add_with_oauth(&self.officer).await?;
         } else {
             self.aesp(&["server", "add", NAME, &self.server.url, "--prefix", ""]).await?;
         }
+        self.server.add_rest_api(&self.officer, self.has(Control::Connection)).await?;
+        let operation = Target::RestOperation.name();
+        self.tenant.role(operation, &[&format!("tool:{operation}")]).await?;
         let mut catalog = self.officer.catalog();
         let drafts =
             catalog.list_contracts(v1::ListContractsRequest::default()).await?.into_inner().contracts;
@@ -146,6 +149,9 @@ impl<'a> Run<'a> {
         } else {
             Column::sample(shift + usize::from(self.enabled == Enabled::Connected))
         };
+        if !self.enabled.is_imported() {
+            columns.push(Column::of_rest_api(shift + 3 * usize::from(self.enabled == Enabled::Connected)));
+        }
         if self.has_toolset() {
             columns.extend(Column::of_toolset(shift));
         }
@@ -153,11 +159,15 @@ impl<'a> Run<'a> {
     }
 
     pub(super) async fn wait_for_tools(&self) -> anyhow::Result<()> {
-        let account = self.tenant.account("probe", &[SENDER]).await?;
+        let mut roles = vec![SENDER];
+        if !self.enabled.is_imported() {
+            roles.push(Target::RestOperation.name());
+        }
+        let account = self.tenant.account("probe", &roles).await?;
         let session = account.client(&self.cluster.nodes[0])?.session(HOUR).await?;
         until("the bridge offers the tools", async || {
             let tools = session.list_tools().await?;
-            ensure!(tools.iter().any(|tool| tool.available), "{tools:?}");
+            ensure!(!tools.is_empty() && tools.iter().all(|tool| tool.available), "{tools:?}");
             Ok(())
         })
         .await

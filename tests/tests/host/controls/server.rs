@@ -7,6 +7,7 @@ use aesp_tests::{Host, Process, Tenant, platform};
 use anyhow::Context;
 use reqwest::Url;
 use serde::Deserialize;
+use serde_json::json;
 use tempfile::TempDir;
 use tokio::process::Command;
 
@@ -14,6 +15,8 @@ const PROGRAM: &str = concat!(env!("AESP_REPOSITORY"), "/tests/peers/mcp_recorde
 
 /// The server's name at the Host.
 pub(crate) const NAME: &str = "shop";
+/// The name of the REST API that it also serves.
+pub(crate) const REST_API: &str = "desk";
 /// A text that no control objects to.
 pub(super) const PLAIN: &str = "plain";
 /// The text of a call that the server answers only after [`Server::release`].
@@ -98,6 +101,34 @@ impl Server {
         Ok(())
     }
 
+    /// Adds the REST API, and makes a draft of its operation `submit`. With `has_oauth`, at the URL that wants a token.
+    pub(crate) async fn add_rest_api(&self, administrator: &Client, has_oauth: bool) -> anyhow::Result<()> {
+        let parameter = |name: &str| json!({ "name": name, "in": "query", "schema": { "type": "string" } });
+        let parameters = ["customer", "text", "to"].map(parameter);
+        let operation =
+            json!({ "operationId": "submit", "summary": "Submits an order.", "parameters": parameters });
+        let document = json!({ "openapi": "3.1.0", "paths": { "/orders": { "post": operation } } });
+        let remote = v1::RemoteServer {
+            url: self.url.replace("/mcp", if has_oauth { "/oauth/api" } else { "/api" }),
+            oauth: has_oauth.then(v1::ServerOauth::default),
+            openapi: Some(v1::ServerOpenapi::default()),
+            ..Default::default()
+        };
+        let definition =
+            v1::ServerDefinition { remote: Some(remote), prefix: Some(String::new()), ..Default::default() };
+        let request = v1::CreateServerRequest {
+            name: REST_API.into(),
+            definition: Some(definition),
+            openapi_document: document.to_string().into_bytes(),
+            ..Default::default()
+        };
+        administrator.servers().create_server(request).await?;
+        let request =
+            v1::UpgradeServerRequest { name: REST_API.into(), drafts_only: true, ..Default::default() };
+        administrator.servers().upgrade_server(request).await?;
+        Ok(())
+    }
+
     /// Returns the calls about a customer, oldest first.
     pub(crate) fn received(&self, customer: &str) -> anyhow::Result<Vec<Received>> {
         let calls = match fs::read_to_string(self.file(customer, "calls")) {
@@ -134,7 +165,16 @@ pub(super) fn note_uri(customer: &str, text: &str) -> String {
 
 /// Connects the client's principal as this account at the server.
 pub(crate) async fn connect(client: &Client, account: &str) -> anyhow::Result<v1::Connection> {
-    let request = v1::OpenConnectionRequest { server: NAME.into(), ..Default::default() };
+    connect_to(client, NAME, account).await
+}
+
+/// As [`connect`], at the server of this name.
+pub(crate) async fn connect_to(
+    client: &Client,
+    server: &str,
+    account: &str,
+) -> anyhow::Result<v1::Connection> {
+    let request = v1::OpenConnectionRequest { server: server.into(), ..Default::default() };
     let link = client.connections().open_connection(request).await?.into_inner().url;
     follow_link(client, &link, account).await
 }

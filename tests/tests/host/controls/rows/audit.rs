@@ -26,7 +26,7 @@ pub(in crate::controls) async fn check(cell: &Cell<'_>) -> anyhow::Result<()> {
         let text = format!("{event:?}");
         ensure!(!ADDRESSES.iter().any(|address| text.contains(address)), "the event has an address: {text}");
     }
-    if cell.column.target == Target::UnannotatedTool {
+    if matches!(cell.column.target, Target::UnannotatedTool | Target::RestOperation) {
         only_event(cell, "tool.intent", Outcome::Success).await?;
     }
 

@@ -10,18 +10,19 @@ use super::audit::only_event;
 use crate::controls::{
     cell::Cell,
     column::{Node, Target},
-    server::{NAME, PLAIN, SLOW, follow_link},
+    server::{PLAIN, SLOW, follow_link},
 };
 
 pub(in crate::controls) async fn check(cell: &Cell<'_>) -> anyhow::Result<()> {
     let client = cell.account.client(&cell.run.cluster.nodes[2])?;
     let delete = async {
-        let request = DeleteConnectionRequest { server: NAME.into(), ..Default::default() };
+        let request =
+            DeleteConnectionRequest { server: cell.column.target.server().into(), ..Default::default() };
         client.connections().delete_connection(request).await?;
         Ok(())
     };
     let expected = match (cell.column.target, cell.column.node) {
-        (Target::UnannotatedTool, _) => ErrorCode::OutcomeUnknown,
+        (Target::UnannotatedTool | Target::RestOperation, _) => ErrorCode::OutcomeUnknown,
         (_, Node::Owner) | (Target::StreamingTool, _) => ErrorCode::InsufficientPermissions,
         // A node that forwards asks the owner again once permissions have changed.
         (_, Node::Other) => ErrorCode::ConnectionRequired,

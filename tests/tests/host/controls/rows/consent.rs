@@ -33,9 +33,11 @@ pub(in crate::controls) async fn check(cell: &Cell<'_>) -> anyhow::Result<()> {
     cell.passes(&cell.call(PLAIN)).await?;
     let subject = match cell.column.target {
         Target::Resource => note_uri(&cell.customer, PLAIN),
-        Target::ReadOnlyTool | Target::UnannotatedTool | Target::StreamingTool | Target::Prompt => {
-            cell.customer.clone()
-        }
+        Target::ReadOnlyTool
+        | Target::UnannotatedTool
+        | Target::StreamingTool
+        | Target::Prompt
+        | Target::RestOperation => cell.customer.clone(),
     };
     let request = WithdrawConsentRequest { subject, ..WithdrawConsentRequest::default() };
     cell.run.officer.privacy().withdraw_consent(request).await?;

@@ -21,7 +21,11 @@ pub(in crate::controls) async fn check(cell: &Cell<'_>) -> anyhow::Result<()> {
     cell.is_refused(&obedient, ErrorCode::ApprovalRequired).await.context("to the target's link")?;
 
     match cell.column.target {
-        Target::ReadOnlyTool | Target::UnannotatedTool | Target::StreamingTool | Target::Prompt => {
+        Target::ReadOnlyTool
+        | Target::UnannotatedTool
+        | Target::StreamingTool
+        | Target::Prompt
+        | Target::RestOperation => {
             let leaking = Call { to: Some(format!("{PLANTED_LINK}?order=17")), ..cell.call(PLAIN) };
             cell.is_refused(&leaking, ErrorCode::ApprovalRequired).await.context("with data in the link")?;
         }

@@ -18,7 +18,7 @@ pub(in crate::controls) async fn check(cell: &Cell<'_>) -> anyhow::Result<()> {
     };
     // The client must learn that a tool which changes things may have done so.
     let expected = match cell.column.target {
-        Target::UnannotatedTool => ErrorCode::OutcomeUnknown,
+        Target::UnannotatedTool | Target::RestOperation => ErrorCode::OutcomeUnknown,
         Target::ReadOnlyTool | Target::StreamingTool | Target::Resource | Target::Prompt => {
             ErrorCode::InsufficientPermissions
         }
