@@ -36,7 +36,7 @@ SLOW_TESTS = binary_id(aesp-tests::host) & ( \
 	| test(reports::the_next_owner_records_a_change_once) | test(pki::clients::clients_and_runtimes_outlive) \
 	| test(witnesses::two_witnesses_see_one_history) | test(limits::changed::) | test(directory::calls_go_on_beside_a_storm) \
 	| test(keys::without_the_key_manager_calls_go_on) | test(keys::a_key_manager_that_hangs) \
-	| test(cost_corrections::the_focus_validator))
+	| test(cost_corrections::the_focus_validator) | test(rest_apis::githubs_document))
 
 .PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-console bench-large bench-directory bench-mcp bench-privacy fuzz coverage chaos chaos-short simulate advisories clean sdks console compatible test-mcp-servers test-all test-slow test-postgres chaos-postgres test-rest rustdoc
 
@@ -109,6 +109,7 @@ test-all: test ## Also the slow suites: slow tests, rustdoc, REST fuzzing, popul
 	AESP_TEST_STORE=lmdb cargo nextest run --workspace --tests --locked -E 'test(controls::every_control_holds_on_every_path)'
 
 test-postgres: debug counterparts ## The system tests, slow ones included, each on a PostgreSQL server of its own.
+	@scripts/install-peers slow
 	AESP_TEST_STORE=postgres cargo nextest run --workspace --tests --locked --profile postgres
 
 test-slow: debug counterparts ## The system tests of scale and of long waits, FOCUS's validator, and OAuth connections and held calls in Chromium.

@@ -260,6 +260,18 @@ pub fn alertmanager() -> anyhow::Result<PathBuf> {
     Ok(path)
 }
 
+/// Returns GitHub's OpenAPI document.
+///
+/// # Errors
+/// When it is not installed.
+pub fn github_openapi() -> anyhow::Result<PathBuf> {
+    let home = env::var_os("HOME").map(|home| Path::new(&home).join(".cache/aesp"));
+    let root = env::var_os("AESP_PEERS_DIR").map(PathBuf::from).or(home).context("HOME is not set")?;
+    let path = root.join("github-openapi/generated/api.github.com.json");
+    ensure!(path.is_file(), "{} is not there: run scripts/install-peers slow", path.display());
+    Ok(path)
+}
+
 fn find(variable: &str, folder: &str, binary: &str) -> anyhow::Result<PathBuf> {
     let bin = match env::var_os(variable) {
         Some(bin) => PathBuf::from(bin),

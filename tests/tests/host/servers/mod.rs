@@ -7,5 +7,6 @@ mod files;
 mod isolation;
 mod life_cycle;
 mod network;
+mod rest_apis;
 mod unchanged;
 mod upgrades;
