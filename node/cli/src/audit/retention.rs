@@ -92,7 +92,12 @@ impl Set {
             let latest = v1::GetRetentionPolicyRequest { tenant_id: ctx.tenant(), version: 0 };
             let read = retention.get_retention_policy(latest).await.map_err(Failure::from);
             let found = read.map(|policy| Some(policy.into_inner()));
-            let stored = crate::update::readable(ctx, found, "the retention rules")?.unwrap_or_default();
+            let bounds = Bounds { least: self.at_least_days, most: self.at_most_days };
+            // Periods that can't be read can't be moved.
+            let is_bounded = bounds.least.or(bounds.most).is_some();
+            let stored =
+                if is_bounded { found } else { crate::update::readable(ctx, found, "the retention rules") };
+            let stored = stored?.unwrap_or_default();
             if request.rules.is_empty() {
                 request.rules.clone_from(&stored.rules);
             }
@@ -102,7 +107,7 @@ impl Set {
             if request.expected_version == 0 {
                 request.expected_version = stored.version;
             }
-            Bounds { least: self.at_least_days, most: self.at_most_days }.apply(stored, &mut request);
+            bounds.apply(stored, &mut request);
         }
         ctx.show("RetentionPolicy", retention.set_retention_policy(request).await?)
     }
