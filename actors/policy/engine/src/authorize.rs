@@ -309,7 +309,8 @@ fn forbidden(
         Some(reason) => format!("a policy forbids it: {reason}"),
         None => "a policy of the tenant forbids it".to_owned(),
     };
-    Box::new(Decision::Denied(Denied { code: ErrorCode::PolicyViolation, reason, basis }))
+    let lacks_only_grant = remedies(forbids).is_some();
+    Box::new(Decision::Denied(Denied { code: ErrorCode::PolicyViolation, reason, basis, lacks_only_grant }))
 }
 
 /// Returns where the policies come from, in order, each once.
@@ -321,5 +322,6 @@ fn sources<'a>(entries: impl IntoIterator<Item = &'a &'a Entry>) -> Vec<Arc<str>
 }
 
 fn deny<T>(basis: Basis, code: ErrorCode, reason: impl Into<String>) -> Result<T, Refusal> {
-    Err(Box::new(Decision::Denied(Denied { code, reason: reason.into(), basis })))
+    let lacks_only_grant = code == ErrorCode::InsufficientPermissions;
+    Err(Box::new(Decision::Denied(Denied { code, reason: reason.into(), basis, lacks_only_grant })))
 }
