@@ -52,6 +52,7 @@ macro_rules! actions {
 actions! {
     ACCESS_GRANT = "access.grant",
     ACCESS_LIST = "access.list",
+    ACCESS_REQUEST = "access.request",
     ADMIN_RECOVER = "admin.recover",
     ALERT_DELIVERED = "alert.delivered",
     ALERT_DELIVERY_FAILED = "alert.delivery_failed",
@@ -95,6 +96,7 @@ actions! {
     CONNECTION_REVOKE = "connection.revoke",
     CONTRACT_ACTIVATE = "contract.activate",
     CONTRACT_CREATE = "contract.create",
+    CONTRACT_READ = "contract.read",
     CONTRACT_RETIRE = "contract.retire",
     COST_ANOMALY = "cost.anomaly",
     COST_CORRECT = "cost.correct",

@@ -166,6 +166,12 @@ impl agent_service_server::AgentService for Relay {
     ) -> Result<Response<aesp_proto::v1::ListToolsResponse>, Status> {
         unused()
     }
+    async fn search_tools(
+        &self,
+        _: Request<aesp_proto::v1::SearchToolsRequest>,
+    ) -> Result<Response<aesp_proto::v1::SearchToolsResponse>, Status> {
+        unused()
+    }
     async fn invoke_stream(
         &self,
         _: Request<InvokeRequest>,

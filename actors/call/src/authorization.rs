@@ -9,7 +9,10 @@ use aesp_policy::{
     Spending,
 };
 use aesp_privacy::Direction;
-use aesp_proto::{Error, ErrorCode, OauthConnectionId, PrincipalId, SessionId, actions, v1::InvokeRequest};
+use aesp_proto::{
+    Error, ErrorCode, OauthConnectionId, PrincipalId, SessionId, actions,
+    v1::{InvokeRequest, ToolWrapper},
+};
 use arc_swap::ArcSwapOption;
 use serde_json::Value;
 
@@ -31,6 +34,8 @@ pub(crate) struct Authorization {
     pub(crate) session: SessionId,
     pub(crate) depth: u32,
     pub(crate) contract: Arc<Compiled>,
+    /// What it was called through, in a toolset in search mode.
+    pub(crate) wrapper: ToolWrapper,
     /// The visible arguments that are recorded.
     pub(crate) visible: PolicyArguments,
     /// All of them: a policy that comes while the call runs may read others.
@@ -143,6 +148,7 @@ impl Calls {
             session: request.session,
             depth: 0,
             contract: Arc::clone(contract),
+            wrapper: request.wrapper(),
             visible: contract.policy_arguments(&arguments)?,
             arguments: Arc::new(arguments),
             approved: Vec::new(),
@@ -234,6 +240,7 @@ impl Authorization {
         if view.offer_to(&self.caller)?.is_some_and(|offer| !offer.allows(&self.contract, &self.arguments)) {
             return Err(no_such_tool().into());
         }
+        view.check_wrapper(self.wrapper, &self.contract)?;
         let resource = self.contract.resource(self.caller.tenant());
         let ask = |caller: &Caller| {
             let context = Context {

@@ -185,7 +185,7 @@ impl Calls {
             measure.enter(Stage::Protect);
             admitted = match Box::pin(self.protected(admitted, RunBy::Runtime)).await {
                 Ok(admitted) => admitted,
-                Err(refused) => return Err(Box::pin(self.refuse(&refused.admitted, refused.error)).await),
+                Err(refused) => return Err(Box::pin(self.refuse_unpermitted(refused)).await),
             };
         }
         measure.enter(Stage::Authorize);
@@ -202,7 +202,7 @@ impl Calls {
                     Err(refused) => refused,
                 }
             }
-            Err(refused) => refused,
+            Err(refused) => return Err(Box::pin(self.refuse_unpermitted(refused)).await),
         };
         let RefusedCall { admitted, error } = *refused;
         Err(Box::pin(self.refuse(&admitted, error)).await)

@@ -27,6 +27,9 @@
 //! contract's own, so the later stages, policies and events know only that. The offer is checked with each decision, so rechecks cover it.
 //! The crate `aesp-toolsets` describes the rest.
 //!
+//! In search mode, the MCP endpoint has taken the call out of its wrapper. Each decision checks what that wrapper may call, and a tool that
+//! [`Calls::search_tools`] wouldn't find is refused as one that doesn't exist.
+//!
 //! # Idempotency and store cost
 //!
 //! A call is identified by `(session, invocation_id)` and the SHA-256 of its tool, version and canonical arguments. A repeat gets the
@@ -59,6 +62,7 @@ mod capacity;
 mod captured;
 mod cause;
 mod commit;
+mod concealed;
 mod confirmation;
 mod connected;
 mod connection;
@@ -73,6 +77,7 @@ mod drift;
 mod ending;
 mod error;
 mod exported;
+mod found;
 mod funded;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
@@ -127,6 +132,7 @@ mod validated;
 mod view;
 mod views;
 mod withheld;
+mod wrapped;
 
 pub use access::{Access, Granted};
 pub use admitted::UNADMITTED;

@@ -94,15 +94,12 @@ impl Calls {
         if admitted.scanned {
             admitted = match Box::pin(self.protected(admitted, RunBy::Agent)).await {
                 Ok(admitted) => admitted,
-                Err(refused) => return Err(self.refuse(&refused.admitted, refused.error).await),
+                Err(refused) => return Err(Box::pin(self.refuse_unpermitted(refused)).await),
             };
         }
         let permitted = match self.permitted(admitted).await {
             Ok(permitted) => permitted,
-            Err(refused) => {
-                let RefusedCall { admitted, error } = *refused;
-                return Err(self.refuse(&admitted, error).await);
-            }
+            Err(refused) => return Err(Box::pin(self.refuse_unpermitted(refused)).await),
         };
         match self.reserve(permitted).await {
             Ok(Reserved::Run(mut permitted, running)) => {

@@ -53,6 +53,7 @@ pub struct Metrics {
     pub(crate) in_flight: IntGauge,
     pub(crate) limit: IntGauge,
     pub(crate) confirmations: IntCounterVec,
+    pub(crate) searches: IntCounterVec,
     bounds: LabelBounds,
     labelled: RwLock<Labelled>,
     other: Arc<Series>,
@@ -121,8 +122,17 @@ impl Metrics {
         for choice in Choice::ALL {
             confirmations.with_label_values(&[choice.as_str()]);
         }
+        let searches = registry.counter_vec(
+            "aesp_tool_search_results_total",
+            "Searches of agents for tools, by what they found.",
+            &["outcome"],
+        )?;
+        for outcome in ["found", "requestable", "nothing"] {
+            searches.with_label_values(&[outcome]);
+        }
         Ok(Self {
             confirmations,
+            searches,
             other: Series::new(&calls, &durations, OTHER, OTHER),
             calls,
             durations,

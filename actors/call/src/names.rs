@@ -104,6 +104,13 @@ impl McpNames<'_> {
         imported.is_some_and(|imported| imported.runs_as_task)
     }
 
+    /// Returns whether a new session of the caller would list the tool of this name.
+    pub async fn is_usable(&self, tool: &str) -> bool {
+        let Some(tool) = self.find(tool) else { return false };
+        let usable = self.calls.usable(&self.view, self.caller, std::slice::from_ref(tool), 1).await;
+        usable.is_ok_and(|usable| !usable.is_empty())
+    }
+
     /// Returns the tool that an app means by its server's own name for it.
     ///
     /// # Errors

@@ -65,6 +65,7 @@ impl Validated {
             session: admitted.session.id,
             depth: admitted.depth,
             contract: Arc::clone(&self.contract),
+            wrapper: admitted.request.wrapper(),
             visible: self.contract.policy_arguments(&self.arguments)?,
             arguments: Arc::clone(&self.arguments),
             approved: self.approved.as_ref().map(|approved| approved.demands.clone()).unwrap_or_default(),

@@ -12,7 +12,7 @@ use aesp_proto::{Error, SessionId, TenantId, actions, v1::ToolSummary};
 use aesp_tool_index::{Hit, Key, Matches, Source, Viewer, Wording};
 use aesp_toolsets::Offer;
 
-use crate::{Caller, Calls, View, access::Granted, tools::TURN};
+use crate::{Caller, Calls, View, access::Granted, tools::TURN, wrapped::is_for_models};
 
 /// Tools that can only be requested are looked for among so many of the best matches.
 const REQUESTABLE_AMONG: usize = 200;
@@ -101,7 +101,7 @@ impl Calls {
             inquiries: &inquiries,
             matches: &matches,
         };
-        let callable = search.callable(query.limit).await?;
+        let callable = search.callable(query).await?;
         let requestable = search.requestable(query, &callable);
         let mut callable = Box::pin(search.entries(granted, callable)).await?;
         let mut requestable = Box::pin(search.entries(granted, requestable)).await?;
@@ -139,10 +139,11 @@ struct Entry {
 }
 
 impl<'a> Search<'a> {
-    /// Returns the best `limit` tools that the caller may call.
-    async fn callable(&self, limit: usize) -> Result<Vec<Arc<Compiled>>, Error> {
+    /// Returns the best tools that the caller may call.
+    async fn callable(&self, query: ToolQuery<'_>) -> Result<Vec<Arc<Compiled>>, Error> {
+        let limit = query.limit;
+        let mut found = self.named(query.text.trim()).await?;
         let mut ranking = self.matches.unhidden();
-        let mut found = Vec::new();
         let mut turn = limit.min(TURN);
         while found.len() < limit {
             let hits: Vec<_> = ranking.by_ref().take(turn).collect();
@@ -167,6 +168,22 @@ impl<'a> Search<'a> {
         Ok(found)
     }
 
+    /// Returns the tool of this name, if the caller may call it. A model asks so for a definition, which no score must keep from it.
+    async fn named(&self, name: &str) -> Result<Vec<Arc<Compiled>>, Error> {
+        let name = self.offer.as_ref().map_or(name, |offer| offer.resolve(name));
+        let tool = self.view.catalog.find_for(self.session, name, None);
+        let tools = Vec::from_iter(tool.filter(|tool| self.is_listed(tool)).cloned());
+        let decide = || self.calls.callable(self.view, self.caller, &self.context, &tools);
+        self.calls.consult(&self.view.policy, self.inquiries, || drop(decide())).await;
+        decide()
+    }
+
+    /// Returns whether a contract is a tool that a model gets in its list.
+    fn is_listed(&self, tool: &Compiled) -> bool {
+        let contract = tool.contract();
+        contract.kind() == Kind::Tool && !self.view.catalog.completes(contract.name()) && is_for_models(tool)
+    }
+
     /// Returns the tool that a text is of, if the session's list could show it with that text.
     fn tool_of(&self, key: &Key) -> Option<&'a Arc<Compiled>> {
         let view = self.view;
@@ -175,9 +192,8 @@ impl<'a> Search<'a> {
             Wording::Own(digest) => *digest == tool.contract().digest(),
             Wording::Toolset { toolset, .. } => self.caller.toolset() == Some(toolset.as_str()),
         };
-        let is_listed = tool.contract().kind() == Kind::Tool && !view.catalog.completes(&key.contract);
         let is_offered = self.offer.as_ref().is_none_or(|offer| offer.has(tool));
-        (is_shown && is_listed && is_offered).then_some(tool)
+        (is_shown && self.is_listed(tool) && is_offered).then_some(tool)
     }
 
     /// Spares later searches the hits that the caller can't get in any session, at any address or time.

@@ -283,7 +283,13 @@ impl Calls {
     }
 
     /// Asks what [`Calls::invoke`] would ask, but for the arguments.
-    fn may_call(&self, view: &View, caller: &Caller, context: Context<'_>, compiled: &Compiled) -> bool {
+    pub(crate) fn may_call(
+        &self,
+        view: &View,
+        caller: &Caller,
+        context: Context<'_>,
+        compiled: &Compiled,
+    ) -> bool {
         let resource = compiled.resource(caller.tenant());
         let decision = self.access().decision_in(view, caller, &actions::TOOL_INVOKE, &resource, context);
         // What somebody must approve can be called: then it is asked for.

@@ -1,10 +1,10 @@
 //! Fuzz targets for MCP messages (`make fuzz`).
 
-use aesp_proto::v1::{FunctionResult, InvokeResponse};
+use aesp_proto::v1::{FunctionResult, InvokeResponse, ToolWrapper};
 
 use crate::{
     Accept, Headers, Message, Method, Progress, Request, Revision, Routing, answer, is_json, read, refusal,
-    succeeded,
+    succeeded, wrapper::Unwrapped,
 };
 
 /// Reads a message or a batch in every revision, and answers it.
@@ -37,8 +37,13 @@ fn one(body: &[u8]) {
             Headers { version: Some(version), method: Some(&method), name: Some("echo"), session: None };
         match Request::read(&headers, &method, params) {
             Err(refused) => json(&refusal(Some(&id), &refused)),
-            Ok(Request { method: Method::Call(call), revision, .. }) => {
+            Ok(Request { method: Method::Call(mut call), revision, .. }) => {
                 assert!(params.contains(call.arguments()) || call.arguments() == "{}");
+                let outer = call.arguments().len();
+                if let Ok(Unwrapped::Call(ToolWrapper::Any | ToolWrapper::ReadOnly)) = call.unwrap_once() {
+                    assert!(call.arguments().starts_with('{') && call.arguments().len() < outer);
+                    assert!(!call.name.is_empty() && !call.name.contains(':'));
+                }
                 let inputs = call.inputs();
                 assert!(inputs.is_empty() || serde_json::from_str::<serde::de::IgnoredAny>(&inputs).is_ok());
                 let content_json = call.arguments().to_owned().into();

@@ -19,6 +19,7 @@ mod content;
 mod elicitation;
 mod entry;
 mod extension;
+mod found;
 mod headers;
 mod id;
 mod json;
@@ -43,6 +44,7 @@ mod task;
 mod threshold;
 mod tool;
 pub mod upstream;
+pub mod wrapper;
 
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
@@ -55,6 +57,7 @@ pub use capabilities::Capabilities;
 pub use confirm::{ask_to_confirm, confirmation_request};
 pub use connect::{Connecting, ask_to_connect};
 pub use extension::is_reserved;
+pub use found::found;
 pub use headers::{Headers, RELAY_USER_AGENT, Routing};
 pub use id::Id;
 pub use level::Level;

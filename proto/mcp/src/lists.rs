@@ -80,6 +80,11 @@ impl Listing {
         }
     }
 
+    /// Makes the only page of a list of tools.
+    pub(crate) fn of_tools(revision: Revision, entries: Vec<Box<RawValue>>) -> Self {
+        Self { items: Items::Tools(entries), ..Self::empty(revision, List::Tools) }
+    }
+
     /// Says whether the client shows MCP Apps. Any other would give its model the tools that are only for apps.
     #[must_use]
     pub fn showing_apps(self, shows_apps: bool) -> Self {

@@ -83,7 +83,7 @@ pub struct Call {
     #[serde(default, deserialize_with = "or_default")]
     pub name: String,
     pub(crate) uri: Option<String>,
-    arguments: Option<Box<RawValue>>,
+    pub(crate) arguments: Option<Box<RawValue>>,
     input_responses: Option<Box<RawValue>>,
     request_state: Option<Box<RawValue>>,
     task: Option<Map<String, Value>>,

@@ -108,7 +108,7 @@ impl Outcome {
         Self { content, structured_content, is_error: false, meta: Object::default() }
     }
 
-    fn text(text: &str) -> Self {
+    pub(crate) fn text(text: &str) -> Self {
         Self::new(raw(&[content::text(text)]), None)
     }
 

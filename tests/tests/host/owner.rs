@@ -572,6 +572,9 @@ impl Owned {
                 v1::DestroySessionRequest { session_id: self.short.clone(), force: true }.encode_to_vec()
             }
             "ListTools" => v1::ListToolsRequest { session_id, page, kind: 0 }.encode_to_vec(),
+            "SearchTools" => {
+                v1::SearchToolsRequest { session_id, query: "echo".into(), limit: 0 }.encode_to_vec()
+            }
             rpc @ ("Invoke" | "InvokeStream") => {
                 let invocation_id = rpc.to_owned();
                 v1::InvokeRequest { session_id, invocation_id, call, ..Default::default() }.encode_to_vec()

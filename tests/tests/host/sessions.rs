@@ -25,6 +25,10 @@ async fn everything(client: &Client, session_id: &str) -> Vec<(&'static str, Res
     }
     ask!(get_session, v1::GetSessionRequest { session_id: session_id.clone() });
     ask!(list_tools, v1::ListToolsRequest { session_id: session_id.clone(), page: None, kind: 0 });
+    ask!(
+        search_tools,
+        v1::SearchToolsRequest { session_id: session_id.clone(), query: "echo".into(), limit: 0 }
+    );
     ask!(invoke, invoke.clone());
     let streamed = match agent.invoke_stream(invoke).await {
         Ok(parts) => parts.into_inner().message().await.map(|_| ()),

@@ -55,6 +55,8 @@ pub struct Imported {
     pub prefix: Option<String>,
     /// Whether the server's apps may call it.
     pub is_for_apps: bool,
+    /// Whether a model may. Some tools are only for apps.
+    pub is_for_models: bool,
     /// Whether its server can run it as a task.
     pub runs_as_task: bool,
 }
@@ -102,6 +104,7 @@ impl Imported {
             is_for_apps: role == Role::Entry
                 && contract.kind() == Kind::Tool
                 && apps::is_visible(&entry, "app"),
+            is_for_models: apps::is_visible(&entry, "model"),
             runs_as_task: entry["execution"].is_object(),
         })
     }

@@ -12,7 +12,8 @@ use aesp_proto::{
         EnterpriseSecurityContext, EventType, GetInvocationRequest, GetSessionRequest, Invocation,
         InvokeRequest, InvokeResponse, InvokeStreamResponse, ListSessionsRequest, ListSessionsResponse,
         ListToolsRequest, ListToolsResponse, LogToolResultRequest, LogToolResultResponse, Outcome,
-        RenewSessionRequest, ResolveInvocationRequest, Session, agent_service_server,
+        RenewSessionRequest, ResolveInvocationRequest, SearchToolsRequest, SearchToolsResponse, Session,
+        agent_service_server,
     },
 };
 use aesp_session::{NewSession, SessionInfo, Sessions};
@@ -210,6 +211,15 @@ impl agent_service_server::AgentService for Agent {
         let listed = self.calls.tools(&granted, info.id, kind, &page.cursor, super::limit(&page)).await?;
         self.read(&granted, "tools".into()).await?;
         Ok(Response::new(listed))
+    }
+
+    async fn search_tools(
+        &self,
+        request: Request<SearchToolsRequest>,
+    ) -> Result<Response<SearchToolsResponse>, Status> {
+        let entry = enter(request)?;
+        let (granted, info) = self.session(&entry, &entry.message.session_id).await?;
+        Ok(Response::new(Box::pin(self.calls.answer_search(&granted, info.id, &entry.message)).await?))
     }
 
     async fn invoke(&self, request: Request<InvokeRequest>) -> Result<Response<InvokeResponse>, Status> {

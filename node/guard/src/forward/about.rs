@@ -37,8 +37,8 @@ pub(super) fn method(path: &str) -> Option<Method> {
         "Invoke" => Method { is_call: true, ..method },
         "InvokeStream" => Method { is_call: true, streams: true, ..method },
         // Each attempt of AuthorizeToolCall draws an id of its own and is decided and recorded again.
-        "GetSession" | "ListTools" | "GetInvocation" | "RenewSession" | "CancelInvocation"
-        | "AuthorizeToolCall" => method,
+        "GetSession" | "ListTools" | "SearchTools" | "GetInvocation" | "RenewSession"
+        | "CancelInvocation" | "AuthorizeToolCall" => method,
         "DestroySession" | "ResolveInvocation" | "LogToolResult" => Method { repeatable: false, ..method },
         "CreateSession" => Method { repeatable: false, creates: true, ..method },
         _ => return None,

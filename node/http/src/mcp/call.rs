@@ -5,7 +5,7 @@ use aesp_mcp::{Call, Connecting, Id, Level, Meta, Progress, Revision, Sought};
 use aesp_node_guard::forward::REPEATED_HEADER;
 use aesp_proto::{
     Error, ErrorCode, TimedInvocationId,
-    v1::{InvokeRequest, InvokeResponse, InvokeStreamResponse, McpOptions},
+    v1::{InvokeRequest, InvokeResponse, InvokeStreamResponse, McpOptions, ToolWrapper},
 };
 use aesp_trace::{Span, SpanKind, TraceContext};
 use axum::response::Response;
@@ -176,6 +176,7 @@ impl Endpoint {
         mut mcp_request: McpRequest,
         mut call: Call,
         meta: Meta,
+        wrapper: ToolWrapper,
     ) -> Response {
         let span = self.trace(&mut mcp_request, &call, &meta);
         let mut cancellable = self.front.conversations.running.keep(&mcp_request);
@@ -192,6 +193,7 @@ impl Endpoint {
                 && mcp_request.revision >= Revision::Handshake,
             task: self.is_task(&mcp_request, &call, &target).await,
             meta_json: call.own_meta().into_bytes(),
+            wrapper: wrapper.into(),
         };
         let is_task = mcp.task;
         let request =

@@ -10,7 +10,10 @@ use aesp_node_guard::{Slots, guard::bearer};
 use aesp_node_tls::PeerInfo;
 use aesp_proto::{
     Error, ErrorCode, actions,
-    v1::{ContractKind, ListToolsRequest, ListToolsResponse, Page, ToolSummary, mcp_session_ask::Said},
+    v1::{
+        ContractKind, ListToolsRequest, ListToolsResponse, Page, ToolSummary, ToolWrapper,
+        mcp_session_ask::Said,
+    },
 };
 use axum::{
     extract::{Request, State},
@@ -63,6 +66,8 @@ pub(super) struct McpRequest {
     pub(super) capabilities: Capabilities,
     /// The session that it names, which lived when the request came.
     pub(super) named: Option<String>,
+    /// Whether it came to a toolset in search mode.
+    pub(super) searches: bool,
     /// Whether its answer may come in parts.
     pub(super) streams: bool,
     /// Where to log in. Nothing in a batch, whose parts can't have an HTTP status of their own.
@@ -179,12 +184,18 @@ impl Endpoint {
                 mcp_request.reply(&empty())
             }
             Method::Complete(completing) => Box::pin(self.complete(&mcp_request, &completing)).await?,
+            Method::List { of: List::Tools, .. } if mcp_request.searches => {
+                mcp_request.reply(&Listing::of_wrappers(mcp_request.revision))
+            }
             Method::List { of, cursor } => {
                 let page = Box::pin(self.page(&mcp_request, of, cursor)).await;
                 mcp_request.reply(&page.map_err(|error| mcp_request.failed(&error))?)
             }
             Method::Subscribe { uri, wanted } => Box::pin(self.subscribe(&mcp_request, uri, wanted)).await?,
-            Method::Call(call) => self.call(mcp_request, call, asked.meta).await,
+            Method::Call(call) if mcp_request.searches => {
+                Box::pin(self.unwrap_call(mcp_request, call, asked.meta)).await
+            }
+            Method::Call(call) => self.call(mcp_request, call, asked.meta, ToolWrapper::Unspecified).await,
             Method::Listen(filter) => {
                 Box::pin(listen::subscribe(Arc::clone(self), mcp_request, filter)).await
             }

@@ -39,6 +39,9 @@ const LISTS: [List; 3] = [List::Tools, List::Prompts, List::Resources];
 
 type Fingerprint = [u8; 32];
 
+/// Stands for the tools of a toolset in search mode, which no change of the catalogue or of permissions alters.
+const WRAPPERS: Fingerprint = [1; 32];
+
 /// A client that is notified when what it may use changes.
 struct Listener {
     endpoint: Arc<Endpoint>,
@@ -273,6 +276,7 @@ impl Listener {
                 continue;
             }
             let list = match &changes {
+                _ if of == List::Tools && view.is_searched_by(caller) => WRAPPERS,
                 Some(changes) => {
                     let of_kind = |one: &&ToolSummary| {
                         one.traits.as_ref().map(|traits| traits.kind()).unwrap_or_default() == kind(of)

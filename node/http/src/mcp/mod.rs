@@ -26,6 +26,7 @@ mod outage;
 mod post;
 mod recent;
 mod relay;
+mod search;
 mod sessions;
 mod subscribed;
 mod task_runner;

@@ -112,7 +112,7 @@ impl McpRequest {
     pub(super) fn uncalled(&self, target: &Target, error: &Error) -> Response {
         if let Some(body) = self.elicitation(target, error) {
             json(200, body)
-        } else if target.is_for_the_program(error, self.named.is_some()) {
+        } else if self.is_for_the_program(target, error, self.named.is_some()) {
             self.failed_about(target, error)
         } else {
             self.reply(&refused_call(error))
@@ -123,7 +123,7 @@ impl McpRequest {
     pub(super) fn uncallable(&self, target: &Target, error: &Error) -> Vec<u8> {
         if let Some(body) = self.elicitation(target, error) {
             body
-        } else if target.is_for_the_program(error, false) {
+        } else if self.is_for_the_program(target, error, false) {
             refusal(Some(&self.id), &Refusal::of(error).about(target.sought, &target.name))
         } else {
             answer(self.revision, &self.id, &refused_call(error))
@@ -138,13 +138,14 @@ impl McpRequest {
         }
         ask_to_connect(self.revision, &self.id, error, target.elicits_at?)
     }
-}
 
-impl Target {
     /// Reports an error to the model if it can act on it, and otherwise to the client program. Errors of reads never go to the model.
-    fn is_for_the_program(&self, error: &Error, named: bool) -> bool {
-        self.sought != Sought::Tool
-            || failed(error)
+    fn is_for_the_program(&self, target: &Target, error: &Error, named: bool) -> bool {
+        // In search mode it is the model that writes the tool's name, and no client checks it.
+        let is_models_mistake =
+            self.searches && matches!(error.code(), ErrorCode::ToolNotFound | ErrorCode::InvalidRequest);
+        target.sought != Sought::Tool
+            || failed(error) && !is_models_mistake
             || error.http_status() == 401
             || named && error.code() == ErrorCode::SessionInvalid
     }

@@ -144,6 +144,7 @@ impl Endpoint {
             } else {
                 None
             },
+            searches: false,
             streams: post.accept.events,
             metadata: (!post.batched).then(|| post.metadata.clone()),
         };
@@ -158,7 +159,7 @@ impl Endpoint {
                 Err(error) => return mcp_request.failed(&error),
             }
         }
-        if let Err(refused) = self.check_toolset(&mcp_request).await {
+        if let Err(refused) = self.check_toolset(&mut mcp_request).await {
             return refused;
         }
         self.metrics.messages.with_label_values(&[&method, mcp_request.revision.as_str()]).inc();

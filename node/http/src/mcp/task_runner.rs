@@ -26,6 +26,8 @@ use super::{
 const WATCH: Duration = Duration::from_secs(1);
 /// How often it tries to store the end.
 const ATTEMPTS: usize = 30;
+/// The longest name of a tool.
+const NAME_CHARACTERS: usize = 64;
 
 struct Runner {
     endpoint: Arc<Endpoint>,
@@ -44,7 +46,10 @@ impl Endpoint {
         }
         if mcp_request.revision == Revision::Stateless && mcp_request.capabilities.tasks {
             let names = self.front.handles.calls.mcp_names(&mcp_request.client.caller).await;
-            return names.is_ok_and(|names| names.runs_as_task(&target.name));
+            let Ok(names) = names else { return false };
+            // In search mode, a task must not give away that a forbidden tool exists.
+            return names.runs_as_task(&target.name)
+                && (!mcp_request.searches || Box::pin(names.is_usable(&target.name)).await);
         }
         mcp_request.revision == Revision::Handshake && call.wants_task()
     }
@@ -82,7 +87,9 @@ impl Endpoint {
             .await?
             .find(&target.name)
             .map(|tool| tool.contract().name().to_owned());
-        let Some(tool) = tool else {
+        // In search mode an unknown tool gets a task that fails, as a forbidden one does.
+        let unknown = || mcp_request.searches.then(|| target.name.chars().take(NAME_CHARACTERS).collect());
+        let Some(tool) = tool.or_else(unknown) else {
             return Err(Error::new(
                 ErrorCode::ToolNotFound,
                 "there is no such tool, or it is not offered to you",

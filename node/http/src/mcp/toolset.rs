@@ -31,15 +31,18 @@ pub(super) fn direct(request: &mut Request) -> Result<(), Error> {
 }
 
 impl Endpoint {
-    /// Refuses a request to a toolset that its caller's tenant doesn't have.
-    pub(super) async fn check_toolset(&self, mcp_request: &McpRequest) -> Result<(), Response> {
+    /// Refuses a request to a toolset that its caller's tenant doesn't have, and notes the mode of one that it has.
+    pub(super) async fn check_toolset(&self, mcp_request: &mut McpRequest) -> Result<(), Response> {
         let caller = &mcp_request.client.caller;
         if caller.toolset().is_none() {
             return Ok(());
         }
         let view = self.front.handles.views.get(caller.tenant()).await;
         let view = view.map_err(|error| mcp_request.failed(&Error::from(error)))?;
-        let Some(error) = view.offer_to(caller).err() else { return Ok(()) };
+        let Some(error) = view.offer_to(caller).err() else {
+            mcp_request.searches = view.is_searched_by(caller);
+            return Ok(());
+        };
         self.metrics.refused.with_label_values(&["toolset"]).inc();
         // In a session, clients take 404 for its end, and don't show why.
         let status = if mcp_request.named.is_some() { 200 } else { 404 };

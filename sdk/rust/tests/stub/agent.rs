@@ -77,6 +77,13 @@ impl AgentService for Agent {
         }))
     }
 
+    async fn search_tools(
+        &self,
+        _: Request<SearchToolsRequest>,
+    ) -> Result<Response<SearchToolsResponse>, Status> {
+        unused()
+    }
+
     async fn invoke(&self, request: Request<InvokeRequest>) -> Result<Response<InvokeResponse>, Status> {
         self.0.hear("invoke", &request, &request.get_ref().invocation_id)?;
         self.authenticate(&request)?;
