@@ -1,3 +1,5 @@
+mod search;
+
 use aesp_proto::v1;
 use clap::Subcommand;
 
@@ -31,6 +33,8 @@ pub(crate) enum Session {
         #[command(flatten)]
         page: Page,
     },
+    /// Find tools that you may call by what they do, as a model does.
+    Search(search::Search),
     /// Show the session history that policies can read. It is empty if no policy uses it.
     History {
         /// The session id.
@@ -87,6 +91,7 @@ impl Session {
                     agent.list_tools(v1::ListToolsRequest { session_id, page: page.into(), kind: 0 }).await?;
                 return ctx.show_list("ListToolsResponse", answer, "tools", TOOL_COLUMNS);
             }
+            Self::Search(search) => return search.run(ctx).await,
             Self::History { session: session_id } => {
                 let request = v1::GetSessionHistoryRequest { session_id, tenant_id: ctx.tenant() };
                 let answer = ctx.client()?.session_histories().get_session_history(request).await?;

@@ -83,6 +83,16 @@ test("an approver rejects a request for access, and reviews who has a role", asy
   assert.deepEqual((await acme.ask(`GET /v1/principals/${leaver.id}/roles`)).roles, []);
 });
 
+test("the link of a tool search leads to a request for the tool", async (t) => {
+  const asker = await acme.account("searcher", ["agent"]);
+  const user = await visit(t, asker.key);
+  await user.open(`approvals/request/office_read?account=${asker.id}`);
+  await user.looksAt("Request the tool office_read");
+  await user.fill({ "Why you need it": "the quarterly report" });
+  await user.press("Request access");
+  await user.looksAt("tool office_read", "the quarterly report", "pending");
+});
+
 test("an auditor searches, verifies a proof, follows the log and exports it", async (t) => {
   const user = await visit(t, (await acme.account("auditor", ["auditor"])).key);
   await user.press("Audit");

@@ -3,8 +3,8 @@ import { number, sentence, time, words } from "../format.js";
 import { html } from "../html.js";
 import { members, pretty } from "../json.js";
 import { may, me } from "../me.js";
-import { to } from "../route.js";
-import { action } from "../ui/form.js";
+import { go, param, to } from "../route.js";
+import { action, form } from "../ui/form.js";
 import { badge, block, card, facts, inline, link, list, note, table, text } from "../ui/layout.js";
 import { load, paged } from "../ui/load.js";
 import { who } from "../ui/names.js";
@@ -116,6 +116,15 @@ function approval(one) {
     ${card("Decisions", votes)}`;
 }
 
+/** @type {import("../ui/form.js").Field[]} */
+const TERMS = [
+  { name: "why", label: "Why you need it", required: true },
+  { name: "for", label: "For", value: "604800", options: { 86400: "a day", 604800: "a week", 7776000: "90 days", "": "no set time" } },
+];
+
+/** @param {import("../ui/form.js").Values} value */
+const terms = (value) => ({ justification: value("why"), duration_seconds: Number(value("for")) });
+
 const requestAccess = () =>
   action({
     label: "Request access",
@@ -123,17 +132,24 @@ const requestAccess = () =>
     fields: [
       { name: "kind", label: "To", options: { tool: "a tool", role: "a role" } },
       { name: "name", label: "Name", required: true },
-      { name: "why", label: "Why you need it", required: true },
-      { name: "for", label: "For", value: "604800", options: { 86400: "a day", 604800: "a week", 7776000: "90 days", "": "no set time" } },
+      ...TERMS,
     ],
-    run: (value) =>
-      api("POST /v1/access-requests", {
-        kind: value("kind"),
-        name: value("name"),
-        justification: value("why"),
-        duration_seconds: Number(value("for")),
-      }),
+    run: (value) => api("POST /v1/access-requests", { kind: value("kind"), name: value("name"), ...terms(value) }),
   });
+
+/**
+ * The page that a tool search links to. Nothing is requested until the form is sent.
+ * @param {string} name
+ */
+function requestTool(name) {
+  const principal_id = param("account");
+  const run = async (/** @type {import("../ui/form.js").Values} */ value) => {
+    await api("POST /v1/access-requests", { kind: "tool", name, principal_id, ...terms(value) });
+    go(to(["approvals", "access"]));
+  };
+  const account = principal_id && html`<p>The account ${who(principal_id)} gets it. You must be its owner.</p>`;
+  return card(text(`Request the tool ${name}`), html`${account}${form(TERMS, { label: "Request access", tone: "primary", run })}`);
+}
 
 const accessRequests = () =>
   paged(
@@ -244,6 +260,7 @@ export const approvals = {
       needs: "approval.read",
       show: (approval_id) => load(() => api("POST /v1/rpc/EnterpriseGovernanceService/GetApproval", { approval_id }), approval),
     },
+    request: { needs: "access.request", show: requestTool },
     review: { needs: "review.read", show: review },
   },
 };

@@ -1,0 +1,60 @@
+//! `aesp session search`.
+
+use aesp_proto::{Error, v1};
+use clap::Args;
+use tonic::{Request, metadata::AsciiMetadataValue};
+
+use crate::{
+    console::Format,
+    context::Context,
+    failure::Failure,
+    session::{TEMPORARY_SECONDS, TOOL_COLUMNS},
+};
+
+#[derive(Args, Debug)]
+pub(crate) struct Search {
+    /// A few words about what you want to do, or the name of a tool.
+    #[arg(required = true)]
+    query: Vec<String>,
+    /// Search in this toolset, as its clients do [default: all tools].
+    #[arg(long, value_name = "NAME")]
+    toolset: Option<String>,
+    /// How many tools to show, at most 20.
+    #[arg(long, default_value_t = 5)]
+    limit: u32,
+}
+
+impl Search {
+    pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let toolset = self.toolset.as_deref().map(header_value).transpose()?;
+        let mut agent = ctx.client()?.agent();
+        let request = v1::CreateSessionRequest { ttl_seconds: TEMPORARY_SECONDS, ..Default::default() };
+        let session_id = agent.create_session(request).await?.into_inner().session_id;
+        let query = self.query.join(" ");
+        let mut request =
+            Request::new(v1::SearchToolsRequest { session_id: session_id.clone(), query, limit: self.limit });
+        if let Some(toolset) = toolset {
+            request.metadata_mut().insert("aesp-toolset", toolset);
+        }
+        let answer = agent.search_tools(request).await;
+        // If this fails, the session expires.
+        drop(agent.destroy_session(v1::DestroySessionRequest { session_id, force: false }).await);
+        let answer = answer?;
+        let requestable = answer.get_ref().requestable.clone();
+        ctx.show_list("SearchToolsResponse", answer, "tools", TOOL_COLUMNS)?;
+        if ctx.console.format == Format::Table {
+            for tool in requestable {
+                let command = format!("aesp access request --tool {} --justification TEXT", tool.contract);
+                ctx.console
+                    .note(&format!("{} matches too, and must be requested: {command}", tool.contract))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Percent-encodes a toolset's name. That of a server may be any text.
+fn header_value(name: &str) -> Result<AsciiMetadataValue, Error> {
+    let encoded: String = name.bytes().map(|byte| format!("%{byte:02X}")).collect();
+    encoded.parse().map_err(Error::internal)
+}
