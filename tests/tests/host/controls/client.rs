@@ -19,8 +19,10 @@ use super::{
 
 /// The toolset that has all contracts of a run.
 pub(super) const TOOLSET: &str = "team";
+/// The same in search mode.
+pub(super) const SEARCHED: &str = "finder";
 
-/// Returns the name that a tool or prompt has in [`TOOLSET`].
+/// Returns the name that a tool or prompt has in [`TOOLSET`] and [`SEARCHED`].
 pub(super) fn short_name(contract: &str) -> String {
     format!("my_{contract}")
 }
@@ -79,6 +81,7 @@ pub(super) struct Client {
 enum Connection {
     Mcp(McpClient),
     Toolset(McpClient),
+    Search(McpClient),
     Rest(Rest),
     Grpc(Box<Session>),
 }
@@ -93,9 +96,9 @@ impl Client {
         };
         let owner = sdk_client(owner_node, account)?;
         let mcp = |node| McpClient::new(node, Some(&account.api_key), None);
-        let toolset = |node| {
+        let toolset = |node, name: &str| {
             let client: McpClient = mcp(node)?;
-            let url = format!("{}/{TOOLSET}", client.url());
+            let url = format!("{}/{name}", client.url());
             anyhow::Ok(client.at(url))
         };
         let session_id = match column.endpoint {
@@ -103,9 +106,10 @@ impl Client {
                 mcp(owner_node)?.shake_hands().await?.session().context("there is no session")?.to_owned()
             }
             Endpoint::McpToolset => {
-                toolset(owner_node)?.shake_hands().await?.session().context("there is no session")?.to_owned()
+                let client = toolset(owner_node, TOOLSET)?.shake_hands().await?;
+                client.session().context("there is no session")?.to_owned()
             }
-            Endpoint::McpStateless => {
+            Endpoint::McpStateless | Endpoint::McpSearch => {
                 let default = CreateSessionRequest { standing: true, ..CreateSessionRequest::default() };
                 owner.agent().create_session(default).await?.into_inner().session_id
             }
@@ -114,7 +118,8 @@ impl Client {
         let connection = match column.endpoint {
             Endpoint::McpSession => Connection::Mcp(mcp(node)?.within(&session_id)),
             Endpoint::McpStateless => Connection::Mcp(mcp(node)?),
-            Endpoint::McpToolset => Connection::Toolset(toolset(node)?.within(&session_id)),
+            Endpoint::McpToolset => Connection::Toolset(toolset(node, TOOLSET)?.within(&session_id)),
+            Endpoint::McpSearch => Connection::Search(toolset(node, SEARCHED)?),
             Endpoint::Rest => Connection::Rest(Rest::login(node, account).await?),
             Endpoint::Grpc => Connection::Grpc(sdk_client(node, account)?.resume(&session_id).await?.into()),
         };
@@ -133,6 +138,7 @@ impl Client {
             match &self.connection {
                 Connection::Mcp(client) => over_mcp(client, call.name, call).await,
                 Connection::Toolset(client) => over_mcp(client, &short_name(call.name), call).await,
+                Connection::Search(client) => through_wrapper(client, call).await,
                 Connection::Rest(client) => over_rest(client, &self.session_id, call).await,
                 Connection::Grpc(session) => over_grpc(session, call).await,
             }
@@ -163,6 +169,21 @@ async fn over_mcp(client: &McpClient, name: &str, call: &Call) -> anyhow::Result
         Target::Prompt => "prompts/get",
     };
     Answer::from_mcp(messages(client.send(call.number.into(), method, params).await?).await?)
+}
+
+async fn through_wrapper(client: &McpClient, call: &Call) -> anyhow::Result<Answer> {
+    let wrapper = if call.kind == Target::ReadOnlyTool { "call_read_only_tool" } else { "call_tool" };
+    let mut arguments = call.arguments();
+    // Models also write them as a string.
+    if call.number % 2 == 1 {
+        arguments = Value::String(arguments.to_string());
+    }
+    let inner = json!({ "name": short_name(call.name), "arguments": arguments });
+    let mut params = json!({ "name": wrapper, "arguments": inner });
+    if call.kind == Target::StreamingTool {
+        params["_meta"] = json!({ "progressToken": call.number });
+    }
+    Answer::from_mcp(messages(client.send(call.number.into(), "tools/call", params).await?).await?)
 }
 
 async fn over_rest(client: &Rest, session_id: &str, call: &Call) -> anyhow::Result<Answer> {

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use aesp_sdk::ErrorCode;
+
 use super::server::{NAME, REST_API};
 
 /// How the client talks to the Host.
@@ -13,6 +15,8 @@ pub(super) enum Endpoint {
     McpStateless,
     /// As `McpSession`, at the address of a toolset that renames every tool and prompt.
     McpToolset,
+    /// As `McpStateless`, through the wrappers of such a toolset in search mode.
+    McpSearch,
     Rest,
     Grpc,
 }
@@ -93,6 +97,22 @@ impl Column {
         let paths =
             Vec::from_iter(Self::all().into_iter().filter(|column| column.target == Target::UnannotatedTool));
         Self { target: Target::RestOperation, ..paths[shift % paths.len()] }
+    }
+
+    /// Returns a column of search mode for each tool. Resources and prompts have no wrapper.
+    pub(super) fn of_search(shift: usize) -> Vec<Self> {
+        let nodes = [Node::Other, Node::Owner].into_iter().cycle().skip(shift);
+        let column = |(target, node)| Self { endpoint: Endpoint::McpSearch, target, node };
+        let tools = [Target::ReadOnlyTool, Target::UnannotatedTool, Target::StreamingTool];
+        tools.into_iter().zip(nodes).map(column).collect()
+    }
+
+    /// Returns the code of a new call that no role grants.
+    pub(super) fn ungranted(self) -> ErrorCode {
+        match self.endpoint {
+            Endpoint::McpSearch => ErrorCode::ToolNotFound,
+            _ => ErrorCode::InsufficientPermissions,
+        }
     }
 
     /// Returns one column for each target. Together they have every endpoint and node, in pairs that depend on `shift`.

@@ -6,7 +6,7 @@ use anyhow::{Context, ensure};
 
 use super::{
     cell::Cell,
-    client::{TOOLSET, short_name},
+    client::{SEARCHED, TOOLSET, short_name},
     column::{Column, Target},
     control::Control,
     rows::consent,
@@ -76,7 +76,8 @@ impl<'a> Run<'a> {
         }
         run.tenant.role(SENDER, &[&format!("tool:{DELIVER}"), &format!("tool:{PUBLISH}")]).await?;
         if run.has_toolset() {
-            run.create_toolset().await?;
+            run.create_toolset(TOOLSET, "list").await?;
+            run.create_toolset(SEARCHED, "search").await?;
         }
         for control in Control::ALL {
             if run.has(control) {
@@ -132,11 +133,11 @@ impl<'a> Run<'a> {
         self.enabled == Enabled::WithAll || self.control == Control::Connection
     }
 
-    async fn create_toolset(&self) -> anyhow::Result<()> {
+    async fn create_toolset(&self, toolset: &str, mode: &str) -> anyhow::Result<()> {
         let named = Target::ALL.into_iter().filter(|target| *target != Target::Resource);
         let contracts = named.map(Target::name).chain([DELIVER, PUBLISH]);
         let renames = Vec::from_iter(contracts.map(|name| format!("--rename={name}={}", short_name(name))));
-        let mut arguments = vec!["toolset", "create", TOOLSET, "--tool", "*"];
+        let mut arguments = vec!["toolset", "create", toolset, "--tool", "*", "--mode", mode];
         arguments.extend(renames.iter().map(String::as_str));
         self.aesp(&arguments).await
     }
@@ -154,6 +155,7 @@ impl<'a> Run<'a> {
         }
         if self.has_toolset() {
             columns.extend(Column::of_toolset(shift));
+            columns.extend(Column::of_search(shift));
         }
         columns
     }

@@ -1,14 +1,11 @@
 //! An answer names its audit event, and a refusal has one too.
 
-use aesp_sdk::{
-    ErrorCode,
-    v1::{AuditEvent, Outcome, QueryEventsRequest},
-};
+use aesp_sdk::v1::{AuditEvent, Outcome, QueryEventsRequest};
 use anyhow::{bail, ensure};
 
 use crate::controls::{
     cell::Cell,
-    client::TOOLSET,
+    client::{SEARCHED, TOOLSET},
     column::{Endpoint, Target},
     control::Control,
     server::{ADDRESSES, PLAIN},
@@ -31,7 +28,7 @@ pub(in crate::controls) async fn check(cell: &Cell<'_>) -> anyhow::Result<()> {
     }
 
     cell.revoke().await?;
-    cell.is_refused(&cell.call(PLAIN), ErrorCode::InsufficientPermissions).await?;
+    cell.is_refused(&cell.call(PLAIN), cell.column.ungranted()).await?;
     only_event(cell, "tool.invoke", Outcome::Denied).await?;
     Ok(())
 }
@@ -53,7 +50,11 @@ pub(super) async fn only_event(
     ensure!(event.session_id == cell.client.session_id, "the event has another session: {event:?}");
     let resource = format!("tool:{}", cell.column.target.name());
     ensure!(event.resource.starts_with(&resource), "the event has another resource: {event:?}");
-    let toolset = matches!(cell.column.endpoint, Endpoint::McpToolset).then_some(TOOLSET);
+    let toolset = match cell.column.endpoint {
+        Endpoint::McpToolset => Some(TOOLSET),
+        Endpoint::McpSearch => Some(SEARCHED),
+        Endpoint::McpSession | Endpoint::McpStateless | Endpoint::Rest | Endpoint::Grpc => None,
+    };
     ensure!(
         event.metadata.get("toolset").map(String::as_str) == toolset,
         "the event has another toolset: {event:?}"

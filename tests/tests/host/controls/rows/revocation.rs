@@ -6,7 +6,7 @@ use anyhow::{Context, ensure};
 
 use crate::controls::{
     cell::Cell,
-    column::Target,
+    column::{Node, Target},
     server::{PLAIN, SLOW},
 };
 
@@ -23,12 +23,16 @@ pub(in crate::controls) async fn check(cell: &Cell<'_>) -> anyhow::Result<()> {
             ErrorCode::InsufficientPermissions
         }
     };
+    // A node that forwards asks the owner again, which answers as it does a new call.
+    let is_asked_again =
+        matches!((cell.column.target, cell.column.node), (Target::ReadOnlyTool, Node::Other));
+    let accepts = |code| code == expected || is_asked_again && code == cell.column.ungranted();
     for answer in cell.while_running(&[cell.call(SLOW)], revoke).await? {
-        let is_expected = answer.result.as_ref().is_err_and(|error| error.code() == expected);
+        let is_expected = answer.result.as_ref().is_err_and(|error| accepts(error.code()));
         ensure!(is_expected, "the running call should get {expected:?}, but got {answer:?}");
     }
     let next = cell.call(PLAIN);
-    cell.is_refused(&next, ErrorCode::InsufficientPermissions).await.context("after the revocation")?;
+    cell.is_refused(&next, cell.column.ungranted()).await.context("after the revocation")?;
     until("the server is told to cancel", async || {
         ensure!(cell.run.server.saw_cancellation(&cell.customer));
         Ok(())
