@@ -130,4 +130,35 @@ async fn on_request_every_tool_of_popular_servers_is_listed_as_its_server_lists_
     let (_, connected, _) = aesp(&host, &["runtime", "list", "--tenant", "default"]).await;
     names.retain(|name| !connected["runtimes"][0]["tools"].as_array().unwrap().contains(&json!(name)));
     assert_eq!(names, [""; 0], "these are not served");
+    Box::pin(compare_with_search(&host, made["api_key"].as_str())).await;
+}
+
+/// Prints how much of a prompt the servers' tools take with and without search.
+async fn compare_with_search(host: &Host, key: Option<&str>) {
+    let create = ["toolset", "create", "all", "--tenant", "default", "--tool", "*", "--mode", "search"];
+    let (code, _, said) = aesp(host, &create).await;
+    assert_eq!(code, Some(0), "{said}");
+    let plain = McpClient::new(host, key, None).unwrap();
+    let searching = plain.clone().at(format!("{}/all", plain.url())).shake_hands().await.unwrap();
+    let mut sizes = Vec::new();
+    for (mode, client) in [("without", &plain.shake_hands().await.unwrap()), ("with", &searching)] {
+        let list = client.ask("tools/list", json!({})).await.unwrap()["result"].take();
+        let bytes = list.to_string().len();
+        println!(
+            "tools/list {mode} search: {} tools, {bytes} bytes",
+            list["tools"].as_array().unwrap().len()
+        );
+        sizes.push(bytes);
+    }
+    assert!(sizes[1] * 50 < sizes[0], "{sizes:?}");
+    for (query, tool) in
+        [("current time in a timezone", "time_get_current_time"), ("git commit log", "git_git_log")]
+    {
+        let found = searching.call("find_tools", json!({ "query": query }), json!({})).await.unwrap();
+        let text = found["content"][0]["text"].as_str().unwrap();
+        println!("find_tools {query:?}: {} bytes", text.len());
+        assert!(text.contains(&format!(r#""name":"{tool}""#)), "{text}");
+    }
+    let now = json!({ "name": "time_get_current_time", "arguments": { "timezone": "UTC" } });
+    calls(&searching, "call_tool", now).await;
 }

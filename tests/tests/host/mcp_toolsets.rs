@@ -1,6 +1,7 @@
 //! A toolset at `/mcp/NAME`: its clients, its sessions and its tokens.
 
 mod clients;
+mod search;
 mod sessions;
 mod tokens;
 
