@@ -8,6 +8,8 @@ use std::collections::{BTreeSet, HashMap};
 use percent_encoding::percent_decode_str;
 use sha2::{Digest, Sha256};
 
+use crate::Operation;
+
 const VARIABLE: &str = "{}";
 /// Only so many of a path's segments are compared one by one, since each makes a copy of the path.
 const MAX_SEGMENTS: usize = 16;
@@ -92,15 +94,22 @@ fn folded(text: &str) -> String {
     percent_decode_str(text).decode_utf8_lossy().to_lowercase()
 }
 
-/// Returns the first shape that a lenient server could take a request's path for.
-pub(crate) fn spelled<'a>(shapes: &'a [String], path: &str) -> Option<&'a str> {
+/// Returns the first of an operation's other paths that a lenient server could take a request's path for.
+pub(crate) fn spelled<'a>(operation: &'a Operation, path: &str) -> Option<&'a str> {
     let folded = folded(path);
     let segments = folded.split(['/', '\\']).filter(|segment| !segment.is_empty());
     let path: String = segments.flat_map(|segment| ["/", segment]).collect();
-    shapes.iter().map(String::as_str).find(|shape| matches(shape, &path))
+    // From the operation's last segment on, a variable may span segments, as a Git ref does.
+    let parts = shape(&operation.path).split('/').count();
+    let is_spelled = |other: &&str| {
+        let shapes: Vec<_> = other.splitn(parts, '/').collect();
+        let texts: Vec<_> = path.splitn(parts, '/').collect();
+        shapes.len() == texts.len() && shapes.iter().zip(texts).all(|(shape, text)| matches(shape, text))
+    };
+    operation.other_paths.iter().map(String::as_str).find(is_spelled)
 }
 
-/// A variable stands for any text but the empty one, and may span segments, as a Git ref does.
+/// A variable stands for any text but the empty one.
 fn matches(shape: &str, path: &str) -> bool {
     let Some((first, others)) = shape.split_once(VARIABLE) else { return shape == path };
     let mut literals: Vec<_> = others.split(VARIABLE).collect();

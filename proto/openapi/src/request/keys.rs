@@ -18,17 +18,17 @@ const ALWAYS_TAKEN: [&str; 2] = ["_method", "access_token"];
 pub(super) struct Taken {
     roots: HashSet<String>,
     /// Those that have brackets, in lower case.
-    nested: Vec<String>,
+    nested: HashSet<String>,
 }
 
 impl Taken {
     pub(super) fn new(names: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
-        let mut taken = Self { roots: HashSet::new(), nested: Vec::new() };
+        let mut taken = Self { roots: HashSet::new(), nested: HashSet::new() };
         for name in names {
             let name = name.as_ref();
             taken.roots.insert(folded(root(name)));
             if name.ends_with(']') {
-                taken.nested.push(name.to_lowercase());
+                taken.nested.insert(name.to_lowercase());
             }
         }
         taken
@@ -51,7 +51,7 @@ impl Taken {
             Origin::Member => self.has(&pair.key),
             Origin::Brackets => {
                 let key = pair.key.to_lowercase();
-                self.nested.iter().any(|name| key.starts_with(name))
+                key.match_indices(']').any(|(end, _)| self.nested.contains(&key[..=end]))
             }
         };
         if is_taken {

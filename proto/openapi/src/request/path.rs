@@ -30,7 +30,7 @@ pub(super) fn expand(call: &Call<'_>) -> Result<String, RequestError> {
         let longest = given.iter().copied().max_by_key(|one| one.value.get().len()).unwrap_or(last_used);
         return Err(longest.refused(format!("makes the path longer than {} KiB", MAX_PATH_BYTES >> 10)));
     }
-    if let Some(other) = routes::spelled(&call.operation.other_paths, &path) {
+    if let Some(other) = routes::spelled(call.operation, &path) {
         let method = call.operation.method;
         let subject = if given.len() == 1 { "makes" } else { "and the path's other arguments make" };
         return Err(

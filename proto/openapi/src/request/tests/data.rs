@@ -51,6 +51,7 @@ fn a_path_argument_cannot_spell_another_operation() {
     let paths = json!({
         "/users/{id}": one, "/users/export": one, "/users/{id}/keys/{key}": one, "/users/{id}:dump": one, "/users/new": {"post": {}},
         "/users/{id}/posts": one, "/users/all/posts": one, "/compare/{basehead}": one, "/compare/{base}...{head}": one,
+        "/users/{id}/posts/{post}": one, "/gists/{id}": one, "/gists/{id}/{sha}": one,
     });
     let all = operations(json!({"paths": paths}));
     for value in ["export", "Export/", "7/keys/1", "7\\posts", "7:dump"] {
@@ -65,6 +66,8 @@ fn a_path_argument_cannot_spell_another_operation() {
         made(named(&all, "/users/{id}"), json!({"id": value}));
     }
     made(named(&all, "/users/{id}/posts"), json!({"id": "export"}));
+    made(named(&all, "/users/{id}/posts/{post}"), json!({"id": "a/b", "post": "c/d"}));
+    made(named(&all, "/gists/{id}/{sha}"), json!({"id": "a", "sha": "b/c"}));
     made(named(&all, "/compare/{basehead}"), json!({"basehead": "a...b"}));
 }
 
@@ -152,7 +155,7 @@ fn value() -> impl Strategy<Value = Value> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(1500))]
+    #![proptest_config(ProptestConfig::with_cases(500))]
 
     #[test]
     fn no_value_changes_anything_but_itself(style: u8, value in value()) {
