@@ -205,14 +205,37 @@ pub fn weed() -> anyhow::Result<PathBuf> {
 /// # Errors
 /// When it is not installed.
 pub fn redocly() -> anyhow::Result<Command> {
-    let program = find("AESP_REDOCLY_BIN", "redocly", "redocly")?;
+    let mut command = on_own_node(find("AESP_REDOCLY_BIN", "redocly", "redocly")?)?;
+    command.env("REDOCLY_TELEMETRY", "off").env("REDOCLY_SUPPRESS_UPDATE_NOTICE", "true");
+    Ok(command)
+}
+
+/// Returns a command of Prism, a mock that validates requests against an OpenAPI document.
+///
+/// # Errors
+/// When it is not installed.
+pub fn prism() -> anyhow::Result<Command> {
+    on_own_node(find("AESP_PRISM_BIN", "prism", "prism")?)
+}
+
+/// Returns the folder of ReadMe's examples of OpenAPI documents.
+///
+/// # Errors
+/// When it is not installed.
+pub fn openapi_examples() -> anyhow::Result<PathBuf> {
+    let own = env::var_os("HOME").map(|home| Path::new(&home).join(".cache/aesp"));
+    let root = env::var_os("AESP_PEERS_DIR").map(PathBuf::from).or(own).context("HOME is not set")?;
+    let folder = root.join("oas-examples");
+    ensure!(folder.is_dir(), "{} is not there: run scripts/install-peers", folder.display());
+    Ok(folder)
+}
+
+/// Returns a command that finds the Node.js beside its program first.
+fn on_own_node(program: PathBuf) -> anyhow::Result<Command> {
     let own = program.parent().map(Path::to_owned).unwrap_or_default();
     let path = env::var_os("PATH").unwrap_or_default();
     let mut command = Command::new(program);
-    command
-        .env("PATH", env::join_paths(std::iter::once(own).chain(env::split_paths(&path)))?)
-        .env("REDOCLY_TELEMETRY", "off")
-        .env("REDOCLY_SUPPRESS_UPDATE_NOTICE", "true");
+    command.env("PATH", env::join_paths(std::iter::once(own).chain(env::split_paths(&path)))?);
     Ok(command)
 }
 

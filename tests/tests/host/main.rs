@@ -84,6 +84,7 @@ mod people;
 mod pki;
 mod policies;
 mod policy_arguments;
+mod prism;
 mod privacy;
 mod raw_runtime;
 mod receipts;
