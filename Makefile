@@ -234,6 +234,12 @@ bench-names: ## Measures how well and how fast deploy/names finds persons in DAT
 	@mkdir -p $(OUT)
 	scripts/bench-names "$(DATA)" $(if $(MODEL),--model "$(MODEL)") | tee $(OUT)/names.json
 
+.PHONY: bench-search
+bench-search: ## Measures tool search on DATA=folder, and its cost among 10,000 tools. EMBEDDINGS=URL and MODEL choose a model; EMBEDDINGS=none, none.
+	$(RELEASE_BUILD) -p aesp-tool-search --example relevance
+	@mkdir -p $(OUT)
+	EMBEDDINGS="$(EMBEDDINGS)" MODEL="$(MODEL)" scripts/bench-search $(EXAMPLES)/relevance "$(DATA)" | tee $(OUT)/search.txt
+
 chaos: ## Breaks real nodes and Runtimes and checks the invariants. DURATION=540 seconds, NODES=1,3.
 	@scripts/setup test
 	@scripts/install-fault-tools

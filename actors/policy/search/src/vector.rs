@@ -41,6 +41,7 @@ impl Vector {
 }
 
 /// Sums in fixed blocks, which the compiler turns into SIMD instructions that multiply and add pairs of 16 bits.
+#[inline(never)]
 fn dot(wide: &[i16], narrow: &[i8]) -> i32 {
     let product = |(one, other): (&i16, &i8)| i32::from(*one) * i32::from(*other);
     let (wide_blocks, wide_rest) = wide.as_chunks::<32>();

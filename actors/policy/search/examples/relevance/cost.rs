@@ -1,6 +1,6 @@
 //! Times an index of 10,000 tools.
 
-use std::{hint::black_box, time::Instant};
+use std::hint::black_box;
 
 use aesp_tool_search::{Index, Text, Vector};
 
@@ -13,25 +13,21 @@ pub(crate) fn measure(data: &Data) -> Result<()> {
     let texts: Vec<Text> = (0..TOOLS).map(|number| tool(data, number)).collect();
     let mut index = Index::default();
     let mut slots = Vec::new();
-    let building = seconds(|| slots.extend((0..TOOLS).map(|number| index.insert(number, &texts[number]))));
+    let building = seconds(|| slots.extend((0..TOOLS).map(|number| index.insert(number, &texts[number]))))?;
     let replacing = seconds(|| {
         for number in 0..100 {
             index.remove(slots[number]);
             slots[number] = index.insert(number, &texts[number]);
         }
-    });
+    })?;
     println!("{TOOLS} tools: built in {building:.2} s, one replaced in {:.0} µs", replacing * 1e4);
-    time_searches("words", &index, data, None);
+    time_searches("words", &index, data, None)?;
     for dimensions in [384, 1_536] {
         for (number, slot) in slots.iter().enumerate() {
             index.set_vector(*slot, vector(number, dimensions)?);
         }
-        time_searches(
-            &format!("words and {dimensions} dimensions"),
-            &index,
-            data,
-            Some(&vector(TOOLS, dimensions)?),
-        );
+        let query = vector(TOOLS, dimensions)?;
+        time_searches(&format!("words and {dimensions} dimensions"), &index, data, Some(&query))?;
     }
     Ok(())
 }
@@ -53,21 +49,28 @@ fn vector(seed: usize, dimensions: usize) -> Result<Vector> {
     Ok(Vector::new(&values).ok_or("no vector")?)
 }
 
-fn time_searches(label: &str, index: &Index<usize>, data: &Data, vector: Option<&Vector>) {
-    let mut times = Vec::new();
-    for query in data.queries.iter().step_by(data.queries.len().div_ceil(SEARCHES)) {
-        times.push(seconds(|| {
+fn time_searches(label: &str, index: &Index<usize>, data: &Data, vector: Option<&Vector>) -> Result<()> {
+    let queries: Vec<_> = data.queries.iter().step_by(data.queries.len().div_ceil(SEARCHES)).collect();
+    let all = seconds(|| {
+        for query in &queries {
             black_box(index.rank(&index.score(&query.text, vector), |_| true).take(8).count());
-        }));
-    }
-    times.sort_by(f64::total_cmp);
-    let micros = |percentile: usize| times[times.len() * percentile / 100] * 1e6;
-    println!("a search by {label:<26} p50 {:>5.0} µs  p95 {:>5.0} µs", micros(50), micros(95));
+        }
+    })?;
+    println!("a search by {label:<26} {:>5.0} µs of CPU", all * 1e6 / queries.len() as f64);
+    Ok(())
 }
 
-#[expect(clippy::disallowed_methods, reason = "a benchmark reads the real clock")]
-fn seconds(work: impl FnOnce()) -> f64 {
-    let began = Instant::now();
+/// Returns the processor time of some work, which other programs don't lengthen. Needs Linux.
+fn seconds(work: impl FnOnce()) -> Result<f64> {
+    let began = thread_seconds()?;
     work();
-    began.elapsed().as_secs_f64()
+    Ok(thread_seconds()? - began)
+}
+
+fn thread_seconds() -> Result<f64> {
+    // Has the kernel add the current time slice.
+    std::thread::yield_now();
+    let statistics = std::fs::read_to_string("/proc/thread-self/schedstat")?;
+    let nanoseconds: f64 = statistics.split(' ').next().unwrap_or_default().parse()?;
+    Ok(nanoseconds / 1e9)
 }
