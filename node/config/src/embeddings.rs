@@ -17,6 +17,9 @@ pub struct Embeddings {
     /// The model's name at that endpoint.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub model: Option<String>,
+    /// How long its vectors are to be, for a model that can shorten them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dimensions: Option<u32>,
     /// Its bearer token.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub secret: Option<SecretRef>,
@@ -46,6 +49,11 @@ impl Check<'_> {
         }
         if embeddings.model.as_deref().is_none_or(str::is_empty) {
             return self.invalid("embeddings.model", "", "the name of a model at embeddings.url");
+        }
+        if let Some(dimensions) =
+            embeddings.dimensions.filter(|dimensions| !(1..=16_384).contains(dimensions))
+        {
+            return self.invalid("embeddings.dimensions", dimensions, "1 to 16384");
         }
         if !(1..=10_000).contains(&embeddings.timeout_ms()) {
             return self.invalid("embeddings.timeout_ms", embeddings.timeout_ms(), "1 to 10000");

@@ -140,6 +140,7 @@ fn tool_index(
         let model = Model {
             url: url.clone(),
             name: configured.model.clone().unwrap_or_default(),
+            dimensions: configured.dimensions,
             secret: configured
                 .secret
                 .clone()

@@ -15,7 +15,7 @@ use crate::{
     store_budget::counted,
 };
 
-fn draft(name: &str) -> ContractDraft {
+pub(crate) fn draft(name: &str) -> ContractDraft {
     ContractDraft {
         name: name.into(),
         version: "1.0.0".into(),
@@ -38,7 +38,7 @@ fn resource(name: &str) -> ContractDraft {
 }
 
 /// Creates and activates contracts, and refreshes the view.
-async fn offer(pipeline: &Pipeline, drafts: impl IntoIterator<Item = ContractDraft>) {
+pub(crate) async fn offer(pipeline: &Pipeline, drafts: impl IntoIterator<Item = ContractDraft>) {
     for draft in drafts {
         let contract = &Contract::from_draft(&draft, BTreeSet::new()).unwrap();
         let offered = pipeline.store.run_borrowing(|tx| {
@@ -60,7 +60,7 @@ async fn offer(pipeline: &Pipeline, drafts: impl IntoIterator<Item = ContractDra
     pipeline.views.refresh(TENANT).await.unwrap();
 }
 
-async fn retire(pipeline: &Pipeline, name: &'static str) {
+pub(crate) async fn retire(pipeline: &Pipeline, name: &'static str) {
     pipeline.store.run(|tx| Box::pin(aesp_catalog::retire(tx, TENANT, name, "1.0.0", ""))).await.unwrap();
     pipeline.views.refresh(TENANT).await.unwrap();
 }

@@ -11,6 +11,7 @@ mod local_permits;
 mod new_sessions;
 mod order;
 mod past;
+mod ranking;
 mod store_budget;
 mod stream_ends;
 mod toolsets;

@@ -22,7 +22,7 @@ use crate::harness::{HELD, Pipeline, TENANT, load_tokens};
 const SOON: Duration = Duration::from_secs(20);
 
 /// Starts a node whose toolset `team` has only `read`, under the name of the tool `write`.
-async fn start() -> Pipeline {
+pub(crate) async fn start() -> Pipeline {
     let pipeline = Pipeline::start(Store::for_tests()).await;
     let definition = v1::ToolsetDefinition {
         tools: vec!["read".into()],
@@ -36,7 +36,7 @@ async fn start() -> Pipeline {
     pipeline
 }
 
-async fn leave_only(pipeline: &Pipeline, tool: &str) {
+pub(crate) async fn leave_only(pipeline: &Pipeline, tool: &str) {
     let definition = Some(v1::ToolsetDefinition { tools: vec![tool.into()], ..Default::default() });
     let request = v1::UpdateToolsetRequest { name: "team".into(), definition, ..Default::default() };
     store(pipeline, &Change::try_from(request).unwrap()).await;
@@ -52,7 +52,7 @@ fn naming(toolset: &str) -> Source {
 }
 
 /// Returns the agent as it comes through a toolset.
-async fn through(pipeline: &Pipeline, toolset: &str) -> Caller {
+pub(crate) async fn through(pipeline: &Pipeline, toolset: &str) -> Caller {
     let agent = pipeline.caller().await.unwrap();
     let tokens = load_tokens(&pipeline.store).await;
     let token = tokens.issue(agent.principal(), None, &Entropy::from_system(), SystemClock.now()).unwrap();

@@ -26,6 +26,8 @@ pub struct Model {
     pub url: String,
     /// The model's name.
     pub name: String,
+    /// How long its vectors are to be, for a model that can shorten them.
+    pub dimensions: Option<u32>,
     /// The bearer token.
     pub secret: Option<LateSecret>,
     /// The authorities of its certificate, PEM; absent for the system's.
@@ -129,8 +131,11 @@ impl Embeddings {
             .ok_or_else(|| Failure::new(Cause::Refused, "its address may not be used"))?;
         let path = embeddings_path(url.path());
         url.set_path(&path);
-        let request = json!({ "model": self.model.name, "input": texts }).to_string();
-        let body = self.http.post(url, headers, request.into()).await?.success()?;
+        let mut request = json!({ "model": self.model.name, "input": texts });
+        if let Some(dimensions) = self.model.dimensions {
+            request["dimensions"] = dimensions.into();
+        }
+        let body = self.http.post(url, headers, request.to_string().into()).await?.success()?;
         vectors_in(&body, texts.len())
             .ok_or_else(|| Failure::new(Cause::Garbled, "its answer lacks a vector for each input"))
     }
