@@ -221,7 +221,13 @@ impl Listener {
                 self.end();
                 continue;
             }
-            if moved.is_ok() && self.compare().await.is_err() {
+            if moved.is_ok()
+                && let Err(error) = self.compare().await
+            {
+                // The toolset may also be deleted while a list is read.
+                if error.code() == ErrorCode::NotFound {
+                    self.withdraw();
+                }
                 self.end();
             }
         }
@@ -266,10 +272,7 @@ impl Listener {
         let handles = &endpoint.front.handles;
         let caller = &self.client.caller;
         let view = handles.views.get(caller.tenant()).await?;
-        if let Some(error) = view.offer_to(caller).err() {
-            self.withdraw();
-            return Err(error);
-        }
+        view.offer_to(caller)?;
         let changes = self.view.take().and_then(|before| handles.calls.list_changes(caller, &before, &view));
         for (number, of) in LISTS.into_iter().enumerate() {
             if !wanted[number] {
