@@ -170,8 +170,7 @@ impl Server {
             Err(refusal) => Err(refusal),
         };
         let client = client.map_err(|refusal| page::problem(&refusal.description))?;
-        let toolset = self.audience(&parameters).map(|audience| audience.toolset().map(str::to_owned));
-        match AuthorizationRequest::read(&parameters, client, toolset) {
+        match AuthorizationRequest::read(&parameters, client, self.toolset_to_authorize(&parameters)) {
             Ok(request) => Ok((request, seal)),
             // Anybody may register an address elsewhere: nobody is sent there who was not asked.
             Err((refusal, Some(request))) if is_of_this_machine(&request.redirect_uri) => {

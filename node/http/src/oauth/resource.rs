@@ -10,24 +10,29 @@ use super::Server;
 use crate::mcp::toolset_segment;
 
 impl Server {
-    /// Returns the one audience that a request's `resource` parameters name.
-    pub(super) fn audience(&self, parameters: &Parameters) -> Result<Audience, Refusal> {
-        let issuer = Url::parse(&self.issuer).ok();
-        let is_here = |resource: &Url| {
-            let authority = resource.authority();
-            issuer.as_ref().is_some_and(|issuer| issuer.authority() == authority)
-                || self.names.admit(Some(authority), None).is_ok()
-        };
-        audience(parameters.resources(), is_here)
+    /// Returns the toolset that a user is asked to log in for. A client that names another host would send the tokens there.
+    pub(super) fn toolset_to_authorize(&self, parameters: &Parameters) -> Result<Option<String>, Refusal> {
+        if !parameters.resources().iter().all(|resource| self.is_here(resource)) {
+            return Err(invalid_target("the resource is not of this Host"));
+        }
+        Ok(audience(parameters.resources())?.toolset().map(str::to_owned))
+    }
+
+    fn is_here(&self, resource: &str) -> bool {
+        let Ok(resource) = Url::parse(resource) else { return false };
+        let authority = resource.authority();
+        Url::parse(&self.issuer).is_ok_and(|issuer| issuer.authority() == authority)
+            || self.names.admit(Some(authority), None).is_ok()
     }
 }
 
-fn audience(resources: &[String], is_here: impl Fn(&Url) -> bool) -> Result<Audience, Refusal> {
+/// Returns the one audience that a request's `resource` parameters name.
+///
+/// Only their paths count. Programs may send any text here, or know the Host by a proxy's name, and a toolset only narrows a token.
+pub(super) fn audience(resources: &[String]) -> Result<Audience, Refusal> {
     let mut wanted = Audience::Granted;
     for resource in resources {
-        let address = Url::parse(resource).ok().filter(&is_here);
-        let address = address.ok_or_else(|| invalid_target("the resource is not of this Host"))?;
-        let named = audience_at(address.path())?;
+        let named = audience_of(resource)?;
         if wanted != Audience::Granted && wanted != named {
             return Err(invalid_target(
                 "a token is for the whole Host or for one toolset; name one resource",
@@ -38,8 +43,11 @@ fn audience(resources: &[String], is_here: impl Fn(&Url) -> bool) -> Result<Audi
     Ok(wanted)
 }
 
-fn audience_at(path: &str) -> Result<Audience, Refusal> {
-    match toolset_segment(path) {
+fn audience_of(resource: &str) -> Result<Audience, Refusal> {
+    let url = Url::parse(resource).ok();
+    let path = url.as_ref().map_or(resource, Url::path);
+    // An address without its scheme, or with a proxy's prefix, must not get a token for the whole Host.
+    match path.find("/mcp/").and_then(|start| toolset_segment(&path[start..])) {
         None => Ok(Audience::Host),
         Some(segment) if segment.contains('/') => {
             Err(invalid_target("a toolset's address ends in /mcp/NAME"))
@@ -56,30 +64,44 @@ fn invalid_target(why: &str) -> Refusal {
 mod tests {
     use super::*;
 
-    fn read(paths: &[&str]) -> Result<Audience, ErrorKind> {
-        let resources = Vec::from_iter(paths.iter().map(|path| format!("https://host.example{path}")));
-        audience(&resources, |url| url.host_str() == Some("host.example")).map_err(|refusal| refusal.kind)
+    fn read(resources: &[&str]) -> Result<Audience, ErrorKind> {
+        let resources = Vec::from_iter(resources.iter().copied().map(str::to_owned));
+        audience(&resources).map_err(|refusal| refusal.kind)
     }
 
     #[test]
-    fn only_a_toolsets_address_names_a_toolset() {
+    fn what_names_no_toolset_is_the_whole_host() {
         assert_eq!(read(&[]), Ok(Audience::Granted));
-        assert_eq!(read(&["", "/", "/mcp", "/mcp/", "/v1"]), Ok(Audience::Host));
-        let spellings = ["/mcp/my%20team", "/mcp/my team/", ":443/mcp/%6Dy%20team?from=wiki"];
+        let spellings = [
+            "https://host.example",
+            "https://host.example/mcp",
+            "https://host.example/mcp/",
+            "https://192.0.2.7:8443/v1",
+            "https://mcp/v1",
+            "urn:example:host",
+            "aesp",
+        ];
+        assert_eq!(read(&spellings), Ok(Audience::Host));
+    }
+
+    #[test]
+    fn every_spelling_of_a_toolsets_address_names_it() {
+        let spellings = [
+            "https://host.example/mcp/my%20team",
+            "https://host.example/mcp/my team/",
+            "HTTPS://HOST.example:443/mcp/%6Dy%20team?from=wiki",
+            "https://proxy.example/aesp/mcp/my%20team",
+            "localhost:8443/mcp/my%20team",
+            "host.example/mcp/my%20team",
+        ];
         assert_eq!(read(&spellings), Ok(Audience::Toolset("my team".into())));
     }
 
     #[test]
     fn what_no_token_can_be_for_is_refused() {
-        let cases: [&[&str]; 5] = [
-            &["/mcp/a/b"],
-            &["/mcp/a", "/mcp/b"],
-            &["/mcp/a", "/mcp"],
-            &[".other.example/mcp/a"],
-            &[":x/mcp"],
-        ];
-        for paths in cases {
-            assert_eq!(read(paths), Err(ErrorKind::InvalidTarget), "{paths:?}");
+        let cases: [&[&str]; 3] = [&["/mcp/a/b"], &["/mcp/a", "/mcp/b"], &["/mcp/a", "/mcp"]];
+        for resources in cases {
+            assert_eq!(read(resources), Err(ErrorKind::InvalidTarget), "{resources:?}");
         }
     }
 }

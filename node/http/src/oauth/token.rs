@@ -18,7 +18,7 @@ use data_encoding::BASE64;
 use serde_json::{Value, json};
 use tonic::{Request, Status};
 
-use super::{Server, UNCACHED, refused, to_refusal};
+use super::{Server, UNCACHED, refused, resource, to_refusal};
 use crate::refresh;
 
 const EXCHANGE: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
@@ -35,7 +35,7 @@ pub(super) async fn give(
 ) -> Response {
     let given = async {
         let parameters = Parameters::read(&body)?;
-        let audience = server.audience(&parameters)?;
+        let audience = resource::audience(parameters.resources())?;
         match parameters.need("grant_type")? {
             "authorization_code" => server.by_code(&headers, &peer, &parameters, audience).await,
             "refresh_token" => {

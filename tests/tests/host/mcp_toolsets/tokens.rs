@@ -146,6 +146,11 @@ async fn a_toolsets_token_works_only_there_and_buys_no_wider_one() {
     let bound = token_for(host, key, TEAM).await;
     assert_eq!(statuses(host, &bound).await, BOUND);
     is_refused_beside_mcp(host, &bound).await;
+    for (resource, expected) in [("urn:example:host", UNBOUND), ("https://proxy.example/mcp/team", BOUND)] {
+        let form = [("grant_type", "client_credentials"), ("client_secret", key), ("resource", resource)];
+        let answer = tokens(host, "", &form).await;
+        assert_eq!(statuses(host, text(&answer, "access_token")).await, expected, "{resource}");
+    }
 
     // A refused request uses up neither the code nor the refresh token.
     let [client_id, page, code] = authorize(&world, TEAM).await;
