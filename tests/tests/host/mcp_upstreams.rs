@@ -79,6 +79,16 @@ async fn a_clients_file_is_served_on_three_nodes_and_each_fault_in_it_loses_only
         received["content"][0]["text"].as_str().unwrap().contains(r#""name":"files.read""#),
         "{received}"
     );
+
+    // A server is a toolset by itself, without its prefix.
+    let own = client.clone().at(format!("{}/partly", client.url()));
+    let listed = own.ask("tools/list", json!({})).await.unwrap();
+    let names = listed["result"]["tools"].as_array().unwrap().iter().filter_map(|tool| tool["name"].as_str());
+    assert_eq!(Vec::from_iter(names), [mapped.strip_prefix("partly_").unwrap(), "good"]);
+    calls(&own, "good", json!({})).await;
+    let outside = own.ask("tools/call", json!({ "name": "many_t599" })).await.unwrap();
+    assert_eq!(outside["error"]["data"]["code"], "TOOL_NOT_FOUND", "{outside}");
+
     trio.nodes[0].process().kill().await.unwrap();
     calls(&client, "many_t599", json!({})).await;
 }

@@ -7,7 +7,8 @@ mod flows;
 use std::sync::{Arc, Mutex};
 
 use aesp_sdk::{Answers, CallContext, Question, RuntimeBuilder, ToolFailure, v1};
-use aesp_tests::{Account, Contract, McpClient, Worker, World, object};
+use aesp_tests::{Account, Contract, McpClient, Worker, World, object, until};
+use anyhow::ensure;
 use serde_json::{Value, json};
 
 use super::{client, run};
@@ -55,6 +56,14 @@ impl Office {
 
     fn has_started(&self, tool: &'static str) -> bool {
         self.started.lock().unwrap().contains(&tool)
+    }
+
+    async fn wait_for_start(&self, tool: &'static str) {
+        let started = until("the tool starts", async || {
+            ensure!(self.has_started(tool));
+            Ok(())
+        });
+        started.await.unwrap();
     }
 
     /// Returns the events of an action, the newest first.
@@ -158,7 +167,7 @@ async fn clients_find_and_call_what_they_may_and_nothing_else() {
 }
 
 #[tokio::test]
-async fn tasks_approvals_questions_and_nested_calls_go_through_a_toolset_of_either_mode() {
+async fn tasks_approvals_questions_cancellations_and_nested_calls_go_through_a_toolset_of_either_mode() {
     let office = Box::pin(Office::new()).await;
     Box::pin(flows::check(&office)).await;
 }

@@ -1,7 +1,6 @@
 //! What the wrappers of a toolset in search mode call, and what they refuse.
 
-use aesp_tests::{soon, until};
-use anyhow::ensure;
+use aesp_tests::soon;
 use futures::future::join;
 use serde_json::{Value, json};
 
@@ -79,11 +78,7 @@ pub(super) async fn the_read_only_wrapper_follows_the_contract(office: &Office) 
     let desk = office.at("desk");
     let params = wrapped("call_read_only_tool", "ponder", "x");
     let change = async {
-        let has_started = until("the tool starts", async || {
-            ensure!(office.has_started("ponder"));
-            Ok(())
-        });
-        has_started.await.unwrap();
+        office.wait_for_start("ponder").await;
         let mut writing = described("ponder", "Takes notes.").effects(aesp_sdk::v1::Effects::Idempotent);
         writing.0.version = "2.0.0".into();
         office.world.acme.offer(writing).await.unwrap();

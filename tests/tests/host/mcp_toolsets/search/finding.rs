@@ -136,4 +136,7 @@ pub(super) async fn only_a_change_of_mode_changes_the_list(office: &Office) {
     run(&office.world.host, "toolset update desk --mode list").await;
     assert_eq!(next().await["method"], "notifications/tools/list_changed");
     assert!(list().await.contains("send_fax"));
+    run(&office.world.host, "toolset update desk --mode search").await;
+    assert_eq!(next().await["method"], "notifications/tools/list_changed");
+    assert_eq!(list().await, before);
 }

@@ -1,11 +1,15 @@
 //! Calls that take more than one request, by a short name in list mode and through a wrapper in search mode.
 
 use aesp_sdk::v1;
-use aesp_tests::{Account, McpClient, World, command::json_of};
+use aesp_tests::{Account, McpClient, World, command::json_of, soon};
+use futures::future::join;
 use serde_json::{Value, json};
 
 use super::{Office, result, said, wrapped};
-use crate::support::aesp;
+use crate::{
+    mcp_toolsets::{client, tokens::token_for},
+    support::aesp,
+};
 
 /// The clerk at one of the toolsets.
 struct Route<'a> {
@@ -29,6 +33,7 @@ pub(super) async fn check(office: &Office) {
         Box::pin(route.runs_a_task()).await;
         Box::pin(route.waits_for_an_approval(&officer)).await;
         Box::pin(route.answers_a_question()).await;
+        Box::pin(route.cancels_a_call()).await;
         Box::pin(route.nests_a_call(&runtime)).await;
     }
 }
@@ -74,6 +79,30 @@ impl Route<'_> {
         params["requestState"] = asked["requestState"].clone();
         let answered = result(&self.client, params).await;
         assert_eq!(answered["structuredContent"], json!({ "text": "Ada", "state": "asked" }), "{answered}");
+    }
+
+    /// The same account's token for the other toolset can't cancel it.
+    async fn cancels_a_call(&self) {
+        let office = self.office;
+        let host = &office.world.host;
+        let own = self.client.clone().shake_hands().await.unwrap();
+        let other_path = if self.toolset == "desk" { "/mcp/team" } else { "/mcp/desk" };
+        let token = token_for(host, &office.clerk.api_key, other_path).await;
+        let stray = client(host, other_path, &token).within(own.session().unwrap());
+        let notice =
+            json!({ "jsonrpc": "2.0", "method": "notifications/cancelled", "params": { "requestId": 1 } });
+        office.started.lock().unwrap().clear();
+        let cancel = async {
+            office.wait_for_start("ponder").await;
+            let before = office.events("tool.cancel").await.len();
+            for (sender, cancelled) in [(&stray, 0), (&own, 1)] {
+                assert_eq!(sender.post().json(&notice).send().await.unwrap().status(), 202);
+                assert_eq!(office.events("tool.cancel").await.len(), before + cancelled, "{}", sender.url());
+            }
+        };
+        let both = Box::pin(join(result(&own, self.params("ponder", "x")), cancel));
+        let (ended, ()) = soon("the call ends", both).await.unwrap();
+        assert_eq!(said(&ended), "CANCELLED");
     }
 
     /// The Runtime uses real names, stays within the toolset, and learns why it is refused.
