@@ -15,7 +15,7 @@ fn echo(name: &str) -> Value {
 }
 
 /// Sends a request without a body in the client's session.
-async fn bare(client: &McpClient, method: Method) -> Response {
+pub(super) async fn bare(client: &McpClient, method: Method) -> Response {
     let request = client.request(method, client.url()).header("accept", "text/event-stream");
     request.header("mcp-session-id", client.session().unwrap()).send().await.unwrap()
 }

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::{Office, result, said, wrapped};
 use crate::{
-    mcp_toolsets::{client, run, url},
+    mcp_toolsets::{client, run, sessions::bare, url},
     support::aesp,
 };
 
@@ -121,9 +121,7 @@ pub(super) async fn only_a_change_of_mode_changes_the_list(office: &Office) {
     let list = async || desk.send(1, "tools/list", json!({})).await.unwrap().text().await.unwrap();
     let before = list().await;
     let in_session = office.at("desk").shake_hands().await.unwrap();
-    let request = in_session.request(Method::GET, in_session.url()).header("accept", "text/event-stream");
-    let request = request.header("mcp-session-id", in_session.session().unwrap());
-    let mut stream = Events::of(request.send().await.unwrap());
+    let mut stream = Events::of(bare(&in_session, Method::GET).await);
     let mut next = async || soon("a notification comes", stream.next()).await.unwrap().unwrap().unwrap();
 
     // A notification about the tools would come before that about the prompts.
