@@ -209,8 +209,8 @@ impl<R> State<R> {
         let left = dispatch.deadline.saturating_duration_since(now).as_millis();
         let enclosed = dispatch.enclosed.to_wire();
         let mut contract = None;
-        if enclosed.as_ref().is_some_and(|enclosed| enclosed.token.is_some()) {
-            // Without the fingerprints the bridge refuses the call.
+        // A bridge refuses a token without the fingerprints. A REST API's tool may get another path while its call is on the way.
+        if dispatch.enclosed.token.is_some() || self.servers.is_rest(&dispatch.enclosed.server) {
             contract =
                 self.directory.contract(dispatch.tenant, &dispatch.name, Some(&*dispatch.version)).ok();
         }

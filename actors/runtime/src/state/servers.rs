@@ -77,6 +77,10 @@ impl Servers {
         self.outlines.get(name).is_some_and(|server| server.kind != ServerKind::File)
     }
 
+    pub(super) fn is_rest(&self, name: &str) -> bool {
+        self.outlines.get(name).is_some_and(|server| server.kind == ServerKind::Rest)
+    }
+
     /// Returns whose contracts the connection may fulfil. An entry of the bridge's file is not the Host's server of that name.
     fn scope(&self, registration: &Registration) -> Scope {
         let assigned = self.outlines.keys().filter(|name| self.runs(name)).cloned().collect();

@@ -37,6 +37,8 @@ struct Bench {
     health: Vec<Health>,
     /// The access tokens that the bridge was sent.
     tokens: Vec<String>,
+    /// How many calls came with their contracts' fingerprints.
+    pinned_calls: usize,
 }
 
 fn labels(zone: Option<&str>) -> BTreeMap<String, String> {
@@ -106,6 +108,7 @@ impl Bench {
             lists: Vec::new(),
             health: Vec::new(),
             tokens: Vec::new(),
+            pinned_calls: 0,
         };
         bench.step(Event::Frame(Frame::Announce(announcement)));
         bench.step(Event::Admitted(Ok(())));
@@ -134,7 +137,8 @@ impl Bench {
                 Effect::Send(HostFrame::ListServerTools(request)) => self.tokens.push(request.access_token),
                 Effect::Send(HostFrame::Call(call)) => {
                     let token = call.enclosed.and_then(|enclosed| enclosed.token);
-                    assert_eq!(call.contract.is_some(), token.is_some());
+                    assert!(call.contract.is_some() || token.is_none());
+                    self.pinned_calls += usize::from(call.contract.is_some());
                     self.tokens.extend(token.map(|token| token.access_token));
                 }
                 _ => {}
@@ -184,13 +188,16 @@ impl Bench {
         self.step(Event::Frame(Frame::Fulfill(testing::fulfil(names))));
     }
 
-    /// Dispatches a call of the server `git` with a token.
     fn call_with_token(&mut self) {
+        self.call(Some(UpstreamToken { access_token: "t".to_owned(), ..UpstreamToken::default() }));
+    }
+
+    /// Dispatches a call of the server `git`.
+    fn call(&mut self, token: Option<UpstreamToken>) {
         let mut dispatch = testing::dispatch(1, 1);
         dispatch.revisions = self.directory.revisions(tenant(1)).unwrap();
         dispatch.enclosed.server = "git".to_owned();
-        let token = UpstreamToken { access_token: "t".to_owned(), ..UpstreamToken::default() };
-        dispatch.enclosed.token = Some(Box::new(token));
+        dispatch.enclosed.token = token.map(Box::new);
         self.step(Event::Dispatch(Box::new(dispatch), ()));
     }
 

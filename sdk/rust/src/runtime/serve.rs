@@ -81,6 +81,11 @@ async fn run(
     else {
         return Err(ToolFailure::of_type(ToolFailure::NOT_FOUND, "this Runtime does not offer the tool"));
     };
+    // INVARIANT: what an administrator reviewed is what is called, also if the tool was replaced while this call was on its way.
+    if call.contract.as_ref().is_some_and(|contract| !tool.fits(contract)) {
+        let message = "the tool has changed since its contract was made; it did not run";
+        return Err(ToolFailure::of_type(ToolFailure::NOT_FOUND, message));
+    }
     let deadline =
         (call.deadline_ms > 0).then(|| Instant::now() + Duration::from_millis(call.deadline_ms.into()));
     let context = CallContext {

@@ -1,5 +1,6 @@
 use std::{fmt, sync::Arc};
 
+use aesp_proto::v1::ContractReference;
 use futures::future::BoxFuture;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, value::RawValue};
@@ -112,6 +113,13 @@ impl Tool {
         self.source.as_deref()
     }
 
+    /// Returns false if both have fingerprints, and neither is the same.
+    pub(crate) fn fits(&self, contract: &ContractReference) -> bool {
+        let has_source = self.source().is_none_or(|source| source == contract.source);
+        let has_shape = self.shape().is_some_and(|shape| shape == contract.source_shape);
+        contract.source.is_empty() || has_source || has_shape
+    }
+
     /// Returns the name it is offered by.
     #[must_use]
     pub fn name(&self) -> &str {
@@ -126,4 +134,25 @@ impl Tool {
 pub(crate) fn encode(content: &(impl Serialize + ?Sized)) -> Encoded {
     serde_json::to_vec(content)
         .map_err(|error| ToolFailure::of_type(ToolFailure::INTERNAL, error.to_string()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_tool_fits_a_contract_by_either_fingerprint() {
+        let plain = Tool::raw("order", |_, arguments, _| async move { Ok(arguments) });
+        let pinned = plain.clone().from_source("source").with_shape("shape", "{}");
+        let contract = |source: &str, shape: &str| ContractReference {
+            source: source.to_owned(),
+            source_shape: shape.to_owned(),
+            ..ContractReference::default()
+        };
+        assert!(pinned.fits(&contract("source", "other")));
+        assert!(pinned.fits(&contract("other", "shape")));
+        assert!(pinned.fits(&contract("", "")));
+        assert!(!pinned.fits(&contract("other", "other")));
+        assert!(plain.fits(&contract("other", "other")));
+    }
 }

@@ -28,6 +28,18 @@ fn only_a_bridge_that_runs_rest_apis_gets_one() {
 }
 
 #[test]
+fn a_call_of_a_rest_api_has_its_contracts_fingerprints() {
+    for (kind, expected) in [(ServerKind::Rest, 1), (ServerKind::Remote, 0)] {
+        let servers = vec![server("git", 1, kind, None)];
+        let mut bench = Bench::with_features(bridge(None), servers, &["servers", "openapi"]);
+        bench.answer_reads();
+        bench.offer(&["git_log", "pay"]);
+        bench.call(None);
+        assert_eq!(bench.pinned_calls, expected);
+    }
+}
+
+#[test]
 fn what_was_read_before_a_revocation_is_not_sent() {
     let changes: [fn(&mut Inner); 6] = [
         |inner| inner.registration = None,
