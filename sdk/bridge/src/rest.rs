@@ -10,8 +10,8 @@ use aesp_openapi_server::{Access, Api, Operations};
 use aesp_proto::v1;
 use reqwest::redirect::Policy;
 
+use self::client::Pinned;
 pub(crate) use self::{call::tool, client::RestClient};
-use self::{client::Pinned, secrets::Values};
 use crate::{Error, NamedServer, Upstream, selection::Offered};
 
 /// What the Host's definition says of a REST API, beside its endpoint.
@@ -49,12 +49,12 @@ pub(crate) struct Started {
     pub(crate) missing: Option<String>,
 }
 
-/// Reads a REST API's secrets and operations. Nothing is sent.
+/// Reads a REST API's operations, and checks that its secrets can be read. Nothing is sent.
 pub(crate) async fn start(server: &NamedServer) -> Result<Started, Error> {
     let no_rest_api = || aesp_proto::Error::invalid("the server is no REST API");
     let rest = server.rest.clone().ok_or_else(no_rest_api)?;
     let Upstream::Http(endpoint) = server.options.upstream.clone() else { return Err(no_rest_api().into()) };
-    let given = endpoint.headers.read().await?;
+    endpoint.headers.read().await?;
     let server = server.clone();
     // The fingerprints of a thousand schemas would hold up calls.
     let started = tokio::task::spawn_blocking(move || -> Result<Started, Error> {
@@ -64,7 +64,8 @@ pub(crate) async fn start(server: &NamedServer) -> Result<Started, Error> {
         let client = RestClient {
             http: endpoint.client_with(Policy::none())?,
             operations: Pinned::all(api.routes, &offers),
-            values: Values::new(given, &rest.access, api.keys, &endpoint),
+            access: rest.access.clone(),
+            keys: api.keys,
             shown_in: server.options.shown_in.clone(),
             endpoint,
         };

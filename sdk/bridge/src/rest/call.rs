@@ -14,7 +14,7 @@ use tracing::{Instrument as _, warn};
 
 use super::{
     client::{MAX_ANSWER_BYTES, Pinned, Received, RestClient},
-    secrets::{Own, hide},
+    secrets::hide,
 };
 use crate::{
     convert::{self, MAY_HAVE_RUN},
@@ -23,7 +23,6 @@ use crate::{
     pass::{Outcome, check_credential},
     rejection::Rejection,
     selection::Offered,
-    upstream::header_value,
 };
 
 /// How long a call waits for a new definition's client.
@@ -56,16 +55,16 @@ impl Offer {
         check_credential(&self.line, &context)?;
         let client = self.client().await.ok_or_else(unavailable)?;
         let pinned = self.pinned(&client, &context)?;
-        let own = own_values(&client, &context);
+        let values = client.values(&context).await.map_err(|error| self.not_run(&error.explained()))?;
         let mut request =
-            client.request(&pinned.route, &own, arguments.get()).map_err(|error| not_made(&error))?;
-        let mut redactor = client.values.redactor(&own);
+            client.request(&pinned.route, &values, arguments.get()).map_err(|error| not_made(&error))?;
+        let mut redactor = values.redactor;
         // A URL's user part has become this header.
         if let Some(Ok(authorization)) = request.headers().get(AUTHORIZATION).map(HeaderValue::to_str) {
             hide(&mut redactor, authorization);
         }
         let span = self.trace(&context, pinned, &mut request);
-        let outcome = match client.send(request).await {
+        let outcome = match client.send(&pinned.route, request).await {
             Ok(received) => self.answered(received, redactor).await,
             Err(fault) => Err(self.unanswered(&fault)),
         };
@@ -145,11 +144,7 @@ impl Offer {
 
     fn unanswered(&self, fault: &Fault) -> ToolFailure {
         match fault {
-            Fault::NotRun(cause) => {
-                warn!(cause, "rest api did not take a call");
-                self.line.report.unreachable(format!("calls don't reach it: {cause}"));
-                unavailable()
-            }
+            Fault::NotRun(cause) => self.not_run(cause),
             Fault::TooLong => too_long(),
             broken => {
                 self.line.report.called(Some(broken));
@@ -157,14 +152,13 @@ impl Offer {
             }
         }
     }
-}
 
-/// Returns the caller's own credential and token.
-fn own_values(client: &RestClient, context: &CallContext) -> Vec<Own> {
-    let credential = client.shown_in.as_deref().zip(context.credential.as_ref());
-    let token = context.token.as_ref().map(|token| ("authorization", &token.secret));
-    let given = credential.into_iter().chain(token);
-    given.map(|(name, secret)| Own { name: name.to_owned(), value: header_value(name, secret) }).collect()
+    /// The cause may name addresses and files, so it is for administrators.
+    fn not_run(&self, cause: &str) -> ToolFailure {
+        warn!(cause, "rest api did not take a call");
+        self.line.report.unreachable(format!("calls don't reach it: {cause}"));
+        unavailable()
+    }
 }
 
 fn not_made(error: &RequestError) -> ToolFailure {

@@ -3,16 +3,17 @@
 use std::collections::{BTreeMap, HashMap};
 
 use aesp_openapi::RequestError;
-use aesp_openapi_server::Route;
+use aesp_openapi_server::{Access, Key, Route};
 use aesp_proto::chain;
+use aesp_sdk::CallContext;
 use http::{
     HeaderMap, HeaderValue, Method, StatusCode,
     header::{LOCATION, USER_AGENT},
 };
 use reqwest::{Client, Request, Response, Url};
 
-use super::secrets::{Own, Values};
-use crate::{McpEndpoint, fault::Fault, selection::Offered};
+use super::secrets::Values;
+use crate::{Error, McpEndpoint, fault::Fault, selection::Offered};
 
 /// The longest answer, before and after its decompression.
 pub(super) const MAX_ANSWER_BYTES: usize = 16 << 20;
@@ -27,7 +28,9 @@ pub(crate) struct RestClient {
     pub(super) http: Client,
     /// By the names of their contracts.
     pub(super) operations: HashMap<String, Pinned>,
-    pub(super) values: Values,
+    pub(super) access: Access,
+    /// The secrets that aren't sent as headers, by their names.
+    pub(super) keys: BTreeMap<String, Key>,
     /// The header or key that gets a caller's own credential.
     pub(super) shown_in: Option<String>,
 }
@@ -63,18 +66,35 @@ impl Pinned {
 }
 
 impl RestClient {
-    /// Makes the request for a call's arguments, which are JSON.
-    pub(super) fn request(
-        &self,
-        route: &Route,
-        own: &[Own],
-        arguments: &str,
-    ) -> Result<Request, RequestError> {
+    /// Returns the definition's headers and keys, with the caller's own credential and token.
+    pub(super) async fn values(&self, context: &CallContext) -> Result<Values, Error> {
+        let mut values = Values::read(&self.endpoint.headers, &self.access).await?;
+        if let (Some(name), Some(credential)) = (&self.shown_in, &context.credential) {
+            values.add_own(name, credential);
+        }
+        if let Some(token) = &context.token {
+            values.add_own("authorization", &token.secret);
+        }
+        Ok(values)
+    }
+
+    fn base_url(&self, route: &Route) -> Url {
         let mut base_url = self.endpoint.url().clone();
         if let Some(path) = &route.base_path {
             base_url.set_path(path);
         }
-        let mut made = route.operation.request(&base_url, &self.values.supplied(own), arguments)?;
+        base_url
+    }
+
+    /// Makes the request for a call's arguments, which are JSON.
+    pub(super) fn request(
+        &self,
+        route: &Route,
+        values: &Values,
+        arguments: &str,
+    ) -> Result<Request, RequestError> {
+        let base_url = self.base_url(route);
+        let mut made = route.operation.request(&base_url, &values.supplied(&self.keys), arguments)?;
         // INVARIANT: the secrets, and the operator's rules for destinations, are for the server's origin alone.
         if made.url.origin() != base_url.origin() {
             return Err(RequestError::Definition("has an operation that leaves its origin".to_owned()));
@@ -85,14 +105,22 @@ impl RestClient {
         request.build().map_err(|error| RequestError::Definition(chain(&error.without_url())))
     }
 
-    /// Sends a request once. Only one that reads follows redirects, and only within its origin.
-    pub(super) async fn send(&self, mut request: Request) -> Result<Received, Fault> {
+    /// Sends a request once. Only one that reads follows redirects, and only below its base URL: other services may share the origin.
+    pub(super) async fn send(&self, route: &Route, mut request: Request) -> Result<Received, Fault> {
         let reads = [Method::GET, Method::HEAD].contains(request.method());
         let mut redirects = 0;
         loop {
             let again = if reads && redirects < MAX_REDIRECTS { request.try_clone() } else { None };
-            let response = self.http.execute(request).await.map_err(|error| self.fault(error))?;
-            let Some((mut next, url)) = again.zip(redirect(&response)) else {
+            let response = match self.http.execute(request).await {
+                Ok(response) => response,
+                // Only a call that got no connection at all is known not to have run.
+                Err(error) if error.is_connect() && redirects == 0 => {
+                    return Err(Fault::NotRun(self.cause(error)));
+                }
+                Err(error) => return Err(Fault::Broken(self.cause(error))),
+            };
+            let target = redirect(&response).filter(|url| is_below(url, &self.base_url(route)));
+            let Some((mut next, url)) = again.zip(target) else {
                 return self.read(response).await;
             };
             *next.url_mut() = url;
@@ -112,21 +140,38 @@ impl RestClient {
         Ok(Received { status: response.status(), headers: std::mem::take(response.headers_mut()), body })
     }
 
-    /// Only a request that got no connection is known not to have run.
-    fn fault(&self, error: reqwest::Error) -> Fault {
-        if error.is_connect() { Fault::NotRun(self.cause(error)) } else { Fault::Broken(self.cause(error)) }
-    }
-
     fn cause(&self, error: reqwest::Error) -> String {
         self.endpoint.with_remedy(chain(&error.without_url()))
     }
 }
 
-/// Returns where an answer redirects to, if that is at the same origin.
+/// Returns where an answer redirects to.
 fn redirect(response: &Response) -> Option<Url> {
     if !matches!(response.status().as_u16(), 301 | 302 | 303 | 307 | 308) {
         return None;
     }
     let location = response.headers().get(LOCATION)?.to_str().ok()?;
-    response.url().join(location).ok().filter(|url| url.origin() == response.url().origin())
+    response.url().join(location).ok()
+}
+
+fn is_below(url: &Url, base_url: &Url) -> bool {
+    let rest = url.path().strip_prefix(base_url.path().trim_end_matches('/'));
+    url.origin() == base_url.origin() && rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_redirect_stays_below_the_base_url() {
+        let base_url = Url::parse("https://gateway.example/shop/").unwrap();
+        let is_followed = |location: &str| is_below(&base_url.join(location).unwrap(), &base_url);
+        for location in ["/shop", "/shop/orders/9?page=2", "orders"] {
+            assert!(is_followed(location), "{location}");
+        }
+        for location in ["/shopping", "/shop/../hr", "//other.example/shop", "http://gateway.example/shop"] {
+            assert!(!is_followed(location), "{location}");
+        }
+    }
 }

@@ -7,60 +7,47 @@ use aesp_openapi_server::{Access, Key};
 use aesp_proto::Redactor;
 use secrecy::{ExposeSecret, SecretString};
 
-use crate::{McpEndpoint, assigned::percent_encoded, bearer::spellings};
+use crate::{Error, Late, assigned::percent_encoded, bearer::spellings, upstream::header_value};
 
-/// The definition's headers and secrets.
+/// The headers and keys of one request.
 pub(super) struct Values {
     given: BTreeMap<String, SecretString>,
-    keys: BTreeMap<String, Key>,
     /// Knows the secrets alone. A plain header's value, or a part of the base URL, is ordinary text in an answer.
-    redactor: Redactor,
-}
-
-/// A header or key with the caller's own credential or token.
-pub(super) struct Own {
-    pub(super) name: String,
-    pub(super) value: SecretString,
+    pub(super) redactor: Redactor,
 }
 
 impl Values {
-    pub(super) fn new(
-        given: BTreeMap<String, SecretString>,
-        access: &Access,
-        keys: BTreeMap<String, Key>,
-        endpoint: &McpEndpoint,
-    ) -> Self {
+    /// Reads the definition's. Each request does, so a secret that the bridge's operator has replaced needs no restart.
+    pub(super) async fn read(headers: &Late, access: &Access) -> Result<Self, Error> {
+        let given = headers.read().await?;
         let mut redactor = Redactor::default();
         let named = given.iter().filter(|(name, _)| access.is_secret(name)).map(|(_, value)| value);
-        for secret in named.chain(endpoint.headers.hidden()) {
+        for secret in named.chain(headers.hidden()) {
             hide(&mut redactor, secret.expose_secret());
         }
-        Self { given, keys, redactor }
+        Ok(Self { given, redactor })
     }
 
-    /// Returns what one request carries. The caller's own values replace the server's of the same names.
-    pub(super) fn supplied<'a>(&'a self, own: &'a [Own]) -> Vec<Supplied<'a>> {
-        let is_replaced = |name: &str| own.iter().any(|own| own.name.eq_ignore_ascii_case(name));
-        let shared = self.given.iter().filter(|(name, _)| !is_replaced(name));
-        let all = shared.chain(own.iter().map(|own| (&own.name, &own.value)));
-        all.map(|(name, value)| self.placed(name, value.expose_secret())).collect()
+    /// Adds the caller's own credential or token, in place of the server's value of that name.
+    pub(super) fn add_own(&mut self, name: &str, secret: &SecretString) {
+        let value = header_value(name, secret);
+        hide(&mut self.redactor, value.expose_secret());
+        self.given.retain(|other, _| !other.eq_ignore_ascii_case(name));
+        self.given.insert(name.to_owned(), value);
     }
 
-    fn placed<'a>(&'a self, name: &'a str, value: &'a str) -> Supplied<'a> {
-        match self.keys.get(name) {
-            Some(Key::Query(name)) => Supplied { location: Location::Query, name, value },
-            Some(Key::Cookie(name)) => Supplied { location: Location::Cookie, name, value },
-            None => Supplied { location: Location::Header, name, value },
+    /// Returns each value with its place: a header, unless `keys` has its name.
+    pub(super) fn supplied<'a>(&'a self, keys: &'a BTreeMap<String, Key>) -> Vec<Supplied<'a>> {
+        let mut supplied = Vec::new();
+        for (name, value) in &self.given {
+            let value = value.expose_secret();
+            supplied.push(match keys.get(name) {
+                Some(Key::Query(name)) => Supplied { location: Location::Query, name, value },
+                Some(Key::Cookie(name)) => Supplied { location: Location::Cookie, name, value },
+                None => Supplied { location: Location::Header, name, value },
+            });
         }
-    }
-
-    /// Returns the redactor for the answer to one request.
-    pub(super) fn redactor(&self, own: &[Own]) -> Redactor {
-        let mut redactor = self.redactor.clone();
-        for own in own {
-            hide(&mut redactor, own.value.expose_secret());
-        }
-        redactor
+        supplied
     }
 }
 
@@ -81,39 +68,37 @@ mod tests {
 
     use super::*;
 
-    fn values() -> Values {
+    async fn values() -> Values {
         let headers = [("X-Version".to_owned(), "2026-01-01".to_owned())].into();
         let remote = v1::RemoteServer { headers, ..Default::default() };
         let definition = v1::ServerDefinition { remote: Some(remote), ..Default::default() };
-        let secrets = ["API_KEY".to_owned(), "X-Token".to_owned()];
-        let given = [("API_KEY", "canary/one&"), ("X-Token", "canary-two"), ("X-Version", "2026-01-01")];
-        let given = given.into_iter().map(|(name, value)| (name.to_owned(), value.into())).collect();
-        let keys = [("API_KEY".to_owned(), Key::Query("api_key".to_owned()))].into();
-        let endpoint = McpEndpoint::new("https://shop.example/storefront").unwrap();
-        Values::new(given, &Access::new(&definition, &secrets), keys, &endpoint)
+        let access = Access::new(&definition, &["API_KEY".to_owned(), "X-Token".to_owned()]);
+        let given = Late::default()
+            .with("API_KEY", "canary/one&".into())
+            .with("X-Token", "canary-two".into())
+            .with("X-Version", "2026-01-01".into());
+        let mut values = Values::read(&given, &access).await.unwrap();
+        values.add_own("x-token", &SecretString::from("canary-own"));
+        values
     }
 
-    fn own() -> [Own; 1] {
-        [Own { name: "x-token".to_owned(), value: "canary-own".into() }]
-    }
-
-    #[test]
-    fn each_value_goes_to_its_place_and_the_callers_own_replaces_the_servers() {
-        let values = values();
-        let own = own();
+    #[tokio::test]
+    async fn each_value_goes_to_its_place_and_the_callers_own_replaces_the_servers() {
+        let values = values().await;
+        let keys = BTreeMap::from([("API_KEY".to_owned(), Key::Query("api_key".to_owned()))]);
         let shown = |one: Supplied<'_>| format!("{} {}={}", one.location.as_str(), one.name, one.value);
         assert_eq!(
-            values.supplied(&own).into_iter().map(shown).collect::<Vec<_>>(),
+            values.supplied(&keys).into_iter().map(shown).collect::<Vec<_>>(),
             ["query api_key=canary/one&", "header X-Version=2026-01-01", "header x-token=canary-own"]
         );
     }
 
-    #[test]
-    fn only_secrets_are_redacted_in_each_of_their_spellings() {
-        let answer = r"/storefront 2026-01-01 ?api_key=canary%2Fone%26 canary\/one& canary-two canary-own";
+    #[tokio::test]
+    async fn only_secrets_are_redacted_in_each_of_their_spellings() {
+        let answer = r"2026-01-01 ?api_key=canary%2Fone%26 canary\/one& canary-two canary-own";
         assert_eq!(
-            values().redactor(&own()).redact(answer),
-            "/storefront 2026-01-01 ?api_key=[redacted] [redacted] [redacted] [redacted]"
+            values().await.redactor.redact(answer),
+            "2026-01-01 ?api_key=[redacted] [redacted] [redacted] [redacted]"
         );
     }
 }
