@@ -28,6 +28,7 @@ pub use command::Command;
 pub use connection::ConnectionCommand;
 pub use entry::{Entries, Entry};
 pub use oauth::{lacks_oauth, oauth_of};
+pub use openapi::is_rest;
 pub use probe::wants_oauth;
 pub use role::{is_unchanged, role_for};
 pub use scope::{DEFAULT_TENANT, Scope};

@@ -107,7 +107,9 @@ impl OpenapiOptions {
             document = compress_document(&read.source.text)?;
         }
         remote.openapi = Some(choice);
-        Ok(Some(Revision { before, definition, document }))
+        let revision = Revision { before, definition, document };
+        revision.check_origin(scope)?;
+        Ok(Some(revision))
     }
 }
 
@@ -154,6 +156,23 @@ impl Document {
 }
 
 impl Revision {
+    /// INVARIANT: no document chooses the origin that gets a credential.
+    fn check_origin(&self, scope: &Scope<'_>) -> Result<(), Failure> {
+        let Some(old) = &self.before.definition else { return Ok(()) };
+        if !base_url::takes_credentials_elsewhere(old, &self.definition) {
+            return Ok(());
+        }
+        let name = &self.before.name;
+        let url = base_url::of(&self.definition);
+        let set = scope.command(&format!("aesp server set {name} --url URL"));
+        Err(Failure::usage(
+            format!(
+                "the new document's base URL {url:?} has another origin, which would get the credentials of {name}"
+            ),
+            format!("name the base URL that you want, and repeat the command: {set}"),
+        ))
+    }
+
     /// Returns what storing it does besides changing the tools.
     pub(crate) fn warnings(&self, scope: &Scope<'_>) -> Vec<String> {
         let Some(old) = &self.before.definition else { return Vec::new() };
@@ -189,6 +208,7 @@ impl Revision {
 }
 
 /// Returns whether a server is a REST API.
-pub(crate) fn is_rest(server: &v1::Server) -> bool {
+#[must_use]
+pub fn is_rest(server: &v1::Server) -> bool {
     server.definition.as_ref().and_then(openapi_of).is_some()
 }

@@ -1,6 +1,7 @@
 //! Chooses the base URL among those of a document.
 
 use aesp_node_command::failure::Failure;
+use aesp_proto::v1;
 use url::Url;
 
 /// Returns the first of the `named` base URLs that can be used, over HTTPS if it is named with both schemes. `origin` is where the
@@ -37,6 +38,18 @@ fn absolute(text: &str, origin: Option<&Url>) -> Option<String> {
     Some(url.as_str().trim_end_matches('/').to_owned())
 }
 
+pub(super) fn of(definition: &v1::ServerDefinition) -> &str {
+    definition.remote.as_ref().map_or("", |remote| remote.url.as_str())
+}
+
+/// Returns whether a move sends a bridge's secrets or callers' own credentials to another origin. Stored secrets and connections end with
+/// a move instead.
+pub(super) fn takes_credentials_elsewhere(old: &v1::ServerDefinition, new: &v1::ServerDefinition) -> bool {
+    let origin = |definition| Url::parse(of(definition)).map(|url| url.origin());
+    let has_credentials = !new.secret_references.is_empty() || !new.credential_in.is_empty();
+    has_credentials && origin(old) != origin(new)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -54,6 +67,19 @@ mod tests {
         assert_eq!(chosen(&[], origin).unwrap(), "https://shop.example");
         assert_eq!(chosen(&["/v1"], None), None);
         assert_eq!(chosen(&[], None), None);
+    }
+
+    #[test]
+    fn a_callers_credential_stays_at_its_origin() {
+        let at = |url: &str, credential_in: &str| v1::ServerDefinition {
+            remote: Some(v1::RemoteServer { url: url.to_owned(), ..Default::default() }),
+            credential_in: credential_in.to_owned(),
+            ..Default::default()
+        };
+        let old = at("https://shop.example/v1", "authorization");
+        assert!(takes_credentials_elsewhere(&old, &at("https://other.example/v1", "authorization")));
+        assert!(!takes_credentials_elsewhere(&old, &at("https://shop.example/v2", "authorization")));
+        assert!(!takes_credentials_elsewhere(&old, &at("https://other.example/v1", "")));
     }
 
     #[test]
