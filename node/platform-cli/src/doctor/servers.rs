@@ -5,7 +5,9 @@ use std::{
     time::Duration,
 };
 
-use aesp_node_servers::{add_log_lines, is_unlisted, isolation_of, lacks_oauth, last_lines, oauth_of};
+use aesp_node_servers::{
+    add_log_lines, is_rest, is_unlisted, isolation_of, lacks_oauth, last_lines, oauth_of,
+};
 use aesp_proto::{Clock, SystemClock, v1};
 use aesp_sdk::Client;
 use futures::{StreamExt, stream};
@@ -48,6 +50,8 @@ async fn of_tenant(client: &Client, tenant: &str) -> Vec<Check> {
         checks.extend(Box::pin(connections(client, tenant)).await);
     }
     servers.retain(|server| isolation_of(server) == v1::ServerIsolation::Shared && server.active_tools > 0);
+    // A bridge keeps nothing between a REST API's calls.
+    servers.retain(|server| !is_rest(server));
     if servers.is_empty() {
         return checks;
     }
