@@ -4,7 +4,8 @@ mod shop;
 
 use std::fs;
 
-use aesp_tests::{Host, HostOptions, McpClient, Rest, peers, platform};
+use aesp_tests::{Host, HostOptions, McpClient, Rest, peers, platform, until};
+use anyhow::ensure;
 use serde_json::{Value, json};
 
 use self::shop::Shop;
@@ -50,6 +51,16 @@ impl Administrator {
         let file = self.write("shop.json", &shop.document("/orders/{id}").to_string());
         self.run(&format!("server add shop --openapi {file} {SECRETS} --activate")).await
     }
+
+    /// Waits until the shop has this state, and returns what is shown of it.
+    async fn until_state(&self, state: &str) -> Value {
+        let shown = until(state, async || {
+            let shown = self.run("server show shop").await;
+            ensure!(shown["state"] == state, "{shown}");
+            Ok(shown)
+        });
+        shown.await.unwrap()
+    }
 }
 
 /// Returns the answer to a call that must not succeed.
@@ -62,8 +73,9 @@ async fn fails(agent: &McpClient, tool: &str, arguments: Value) -> String {
 #[tokio::test]
 async fn a_request_has_the_secrets_and_neither_arguments_nor_redirects_lead_them_elsewhere() {
     let admin = Administrator::new().await;
-    let other = Shop::start("").await;
-    let shop = Shop::start(&other.origin).await;
+    let other = Shop::start();
+    let (shop, socket) = Shop::closed(&other.origin);
+    shop.open(socket);
     let added = admin.add(&shop).await;
     assert_eq!(added["tools"].as_array().unwrap().len(), 4, "{added}");
     assert_eq!(added["skipped"][0]["name"], "echo", "{added}");
@@ -100,9 +112,31 @@ async fn a_request_has_the_secrets_and_neither_arguments_nor_redirects_lead_them
 }
 
 #[tokio::test]
+async fn a_call_without_a_connection_did_not_run_and_is_not_sent_later() {
+    let admin = Administrator::new().await;
+    let (shop, socket) = Shop::closed("");
+    admin.add(&shop).await;
+    let agent = admin.agent("shop").await;
+    let refusal = until("the bridge tries the call", async || {
+        let answer = fails(&agent, "shop_refund", json!({})).await;
+        ensure!(answer.contains("the REST API is unavailable; the tool did not run"), "{answer}");
+        Ok(answer)
+    });
+    let refusal = refusal.await.unwrap();
+    assert!(!refusal.contains("canary") && !refusal.contains(&shop.origin), "{refusal}");
+    let failing = admin.until_state("SERVER_STATE_FAILING").await.to_string();
+    assert!(failing.contains("calls don't reach it") && !failing.contains("canary"), "{failing}");
+
+    shop.open(socket);
+    calls(&agent, "shop_order", json!({ "id": "7" })).await;
+    assert_eq!(shop.take(), ["GET /v1/orders/7?api_key=canary-two canary-one"]);
+    admin.until_state("SERVER_STATE_SERVING").await;
+}
+
+#[tokio::test]
 async fn a_new_document_or_url_moves_no_call_before_its_upgrade() {
     let admin = Administrator::new().await;
-    let shop = Shop::start("").await;
+    let shop = Shop::start();
     admin.add(&shop).await;
     let agent = admin.agent("shop").await;
     let order = async || {
@@ -133,7 +167,7 @@ async fn a_new_document_or_url_moves_no_call_before_its_upgrade() {
     assert_eq!(narrowed["changes"].as_array().unwrap().len(), 4, "{narrowed}");
     assert!(order().await.starts_with("GET /v1/orders/7"));
 
-    let moved = Shop::start("").await;
+    let moved = Shop::start();
     admin.run(&format!("server set shop --url {}/v1 {SECRETS}", moved.origin)).await;
     fails(&agent, "shop_order", json!({ "id": "7" })).await;
     assert!(shop.take().is_empty() && moved.take().is_empty());
@@ -187,7 +221,7 @@ async fn githubs_document_is_imported_whole_and_called() {
         return peers::skip("GitHub's OpenAPI document is not installed: run scripts/install-peers slow");
     };
     let admin = Administrator::new().await;
-    let shop = Shop::start("").await;
+    let shop = Shop::start();
     let openapi = format!("--openapi {}", document.display());
     let added = admin.run(&format!("server add github {openapi} --url {} --activate", shop.origin)).await;
     let skipped = added["skipped"].as_array().unwrap();

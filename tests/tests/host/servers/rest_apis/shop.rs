@@ -10,7 +10,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use serde_json::{Value, json};
-use tokio::net::TcpListener;
+use tokio::net::TcpSocket;
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -22,13 +22,23 @@ pub(super) struct Shop {
 }
 
 impl Shop {
-    pub(super) async fn start(elsewhere: &str) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let origin = format!("http://{}", listener.local_addr().unwrap());
-        let shop = Self { origin, elsewhere: elsewhere.to_owned(), requests: Arc::default() };
-        let router = Router::new().fallback(answer).with_state(shop.clone());
-        tokio::spawn(axum::serve(listener, router).into_future());
+    pub(super) fn start() -> Self {
+        let (shop, socket) = Self::closed("");
+        shop.open(socket);
         shop
+    }
+
+    /// Returns a shop and its socket, which refuses connections until it is [opened](Self::open).
+    pub(super) fn closed(elsewhere: &str) -> (Self, TcpSocket) {
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+        let origin = format!("http://{}", socket.local_addr().unwrap());
+        (Self { origin, elsewhere: elsewhere.to_owned(), requests: Arc::default() }, socket)
+    }
+
+    pub(super) fn open(&self, socket: TcpSocket) {
+        let router = Router::new().fallback(answer).with_state(self.clone());
+        tokio::spawn(axum::serve(socket.listen(128).unwrap(), router).into_future());
     }
 
     /// Returns the requests since the last time: each one's method, target and `X-Key` header.
