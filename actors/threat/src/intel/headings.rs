@@ -1,5 +1,7 @@
 //! What the heading of a column, or the key of a record, says about its values.
 
+use super::text::compact;
+
 /// What a column is for.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Role {
@@ -17,15 +19,26 @@ pub(super) enum Role {
     Active,
     /// If true, the entry is withdrawn.
     Revoked,
+    /// A word that may withdraw the entry: `action`, `status`.
+    Status,
     /// When the entry ends.
     Expiry,
 }
 
 const VALUES: &str = "attributevalue indicator indicatorvalue ioc iocvalue observable observablevalue value";
 const TYPES: &str = "attributetype indicatortype ioctype observabletype type";
-const ACTIVE: &str = "active enabled isactive toids";
-const REVOKED: &str = "deleted falsepositive revoked whitelisted";
-const EXPIRIES: &str = "expiration expirationdate expires expiresat expiry validuntil";
+const ACTIVE: &str = "active enabled toids";
+/// As the heading of a flag, or as a status. `offline` is not among them, since such a site may come back.
+const WITHDRAWN: &str = "allow allowed allowlist allowlisted benign clean deactivated deleted deprecated disabled expired \
+    falsepos falsepositive fp harmless inactive noaction permit permitted removed retired revoked safe safelisted trusted \
+    whitelist whitelisted withdrawn";
+/// Source of `action`: Microsoft Defender for Endpoint, "Manage indicators".
+const STATUSES: &str = "action classification disposition expirationstatus indicatorstate indicatorstatus iocstatus \
+    listtype reputation state status verdict";
+const EXPIRIES: &str =
+    "deleted expiration expire expired expires expiry removed revoked validthrough validto validuntil";
+/// Words that only say that a column has a time, as in `ExpirationDateTime` and `expires_at_utc`.
+const TIMES: &str = "at date datetime on time timestamp ts utc";
 /// Whole headings, or their last words.
 const TYPED: &str = "addr address cidr cidrblock domain domainname dstip email fqdn hash host hostname ip ipaddr \
     ipaddress ipport iprange ipv4 ipv6 md5 netblock network sha1 sha256 sha512 sourceaddress sourceip srcip subnet uri url";
@@ -42,16 +55,17 @@ impl Role {
         let words = words(heading);
         let whole = words.concat();
         let last = words.last().map_or("", String::as_str);
-        let by_whole_heading = [
-            (VALUES, Self::Value),
-            (TYPED, Self::Typed),
-            (TYPES, Self::Type),
-            (ACTIVE, Self::Active),
-            (REVOKED, Self::Revoked),
-            (EXPIRIES, Self::Expiry),
-        ];
+        let by_whole_heading =
+            [(VALUES, Self::Value), (TYPED, Self::Typed), (TYPES, Self::Type), (STATUSES, Self::Status)];
+        let flag = whole.strip_prefix("is").unwrap_or(&whole);
         if let Some((_, role)) = by_whole_heading.into_iter().find(|(names, _)| is_among(&whole, names)) {
             role
+        } else if is_among(flag, ACTIVE) {
+            Self::Active
+        } else if is_among(flag, WITHDRAWN) {
+            Self::Revoked
+        } else if is_expiry(&whole) {
+            Self::Expiry
         } else if words.iter().any(|word| is_among(word, ABOUT_OTHERS)) || is_among(last, DESCRIPTIONS) {
             Self::Descriptive
         } else if is_among(last, TYPED) {
@@ -69,6 +83,21 @@ impl Role {
     pub(super) fn may_hold_indicators(self) -> bool {
         self.names_indicators() || self == Self::Unknown
     }
+}
+
+/// Returns whether a status says that its entry is no threat, or no longer one.
+pub(super) fn is_withdrawn(status: &str) -> bool {
+    is_among(&compact(status), WITHDRAWN)
+}
+
+/// Takes a heading without its separators, since some programs write `expirationtime`.
+fn is_expiry(heading: &str) -> bool {
+    let heading = heading.strip_prefix("date").unwrap_or(heading);
+    let is_time = |rest: &str| rest.is_empty() || is_among(rest, TIMES);
+    let is_times = |rest: &str| {
+        is_time(rest) || TIMES.split(' ').any(|word| rest.strip_prefix(word).is_some_and(is_time))
+    };
+    EXPIRIES.split(' ').any(|name| heading.strip_prefix(name).is_some_and(is_times))
 }
 
 pub(super) fn is_among(word: &str, names: &str) -> bool {

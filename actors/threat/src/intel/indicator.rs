@@ -134,8 +134,7 @@ impl Indicator {
             Kind::Url => Some(Self::Exact(query::sorted(value))),
             Kind::Hash => Some(Self::Exact(value)),
             Kind::Email => (!value.contains(['*', '|'])).then_some(Self::Exact(value)),
-            // Where only the fragment names the page, the host is a shared site.
-            Kind::Host if text.contains('#') || is_registry(&value) => None,
+            Kind::Host if may_be_shared(text) || is_registry(&value) => None,
             // Normalising drops `www.` and a path of `/`. That must not widen the indicator to all subdomains.
             Kind::Host if text.starts_with("www.") || text.contains(['/', ':']) => Some(Self::Exact(value)),
             Kind::Host => Some(Self::Domain(value)),
@@ -168,6 +167,18 @@ impl Indicator {
         let destination = if matches!(self, Self::Exact(_)) { Destination::parse(&text) } else { None };
         destination.as_ref().and_then(Destination::host).map_or(text, str::to_owned)
     }
+}
+
+/// Returns whether a URL's fragment may name one item on a shared site. Destinations have no fragments, so all of that site would match.
+/// An application's route (`#/login`) and a victim's address (`#ann@mail.example`) name no item.
+fn may_be_shared(url: &str) -> bool {
+    let Some((page, fragment)) = url.split_once('#') else { return false };
+    let route = fragment.trim_start_matches('!');
+    let is_route =
+        route.starts_with('/') && route.chars().all(|c| c.is_ascii_alphabetic() || "/-_.".contains(c));
+    let is_victim = Destination::parse(fragment).is_some_and(|found| found.kind == Kind::Email);
+    let is_whole_site = page.contains('/') && (fragment.is_empty() || is_route || is_victim);
+    !is_whole_site
 }
 
 fn is_registry(host: &str) -> bool {

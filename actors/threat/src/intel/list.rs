@@ -1,4 +1,4 @@
-//! Reads a feed of the kind `list`. Tables and JSON have their own readers; this one reads a value a line, hosts files, and the domain
+//! Reads a feed of the kind `list`. Tables and JSON have their own readers; this one reads a value a line, hosts files, and the
 //! rules of ad blockers.
 
 use std::net::IpAddr;
@@ -35,9 +35,8 @@ pub(super) fn read(document: &[u8], column: Option<&Column>, reading: &mut Readi
     if column.is_some() || (delimiter.is_some() && !has_rules) {
         let table = Table::new(&text, delimiter.unwrap_or(' '));
         let columns = table.columns(column);
-        let starts_with_value = holds_for_most(&sample, |line| {
-            first_column(line, delimiter).and_then(Indicator::parse).is_some()
-        }) && !columns.as_ref().is_ok_and(|columns| columns.starts_with_others);
+        let starts_with_value = holds_for_most(&sample, |line| first_indicator(line, delimiter).is_some())
+            && !columns.as_ref().is_ok_and(|columns| columns.starts_with_others);
         if column.is_some() || table.has_headings() || !starts_with_value {
             return table.read(&columns?, reading);
         }
@@ -46,7 +45,7 @@ pub(super) fn read(document: &[u8], column: Option<&Column>, reading: &mut Readi
         let mut add = |found: Option<Indicator>| reading.add(Entry::of(found), &ALWAYS, &line);
         match host_names(line) {
             Some(names) => names.map(Indicator::parse).try_for_each(add)?,
-            None => add(first_column(line, delimiter).and_then(Indicator::parse))?,
+            None => add(first_indicator(line, delimiter))?,
         }
     }
     Ok(())
@@ -69,13 +68,33 @@ fn host_names(line: &str) -> Option<impl Iterator<Item = &str>> {
     is_sink.then(|| names.split_whitespace().filter(move |name| !is_own(name)))
 }
 
+fn first_indicator(line: &str, delimiter: Option<char>) -> Option<Indicator> {
+    match line.strip_prefix("||") {
+        Some(rule) => blocked_by(rule),
+        None => first_column(line, delimiter).and_then(Indicator::parse),
+    }
+}
+
+/// Returns the domain or URL of an ad blocker's rule, unless the rule has wildcards or blocks only some requests.
+fn blocked_by(rule: &str) -> Option<Indicator> {
+    let (pattern, options) = rule.rsplit_once('$').unwrap_or((rule, "all"));
+    if !options.split(',').all(|option| WHOLE_SITE_OPTIONS.contains(&option)) {
+        return None;
+    }
+    let pattern = pattern.trim_end_matches('|');
+    if !pattern.contains('/') {
+        return Indicator::parse(pattern.strip_suffix('^')?);
+    }
+    let url = pattern.trim_end_matches('^');
+    if url.contains(['*', '^']) {
+        return None;
+    }
+    // Without a scheme, `192.0.2.1/8` would be a network.
+    Indicator::parse(&format!("http://{url}"))
+}
+
 /// Returns the value that a line starts with, unless the rest of the line changes its meaning.
 fn first_column(line: &str, delimiter: Option<char>) -> Option<&str> {
-    if let Some(rule) = line.strip_prefix("||") {
-        let (pattern, options) = rule.split_once('$').unwrap_or((rule, "all"));
-        let blocks_all = options.split(',').all(|option| WHOLE_SITE_OPTIONS.contains(&option));
-        return pattern.strip_suffix('^').filter(|domain| blocks_all && !domain.contains('/'));
-    }
     let is_separator = |c: char| c.is_whitespace() || DELIMITERS.contains(&c);
     let (value, rest) = match line.strip_prefix('"') {
         Some(quoted) => quoted.split_once('"')?,

@@ -136,7 +136,7 @@ fn wrapped<'a>(object: &Object<'a>, column: Option<&Column>) -> Option<Vec<&'a s
     let is_map = containers.len() == object.0.len();
     for (key, value) in containers {
         let holds_records = is_array_of_objects(value) || (is_map && value.starts_with('{'));
-        if holds_records && Role::of(key) != Role::Descriptive {
+        if holds_records && !matches!(Role::of(key), Role::Descriptive | Role::Revoked) {
             inner.push(*value);
         }
     }

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use super::{
     columns::{Columns, Field},
     entry::Entry,
-    headings::Role,
+    headings::{Role, is_withdrawn},
     indicator::Indicator,
     reading::Reading,
     set::{ALWAYS, NEVER},
@@ -50,12 +50,15 @@ pub(super) fn read(
         let content = field.text.trim();
         match columns.role(&field.name) {
             Role::Value => value = value.or(Some(content)),
+            Role::Status | Role::Type | Role::Active | Role::Revoked if is_withdrawn(content) => {
+                valid = NEVER
+            }
             Role::Type => kind = content,
             role @ (Role::Typed | Role::Unknown) => cells.extend(Cell::new(position, role, content)),
             Role::Active if text::flag(content) == Some(false) => valid = NEVER,
             Role::Revoked if text::flag(content) == Some(true) => valid = NEVER,
             // Some programs write the year 1 or 1970 for "never".
-            Role::Expiry => {
+            Role::Expiry | Role::Revoked => {
                 let end = text::time(content).filter(|end| *end > 0);
                 valid.end = valid.end.min(end.unwrap_or(ALWAYS.end));
             }

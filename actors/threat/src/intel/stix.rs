@@ -46,6 +46,8 @@ struct Head {
 struct Version {
     modified: Option<String>,
     revoked: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    indicator_types: Option<Vec<String>>,
     pattern: Option<String>,
     pattern_type: Option<String>,
     valid_from: Option<String>,
@@ -82,7 +84,8 @@ pub(super) fn read(document: &[u8], reading: &mut Reading) -> Result<(), String>
 
 impl Version {
     fn validity(&self) -> Option<Validity> {
-        if self.revoked == Some(true) {
+        let is_benign = self.indicator_types.iter().flatten().any(|kind| kind == "benign");
+        if self.revoked == Some(true) || is_benign {
             return Some(NEVER);
         }
         let from = self.valid_from.as_deref().map_or(Some(ALWAYS.start), time)?;

@@ -47,8 +47,15 @@ pub(super) fn lines(text: &str) -> impl Iterator<Item = &str> {
 /// Returns whether a line is neither blank nor a comment.
 pub(super) fn is_entry(line: &str) -> bool {
     let line = line.trim();
-    let is_comment = line.starts_with(['#', ';', '!']) || line.starts_with("//");
+    let is_comment = line.starts_with(['#', ';', '!']) || line.starts_with("//") || is_filter_header(line);
     !is_comment && line.contains(|c: char| c != '"' && !DELIMITERS.contains(&c))
+}
+
+/// Returns whether a line names the syntax of an ad blocker's list, as `[Adblock Plus 2.0]` does.
+fn is_filter_header(line: &str) -> bool {
+    let Some(name) = line.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) else { return false };
+    let name = name.to_ascii_lowercase();
+    ["adblock", "adguard", "ublock"].iter().any(|blocker| name.starts_with(blocker))
 }
 
 /// Returns the lines that are neither blank nor comments, trimmed.
@@ -71,8 +78,8 @@ pub(super) fn quote(text: &str) -> String {
 
 pub(super) fn flag(text: &str) -> Option<bool> {
     match text.to_ascii_lowercase().as_str() {
-        "true" | "1" | "yes" => Some(true),
-        "false" | "0" | "no" => Some(false),
+        "true" | "t" | "1" | "yes" | "y" => Some(true),
+        "false" | "f" | "0" | "no" | "n" => Some(false),
         _ => None,
     }
 }

@@ -12,6 +12,12 @@ fn a_line_matches_what_it_names_and_no_more() {
         ("Evil.Example.", "https://a.b.evil.example/x", "evil.example", "notevil.example"),
         ("*.evil.example", "eve@mail.evil.example", "evil.example", "evil.example.org"),
         ("||evil.example^", "a.evil.example", "evil.example", "good.example"),
+        ("[Adblock Plus 2.0]\n||evil.example^", "evil.example", "evil.example", "good.example"),
+        ("||site.example/a/x.exe$all", "site.example/a/x.exe", "site.example/a/x.exe", "site.example"),
+        ("||site.example/y.exe^$all", "site.example/y.exe", "site.example/y.exe", "site.example/y"),
+        ("||192.0.2.1/8^", "http://192.0.2.1/8", "192.0.2.1/8", "192.0.2.2"),
+        ("https://site.example/#/login", "https://site.example/#/login", "site.example", "a.site.example"),
+        ("https://site.example/#ann@mail.example", "site.example", "site.example", "ann@mail.example"),
         ("||evil.example^$all", "a.evil.example", "evil.example", "good.example"),
         (
             r#"[{"url": "https://a.example/x?a=1&amp;b=2"}]"#,
@@ -98,6 +104,9 @@ fn lines_that_would_match_too_much_or_something_else_are_skipped() {
         "http://com/",
         "co.uk",
         "https://share.example/#!file",
+        "https://share.example/#/file/7f3a",
+        "||good.example/*/ad.js",
+        "||good.example/ad.js$script",
         "good.example##.banner",
         "@@||good.example^",
         "||good.example^$script",
@@ -106,6 +115,23 @@ fn lines_that_would_match_too_much_or_something_else_are_skipped() {
         "12345678",
     ] {
         assert_eq!(counts(&list(format!("evil.example\n{line}")).unwrap()), (1, 1), "{line}");
+    }
+}
+
+#[test]
+fn a_benign_stix_indicator_is_ignored() {
+    let intel = bundle(&[
+        domain(1, "bad.example", json!({ "indicator_types": ["malicious-activity"] })),
+        domain(2, "good.example", json!({ "indicator_types": ["benign"] })),
+    ]);
+    assert_matches(&intel, &["bad.example"], &["good.example"], "indicator_types");
+}
+
+#[test]
+fn an_ad_blockers_header_is_no_entry() {
+    for header in ["[Adblock Plus]", "\u{feff}[Adblock Plus 2.0]", "[uBlock Origin]", "[AdGuard]"] {
+        let intel = list(format!("{header}\n! Title: ours\n||site.example/x.exe$all\n")).unwrap();
+        assert_eq!(counts(&intel), (1, 0), "{header}");
     }
 }
 

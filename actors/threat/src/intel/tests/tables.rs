@@ -141,6 +141,50 @@ fn a_rows_type_and_state_decide_whether_it_counts() {
 }
 
 #[test]
+fn defenders_allowed_and_expired_rows_are_ignored() {
+    let document = "IndicatorType,IndicatorValue,ExpirationTime,Action\n\
+         DomainName,bad.example,,Block\n\
+         DomainName,watched.example,2027-01-01T00:00:00.0Z,Audit\n\
+         DomainName,old.example,2020-01-01T00:00:00.0Z,Block\n\
+         DomainName,good.example,,Allowed\n";
+    assert_reads(document, &["bad.example", "watched.example"], &["old.example", "good.example"]);
+    assert_eq!(list(document).unwrap().status()[0].ignored, 2);
+}
+
+#[test]
+fn a_column_or_member_withdraws_its_entry_in_any_providers_words() {
+    for (heading, kept, withdrawn) in [
+        ("action", "detect", "allow"),
+        ("status", "offline", "falsepos"),
+        ("Status", "Active", "False Positive"),
+        ("state", "", "INACTIVE"),
+        ("classification", "malicious", "benign"),
+        ("type", "domain", "whitelist"),
+        ("isWhitelisted", "false", "true"),
+        ("is_enabled", "Y", "N"),
+        ("expired", "0", "1"),
+        ("revoked", "", "2025-06-01"),
+        ("deleted_at", "", "2025-06-01"),
+        ("expirationDateTime", "2027-01-01T00:00:00Z", "2025-06-01T00:00:00Z"),
+        ("expiration_ts", "1800000000", "1700000000"),
+        ("Valid To (UTC)", "2027-01-01", "2025-06-01"),
+    ] {
+        let table = format!("domain,{heading}\nbad.example,{kept}\ngood.example,{withdrawn}\n");
+        let records = json!([
+            { "domain": "bad.example", heading: kept },
+            { "domain": "good.example", heading: withdrawn },
+        ]);
+        for document in [table, records.to_string()] {
+            assert_reads(&document, &["bad.example"], &["good.example"]);
+        }
+    }
+    let lists =
+        json!({ "blocked": [{ "domain": "bad.example" }], "allowed": [{ "domain": "good.example" }] });
+    assert_reads(&lists.to_string(), &["bad.example"], &["good.example"]);
+    assert_reads("domain,domain_expiration\nbad.example,2025-06-01\n", &["bad.example"], &[]);
+}
+
+#[test]
 fn a_table_that_is_unclear_fails_with_the_cause() {
     for (head, row, cause) in [
         ("", "N,aN.example,bN.example", "`1, a1.example, b1.example` has several values that may be"),
