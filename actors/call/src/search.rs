@@ -63,8 +63,9 @@ impl View {
 }
 
 impl Calls {
-    /// Returns the tools of the caller's toolset that match a query best. Like [`Calls::tools`], it leaves the check of the session, the
-    /// rate limit and the audit event to the endpoint.
+    /// Returns the tools of the caller's toolset that match a query best. Like [`Calls::tools`], it leaves the check of the session and
+    /// the audit event to its caller. A search doesn't count against the tenant's rate of calls; the index limits the requests for
+    /// embeddings, and ranks by words alone beyond that.
     ///
     /// # Errors
     /// `INVALID_REQUEST` for an empty or too long text; those of the view and of the policies.

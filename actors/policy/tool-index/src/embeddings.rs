@@ -158,7 +158,45 @@ fn vectors_in(body: &[u8], inputs: usize) -> Option<Vec<Vector>> {
 
 #[cfg(test)]
 mod tests {
+    use aesp_keys::{SecretRef, Secrets};
+    use axum::{Router, routing::post};
+    use prometheus::Registry;
+    use tempfile::TempDir;
+    use tokio::{net::TcpListener, sync::mpsc};
+
     use super::*;
+
+    #[tokio::test]
+    async fn the_secret_is_sent_as_a_bearer_token_and_only_if_there_is_one() {
+        let (sender, mut received) = mpsc::unbounded_channel();
+        let answer = move |headers: HeaderMap| {
+            sender.send(headers.get(header::AUTHORIZATION).cloned()).unwrap();
+            std::future::ready(r#"{"data":[{"embedding":[1,0]}]}"#)
+        };
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}/v1", listener.local_addr().unwrap());
+        let router = Router::new().route("/v1/embeddings", post(answer));
+        let mut server = tokio::task::JoinSet::new();
+        server.spawn(async move { axum::serve(listener, router).await });
+
+        let folder = TempDir::new().unwrap();
+        let file = folder.path().join("token");
+        std::fs::write(&file, "sesame").unwrap();
+        let secret = LateSecret::new(Secrets::new(Vec::new()), Some(SecretRef::File(file)));
+        for (secret, expected) in [(Some(secret), Some("Bearer sesame")), (None, None)] {
+            let model = Model {
+                url: url.clone(),
+                name: "small".to_owned(),
+                dimensions: None,
+                secret,
+                ca: None,
+                timeout: BATCH_TIMEOUT,
+            };
+            let embeddings = Embeddings::new(model, &Metrics::new(&Registry::new()).unwrap()).unwrap();
+            assert!(embeddings.query("rain").await.is_some());
+            assert_eq!(received.try_recv().unwrap(), expected.map(HeaderValue::from_static));
+        }
+    }
 
     #[test]
     fn a_base_url_and_a_whole_one_lead_to_the_same_path() {

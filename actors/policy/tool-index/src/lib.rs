@@ -5,7 +5,7 @@
 //! the index, and a search never sees an older catalogue than its view. Nothing is stored.
 //!
 //! With [`Embeddings`], a job embeds the new texts in batches, and a search embeds its query. After a failure, searches rank by words alone
-//! and don't ask the endpoint, until the job's probe succeeds.
+//! and don't ask the endpoint, until the job's probe succeeds. So do a tenant's searches beyond its limit on queries.
 //!
 //! Nothing here decides permissions. [`Matches`] are in order of relevance, and the caller asks the authoriser as it reads them.
 
@@ -13,6 +13,7 @@ mod embeddings;
 mod entries;
 mod matches;
 mod metrics;
+mod query_limit;
 mod state;
 mod tool_index;
 mod upkeep;

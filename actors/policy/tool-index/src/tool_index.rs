@@ -9,7 +9,10 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-use crate::{Embeddings, Matches, Metrics, Source, Viewer, Wording, entries::masked, state::State};
+use crate::{
+    Embeddings, Matches, Metrics, Source, Viewer, Wording, entries::masked, query_limit::QueryLimit,
+    state::State,
+};
 
 /// The longest query.
 pub const MAX_QUERY_BYTES: usize = 2_000;
@@ -37,6 +40,7 @@ pub(crate) struct Cell {
     pub(crate) state: Arc<Mutex<State>>,
     /// Notified when the job has been through the pending texts.
     pub(crate) embedded: Notify,
+    queries: QueryLimit,
 }
 
 impl ToolIndex {
@@ -102,7 +106,8 @@ impl ToolIndex {
         let now = Instant::now();
         let mut used = self.0.tenants.entry(tenant).or_insert_with(|| {
             let state = Arc::new(Mutex::new(State::new(self.0.embeddings.is_some())));
-            Used { cell: Arc::new(Cell { state, embedded: Notify::new() }), at: now }
+            let cell = Cell { state, embedded: Notify::new(), queries: QueryLimit::new(now) };
+            Used { cell: Arc::new(cell), at: now }
         });
         used.at = now;
         Arc::clone(&used.cell)
@@ -127,7 +132,7 @@ impl ToolIndex {
         followed.await.map_err(Error::internal)
     }
 
-    /// Returns the query's vector, unless it would be of no use or the model doesn't give it in time.
+    /// Returns the query's vector, unless it would be of no use, the tenant is at its limit, or the model doesn't give it in time.
     async fn embed(
         &self,
         embeddings: &Embeddings,
@@ -149,6 +154,7 @@ impl ToolIndex {
         if !has_vectors || embeddings.is_down() {
             return Ok(None);
         }
+        let Some(_permit) = cell.queries.admit(Instant::now()) else { return Ok(None) };
         let text = match &source.masking {
             Some(rules) => masked(query, rules),
             None => Some(query.to_owned()),
