@@ -51,7 +51,7 @@ pub(super) fn read(
         match columns.role(&field.name) {
             Role::Value => value = value.or(Some(content)),
             Role::Status | Role::Type | Role::Active | Role::Revoked if is_withdrawn(content) => {
-                valid = NEVER
+                valid = NEVER;
             }
             Role::Type => kind = content,
             role @ (Role::Typed | Role::Unknown) => cells.extend(Cell::new(position, role, content)),
