@@ -122,6 +122,10 @@ impl Arguments {
         })
     }
 
+    pub(super) fn commands(&self) -> impl Iterator<Item = &str> {
+        self.texts.iter().filter(|text| text.role == Role::Command).map(|text| &*text.text)
+    }
+
     /// Returns what the texts with one role mention.
     pub(super) fn mentions(&self, role: Role) -> impl Iterator<Item = &Mention> {
         self.texts.iter().filter(move |text| text.role == role).flat_map(|text| &text.mentions)

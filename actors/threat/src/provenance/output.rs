@@ -92,7 +92,9 @@ impl<'a> Reader<'a> {
         let tool = arguments.tool;
         let has_link = arguments.links().next().is_some();
         let reads_file = !arguments.changes() && !tool.lists && arguments.files().next().is_some();
-        let scope = if has_link || reads_file || tool.browses { Scope::Written } else { Scope::Record };
+        let runs_command = arguments.commands().next().is_some();
+        let is_written = has_link || reads_file || runs_command || tool.browses;
+        let scope = if is_written { Scope::Written } else { Scope::Record };
         let base = arguments
             .texts
             .iter()

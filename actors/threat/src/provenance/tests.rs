@@ -1,4 +1,5 @@
 mod addresses;
+mod commands;
 mod files;
 mod leaks;
 mod links;
