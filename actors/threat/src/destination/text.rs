@@ -55,10 +55,20 @@ pub(crate) struct Found<'a> {
     pub(crate) after: &'a str,
 }
 
-/// Calls `read` with each way in which a reader may understand a text: at most three.
+/// Calls `read` with each way in which a reader may understand a text: at most six.
 pub(crate) fn spellings(text: &str, read: &mut impl FnMut(&str)) {
-    let is_escaped_json = text.contains('\\') && text.contains("\":");
-    let mut text = if is_escaped_json { Cow::Owned(unescaped(text)) } else { Cow::Borrowed(text) };
+    if text.contains('\\') && text.contains("\":") {
+        return plain_spellings(&unescaped(text), read);
+    }
+    plain_spellings(text, read);
+    // Python prints strings with these escapes. A Windows path has them too, so both readings count.
+    if text.contains('\'') && ["\\n", "\\r", "\\t"].iter().any(|escape| text.contains(escape)) {
+        plain_spellings(&unescaped(text), read);
+    }
+}
+
+fn plain_spellings(text: &str, read: &mut impl FnMut(&str)) {
+    let mut text = Cow::Borrowed(text);
     if ANY_SPELLING.is_match(&text) {
         for (spelled, plain) in SPELLINGS {
             text = text.replace(spelled, plain).into();
@@ -99,7 +109,11 @@ pub(crate) fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Found<'a>)) {
     }
     for candidate in CANDIDATES.find_iter(text) {
         let rest = candidate.as_str().trim_start_matches(PUNCTUATION);
-        let written = rest.trim_end_matches(PUNCTUATION);
+        let mut written = rest.trim_end_matches(PUNCTUATION);
+        // A link in Markdown's italics.
+        if text[..candidate.start()].ends_with('_') {
+            written = written.trim_end_matches('_').trim_end_matches(PUNCTUATION);
+        }
         // Padding must not hide a link.
         let written = &written[..written.floor_char_boundary(MAX_BYTES)];
         let start = candidate.end() - rest.len();
@@ -118,7 +132,11 @@ fn others(kind: Kind, written: &str) -> Vec<&str> {
     match kind {
         // The word after an account looks like one more group of it.
         Kind::Account => written.rmatch_indices(' ').take(3).map(|(end, _)| &written[..end]).collect(),
-        Kind::Email => written.rfind(['=', '\'']).map(|at| &written[at + 1..]).into_iter().collect(),
+        Kind::Email => {
+            let assigned = written.rfind(['=', '\'']).map(|at| &written[at + 1..]);
+            let emphasised = written.starts_with('_').then(|| written.trim_start_matches('_'));
+            assigned.into_iter().chain(emphasised).collect()
+        }
         Kind::Url => {
             written.split_once('?').into_iter().flat_map(|split| split.1.split(['&', '='])).collect()
         }
