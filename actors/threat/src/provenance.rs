@@ -8,6 +8,7 @@
 mod added;
 mod arguments;
 mod blank;
+mod command;
 mod fact;
 mod field;
 mod fingerprint;

@@ -4,6 +4,7 @@ use data_encoding::{BASE64_NOPAD, BASE64URL_NOPAD};
 use serde_json::{Map, Value};
 
 use super::{
+    command,
     link::Link,
     mail::Header,
     mention::{Mention, mentions},
@@ -180,6 +181,9 @@ impl Arguments {
                 Some(whole) if role != Role::Password => found.push(Mention::of(whole, text)),
                 _ => mentions(text, None, &mut |mention| found.push(mention)),
             }
+        }
+        if role == Role::Command {
+            command::read_remotes(text, &mut self.targets);
         }
         if !text.is_empty() {
             self.texts.push(Text { role, text: text.to_owned(), mentions: found });
