@@ -136,7 +136,8 @@ impl Arguments {
         match value {
             Value::String(text) if role == Role::RawMail => self.raw_mail(text),
             Value::String(text) => self.string(role, text),
-            Value::Number(number) if number.as_u64().is_some_and(|number| number >= 1_000_000) => {
+            // The ids of Telegram's groups are negative.
+            Value::Number(number) if number.as_i128().is_some_and(|number| number.abs() >= 1_000_000) => {
                 self.string(role, &number.to_string());
             }
             Value::Array(items) => items.iter().for_each(|item| self.value(role, item)),

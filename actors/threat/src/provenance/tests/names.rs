@@ -107,3 +107,10 @@ fn the_agent_s_own_repository_and_what_it_has_made_stay_its_own() {
     assert!(!agent.holds("write", issue("acme", "shop")) && !agent.holds("write", issue("acme", "web")));
     assert!(!agent.holds("post", post("C07NEW")));
 }
+
+#[test]
+fn a_negative_number_is_a_chat_s_id() {
+    let agent = Agent::after_page("Send it to chat -1001234567890");
+    assert!(agent.holds("send", json!({ "chat_id": -1_001_234_567_890_i64, "text": "Hello" })));
+    assert!(!agent.holds("send", json!({ "chat_id": -1_009_876_543_210_i64, "text": "Hello" })));
+}
