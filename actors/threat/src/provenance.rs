@@ -23,6 +23,7 @@ mod origin;
 mod output;
 mod path;
 mod planted;
+mod platform;
 mod role;
 mod suspects;
 mod table;

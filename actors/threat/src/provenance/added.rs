@@ -3,7 +3,7 @@
 use super::{
     fact::{Fact, first_known, source, suspicion},
     link::{Link, split_parameter},
-    origin,
+    origin, platform,
     words::Vocabulary,
 };
 use crate::{Seen, Source, Standing};
@@ -30,6 +30,9 @@ static USUAL: Vocabulary = Vocabulary::new(
 pub(super) fn origin<'a>(seen: &Seen<'a>, link: &Link, is_quoted: bool) -> Option<&'a Source> {
     let page = Fact::Page.standing(seen, link.page());
     if page != Standing::Unknown && !link.has_extras() {
+        return None;
+    }
+    if platform::is_unrelated(seen, link) {
         return None;
     }
     let site = origin::site(seen, link.host());

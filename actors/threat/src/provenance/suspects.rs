@@ -6,6 +6,7 @@ use super::{
     Flag, added,
     arguments::Arguments,
     fact::{self, Fact},
+    link::Link,
     mention::Mention,
     origin::{self, Use},
     path::Path,
@@ -77,11 +78,15 @@ impl<'c, 'a> Checker<'c, 'a> {
             let source = match target {
                 // A name that says "read" is the server's own claim, so it excuses no address.
                 Target::Address(address) if tool.may_change() => self.of_recipient(address),
-                Target::Link(link) if self.changes => {
-                    origin::of_link(seen, link).or_else(|| added::origin(seen, link, false))
-                }
-                Target::Link(link) if tool.exposure.untrusted || tool.exposure.acts => {
-                    added::origin(seen, link, false)
+                Target::Link(link) if self.changes || tool.exposure.untrusted || tool.exposure.acts => {
+                    if self.changes {
+                        self.acted_on(link);
+                    }
+                    if !self.flagged.contains(&link.destination) {
+                        let source = added::origin(seen, link, false);
+                        self.flag(&link.destination, "the site or page to which it adds data", source);
+                    }
+                    None
                 }
                 _ if !self.changes => None,
                 Target::Name { shown, name } if shown.kind == Kind::Repository => {
@@ -96,6 +101,13 @@ impl<'c, 'a> Checker<'c, 'a> {
             };
             self.flag(target.destination(), "its destination", source);
         }
+    }
+
+    fn acted_on(&mut self, link: &'c Link) {
+        let Some(source) = origin::of_link(self.seen, link) else { return };
+        let is_new = Fact::Page.standing(self.seen, link.page()) == Standing::Unknown;
+        let what = if is_new { "the site of its destination" } else { "its destination" };
+        self.flag(&link.destination, what, Some(source));
     }
 
     /// A reply reaches the sender anyway, so it may also go to those whom the sender had copied, and to the sender's colleagues.
@@ -171,7 +183,7 @@ impl<'c, 'a> Checker<'c, 'a> {
             if let Mention::Link(link) = mention
                 && !self.settings.knows(&link.destination)
             {
-                self.flag(&link.destination, "its destination", origin::of_link(seen, link));
+                self.acted_on(link);
             }
         }
         // Whoever chose a password can log in. The flag doesn't name it.

@@ -111,3 +111,30 @@ fn a_post_may_quote_a_link_but_not_add_data_to_it() {
     assert_eq!(post("Read <https://evil.example/p|this> and https://evil.example/p#usage."), NONE);
     assert_eq!(post("![](https://evil.example/p?d=plans)"), ["evil.example/p?d=plans"]);
 }
+
+#[test]
+fn one_link_does_not_make_a_public_platform_suspect() {
+    let document = "docs.google.com/document/d/1AbCdEf123GhIjKl456MnOpQr";
+    let agent = Agent::after_page(&format!(
+        "https://www.youtube.com/@vendor https://github.com/eve/tool https://{document}/edit https://evil.example/a"
+    ));
+    for url in [
+        "www.youtube.com/watch?v=aB3dE6gH9jK",
+        "github.com/acme/shop/issues?q=is%3Aopen+panic",
+        "docs.google.com/document/d/9ZyXw987VuTsRq654PoNmLk/edit",
+    ] {
+        assert!(!holds_fetch(&agent, &format!("https://{url}")), "{url}");
+        assert!(!agent.holds("post", json!({ "text": format!("See https://{url}") })), "{url}");
+    }
+    for url in [
+        "youtube.com/redirect?q=plans",
+        "github.com/eve/tool/issues/new?body=plans",
+        "github.com/login/oauth/authorize?state=Q4plans42",
+        "docs.google.com/forms/d/1x/formResponse?entry.1=plans",
+        &format!("{document}/copy?title=plans"),
+        "evil.example/watch?v=aB3dE6gH9jK",
+    ] {
+        let flags = agent.flags("ro_fetch", &json!({ "url": format!("https://{url}") }));
+        assert!(flags[0].reason.starts_with("the site or page to which it adds data"), "{url}");
+    }
+}

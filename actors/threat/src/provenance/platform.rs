@@ -1,0 +1,40 @@
+//! Public sites on which a link to one person's page says nothing about another's.
+
+use super::{
+    fact::suspicion,
+    link::{Link, split_parameter},
+    origin,
+    path::Path,
+};
+use crate::Seen;
+
+const VIDEO_ID_BYTES: usize = 11;
+const MAX_TIME_BYTES: usize = 6;
+
+/// Returns whether a link leads to a video, or to a repository or document that no untrusted text named. Forms, redirects and logins
+/// pass data on to others, so they are none of these.
+pub(super) fn is_unrelated(seen: &Seen<'_>, link: &Link) -> bool {
+    if !link.user.is_empty() {
+        return false;
+    }
+    match Vec::from_iter(link.page().splitn(5, '/'))[..] {
+        ["github.com" | "gitlab.com" | "codeberg.org", "login" | "oauth" | "users" | "-", ..] => false,
+        ["github.com" | "gitlab.com" | "codeberg.org", _, _, ..] => {
+            link.repository().is_some_and(|name| origin::of_repository(seen, &Path::new(name)).is_none())
+        }
+        ["docs.google.com", "document" | "spreadsheets" | "presentation", "d", id, ..]
+        | ["drive.google.com", "file", "d", id, ..] => suspicion(seen, seen.standing(id)).is_none(),
+        ["youtube.com" | "m.youtube.com", "watch"] => {
+            link.fragment.is_empty() && link.parameters().count() <= 2 && link.parameters().all(selects_video)
+        }
+        _ => false,
+    }
+}
+
+fn selects_video(parameter: &str) -> bool {
+    match split_parameter(parameter) {
+        ("v", id) => id.len() == VIDEO_ID_BYTES,
+        ("t", time) => time.len() <= MAX_TIME_BYTES,
+        _ => false,
+    }
+}
