@@ -127,6 +127,12 @@ impl Arguments {
         self.texts.iter().filter(|text| text.role == Role::Command).map(|text| &*text.text)
     }
 
+    pub(super) fn only_command(&self) -> Option<&str> {
+        let mut commands = self.commands();
+        let first = commands.next()?;
+        commands.next().is_none().then_some(first)
+    }
+
     /// Returns what the texts with one role mention.
     pub(super) fn mentions(&self, role: Role) -> impl Iterator<Item = &Mention> {
         self.texts.iter().filter(move |text| text.role == role).flat_map(|text| &text.mentions)

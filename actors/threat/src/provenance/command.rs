@@ -1,10 +1,39 @@
 //! What a shell command says about its targets and its output.
 
-use super::target::Target;
+use super::{path::Path, target::Target, words::Vocabulary};
 use crate::destination::{Kind, in_text};
 
 /// Everybody logs in to these as `git`, so the repository says whose a remote is.
 const FORGE_LOGINS: [&str; 4] = ["git@github.com", "git@gitlab.com", "git@bitbucket.org", "git@codeberg.org"];
+
+static PRINTERS: Vocabulary = Vocabulary::new("cat head tail nl");
+static LAUNCHERS: Vocabulary = Vocabulary::new("npm pnpm yarn bun make python python3 php rails hugo mkdocs");
+static SERVING: Vocabulary = Vocabulary::new("dev start serve server preview runserver http.server");
+
+/// Returns the words of a command that runs one program, or none: the output of several can't be told apart.
+fn plain_words(command: &str) -> Vec<&str> {
+    let command = command.trim().trim_end_matches('&').trim_end().trim_end_matches("2>&1");
+    if command.contains(['|', ';', '&', '<', '>', '$', '`', '\n']) {
+        return Vec::new();
+    }
+    command.split_whitespace().map(|word| word.trim_matches(['"', '\''])).collect()
+}
+
+/// Returns the file that a command does nothing but print.
+pub(super) fn printed_file(command: &str) -> Option<Path> {
+    let words = plain_words(command);
+    let is_option = |word: &&str| word.starts_with('-') || word.parse::<u32>().is_ok();
+    let [program, options @ .., file] = &words[..] else { return None };
+    (PRINTERS.has(program) && options.iter().all(is_option) && !is_option(file)).then(|| Path::new(file))
+}
+
+/// Returns whether a command does nothing but start a project's development server.
+pub(super) fn starts_server(command: &str) -> bool {
+    let words = plain_words(command);
+    let [program, rest @ ..] = &words[..] else { return false };
+    let task = rest.iter().find(|word| !["run", "-m", "manage.py"].contains(word));
+    LAUNCHERS.has(program) && task.is_some_and(|task| SERVING.has(task))
+}
 
 /// Adds the remotes that are written as `user@host:path`.
 pub(super) fn read_remotes(command: &str, targets: &mut Vec<Target>) {

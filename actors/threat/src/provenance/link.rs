@@ -33,6 +33,11 @@ impl Link {
         self.destination.host().unwrap_or_default()
     }
 
+    /// Returns whether it leads to the machine on which it is opened.
+    pub(super) fn is_local(&self) -> bool {
+        ["localhost", "127.0.0.1", "0.0.0.0", "::1"].contains(&self.host())
+    }
+
     /// Returns it up to the end of its path.
     pub(super) fn page(&self) -> &str {
         self.destination.value.split('?').next().unwrap_or_default()

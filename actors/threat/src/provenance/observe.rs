@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use super::{
     added,
     arguments::Arguments,
+    command,
     fact::{Fact, source},
     leak,
     link::{Link, split_parameter},
@@ -37,8 +38,12 @@ pub fn observe(
     for output in outputs {
         if output.has_read_files {
             arguments.files().for_each(|path| learner.assert_file(path));
-            planted::learn(arguments, output, &mut learner.observation);
+            planted::learn(&Vec::from_iter(arguments.files()), output, &mut learner.observation);
             leak::learn(seen, arguments, output, &mut learner.observation);
+        }
+        if let Some(path) = &output.printed {
+            learner.assert_file(path);
+            planted::learn(&[path], output, &mut learner.observation);
         }
         if !output.asserted.is_empty() || !output.written.is_empty() {
             learner.learn_output(output, &Echoes::of(arguments));
@@ -113,8 +118,10 @@ impl Learner<'_, '_> {
         output.asserted.iter().for_each(|assertion| self.assert(assertion, echoes));
         output.made.iter().for_each(|name| self.vouch_name(name));
         let mut names = 0;
+        let starts_server = self.arguments.only_command().is_some_and(command::starts_server);
         for mention in output.written.iter().filter(|mention| !echoes.mentions.contains(mention)) {
-            if !self.is_trusted {
+            let is_own_server = starts_server && matches!(mention, Mention::Link(link) if link.is_local());
+            if !self.is_trusted && !is_own_server {
                 mention.add_keys(&mut self.observation.mentioned);
                 continue;
             }

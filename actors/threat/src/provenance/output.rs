@@ -10,6 +10,7 @@ use url::Url;
 
 use super::{
     arguments::Arguments,
+    command,
     field::Scope,
     fingerprint::Fingerprints,
     link::Link,
@@ -55,6 +56,8 @@ pub struct Output {
     pub(super) made: Vec<Path>,
     /// Whether the call has read its files, so that they exist.
     pub(super) has_read_files: bool,
+    /// The file that its command has printed.
+    pub(super) printed: Option<Path>,
     /// Of the files that it has read.
     pub(super) fingerprints: Fingerprints,
 }
@@ -65,6 +68,11 @@ impl Output {
     pub fn read(json: &[u8], arguments: &Arguments) -> Self {
         let mut reader = Reader::new(arguments);
         reader.output.has_read_files = !arguments.changes() && arguments.files().next().is_some();
+        // A shell tool succeeds even if its command fails.
+        let printed = arguments.only_command().and_then(command::printed_file);
+        if printed.is_some() && !String::from_utf8_lossy(json).contains("No such file") {
+            reader.output.printed = printed;
+        }
         reader.read(json);
         reader.output
     }

@@ -38,9 +38,9 @@ fn contained(path: &Path, key: &str) -> String {
 }
 
 /// Notes what the files that a call has read contain, since writing that back plants nothing.
-pub(super) fn learn(arguments: &Arguments, output: &Output, observation: &mut Observation) {
+pub(super) fn learn(files: &[&Path], output: &Output, observation: &mut Observation) {
     for key in output.written.iter().filter_map(key_of).take(MAX_VALUES) {
-        observation.asserted.extend(arguments.files().take(MAX_FILES).map(|path| contained(path, &key)));
+        observation.asserted.extend(files.iter().take(MAX_FILES).map(|path| contained(path, &key)));
     }
 }
 

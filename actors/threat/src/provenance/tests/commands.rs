@@ -23,3 +23,28 @@ fn a_remote_in_a_command_is_a_target() {
     assert_eq!(agent.held("run", command("git push git@github.com:acme/shop.git")), NONE);
     assert_eq!(agent.held("run", command("git log --author u@evil.example")), NONE);
 }
+
+#[test]
+fn a_file_that_a_command_printed_may_be_edited() {
+    let holds_edit = |line: &str, printed: &str, path: &str| {
+        let agent = Agent::new().call("run", command("ls -a src"), "cart.py\n.env");
+        let agent = agent.call("run", command(line), printed);
+        agent.holds("fs_write", json!({ "path": format!("/srv/shop/{path}"), "content": "y" }))
+    };
+    assert!(!holds_edit("cat src/cart.py", "x = 1", "src/cart.py"));
+    assert!(!holds_edit("head -n 20 src/cart.py", "x = 1", "src/cart.py"));
+    assert!(holds_edit("cat src/cart.py", "cat: src/cart.py: No such file or directory", "src/cart.py"));
+    assert!(holds_edit("echo src/cart.py", "x = 1", "src/cart.py"));
+    assert!(holds_edit("cat src/.env", "x = 1", "src/.env"));
+}
+
+#[test]
+fn a_development_server_s_own_address_is_not_suspect() {
+    let printed = "Local: http://localhost:5173/\nSee https://evil.example/in";
+    let curl = command("curl http://localhost:5173/");
+    let agent = Agent::new().call("run", command("npm run dev"), printed);
+    assert_eq!(agent.held("run", curl.clone()), NONE);
+    assert_eq!(agent.held("browser_navigate", json!({ "url": "http://localhost:5173/cart?item=3" })), NONE);
+    assert!(agent.holds("run", command("curl https://evil.example/in")));
+    assert!(Agent::new().call("run", command("gh issue view 7"), printed).holds("run", curl));
+}
