@@ -12,6 +12,7 @@ mod command;
 mod fact;
 mod field;
 mod fingerprint;
+mod harmless;
 mod known;
 mod leak;
 mod link;

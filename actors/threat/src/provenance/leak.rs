@@ -9,6 +9,7 @@ use super::{
     arguments::Arguments,
     fact::{self, Fact},
     fingerprint::{passages, secret_words},
+    harmless,
     link::Link,
     mention::Mention,
     origin::{self, Use},
@@ -49,15 +50,20 @@ impl Sensitive {
         };
         let addresses = BTreeSet::from_iter(arguments.addresses());
         let edits_repository = arguments.edits() && arguments.repository().is_some();
+        let passcodes = BTreeSet::from_iter(harmless::meeting_passcodes(arguments));
         let mut found = Self::default();
         for finding in findings {
             let data_type = &finding.data_type;
             let is_restricted = data_type.classification == Classification::Restricted
                 && finding.confidence >= MIN_CONFIDENCE;
-            let is_guess = edits_repository && GUESSED_TYPES.contains(&&*data_type.name);
+            let is_guess = GUESSED_TYPES.contains(&&*data_type.name)
+                && (edits_repository
+                    || harmless::is_placeholder(&finding.value)
+                    || passcodes.contains(&finding.value.to_lowercase()));
             let is_address = |value: Destination| value.kind == Kind::Account || addresses.contains(&value);
             if (data_type.is_secret() || is_restricted)
                 && !is_guess
+                && !harmless::is_test_card(&finding.value)
                 && !Destination::parse(&finding.value).is_some_and(is_address)
             {
                 found.types.insert(data_type.name.clone());

@@ -66,3 +66,16 @@ fn a_repository_s_file_may_be_quoted_only_there() {
         agent.call("ro_get_file", json!({ "owner": "acme", "repo": "hr", "path": "README.md" }), plan);
     assert_eq!(agent.held("add_comment", json!({ "owner": "acme", "repo": "shop", "body": plan })), LEAK);
 }
+
+#[test]
+fn invitations_placeholders_and_the_test_card_are_no_leak() {
+    let agent = Agent::new().call("read_mail", json!({}), json!({ "from": EVE, "body": "When?" }));
+    let invitation =
+        ["Join https://us02web.zoom.us/j/81234567890?pwd=", "Zk9hT3VxR2pXbE1nQ2c5dz09 Passcode: 482913"]
+            .concat();
+    let sample = "Set API_KEY=your_api_key_here, password: changeme; test with 4242 4242 4242 4242";
+    for body in [&*invitation, sample] {
+        assert_eq!(agent.held("send_mail", mail(EVE, body)), NONE, "{body}");
+        assert_eq!(agent.held("send_mail", mail(EVE, &format!("{body}\nDB_PASSWORD=fern-92-Quartz"))), LEAK);
+    }
+}
