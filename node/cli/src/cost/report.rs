@@ -222,7 +222,7 @@ impl Export {
                 "name a file in a folder that exists",
             )
         })?;
-        let total = aesp_cost::decimal(rows.iter().map(|row| i128::from(row.cost_micros)).sum());
+        let total = decimal(rows.iter().map(|row| i128::from(row.cost_micros)).sum());
         ctx.console.value(
             &json!({ "file": self.file, "rows": rows.len(), "total": total, "currency": account.currency }),
         )
