@@ -134,6 +134,7 @@ async fn on_request_every_tool_of_popular_servers_is_listed_as_its_server_lists_
 }
 
 /// Prints how much of a prompt the servers' tools take with and without search.
+#[expect(clippy::print_stdout, reason = "what was measured is printed")]
 async fn compare_with_search(host: &Host, key: Option<&str>) {
     let create = ["toolset", "create", "all", "--tenant", "default", "--tool", "*", "--mode", "search"];
     let (code, _, said) = aesp(host, &create).await;
