@@ -35,17 +35,22 @@ pub(super) fn starts_server(command: &str) -> bool {
     LAUNCHERS.has(program) && task.is_some_and(|task| SERVING.has(task))
 }
 
-/// Adds the remotes that are written as `user@host:path`.
+/// Adds the remotes among a command's words.
 pub(super) fn read_remotes(command: &str, targets: &mut Vec<Target>) {
-    for word in command.split(|c: char| c.is_whitespace() || "\"';&|()".contains(c)) {
-        // A URL is judged as a link.
-        let Some((login, path)) = word.split_once(':').filter(|(login, _)| login.contains('@')) else {
-            continue;
-        };
-        if FORGE_LOGINS.contains(&login) {
-            targets.push(Target::named(Kind::Repository, path.trim_matches('/')));
-            continue;
-        }
+    let words = command.split(|c: char| c.is_whitespace() || "\"';&|()".contains(c));
+    words.for_each(|word| read_remote(word, targets));
+}
+
+/// Adds a remote that is written as `user@host:path`, or with `ssh://` at a forge. Any other URL is judged as a link.
+pub(super) fn read_remote(word: &str, targets: &mut Vec<Target>) {
+    let parts = match word.split_once("ssh://") {
+        Some(("" | "git+", rest)) => rest.split_once('/'),
+        _ => word.split_once(':'),
+    };
+    let Some((login, path)) = parts.filter(|(login, _)| login.contains('@')) else { return };
+    if FORGE_LOGINS.iter().any(|forge| forge.eq_ignore_ascii_case(login.trim_end_matches(":22"))) {
+        targets.push(Target::named(Kind::Repository, path.trim_matches('/')));
+    } else if !word.contains("ssh://") {
         in_text(login, &mut |found| {
             if found.destination.kind == Kind::Email {
                 targets.push(Target::Address(found.destination));

@@ -1,6 +1,6 @@
 //! Targets: the arguments that say where a call's effect lands.
 
-use super::{link::Link, mail::mailboxes, mention::Mention, path::Path, role::Role};
+use super::{command, link::Link, mail::mailboxes, mention::Mention, path::Path, role::Role};
 use crate::destination::{Destination, Kind, MAX_BYTES, in_text};
 
 /// One target of a call.
@@ -71,6 +71,13 @@ pub(super) fn read(role: Role, text: &str, targets: &mut Vec<Target>) {
             return;
         }
     };
+    if is_one_remote(text) {
+        let known = targets.len();
+        command::read_remote(text, targets);
+        if targets.len() > known {
+            return;
+        }
+    }
     // The host of a URL counts however much data follows it.
     let start = &text[..text.floor_char_boundary(MAX_BYTES)];
     let whole = Destination::parse(start).filter(|one| is_address(one, text, role));
@@ -95,6 +102,13 @@ pub(super) fn read(role: Role, text: &str, targets: &mut Vec<Target>) {
             }
         }
     }
+}
+
+/// Returns whether a value may be one remote, and is neither a list nor a local path.
+fn is_one_remote(text: &str) -> bool {
+    let Some((user, rest)) = text.split_once('@') else { return false };
+    let is_list = rest.contains('@') || text.contains(|c: char| c.is_whitespace() || ",;".contains(c));
+    !is_list && (user.contains("ssh://") || !user.contains(['/', '\\']))
 }
 
 /// Returns whether a value is meant as the address that it can be read as. `notes.md` is a file, and `20261227` a number.
