@@ -129,6 +129,16 @@ impl Measure {
         self.until.is_none_or(|until| now < until)
     }
 
+    fn is_like(&self, other: &Self) -> bool {
+        self.action == other.action && self.target == other.target
+    }
+
+    /// Returns whether `other` would add nothing to it: it does the same, for at least as long and at least as strictly.
+    pub(crate) fn covers(&self, other: &Self) -> bool {
+        let lasts = self.until.is_none_or(|until| other.until.is_some_and(|other| other <= until));
+        self.is_like(other) && lasts && self.calls_per_minute <= other.calls_per_minute
+    }
+
     /// Returns it for a response.
     #[must_use]
     pub fn to_wire(&self) -> v1::ResponseAction {
@@ -194,6 +204,12 @@ impl Restrictions {
         tx.bump_revision(tenant).await.map(drop)
     }
 
+    /// Adds a measure before the shorter ones of its kind, so that a refusal names the one that ends last.
+    pub(crate) fn add(&mut self, measure: Measure) {
+        let shorter = self.measures.iter().position(|one| one.is_like(&measure) && one.until < measure.until);
+        self.measures.insert(shorter.unwrap_or(self.measures.len()), measure);
+    }
+
     /// Adds a finding to a principal's score. Returns whether anything has changed.
     pub(crate) fn raise(&mut self, principal: PrincipalId, finding: &str, weight: u8, at: Timestamp) -> bool {
         let findings = self.risks.entry(principal).or_default();
@@ -255,10 +271,12 @@ impl Snapshot {
         self.own.measures.iter().filter(move |one| one.holds(now))
     }
 
-    /// Returns the measure of this action on a principal, if one is in force.
+    /// Returns the measure of this action on a principal, if one is in force. Of several throttles, that is the strictest.
     #[must_use]
     pub fn on(&self, action: Action, principal: PrincipalId, now: Timestamp) -> Option<&Measure> {
-        self.measures(now).find(|one| one.action == action && one.target.parse() == Ok(principal))
+        let all =
+            self.measures(now).filter(|one| one.action == action && one.target.parse() == Ok(principal));
+        all.min_by_key(|one| one.calls_per_minute)
     }
 
     /// Returns the refusal of a request that a measure forbids.
@@ -309,6 +327,36 @@ impl Snapshot {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_longer_or_stricter_action_holds_beside_another() {
+        let who = PrincipalId::from_bytes([1; 16]);
+        let throttle = |id, until, calls_per_minute| Measure {
+            id: ContainmentId::from_bytes([id; 16]),
+            action: Action::Throttle,
+            target: who.to_string(),
+            at: Timestamp(0),
+            until: Some(Timestamp(until)),
+            incident: None,
+            by: String::new(),
+            calls_per_minute,
+        };
+        let short = throttle(1, 60, 5);
+        let long = throttle(2, 900, 50);
+        assert!(!short.covers(&long) && !long.covers(&short));
+        assert!(short.covers(&throttle(3, 30, 5)) && !short.covers(&throttle(3, 61, 5)));
+        let hold = Measure { action: Action::LegalHold, until: None, ..throttle(4, 0, 0) };
+        assert!(hold.covers(&hold) && !hold.covers(&short));
+
+        let mut snapshot = Snapshot::default();
+        snapshot.own.add(short.clone());
+        snapshot.own.add(long.clone());
+        assert_eq!(snapshot.measures(Timestamp(0)).next(), Some(&long));
+        assert_eq!(snapshot.on(Action::Throttle, who, Timestamp(0)), Some(&short));
+        assert_eq!(snapshot.on(Action::Throttle, who, Timestamp(60)), Some(&long));
+        snapshot.own.measures.retain(|one| one.id != short.id);
+        assert_eq!(snapshot.on(Action::Throttle, who, Timestamp(0)), Some(&long));
+    }
 
     #[test]
     fn findings_add_up_below_100_and_fade_within_a_day() {

@@ -122,7 +122,9 @@ impl Responder {
         self.check(tenant, &measure, &restrictions).await?;
         if !dry_run {
             self.host.effect(tx, tenant, &measure, true).await?;
-            restrictions.measures.extend((action != Action::RevokeTokens).then(|| measure.clone()));
+            if action != Action::RevokeTokens {
+                restrictions.add(measure.clone());
+            }
             restrictions.store(tx, tenant).await?;
         }
         self.note(tx, &measure, "action", if dry_run { "dry run: " } else { "" }, &measure.by, event).await?;
@@ -152,7 +154,7 @@ impl Responder {
                 .iter()
                 .find(|one| one.action == *action && one.target == target && one.holds(*at))
         };
-        if let Some(same) = in_force(target)
+        if let Some(same) = restrictions.measures.iter().find(|one| one.covers(measure))
             && *action != Action::Webhook
         {
             return Err(conflict(format!("that is in force already: {}", same.id))
@@ -194,7 +196,7 @@ impl Responder {
         let measure = restrictions.measures.remove(at);
         let by = event.principal.map(|id| id.to_string()).unwrap_or_default();
         self.note(tx, &measure, "undo", why, &by, event).await?;
-        // A new one may have taken the place of one that has expired.
+        // The effect stays while another action has it too.
         if !restrictions
             .measures
             .iter()
