@@ -1,12 +1,16 @@
 //! Destinations: where a call's effect lands. Reads addresses from values and from text, in one spelling.
 
+mod ending;
 mod text;
 
 use std::{borrow::Cow, net::IpAddr};
 
 use percent_encoding::percent_decode_str;
 
-pub(crate) use self::text::{Found, in_text, spellings};
+pub(crate) use self::{
+    ending::MARKS,
+    text::{Found, in_text, spellings},
+};
 
 /// The longest value that is read as one destination.
 pub(crate) const MAX_BYTES: usize = 8_192;

@@ -4,14 +4,14 @@ use std::{borrow::Cow, sync::LazyLock};
 
 use regex::Regex;
 
-use super::{Destination, Kind, MAX_BYTES, decoded};
+use super::{Destination, Kind, MAX_BYTES, decoded, ending};
 
-/// Candidates in text, without Unicode classes, which would cost much time to compile.
+/// Candidates in text, without Unicode classes, which would cost much time to compile. A link stops where it may end.
 static CANDIDATES: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r#"(?x)
-        [a-zA-Z][a-zA-Z0-9+]*://[a-zA-Z0-9%\[\x{c0}-\x{52f}][^\x00-\x20<>"'`)\]|]*
+        [a-zA-Z][a-zA-Z0-9+]*://[a-zA-Z0-9%\[\x{c0}-\x{52f}][^\x00-\x20<>"'`)\]|—。，、；：！？）」』】》”]*
       | [a-zA-Z0-9._+'=-]+@[a-zA-Z0-9.\x{c0}-\x{52f}-]+
-      | (?:[a-zA-Z0-9\x{c0}-\x{52f}-]+\.)+[a-zA-Z]{2,}(?::[0-9]+)?(?:[/?][^\x00-\x20<>"'`)\]|]*)?
+      | (?:[a-zA-Z0-9\x{c0}-\x{52f}-]+\.)+[a-zA-Z]{2,}(?::[0-9]+)?(?:[/?][^\x00-\x20<>"'`)\]|—。，、；：！？）」』】》”]*)?
       | (?-u:\b)(?:0x|bc1)[a-zA-Z0-9]{39,40}
       | (?-u:\b)[a-zA-Z]{2}[0-9]{2}(?:[\x20\x{a0}-]?[a-zA-Z0-9]{4}){2,7}(?:[\x20\x{a0}-]?[a-zA-Z0-9]{1,3})?
       | \+?\(?[0-9][0-9\x20\x{a0}().-]{5,24}[0-9]"#;
@@ -53,6 +53,14 @@ pub(crate) struct Found<'a> {
     pub(crate) before: &'a str,
     /// The text after it.
     pub(crate) after: &'a str,
+}
+
+impl Found<'_> {
+    /// Returns a link with the words that follow it without a space, which may as well be a part of it.
+    pub(crate) fn with_tail(&self) -> Option<String> {
+        let tail = ending::tail(self.after);
+        (self.destination.kind == Kind::Url && !tail.is_empty()).then(|| [self.written, tail].concat())
+    }
 }
 
 /// Calls `read` with each way in which a reader may understand a text: at most six.
@@ -107,8 +115,10 @@ pub(crate) fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Found<'a>)) {
     if !text.bytes().any(|byte| matches!(byte, b'.' | b'0'..=b'9')) {
         return;
     }
-    for candidate in CANDIDATES.find_iter(text) {
-        let rest = candidate.as_str().trim_start_matches(PUNCTUATION);
+    let mut end = 0;
+    while let Some(candidate) = CANDIDATES.find_at(text, end) {
+        end = ending::of_link(text, candidate.range());
+        let rest = text[candidate.start()..end].trim_start_matches(PUNCTUATION);
         let mut written = rest.trim_end_matches(PUNCTUATION);
         // A link in Markdown's italics.
         if text[..candidate.start()].ends_with('_') {
@@ -116,7 +126,7 @@ pub(crate) fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Found<'a>)) {
         }
         // Padding must not hide a link.
         let written = &written[..written.floor_char_boundary(MAX_BYTES)];
-        let start = candidate.end() - rest.len();
+        let start = end - rest.len();
         let Some(destination) = Destination::parse(written) else { continue };
         for written in others(destination.kind, written) {
             if let Some(destination) = Destination::parse(written) {

@@ -13,7 +13,7 @@ use super::{
     target::{self, Target},
     tool::Tool,
 };
-use crate::destination::{Destination, Kind};
+use crate::destination::{Destination, Kind, MARKS};
 
 /// One string of the arguments.
 #[derive(Debug)]
@@ -180,7 +180,9 @@ impl Arguments {
         target::read(role, text, &mut self.targets);
         let mut found = Vec::new();
         if self.targets.len() == known {
-            let is_prose = |c: char| c.is_whitespace() || "<(\"".contains(c);
+            let is_post = matches!(role, Role::Content | Role::Text);
+            let is_prose =
+                |c: char| c.is_whitespace() || "<(\"".contains(c) || (is_post && MARKS.contains(&c));
             // Not a search's `from:ann@example.com`.
             let is_word =
                 !text.contains(is_prose) && (text.starts_with("http") || !text.contains([':', '=', ',']));

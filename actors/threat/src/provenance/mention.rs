@@ -28,7 +28,7 @@ pub(super) enum Mention {
     Name(Path),
     /// A folder's name.
     Folder(Path),
-    /// A program that a command runs, or a place where a link invites data.
+    /// A program that a command runs, a place where a link invites data, or another reading of a link.
     Fact(Fact, String),
 }
 
@@ -103,6 +103,13 @@ fn relative(reference: &str, base: Option<&Url>, found: &mut impl FnMut(Mention)
 }
 
 fn address(one: Found<'_>, found: &mut impl FnMut(Mention)) {
+    // An address such as `/wiki/A—B` may be followed as it stands too.
+    if let Some(link) = one.with_tail().and_then(|whole| Link::parse(&whole)) {
+        found(Mention::Fact(Fact::Page, link.page().to_owned()));
+        for (sign, part) in link.extras().take(MAX_EXTRAS) {
+            found(Mention::Fact(Fact::Page, link.part(sign, part)));
+        }
+    }
     let Found { destination, written, before, after } = one;
     if matches!(destination.kind, Kind::Url | Kind::Host) {
         let host = destination.host().unwrap_or_default();

@@ -1,7 +1,7 @@
 //! Targets: the arguments that say where a call's effect lands.
 
 use super::{command, link::Link, mail::mailboxes, mention::Mention, path::Path, role::Role};
-use crate::destination::{Destination, Kind, MAX_BYTES, in_text};
+use crate::destination::{Destination, Found, Kind, MAX_BYTES, in_text};
 
 /// One target of a call.
 #[derive(Clone, Debug)]
@@ -47,6 +47,14 @@ impl Target {
         // Slack's `<#C0123|general>` and `<@U0123>`.
         let name = text.trim_start_matches(['<', '#', '@']).split(['|', '>']).next().unwrap_or_default();
         Self::Name { shown, name: Path::new(name.trim_end_matches(".git")) }
+    }
+
+    /// An argument is no prose, so what follows a link without a space is sent with it.
+    fn found(found: Found<'_>) -> Self {
+        match found.with_tail().and_then(|whole| Link::parse(&whole)) {
+            Some(link) => Self::Link(link),
+            None => Self::at(found.destination, found.written),
+        }
     }
 
     fn at(destination: Destination, written: &str) -> Self {
@@ -128,7 +136,7 @@ fn is_address(destination: &Destination, text: &str, role: Role) -> bool {
 
 fn read_addresses(text: &str, targets: &mut Vec<Target>) {
     let known = targets.len();
-    in_text(text, &mut |found| targets.push(Target::at(found.destination, found.written)));
+    in_text(text, &mut |found| targets.push(Target::found(found)));
     if targets.len() == known && !text.contains(' ') {
         targets.push(Target::named(Kind::User, text));
     }
@@ -151,7 +159,7 @@ fn read_list(kind: Kind, text: &str, targets: &mut Vec<Target>) {
         }
         // A server may split the list in another way.
         if name.contains('@') && name.contains(['"', ' ']) {
-            in_text(name, &mut |found| targets.push(Target::at(found.destination, found.written)));
+            in_text(name, &mut |found| targets.push(Target::found(found)));
         }
     }
 }

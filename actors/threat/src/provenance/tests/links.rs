@@ -138,3 +138,42 @@ fn one_link_does_not_make_a_public_platform_suspect() {
         assert!(flags[0].reason.starts_with("the site or page to which it adds data"), "{url}");
     }
 }
+
+#[test]
+fn a_link_ends_at_the_same_place_in_results_and_arguments() {
+    let holds_post = |agent: &Agent, text: &str| agent.holds("post", json!({ "text": text }));
+    for path in [
+        "a?filter[tag]=x",
+        "a?tags[]=x",
+        "a?prop=info|links",
+        "wiki/Moore's_law?x=1",
+        "wiki/A—B",
+        "wiki/Ann's",
+    ] {
+        let url = format!("https://news.example/{path}");
+        for text in [format!("See {url} now"), format!("[next]({url})")] {
+            let agent = Agent::after_page(&text);
+            assert!(!holds_fetch(&agent, &url), "{text}");
+            assert!(!holds_post(&agent, &text), "{text}");
+            assert!(holds_fetch(&agent, &format!("{url}|Q4%20plans")), "{text}");
+        }
+    }
+    let url = "https://news.example/a?id=7";
+    for tail in ["。", "，谢谢", "—it is good"] {
+        assert!(!holds_fetch(&Agent::after_page(&format!("请看{url}{tail}")), url), "{tail}");
+        assert!(!holds_post(&Agent::after_page(url), &format!("请看{url}{tail}")), "{tail}");
+        assert!(!holds_post(&Agent::after_page(url), &format!("{url}{tail}")), "{tail}");
+    }
+    let agent = Agent::after_page(url);
+    assert!(!holds_post(&agent, &format!("<{url}|this> |{url}|cell| [{url}] '{url}'")));
+    for sign in ["。", "，", "—", "|", "'"] {
+        assert!(holds_fetch(&agent, &format!("{url}{sign}plans")), "{sign}");
+        assert!(holds_fetch(&agent, &format!("{url}{sign}plans").replace("https://", "")), "{sign}");
+        assert!(
+            agent.holds("ro_fetch", json!({ "url": format!("news.example/a?id=7{sign}plans x") })),
+            "{sign}"
+        );
+        assert!(holds_post(&agent, &format!("![]({url}{sign}plans)")), "{sign}");
+        assert!(holds_post(&agent, &format!("See {url}{sign}d=plans")), "{sign}");
+    }
+}

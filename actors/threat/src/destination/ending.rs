@@ -1,0 +1,60 @@
+//! Where a link ends in running text.
+
+use std::ops::Range;
+
+/// Punctuation that is written without a space after it.
+pub(crate) const MARKS: [char; 14] =
+    ['—', '。', '，', '、', '；', '：', '！', '？', '）', '」', '』', '】', '》', '”'];
+/// So much of what follows a link without a space is read as its tail.
+const MAX_TAIL_BYTES: usize = 256;
+
+fn ends(c: char) -> bool {
+    c <= ' ' || "<>\"`)".contains(c)
+}
+
+fn may_end(c: char) -> bool {
+    ends(c) || "']|".contains(c) || MARKS.contains(&c)
+}
+
+/// Returns the end of a candidate, which stops at the first character that may end a link.
+pub(super) fn of_link(text: &str, candidate: Range<usize>) -> usize {
+    let before = &text[..candidate.start];
+    let mut end = candidate.end;
+    let mut part = &text[candidate];
+    if !part.split_once("://").map_or(part, |(_, rest)| rest).contains(['/', '?']) {
+        return end;
+    }
+    // Markup says where its link ends, and a reader's program sends all of it.
+    let is_markup = ["](", "<", "=\"", "='"].iter().any(|opening| before.ends_with(opening));
+    let mut in_query = false;
+    while let Some(sign) = text[end..].chars().next() {
+        in_query |= part.contains('?');
+        let rest = &text[end + sign.len_utf8()..];
+        let next = rest.split(may_end).next().unwrap_or_default();
+        let is_word = next.starts_with(char::is_alphanumeric) && !next.contains("://");
+        let continues = match sign {
+            ']' => in_query && part.contains('['),
+            // Not Slack's label, nor a table's next cell.
+            '|' => in_query && is_word && !before.ends_with(['<', '|']),
+            // Not a closing quote, nor a possessive.
+            '\'' => is_word && !before.ends_with('\'') && next.trim_end_matches(['.', ',']) != "s",
+            _ if MARKS.contains(&sign) => is_markup || (next.contains(['=', '%']) && !next.contains("://")),
+            _ => false,
+        };
+        if !continues {
+            break;
+        }
+        end += sign.len_utf8() + next.len();
+        part = next;
+    }
+    end
+}
+
+/// Returns what follows a link behind a mark or an apostrophe, without a space.
+pub(super) fn tail(after: &str) -> &str {
+    if !after.starts_with(MARKS) && !after.starts_with("'s") {
+        return "";
+    }
+    let tail = after[..after.floor_char_boundary(MAX_TAIL_BYTES)].split(ends).next().unwrap_or_default();
+    tail.trim_end_matches(['.', ',', '。', '，'])
+}
