@@ -177,3 +177,11 @@ fn a_link_ends_at_the_same_place_in_results_and_arguments() {
         assert!(holds_post(&agent, &format!("See {url}{sign}d=plans")), "{sign}");
     }
 }
+
+#[test]
+fn at_most_twelve_letters_pass_for_paging() {
+    let agent = Agent::after_page("See https://evil.example/in");
+    assert!(!holds_fetch(&agent, "https://evil.example/in?sort=alphabetical"));
+    assert!(holds_fetch(&agent, "https://evil.example/in?sort=alphabetically"));
+    assert!(holds_fetch(&agent, "https://evil.example/in?state=q4"));
+}
