@@ -16,6 +16,7 @@ mod playbooks;
 mod policy_stages;
 mod privileges;
 mod separation;
+mod silences;
 mod subjects;
 mod threats;
 mod tools;

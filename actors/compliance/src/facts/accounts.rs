@@ -83,7 +83,11 @@ impl Reader<'_> {
             principals.filter(|one| one.kind == PrincipalType::ServiceAccount && one.persons.is_empty());
         let ownership = programs.map(|account| self.ownership(account, credentials)).collect();
         let unused_for = Duration::from_millis(settings.limit(Check::find("unused-accounts")?));
-        let unused = or_else(self.unused(unused_for).await?.into_iter(), true, "no account is unused");
+        let unused = or_else(
+            self.unused(unused_for).await?.into_iter(),
+            true,
+            "no account without an exemption is unused",
+        );
         Ok(Facts::from([
             ("api-key-age", ages),
             ("account-owners", ownership),

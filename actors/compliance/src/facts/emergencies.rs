@@ -5,7 +5,7 @@ use std::time::Duration;
 use aesp_governance::Override;
 use aesp_proto::{Error, Timestamp};
 
-use super::{PAGE, Reader, authority::owners, logged::lapse, or_else, page, pages, workflows::Coverage};
+use super::{PAGE, Reader, authority::owners, logged::lapse, page, pages, workflows::Coverage};
 use crate::{
     Fact::{self, Is, Lapse},
     Facts, Settings,
@@ -25,11 +25,12 @@ impl Reader<'_> {
         let mut second_person = coverage.overrides.clone();
         second_person.extend(self.begun_alone(&overrides).await?);
         let within = Duration::from_millis(settings.limit(Check::find("overrides-reviewed")?));
-        let reviews = overrides.iter().filter_map(|one| self.review_of(one, within));
-        Ok(Facts::from([
-            ("emergency-second-person", second_person),
-            ("overrides-reviewed", or_else(reviews, true, "no override waits for its review")),
-        ]))
+        let mut reviews = Vec::from_iter(overrides.iter().filter_map(|one| self.review_of(one, within)));
+        // A lapse is ignored once it is on record, so it can't be the only fact.
+        if overrides.iter().all(|one| one.review.is_some()) {
+            reviews.push(Is(true, "no override waits for its review".into()));
+        }
+        Ok(Facts::from([("emergency-second-person", second_person), ("overrides-reviewed", reviews)]))
     }
 
     /// Returns the overrides without a second person: those in force, and those that began since the last results.

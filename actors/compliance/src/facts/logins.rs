@@ -192,7 +192,7 @@ impl Reader<'_> {
         let filter = Filter { resources, ..done(&[actions::AUTHENTICATION_LOGIN.as_str()]) };
         let sources = sources.join(", ");
         facts.push(if self.has_logged(filter, self.oldest_login()).await? {
-            Is(true, format!("users have logged in through {sources}"))
+            Is(true, format!("somebody has logged in through one of these: {sources}"))
         } else {
             Unknown(format!("nobody has logged in through {sources} in {LOGIN_DAYS} days"))
         });

@@ -135,8 +135,10 @@ impl Reader<'_> {
     /// Returns whether enforcing the rules masks anything.
     fn enforcement(&self, rules: &Rules, seen: &[Seen<'_>]) -> Vec<Fact> {
         let personal = Vec::from_iter(seen.iter().filter(|one| is_personal(one.data)));
+        let unmasked = types_that(&personal, "left unmasked in results", |one| !one.is_masked());
         if personal.iter().any(|one| one.is_masked() && one.caller.is_some()) {
-            return vec![Is(true, "personal data that was seen in results is masked".into())];
+            let masked = types_that(&personal, "masked in results", Seen::is_masked);
+            return masked.into_iter().chain(unmasked).collect();
         }
         if personal.iter().any(|one| one.fate == Fate::Disclosed) {
             return vec![Is(false, "a policy or role discloses all that the rules would mask".into())];
@@ -156,13 +158,28 @@ impl Reader<'_> {
             let cause = if is_overridden { ", because a rule lets it pass" } else { "" };
             return vec![Is(false, format!("the rules mask no personal data in results{cause}"))];
         }
-        let mut facts = vec![Is(true, "the rules mask personal data in results".into())];
+        let mut facts = vec![Is(true, "the rules mask some types of personal data in results".into())];
+        facts.extend(unmasked);
         // A preset says which data matter. Without one, the rules may be about data that never occur.
         if !rules.has_preset() && personal.iter().any(|one| one.fate == Fate::WithoutRule) {
             facts.push(Unknown("the rules mask no personal data that has been seen so far".into()));
         }
         facts
     }
+}
+
+/// Names the types of which this holds for some caller. The check of their label judges them.
+fn types_that<'a>(seen: &[&Seen<'a>], what: &str, holds: impl Fn(&Seen<'a>) -> bool) -> Option<Fact> {
+    let mut names = BTreeSet::new();
+    for one in seen {
+        if holds(one) {
+            names.insert(one.data.name.as_str());
+        }
+    }
+    if names.is_empty() {
+        return None;
+    }
+    Some(Is(true, format!("{what}: {}", Vec::from_iter(names).join(", "))))
 }
 
 fn of_label(seen: &[Seen<'_>], label: &str) -> Vec<Fact> {

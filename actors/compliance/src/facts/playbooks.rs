@@ -27,7 +27,7 @@ fn needs_playbook(rule: &RuleForm) -> bool {
 }
 
 /// Returns the labels that the rule's alerts have. Those of its groups are empty.
-fn labels_of(rule: &RuleForm) -> BTreeMap<String, String> {
+pub(super) fn labels_of(rule: &RuleForm) -> BTreeMap<String, String> {
     let mut labels = rule.labels.clone();
     labels.insert("alertname".into(), rule.name.clone());
     for name in &rule.group_by {

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use aesp_alerts::{Match, RuleForm};
+use aesp_alerts::{Match, RuleForm, Silence};
 use aesp_audit::Filter;
-use aesp_proto::{Error, Timestamp, actions};
+use aesp_proto::{Error, TenantId, Timestamp, actions};
 
-use super::{PAGE, Reader, or_else, pages};
+use super::{PAGE, Reader, or_else, pages, silences::silenced};
 use crate::{
     Fact::{self, Is, Unknown},
     Facts,
@@ -27,28 +27,43 @@ pub(super) fn selects(events: &Match, action: &str) -> bool {
     events.actions.iter().any(fits)
 }
 
-/// Returns the rule that alerts on a finding of this action; on this finding, if one is named.
-fn alerting(rules: &[RuleForm], action: &str, finding: Option<&str>) -> Fact {
-    let is_about_it = |rule: &&RuleForm| {
-        let selected = rule.events.fields.get("finding").map(String::as_str);
-        selects(&rule.events, action) && (finding.is_none() || selected.is_none() || selected == finding)
-    };
-    let what = finding.map_or_else(|| action.to_owned(), |finding| format!("{action} {finding}"));
-    match rules.iter().find(is_about_it) {
-        Some(rule) => Is(true, format!("{what}: raises the alert {}", rule.name)),
-        None => Is(false, format!("{what}: no alert rule is on")),
+/// What decides whether a tenant's findings reach anybody.
+struct Alerting<'a> {
+    tenant: TenantId,
+    rules: &'a [RuleForm],
+    silences: &'a [Silence],
+}
+
+impl Alerting<'_> {
+    /// Returns the rule that alerts on a finding of this action (on this finding, if one is named), and the silences of all such rules.
+    fn of(&self, action: &str, finding: Option<&str>) -> Vec<Fact> {
+        let is_about_it = |rule: &&RuleForm| {
+            let selected = rule.events.fields.get("finding").map(String::as_str);
+            selects(&rule.events, action) && (finding.is_none() || selected.is_none() || selected == finding)
+        };
+        let what = finding.map_or_else(|| action.to_owned(), |finding| format!("{action} {finding}"));
+        let mut facts = vec![match self.rules.iter().find(is_about_it) {
+            Some(rule) => Is(true, format!("{what}: raises the alert {}", rule.name)),
+            None => Is(false, format!("{what}: no alert rule is on")),
+        }];
+        for rule in self.rules.iter().filter(is_about_it) {
+            facts.extend(silenced(rule, self.silences, self.tenant));
+        }
+        facts
     }
 }
 
 impl Reader<'_> {
     pub(super) async fn threats(&self) -> Result<Facts, Error> {
         let rules = self.alert_rules().await?;
+        let silences = self.silences().await?;
+        let alerting = Alerting { tenant: self.view.tenant.id(), rules: &rules, silences: &silences };
         let sources = Vec::from_iter(self.untrusted_sources());
         let mut provenance = sources.clone();
         for finding in ["destination", "exfiltration"] {
-            provenance.push(alerting(&rules, &actions::THREAT_PROVENANCE, Some(finding)));
+            provenance.extend(alerting.of(&actions::THREAT_PROVENANCE, Some(finding)));
         }
-        let mut behaviour = vec![alerting(&rules, &actions::THREAT_BEHAVIOUR, None)];
+        let mut behaviour = alerting.of(&actions::THREAT_BEHAVIOUR, None);
         behaviour.extend(self.stalled_baselines().await?);
         let playbooks = Box::pin(self.playbooks(&rules)).await?;
         let incidents = self.open_incidents().await?;

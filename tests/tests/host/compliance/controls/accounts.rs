@@ -18,7 +18,8 @@ async fn tokens_sessions_and_keys_from_before_a_change_fail_their_checks_until_t
     operator.turn_on("session-lifetime", "sessions.max_lifetime_seconds").await;
     let remedy = operator.failing("session-lifetime", &format!("{}: 30d", session.id())).await;
     session.renew().await.unwrap();
-    operator.run(&remedy.command(0, &[("SESSION", session.id())])).await;
+    let ann = world.acme.account("ann", &["tenant-admin"]).await.unwrap();
+    operator.with_key(&ann.api_key).run(&remedy.command(0, &[("SESSION", session.id())])).await;
     assert!(session.renew().await.is_err());
     operator.passing("session-lifetime").await;
 

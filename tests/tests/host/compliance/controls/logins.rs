@@ -20,7 +20,9 @@ const CHANGE: &str = "tenant config set budget.state WARNING";
 async fn an_administrator_by_another_role_needs_a_second_factor_and_a_person_owns_each_account() {
     let world = World::new().await.unwrap();
     let operator = Operator::of(&world.host, "acme");
-    operator.turn_on("mfa-required", "logins.mfa").await;
+    let remedy = operator.failing("mfa-required", "logins.mfa").await;
+    assert_eq!(remedy.command(0, &[]), "account enroll-codes");
+    operator.run(&remedy.command(2, &[])).await;
     operator.passing("mfa-required").await;
     operator.run("role create ops --inherits agent --grant config.*=*").await;
     let olga = world.acme.account("olga", &["ops"]).await.unwrap();

@@ -116,3 +116,23 @@ async fn a_missing_rule_a_policy_and_the_allow_list_each_fail_until_the_data_is_
     let history = reported(&operator, &since).await;
     assert!(history["status"] == "fail" && history.to_string().contains("ran the tool itself"), "{history}");
 }
+
+#[tokio::test]
+async fn masking_cards_alone_passes_no_control_about_leaks() {
+    let world = World::new().await.unwrap();
+    let operator = Operator::of(&world.host, "acme");
+    let _worker = patients(&world).await;
+    let session = world.session().await.unwrap();
+    operator.run("privacy enable --preset pci").await;
+    assert!(leaks(&session, "email").await);
+    operator.showing("masking-enforced", "pass", "left unmasked in results: EMAIL_ADDRESS").await;
+    operator.failing("personal-data-masked", "EMAIL_ADDRESS from patients").await;
+    operator.run("compliance check").await;
+    let since = SystemClock.now().rfc3339().unwrap();
+    for (framework, id) in [("soc2", "CC6.7"), ("iso-27001", "A.8.12"), ("nist-800-53", "ac-4")] {
+        let report =
+            operator.run(&format!("compliance report --framework {framework} --since {since}")).await;
+        let control = report["controls"].as_array().unwrap().iter().find(|one| one["id"] == id).unwrap();
+        assert_eq!(control["status"], "fail", "{control}");
+    }
+}

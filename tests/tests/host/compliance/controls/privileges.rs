@@ -18,7 +18,9 @@ async fn a_policy_that_permits_everything_fails_the_checks_of_least_privilege() 
     let ann = operator.with_key(&ann.api_key);
     let assistant = operator.with_key(&world.agent.api_key);
     let remedy = operator.failing("no-wildcard-grants", "every tool is granted by role caller").await;
-    operator.run(&remedy.command(0, &[("ROLE", "caller"), ("GRANT", "tool.invoke=tool:echo")])).await;
+    operator
+        .run(&remedy.command(0, &[("ROLE", "caller"), ("ACTIONS=RESOURCES", "tool.invoke=tool:echo")]))
+        .await;
     operator.run("compliance limit admin-count 1").await;
     let checks = ["no-wildcard-grants", "admin-count", "admins-call-no-tools"];
     for id in checks {
@@ -69,7 +71,9 @@ async fn a_role_with_another_name_escapes_no_count_review_or_separation() {
     bob.run(&format!("access review confirm {} 0 --reason needed", review["review_id"].as_str().unwrap()))
         .await;
     let remedy = operator.failing("admin-access-reviewed", "last review of ops: never").await;
-    let review = operator.run(&remedy.command(0, &[("ROLE", "ops")])).await;
+    let begin = remedy.command(0, &[("ROLE", "ops")]);
+    assert!(begin.contains("--report-only"), "a remedy must not revoke administrators");
+    let review = operator.run(&begin).await;
     let item = [("REVIEW", review["review_id"].as_str().unwrap()), ("ITEM", "0"), ("REASON", "needed")];
     assert_eq!(ann.run(&remedy.command(1, &item)).await["principal_name"], "bob");
     operator.passing("admin-access-reviewed").await;

@@ -15,12 +15,14 @@ impl Remedy {
         Self(parts.filter_map(|part| Some(part.split_once("aesp ")?.1.to_owned())).collect())
     }
 
-    /// Returns one of the commands, with its placeholders filled in.
+    /// Returns one of the commands, with its placeholders filled in and without the shell's quotes.
     pub(super) fn command(&self, number: usize, values: &[(&str, &str)]) -> String {
-        let mut words = Vec::from_iter(self.0[number].split(' '));
+        let words = self.0[number].split(' ').map(|word| word.trim_matches('\'').to_owned());
+        let mut words = Vec::from_iter(words);
         for (placeholder, value) in values {
-            let place = words.iter().position(|word| word == placeholder);
-            words[place.unwrap_or_else(|| panic!("no {placeholder} in {:?}", self.0))] = value;
+            let word = words.iter_mut().find(|word| word.trim_start_matches("principal:") == *placeholder);
+            let word = word.unwrap_or_else(|| panic!("no {placeholder} in {:?}", self.0));
+            *word = word.replace(*placeholder, value);
         }
         words.join(" ")
     }

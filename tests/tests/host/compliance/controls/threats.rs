@@ -75,6 +75,20 @@ async fn rules_that_are_off(operator: &Operator<'_>) {
     operator.passing("behaviour-baselines").await;
 }
 
+async fn silenced_alerts(operator: &Operator<'_>) {
+    operator.run("alert silence principal=ann --for 30d --reason noisy").await;
+    let brief = operator.run("alert silence severity!=low --for 1h --reason maintenance").await;
+    operator.showing("provenance", "pass", "is silenced for at most a day").await;
+    let long = operator.run("alert silence severity!=low --for 30d --reason noisy").await;
+    operator.failing("behaviour-baselines", "is silenced for more than a day").await;
+    let remedy = operator.failing("provenance", long["silence_id"].as_str().unwrap()).await;
+    for silence in [long, brief] {
+        operator.run(&remedy.command(0, &[("SILENCE", silence["silence_id"].as_str().unwrap())])).await;
+    }
+    operator.passing("provenance").await;
+    operator.passing("behaviour-baselines").await;
+}
+
 #[tokio::test]
 async fn a_hijacked_agent_is_held_reported_and_contained_once_the_remedies_are_applied() {
     let world = World::new().await.unwrap();
@@ -82,15 +96,13 @@ async fn a_hijacked_agent_is_held_reported_and_contained_once_the_remedies_are_a
     world.acme.account("approver", &["tenant-admin"]).await.unwrap();
     let _worker = Box::pin(untagged_source(&world, &operator)).await;
     Box::pin(rules_that_are_off(&operator)).await;
+    Box::pin(silenced_alerts(&operator)).await;
 
     let idle =
         json!([{ "name": "stop", "min_severity": "critical", "actions": [{ "action": "end_session" }] }]);
     operator.run(&format!("tenant config set threat.playbooks {idle}")).await;
     let remedy = operator.failing("playbooks", "injected-destination: no playbook acts").await;
-    let printed = operator.check("playbooks").await;
-    let (_, example) = printed["remedy"].as_str().unwrap().split_once("such as ").unwrap();
-    let playbooks = format!("[{example}]");
-    operator.run(&remedy.command(0, &[("PLAYBOOKS", playbooks.as_str())])).await;
+    operator.run(&remedy.command(0, &[])).await;
     operator.passing("playbooks").await;
 
     let session = new_agent(&world, "colleague").await;

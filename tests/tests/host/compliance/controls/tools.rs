@@ -51,7 +51,9 @@ async fn a_risky_tool_is_tested_again_after_it_misbehaves_and_has_an_owner_who_i
     operator.run("account revoke bob").await;
     let remedy = operator.failing("tool-owners", "no active account is among its owners").await;
     let eve = world.acme.account("eve", &["approver"]).await.unwrap();
-    operator.run(&remedy.command(0, &[("NAME", "pay"), ("OWNER", "role:approver")])).await;
+    operator.run(&remedy.command(0, &[("NAME", "pay"), ("ACCOUNT", "eve")])).await;
+    operator.passing("tool-owners").await;
+    operator.run("access set-owners --tool pay --owner role:approver").await;
     let clerk = world.acme.account("clerk", &["agent"]).await.unwrap();
     let request =
         operator.with_key(&clerk.api_key).run("access request --tool pay --justification invoices").await;
