@@ -4,6 +4,7 @@
 //! Somebody else whom the record names, such as a manager, is a party of his own. Where the keys show several sides, such as a sender and
 //! a recipient, each owns only its values, and erases the others'.
 
+mod conflicts;
 mod sides;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -163,7 +164,7 @@ enum Shape {
     Person,
     /// Several addresses, such as a sender's and a recipient's. The other values are theirs together.
     Addresses,
-    /// Several addresses and several names. The other values are those of one of them.
+    /// Several addresses and names, or several identifiers and two of what a person has one of. The other values are those of one of them.
     People,
     /// Too many for one record. Each identifier stands alone.
     Crowd,
@@ -192,6 +193,8 @@ impl<'a> Party<'a> {
         let is_crowd = addresses > MAX_OF_ONE || (addresses != 1 && names != 1 && identifiers.len() > most);
         let shape = if is_crowd {
             Shape::Crowd
+        } else if identifiers.len() > 1 && conflicts::has_conflict(&members) {
+            Shape::People
         } else if addresses <= 1 || (is_main && names == 1) {
             Shape::Person
         } else if names == 0 {

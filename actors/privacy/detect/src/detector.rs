@@ -225,6 +225,7 @@ impl Detector {
         let mut findings = locate.findings;
         parts::assign_records(evidence.parts, json.len(), &mut findings);
         qualifier::assign(evidence.qualified, &mut findings);
+        evidence.layout.assign(&mut findings);
         Ok((findings, evidence.running.unwrap_or_default()))
     }
 
@@ -240,6 +241,7 @@ impl Detector {
         let mut findings = locate.findings;
         parts::assign_records(evidence.parts, text.len(), &mut findings);
         qualifier::assign(evidence.qualified, &mut findings);
+        evidence.layout.assign(&mut findings);
         Ok(findings)
     }
 }

@@ -26,6 +26,7 @@ use crate::{
     json::{Extent, Leaf, Member, Shift, Step, Visitor, walk},
     keys::Key,
     labels::{Labels, Signs},
+    layout::Layout,
     lexicon::Lexicon,
     parts::Part,
     qualifier::Qualified,
@@ -67,6 +68,7 @@ pub(crate) struct Evidence<'d> {
     decoded: BTreeMap<[usize; 3], String>,
     pub(crate) parts: Vec<Part>,
     pub(crate) qualified: Vec<Qualified>,
+    pub(crate) layout: Layout,
     /// `None` outside streams.
     pub(crate) running: Option<Vec<Running>>,
     /// The document that was judged, if the input has text blobs.
@@ -150,6 +152,7 @@ impl<'d> Evidence<'d> {
             decoded: BTreeMap::new(),
             parts: Vec::new(),
             qualified: Vec::new(),
+            layout: Layout::default(),
             running: None,
             opened: None,
             may_have_blob: false,
@@ -227,6 +230,9 @@ impl<'d> Visitor for Evidence<'d> {
 
     #[inline]
     fn leaf(&mut self, scope: &mut Scope<'d>, leaf: &Leaf<'_>) -> Result<(), Error> {
+        if !self.labels.is_empty() {
+            self.note_id(leaf);
+        }
         if leaf.written.is_some() {
             return self.text_value(scope, leaf);
         }

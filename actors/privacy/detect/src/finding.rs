@@ -115,10 +115,13 @@ pub struct Finding {
     pub rule: &'static str,
     /// Equal for the findings of one person's record, with its nested lists and records.
     pub record: u32,
-    /// The record's bytes, counted as `span` is; empty in a stream's running text, and in a table that is written by columns.
+    /// The record's bytes, counted as `span` is; empty in a stream's running text, and in a table that is written by columns
+    /// or has a row for each id and field.
     pub record_span: Range<usize>,
     /// Whether its key says that it belongs to somebody else whom the record names, as `manager_email` does.
     pub is_third_party: bool,
+    /// Whether its key says that it is a surname.
+    pub is_surname: bool,
     /// What its key says about which of the record's people it belongs to.
     pub qualifier: Qualifier,
     /// The input with its text blobs decoded, if it has any. All findings of one input share it.

@@ -28,6 +28,7 @@ mod json;
 mod key_position;
 mod keys;
 mod labels;
+mod layout;
 mod lead;
 mod lexicon;
 mod literals;

@@ -167,6 +167,7 @@ impl Visitor for Locate<'_> {
                 record: 0,
                 record_span: 0..0,
                 is_third_party: false,
+                is_surname: false,
                 qualifier: Qualifier::None,
                 opened: self.evidence.opened.clone(),
             });

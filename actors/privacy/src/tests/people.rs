@@ -85,3 +85,47 @@ async fn a_request_alone_is_no_data() {
     fixture.tokenized(SESSION, &json!({ "email": ADA })).await;
     assert!(has_data(&fixture.store, TENANT, ada, now).await.unwrap());
 }
+
+impl Fixture {
+    /// Returns the values that Ada's export has of a file.
+    async fn adas_values(&self, file: &str) -> Vec<String> {
+        let data = self.call(SESSION).await;
+        let json = json!({ "text": file }).to_string().into_bytes();
+        let findings = data.detector.scan(&json, &Hints::default()).unwrap();
+        let part = part_of(&data.keys, &json, &findings, self.subject(ADA).await, false, &LookUp::default());
+        assert!(part.content_json.is_none(), "{file}");
+        part.values.iter().map(|finding| finding.value.clone()).collect()
+    }
+}
+
+#[tokio::test]
+async fn people_are_told_apart_by_their_id_or_their_column() {
+    for file in [
+        "row_id,user_id,field,value\n1,1,last_name,Byron\n2,2,last_name,Yeo\n3,1,email,ada@example.org\n4,2,email,yeo@example.org\n",
+        "[{'user_id': 1, 'meta_key': 'last_name', 'meta_value': 'Byron'}, {'user_id': 1, 'meta_key': 'email', 'meta_value': 'ada@example.org'}, \
+         {'user_id': 2, 'meta_key': 'last_name', 'meta_value': 'Yeo'}, {'user_id': 2, 'meta_key': 'email', 'meta_value': 'yeo@example.org'}]",
+        "Field,A,B\nLast name,Byron,Yeo\nEmail,ada@example.org,yeo@example.org\n",
+    ] {
+        let fixture = Fixture::new().await;
+        assert_eq!(fixture.adas_values(file).await, ["Byron", ADA], "{file}");
+        let seen = fixture.tokenized(SESSION, &json!({ "text": file })).await;
+        fixture.erase(ADA).await.unwrap();
+        let text = seen["text"].as_str().unwrap();
+        let mut reversed = Vec::new();
+        for (start, _) in text.match_indices("<PERSON_") {
+            let token = text[start..].split_inclusive('>').next().unwrap();
+            reversed.push(fixture.reverses(SESSION, &json!(token)).await);
+        }
+        assert_eq!(reversed, [false, true], "{file}");
+    }
+}
+
+#[tokio::test]
+async fn a_record_with_two_surnames_or_birth_dates_is_not_one_persons() {
+    let fixture = Fixture::new().await;
+    for (field, hers, his) in [("last_name", "Byron", "Yeo"), ("dob", "1984-03-09", "1979-11-02")] {
+        let file =
+            format!("field,value\n{field},{hers}\nemail,{ADA}\n{field},{his}\nemail,yeo@example.org\n");
+        assert_eq!(fixture.adas_values(&file).await, [ADA], "{file}");
+    }
+}

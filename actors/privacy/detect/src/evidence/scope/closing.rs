@@ -2,8 +2,10 @@
 
 use super::{ABOUT_PERSON, Holds, NAMES_PERSON, PERSONAL, Scope, Sibling, Source, is_attribute};
 use crate::{
-    evidence::Evidence,
-    json::{Extent, Member, Shape},
+    Place,
+    evidence::{Evidence, names::HASHER},
+    json::{Extent, Leaf, Member, Shape},
+    layout::{Id, Mark, is_id_key, is_surname_key},
     member_names::Uses,
     parts::{Part, Relation},
     qualifier::{Qualified, Qualifier},
@@ -35,9 +37,40 @@ impl<'d> Evidence<'d> {
             outer.shows |= if is_attribute(scope.key) { scope.shows & ABOUT_PERSON } else { 0 };
         }
         let is_marked = self.marks > scope.marks_before;
+        if is_marked {
+            self.note_layout(scope, outer, member.shape, extent);
+        }
         if is_marked || (is_record && scope.position.is_some()) {
             outer.has_own |= is_marked && !matches!(scope.source, Source::Wrapper | Source::Pair);
             self.add_part(scope, outer, member, extent);
+        }
+    }
+
+    /// Notes a value that may say whom its row is about.
+    pub(in crate::evidence) fn note_id(&mut self, leaf: &Leaf<'_>) {
+        if leaf.place != Place::Name && is_id_key(leaf.name()) {
+            let start = leaf.in_input(0);
+            let id = Id { key: Some(HASHER.hash_one(leaf.name())), value: HASHER.hash_one(leaf.text) };
+            self.layout.ids.push(Mark { span: start..start, id });
+        }
+    }
+
+    /// Notes the cells, rows and tables by which people are told apart where spans can't do that.
+    fn note_layout(&mut self, scope: &Scope<'d>, outer: &Scope<'d>, shape: Shape, extent: &Extent<'_>) {
+        let span = extent.in_input(extent.value.start)..extent.in_input(extent.value.end);
+        match (shape, outer.position) {
+            (Shape::Scalar, Some(position)) => {
+                self.layout.cells.push(Mark { span, id: Id { key: None, value: position as u64 } });
+            }
+            (Shape::Record, _) if scope.is_wrapper() => self.layout.add_pair(&span),
+            // Each record of such a table has the whole table's span.
+            (Shape::List, _)
+                if scope.length > 1
+                    && self.parts.last().is_some_and(|last| last.is_record && last.span == span) =>
+            {
+                self.layout.add_columns(&span);
+            }
+            _ => {}
         }
     }
 
@@ -53,9 +86,12 @@ impl<'d> Evidence<'d> {
             _ => member.name(),
         };
         let qualifier = Qualifier::of(name, member.shape == Shape::Scalar);
+        let span = extent.in_input(extent.value.start)..extent.in_input(extent.value.end);
         if qualifier != Qualifier::None {
-            let span = extent.in_input(extent.value.start)..extent.in_input(extent.value.end);
-            self.qualified.push(Qualified { span, qualifier });
+            self.qualified.push(Qualified { span: span.clone(), qualifier });
+        }
+        if is_surname_key(name) {
+            self.layout.surnames.push(span.clone());
         }
         let is_entry = scope.position.is_some() && scope.source == Source::Container;
         let is_list = scope.holds == Holds::Items;
@@ -88,7 +124,7 @@ impl<'d> Evidence<'d> {
         }
         self.parts.push(Part {
             first: extent.in_input(extent.first),
-            span: extent.in_input(extent.value.start)..extent.in_input(extent.value.end),
+            span,
             relation,
             position,
             is_record: scope.holds == Holds::Members && !scope.is_wrapper(),
