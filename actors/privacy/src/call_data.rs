@@ -10,7 +10,7 @@ use std::{
 };
 
 use aesp_audit::fields::VALUE_BYTES;
-use aesp_detect::{DataType, Detector, Finding, Place, Slot, Slots, TOKEN, as_scanned, splice};
+use aesp_detect::{DataType, Detector, Finding, Place, Slot, Slots, TOKEN, as_scanned, escaped, splice};
 use aesp_proto::{Error, ErrorCode, PrincipalId, SessionId, TenantId};
 use aesp_storage::TenantKeys;
 use data_encoding::HEXLOWER;
@@ -269,7 +269,8 @@ impl CallData {
         let mut refused = BTreeSet::new();
         let slots = Slots::new(raw, findings);
         let mut restoring = Restoring::new(scanned, &slots, plan.restore);
-        let masked = splice(raw, findings, |finding| {
+        let widened = restoring.with_quotes(findings);
+        let masked = splice(raw, &widened, |finding| {
             let data = &finding.data_type;
             if data.name == TOKEN {
                 return restoring.replace(self, finding);
@@ -296,15 +297,20 @@ impl CallData {
             if plan.direction == Direction::Results && !is_part {
                 self.remember(finding, &owners);
             }
-            if let Some(text) = dictated(finding) {
+            // No schema describes the JSON in a result's text, and a `0` that is written back would destroy the number.
+            let needs_quotes =
+                finding.place == Place::Number && finding.depth > 0 && plan.direction == Direction::Results;
+            if !needs_quotes && let Some(text) = dictated(finding) {
                 return Some(text.to_owned());
             }
-            if action == Action::Tokenize && finding.value.len() <= MAX_TOKEN_VALUE_BYTES {
+            let text = if action == Action::Tokenize && finding.value.len() <= MAX_TOKEN_VALUE_BYTES {
                 // A chunk of a stream has only a piece of the text.
                 let slot = (!self.look_up.is_streamed).then(|| slots.of(finding));
-                return Some(self.token(scanned, finding, slot, owners));
-            }
-            Some(self.irreversible(finding, action, plan.direction))
+                self.token(scanned, finding, slot, owners)
+            } else {
+                self.irreversible(finding, action, plan.direction)
+            };
+            Some(if needs_quotes { escaped(&format!("\"{text}\""), finding.depth) } else { text })
         });
         restoring.finish()?;
         if plan.enforce

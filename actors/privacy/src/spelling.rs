@@ -4,7 +4,9 @@
 //! value, but the file must get back what it had. The same holds for `ada%40example.org` in a URL, and `O''Neil` in SQL.
 //! A spelling is put back only into the kind of place that it came from.
 
-use aesp_detect::{Finding, Slot, escaped, is_spelling};
+use std::ops::Range;
+
+use aesp_detect::{Finding, Place, Slot, escaped, is_spelling};
 use serde::{Deserialize, Serialize};
 
 /// How far before a token the name of its member may end.
@@ -19,6 +21,9 @@ pub(crate) struct Spelling {
     /// The name of the slot that it stood in, if that is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     slot: Option<String>,
+    /// Whether it was a JSON number, whose token got quotes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_number: bool,
 }
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -31,8 +36,30 @@ enum Encoding {
 }
 
 impl Spelling {
+    fn new(text: String, encoding: Encoding) -> Self {
+        Self { text, encoding, slot: None, is_number: false }
+    }
+
+    /// Returns the span of a number's token with its quotes, if it is a whole string in a JSON file or in a piece of one.
+    pub(crate) fn quoted_number(&self, raw: &[u8], token: &Finding) -> Option<Range<usize>> {
+        if !self.is_number || token.place != Place::Text {
+            return None;
+        }
+        let quote = escaped("\"", token.depth.saturating_sub(1).max(1));
+        let before = raw[..token.span.start].strip_suffix(quote.as_bytes())?;
+        let is_value = match before.trim_ascii_end().strip_suffix(b":") {
+            Some(name) => name.trim_ascii_end().ends_with(quote.as_bytes()),
+            None => token.depth > 1 && !before.ends_with(b"\\"),
+        };
+        let is_closed = raw[token.span.end..].starts_with(quote.as_bytes());
+        (is_value && is_closed).then(|| before.len()..token.span.end + quote.len())
+    }
+
     /// Returns how a finding was written, if that differs from its value or from how its slot would get that.
     pub(crate) fn of(raw: &[u8], finding: &Finding, slot: Option<Slot>) -> Option<Self> {
+        if finding.place == Place::Number {
+            return Some(Self { is_number: true, ..Self::new(finding.value.clone(), Encoding::Percent) });
+        }
         let spelling =
             Self::with_escapes(raw, finding).or_else(|| Self::without_escapes(raw, finding, slot?))?;
         Some(Self { slot: slot.map(|slot| slot.name().to_owned()), ..spelling })
@@ -45,7 +72,7 @@ impl Spelling {
         }
         let written = std::str::from_utf8(&raw[finding.span.clone()]).ok()?;
         let text = (0..finding.depth).try_fold(written.to_owned(), |text, _| unescaped(&text))?;
-        (text == finding.value).then_some(Self { text, encoding: Encoding::Percent, slot: None })
+        (text == finding.value).then_some(Self::new(text, Encoding::Percent))
     }
 
     fn with_escapes(raw: &[u8], finding: &Finding) -> Option<Self> {
@@ -62,10 +89,10 @@ impl Spelling {
         // In a piece of JSON, which is read as plain text, the text still has its escapes.
         let is_undecoded = text.contains('\\') && has_member_name(&raw[..finding.span.start]);
         if decoded != finding.value && text == decoded && !is_undecoded {
-            return Some(Self { text, encoding: Encoding::Percent, slot: None });
+            return Some(Self::new(text, Encoding::Percent));
         }
         let encoding = Encoding::Json { depth: finding.depth };
-        (text != finding.value || is_undecoded).then_some(Self { text, encoding, slot: None })
+        (text != finding.value || is_undecoded).then_some(Self::new(text, encoding))
     }
 
     /// Returns the name of the one kind of slot that it suits, unless that is plain text.

@@ -1,6 +1,6 @@
 //! Puts the values behind tokens into a document, each written as the text around its token requires.
 
-use std::collections::HashMap;
+use std::{borrow::Cow, collections::HashMap};
 
 use aesp_detect::{Finding, Place, Slot, Slots, escaped};
 use aesp_proto::Error;
@@ -28,6 +28,20 @@ impl<'a> Restoring<'a> {
         values: &'a HashMap<String, Restored>,
     ) -> Self {
         Self { scanned, slots, values, bytes: 0, refusal: None }
+    }
+
+    /// Returns the findings with the quotes that the tokens of numbers got, so that these are replaced too.
+    pub(super) fn with_quotes<'f>(&self, findings: &'f [Finding]) -> Cow<'f, [Finding]> {
+        let mut widened = Cow::Borrowed(findings);
+        for (index, token) in findings.iter().enumerate() {
+            let spelling = self.values.get(&token.value).and_then(|restored| restored.spelling.as_ref());
+            if let Some(span) = spelling.and_then(|spelling| spelling.quoted_number(self.scanned, token))
+                && (index == 0 || widened[index - 1].span.end <= span.start)
+            {
+                widened.to_mut()[index].span = span;
+            }
+        }
+        widened
     }
 
     /// Returns the text for a token, or `None` if the token stays.

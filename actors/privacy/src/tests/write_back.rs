@@ -214,3 +214,19 @@ async fn a_file_in_a_text_blob_comes_back_byte_for_byte() {
         assert_eq!(fixture.restored(SESSION, &seen).await.unwrap(), resource);
     }
 }
+
+#[tokio::test]
+async fn a_number_in_a_json_file_comes_back_or_is_refused() {
+    let fixture = Fixture::new().await;
+    let file = r#"{"email":"marit@post.example","phone":34612345678,"zip": 28013}"#;
+    let seen = fixture.read(file, Action::Tokenize).await;
+    assert!(!seen.contains("34612345678"), "{seen}");
+    assert_eq!(fixture.write(&seen).await, file);
+    let token = parsed(seen.as_bytes())["zip"].as_str().unwrap().to_owned();
+    assert_eq!(fixture.write(&format!(r#"  "zip": "{token}","#)).await, r#"  "zip": 28013,"#);
+    assert_eq!(fixture.write(&token).await, "28013");
+    for action in MASKS {
+        let seen = fixture.read(r#"{"phone":34612345678}"#, action).await;
+        assert!(fixture.placeholder_in(&seen).await.is_some(), "{seen}");
+    }
+}
