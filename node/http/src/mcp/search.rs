@@ -6,7 +6,7 @@ use aesp_mcp::{
     Call, Meta, found, refused,
     wrapper::{Search, Unwrapped},
 };
-use aesp_proto::v1::SearchToolsRequest;
+use aesp_proto::v1::{SearchToolsRequest, SearchToolsResponse};
 use axum::response::Response;
 
 use super::{
@@ -14,6 +14,9 @@ use super::{
     notifications::Target,
     sessions::agent,
 };
+
+/// Begins the description of a tool that no Runtime serves.
+const UNAVAILABLE: &str = "[Unavailable: nothing serves this tool now, so a call will probably fail.]";
 
 impl Endpoint {
     /// Answers a search, or makes the call inside a wrapper.
@@ -46,9 +49,33 @@ impl Endpoint {
             async move { agent.search_tools(request).await.map(tonic::Response::into_inner) }
         });
         match answer.await {
-            Ok(Ok(answer)) => mcp_request.reply(&found(&answer)),
+            Ok(Ok(answer)) => mcp_request.reply(&found(&mark_unavailable(answer))),
             Ok(Err(error)) => mcp_request.uncalled(target, &error),
             Err(error) => mcp_request.failed(&error),
         }
+    }
+}
+
+/// Marks the tools that nothing serves. They keep their places, because their Runtime may be back in a moment.
+fn mark_unavailable(mut answer: SearchToolsResponse) -> SearchToolsResponse {
+    for tool in answer.tools.iter_mut().filter(|tool| !tool.available) {
+        tool.description = format!("{UNAVAILABLE} {}", tool.description);
+    }
+    answer
+}
+
+#[cfg(test)]
+mod tests {
+    use aesp_proto::v1::ToolSummary;
+
+    use super::*;
+
+    #[test]
+    fn only_a_tool_that_nothing_serves_is_marked() {
+        let tool = |available| ToolSummary { description: "Logs.".into(), available, ..Default::default() };
+        let answer = SearchToolsResponse { tools: vec![tool(false), tool(true)], requestable: Vec::new() };
+        let tools = mark_unavailable(answer).tools;
+        assert_eq!(tools[0].description, format!("{UNAVAILABLE} Logs."));
+        assert_eq!(tools[1].description, "Logs.");
     }
 }
