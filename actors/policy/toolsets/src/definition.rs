@@ -1,5 +1,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
+use aesp_catalog::Contract;
 use aesp_policy::is_tool_name;
 use aesp_proto::{Error, is_unprintable, v1};
 use aesp_screening::screen;
@@ -121,6 +122,21 @@ impl Definition {
     #[must_use]
     pub fn digest(&self) -> String {
         HEXLOWER.encode(&Sha256::digest(self.canonical()))
+    }
+
+    /// Returns whether its servers, tags or tools choose a contract of this server.
+    pub(crate) fn chooses(&self, server: Option<&str>, contract: &Contract) -> bool {
+        self.chooses_named(server, contract.name(), contract.tags())
+    }
+
+    pub(crate) fn chooses_named(&self, server: Option<&str>, name: &str, tags: &[String]) -> bool {
+        server.is_some_and(|server| self.servers.contains(server))
+            || self.tools.has(name)
+            || tags.iter().any(|tag| self.tags.contains(tag))
+    }
+
+    pub(crate) fn excludes(&self, contract: &Contract) -> bool {
+        self.exclude.has(contract.name()) || contract.tags().iter().any(|tag| self.exclude_tags.contains(tag))
     }
 
     fn canonical(&self) -> Vec<u8> {

@@ -42,6 +42,7 @@ mod names;
 mod offer;
 mod past;
 mod problems;
+mod renames;
 mod selection;
 #[cfg(test)]
 mod tests;
@@ -53,5 +54,6 @@ pub use changes::{Change, check_deletion, delete, resource};
 pub use definition::{Definition, Mode, check_name};
 pub use offer::Offer;
 pub use past::{Past, Present};
+pub use renames::{Renames, Widening};
 pub use toolset::Toolset;
 pub use toolsets::{Toolsets, Update, not_found};

@@ -107,17 +107,11 @@ impl<'a> Offer<'a> {
     }
 
     fn chooses(&self, compiled: &Compiled) -> bool {
-        let Definition { servers, tags, tools, .. } = &*self.definition;
-        let contract = compiled.contract();
-        server_of(compiled).is_some_and(|server| servers.contains(server))
-            || tools.has(contract.name())
-            || contract.tags().iter().any(|tag| tags.contains(tag))
+        self.definition.chooses(server_of(compiled), compiled.contract())
     }
 
     fn excludes(&self, compiled: &Compiled) -> bool {
-        let Definition { exclude, exclude_tags, .. } = &*self.definition;
-        let contract = compiled.contract();
-        exclude.has(contract.name()) || contract.tags().iter().any(|tag| exclude_tags.contains(tag))
+        self.definition.excludes(compiled.contract())
     }
 
     /// Returns whether a contract that no list shows serves one in the toolset: as its completions, or as its server's instructions or links.

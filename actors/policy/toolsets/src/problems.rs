@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, fmt};
 
 use aesp_catalog::Compiled;
+use aesp_proto::v1::EnterpriseToolContract;
 
 use crate::{Definition, Offer};
 
@@ -77,6 +78,36 @@ impl Offer<'_> {
             problems.extend(entries.into_iter().map(|entry| Problem::Unmatched { field, entry }));
         }
         problems
+    }
+}
+
+impl Definition {
+    /// Returns a warning for each choice or exclusion that would match none of these contracts. For clients, which have no catalogue.
+    #[must_use]
+    pub fn preview(&self, contracts: &[EnterpriseToolContract]) -> Vec<String> {
+        let mut servers = BTreeSet::<&str>::new();
+        let mut names = BTreeSet::<&str>::new();
+        let mut tags = BTreeSet::<&str>::new();
+        for contract in contracts {
+            let server = aesp_servers::names_in(&contract.tags).next();
+            if self.chooses_named(server, &contract.name, &contract.tags) {
+                servers.extend(server);
+                names.insert(contract.name.as_str());
+                tags.extend(contract.tags.iter().map(String::as_str));
+            }
+        }
+        let fields = [
+            ("servers", failing(&self.servers, |server| servers.contains(server))),
+            ("tags", failing(&self.tags, |tag| tags.contains(tag))),
+            ("tools", self.tools.unmatched(&names)),
+            ("exclude", self.exclude.unmatched(&names)),
+            ("exclude_tags", failing(&self.exclude_tags, |tag| tags.contains(tag))),
+        ];
+        let mut warnings = Vec::new();
+        for (field, entries) in fields {
+            warnings.extend(entries.into_iter().map(|entry| Problem::Unmatched { field, entry }.to_string()));
+        }
+        warnings
     }
 }
 

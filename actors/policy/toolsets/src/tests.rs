@@ -1,6 +1,7 @@
 mod definitions;
 mod offers;
 mod past;
+mod renames;
 
 use std::{collections::BTreeSet, sync::Arc};
 

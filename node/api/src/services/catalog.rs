@@ -1,6 +1,7 @@
 mod activation;
 mod batch;
 mod import;
+mod renames;
 mod servers;
 
 use std::{

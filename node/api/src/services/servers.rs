@@ -81,7 +81,8 @@ impl ServerService for Servers {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let asked = entry.message;
         self.base.checked(&granted, "server", aesp_servers::check_name(&asked.name)).await?;
-        Ok(Response::new(self.upgrade(granted, asked).boxed().await?))
+        let (answer, warnings) = self.upgrade(granted, asked).boxed().await?;
+        Ok(aesp_proto::warning::respond(answer, &warnings))
     }
 
     async fn restart_server(

@@ -25,21 +25,24 @@ struct Grants {
 }
 
 impl Catalog {
+    /// Returns the answer and its warnings.
     pub(crate) async fn upgrade_server(
         &self,
         granted: &Granted,
         asked: UpgradeServerRequest,
         statuses: Vec<ServerStatus>,
-    ) -> Result<UpgradeServerResponse, Error> {
+    ) -> Result<(UpgradeServerResponse, Vec<String>), Error> {
         let tenant = granted.tenant();
         let name = asked.name.as_str();
         let resource = aesp_servers::tag(name);
         let planned = self.base.server_tools.plan_upgrade(tenant, &asked, &statuses).boxed().await;
         let (plan, digest) = self.base.checked(granted, &resource, planned).await?;
+        let checked = self.check_renames(tenant, &asked, plan).boxed().await;
+        let (plan, warnings) = self.base.checked(granted, &resource, checked).await?;
         let mut progress = Progress::new(plan, digest, asked.drafts_only);
         if asked.dry_run {
             self.base.was_read(granted, resource, None).await?;
-            return Ok(progress.into_answer());
+            return Ok((progress.into_answer(), warnings));
         }
         let create = self.permit_for(granted, actions::CONTRACT_CREATE, name).await?;
         let taken = if asked.drafts_only {
@@ -56,7 +59,7 @@ impl Catalog {
         }
         self.base.checked(granted, &resource, taken).await?;
         self.base.recorder.append(granted.clone().noting(progress.fields()).changed(resource)).await?;
-        Ok(progress.into_answer())
+        Ok((progress.into_answer(), warnings))
     }
 
     async fn take_steps(&self, grants: &Grants, server: &str, progress: &mut Progress) -> Result<(), Error> {

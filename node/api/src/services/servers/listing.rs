@@ -19,12 +19,12 @@ struct Listed {
 }
 
 impl Servers {
-    /// Upgrades a server to the tools that it has now.
+    /// Upgrades a server to the tools that it has now. Returns the answer and its warnings.
     pub(super) async fn upgrade(
         &self,
         granted: Granted,
         asked: UpgradeServerRequest,
-    ) -> Result<UpgradeServerResponse, Error> {
+    ) -> Result<(UpgradeServerResponse, Vec<String>), Error> {
         let tenant = granted.tenant();
         let server = self.base.views.get(tenant).await?.servers.get(&asked.name).cloned();
         let Some(server) = server.filter(|server| server.oauth().is_some() && !server.is_rest()) else {
@@ -36,11 +36,12 @@ impl Servers {
         self.base.access.still(&granted).await?;
         let granted = granted.noting(vec![("connection".to_owned(), listed.token.connection.to_string())]);
         // What other bridges have is from earlier listings.
-        let mut answer = self.catalog.upgrade_server(&granted, asked, vec![listed.status]).boxed().await?;
+        let (mut answer, warnings) =
+            self.catalog.upgrade_server(&granted, asked, vec![listed.status]).boxed().await?;
         if server.has_personal_connections() {
             answer.listed_for = granted.caller().person().to_string();
         }
-        Ok(answer)
+        Ok((answer, warnings))
     }
 
     /// Has a bridge list the tools. The loop ends, because a rejected token is replaced only once.

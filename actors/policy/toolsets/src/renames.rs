@@ -1,0 +1,229 @@
+//! Finds the tools that an upgrade gives new names, and the toolsets that would gain them. An exclusion holds a name, so it doesn't follow
+//! its tool.
+
+use std::collections::{BTreeSet, HashMap};
+
+use aesp_catalog::{Compiled, Contract, Plan};
+use aesp_mcp::HTTP_REQUEST;
+use aesp_policy::{NameKind, Reference};
+use aesp_proto::{Error, ErrorCode, v1};
+use serde_json::Value;
+
+use crate::{Definition, Present, Toolset, offer::server_of};
+
+/// The most text in a refusal's remedy, which travels in a header.
+const MAX_REMEDY_BYTES: usize = 1_000;
+/// How many toolsets a refusal's message names.
+const NAMED: usize = 10;
+
+/// The tools that an upgrade adds, and that the catalogue has under other names.
+#[derive(Debug)]
+pub struct Renames<'a> {
+    present: &'a Present,
+    server: &'a str,
+    prefix: String,
+    added: Vec<&'a Contract>,
+    /// The server no longer lists the earlier name.
+    moved: Vec<Rename<'a>>,
+    /// The earlier name is another server's, as when a server is added again under a new name.
+    copied: Vec<Rename<'a>>,
+}
+
+#[derive(Debug)]
+struct Rename<'a> {
+    old: &'a Compiled,
+    new: &'a Contract,
+}
+
+/// A toolset that would gain tools which it excludes under their present names.
+#[derive(Debug)]
+pub struct Widening {
+    toolset: String,
+    /// Its exclusions, and those that it lacks.
+    exclude: BTreeSet<String>,
+}
+
+impl<'a> Renames<'a> {
+    /// Compares the plan of a server's upgrade with the contracts in service.
+    #[must_use]
+    pub fn find(present: &'a Present, server: &'a str, plan: &'a Plan) -> Self {
+        let prefix = present.servers.get(server).map(|server| server.prefix()).unwrap_or_default();
+        let additions = plan.steps.iter().filter(|step| step.from.is_none());
+        let added = additions.filter_map(|step| step.target.as_ref()).map(|to| &to.contract).collect();
+        let mut renames = Self { present, server, prefix, added, moved: Vec::new(), copied: Vec::new() };
+        let mut by_mark = HashMap::<String, Vec<&Contract>>::new();
+        for &new in &renames.added {
+            for mark in marks(new) {
+                by_mark.entry(mark).or_default().push(new);
+            }
+        }
+        let removals = plan.steps.iter().chain(&plan.unseen).filter(|step| step.target.is_none());
+        for old in removals.filter_map(|step| present.catalog.find(&step.name, None)) {
+            let same = marks(old.contract()).iter().find_map(|mark| by_mark.get(mark)).cloned();
+            let same = same.unwrap_or_else(|| Vec::from_iter(renames.namesake(old.contract().name())));
+            renames.moved.extend(same.into_iter().map(|new| Rename { old, new }));
+        }
+        for old in present.catalog.defaults() {
+            if server_of(old) != Some(server) && !old.role().is_auxiliary() {
+                let same = old.contract().source().and_then(|source| by_mark.get(source));
+                renames.copied.extend(same.into_iter().flatten().map(|&new| Rename { old, new }));
+            }
+        }
+        renames
+    }
+
+    /// Returns whether one of the server's tools gets a new name.
+    #[must_use]
+    pub fn has_moves(&self) -> bool {
+        !self.moved.is_empty()
+    }
+
+    /// Returns the toolsets that the upgrade would widen.
+    #[must_use]
+    pub fn widenings(&self) -> Vec<Widening> {
+        self.present.toolsets.stored().filter_map(|toolset| self.widening(toolset)).collect()
+    }
+
+    fn widening(&self, toolset: &Toolset) -> Option<Widening> {
+        let definition = &toolset.definition;
+        let opened = self.moved.iter().filter(|rename| self.opens(definition, rename));
+        let mut exclude: BTreeSet<String> = opened.map(|rename| self.exclusion(definition, rename)).collect();
+        if exclude.is_empty() {
+            return None;
+        }
+        exclude.extend(Vec::<String>::from(definition.exclude.clone()));
+        Some(Widening { toolset: toolset.name.clone(), exclude })
+    }
+
+    /// Returns a warning for each toolset that gains a tool like one that it leaves out. That may be meant, so it is no refusal.
+    #[must_use]
+    pub fn toolset_warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        for Toolset { name, definition, .. } in self.present.toolsets.stored() {
+            let mut gained = self.gained(definition);
+            let Some((old, new)) = gained.pop() else { continue };
+            let more =
+                if gained.is_empty() { String::new() } else { format!(" ({} more alike)", gained.len()) };
+            warnings.push(format!(
+                "the toolset {name} leaves out {old}, but gains {new}{more}; check it: aesp toolset show {name}"
+            ));
+        }
+        warnings
+    }
+
+    /// Returns the earlier and the new name of each such tool.
+    fn gained<'s>(&'s self, definition: &'s Definition) -> Vec<(&'s str, &'s str)> {
+        let copied = self.copied.iter().filter(|rename| self.opens(definition, rename));
+        let newly_chosen = self.moved.iter().filter(|Rename { old, new }| {
+            !definition.chooses(server_of(old), old.contract())
+                && !definition.tools.names.contains(new.name())
+                && self.admits(definition, new)
+        });
+        let mut gained: Vec<_> =
+            copied.chain(newly_chosen).map(|one| (one.old.contract().name(), one.new.name())).collect();
+        // A server that was removed before it is added again has left only its names.
+        for old in &definition.exclude.names {
+            if self.present.catalog.find(old, None).is_none()
+                && let Some(new) = self.namesake(old)
+                && self.admits(definition, new)
+            {
+                gained.push((old.as_str(), new.name()));
+            }
+        }
+        gained
+    }
+
+    /// Returns the warning for a policy whose references cover a tool's earlier name and not its new one.
+    #[must_use]
+    pub fn policy_warning(&self, policy: &str, references: &BTreeSet<Reference>) -> Option<String> {
+        let names = |tool: &str| references.iter().any(|one| one.kind == NameKind::Tool && one.matches(tool));
+        let lost =
+            self.moved.iter().find(|one| names(one.old.contract().name()) && !names(one.new.name()))?;
+        Some(format!(
+            "the policy {policy:?} names {}, and won't apply to its new name {}; add the new names to the policy",
+            lost.old.contract().name(),
+            lost.new.name()
+        ))
+    }
+
+    fn opens(&self, definition: &Definition, rename: &Rename<'_>) -> bool {
+        definition.excludes(rename.old.contract()) && self.admits(definition, rename.new)
+    }
+
+    fn admits(&self, definition: &Definition, new: &Contract) -> bool {
+        definition.chooses(Some(self.server), new) && !definition.excludes(new)
+    }
+
+    fn own_name<'s>(&self, new: &'s Contract) -> &'s str {
+        new.name().strip_prefix(self.prefix.as_str()).unwrap_or(new.name())
+    }
+
+    /// Returns the added tool whose own name is the longest ending of `name`. Earlier prefixes aren't stored.
+    fn namesake(&self, name: &str) -> Option<&'a Contract> {
+        let alike = self.added.iter().copied().filter(|new| name.ends_with(self.own_name(new)));
+        alike.max_by_key(|new| new.name().len())
+    }
+
+    /// Returns the entry that excludes a renamed tool. A pattern stays a pattern if only the prefix has changed.
+    fn exclusion(&self, definition: &Definition, rename: &Rename<'_>) -> String {
+        let old_name = rename.old.contract().name();
+        let old_prefix = old_name.strip_suffix(self.own_name(rename.new));
+        let patterns = definition.exclude.prefixes.iter().filter(|one| old_name.starts_with(one.as_str()));
+        let mut rests = patterns.filter_map(|pattern| pattern.strip_prefix(old_prefix?));
+        match rests.find(|rest| !rest.is_empty()) {
+            Some(rest) if !self.prefix.is_empty() => format!("{}{rest}*", self.prefix),
+            _ => rename.new.name().to_owned(),
+        }
+    }
+}
+
+impl Widening {
+    fn command(&self) -> String {
+        let exclude: Vec<&str> = self.exclude.iter().map(String::as_str).collect();
+        format!("aesp toolset update {} --exclude '{}' --allow-unmatched", self.toolset, exclude.join(","))
+    }
+
+    /// Returns it as a dry run reports it.
+    #[must_use]
+    pub fn to_wire(&self) -> v1::ImportRefusal {
+        let reason = format!(
+            "it would gain excluded tools under new names; before the upgrade, run: {}",
+            self.command()
+        );
+        v1::ImportRefusal { name: format!("toolset {}", self.toolset), reason }
+    }
+
+    /// Refuses an upgrade that would widen toolsets.
+    ///
+    /// # Errors
+    /// `STATE_CONFLICT` unless there are none.
+    pub fn check_none(all: &[Self]) -> Result<(), Error> {
+        if all.is_empty() {
+            return Ok(());
+        }
+        let names: Vec<&str> = all.iter().take(NAMED).map(|one| one.toolset.as_str()).collect();
+        let message = format!(
+            "the upgrade renames excluded tools, which would join these toolsets: {}",
+            names.join(", ")
+        );
+        let mut commands = all.iter().map(Self::command).collect::<Vec<_>>().join(" && ");
+        if commands.len() > MAX_REMEDY_BYTES {
+            "--dry-run shows the commands".clone_into(&mut commands);
+        }
+        let remedy = format!("exclude the new names too, and repeat the upgrade: {commands}");
+        Err(Error::new(ErrorCode::StateConflict, message).remedy(remedy))
+    }
+}
+
+/// Returns what identifies a tool under any name, the surest first: its fingerprints, its HTTP request, and what it says of itself.
+fn marks(contract: &Contract) -> Vec<String> {
+    let mut marks: Vec<String> =
+        contract.source().into_iter().chain(contract.shape()).map(str::to_owned).collect();
+    let entry = contract.traits().and_then(|traits| serde_json::from_str::<Value>(&traits.mcp_json).ok());
+    if let Some(request) = entry.as_ref().and_then(|entry| entry.get(HTTP_REQUEST)) {
+        marks.push(format!("request {} {}", request["method"], request["path"]));
+    } else if !contract.description().is_empty() {
+        marks.push(format!("text {} {}", contract.parameters(), contract.description()));
+    }
+    marks
+}

@@ -1,0 +1,102 @@
+use aesp_catalog::{Plan, Stage, Step, Target};
+use aesp_policy::{NameKind, Reference};
+
+use super::*;
+use crate::{Definition, Renames, Widening};
+
+/// Returns the plan that removes contracts, and adds a list behind a prefix.
+fn plan(removed: &[&str], prefix: &str, list: &Value) -> Plan {
+    let step = |name: &str, target| Step {
+        name: name.to_owned(),
+        from: None,
+        target,
+        differences: Vec::new(),
+        retires: Vec::new(),
+    };
+    let request = v1::ImportMcpRequest {
+        tools_json: list.to_string().into_bytes(),
+        version: "1.0.0".into(),
+        name_prefix: prefix.into(),
+        ..Default::default()
+    };
+    let mut steps: Vec<Step> = removed.iter().map(|name| step(name, None)).collect();
+    for draft in aesp_catalog::import_mcp_with(&request).unwrap().drafts {
+        let contract = Contract::from_draft(&draft, BTreeSet::new()).unwrap();
+        steps.push(step(&draft.name, Some(Target { contract, stage: Stage::Stored })));
+    }
+    Plan { steps, ..Plan::default() }
+}
+
+fn without(exclude: &[&str]) -> v1::ToolsetDefinition {
+    v1::ToolsetDefinition { exclude: texts(exclude), ..of_servers(&["fs"]) }
+}
+
+#[tokio::test]
+async fn a_new_prefix_is_refused_until_the_new_names_are_excluded() {
+    let mut world = World::new().await;
+    let list = listing(&["read", "write"]);
+    world.import("fs", &list).await;
+    world.put("ro", without(&["fs_write"]), false).await.unwrap();
+    world.put("all", without(&[]), false).await.unwrap();
+    let plan = plan(&["fs_read", "fs_write"], "g_", &list);
+
+    let present = world.present().await;
+    let renames = Renames::find(&present, "fs", &plan);
+    let widenings = renames.widenings();
+    assert!(Widening::check_none(&widenings).unwrap_err().message().ends_with("toolsets: ro"));
+    let command = "aesp toolset update ro --exclude 'fs_write,g_write' --allow-unmatched";
+    assert!(widenings[0].to_wire().reason.ends_with(command));
+    let warning = |names: &[&str]| {
+        let references = names.iter().map(|name| Reference::new(NameKind::Tool, name)).collect();
+        renames.policy_warning("no-writes", &references)
+    };
+    assert!(warning(&["fs_w*"]).unwrap().contains("new name g_write"));
+    assert_eq!(warning(&["fs_write", "g_write"]), None);
+
+    world.put("ro", without(&["fs_write", "g_write"]), true).await.unwrap();
+    assert!(Renames::find(&world.present().await, "fs", &plan).widenings().is_empty());
+}
+
+#[tokio::test]
+async fn an_operation_is_known_by_its_request() {
+    let operation = |name: &str, method: &str| {
+        let request = json!({ "method": method, "path": "/files" });
+        json!({ "tools": [{ "name": name, "inputSchema": { "type": "object" }, "aesp/http": request }] })
+    };
+    let mut world = World::new().await;
+    world.import("fs", &operation("delete", "DELETE")).await;
+    world.put("ro", without(&["fs_delete"]), false).await.unwrap();
+    let present = world.present().await;
+    for (method, widened) in [("DELETE", 1), ("GET", 0)] {
+        let plan = plan(&["fs_delete"], "fs_", &operation("other", method));
+        assert_eq!(Renames::find(&present, "fs", &plan).widenings().len(), widened, "{method}");
+    }
+}
+
+#[tokio::test]
+async fn the_same_tool_of_another_server_is_a_warning() {
+    let mut world = World::new().await;
+    let list = listing(&["read", "write"]);
+    world.import("fs", &list).await;
+    let definition = v1::ToolsetDefinition { tools: texts(&["*"]), ..without(&["fs_write"]) };
+    world.put("ro", definition, false).await.unwrap();
+    let present = world.present().await;
+    let plan = plan(&[], "disk_", &list);
+    let renames = Renames::find(&present, "disk", &plan);
+    assert!(renames.widenings().is_empty());
+    assert!(renames.toolset_warnings()[0].contains("leaves out fs_write, but gains disk_write;"));
+}
+
+#[test]
+fn a_preview_warns_of_exclusions_that_match_nothing_chosen() {
+    let contract = |name: &str, tag: &str| v1::EnterpriseToolContract {
+        name: name.into(),
+        tags: texts(&[tag]),
+        ..Default::default()
+    };
+    let contracts = [contract("fs_write", "server:fs"), contract("db_drop", "server:db")];
+    let warnings = |entry: &str| Definition::parse(without(&[entry])).unwrap().preview(&contracts);
+    assert!(warnings("fs_wr*").is_empty());
+    assert_eq!(warnings("fs_wirte*"), [r#""fs_wirte*" in exclude matches nothing that the toolset chooses"#]);
+    assert_eq!(warnings("db_drop").len(), 1);
+}
