@@ -37,6 +37,7 @@ impl Apply {
         let warnings = HeldWarnings::default();
         let mut tenant = Tenant::find(ctx).await?;
         tenant.client = warnings.attach(tenant.client);
+        tenant.is_dry_run = self.dry_run;
         let mut changes = Vec::new();
         for kind in kinds().into_iter().filter(|kind| folder.has(kind.entries())) {
             changes.extend(kind.plan(&tenant, &folder).await?);

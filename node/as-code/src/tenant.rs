@@ -16,6 +16,10 @@ pub(crate) struct Tenant {
     pub(crate) quotas: v1::Quotas,
     /// Side effects of the changes that are planned or were made.
     pub(crate) warnings: RefCell<Vec<String>>,
+    /// Whether the changes are only planned, so that the Host gives no warnings about them.
+    pub(crate) is_dry_run: bool,
+    /// The names and tags of the contracts in the files.
+    pub(crate) contracts_in_files: RefCell<Vec<v1::EnterpriseToolContract>>,
     principals: OnceCell<Vec<v1::Principal>>,
     contracts: OnceCell<Vec<v1::EnterpriseToolContract>>,
 }
@@ -47,6 +51,8 @@ impl Tenant {
             id: found.tenant_id,
             quotas: found.quotas.unwrap_or_default(),
             warnings: RefCell::default(),
+            is_dry_run: false,
+            contracts_in_files: RefCell::default(),
             principals: OnceCell::new(),
             contracts: OnceCell::new(),
         })

@@ -88,6 +88,21 @@ fn text(toolsets: &[v1::Toolset]) -> String {
     to_toml(&entries)
 }
 
+/// Returns the contracts that are in service once the files are applied, with those that the platform offers.
+async fn contracts_afterwards(tenant: &Tenant) -> Result<Vec<v1::EnterpriseToolContract>, Failure> {
+    let listed = page::all(async |page| {
+        let request = v1::ListContractsRequest { tenant_id: tenant.id.clone(), page, ..Default::default() };
+        let listed = tenant.client.catalog().list_contracts(request).await?.into_inner();
+        Ok((listed.contracts, listed.next_cursor))
+    });
+    let mut all = listed.await?;
+    all.retain(|one| {
+        matches!(one.approval_status(), v1::ContractStatus::Active | v1::ContractStatus::Deprecated)
+    });
+    all.extend(tenant.contracts_in_files.borrow().iter().cloned());
+    Ok(all)
+}
+
 impl Kind for Toolsets {
     type Object = v1::Toolset;
 
@@ -129,6 +144,26 @@ impl Kind for Toolsets {
 
     fn files(&self, all: &[Self::Object]) -> Files {
         vec![(FILE.to_owned(), text(all))]
+    }
+
+    /// Gives a dry run the warnings that the Host gives when it stores a toolset.
+    async fn check(
+        &self,
+        tenant: &Tenant,
+        wanted: &Self::Object,
+        _: Option<&Self::Object>,
+    ) -> Result<(), Failure> {
+        if !tenant.is_dry_run {
+            return Ok(());
+        }
+        let definition = Definition::parse(wanted.definition.clone().unwrap_or_default())?;
+        let problems = match contracts_afterwards(tenant).await {
+            Ok(contracts) => definition.preview(&contracts),
+            Err(failure) => vec![format!("its entries were not checked: {}", failure.message())],
+        };
+        let warnings = problems.iter().map(|problem| format!("toolset {}: {problem}", wanted.name));
+        tenant.warnings.borrow_mut().extend(warnings);
+        Ok(())
     }
 
     /// The contracts of a new tenant may still wait for their bridge or their approval, so an entry that matches nothing is a warning.
