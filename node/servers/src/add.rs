@@ -110,7 +110,12 @@ impl Add {
         let public = follows_document.then(|| entry.definition.clone());
         pasted::extract(&mut entry, public.as_ref());
         document.attach(&mut entry, follows_document)?;
-        if let Some(warning) = document.missing_credential(&entry) {
+        if let Some(note) = document.other_base_path(&entry.definition) {
+            ctx.console.note(&note)?;
+        }
+        if let Some(warning) =
+            document.missing_credential(&entry.name, &entry.definition, entry.secrets.keys())
+        {
             ctx.warnings.show(&warning);
         }
         Ok(entry)

@@ -4,7 +4,7 @@ mod base_url;
 mod source;
 
 use aesp_node_command::failure::Failure;
-use aesp_openapi_server::{Operations, compress_document};
+use aesp_openapi_server::{Access, Operations, compress_document};
 use aesp_proto::v1;
 use aesp_servers::{drops_secret, ends_connections, openapi_of};
 use clap::Args;
@@ -47,6 +47,8 @@ pub(crate) struct Revision {
     pub(crate) definition: v1::ServerDefinition,
     /// Compressed; empty if the stored one stays.
     pub(crate) document: Vec<u8>,
+    /// Where the new document doesn't fit the server.
+    misfits: Vec<String>,
 }
 
 impl OpenapiOptions {
@@ -95,6 +97,7 @@ impl OpenapiOptions {
         let choice = v1::ServerOpenapi { follows_document, ..self.choice().unwrap_or(held) };
         let remote = definition.remote.get_or_insert_default();
         let mut document = Vec::new();
+        let mut new = None;
         if let Some(place) = &self.openapi {
             let read = Document::read(place, choice.clone(), remote).await?;
             // A document that names no base URL doesn't move the server.
@@ -105,9 +108,15 @@ impl OpenapiOptions {
                 remote.url = url;
             }
             document = compress_document(&read.source.text)?;
+            new = Some(read);
         }
         remote.openapi = Some(choice);
-        let revision = Revision { before, definition, document };
+        let mut misfits = Vec::new();
+        if let Some(new) = new {
+            misfits.extend(new.missing_credential(name, &definition, &before.secret_names));
+            misfits.extend(new.other_base_path(&definition));
+        }
+        let revision = Revision { before, definition, document, misfits };
         revision.check_origin(scope)?;
         Ok(Some(revision))
     }
@@ -137,20 +146,24 @@ impl Document {
         Ok(())
     }
 
-    /// Returns the warning for a server that has no credential although the document wants one.
-    pub(crate) fn missing_credential(&self, entry: &Entry) -> Option<String> {
-        let definition = &entry.definition;
-        let has_any = !entry.secrets.is_empty()
-            || !definition.secret_references.is_empty()
-            || !definition.credential_in.is_empty()
-            || definition.remote.as_ref().is_some_and(|remote| remote.oauth.is_some());
-        if has_any {
-            return None;
-        }
-        let wanted = self.operations.wanted_credential()?;
-        let name = &entry.name;
+    /// Returns the warning for a server that lacks a credential which the document wants. `secrets` names its stored ones.
+    pub(crate) fn missing_credential<'a>(
+        &self,
+        name: &str,
+        definition: &v1::ServerDefinition,
+        secrets: impl IntoIterator<Item = &'a String>,
+    ) -> Option<String> {
+        let wanted = self.operations.wanted_credential(&Access::new(definition, secrets))?;
         Some(format!(
-            "the document asks for {wanted}, and {name} has no credential; to give it one: aesp server set {name} --secret NAME=-"
+            "the document asks for {wanted}, and {name} has no credential that fits; to give it one: aesp server set {name} --secret NAME=-"
+        ))
+    }
+
+    /// Returns the note for a server whose URL has another path than the document's base URL.
+    pub(crate) fn other_base_path(&self, definition: &v1::ServerDefinition) -> Option<String> {
+        let path = self.operations.other_base_path(base_url::of(definition))?;
+        Some(format!(
+            "the document's base URL has the path {path:?}, and the server's URL has another; calls use the server's, so --url needs the whole path"
         ))
     }
 }
@@ -178,7 +191,7 @@ impl Revision {
         let Some(old) = &self.before.definition else { return Vec::new() };
         let name = &self.before.name;
         let moves = "the new document has another base URL";
-        let mut warnings = Vec::new();
+        let mut warnings = self.misfits.clone();
         for secret in
             self.before.secret_names.iter().filter(|secret| drops_secret(old, &self.definition, secret))
         {

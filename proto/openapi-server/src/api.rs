@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use aesp_mcp::HTTP_REQUEST;
-use aesp_openapi::{Location, Operation, Skipped};
+use aesp_openapi::{Credential, Location, Operation, Skipped};
 use aesp_proto::{Error, v1};
 use serde_json::{Map, Value, json};
 use url::Url;
 
-use crate::{Access, Key, Operations, operations::too_large};
+use crate::{Access, Key, Operations, access::key_places, base_path, operations::too_large};
 
 /// The longest list of tools that the Host takes from a bridge.
 const MAX_LIST_BYTES: usize = 8 << 20;
@@ -25,6 +25,8 @@ pub struct Api {
     /// The secrets that aren't sent as headers, by their names.
     pub keys: BTreeMap<String, Key>,
     url: String,
+    /// Where a secret goes that has the name of one of the document's keys.
+    key_places: BTreeMap<String, Location>,
 }
 
 /// An operation, without the parameters that the server's definition supplies.
@@ -48,31 +50,32 @@ impl Api {
             .map_err(|error| Error::invalid(format!("the base URL is malformed: {error}")))?;
         let replaced = replaced_base_urls(&operations, &url).to_vec();
         let keys = access.keys(&operations.operations);
+        let key_places = key_places(&operations.operations);
         let supplied = supplied_parameters(access, &keys, &url);
         let mut skipped: Vec<_> = operations.skipped.iter().map(refusal).collect();
         let mut routes = Vec::new();
         for mut operation in operations.operations {
             let mut base_path = None;
             if operation.base_urls != replaced {
-                let Some(own) = at_same_origin(&operation, &url) else {
-                    skipped.push(refusal(&elsewhere(operation)));
+                base_path = base_path::of(&operation.base_urls, &replaced, &url);
+                if base_path.is_none() {
+                    skipped.push(refusal(&elsewhere(operation, &url)));
                     continue;
-                };
-                base_path = Some(own.path().to_owned());
+                }
             }
             for (location, name) in &supplied {
                 operation.remove_parameter(*location, name);
             }
             routes.push(Route { operation, base_path });
         }
-        Ok(Self { routes, skipped, keys, url: access.url.clone() })
+        Ok(Self { routes, skipped, keys, url: access.url.clone(), key_places })
     }
 
     /// Returns the tools, as a bridge reports an MCP server's. Not for an async thread.
     #[must_use]
     pub fn list(&self) -> Value {
         let mut list = json!({ "capabilities": { "tools": {} }, "protocolVersion": REVISION });
-        list["tools"] = self.routes.iter().map(|route| route.tool(&self.url)).collect();
+        list["tools"] = self.routes.iter().map(|route| route.tool(&self.url, &self.key_places)).collect();
         list
     }
 
@@ -96,7 +99,7 @@ impl Api {
 
 impl Route {
     /// Returns the tool with what its pin covers beside the schemas.
-    fn tool(&self, url: &str) -> Value {
+    fn tool(&self, url: &str, key_places: &BTreeMap<String, Location>) -> Value {
         let mut request = self.operation.binding();
         // By argument, so that an upgrade can name the one that has changed.
         let listed = request["parameters"].take();
@@ -107,9 +110,25 @@ impl Route {
         if let Some(base_path) = &self.base_path {
             request["base_path"] = base_path.as_str().into();
         }
+        let keys = self.pinned_keys(key_places);
+        if !keys.is_empty() {
+            request["keys"] = keys.into();
+        }
         let mut tool = self.operation.tool();
         tool[HTTP_REQUEST] = request;
         tool
+    }
+
+    /// Every request carries every secret, so a key outside the headers concerns each tool. The server's own secrets play no part, so
+    /// that giving it one takes no tool out of service.
+    fn pinned_keys(&self, key_places: &BTreeMap<String, Location>) -> Map<String, Value> {
+        let is_wanted = |key: &str| {
+            self.operation.security.iter().flatten().any(
+                |credential| matches!(credential, Credential::ApiKey { name, .. } if name.eq_ignore_ascii_case(key)),
+            )
+        };
+        let pinned = key_places.iter().filter(|(name, place)| **place != Location::Header || is_wanted(name));
+        pinned.map(|(name, place)| (name.clone(), place.as_str().into())).collect()
     }
 }
 
@@ -148,10 +167,12 @@ fn supplied_parameters(access: &Access, keys: &BTreeMap<String, Key>, url: &Url)
     supplied
 }
 
-fn elsewhere(operation: Operation) -> Skipped {
+fn elsewhere(operation: Operation, url: &Url) -> Skipped {
+    let fault =
+        if at_same_origin(&operation, url).is_some() { "is outside" } else { "has another origin than" };
     let own = operation.base_urls.first().map_or("", String::as_str);
     let reason = format!(
-        "its base URL {own:?} has another origin than the server's; add it as a second server, with --operation {}",
+        "its base URL {own:?} {fault} the server's; add it as a second server, with --operation {}",
         operation.name
     );
     Skipped { name: operation.name, method: operation.method.to_string(), path: operation.path, reason }

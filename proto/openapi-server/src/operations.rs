@@ -3,8 +3,13 @@
 use aesp_openapi::{Document, Operation, Selection, Skipped};
 use aesp_proto::{Error, v1};
 use serde::{Deserialize, Serialize};
+use url::Url;
 
-use crate::compression::{compress, decompress};
+use crate::{
+    Access,
+    base_path::trimmed,
+    compression::{compress, decompress},
+};
 
 const MAX_BYTES: usize = 32 << 20;
 const MAX_PACKED_BYTES: usize = 2 << 20;
@@ -43,12 +48,25 @@ impl Operations {
         usual.or(self.operations.first()).map(|operation| operation.base_urls.as_slice()).unwrap_or_default()
     }
 
-    /// Describes the credential that the first operation which needs one asks for.
+    /// Describes a credential that an operation needs and that `access` lacks.
     #[must_use]
-    pub fn wanted_credential(&self) -> Option<String> {
+    pub fn wanted_credential(&self, access: &Access) -> Option<String> {
         let mut ways = self.operations.iter().map(|operation| &operation.security);
-        let ways = ways.find(|ways| !ways.is_empty() && !ways.iter().any(Vec::is_empty))?;
-        ways.first()?.first().map(ToString::to_string)
+        let ways = ways.find(|ways| {
+            !ways.is_empty() && !ways.iter().any(|way| way.iter().all(|one| access.supplies(one)))
+        })?;
+        ways.first()?.iter().find(|one| !access.supplies(one)).map(ToString::to_string)
+    }
+
+    /// Returns the path of the document's base URL, if it names any and `url` has the path of none.
+    #[must_use]
+    pub fn other_base_path(&self, url: &str) -> Option<String> {
+        let url = Url::parse(url).ok()?;
+        let bases: Vec<_> = self.base_urls().iter().filter_map(|base| url.join(base).ok()).collect();
+        if bases.iter().any(|base| trimmed(base) == trimmed(&url)) {
+            return None;
+        }
+        bases.first().map(|base| base.path().to_owned())
     }
 
     /// Returns them as compressed JSON. Not for an async thread.

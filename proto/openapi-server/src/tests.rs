@@ -59,12 +59,16 @@ fn both_pins_cover_the_method_the_path_the_base_url_and_where_arguments_go() {
     let changed = |from: &str, to: &str| {
         serde_json::from_str::<Value>(&document().to_string().replace(from, to)).unwrap()
     };
+    let mut moved = document();
+    moved["components"]["securitySchemes"]["key"]["in"] = "header".into();
     for other in [
         pins(&document(), "https://other.example/v1"),
         pins(&document(), "https://shop.example/v3"),
         pins(&changed("/orders", "/refunds"), URL),
         pins(&changed("\"get\"", "\"head\""), URL),
         pins(&changed("\"header\"", "\"cookie\""), URL),
+        pins(&moved, URL),
+        pins(&changed("api_key", "token"), URL),
         pins(&changed("\"string\"", "\"integer\""), URL),
     ] {
         assert!(other[0] != reviewed[0] && other[1] != reviewed[1]);
@@ -73,7 +77,7 @@ fn both_pins_cover_the_method_the_path_the_base_url_and_where_arguments_go() {
 
 #[test]
 fn an_operation_is_served_only_at_the_servers_origin() {
-    let api = api(&document(), "https://staging.example/api");
+    let api = api(&document(), "https://staging.example/v1");
     assert_eq!(route(&api, "find").base_path, None);
     assert_eq!(route(&api, "report").base_path.as_deref(), Some("/v2"));
     let [skipped] = api.skipped.as_slice() else { panic!("{:?}", api.skipped) };
@@ -109,4 +113,25 @@ fn decompression_stops_at_its_limit() {
     let zeros = compression::compress(&[0; 1_001]);
     assert_eq!(compression::decompress(&zeros, 1_001).unwrap().len(), 1_001);
     assert!(compression::decompress(&zeros, 1_000).is_err());
+}
+
+#[test]
+fn no_operation_leaves_a_url_that_replaces_the_documents() {
+    let mut document = document();
+    document["paths"]["/users"] =
+        json!({"get": {"operationId": "users", "servers": [{"url": format!("{URL}/admin")}]}});
+    let api = api(&document, "https://shop.example/staging");
+    assert_eq!(route(&api, "users").base_path.as_deref(), Some("/staging/admin"));
+    assert!(api.skipped.iter().any(|one| one.name == "report" && one.reason.contains("is outside")));
+}
+
+#[test]
+fn a_secret_that_fits_no_scheme_and_another_base_path_are_noticed() {
+    let operations = operations(&document(), &[]);
+    let wanted =
+        |secret: &str| operations.wanted_credential(&Access::new(&definition(URL), &[secret.to_owned()]));
+    assert_eq!(wanted("API_KEY"), None);
+    assert_eq!(wanted("X-Token").as_deref(), Some("a key in the query parameter \"api_key\""));
+    assert_eq!(operations.other_base_path("https://staging.example").as_deref(), Some("/v1"));
+    assert_eq!(operations.other_base_path("https://staging.example/v1/"), None);
 }

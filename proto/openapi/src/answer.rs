@@ -43,6 +43,8 @@ pub struct Answer<'a> {
     pub headers: &'a HeaderMap,
     /// The body, still in its content coding.
     pub body: &'a [u8],
+    /// The operation's [`answer_headers`](crate::Operation::answer_headers).
+    pub declared: &'a [String],
 }
 
 /// The body, once decompressed, or the result is longer than the limit. The operation has run.

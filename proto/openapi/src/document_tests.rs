@@ -2,6 +2,7 @@
 
 mod bodies;
 mod choosing;
+mod generators;
 mod parameters;
 mod schemas;
 mod syntax;

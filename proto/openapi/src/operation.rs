@@ -53,6 +53,12 @@ pub struct Operation {
     /// The media types of its successful answers, for the `Accept` header: JSON first, then text. Each is a valid header value.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub accepts: Vec<String>,
+    /// The `Accept` and `Content-Type` that the document requires as parameters with one value, by their names in lower case.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub fixed_headers: BTreeMap<String, String>,
+    /// The headers that the document declares for its answers, without cookies and credentials. Callers see them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub answer_headers: Vec<String>,
     /// The ways to authenticate. One is enough, with all of its credentials; an empty one means that none is needed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub security: Vec<Vec<Credential>>,

@@ -5,6 +5,7 @@
 mod body;
 mod budget;
 mod flow_depth;
+mod headers;
 mod media_type;
 mod names;
 mod operation;

@@ -23,7 +23,7 @@ use http::{HeaderMap, HeaderValue, header::CONTENT_LENGTH};
 use serde_json::value::RawValue;
 use url::Url;
 
-use self::value::{is_null, without_zero_fraction};
+use self::value::{is_null, names_integer, without_zero_fraction};
 use crate::{BODY, Location, Method, Operation, Parameter, json};
 
 /// The longest URL. The `http` crate takes 65,534 bytes.
@@ -156,8 +156,8 @@ impl<'a> Call<'a> {
         let parameters = self.operation.parameters.iter().filter(move |one| one.location == location);
         parameters.filter_map(|parameter| {
             let value = *self.arguments.get(&parameter.argument)?;
-            let is_integer =
-                self.operation.input_schema["properties"][&parameter.argument]["type"] == "integer";
+            let root = &self.operation.input_schema;
+            let is_integer = names_integer(&root["properties"][&parameter.argument], root, 0);
             Some(Given { parameter, value: if is_integer { without_zero_fraction(value) } else { value } })
         })
     }

@@ -34,14 +34,21 @@ impl Operation {
     /// Returns what decides the request that given arguments make. A pin covers this, the base URL that is used, and the tool.
     #[must_use]
     pub fn binding(&self) -> Value {
-        json!({
+        let mut binding = json!({
             "method": self.method,
             "path": self.path,
             "fixed_query": self.fixed_query,
             "parameters": self.parameters,
             "body": self.body,
             "accepts": self.accepts,
-        })
+        });
+        if !self.fixed_headers.is_empty() {
+            binding["fixed_headers"] = json!(self.fixed_headers);
+        }
+        if !self.answer_headers.is_empty() {
+            binding["answer_headers"] = json!(self.answer_headers);
+        }
+        binding
     }
 
     /// Removes a parameter and its argument, if it has them, because the server's definition supplies the value. Documents often declare

@@ -42,11 +42,16 @@ const WITHOUT_BODY: [&str; 3] = ["Content-Type", "Content-Length", "Last-Modifie
 
 /// Returns a line for each header that is shown.
 pub(super) fn shown(answer: &Answer<'_>, redact: &dyn Fn(&str) -> String) -> Vec<String> {
-    let mut names = ALWAYS.to_vec();
+    let mut names: Vec<&str> = ALWAYS.to_vec();
     if !answer.has_succeeded() {
         names.extend(OF_FAILURES);
     } else if answer.body.is_empty() && answer.status == StatusCode::OK {
         names.extend(WITHOUT_BODY);
+    }
+    for name in answer.declared {
+        if !names.iter().any(|known| known.eq_ignore_ascii_case(name)) {
+            names.push(name);
+        }
     }
     let mut lines = Vec::new();
     for name in names {

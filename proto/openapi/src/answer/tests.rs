@@ -14,7 +14,7 @@ const JSON: (&str, &str) = ("content-type", "application/json");
 fn written(status: u16, headers: &[(&'static str, &str)], body: &[u8]) -> Result<String, TooLong> {
     let headers =
         headers.iter().map(|(name, value)| (name.parse().unwrap(), value.parse().unwrap())).collect();
-    let answer = Answer { status: status.try_into().unwrap(), headers: &headers, body };
+    let answer = Answer { status: status.try_into().unwrap(), headers: &headers, body, declared: &[] };
     let result = answer.result(MAX_BYTES, &|text| text.replace("can+ary/key=", "[redacted]"))?;
     Ok(result.get().to_owned())
 }

@@ -5,6 +5,7 @@ use serde_json::{Map, Value, json};
 use super::{
     Budget, Dialect, Entry, References,
     body::{self, Described, MAX_MEDIA_TYPES},
+    headers,
     media_type::MediaType,
     parameters::{self, Argument},
     path::Template,
@@ -14,7 +15,7 @@ use super::{
     servers,
     text::{is_true, items, line, members, text},
 };
-use crate::{BODY, Method, Operation};
+use crate::{BODY, BodyFormat, Method, Operation};
 
 const MAX_TITLE_BYTES: usize = 250;
 const MAX_DESCRIPTION_BYTES: usize = 8 << 10;
@@ -64,6 +65,15 @@ impl<'a, 'd> Reader<'a, 'd> {
         };
         let input_schema = input_schema(&arguments, described.as_ref(), schemas)?;
 
+        let fixed_headers = headers::fixed(&declared, self.references);
+        let mut body = described.map(|described| described.body);
+        if let Some(body) = &mut body
+            && body.format != BodyFormat::Multipart
+            && let Some(media_type) = fixed_headers.get("content-type")
+        {
+            body.media_type.clone_from(media_type);
+        }
+
         let base_urls =
             servers::own(self.root, self.dialect, source)?.unwrap_or_else(|| self.base_urls.to_vec());
         Ok(Operation {
@@ -80,8 +90,10 @@ impl<'a, 'd> Reader<'a, 'd> {
             has_own_base_urls: base_urls != self.base_urls,
             base_urls,
             parameters: arguments.into_iter().map(|argument| argument.parameter).collect(),
-            body: described.map(|described| described.body),
+            body,
             accepts: self.accepts(operation),
+            fixed_headers,
+            answer_headers: headers::of_answers(&operation["responses"], self.references, &self.schemes),
             security,
         })
     }

@@ -79,6 +79,7 @@ pub(super) fn declared<'d>(
         if !list.is_array() && !list.is_null() {
             return Err("its parameters are no array".to_owned());
         }
+        let mut body_name = None;
         for listed in items(list) {
             budget.step(PARAMETER_STEPS)?;
             let object = references.follow(listed)?;
@@ -89,6 +90,9 @@ pub(super) fn declared<'d>(
                 || (name.is_empty() && place != "body")
             {
                 return Err(format!("a parameter has no usable name: {}", quoted(&name)));
+            }
+            if place == "body" && body_name.replace(name.clone()).is_some_and(|earlier| earlier != name) {
+                return Err("it has several parameters in body, and a request has one body".to_owned());
             }
             let identity = match place.as_str() {
                 "body" => String::new(),

@@ -41,6 +41,11 @@ impl Template {
             if matches!(&*decoded(segment), "." | "..") {
                 return Err("its path has the segment . or ..".to_owned());
             }
+            if matches!(segment, "*" | "**") {
+                return Err(format!(
+                    "its path has the wildcard {segment}: write a {{parameter}} in its place"
+                ));
+            }
             template.path.push('/');
             // As the routers of Express and Rails write it.
             match segment.strip_prefix(':') {

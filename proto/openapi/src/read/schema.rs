@@ -54,6 +54,8 @@ pub(super) struct Schemas<'a, 'd> {
     names: HashSet<String>,
     /// The members of a multipart body that are files, and whether each is a list of them.
     files: HashMap<*const Value, bool>,
+    /// The schemas that describe only a part of an object, so that their `additionalProperties: false` would refuse the rest.
+    partial: HashSet<*const Value>,
 }
 
 struct Definition<'d> {
@@ -70,6 +72,7 @@ impl<'a, 'd> Schemas<'a, 'd> {
             positions: HashMap::new(),
             names: HashSet::new(),
             files: HashMap::new(),
+            partial: HashSet::new(),
         }
     }
 
@@ -117,6 +120,12 @@ impl<'a, 'd> Schemas<'a, 'd> {
             };
             definitions.insert(name, rewritten);
         }
+        // A base may have been rewritten before the schema that extends it.
+        for Definition { name, schema } in &self.definitions {
+            if let Some(Value::Object(keywords)) = definitions.get_mut(name) {
+                self.open_if_partial(schema, keywords);
+            }
+        }
         if !definitions.is_empty() {
             cycles::cut(&mut definitions, self.definitions.iter().map(|definition| definition.name.as_str()));
             input_schema["$defs"] = definitions.into();
@@ -146,9 +155,11 @@ impl<'a, 'd> Schemas<'a, 'd> {
             self.budget.step(around.len())?;
             read_only.extend(around);
         }
+        self.mark_partial(schema)?;
         self.rewrite_members(schema, &read_only, &mut keywords)?;
         self.rewrite_items(schema, &mut keywords)?;
         self.rewrite_single(schema, &mut keywords)?;
+        self.open_if_partial(schema, &mut keywords);
         self.rewrite_combined(schema, &read_only, &mut keywords)?;
         if is_true(&schema["nullable"]) || is_true(&schema["x-nullable"]) {
             self.budget.write(REFERENCE_BYTES)?;
@@ -159,6 +170,12 @@ impl<'a, 'd> Schemas<'a, 'd> {
             if schema["description"].is_string() { &schema["description"] } else { &schema["title"] };
         self.budget.write(describe(&mut rewritten, description, ""))?;
         Ok(rewritten)
+    }
+
+    fn open_if_partial(&self, schema: &Value, keywords: &mut Keywords) {
+        if self.partial.contains(&ptr::from_ref(schema)) {
+            keywords.retain(|keyword, value| keyword != "additionalProperties" || *value != false);
+        }
     }
 
     /// Returns the reference to a schema's definition, which is named as in the document if that name is free.
@@ -232,7 +249,11 @@ impl<'a, 'd> Schemas<'a, 'd> {
             let inner = &schema[keyword];
             if inner.is_object() || inner.is_boolean() {
                 self.budget.write(keyword.len())?;
-                let rewritten = self.rewrite(inner, None)?;
+                let mut rewritten = self.rewrite(inner, None)?;
+                // Springdoc writes Java's `Map<String, Object>` so, whose values may be anything.
+                if keyword == "additionalProperties" && is_bare_object(inner) {
+                    rewritten = json!({});
+                }
                 // With all of its keywords left out, it would refuse every value.
                 let is_emptied = keyword == "not" && rewritten == json!({}) && *inner != json!({});
                 if !is_emptied {
@@ -280,6 +301,11 @@ pub(super) fn describe(schema: &mut Value, description: &Value, note: &str) -> u
     let bytes = "description".len() + PUNCTUATION_BYTES + joined.len();
     schema["description"] = joined.into();
     bytes
+}
+
+fn is_bare_object(schema: &Value) -> bool {
+    let is_note = |key: &str| matches!(key, "description" | "title" | "example" | "nullable");
+    schema["type"] == "object" && members(schema).all(|(key, _)| key == "type" || is_note(key))
 }
 
 /// Lets a schema accept null. Documents also write `nullable` beside a reference or a combination, and leave null out of an `enum`.

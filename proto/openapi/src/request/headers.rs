@@ -27,6 +27,9 @@ pub(super) fn write(call: &Call<'_>, content_type: Option<&str>) -> Result<Heade
         set(&mut headers, name, &header(given).map_err(|reason| given.refused(reason))?, false)?;
     }
     set(&mut headers, ACCEPT.as_str(), &accept(&call.operation.accepts), false)?;
+    for (name, value) in &call.operation.fixed_headers {
+        set(&mut headers, name, value, false)?;
+    }
     // A part of a compressed body can't be decompressed.
     let codings = if headers.contains_key(RANGE) { "identity" } else { CODINGS };
     headers.insert(ACCEPT_ENCODING, HeaderValue::from_static(codings));

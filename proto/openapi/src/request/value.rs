@@ -63,6 +63,19 @@ pub(super) fn is_null(value: &RawValue) -> bool {
     value.get() == "null"
 }
 
+/// Returns whether a schema, or one that it combines or refers to, has the type `integer`, as an optional integer does.
+pub(super) fn names_integer(schema: &serde_json::Value, root: &serde_json::Value, depth: usize) -> bool {
+    const MAX_DEPTH: usize = 3;
+    const MAX_COMBINED: usize = 8;
+    let listed = |keyword: &str| schema[keyword].as_array().into_iter().flatten().take(MAX_COMBINED);
+    if schema["type"] == "integer" || listed("type").any(|name| name == "integer") {
+        return true;
+    }
+    let target = schema["$ref"].as_str().and_then(|reference| root.pointer(reference.strip_prefix('#')?));
+    let mut inner = listed("anyOf").chain(listed("allOf")).chain(target);
+    depth < MAX_DEPTH && inner.any(|one| names_integer(one, root, depth + 1))
+}
+
 /// Turns `7.0` into `7`. Some clients hold every number as a float, and JSON Schema takes that for an integer.
 pub(super) fn without_zero_fraction(value: &RawValue) -> &RawValue {
     match value.get().split_once('.') {

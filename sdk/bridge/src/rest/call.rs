@@ -65,7 +65,7 @@ impl Offer {
         }
         let span = self.trace(&context, pinned, &mut request);
         let outcome = match client.send(&pinned.route, request).await {
-            Ok(received) => self.answered(received, redactor).await,
+            Ok(received) => self.answered(received, &pinned.route.operation.answer_headers, redactor).await,
             Err(fault) => Err(self.unanswered(&fault)),
         };
         if let Some(span) = span
@@ -119,7 +119,7 @@ impl Offer {
         })
     }
 
-    async fn answered(&self, received: Received, redactor: Redactor) -> Outcome {
+    async fn answered(&self, received: Received, declared: &[String], redactor: Redactor) -> Outcome {
         let status = received.status;
         self.line.report.called(None);
         if self.line.oauth.is_on()
@@ -134,8 +134,10 @@ impl Offer {
         if matches!(status, StatusCode::BAD_GATEWAY | StatusCode::GATEWAY_TIMEOUT) {
             return Err(unknown(&format!("its gateway answered with HTTP {status}")));
         }
+        let declared = declared.to_vec();
         let result = tokio::task::spawn_blocking(move || {
-            let answer = Answer { status, headers: &received.headers, body: &received.body };
+            let answer =
+                Answer { status, headers: &received.headers, body: &received.body, declared: &declared };
             answer.result(MAX_ANSWER_BYTES, &|text| redactor.redact(text))
         });
         let result = result.await.map_err(|_| unknown("its answer can't be read"))?;

@@ -45,6 +45,8 @@ pub(super) fn read(schema: &Value, budget: &mut Budget) -> Result<Keywords, Stri
                 budget.step(value.as_str().map_or(0, str::len).min(pattern::MAX_BYTES))?;
                 value.as_str().filter(|pattern| pattern::is_usable(pattern)).map(Value::from)
             }
+            "const" | "default" if has_lost_digits(value, &types) => None,
+            "enum" if items(value).iter().any(|one| has_lost_digits(one, &types)) => None,
             "const" => Some(data(value, &types, budget)?),
             "default" if !value.is_null() => Some(data(value, &types, budget)?),
             "enum" if !items(value).is_empty() => choices(value, &types, budget)?,
@@ -144,6 +146,11 @@ fn whole(number: &Number) -> Option<u64> {
 /// Validators disagree on whether 0.07 is a multiple of 0.01.
 fn is_exact_divisor(number: &Number) -> bool {
     whole(number).is_some_and(|divisor| divisor > 0)
+}
+
+/// An unquoted `1.10` that is meant as a string has been parsed as 1.1, and its spelling is gone.
+fn has_lost_digits(value: &Value, types: &[&str]) -> bool {
+    value.is_f64() && types.contains(&"string") && !types.contains(&"number")
 }
 
 fn choices(values: &Value, types: &[&str], budget: &mut Budget) -> Result<Option<Value>, String> {

@@ -87,6 +87,19 @@ impl<'d> Schemas<'_, 'd> {
         Ok(names)
     }
 
+    /// Notes the schemas that describe an object together. Swashbuckle closes both a class and its base, which no value satisfies.
+    pub(super) fn mark_partial(&mut self, schema: &'d Value) -> Result<(), String> {
+        if schema.get("allOf").is_none() && schema.get("$ref").and(schema.get("properties")).is_none() {
+            return Ok(());
+        }
+        let mut parts = self.applying(&[schema], &["allOf"])?;
+        parts.retain(|part| part["properties"].is_object() || part["additionalProperties"] == false);
+        if parts.len() > 1 {
+            self.partial.extend(parts.into_iter().map(ptr::from_ref));
+        }
+        Ok(())
+    }
+
     /// Returns the schemas with all that they refer to or combine by `keywords`, each once.
     fn applying(&mut self, schemas: &[&'d Value], keywords: &[&str]) -> Result<Vec<&'d Value>, String> {
         let mut open = schemas.to_vec();
