@@ -5,6 +5,7 @@ mod budget;
 mod correction;
 mod filter;
 mod prices;
+mod record;
 mod report;
 mod statement;
 mod table;
@@ -40,7 +41,7 @@ pub(crate) enum Cost {
     #[command(subcommand)]
     Card(prices::Card),
     /// Charge usage from outside the Host, from a CSV file.
-    Record(prices::Record),
+    Record(record::Record),
     /// Set an account's cost centre or project; the other stays. Without either, its attributes count again.
     Assign(assignment::Assign),
     /// Show or change the currency, the time zone, and how shared costs are split.

@@ -1,18 +1,15 @@
-//! Rate cards, outside usage, and the settings.
+//! Rate cards and the settings.
 
 use std::path::PathBuf;
 
-use aesp_cost::{decimal, sheet};
+use aesp_cost::sheet;
 use aesp_proto::v1;
 use clap::{Args, Subcommand};
-use futures::{StreamExt, stream};
-use serde_json::json;
 
 use super::{Locale, shown};
-use crate::{context::Context, failure::Failure, file, progress, when};
+use crate::{context::Context, failure::Failure, file};
 
 const RATES: &[&str] = &["tool", "unit", "price", "per", "tiers", "monthly_tiers", "charge"];
-const AT_ONCE: usize = 16;
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Card {
@@ -97,50 +94,6 @@ impl Card {
         ctx.console.listing(&shown(ctx, "RateCard", &card)?, "rates", RATES)?;
         let start = aesp_proto::Timestamp(card.starts_at_ms).rfc3339().unwrap_or_default();
         ctx.console.note(&format!("Version {}, in {}, from {start}", card.version, card.currency))
-    }
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct Record {
-    /// CSV with the columns key, resource, quantity and unit, and optionally time, cost, unit_cost, principal, cost_center and project.
-    /// A key is charged once, so the file can be recorded again. `-` for standard input.
-    file: PathBuf,
-}
-
-impl Record {
-    pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let client = ctx.client()?;
-        let locale = Locale::of(&client, ctx.tenant()).await?;
-        let usage = file::parse(&self.file, |text| {
-            let read = sheet::usage(text, &locale.currency, |text| locale.time(text, when::absolute));
-            read.map_err(|why| Failure::usage(why, "correct the file; nothing was recorded"))
-        })?;
-        let bar = progress::items("recording", usage.len());
-        let mut recorded = 0;
-        let mut replayed = 0;
-        let mut cost = 0;
-        let record = async |(key, event): (String, _)| {
-            let request = v1::RecordUsageRequest {
-                tenant_id: ctx.tenant(),
-                event: Some(event),
-                idempotency_key: key.clone(),
-            };
-            client
-                .costs()
-                .record_usage(request)
-                .await
-                .map_err(|status| Failure::from(status).about(format!("key {key}")))
-        };
-        let mut answers = stream::iter(usage).map(record).buffered(AT_ONCE);
-        while let Some(answer) = answers.next().await {
-            match answer?.into_inner() {
-                answer if answer.replayed => replayed += 1,
-                answer => (recorded, cost) = (recorded + 1, cost + i128::from(answer.cost_micros)),
-            }
-            bar.inc(1);
-        }
-        bar.finish_and_clear();
-        ctx.console.value(&json!({ "recorded": recorded, "recorded_before": replayed, "cost": decimal(cost), "currency": locale.currency }))
     }
 }
 

@@ -1,0 +1,114 @@
+//! Usage from outside. Each row is booked or refused by itself.
+
+use std::{
+    path::PathBuf,
+    sync::atomic::{AtomicBool, Ordering},
+};
+
+use aesp_cost::{decimal, sheet};
+use aesp_proto::{ErrorCode, v1};
+use clap::Args;
+use futures::{StreamExt, stream};
+use serde_json::json;
+
+use super::Locale;
+use crate::{context::Context, failure::Failure, file, progress, when};
+
+const AT_ONCE: usize = 16;
+
+#[derive(Args, Debug)]
+pub(crate) struct Record {
+    /// CSV with the columns key, resource, quantity and unit, and optionally time, cost, unit_cost, principal, cost_center and project.
+    /// A key is charged once, so the file can be recorded again. `-` for standard input.
+    file: PathBuf,
+}
+
+impl Record {
+    pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
+        let client = ctx.client()?;
+        let locale = Locale::of(&client, ctx.tenant()).await?;
+        let usage = file::parse(&self.file, |text| {
+            let read = sheet::usage(text, &locale.currency, |text| locale.time(text, when::absolute));
+            read.map_err(|why| Failure::usage(why, "correct the file; nothing was recorded"))
+        })?;
+        let bar = progress::items("recording", usage.len());
+        let is_stopped = AtomicBool::new(false);
+        let record = async |(key, event): (String, _)| {
+            if is_stopped.load(Ordering::Relaxed) {
+                return (key, None);
+            }
+            let request = v1::RecordUsageRequest {
+                tenant_id: ctx.tenant(),
+                event: Some(event),
+                idempotency_key: key.clone(),
+            };
+            let answer = client.costs().record_usage(request).await;
+            (key, Some(answer.map_err(Failure::from)))
+        };
+        let mut tally = Tally::default();
+        let mut answers = stream::iter(usage).map(record).buffered(AT_ONCE);
+        while let Some((key, answer)) = answers.next().await {
+            match answer {
+                None => tally.unsent += 1,
+                Some(Ok(answer)) => tally.count(answer.get_ref()),
+                Some(Err(failure)) => {
+                    is_stopped.fetch_or(concerns_every_row(&failure), Ordering::Relaxed);
+                    tally.refused.push(v1::ImportRefusal { name: key, reason: failure.message().to_owned() });
+                    tally.first_failure.get_or_insert(failure);
+                }
+            }
+            bar.inc(1);
+        }
+        bar.finish_and_clear();
+        tally.show(ctx, &locale.currency)
+    }
+}
+
+/// Returns whether the login, the permission or the Host is missing. A budget that others have reserved refuses only its own rows.
+fn concerns_every_row(failure: &Failure) -> bool {
+    failure.is_refused_or_unavailable() && !failure.has_code(ErrorCode::ResourceUnavailable)
+}
+
+/// What came of a file's rows.
+#[derive(Default)]
+struct Tally {
+    recorded: usize,
+    replayed: usize,
+    unsent: usize,
+    cost: i128,
+    /// Each by its key.
+    refused: Vec<v1::ImportRefusal>,
+    first_failure: Option<Failure>,
+}
+
+impl Tally {
+    fn count(&mut self, answer: &v1::RecordUsageResponse) {
+        if answer.replayed {
+            self.replayed += 1;
+        } else {
+            self.recorded += 1;
+            self.cost += i128::from(answer.cost_micros);
+        }
+    }
+
+    fn show(self, ctx: &Context, currency: &str) -> Result<(), Failure> {
+        let Self { recorded, replayed, unsent, cost, refused, first_failure } = self;
+        let cost = decimal(cost);
+        ctx.console.value(
+            &json!({ "recorded": recorded, "recorded_before": replayed, "cost": cost, "currency": currency }),
+        )?;
+        let Some(failure) = first_failure else { return Ok(()) };
+        for row in &refused {
+            ctx.console.note(&format!("refused: key {}: {}", row.name, row.reason))?;
+        }
+        let unsent = if unsent == 0 { String::new() } else { format!(", {unsent} not sent") };
+        let summary = format!(
+            "{recorded} recorded for {cost} {currency}, {replayed} recorded before, {} refused{unsent}; key {}",
+            refused.len(),
+            refused[0].name
+        );
+        let again = "record the file again, which charges no key twice";
+        let next = failure.next().map_or_else(|| again.to_owned(), |next| format!("{next}; then {again}"));
+        Err(failure.about(summary).with_next(&next).with_refusals(&refused))
+    }
+}
