@@ -1,13 +1,16 @@
 //! Rate cards: versions of a tenant's prices, each from its start until the next one's.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use aesp_catalog::Contract;
 use aesp_proto::{Error, ErrorCode, TenantId, Timestamp, v1};
 use aesp_storage::{Kind, Row, Transaction};
 use serde::{Deserialize, Serialize};
 
-use crate::{Settings, calendar, closings, label, rate::Rate};
+use crate::{Settings, calendar, closings, label, measure, rate::Rate};
 
 const MAX_RATES: usize = 10_000;
 const MAX_CARDS: usize = 1_000;
@@ -24,6 +27,9 @@ pub(crate) struct Card {
     pub(crate) version: u32,
     pub(crate) starts_at: Timestamp,
     pub(crate) ends_at: Option<Timestamp>,
+    /// Whether it was added for a span that had passed. The card before it then holds again from its end.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) interrupts: bool,
     /// By tool, or by a prefix and `*`.
     rates: BTreeMap<String, Vec<Arc<Rate>>>,
 }
@@ -62,17 +68,19 @@ impl Card {
             }
             let rate = Rate::from_wire(given).map_err(|error| about(error.message()))?;
             let same_tool = rates.entry(tool.clone()).or_default();
-            if same_tool.iter().any(|other| other.unit == rate.unit) {
+            if same_tool.iter().any(|other| measure::is_same(&other.unit, &rate.unit)) {
                 return Err(about("the card has it twice"));
             }
             same_tool.push(Arc::new(rate));
         }
         let starts_at = calendar::given("starts_at_ms", wire.starts_at_ms)?.unwrap_or(now);
-        let card =
-            Self { version, starts_at, ends_at: calendar::given("ends_at_ms", wire.ends_at_ms)?, rates };
-        if card.ends_at.is_some_and(|end| end <= starts_at.max(now)) {
-            return Err(Error::invalid("the rate card ends before it starts, or has ended"));
+        let ends_at = calendar::given("ends_at_ms", wire.ends_at_ms)?;
+        if ends_at.is_some_and(|end| end <= starts_at) {
+            return Err(Error::invalid("the rate card ends before it starts")
+                .remedy("give it a start before its end; without one it starts now"));
         }
+        let interrupts = ends_at.is_some_and(|end| end <= now);
+        let card = Self { version, starts_at, ends_at, interrupts, rates };
         match card.rates.keys().find(|tool| card.rates_of(tool.trim_end_matches('*')).len() > MAX_UNITS) {
             Some(tool) => Err(Error::invalid(format!("{tool:?} is priced by more than {MAX_UNITS} units"))),
             None => Ok(card),
@@ -81,6 +89,16 @@ impl Card {
 
     /// Returns a tool's rate for each unit: that of its name, or of the longest prefix.
     pub(crate) fn rates_of(&self, tool: &str) -> Vec<Arc<Rate>> {
+        let mut rates = self.rates_by_spelling(tool);
+        if rates.len() > 1 {
+            let mut units = BTreeSet::new();
+            rates.retain(|rate| units.insert(measure::identity(&rate.unit)));
+        }
+        rates
+    }
+
+    /// Returns a tool's rate for each spelling of a unit, the closest first. A charge has the spelling of the rate that priced it.
+    pub(crate) fn rates_by_spelling(&self, tool: &str) -> Vec<Arc<Rate>> {
         let mut found = self.rates.get(tool).cloned().unwrap_or_default();
         let mut pattern = tool.to_owned();
         loop {
@@ -157,20 +175,22 @@ pub async fn add_card(
         return Err(Error::new(ErrorCode::StateConflict, message)
             .remedy("give it another start or end; aesp cost card list shows the others"));
     }
-    if let Some(newer) =
-        others.iter().find(|other| card.starts_at < other.starts_at && other.starts_at <= now)
+    let lasting = Vec::from_iter(others.iter().filter(|other| !other.interrupts));
+    if !card.interrupts
+        && let Some(newer) =
+            lasting.iter().find(|other| card.starts_at < other.starts_at && other.starts_at <= now)
     {
         let message = format!(
             "the rate card would price no call: version {} starts after it, and has started",
             newer.version
         );
         return Err(Error::new(ErrorCode::StateConflict, message)
-            .remedy("leave out the start, so that it starts now"));
+            .remedy("leave out the start, so that it starts now; for a past span, give it an end"));
     }
-    let earlier = others.iter().filter(|other| other.starts_at < card.starts_at);
+    let earlier = lasting.iter().filter(|other| other.starts_at < card.starts_at);
     let replaces_one =
         earlier.max_by_key(|other| other.starts_at).is_some_and(|other| other.ends_at.is_none());
-    if replaces_one {
+    if replaces_one || card.interrupts {
         closings::check_card_start(tx, tenant, &settings.zone, card.starts_at).await?;
     }
     tx.put(tenant, &card.version, &card).await?;
@@ -187,7 +207,7 @@ pub fn check_caps(card: &v1::RateCard, catalog: &aesp_catalog::Snapshot) -> Resu
         let tool = rate.tool.trim();
         let unit = unit(&rate.unit)?;
         let is_uncapped =
-            catalog.find(tool, None).is_some_and(|found| found.contract().max_units(&unit).is_none());
+            catalog.find(tool, None).is_some_and(|found| cap_of(found.contract(), &unit).is_none());
         if is_uncapped && ![CALL, SECOND, BYTE, MILLISECOND].contains(&unit.as_str()) {
             return Err(Error::invalid(format!(
                 "the contract of {tool} has no cap on {unit}, so the rate would charge nothing"
@@ -198,10 +218,18 @@ pub fn check_caps(card: &v1::RateCard, catalog: &aesp_catalog::Snapshot) -> Resu
     Ok(())
 }
 
+/// Returns a contract's cap on a unit, however its tag spells that.
+pub(crate) fn cap_of(contract: &Contract, unit: &str) -> Option<u64> {
+    contract.max_units(unit).or_else(|| {
+        let mut capped = contract.capped_units();
+        contract.max_units(capped.find(|capped| measure::is_same(capped, unit))?)
+    })
+}
+
 /// Returns whether calls of a contract are charged in a unit: the Host measures it, or the Runtime can report it and the contract caps it.
 pub(crate) fn is_charged_in(contract: &Contract, unit: &str) -> bool {
     let is_bridged = contract.source().is_some();
-    [CALL, SECOND, BYTE].contains(&unit) || (!is_bridged && contract.max_units(unit).is_some())
+    [CALL, SECOND, BYTE].contains(&unit) || (!is_bridged && cap_of(contract, unit).is_some())
 }
 
 /// Returns a warning for each rate whose tools are in service, and are never charged in its unit.
@@ -311,6 +339,7 @@ mod tests {
             (vec![rate("a", "call", i64::MAX)], "from 0"),
             (vec![rate("a*b", "call", 1)], "prefix"),
             (vec![rate("a", "call", 1), rate("a", "Calls", 2)], "twice"),
+            (vec![rate("a", "hour", 1), rate("a", "Hours", 2)], "twice"),
             (vec![v1::Rate { tiers: tiers.clone(), ..rate("a", "call", 1) }], "monthly_tiers"),
             (vec![v1::Rate { monthly_tiers: tiers, ..rate("a", "call", 1) }], "discount"),
             (vec![v1::Rate { charge: vec!["refused".into()], ..rate("a", "row", 1) }], "only the unit"),

@@ -23,6 +23,9 @@ pub(crate) struct Closing {
     /// How many of its discounts are in the log.
     #[serde(default)]
     pub(crate) recorded_discounts: usize,
+    /// Whether its reports join the spellings of a unit. A month that was closed without that must read as it did.
+    #[serde(default)]
+    pub(crate) joins_spellings: bool,
     /// Once its statement is issued.
     pub(crate) total: Option<Micros>,
 }
@@ -59,6 +62,12 @@ impl Closings {
     /// Returns the start of the first open month, in which whatever happened before it is booked.
     pub(crate) fn until(&self) -> Option<Timestamp> {
         self.0.last().map(|closing| closing.span.end)
+    }
+
+    /// Returns the time from which reports join the spellings of a unit.
+    pub(crate) fn joins_spellings_from(&self) -> Timestamp {
+        let last = self.0.iter().rfind(|closing| !closing.joins_spellings);
+        last.map_or(Timestamp(i64::MIN), |closing| closing.span.end)
     }
 
     /// Returns the end of the last month that an event has closed.
@@ -118,7 +127,10 @@ impl Closings {
         // A month with charges can have been passed over: by release 0.2.0, or if they came while a later one was being closed. Nothing
         // has been booked in it since that event.
         let event = later.map_or(event, |later| later.event);
-        self.0.insert(place, Closing { span: month, event, recorded_discounts: 0, total: None });
+        self.0.insert(
+            place,
+            Closing { span: month, event, recorded_discounts: 0, joins_spellings: true, total: None },
+        );
         Ok(())
     }
 }

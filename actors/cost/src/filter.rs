@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use aesp_proto::{Error, PrincipalId, SessionId, v1};
 
 use crate::{
-    Zone, card, label,
+    Zone, card, label, measure,
     money::wire,
     rollup::{Line, RollUp},
 };
@@ -36,7 +36,7 @@ pub enum Dimension {
 }
 
 impl Dimension {
-    fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Principal => "principal",
             Self::User => "user",
@@ -96,6 +96,7 @@ impl Dimension {
     fn matches(self, wanted: &str, value: &str) -> bool {
         match wanted.strip_suffix('*') {
             Some(prefix) if self == Self::Tool => value.starts_with(prefix),
+            _ if self == Self::Unit => measure::is_same(wanted, value),
             _ => wanted == value,
         }
     }
@@ -141,8 +142,9 @@ impl Filter {
             }
         }
         let Some(units) = self.0.get(&Dimension::Unit) else { return Some(row) };
-        if row.units.keys().any(|unit| !units.contains(unit)) {
-            row.units.retain(|unit, _| units.contains(unit));
+        let is_wanted = |unit: &str| units.iter().any(|wanted| measure::is_same(wanted, unit));
+        if row.units.keys().any(|unit| !is_wanted(unit)) {
+            row.units.retain(|unit, _| is_wanted(unit));
             // A row of release 0.2.0 may have charges without these units.
             row.charges = row.units.values().map(|sum| sum.charges).max().unwrap_or_default();
         }

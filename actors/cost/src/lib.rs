@@ -67,6 +67,7 @@ mod sums;
 mod tests;
 mod usage;
 mod verify;
+mod warnings;
 
 pub use budget::{Budget, budgets, delete_budget, put_budget};
 pub use calendar::{Period, Span, Zone};

@@ -68,6 +68,17 @@ fn quotient(dividend: i128, divisor: i128) -> String {
     text
 }
 
+/// Returns what all spellings of a unit have in common. The units that the Host measures have no other spelling.
+pub(crate) fn identity(name: &str) -> String {
+    let is_own = ["", card::CALL, card::SECOND, card::MILLISECOND, card::BYTE].contains(&name);
+    if is_own { name.to_owned() } else { unit(name) }
+}
+
+/// Returns whether two stored names, such as `gb_hour` and `gb_hours`, are one unit.
+pub(crate) fn is_same(one: &str, other: &str) -> bool {
+    one == other || identity(one) == identity(other)
+}
+
 /// Writes a unit such as `gb_hour` or `request_per_day` as `GB-Hours` or `Requests/Day`.
 fn unit(name: &str) -> String {
     match name.split_once("_per_") {
@@ -208,7 +219,10 @@ mod tests {
             ("sms", "SMS"),
             ("_", "Units"),
         ] {
-            assert_eq!(unit(&card::unit(given).unwrap()), expected);
+            let stored = card::unit(given).unwrap();
+            assert_eq!(unit(&stored), expected);
+            let is_own = [card::CALL, card::BYTE].contains(&given);
+            assert_eq!(is_same(&stored, &card::unit(expected).unwrap()), !is_own, "{given}");
         }
     }
 

@@ -11,6 +11,7 @@ use crate::{
     card::{self, BYTE, CALL, SECOND},
     charge::Item,
     exact::Exact,
+    measure,
     money::MAX,
     quantity::Quantity,
     rate::Rate,
@@ -66,7 +67,10 @@ impl Used {
 
     /// Returns what was reported of a unit, in any spelling that a rate card reads as that unit.
     fn of(&self, unit: &str) -> u64 {
-        let same = self.reported.iter().filter(|(name, _)| card::unit(name).is_ok_and(|name| name == unit));
+        let same = self
+            .reported
+            .iter()
+            .filter(|(name, _)| card::unit(name).is_ok_and(|name| measure::is_same(&name, unit)));
         same.fold(0, |sum, (_, quantity)| sum.saturating_add(*quantity))
     }
 }
@@ -99,7 +103,7 @@ impl Quote {
                 SECOND => millis(timeout),
                 BYTE => contract.max_units(BYTE).unwrap_or(argument_bytes + RESULT_BYTES),
                 _ if contract.is_development() => return None,
-                unit => contract.max_units(unit)?,
+                unit => card::cap_of(contract, unit)?,
             };
             Some((rate, cap))
         };

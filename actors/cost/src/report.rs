@@ -10,7 +10,9 @@ use crate::{
     budget::Scope,
     calendar::{self, QUARTER_HOUR_MS, floor},
     caught_up,
+    closings::Closings,
     filter::Filter,
+    measure,
     money::wire,
     rollup::{self, Line, RollUp, Sum},
     snapshot::targets,
@@ -32,6 +34,10 @@ const DIMENSIONS: [&str; 10] = [
 ];
 /// A row's value of each dimension.
 type Key = [String; DIMENSIONS.len()];
+/// The place of the unit in a key.
+const UNIT: usize = 7;
+/// By the index of the span, and the key.
+type Rows = BTreeMap<(usize, Key), Sum>;
 const TIMES: [(&str, Option<Period>, &str); 3] = [
     ("hour", None, "%Y-%m-%dT%H:%M%:z"),
     ("day", Some(Period::Day), "%Y-%m-%d"),
@@ -86,6 +92,22 @@ fn values(Line { to, adjusts, category, reason, .. }: Line) -> Key {
     let session = session.unwrap_or_default();
     let category = category.name().to_owned();
     [principal, user, to.tool, session, to.cost_center, to.project, adjusts, String::new(), category, reason]
+}
+
+/// Joins rows that differ only in the spelling of their unit, in the spans from the index `first` on. The first spelling stays.
+fn join_spellings(rows: Rows, first: usize) -> Rows {
+    let mut spellings = BTreeMap::<(usize, Key), String>::new();
+    let mut joined = Rows::new();
+    for ((at, mut key), sum) in rows {
+        if at >= first {
+            let mut common = key.clone();
+            common[UNIT] = measure::identity(&key[UNIT]);
+            let spelling = spellings.entry((at, common)).or_insert_with(|| key[UNIT].clone());
+            key[UNIT].clone_from(spelling);
+        }
+        *joined.entry((at, key)).or_default() += sum;
+    }
+    joined
 }
 
 /// `names` has those of the principals, by their ids.
@@ -148,7 +170,7 @@ impl Costs {
         let filter = Filter::from_wire(asked.filter.as_ref())?;
         let by_session = by.contains("session") || filter.is_by_session();
         caught_up(&self.0.store, tenant).await?;
-        let mut sums = BTreeMap::<(usize, Key), Sum>::new();
+        let mut sums = Rows::new();
         let mut add = |at: usize, row: RollUp| {
             let Some(row) = filter.apply(row) else { return Ok(()) };
             let whole = Sum { charges: row.charges, cost: row.cost(), ..Sum::default() };
@@ -157,7 +179,7 @@ impl Costs {
             let parts =
                 if by.contains("unit") { Vec::from_iter(row.units) } else { vec![(String::new(), whole)] };
             for (unit, sum) in parts {
-                key[7] = unit;
+                key[UNIT] = unit;
                 *sums.entry((at, key.clone())).or_default() += sum;
             }
             if sums.len() > MAX_ROWS { Err(too_many_rows()) } else { Ok(()) }
@@ -166,6 +188,11 @@ impl Costs {
         // The export of release 0.2.0 adds the discounts itself, and would take any negative row for one.
         if asked.as_billed || by.contains("category") || by.contains("reason") {
             Box::pin(self.visit_corrections(tenant, &spans, &mut add)).await?;
+        }
+        if by.contains("unit") {
+            let closings = self.0.store.run(move |tx| Box::pin(Closings::load(tx, tenant))).await?;
+            let from = closings.joins_spellings_from();
+            sums = join_spellings(sums, spans.partition_point(|span| span.start < from));
         }
         let ids = sums.keys().flat_map(|(_, key)| &key[..2]).filter_map(|id| id.parse().ok());
         let names =

@@ -145,8 +145,10 @@ impl Snapshot {
     }
 
     pub(crate) fn card_at(&self, at: Timestamp) -> Option<&Card> {
-        let card = self.cards[..self.cards.partition_point(|card| card.starts_at <= at)].last()?;
-        card.ends_at.is_none_or(|end| at < end).then_some(card)
+        let started = &self.cards[..self.cards.partition_point(|card| card.starts_at <= at)];
+        let holds = |card: &Card| card.ends_at.is_none_or(|end| at < end);
+        let card: &Card = started.iter().rfind(|card| !card.interrupts || holds(card))?;
+        holds(card).then_some(card)
     }
 
     /// Finds a budget by its name.

@@ -15,7 +15,7 @@ use crate::{
     card,
     charge::Item,
     exact::Exact,
-    label,
+    label, measure,
     money::{MAX, bounded, wire},
     number::Number,
     quantity::Quantity,
@@ -139,10 +139,11 @@ fn priced(costs: &Snapshot, usage: &v1::AccountingEvent, tool: &str, at: Timesta
     } else {
         let card = costs.card_at(at);
         let rates = card.map(|card| card.rates_of(tool)).unwrap_or_default();
-        let rate = rates.iter().find(|rate| rate.unit == unit).ok_or_else(|| {
+        let rate = rates.iter().find(|rate| measure::is_same(&rate.unit, &unit)).ok_or_else(|| {
             Error::invalid(format!("no rate card of that time prices {tool:?} by {unit:?}"))
                 .remedy("give the usage its cost, or add a rate: aesp cost card add --help")
         })?;
+        rate.measured_unit().clone_into(&mut priced.unit);
         priced.cost = rate.exact_cost(&rate.tiers, priced.quantity);
         priced.rate_card = card.map(|card| card.version);
     }

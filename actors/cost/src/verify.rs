@@ -118,6 +118,7 @@ fn rates_of_v1(monthly_rates: &Value, sums: &Sums) -> Result<Vec<VolumeRate>, se
                 adjusts: String::new(),
                 rate,
                 rate_cards: Vec::new(),
+                spellings: Vec::new(),
                 earlier_quantity: Quantity::default(),
             };
             volume.rate_cards = sums.cards(&volume.meter());

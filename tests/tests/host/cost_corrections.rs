@@ -196,3 +196,28 @@ async fn the_focus_validator_accepts_usage_discounts_and_corrections() {
     let failed = said.lines().filter(|line| line.contains(": FAIL") && !line.contains(" InvoiceId-C-"));
     assert_eq!(Vec::from_iter(failed), Vec::<&str>::new());
 }
+
+#[tokio::test]
+async fn refused_rows_mistyped_names_and_usage_at_an_old_price_are_reported() {
+    let world = World::new().await.unwrap();
+    let officer = Officer::of(&world.host, &world.acme).await;
+    let rows = "a,zz,1,call,2025-01-05,,\nb,vm,1,hour,2025-01-05,7,support\nc,yy,1,call,2025-01-05,,\n";
+    officer.write("usage.csv", &format!("key,resource,quantity,unit,time,cost,cost_center\n{rows}"));
+    officer.write("prices.csv", "tool,unit,price\n*,call,1\n");
+    let typo = "cost credit 2 --month 2025-01 --cost-center suport --reason outage";
+    for (command, expected) in [
+        ("cost record usage.csv", ["1 recorded for 7.00 USD", "2 refused", "yy"]),
+        (typo, ["suport", r#"did you mean "support"?"#, "aesp cost adjust 2.00 --month 2025-01"]),
+        (
+            "cost credit 2 --month 2015-01 --tool wm --reason outage",
+            ["has no charges", "wm", r#"mean "vm"?"#],
+        ),
+        ("cost settings --share labs:suppport=1", ["labs", "suppport", r#"did you mean "support"?"#]),
+        ("cost card add prices.csv --start 2025-01-01", ["old price", "7.00 USD in 1 charge", "cost adjust"]),
+    ] {
+        let output = officer.command(command).output().await.unwrap();
+        let said = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.success(), !command.starts_with("cost record"), "{said}");
+        assert!(expected.iter().all(|part| said.contains(part)), "{command}: {said}");
+    }
+}

@@ -36,6 +36,7 @@ impl Costs {
             known.extend(configured(costs, dimension));
             missing.retain(|wanted| !known.iter().any(|value| dimension.matches(wanted, value)));
             self.search_charges(costs.tenant, dimension, &mut missing, &mut known).await?;
+            self.search_corrections(costs.tenant, dimension, &mut missing).await?;
             if let Some(value) = missing.first() {
                 return Err(unknown(dimension, value, &known));
             }
@@ -70,8 +71,8 @@ impl Costs {
         Ok(ids)
     }
 
-    /// Reads the roll-ups, the newest first, and then the corrections, until no value is `missing`. Adds the values that it meets to `known`.
-    async fn search_charges(
+    /// Reads the roll-ups, the newest first, until no value is `missing`. Adds the values that it meets to `known`.
+    pub(crate) async fn search_charges(
         &self,
         tenant: TenantId,
         dimension: Dimension,
@@ -97,6 +98,16 @@ impl Costs {
             let Some((last, _)) = page.get(rollup::PAGE - 1) else { break };
             after = Some(encode(last));
         }
+        Ok(())
+    }
+
+    /// Takes the values that a correction has out of `missing`.
+    async fn search_corrections(
+        &self,
+        tenant: TenantId,
+        dimension: Dimension,
+        missing: &mut BTreeSet<String>,
+    ) -> Result<(), Error> {
         if !missing.is_empty() {
             let ever = Span { start: Timestamp(0), end: Timestamp(i64::MAX) };
             for correction in correction::within(&self.0.store, tenant, ever).await? {

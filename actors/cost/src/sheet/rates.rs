@@ -77,7 +77,8 @@ fn add<'a>(drafts: &'a mut Vec<Draft>, row: &Record<'_>) -> Result<&'a Draft, St
         });
         return Ok(&drafts[drafts.len() - 1]);
     }
-    let rate = drafts.iter_mut().rfind(|rate| rate.tool == tool && rate.unit.eq_ignore_ascii_case(unit));
+    let identity = |unit: &str| crate::card::unit(unit).ok().map(|unit| crate::measure::identity(&unit));
+    let rate = drafts.iter_mut().rfind(|rate| rate.tool == tool && identity(&rate.unit) == identity(unit));
     let rate = rate.ok_or("a tier follows a row of the same tool and unit that is no tier")?;
     if per.is_some_and(|per| per != rate.per) || !(charge.is_empty() || charge == rate.charge) {
         return Err("a tier has the `per` and `charge` of its rate".into());

@@ -130,7 +130,8 @@ async fn a_month_that_was_passed_over_gets_its_statement() {
     let passing_over = books.cluster.recorder.record_for(TENANT, move |tx| {
         let event = event.clone();
         Box::pin(async move {
-            let closing = Closing { span, event: event.id, recorded_discounts: 0, total: None };
+            let closing =
+                Closing { span, event: event.id, recorded_discounts: 0, joins_spellings: false, total: None };
             tx.put(TENANT, &(), &Closings(vec![closing])).await?;
             Ok::<_, Error>(((), vec![event]))
         })
@@ -261,4 +262,42 @@ async fn no_setting_and_no_passing_of_time_changes_what_was_charged() {
     books.node.purge(TENANT, &session_exists).await.unwrap();
     let january = books.zone().month("2026-01").unwrap();
     assert_eq!(books.report(january, &["session"]).await.total_micros, 700 * UNIT);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_spellings_of_a_unit_share_a_rate_a_discount_and_a_row() {
+    let mut books = Books::open(NOW).await;
+    for (start, unit) in [("2026-01-01T00:00Z", "Hours"), ("2026-01-15T00:00Z", "hour")] {
+        let mut card = halving(start, 10 * UNIT);
+        card.rates[0].unit = unit.into();
+        card.rates.push(v1::Rate {
+            tool: "*".into(),
+            unit: "hr".into(),
+            price_micros: 1,
+            ..Default::default()
+        });
+        books.add_card(&card).await.unwrap();
+    }
+    for time in ["2026-01-05T00:00Z", "2026-01-20T00:00Z"] {
+        let usage = v1::AccountingEvent { unit: "hr".into(), ..calls(time, 100) };
+        assert_eq!(books.record(&usage).await.unwrap(), 1_000 * UNIT);
+    }
+    assert_eq!(books.bill("2026-01").await, "1500.00");
+    let rows = books.report(books.zone().month("2026-01").unwrap(), &["unit"]).await.rows;
+    assert_eq!(Vec::from_iter(rows.iter().map(|row| (row.unit.as_str(), row.quantity))), [("hour", 200)]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_card_for_a_past_span_interrupts_another_while_the_month_is_open() {
+    let mut books = Books::open(NOW).await;
+    let past = |start, end| v1::RateCard { ends_at_ms: at(end).0, ..halving(start, 2 * UNIT) };
+    books.add_card(&halving("2026-01-01T00:00Z", UNIT)).await.unwrap();
+    books.add_card(&halving("2026-03-01T00:00Z", 3 * UNIT)).await.unwrap();
+    books.add_card(&past("2026-01-15T00:00Z", "2026-01-20T00:00Z")).await.unwrap();
+    for (time, price) in [("2026-01-14T00:00Z", 1), ("2026-01-15T00:00Z", 2), ("2026-01-20T00:00Z", 1)] {
+        assert_eq!(books.record(&calls(time, 1)).await.unwrap(), price * UNIT);
+    }
+    books.bill("2026-01").await;
+    let refusal = books.add_card(&past("2026-01-22T00:00Z", "2026-01-25T00:00Z")).await.unwrap_err();
+    assert!(refusal.message().contains("are closed"), "{refusal}");
 }

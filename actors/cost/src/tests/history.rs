@@ -117,7 +117,8 @@ impl History {
         if let Ok(version) = self.books.add_card(&card).await {
             let is_open = start >= self.model.closed_until();
             assert!(is_open || self.model.card_at(start).is_none(), "a closed month's card is replaced");
-            self.model.cards.push(Card { version, start, end, prices });
+            let interrupts = end.is_some_and(|end| end <= self.books.now());
+            self.model.cards.push(Card { version, start, end, interrupts, prices });
         }
     }
 

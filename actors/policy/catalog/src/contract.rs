@@ -224,6 +224,11 @@ impl Contract {
         self.tags().iter().find_map(cap)
     }
 
+    /// Returns the units that have a cap.
+    pub fn capped_units(&self) -> impl Iterator<Item = &str> {
+        self.tags().iter().filter_map(|tag| tag.strip_prefix(UNITS_TAG)?.split('=').next())
+    }
+
     /// Returns how long a call may take.
     #[must_use]
     pub fn timeout(&self) -> Duration {

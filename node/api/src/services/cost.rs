@@ -21,7 +21,7 @@ use super::{
     Base, enter,
     governed::{content, known},
     limit, parse,
-    warnings::cost::{budget_warnings, card_warnings},
+    warnings::cost::{budget_warnings, card_warnings, checked, correction_warnings, share_warnings},
 };
 
 /// What calls cost, and what they may.
@@ -308,7 +308,11 @@ impl EnterpriseCostManagementService for Cost {
         request: Request<v1::CreateCostCorrectionRequest>,
     ) -> Result<Response<v1::CreateCostCorrectionResponse>, Status> {
         let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
-        Ok(Response::new(Box::pin(self.correct(&granted, &view, asked)).await?))
+        let correction = asked.correction.clone().unwrap_or_default();
+        let answer = Box::pin(self.correct(&granted, &view, asked)).await?;
+        let warnings = correction_warnings(&self.costs, granted.tenant(), &view, &correction, &answer);
+        let warnings = checked(Box::pin(warnings).await);
+        Ok(warning::respond(answer, &warnings))
     }
 
     async fn list_invoices(
@@ -338,7 +342,10 @@ impl EnterpriseCostManagementService for Cost {
             Box::pin(async move { aesp_cost::add_card(tx, tenant, &card, now).await })
         });
         let added = added.await?;
-        let warnings = card_warnings(&self.base, tenant, &view, &added).await;
+        // First, because only some warnings reach the client.
+        let recorded = Box::pin(self.costs.recorded_under(&view.costs, &added, now)).await;
+        let mut warnings = checked(recorded.map(Vec::from_iter));
+        warnings.extend(card_warnings(&self.base, tenant, &view, &added).await);
         Ok(warning::respond(added, &warnings))
     }
 
@@ -382,7 +389,7 @@ impl EnterpriseCostManagementService for Cost {
         &self,
         request: Request<v1::SetCostSettingsRequest>,
     ) -> Result<Response<v1::CostSettings>, Status> {
-        let (granted, asked, _) = self.enter(request, |asked| &asked.tenant_id).await?;
+        let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
         let tenant = granted.tenant();
         let settings = asked.settings.unwrap_or_default();
         let wanted = known(Sort::Budget, "cost-settings", content("CostSettings", &settings)?);
@@ -390,7 +397,9 @@ impl EnterpriseCostManagementService for Cost {
             let settings = settings.clone();
             Box::pin(async move { aesp_cost::set_settings(tx, tenant, &settings).await })
         });
-        Ok(Response::new(set.await?))
+        let set = set.await?;
+        let warnings = checked(Box::pin(share_warnings(&self.costs, tenant, &view, &set)).await);
+        Ok(warning::respond(set, &warnings))
     }
 
     async fn assign_cost_center(

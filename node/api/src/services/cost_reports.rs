@@ -15,7 +15,7 @@ const AT_ONCE: usize = 16;
 const PAGE_ROWS: usize = 20_000;
 
 /// Returns the values of a dimension that a tenant has now, with or without charges.
-fn current(view: &View, dimension: Dimension) -> Vec<String> {
+pub(super) fn current(view: &View, dimension: Dimension) -> Vec<String> {
     let principals = view.identity.principals();
     match dimension {
         Dimension::Principal | Dimension::User => principals.map(|one| one.id.to_string()).collect(),

@@ -30,6 +30,8 @@ pub(super) struct Card {
     pub(super) version: u32,
     pub(super) start: Timestamp,
     pub(super) end: Option<Timestamp>,
+    /// Whether it had ended when it was added.
+    pub(super) interrupts: bool,
     pub(super) prices: BTreeMap<&'static str, Price>,
 }
 
@@ -74,7 +76,12 @@ impl Model {
     }
 
     pub(super) fn card_at(&self, at: Timestamp) -> Option<&Card> {
-        let card = self.cards.iter().filter(|card| card.start <= at).max_by_key(|card| card.start)?;
+        let is_over = |card: &Card| card.interrupts && card.end.is_some_and(|end| end <= at);
+        let card = self
+            .cards
+            .iter()
+            .filter(|card| card.start <= at && !is_over(card))
+            .max_by_key(|card| card.start)?;
         card.end.is_none_or(|end| at < end).then_some(card)
     }
 

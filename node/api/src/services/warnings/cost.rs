@@ -1,15 +1,19 @@
-//! Warns of budgets that limit nothing and of rates that charge nothing.
+//! Warns of budgets that limit nothing, of rates that charge nothing, and of mistyped names in corrections and shares.
 
 use std::collections::BTreeSet;
 
 use aesp_call::View;
+use aesp_cost::{Costs, Dimension, decimal};
 use aesp_policy::{NameKind, Reference};
 use aesp_proto::{
-    TenantId, Timestamp, nearest,
-    v1::{BudgetDefinition, BudgetScope, RateCard},
+    Error, TenantId, Timestamp, nearest,
+    v1::{
+        BudgetDefinition, BudgetScope, CostCorrection, CostSettings, CreateCostCorrectionResponse, RateCard,
+    },
 };
 
 use super::{Base, MAX_MISSING};
+use crate::services::cost_reports::current;
 
 /// How many unpriced tools a warning names.
 const NAMED_UNPRICED: usize = 3;
@@ -55,6 +59,60 @@ pub(in crate::services) async fn card_warnings(
     let mut warnings = base.unknown_names(tenant, "the rate card", &tools).await;
     warnings.extend(aesp_cost::idle_rates(card, &view.catalog).take(MAX_MISSING));
     warnings
+}
+
+/// A change that was made isn't reported as failed for want of its warnings.
+pub(in crate::services) fn checked(warnings: Result<Vec<String>, Error>) -> Vec<String> {
+    warnings.unwrap_or_else(|error| {
+        vec![format!("the change is made, but could not be compared with the charges: {}", error.message())]
+    })
+}
+
+/// Warns of what a booked correction names and nothing has, and says how to reverse it.
+pub(in crate::services) async fn correction_warnings(
+    costs: &Costs,
+    tenant: TenantId,
+    view: &View,
+    correction: &CostCorrection,
+    booked: &CreateCostCorrectionResponse,
+) -> Result<Vec<String>, Error> {
+    let mut warnings = Vec::new();
+    for (dimension, name) in [
+        (Dimension::CostCenter, &correction.cost_center),
+        (Dimension::Project, &correction.project),
+        (Dimension::Tool, &correction.tool),
+    ] {
+        let names = BTreeSet::from([name.trim().to_owned()]);
+        let known = current(view, dimension);
+        warnings.extend(costs.unknown_names(tenant, "the correction", dimension, names, known).await?);
+    }
+    let month = if booked.adjusts.is_empty() { &booked.period } else { &booked.adjusts };
+    warnings.extend(costs.empty_month(&view.costs, month).await?);
+    if !warnings.is_empty() {
+        warnings.push(format!(
+            "the correction is booked for the statement of {}; to reverse it, give the same cost centre, project, tool and principal to: aesp cost adjust {} --month {month} --reason TEXT",
+            booked.period,
+            decimal(-i128::from(booked.cost_micros))
+        ));
+    }
+    Ok(warnings)
+}
+
+/// Warns of unknown cost centres in the rules that differ from those in `view`.
+pub(in crate::services) async fn share_warnings(
+    costs: &Costs,
+    tenant: TenantId,
+    view: &View,
+    settings: &CostSettings,
+) -> Result<Vec<String>, Error> {
+    let before = view.costs.settings().to_wire().shared;
+    let mut names = BTreeSet::new();
+    for rule in settings.shared.iter().filter(|rule| !before.contains(rule)) {
+        names.insert(rule.cost_center.clone());
+        names.extend(rule.weights.keys().cloned());
+    }
+    let known = current(view, Dimension::CostCenter);
+    costs.unknown_names(tenant, "a share", Dimension::CostCenter, names, known).await
 }
 
 fn sole_tool(budget: &BudgetDefinition) -> Option<&str> {
