@@ -11,6 +11,7 @@ mod allow;
 mod blobs;
 mod checksums;
 mod classes;
+mod couples;
 mod credentials;
 mod defaults;
 mod detector;

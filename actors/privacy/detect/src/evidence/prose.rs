@@ -1,7 +1,7 @@
 //! Finds where a value ends that only a label begins: `Patient: Ada Byron came in`.
 
 use super::colours;
-use crate::{keys::Key, plausible, rule::Rule, words::run_start};
+use crate::{couples, keys::Key, plausible, rule::Rule, words::run_start};
 
 /// How much of a text is searched for colours.
 const COLOURED_BYTES: usize = 512;
@@ -52,7 +52,7 @@ fn phrase<'t>(rule: &Rule, text: &'t str) -> &'t str {
         // The last words are the next key.
         value = value.rsplit_once(',').or(value.rsplit_once(' ')).map_or(value, |(value, _)| value);
     }
-    value = if rule.row.name == "PERSON" { plausible::leading_name(value) } else { first_sentence(value) };
+    value = if rule.row.name == "PERSON" { couples::leading(value) } else { first_sentence(value) };
     value.trim_end_matches([' ', ',', '.', ')', '\''])
 }
 

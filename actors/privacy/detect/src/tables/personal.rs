@@ -3,7 +3,7 @@
 
 use super::{CARD, CARD_DETAIL, CONTACT, HEALTH, IDENTIFIER, PERSONAL, words::PERSONS};
 use crate::{
-    checksums, plausible,
+    checksums, couples, plausible,
     rule::{Row, row},
 };
 
@@ -42,14 +42,14 @@ pub(super) static ROWS: &[Row] = &[
     PHONE.shape(r"[2-9]\d{9}|0[1-9]\d{8,9}").check(plausible::phone).context("call|ring|contact").examples(&["Please call «4155550132».", "call 1705314600"]),
     PHONE.shape(r"^[+(]*\d[\d ()./-]{2,24}\d(?: ?(?:x|ext\.? ?)\d{1,6})?").fields("phone|telephone|cellphone|mobilephone|phoneno")
         .examples(&["home_phone: «62889»", "phone: 12"]),
-    PERSON.check(plausible::name).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|nickname|card name")
+    PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|nickname|card name")
         .fields("first name|last name|middle name|given name|family name|full name|surname|forename|maiden name|legal name|real name|preferred name|\
             lname|name on card|additional name|first nm|last nm|file as|gecos|ship name|credit card name|cc name")
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
     // Programs also keep a file's name, a serial number or a driver's under these.
     PERSON.check(plausible::capitalised_name).fields("fname|sn|nickname|driver name|profile name")
         .examples(&["sn: «Byron»", "sn: ABCDEF", "fname='notes'", "fname='Notes.txt'", "driver_name: sqlite"]),
-    PERSON.check(plausible::full_name).fields(PERSONS).examples(&["Patient: «Ada Byron» came in", "To: «Ada Byron» <ada@example.org>", "author: ada", "owner: Example Corp"]),
+    PERSON.check(couples::full_name_or_couple).fields(PERSONS).examples(&["Patient: «Ada Byron» came in", "To: «Ada Byron» <ada@example.org>", "author: ada", "owner: Example Corp"]),
     LOCATION.check(plausible::place).weak_fields("city|town|locality|suburb|line1|line2|line3|line|house number|apartment")
         .fields("street|street address|street name|address line|addr line|address1|address2|address3|addr1|addr2|addr3|po box|post office box|\
             home city|work city|business city|office city|other city|postal city|ship city|bill city|place of birth|birthplace")

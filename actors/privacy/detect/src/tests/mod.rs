@@ -9,6 +9,7 @@ mod files;
 mod formats;
 mod free_text;
 mod headless;
+mod layouts;
 mod lookalikes;
 mod projects;
 mod records;

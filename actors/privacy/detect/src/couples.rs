@@ -1,0 +1,53 @@
+//! Recognises the names of two people in one value: `Ann & Bob Polglase`, `Mr and Mrs J Rosevear`.
+
+use crate::{
+    plausible::{self, leading_name},
+    rule::is_among,
+};
+
+const MAX_BYTES: usize = 128;
+const CONJUNCTIONS: [&str; 7] = [" & ", " and ", " und ", " + ", " / ", "&", "/"];
+/// Words of firms, departments and captions.
+#[rustfmt::skip]
+const NOT_IN_COUPLES: [&str; 22] = [
+    "son", "sons", "söhne", "daughters", "brothers", "bros", "co", "partner", "partners", "associates", "limited", "llp", "kg", "ag",
+    "research", "development", "marketing", "finance", "operations", "terms", "first", "last",
+];
+
+fn is_partner(value: &str) -> bool {
+    value.len() > 1
+        && value.starts_with(char::is_uppercase)
+        && plausible::name(value)
+        && leading_name(value) == value
+        && !value.split([' ', ',', '.']).any(|word| is_among(&NOT_IN_COUPLES, word))
+}
+
+fn is_couple(value: &str) -> bool {
+    value.len() <= MAX_BYTES
+        && partners(value).is_some_and(|(one, other)| is_partner(one) && is_partner(other))
+}
+
+fn partners(value: &str) -> Option<(&str, &str)> {
+    CONJUNCTIONS.iter().find_map(|conjunction| value.split_once(conjunction))
+}
+
+pub(crate) fn name_or_couple(value: &str) -> bool {
+    plausible::name(value) || is_couple(value)
+}
+
+/// For keys such as `owner`, whose value may as well be a role or a firm.
+pub(crate) fn full_name_or_couple(value: &str) -> bool {
+    let has_full_name = |(one, other)| plausible::full_name(one) || plausible::full_name(other);
+    plausible::full_name(value) || (is_couple(value) && partners(value).is_some_and(has_full_name))
+}
+
+/// Returns the name of the person or the couple that a text begins with.
+pub(crate) fn leading(text: &str) -> &str {
+    let first = leading_name(text);
+    let after = &text[first.len()..];
+    let Some(rest) = CONJUNCTIONS.iter().find_map(|conjunction| after.strip_prefix(conjunction)) else {
+        return first;
+    };
+    let both = &text[..text.len() - rest.len() + leading_name(rest).len()];
+    if is_couple(both) { both } else { first }
+}
