@@ -6,6 +6,7 @@ mod certainty;
 pub(crate) mod colours;
 mod doubts;
 mod headless;
+mod listed_lines;
 mod names;
 mod places;
 mod prose;
@@ -17,7 +18,7 @@ use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
 use serde_json::Value;
 
-use self::{doubts::Doubts, scope::Scope, text_records::Patterns};
+use self::{doubts::Doubts, listed_lines::ListedLines, scope::Scope, text_records::Patterns};
 use crate::{
     DataType, Detector, Error, MAX_FINDINGS, Opened, Place,
     error::Budget,
@@ -82,6 +83,7 @@ pub(crate) struct Evidence<'d> {
     signs: Signs,
     patterns: Patterns<'d>,
     doubts: Doubts<'d>,
+    listed: ListedLines,
     /// Grows with each value that is or may be a finding.
     marks: usize,
     scratch: Vec<Hit<'d>>,
@@ -117,6 +119,7 @@ impl<'d> Evidence<'d> {
             evidence.opened = opened.cloned();
             let mut root = evidence.root();
             walk(json, &mut evidence, &mut root)?;
+            evidence.judge_lines()?;
             evidence.finish(&root);
             Ok(evidence)
         };
@@ -161,6 +164,7 @@ impl<'d> Evidence<'d> {
             signs: Signs::default(),
             patterns: Patterns::default(),
             doubts: Doubts::default(),
+            listed: ListedLines::default(),
             marks: 0,
             scratch: Vec::new(),
         }

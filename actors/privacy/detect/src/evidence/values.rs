@@ -61,6 +61,9 @@ impl<'d> Evidence<'d> {
             if classes.may_have_records() {
                 self.read_records(scope, leaf)?;
             }
+            if matches!(scope.declared, Declared::Nothing) {
+                self.note_line(leaf)?;
+            }
         }
         if self.scratch.is_empty() { Ok(()) } else { self.keep_all(leaf) }
     }

@@ -1,0 +1,94 @@
+//! Judges a list of lines as one text. Notebooks keep a cell's source and output that way.
+
+use std::{
+    mem::{swap, take},
+    ops::Range,
+};
+
+use super::Evidence;
+use crate::{
+    Error, MAX_FINDINGS,
+    hit::{Basis, Hit},
+    json::{Leaf, Step, Visitor},
+    labels::Labels,
+    parts::Part,
+};
+
+struct Line {
+    leaf: usize,
+    /// Its place in its list.
+    index: usize,
+    /// In the joined text, without the line break.
+    span: Range<usize>,
+    in_input: Range<usize>,
+}
+
+/// The latest strings of a list, of which all but the last end in a line break.
+#[derive(Default)]
+pub(super) struct ListedLines {
+    text: String,
+    lines: Vec<Line>,
+}
+
+impl Evidence<'_> {
+    /// Notes a string if it is a line in a list.
+    #[inline]
+    pub(super) fn note_line(&mut self, string: &Leaf<'_>) -> Result<(), Error> {
+        let Some(Step::Index(index)) = string.path.map(|path| path.step) else { return Ok(()) };
+        let precedes = |last: &Line| last.leaf + 1 == self.leaves && last.index + 1 == index;
+        let continues = self.listed.text.ends_with('\n') && self.listed.lines.last().is_some_and(precedes);
+        let content = string.text.trim_end_matches(['\n', '\r']);
+        if !(continues || string.text.ends_with('\n')) || content.contains('\n') {
+            return Ok(());
+        }
+        if !continues {
+            self.judge_lines()?;
+        }
+        let start = self.listed.text.len();
+        self.listed.text.push_str(string.text);
+        self.listed.lines.push(Line {
+            leaf: self.leaves,
+            index,
+            span: start..start + content.len(),
+            in_input: string.in_input(0)..string.in_input(content.len()),
+        });
+        Ok(())
+    }
+
+    /// Adds what the noted lines show together. A hit is split at the ends of lines, so that masks keep the list's items.
+    pub(super) fn judge_lines(&mut self) -> Result<(), Error> {
+        let ListedLines { text, lines } = take(&mut self.listed);
+        if lines.len() < 2 {
+            return Ok(());
+        }
+        let mut whole = Self::new(self.detector, None, 0, Labels::default());
+        swap(&mut whole.budget, &mut self.budget);
+        let mut root = whole.root();
+        whole.leaf(&mut root, &Leaf::plain(&text))?;
+        whole.finish(&root);
+        swap(&mut whole.budget, &mut self.budget);
+
+        for (leaf, hit) in &whole.hits {
+            let first = lines.partition_point(|line| line.span.end <= hit.start);
+            let touched = &lines[first..lines.partition_point(|line| line.span.start < hit.end).max(first)];
+            let is_whole = touched.len() == 1;
+            // The line's own scan has found it.
+            if is_whole && hit.basis != Basis::Surroundings {
+                continue;
+            }
+            for line in touched.iter().filter(|line| !line.span.is_empty()) {
+                let piece = hit.start.max(line.span.start)..hit.end.min(line.span.end);
+                let start = piece.start - line.span.start;
+                let end = piece.end - line.span.start;
+                let decoded = whole.decoded(*leaf, piece.clone());
+                if let Some(value) = decoded {
+                    self.decoded.insert([line.leaf, start, end], value.into());
+                }
+                let placed = Hit { start, end, is_certain: hit.is_certain && is_whole, ..*hit };
+                self.keep(line.leaf, placed, decoded.unwrap_or(&text[piece]));
+                self.parts.push(Part::line(line.in_input.clone()));
+            }
+        }
+        if self.hits.len() > MAX_FINDINGS { Err(Error::TooManyFindings) } else { Ok(()) }
+    }
+}
