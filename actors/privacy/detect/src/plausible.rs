@@ -115,6 +115,16 @@ pub(crate) fn date(value: &str) -> bool {
     value.len() <= 40 && value.bytes().filter(u8::is_ascii_digit).count() >= 4 && !value.starts_with("0000")
 }
 
+/// A day, a month or a year.
+pub(crate) fn date_part(value: &str) -> bool {
+    #[rustfmt::skip]
+    const MONTHS: [&str; 12] = [
+        "january", "february", "march", "april", "may", "june", "july", "august", "september", "october", "november", "december",
+    ];
+    let is_month = |month: &&str| month.eq_ignore_ascii_case(value) || month[..3].eq_ignore_ascii_case(value);
+    matches!(value.parse::<u16>(), Ok(1..=99 | 1900..=2099)) || MONTHS.iter().any(is_month)
+}
+
 pub(crate) fn ipv4(value: &str) -> bool {
     value
         .parse::<Ipv4Addr>()

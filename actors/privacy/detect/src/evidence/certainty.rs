@@ -23,6 +23,8 @@ pub(super) fn is_certain(hit: &Hit<'_>, value: &str, form: Form) -> bool {
         _ if hit.basis == Basis::Form => {
             hit.confidence >= WELL_FORMED && (data_type.identifies || data_type.is_secret())
         }
+        // A month's name says nothing elsewhere.
+        _ if data_type.name == "DATE_OF_BIRTH" && !plausible::has_digit(value) => false,
         // A weak key is a guess, unless the value confirms it.
         rule_names::RECORD | rule_names::COLUMN if is_person => plausible::full_name(value),
         rule_names::PARENT if is_person => is_name(value, form),

@@ -13,6 +13,7 @@ use crate::{
     keys::{Key, Role},
     labels::{Headings, Note},
     member_names::Uses,
+    rule::is_among,
     schema::{self, Declared},
 };
 
@@ -125,6 +126,12 @@ struct Sibling {
 
 fn is_secret(key: Key<'_>) -> bool {
     key.rules.first().is_some_and(|rule| rule.data_type.is_secret())
+}
+
+#[inline]
+fn is_part_of_birth_date(outer: Key<'_>, name: &str) -> bool {
+    outer.rules.first().is_some_and(|rule| rule.row.name == "DATE_OF_BIRTH")
+        && is_among(&["day", "month", "year", "dd", "mm", "yyyy"], name)
 }
 
 /// Returns whether a record under this key is one value, as an `address` is and a `customer` is not.
@@ -287,7 +294,11 @@ impl<'d> Evidence<'d> {
             scope.column = if is_own_column { HASHER.hash_one((outer.column, index)) } else { outer.column };
         } else {
             let name = Name::of(self.detector, member.name());
-            scope.key = name.key;
+            scope.key = if is_part_of_birth_date(outer.key, member.name()) {
+                self.detector.keys.read(b"birth_year")
+            } else {
+                name.key
+            };
             scope.uses = name.uses;
             scope.attribute = name.attribute;
             scope.has_plain_name = name.is_plain;

@@ -66,6 +66,10 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["born on «10 December 1815», died 1852-11-27", "Her birthday is «March 3rd, 1990»", "paid on 1990-04-05"]),
     BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|birth dt|dob date|date birth|born|born on")
         .examples(&["dateOfBirth=«19900405»", "dob: unknown"]),
+    BIRTH.check(plausible::date_part)
+        .fields("birth day|birth month|birth year|day of birth|month of birth|year of birth|dob day|dob month|dob year|birth date day|\
+            birth date month|birth date year|birthday day|birthday month|birthday year|geburtsmonat|geburtsjahr")
+        .examples(&["birth_year=«1980»", "birth_month=0"]),
 
     row("CREDIT_CARD", "the number of a payment card", CARD).check(checksums::card)
         .alone(0.9, r"\d{13,19}|\d{4}(?: \d{4}){3}(?: \d{3}\b)?|\d{4}(?:-\d{4}){3}(?:-\d{3})?|\d{4}[ -]\d{6}[ -]\d{4,5}")

@@ -28,3 +28,18 @@ fn a_list_of_lines_is_one_text() {
         mask,
     );
 }
+
+#[test]
+fn the_parts_of_a_birth_date_are_found() {
+    check_marked(
+        &[
+            r#"{"dob":{"day":«0 14»,"month":«0 3»,"year":«0 1980»},"paid":{"day":14,"month":3,"year":1980}}"#,
+            r#"{"birthDate":{"month":"«DATE_OF_BIRTH March»"},"note":"due in March"}"#,
+        ],
+        mask,
+    );
+    check_texts(&[
+        "<dob><day>«DATE_OF_BIRTH 14»</day><month>«DATE_OF_BIRTH 3»</month><year>«DATE_OF_BIRTH 1980»</year></dob>",
+        "id,birth_day,birth_month,birth_year\n7,«DATE_OF_BIRTH 14»,«DATE_OF_BIRTH 3»,«DATE_OF_BIRTH 1980»\n",
+    ]);
+}
