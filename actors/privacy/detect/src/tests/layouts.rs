@@ -43,3 +43,14 @@ fn the_parts_of_a_birth_date_are_found() {
         "id,birth_day,birth_month,birth_year\n7,«DATE_OF_BIRTH 14»,«DATE_OF_BIRTH 3»,«DATE_OF_BIRTH 1980»\n",
     ]);
 }
+
+#[test]
+fn selected_and_derived_rows_have_their_columns() {
+    check_texts(&[
+        "INSERT INTO t (id,first_name,dob) SELECT 3,'«PERSON Moira»','«DATE_OF_BIRTH 1970-01-09»' WHERE NOT EXISTS (SELECT 1 FROM t WHERE id=3);",
+        "insert into t (id, last_name) select 1, '«PERSON Ruthven»' as n from dual union all select 2, '«PERSON Stroud»';",
+        "MERGE INTO t USING (VALUES (1, '«PERSON Ruthven»'), (2, '«PERSON Stroud»')) AS s (id, last_name) ON t.id = s.id;",
+        "WITH a(id, last_name) AS (VALUES (1, '«PERSON Ruthven»')), b (first_name) AS (VALUES ('«PERSON Moira»')) SELECT 1;",
+        "INSERT INTO t (first_name, last_name) SELECT \"Vorname\", upper(\"Zuname\") FROM old WHERE kind IN ('Staff', 'Guest');",
+    ]);
+}

@@ -1,4 +1,4 @@
-//! The rows in SQL: `INSERT`, and the `COPY` blocks of `pg_dump`.
+//! The rows in SQL: `INSERT`, `VALUES` with named columns, and the `COPY` blocks of `pg_dump`.
 
 mod lexer;
 mod statement;
@@ -41,7 +41,11 @@ fn may_have_rows(text: &[u8]) -> bool {
     };
     let has = |word: &[u8]| memchr::memmem::find(text, word).is_some();
     memchr::memchr(b'(', text).is_some()
-        && (memchr::memchr2_iter(b'V', b'v', text).any(is_values) || has(b" stdin") || has(b" STDIN"))
+        && (memchr::memchr2_iter(b'V', b'v', text).any(is_values)
+            || has(b" stdin")
+            || has(b" STDIN")
+            || has(b"SELECT")
+            || has(b"select"))
 }
 
 /// Returns the next word that begins a statement of interest.

@@ -26,6 +26,7 @@ pub(super) enum Verb {
     Create,
     Insert,
     Copy,
+    Values,
 }
 
 impl Verb {
@@ -35,6 +36,8 @@ impl Verb {
             Some(Self::Insert)
         } else if word.eq_ignore_ascii_case("create") {
             Some(Self::Create)
+        } else if word.eq_ignore_ascii_case("values") {
+            Some(Self::Values)
         } else {
             word.eq_ignore_ascii_case("copy").then_some(Self::Copy)
         }
@@ -56,6 +59,7 @@ impl<'t> Statement<'t> {
             Verb::Create => Self::create(lexer),
             Verb::Insert => Self::insert(lexer),
             Verb::Copy => Self::copy(lexer),
+            Verb::Values => Self::derived(lexer),
         }
     }
 
@@ -94,10 +98,49 @@ impl<'t> Statement<'t> {
         if lexer.take_keyword(&["output"]) {
             while qualified_name(lexer).is_some() && lexer.take_sign(b',') {}
         }
+        if lexer.take_keyword(&["select"]) {
+            return Some(Self { table, columns, rows: Some(values::selected_rows(lexer)) });
+        }
         if !lexer.take_keyword(&["values", "value"]) {
             return None;
         }
         Some(Self { table, columns, rows: Some(values::rows(lexer)) })
+    }
+
+    /// Parses `(VALUES …) AS name (columns)` or `name (columns) AS (VALUES …)`, from after the keyword.
+    fn derived(lexer: &mut Lexer<'t>) -> Option<Self> {
+        let before = lexer.text[..lexer.at - "values".len()].trim_ascii_end().strip_suffix('(')?;
+        if !lexer.clone().take_sign(b'(') && !lexer.clone().take_keyword(&["row"]) {
+            return None;
+        }
+        let head = Self::common_table(before, lexer);
+        let rows = Some(values::rows(lexer));
+        if let Some(head) = head {
+            return Some(Self { rows, ..head });
+        }
+        if !lexer.take_sign(b')') {
+            return None;
+        }
+        lexer.take_keyword(&["as"]);
+        let table = qualified_name(lexer)?;
+        let columns = column_list(lexer)?;
+        (!columns.is_empty()).then_some(Self { table, columns, rows })
+    }
+
+    /// Parses the `name (columns) AS` that a text ends with.
+    fn common_table(before: &'t str, lexer: &Lexer<'t>) -> Option<Self> {
+        let before = before.trim_ascii_end();
+        let (head, keyword) = before.split_at_checked(before.len().checked_sub("as".len())?)?;
+        if !keyword.eq_ignore_ascii_case("as") || !head.trim_ascii_end().ends_with(')') {
+            return None;
+        }
+        let open = head.rfind('(')?;
+        let name = head[..open].trim_ascii_end().trim_end_matches(['"', '`', ']']);
+        let table = name.rsplit(|sign: char| !sign.is_alphanumeric() && sign != '_').next()?;
+        let mut list = lexer.clone();
+        list.text = head;
+        list.at = open;
+        Some(Self { table, columns: column_list(&mut list)?, rows: None })
     }
 
     fn copy(lexer: &mut Lexer<'t>) -> Option<Self> {

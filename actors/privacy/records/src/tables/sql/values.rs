@@ -1,4 +1,4 @@
-//! The rows after `VALUES`, and the literals in them.
+//! The rows after `VALUES` and `SELECT`, and the literals in them.
 
 use super::lexer::{Lexer, Token};
 use crate::{
@@ -47,6 +47,74 @@ fn row<'t>(lexer: &mut Lexer<'t>) -> Row<'t> {
         }
     }
     Row { span: start..lexer.at, cells }
+}
+
+/// Takes the items after `SELECT` as a row, and those of each `UNION`.
+pub(super) fn selected_rows<'t>(lexer: &mut Lexer<'t>) -> Vec<Row<'t>> {
+    let mut rows = Vec::new();
+    loop {
+        lexer.take_keyword(&["distinct"]);
+        rows.push(selected_row(lexer));
+        if lexer.take_keyword(&["from", "where"]) {
+            while skip_selected(lexer, 0) || lexer.take_keyword(&["from", "where"]) {}
+        }
+        if !lexer.take_keyword(&["union"]) {
+            return rows;
+        }
+        lexer.take_keyword(&["all"]);
+        if !lexer.take_keyword(&["select"]) {
+            return rows;
+        }
+    }
+}
+
+fn selected_row<'t>(lexer: &mut Lexer<'t>) -> Row<'t> {
+    let start = lexer.at;
+    let nothing = Cell::plain(Slice::new(lexer.text, start..start));
+    let mut cells = Vec::new();
+    loop {
+        let mut depth = 0;
+        let mut ahead = lexer.clone();
+        // Double quotes enclose a column's name.
+        let is_value = |cell: &Cell<'_>| !lexer.text[..cell.content.start].ends_with('"');
+        if let Some(cell) = literal(&mut ahead, &mut depth).filter(is_value) {
+            cells.push(cell);
+            *lexer = ahead;
+        } else {
+            cells.push(nothing);
+            depth = 0;
+        }
+        if !skip_selected(lexer, depth) {
+            return Row { span: start..lexer.at, cells };
+        }
+    }
+}
+
+/// Skips the rest of an item of a `SELECT`, from `depth` inside it. Returns whether another item follows.
+fn skip_selected(lexer: &mut Lexer<'_>, mut depth: usize) -> bool {
+    loop {
+        let word = lexer.peek_word().text;
+        let ends_items =
+            depth == 0 && is_among(&["from", "where", "union", "select", "on", "returning"], word);
+        if ends_items || is_among(&["insert", "create", "values"], word) {
+            return false;
+        }
+        if lexer.text[lexer.at..].starts_with(['"', '`']) {
+            // Without a name in it, the quote ends a program's string.
+            if lexer.name().is_none_or(|name| !name.starts_with(char::is_alphabetic)) {
+                return false;
+            }
+            continue;
+        }
+        match lexer.token() {
+            None | Some(Token::Sign(b';')) => return false,
+            Some(Token::Sign(b',')) if depth == 0 => return true,
+            Some(Token::Sign(b')')) if depth == 0 => return false,
+            Some(Token::Sign(b'(' | b'[')) => depth += 1,
+            Some(Token::Sign(b')' | b']')) => depth = depth.saturating_sub(1),
+            Some(_) => {}
+        }
+    }
 }
 
 /// Takes the literal that an item begins with. Counts the parentheses that it opens on the way.
