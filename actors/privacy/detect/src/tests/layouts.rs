@@ -54,3 +54,24 @@ fn selected_and_derived_rows_have_their_columns() {
         "INSERT INTO t (first_name, last_name) SELECT \"Vorname\", upper(\"Zuname\") FROM old WHERE kind IN ('Staff', 'Guest');",
     ]);
 }
+
+#[test]
+fn an_office_tables_first_row_is_its_header() {
+    for [row, cell, text] in [
+        ["Row", "Cell", "Data"],
+        ["table:table-row", "table:table-cell", "text:p"],
+        ["w:tr", "w:tc", "w:t"],
+        ["row", "entry", "para"],
+    ] {
+        let line = |values: [&str; 2]| {
+            let cells = values.map(|value| format!("<{cell}><{text}>{value}</{text}></{cell}>"));
+            format!("<{row}>{}</{row}>", cells.concat())
+        };
+        let header = line(["Last name", "Date of birth"]);
+        let person = line(["«PERSON Stroud»", "«DATE_OF_BIRTH 1980-02-02»"]);
+        check_texts(&[&format!("<Table>{header}{person}</Table>")]);
+    }
+    check_texts(&[
+        "<Table><Row><Cell>Unit</Cell><Cell>Last name</Cell></Row><Row><Cell ss:Index=\"2\">«PERSON Stroud»</Cell></Row></Table>",
+    ]);
+}

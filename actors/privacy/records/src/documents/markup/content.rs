@@ -59,8 +59,7 @@ pub(super) fn shown_text(tree: &Tree<'_>, index: usize) -> Vec<Piece> {
             }
             _ => {}
         }
-        let is_apart =
-            node.kind.is_cell() || matches!(node.kind, Kind::Term | Kind::Definition | Kind::Control);
+        let is_apart = node.is_cell() || matches!(node.kind, Kind::Term | Kind::Definition | Kind::Control);
         at = if is_apart { node.after } else { at + 1 };
     }
     pieces

@@ -1,4 +1,4 @@
-//! Reads HTML's tables, whether their headings stand above the values or beside them.
+//! Reads the tables of HTML and of office documents, whether their headings stand above the values or beside them.
 
 use std::borrow::Cow;
 
@@ -35,31 +35,50 @@ impl Row {
 }
 
 pub(super) fn read<'t>(writer: &mut Writer<'t, '_>, tree: &Tree<'t>) {
-    if !tree.nodes.iter().any(|node| node.kind == Kind::Row) {
+    if !(0..tree.nodes.len()).any(|index| is_row(tree, index)) {
         return;
     }
     // Any element can hold rows, as the start tag of their table may have been cut off.
     for (index, node) in tree.nodes.iter().enumerate() {
-        if node.kind != Kind::RowGroup {
+        if !node.is_row_group() {
             let rows = rows(tree, index);
             Table { writer: &mut *writer, tree }.read(&rows);
         }
     }
 }
 
+/// Outside HTML, a `<row>` without cells is a record whose children name its fields.
+fn is_row(tree: &Tree<'_>, index: usize) -> bool {
+    let node = &tree.nodes[index];
+    node.kind == Kind::Row
+        || (node.is_named(&["row", "table-row", "tr"])
+            && tree.elements(index).any(|child| tree.nodes[child].is_cell()))
+}
+
+/// Returns how many columns a cell fills.
+fn width(tree: &Tree<'_>, cell: usize) -> usize {
+    let number = |index: usize, name| tree.attribute_text(&tree.nodes[index], name)?.parse::<u16>().ok();
+    let child = |parent, name| tree.elements(parent).find(|child| tree.nodes[*child].is_named(&[name]));
+    let columns = number(cell, "colspan")
+        .or_else(|| number(cell, "number-columns-repeated"))
+        .or_else(|| number(cell, "MergeAcross")?.checked_add(1))
+        .or_else(|| number(child(child(cell, "tcPr")?, "gridSpan")?, "val"));
+    usize::from(columns.unwrap_or(1).max(1))
+}
+
 fn rows(tree: &Tree<'_>, table: usize) -> Vec<Row> {
     let mut rows = Vec::new();
     let mut taken_until = Vec::new();
     let mut add = |index: usize, is_in_head: bool| {
-        if tree.nodes[index].kind == Kind::Row {
+        if is_row(tree, index) {
             let cells = cells(tree, index, rows.len(), is_in_head, &mut taken_until);
             rows.push(Row { index, cells });
         }
     };
     for child in tree.elements(table) {
         let node = &tree.nodes[child];
-        if node.kind == Kind::RowGroup {
-            tree.elements(child).for_each(|row| add(row, node.is_named(&["thead"])));
+        if node.is_row_group() {
+            tree.elements(child).for_each(|row| add(row, node.is_named(&["thead", "table-header-rows"])));
         } else {
             add(child, false);
         }
@@ -77,16 +96,20 @@ fn cells(
 ) -> Vec<Cell> {
     let mut cells = Vec::new();
     let mut column = 0;
-    for index in tree.elements(row).filter(|index| tree.nodes[*index].kind.is_cell()) {
+    for index in tree.elements(row).filter(|index| tree.nodes[*index].is_cell()) {
         let node = &tree.nodes[index];
         let span = |name| tree.attribute_text(node, name).and_then(|count| count.parse::<u16>().ok());
+        // Excel leaves out empty cells, and numbers the next one from 1.
+        if node.kind == Kind::Data {
+            column = column.max(usize::from(span("Index").unwrap_or(0).saturating_sub(1)));
+        }
         while taken_until.get(column).is_some_and(|until| *until > number) {
             column += 1;
         }
         if column >= MAX_COLUMNS {
             break;
         }
-        let end = MAX_COLUMNS.min(column + usize::from(span("colspan").unwrap_or(1).max(1)));
+        let end = MAX_COLUMNS.min(column + width(tree, index));
         taken_until.resize(taken_until.len().max(end), 0);
         taken_until[column..end].fill(number + usize::from(span("rowspan").unwrap_or(1)));
         let is_header = is_in_head || node.kind == Kind::HeaderCell;

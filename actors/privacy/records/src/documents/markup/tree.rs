@@ -40,6 +40,15 @@ impl<'t> Node<'t> {
     pub(super) fn is_named(&self, names: &[&str]) -> bool {
         is_among(names, self.name())
     }
+
+    /// Returns whether it is a table's cell in HTML, Excel's XML, ODF, Word or `DocBook`.
+    pub(super) fn is_cell(&self) -> bool {
+        self.kind.is_cell() || self.is_named(&["cell", "table-cell", "covered-table-cell", "tc", "entry"])
+    }
+
+    pub(super) fn is_row_group(&self) -> bool {
+        self.kind == Kind::RowGroup || self.is_named(&["table-header-rows", "table-rows"])
+    }
 }
 
 pub(super) fn local_name(name: &str) -> &str {
