@@ -75,3 +75,11 @@ fn an_office_tables_first_row_is_its_header() {
         "<Table><Row><Cell>Unit</Cell><Cell>Last name</Cell></Row><Row><Cell ss:Index=\"2\">«PERSON Stroud»</Cell></Row></Table>",
     ]);
 }
+
+#[test]
+fn json_in_a_cell_may_have_escaped_quotes() {
+    check_texts(&[
+        "id,payload\n1,\"{\"\"password\"\": \"\"«PASSWORD a\\\"\"b9!Zq78»\"\"}\"\n",
+        "payload,last_name\n\"{\"\"password\"\": \"\"«PASSWORD a\\\"\"b9!Zq78»\"\", \"\"n\"\": 1}\",«PERSON Stroud»\n",
+    ]);
+}

@@ -144,12 +144,16 @@ impl Dialect {
         let mut at = 0;
         let mut has_stray = false;
         let mut is_in_escaped_quotes = false;
+        let mut has_doubled = false;
         while let Some(distance) = memchr::memchr(self.quote, &bytes[at..]) {
             let quote = at + distance;
             let before = &line.text[at..quote];
             let backslashes = before.len() - before.trim_end_matches('\\').len();
+            // Where quotes are doubled, a backslash before two belongs to the cell's own text, such as JSON.
+            let is_doubled = has_doubled && bytes.get(quote + 1) == Some(&self.quote);
             // A path may end in a backslash.
             if !backslashes.is_multiple_of(2)
+                && !is_doubled
                 && (is_in_escaped_quotes || !self.ends_cell(line.skip(quote + 1)))
             {
                 is_in_escaped_quotes = !is_in_escaped_quotes;
@@ -168,6 +172,7 @@ impl Dialect {
                 return Closer::Never;
             }
             has_stray |= is_lone;
+            has_doubled |= !is_lone;
         }
         if has_stray { Closer::Never } else { Closer::Later }
     }

@@ -47,9 +47,19 @@ fn delimited(bytes: &[u8], at: usize, delimiter: &[u8], escapes: Escapes) -> Quo
         if bytes[end..].starts_with(delimiter) {
             return Quoted { inside: start..end, end: end + delimiter.len(), escapes };
         }
-        end += 1;
+        end += escape_length(&bytes[end..], delimiter).unwrap_or(1);
     }
     Quoted { inside: start..end, end, escapes }
+}
+
+/// Returns the length of the escaped backslash or quote that some bytes begin with.
+fn escape_length(bytes: &[u8], delimiter: &[u8]) -> Option<usize> {
+    let escaped = bytes.strip_prefix(b"\\")?;
+    if escaped.starts_with(b"\\") {
+        Some(2)
+    } else {
+        escaped.starts_with(delimiter).then_some(1 + delimiter.len())
+    }
 }
 
 /// Reads a string whose quotes each follow so many backslashes.
