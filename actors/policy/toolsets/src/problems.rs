@@ -89,11 +89,11 @@ impl Definition {
         let mut names = BTreeSet::<&str>::new();
         let mut tags = BTreeSet::<&str>::new();
         for contract in contracts {
-            let server = aesp_servers::names_in(&contract.tags).next();
-            if self.chooses_named(server, &contract.name, &contract.tags) {
+            let server = aesp_servers::names_in(&contract.compliance_tags).next();
+            if self.chooses_named(server, &contract.name, &contract.compliance_tags) {
                 servers.extend(server);
                 names.insert(contract.name.as_str());
-                tags.extend(contract.tags.iter().map(String::as_str));
+                tags.extend(contract.compliance_tags.iter().map(String::as_str));
             }
         }
         let fields = [
