@@ -147,7 +147,7 @@ impl Kind for Contracts {
         warn_of_shared_uris(tenant, &reader.versions).await?;
         let named = reader.versions.iter().map(|one| v1::EnterpriseToolContract {
             name: one.contract.name().to_owned(),
-            tags: one.contract.tags().to_vec(),
+            compliance_tags: one.contract.tags().to_vec(),
             ..Default::default()
         });
         tenant.contracts_in_files.borrow_mut().extend(named);

@@ -91,7 +91,7 @@ async fn the_same_tool_of_another_server_is_a_warning() {
 fn a_preview_warns_of_exclusions_that_match_nothing_chosen() {
     let contract = |name: &str, tag: &str| v1::EnterpriseToolContract {
         name: name.into(),
-        tags: texts(&[tag]),
+        compliance_tags: texts(&[tag]),
         ..Default::default()
     };
     let contracts = [contract("fs_write", "server:fs"), contract("db_drop", "server:db")];
