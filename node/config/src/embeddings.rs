@@ -32,6 +32,10 @@ pub struct Embeddings {
 }
 
 impl Embeddings {
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
     /// Returns how long a search waits for an answer.
     #[must_use]
     pub fn timeout_ms(&self) -> u32 {
@@ -41,7 +45,7 @@ impl Embeddings {
 
 impl Check<'_> {
     pub(super) fn embeddings(&self, embeddings: &mut Embeddings) -> Result<(), Error> {
-        if *embeddings == Embeddings::default() {
+        if embeddings.is_empty() {
             return Ok(());
         }
         if embeddings.url.as_deref().and_then(aesp_outbound::operator_url).is_none() {

@@ -63,6 +63,7 @@ pub struct Config {
     /// The model that finds names in free text.
     pub privacy: Privacy,
     /// The model with which tool search ranks by meaning.
+    #[serde(skip_serializing_if = "Embeddings::is_empty")]
     pub embeddings: Embeddings,
     /// Intelligence feeds, and places.
     pub threat: Threat,

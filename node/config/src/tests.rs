@@ -26,6 +26,14 @@ fn the_printed_default_is_the_default() {
 }
 
 #[test]
+fn the_table_of_embeddings_can_be_appended_to_a_written_file() {
+    for text in [DEFAULT_FILE.to_owned(), toml::to_string(&Config::default()).unwrap()] {
+        let config: Config = toml::from_str(&format!("{text}\n[embeddings]\nmodel = 'm'\n")).unwrap();
+        assert_eq!(config.embeddings.model.as_deref(), Some("m"));
+    }
+}
+
+#[test]
 fn enumerated_values_are_read_in_any_letter_case() {
     let from_file = load_text("[log]\nformat = \"JSON\"\n", &[]).unwrap();
     assert_eq!(from_file.log.format, LogFormat::Json);
