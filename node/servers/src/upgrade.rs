@@ -16,6 +16,8 @@ use crate::{
 
 /// How long a bridge may take to offer a REST API's new operations.
 const OFFER_TIMEOUT: Duration = Duration::from_secs(60);
+/// How the name of a dry run's refusal begins if a toolset or a policy stands in the upgrade's way.
+const OBSTACLES: [&str; 2] = ["toolset ", "policy on "];
 
 #[derive(Args, Debug)]
 pub(crate) struct Upgrade {
@@ -47,6 +49,10 @@ impl Upgrade {
         let plan = Box::pin(preview(scope, wanted.clone(), revision.as_ref())).await?;
         if self.dry_run {
             return self.finish_dry_run(scope, &plan, revision.is_some());
+        }
+        // A stored revision stops the changed tools, so it must not be followed by a refusal.
+        if revision.is_some() && is_obstructed(&plan) {
+            return Err(obstruction(&plan));
         }
         if !yes && !plan.changes.is_empty() {
             self.ask(plan.changes.len(), revision.is_some())?;
@@ -106,7 +112,9 @@ impl Upgrade {
             return Ok(());
         }
         let digest = &plan.tools_digest;
-        let next = if is_revised {
+        let next = if is_obstructed(plan) {
+            "do what the lines with \"refused\" say, and repeat the dry run".to_owned()
+        } else if is_revised {
             format!("repeat the command with --digest {digest} in place of --dry-run")
         } else {
             scope.command(&format!("aesp server upgrade {} --digest {digest}", self.name))
@@ -198,6 +206,24 @@ async fn warn_of_shared_uris(scope: &Scope<'_>, answer: &v1::UpgradeServerRespon
     if let Some(warning) = shared_uris_warning(&shared) {
         scope.ctx.warnings.show(&warning);
     }
+}
+
+fn is_obstacle(refusal: &v1::ImportRefusal) -> bool {
+    OBSTACLES.iter().any(|start| refusal.name.starts_with(*start))
+}
+
+fn is_obstructed(plan: &v1::UpgradeServerResponse) -> bool {
+    plan.refused.iter().any(is_obstacle)
+}
+
+fn obstruction(plan: &v1::UpgradeServerResponse) -> Failure {
+    let obstacles = plan.refused.iter().filter(|one| is_obstacle(one));
+    let lines: Vec<_> =
+        obstacles.map(|one| printable_line(&format!("{}: {}", one.name, one.reason))).collect();
+    let message = format!("the upgrade would be refused, so nothing was changed:\n  {}", lines.join("\n  "));
+    let next =
+        "follow what each line says, and repeat the command; to edit the new contracts first, add --drafts";
+    Failure::local(message, next)
 }
 
 fn fail_for(refused: &[v1::ImportRefusal]) -> Result<(), Failure> {

@@ -5,7 +5,7 @@ mod hidden;
 
 use std::collections::BTreeSet;
 
-use aesp_catalog::Visible;
+use aesp_catalog::{Contract, Visible};
 use aesp_governance::TenantView;
 use aesp_policy::{Reference, Snapshot, StoredPolicy, Tool};
 use aesp_proto::{Error, ErrorCode, PrincipalId, TenantId, Timestamp, TokenId};
@@ -151,11 +151,17 @@ impl Analyser {
             Ok(_) | Err(aesp_catalog::Error::NotFound) => return Ok(()),
             Err(error) => return Err(error.into()),
         };
+        self.check_contract(owner, &contract).await
+    }
+
+    /// As [`check_activation`](Self::check_activation), for a version that need not be stored.
+    pub async fn check_contract(&self, owner: TenantId, contract: &Contract) -> Result<(), Error> {
+        let Some(own) = self.views.get(owner).await? else { return Ok(()) };
         let mut faults = Vec::new();
         for &tenant in contract.offered_to().union(&BTreeSet::from([owner])) {
             let Some(view) = self.views.get(tenant).await? else { continue };
             let tool = aesp_policy::OwnedResource::Tool(contract.tool(tenant));
-            for hidden in hidden::of(&view.policy, &tool.as_resource(), &contract, &own) {
+            for hidden in hidden::of(&view.policy, &tool.as_resource(), contract, &own) {
                 let mut policy = hidden.policy.clone();
                 if faults.len() < NAMED {
                     policy = name_of(self, tenant, &hidden).await?;

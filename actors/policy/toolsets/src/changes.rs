@@ -2,7 +2,6 @@
 
 use std::borrow::Cow;
 
-use aesp_catalog::Snapshot;
 use aesp_proto::{Error, ErrorCode, TenantId, Timestamp, nearest, v1};
 use aesp_storage::Transaction;
 
@@ -107,7 +106,8 @@ impl Change {
             Problem::Unmatched { .. } => !self.allows_unmatched,
         };
         let obstacle = problems.difference(&known).find(is_obstacle);
-        obstacle.map_or(Ok(()), |problem| Err(refusal(problem, catalog)))
+        let offer = Offer::new(Cow::Borrowed(&self.definition), catalog, servers);
+        obstacle.map_or(Ok(()), |problem| Err(refusal(problem, &offer)))
     }
 
     /// A server's clients must not get other tools by accident.
@@ -227,13 +227,13 @@ fn summary(definition: &Definition) -> Fields {
     given.map(|(name, list)| (name.to_owned(), list.join(", "))).collect()
 }
 
-fn refusal(problem: &Problem, catalog: &Snapshot) -> Error {
+fn refusal(problem: &Problem, offer: &Offer<'_>) -> Error {
     let remedy = match problem {
         Problem::Clash { contract, .. } => {
             format!("give one of them another name (--rename {contract}=NAME), or exclude one")
         }
         Problem::Unmatched { field, entry } => {
-            let hint = similar(field, entry, catalog).map(|name| format!("did you mean {name}? "));
+            let hint = similar(field, entry, offer).map(|name| format!("did you mean {name}? "));
             format!(
                 "{}correct it, or keep it for later contracts with --allow-unmatched",
                 hint.unwrap_or_default()
@@ -244,8 +244,12 @@ fn refusal(problem: &Problem, catalog: &Snapshot) -> Error {
 }
 
 /// Returns what an entry was probably meant to be. People often write a tool's name without its server's prefix.
-fn similar<'a>(field: &str, entry: &str, catalog: &'a Snapshot) -> Option<&'a str> {
-    let contracts = catalog.defaults().map(|one| one.contract());
+fn similar<'a>(field: &str, entry: &str, offer: &Offer<'a>) -> Option<&'a str> {
+    let catalog = offer.catalog;
+    // The other fields apply only to what these choose.
+    let is_choice = matches!(field, "servers" | "tags" | "tools");
+    let contracts =
+        catalog.defaults().filter(|one| is_choice || offer.includes(one)).map(|one| one.contract());
     let known: Vec<&str> = match field {
         "servers" => catalog.server_names().collect(),
         "tags" | "exclude_tags" => contracts.flat_map(|one| one.tags()).map(String::as_str).collect(),

@@ -1,6 +1,9 @@
 //! Finds the tools that an upgrade gives new names, and the toolsets that would gain them. An exclusion holds a name, so it doesn't follow
 //! its tool.
 
+mod losses;
+mod stale;
+
 use std::collections::{BTreeSet, HashMap};
 
 use aesp_catalog::{Compiled, Contract, Plan};
@@ -9,10 +12,13 @@ use aesp_policy::{NameKind, Reference};
 use aesp_proto::{Error, ErrorCode, v1};
 use serde_json::Value;
 
-use crate::{Definition, Present, Toolset, offer::server_of};
+pub use self::losses::Loss;
+use crate::{Definition, Present, Toolset, offer::server_of, selection::Selection};
 
 /// The most text in a refusal's remedy, which travels in a header.
 const MAX_REMEDY_BYTES: usize = 1_000;
+/// The most text in a warning. The header cuts a longer one, and with it the command at its end.
+const MAX_WARNING_BYTES: usize = 350;
 /// How many toolsets a refusal's message names.
 const NAMED: usize = 10;
 
@@ -23,7 +29,9 @@ pub struct Renames<'a> {
     server: &'a str,
     prefix: String,
     added: Vec<&'a Contract>,
-    /// The server no longer lists the earlier name.
+    /// The contracts in service that the upgrade retires.
+    removed: Vec<&'a Compiled>,
+    /// The server no longer lists the earlier name, or has given it to another HTTP request.
     moved: Vec<Rename<'a>>,
     /// The earlier name is another server's, as when a server is added again under a new name.
     copied: Vec<Rename<'a>>,
@@ -50,12 +58,26 @@ impl<'a> Renames<'a> {
         let prefix = present.servers.get(server).map(|server| server.prefix()).unwrap_or_default();
         let additions = plan.steps.iter().filter(|step| step.from.is_none());
         let added = additions.filter_map(|step| step.target.as_ref()).map(|to| &to.contract).collect();
-        let mut renames = Self { present, server, prefix, added, moved: Vec::new(), copied: Vec::new() };
+        let retirements = plan.steps.iter().filter(|step| step.target.is_none());
+        let removed =
+            retirements.filter_map(|step| present.catalog.find(&step.name, None)).map(|old| &**old).collect();
+        let mut renames =
+            Self { present, server, prefix, added, removed, moved: Vec::new(), copied: Vec::new() };
         let mut by_mark = HashMap::<String, Vec<&Contract>>::new();
         for &new in &renames.added {
             for mark in marks(new) {
                 by_mark.entry(mark).or_default().push(new);
             }
+        }
+        let rerouted = rerouted(present, plan);
+        for one in &rerouted {
+            if let Some(request) = request_of(one.new) {
+                by_mark.entry(request).or_default().push(one.new);
+            }
+        }
+        for one in &rerouted {
+            let same = request_of(one.old.contract()).and_then(|request| by_mark.get(&request));
+            renames.moved.extend(same.into_iter().flatten().map(|&new| Rename { old: one.old, new }));
         }
         let removals = plan.steps.iter().chain(&plan.unseen).filter(|step| step.target.is_none());
         for old in removals.filter_map(|step| present.catalog.find(&step.name, None)) {
@@ -87,7 +109,9 @@ impl<'a> Renames<'a> {
     fn widening(&self, toolset: &Toolset) -> Option<Widening> {
         let definition = &toolset.definition;
         let opened = self.moved.iter().filter(|rename| self.opens(definition, rename));
-        let mut exclude: BTreeSet<String> = opened.map(|rename| self.exclusion(definition, rename)).collect();
+        let mut exclude: BTreeSet<String> =
+            opened.map(|rename| self.entry(&definition.exclude, rename)).collect();
+        exclude.extend(self.returning(definition));
         if exclude.is_empty() {
             return None;
         }
@@ -100,6 +124,7 @@ impl<'a> Renames<'a> {
     pub fn toolset_warnings(&self) -> Vec<String> {
         let mut warnings = Vec::new();
         for Toolset { name, definition, .. } in self.present.toolsets.stored() {
+            warnings.extend(self.stale_warning(name, definition));
             let mut gained = self.gained(definition);
             let Some((old, new)) = gained.pop() else { continue };
             let more =
@@ -115,22 +140,11 @@ impl<'a> Renames<'a> {
     fn gained<'s>(&'s self, definition: &'s Definition) -> Vec<(&'s str, &'s str)> {
         let copied = self.copied.iter().filter(|rename| self.opens(definition, rename));
         let newly_chosen = self.moved.iter().filter(|Rename { old, new }| {
-            !definition.chooses(server_of(old), old.contract())
-                && !definition.tools.names.contains(new.name())
-                && self.admits(definition, new)
+            let is_awaited = definition.tools.names.contains(new.name())
+                && self.present.catalog.find(new.name(), None).is_none();
+            !definition.chooses(server_of(old), old.contract()) && !is_awaited && self.admits(definition, new)
         });
-        let mut gained: Vec<_> =
-            copied.chain(newly_chosen).map(|one| (one.old.contract().name(), one.new.name())).collect();
-        // A server that was removed before it is added again has left only its names.
-        for old in &definition.exclude.names {
-            if self.present.catalog.find(old, None).is_none()
-                && let Some(new) = self.namesake(old)
-                && self.admits(definition, new)
-            {
-                gained.push((old.as_str(), new.name()));
-            }
-        }
-        gained
+        copied.chain(newly_chosen).map(|one| (one.old.contract().name(), one.new.name())).collect()
     }
 
     /// Returns the warning for a policy whose references cover a tool's earlier name and not its new one.
@@ -164,11 +178,11 @@ impl<'a> Renames<'a> {
         alike.max_by_key(|new| new.name().len())
     }
 
-    /// Returns the entry that excludes a renamed tool. A pattern stays a pattern if only the prefix has changed.
-    fn exclusion(&self, definition: &Definition, rename: &Rename<'_>) -> String {
+    /// Returns the entry that keeps a renamed tool in a selection. A pattern stays a pattern if only the prefix has changed.
+    fn entry(&self, selection: &Selection, rename: &Rename<'_>) -> String {
         let old_name = rename.old.contract().name();
         let old_prefix = old_name.strip_suffix(self.own_name(rename.new));
-        let patterns = definition.exclude.prefixes.iter().filter(|one| old_name.starts_with(one.as_str()));
+        let patterns = selection.prefixes.iter().filter(|one| old_name.starts_with(one.as_str()));
         let mut rests = patterns.filter_map(|pattern| pattern.strip_prefix(old_prefix?));
         match rests.find(|rest| !rest.is_empty()) {
             Some(rest) if !self.prefix.is_empty() => format!("{}{rest}*", self.prefix),
@@ -210,18 +224,38 @@ impl Widening {
         if commands.len() > MAX_REMEDY_BYTES {
             "--dry-run shows the commands".clone_into(&mut commands);
         }
-        let remedy = format!("exclude the new names too, and repeat the upgrade: {commands}");
+        let remedy = format!("exclude the new names too, and then run aesp server upgrade: {commands}");
         Err(Error::new(ErrorCode::StateConflict, message).remedy(remedy))
     }
+}
+
+/// Returns the tools that keep their names and get other HTTP requests, each with its next version.
+fn rerouted<'a>(present: &'a Present, plan: &'a Plan) -> Vec<Rename<'a>> {
+    let mut found = Vec::new();
+    for step in plan.steps.iter().filter(|step| step.from.is_some()) {
+        if let Some(target) = &step.target
+            && let Some(old) = present.catalog.find(&step.name, None)
+            && request_of(old.contract()) != request_of(&target.contract)
+        {
+            found.push(Rename { old, new: &target.contract });
+        }
+    }
+    found
+}
+
+/// Returns the method and path of a REST API's tool, as a mark.
+fn request_of(contract: &Contract) -> Option<String> {
+    let entry = serde_json::from_str::<Value>(&contract.traits()?.mcp_json).ok()?;
+    let request = entry.get(HTTP_REQUEST)?;
+    Some(format!("request {} {}", request["method"], request["path"]))
 }
 
 /// Returns what identifies a tool under any name, the surest first: its fingerprints, its HTTP request, and what it says of itself.
 fn marks(contract: &Contract) -> Vec<String> {
     let mut marks: Vec<String> =
         contract.source().into_iter().chain(contract.shape()).map(str::to_owned).collect();
-    let entry = contract.traits().and_then(|traits| serde_json::from_str::<Value>(&traits.mcp_json).ok());
-    if let Some(request) = entry.as_ref().and_then(|entry| entry.get(HTTP_REQUEST)) {
-        marks.push(format!("request {} {}", request["method"], request["path"]));
+    if let Some(request) = request_of(contract) {
+        marks.push(request);
     } else if !contract.description().is_empty() {
         marks.push(format!("text {} {}", contract.parameters(), contract.description()));
     }

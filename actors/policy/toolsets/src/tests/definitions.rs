@@ -47,6 +47,7 @@ fn the_digest_is_of_the_meaning_and_never_changes() {
 async fn an_entry_without_effect_is_refused_when_it_is_new_and_reported_later() {
     let mut world = World::new().await;
     world.import("wiki", &listing(&["search", "purge"])).await;
+    world.import("blog", &listing(&["purge"])).await;
     let excluding = |name: &str| v1::ToolsetDefinition { exclude: texts(&[name]), ..of_servers(&["wiki"]) };
     let refusal = world.put("docs", excluding("purge"), false).await.unwrap_err();
     assert!(refusal.remediation().unwrap().contains("did you mean wiki_purge?"), "{refusal:?}");

@@ -100,3 +100,61 @@ fn a_preview_warns_of_exclusions_that_match_nothing_chosen() {
     assert_eq!(warnings("fs_wirte*"), [r#""fs_wirte*" in exclude matches nothing that the toolset chooses"#]);
     assert_eq!(warnings("db_drop").len(), 1);
 }
+
+#[tokio::test]
+async fn an_exclusion_that_matches_nothing_is_noticed_when_a_server_returns() {
+    let mut world = World::new().await;
+    let all = v1::ToolsetDefinition { tools: texts(&["*"]), ..Default::default() };
+    let by_name = v1::ToolsetDefinition { exclude: texts(&["old_write"]), ..all.clone() };
+    let by_tag = v1::ToolsetDefinition { exclude_tags: texts(&["server:old"]), ..all };
+    world.put("named", by_name, true).await.unwrap();
+    world.put("tagged", by_tag, true).await.unwrap();
+    let plan = plan(&[], "", &listing(&["read", "write"]));
+    let present = world.present().await;
+    let renames = Renames::find(&present, "fs", &plan);
+    assert!(renames.widenings().is_empty());
+    let warnings = renames.toolset_warnings().join("\n");
+    assert!(warnings.contains("update named --exclude old_write,write "), "{warnings}");
+    assert!(warnings.contains("update tagged --exclude-tag server:fs,server:old "), "{warnings}");
+
+    world.put("ro", without(&["old_write"]), true).await.unwrap();
+    assert_eq!(Renames::find(&world.present().await, "fs", &plan).widenings().len(), 1);
+    world.put("ro", without(&["old_write", "write"]), true).await.unwrap();
+    assert!(Renames::find(&world.present().await, "fs", &plan).widenings().is_empty());
+}
+
+#[tokio::test]
+async fn a_toolset_that_loses_a_tool_or_a_name_gets_its_repair() {
+    let mut world = World::new().await;
+    let list = listing(&["read", "write"]);
+    world.import("fs", &list).await;
+    let names = [("fs_read".into(), "cat".into())].into();
+    let definition = v1::ToolsetDefinition { tools: texts(&["fs_read"]), names, ..Default::default() };
+    world.put("one", definition, false).await.unwrap();
+    world.put("all", without(&[]), false).await.unwrap();
+    let mut plan = plan(&["fs_read", "fs_write"], "g_", &list);
+    let losses = Renames::find(&world.present().await, "fs", &plan).losses();
+    assert_eq!(losses.len(), 1);
+    let warning = losses[0].report(&mut plan);
+    assert!(warning.contains("aesp toolset update one --tool g_read --rename g_read=cat "), "{warning}");
+}
+
+#[tokio::test]
+async fn an_operation_is_followed_when_another_takes_its_name() {
+    let operation = |name: &str, path: &str| {
+        let request = json!({ "method": "GET", "path": path });
+        json!({ "name": name, "inputSchema": { "type": "object" }, "aesp/http": request })
+    };
+    let mut world = World::new().await;
+    world.import("fs", &json!({ "tools": [operation("get_1", "/pay")] })).await;
+    world.put("ro", without(&["fs_get_1"]), false).await.unwrap();
+    let present = world.present().await;
+    let list = json!({ "tools": [operation("get_1", "/news"), operation("get_2", "/pay")] });
+    let mut plan = plan(&[], "fs_", &list);
+    let changed = plan.steps.iter_mut().find(|step| step.name == "fs_get_1").unwrap();
+    changed.from = Some("1.0.0".parse().unwrap());
+    let renames = Renames::find(&present, "fs", &plan);
+    assert!(renames.widenings()[0].to_wire().reason.contains("'fs_get_1,fs_get_2'"));
+    let references = BTreeSet::from([Reference::new(NameKind::Tool, "fs_get_1")]);
+    assert!(renames.policy_warning("no-pay", &references).unwrap().contains("new name fs_get_2"));
+}

@@ -3,7 +3,10 @@
 use aesp_analysis::Review;
 use aesp_catalog::Plan;
 use aesp_governance::TenantView;
-use aesp_proto::{Error, TenantId, v1::UpgradeServerRequest};
+use aesp_proto::{
+    Error, ErrorCode, TenantId,
+    v1::{ImportRefusal, UpgradeServerRequest},
+};
 use aesp_toolsets::{Present, Renames, Widening};
 
 use super::Catalog;
@@ -20,8 +23,12 @@ impl Catalog {
         asked: &UpgradeServerRequest,
         mut plan: Plan,
     ) -> Result<(Plan, Vec<String>), Error> {
-        if !plan.steps.iter().any(|step| step.from.is_none() && step.target.is_some()) {
+        if plan.steps.is_empty() {
             return Ok((plan, Vec::new()));
+        }
+        if asked.dry_run && !asked.drafts_only {
+            let conflicts = self.policy_conflicts(tenant, &plan).await?;
+            plan.refused.extend(conflicts);
         }
         let view = self.base.views.get(tenant).await?;
         let present = Present::from(&*view);
@@ -45,10 +52,31 @@ impl Catalog {
                 }
             }
             warnings.extend(renames.toolset_warnings());
+            let losses = renames.losses();
+            warnings.extend(losses.iter().map(|loss| loss.report(&mut plan)));
             plan.refused.extend(widenings.iter().map(Widening::to_wire));
             let verdict = if is_dry_run { Ok(()) } else { Widening::check_none(&widenings) };
             Ok(verdict.map(|()| (plan, warnings)))
         });
         checked.await?
+    }
+
+    /// Returns the changed tools whose activation would be refused, because a policy reads an argument that they no longer show.
+    async fn policy_conflicts(&self, tenant: TenantId, plan: &Plan) -> Result<Vec<ImportRefusal>, Error> {
+        let mut conflicts = Vec::new();
+        for step in &plan.steps {
+            let Some(target) = &step.target else { continue };
+            if step.from.is_none() {
+                continue;
+            }
+            let checked = Box::pin(self.analyser.check_contract(tenant, &target.contract)).await;
+            let Err(error) = checked else { continue };
+            if error.code() != ErrorCode::StateConflict {
+                return Err(error);
+            }
+            let reason = format!("{}; {}", error.message(), error.remediation().unwrap_or_default());
+            conflicts.push(ImportRefusal { name: format!("policy on {}", step.name), reason });
+        }
+        Ok(conflicts)
     }
 }
