@@ -199,8 +199,9 @@ impl Kind for Contracts {
             && let Some(server) = aesp_servers::names_in(wanted.contract.tags()).next()
         {
             let next = format!(
-                "remove the files of the server's retired contracts and apply again; store any secrets with aesp server set; \
-                 make new versions with aesp server upgrade {server} -t {}; then export again",
+                "if an upgrade has replaced it, delete its file with aesp export --prune. If the server was removed: \
+                 remove the files of the server's retired contracts and apply again; store any secrets with aesp server set; \
+                 make new versions with aesp server upgrade {server} -t {}; then run aesp export --prune",
                 tenant.id
             );
             return Err(Failure::usage(
@@ -210,7 +211,10 @@ impl Kind for Contracts {
         }
         let message = match held.map(|held| held.status) {
             None | Some(ContractStatus::Draft) => return Ok(()),
-            Some(ContractStatus::Retired) => "this version is retired",
+            Some(ContractStatus::Retired) => {
+                let next = "give the file a new contract_version, or delete it with aesp export --prune";
+                return Err(Failure::usage("this version is retired", next));
+            }
             Some(_) => "the file differs from the active version, which can't change",
         };
         Err(Failure::usage(message, "give the file a new contract_version"))
