@@ -72,7 +72,7 @@ impl OpenapiOptions {
     pub(crate) async fn document(&self, remote: &v1::RemoteServer) -> Result<Option<Document>, Failure> {
         match (&self.openapi, self.choice()) {
             (Some(place), choice) => {
-                Ok(Some(Document::read(place, choice.unwrap_or_default(), remote).await?))
+                Ok(Some(Document::read(place, choice.unwrap_or_default(), None, remote).await?))
             }
             (None, None) => Ok(None),
             (None, Some(_)) => Err(Failure::usage(
@@ -94,12 +94,12 @@ impl OpenapiOptions {
             return Err(Failure::usage(format!("{name} is no REST API"), next));
         };
         let follows_document = held.follows_document;
-        let choice = v1::ServerOpenapi { follows_document, ..self.choice().unwrap_or(held) };
+        let choice = v1::ServerOpenapi { follows_document, ..self.choice().unwrap_or_else(|| held.clone()) };
         let remote = definition.remote.get_or_insert_default();
         let mut document = Vec::new();
         let mut new = None;
         if let Some(place) = &self.openapi {
-            let read = Document::read(place, choice.clone(), remote).await?;
+            let read = Document::read(place, choice.clone(), Some(&held), remote).await?;
             // A document that names no base URL doesn't move the server.
             if follows_document
                 && !read.operations.base_urls().is_empty()
@@ -126,10 +126,11 @@ impl Document {
     async fn read(
         place: &str,
         choice: v1::ServerOpenapi,
+        stored: Option<&v1::ServerOpenapi>,
         remote: &v1::RemoteServer,
     ) -> Result<Self, Failure> {
         let source = Box::pin(Source::read(place, remote)).await?;
-        let operations = Operations::draft(&source.text, &choice, &Operations::default())?;
+        let operations = Operations::draft(&source.text, &choice, stored, &Operations::default())?;
         Ok(Self { source, choice, operations })
     }
 

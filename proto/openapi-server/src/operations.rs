@@ -15,6 +15,8 @@ const MAX_BYTES: usize = 32 << 20;
 const MAX_PACKED_BYTES: usize = 2 << 20;
 const CHOOSE_FEWER: &str =
     "choose fewer with --tag, --path or --operation, and add the others as a second server";
+const CHOOSE_AGAIN: &str = "replace the whole choice: give aesp server upgrade --tag, --path, --method or --operation \
+                            (--operation '*' chooses all), or change openapi in servers.toml";
 
 /// What the Host stores of a document, and sends to bridges.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -24,19 +26,28 @@ pub struct Operations {
 }
 
 impl Operations {
-    /// Reads the chosen operations. Those that are among the `earlier` ones keep their names. Not for an async thread.
+    /// Reads the chosen operations. Those that are among the `earlier` ones keep their names. `stored` is the choice that the server has:
+    /// its exclusions may match nothing any more. Not for an async thread.
     ///
     /// # Errors
     /// `INVALID_REQUEST` if the text is no OpenAPI document, or an entry of the choice matches nothing.
-    pub fn draft(document: &str, choice: &v1::ServerOpenapi, earlier: &Self) -> Result<Self, Error> {
-        let selection = Selection {
-            tags: choice.tags.clone(),
-            methods: choice.methods.clone(),
-            paths: choice.paths.clone(),
-            ids: choice.operations.clone(),
-        };
-        let drafted = Document::parse(document.as_bytes()).and_then(|document| document.draft(&selection));
-        let mut draft = drafted.map_err(|error| Error::invalid(error.to_string()))?;
+    pub fn draft(
+        document: &str,
+        choice: &v1::ServerOpenapi,
+        stored: Option<&v1::ServerOpenapi>,
+        earlier: &Self,
+    ) -> Result<Self, Error> {
+        let selection = selection_of(choice);
+        let stored = stored.map(selection_of).unwrap_or_default();
+        let drafted =
+            Document::parse(document.as_bytes()).and_then(|document| document.redraft(&selection, &stored));
+        let mut draft = drafted.map_err(|error| match error {
+            aesp_openapi::Error::Selection(cause) if selection == stored => Error::invalid(format!(
+                "the server's stored choice of operations doesn't fit the document: {cause}"
+            ))
+            .remedy(CHOOSE_AGAIN),
+            other => Error::invalid(other.to_string()),
+        })?;
         draft.keep_names(&earlier.operations);
         Ok(Self { operations: draft.operations, skipped: draft.skipped })
     }
@@ -92,6 +103,15 @@ impl Operations {
         };
         let json = decompress(packed, MAX_BYTES).map_err(|error| unreadable(error.to_string()))?;
         serde_json::from_slice(&json).map_err(|error| unreadable(error.to_string()))
+    }
+}
+
+fn selection_of(choice: &v1::ServerOpenapi) -> Selection {
+    Selection {
+        tags: choice.tags.clone(),
+        methods: choice.methods.clone(),
+        paths: choice.paths.clone(),
+        ids: choice.operations.clone(),
     }
 }
 

@@ -33,7 +33,7 @@ fn definition(url: &str) -> v1::ServerDefinition {
 fn operations(document: &Value, ids: &[&str]) -> Operations {
     let choice =
         v1::ServerOpenapi { operations: ids.iter().map(|&id| id.into()).collect(), ..Default::default() };
-    let drafted = Operations::draft(&document.to_string(), &choice, &Operations::default()).unwrap();
+    let drafted = Operations::draft(&document.to_string(), &choice, None, &Operations::default()).unwrap();
     Operations::unpack(&drafted.pack().unwrap()).unwrap()
 }
 
@@ -134,4 +134,15 @@ fn a_secret_that_fits_no_scheme_and_another_base_path_are_noticed() {
     assert_eq!(wanted("X-Token").as_deref(), Some("a key in the query parameter \"api_key\""));
     assert_eq!(operations.other_base_path("https://staging.example").as_deref(), Some("/v1"));
     assert_eq!(operations.other_base_path("https://staging.example/v1/"), None);
+}
+
+#[test]
+fn a_stored_exclusion_may_match_nothing_and_another_stored_entry_is_named_as_stored() {
+    let upgraded = |tag: &str| {
+        let choice = v1::ServerOpenapi { tags: vec![tag.into()], ..Default::default() };
+        Operations::draft(&document().to_string(), &choice, Some(&choice), &Operations::default())
+    };
+    assert_eq!(upgraded("!legacy").unwrap().operations.len(), 3);
+    let error = upgraded("legacy").unwrap_err().to_string();
+    assert!(error.contains("stored choice") && error.contains("legacy"), "{error}");
 }

@@ -76,6 +76,14 @@ impl Document {
     /// [`Error::Selection`] if an entry of the selection matches no operation, or all together choose none.
     /// [`Error::Document`] if the operations together exceed a limit.
     pub fn draft(&self, selection: &Selection) -> Result<Draft, Error> {
+        self.redraft(selection, &Selection::default())
+    }
+
+    /// As [`draft`](Self::draft), but the exclusions of an `earlier` selection may match nothing: their operations can be gone.
+    ///
+    /// # Errors
+    /// As for [`draft`](Self::draft).
+    pub fn redraft(&self, selection: &Selection, earlier: &Selection) -> Result<Draft, Error> {
         let references = References::new(&self.root);
         let entries = read::entries(&self.root, &references).map_err(Error::Document)?;
         let reader = Reader::new(&self.root, self.dialect, &self.base_urls, &references);
@@ -85,7 +93,7 @@ impl Document {
         let mut names = HashSet::new();
         let mut bytes = 0;
         let mut work = 0;
-        for entry in selection.choose(&entries).map_err(Error::Selection)? {
+        for entry in selection.choose(&entries, earlier).map_err(Error::Selection)? {
             let mut budget = Budget::default();
             let outcome = if names.insert(&entry.name) {
                 reader.read(entry, &mut budget)

@@ -30,7 +30,11 @@ enum Property {
 
 impl Selection {
     /// Returns the chosen entries. What can't be read is chosen unless its path or method is not, so that the user hears of it.
-    pub(crate) fn choose<'e, 'd>(&self, entries: &'e [Entry<'d>]) -> Result<Vec<&'e Entry<'d>>, String> {
+    pub(crate) fn choose<'e, 'd>(
+        &self,
+        entries: &'e [Entry<'d>],
+        earlier: &Self,
+    ) -> Result<Vec<&'e Entry<'d>>, String> {
         let mut chosen: Vec<_> = entries.iter().collect();
         for property in [Property::Tag, Property::Method, Property::Path, Property::Id] {
             let mut included = Vec::new();
@@ -38,8 +42,9 @@ impl Selection {
             for written in self.globs(property) {
                 let negated = written.strip_prefix('!');
                 let glob = negated.unwrap_or(written).to_lowercase();
-                // A misspelt exclusion would offer what it was meant to hide.
-                if !entries.iter().any(|entry| property.matches(entry, &glob)) {
+                // A misspelt exclusion would offer what it was meant to hide. An earlier one has matched, so it isn't misspelt.
+                let is_proven = negated.is_some() && earlier.globs(property).contains(written);
+                if !is_proven && !entries.iter().any(|entry| property.matches(entry, &glob)) {
                     return Err(format!("no operation has the {} {written:?}", property.name()));
                 }
                 if negated.is_some() { &mut excluded } else { &mut included }.push(glob);

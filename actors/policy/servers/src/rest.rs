@@ -97,7 +97,7 @@ impl Change {
         if let Some(text) = text {
             choice.document_digest = document_digest(&text);
             let access = Access::new(definition, self.secrets.values.keys());
-            let rows = draft(&text, &choice, &access, stored)?;
+            let rows = draft(&text, &choice, held, &access, stored)?;
             let is_same =
                 is_stored(&choice) && stored.is_some_and(|stored| stored.rows.operations == rows.operations);
             self.rest = (!is_same).then(|| Arc::new(rows));
@@ -110,12 +110,13 @@ impl Change {
 fn draft(
     text: &str,
     choice: &v1::ServerOpenapi,
+    held: Option<&v1::ServerOpenapi>,
     access: &Access,
     stored: Option<&RestApi>,
 ) -> Result<Rows, aesp_proto::Error> {
     let document = compress_document(text)?;
     let earlier = stored.map(|stored| Operations::unpack(&stored.rows.operations.0)).transpose()?;
-    let operations = Operations::draft(text, choice, &earlier.unwrap_or_default())?;
+    let operations = Operations::draft(text, choice, held, &earlier.unwrap_or_default())?;
     let packed = operations.pack()?;
     Api::new(operations, access)?.checked_list()?;
     Ok(Rows::new(document, packed))

@@ -64,6 +64,11 @@ fn operations_are_chosen_by_tag_method_path_and_id() {
     assert_eq!(chosen(json!({"tags": ["!isues"]})), "no operation has the tag \"!isues\"");
     assert_eq!(chosen(json!({"paths": ["/users*s"]})), "no operation has the path \"/users*s\"");
     assert!(chosen(json!({"tags": ["issues"], "methods": ["delete"]})).ends_with("together"));
+
+    let tags = |tag: &str| Selection { tags: vec![tag.into()], ..Selection::default() };
+    assert_eq!(document.redraft(&tags("!legacy"), &tags("!legacy")).unwrap().operations.len(), 4);
+    assert!(document.redraft(&tags("!legasy"), &tags("!legacy")).is_err());
+    assert!(document.redraft(&tags("legacy"), &tags("legacy")).is_err());
 }
 
 #[test]
