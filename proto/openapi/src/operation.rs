@@ -211,6 +211,9 @@ pub struct Body {
     /// The members of a form or multipart body that aren't written in the default way, by their names.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub fields: BTreeMap<String, Field>,
+    /// The JSON type that the API also takes for a multipart body. A call without a file is sent as that, since JSON can carry any value.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub without_files: Option<String>,
 }
 
 /// How the argument [`BODY`] is written.

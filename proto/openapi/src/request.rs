@@ -9,6 +9,7 @@ mod body;
 pub(crate) mod fuzzing;
 mod headers;
 mod keys;
+mod losses;
 mod multipart;
 mod pairs;
 mod path;

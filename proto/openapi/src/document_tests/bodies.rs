@@ -127,3 +127,34 @@ fn swaggers_body_and_form_parameters_are_one_argument() {
     assert_eq!(upload.format, BodyFormat::Multipart);
     assert_eq!(upload.fields, [("file".into(), file("application/octet-stream"))].into());
 }
+
+fn body_schema(media_type: &str, schema: Value) -> Value {
+    with_content(json!({media_type: {"schema": schema}})).input_schema["properties"]["body"].take()
+}
+
+#[test]
+fn a_merge_patch_may_leave_out_or_remove_any_member() {
+    let labels = json!({"type": "object", "additionalProperties": {"type": "string"}});
+    let resource =
+        json!({"type": "object", "required": ["a"], "properties": {"a": {"enum": ["x"]}, "labels": labels}});
+    let labels = json!({"type": ["object", "null"], "additionalProperties": {"type": ["string", "null"]}});
+    let patch = json!({"type": "object", "properties": {"a": {"enum": ["x", null]}, "labels": labels}});
+    assert_eq!(body_schema("application/merge-patch+json", resource.clone()), patch);
+    assert_eq!(body_schema("application/json", resource.clone()), resource);
+}
+
+#[test]
+fn a_json_patch_has_any_values() {
+    let step = json!({"properties": {"op": {}, "path": {}, "value": {"type": "object"}}});
+    for media_type in ["application/json-patch+json", "application/json"] {
+        let patch = body_schema(media_type, json!({"type": "array", "items": step}));
+        assert_eq!(patch["items"]["properties"]["value"], json!({}));
+    }
+    assert_eq!(body_schema("application/json-patch+json", json!({"type": "object"})), json!({}));
+}
+
+#[test]
+fn a_pattern_is_widened_unless_that_would_refuse_more() {
+    let schema = body_schema("application/json", json!({"pattern": r"^\w+$", "not": {"pattern": r"\d"}}));
+    assert_eq!(schema, json!({"pattern": r"^(?:\w|[^\x00-\x7F])+$", "not": {"pattern": r"\d"}}));
+}

@@ -8,7 +8,7 @@ use super::{
     Dialect,
     media_type::{BYTES, FORM, JSON, MULTIPART, MediaType, TEXT},
     parameters::{Declared, styled},
-    schema::{Kind, Schemas, describe},
+    schema::{Kind, Patch, Schemas, describe},
     text::{is_true, items, members, quoted},
 };
 use crate::{Body, BodyFormat, Field, Location, Serialization};
@@ -27,6 +27,8 @@ struct Offer<'d> {
     media_type: MediaType,
     schema: &'d Value,
     encoding: &'d Value,
+    /// See [`Body::without_files`].
+    without_files: Option<String>,
 }
 
 /// Reads a `requestBody`.
@@ -41,7 +43,12 @@ pub(super) fn of_request_body<'d>(
     for (written, described) in members(content).take(MAX_MEDIA_TYPES) {
         let Some(media_type) = MediaType::parse(written) else { continue };
         let described = schemas.references.follow(described)?;
-        offers.push(Offer { media_type, schema: &described["schema"], encoding: &described["encoding"] });
+        offers.push(Offer {
+            media_type,
+            schema: &described["schema"],
+            encoding: &described["encoding"],
+            without_files: None,
+        });
     }
     let offer = choose(offers, schemas)?.ok_or_else(|| format!("{} is no media type", quoted(first)))?;
     let description = request.get("description").unwrap_or(&resolved["description"]);
@@ -66,7 +73,12 @@ pub(super) fn of_parameters<'d>(
     if consumes.is_empty() {
         consumes.push(MediaType::known(JSON));
     }
-    let offer = |media_type| Offer { media_type, schema: &body.object["schema"], encoding: &Value::Null };
+    let offer = |media_type| Offer {
+        media_type,
+        schema: &body.object["schema"],
+        encoding: &Value::Null,
+        without_files: None,
+    };
     let offer = choose(consumes.into_iter().map(offer).collect(), schemas)?;
     offer.map(|offer| read(offer, is_true(&body.object["required"]), body.description, schemas)).transpose()
 }
@@ -103,6 +115,7 @@ fn of_form_data<'d>(
         media_type: media_type.essence,
         required: !required.is_empty(),
         fields,
+        without_files: None,
     };
     let schema = json!({"type": "object", "properties": properties, "required": required, "additionalProperties": false});
     Ok(Described { body, schema })
@@ -116,9 +129,16 @@ fn choose<'d>(
     offers.sort_by(|one, other| one.media_type.cmp(&other.media_type));
     let multipart = offers.iter().position(|offer| offer.media_type.essence == MULTIPART);
     if let Some(position) = multipart.filter(|position| *position > 0) {
-        for member in schemas.properties(offers[0].schema)?.values() {
+        let preferred = schemas.properties(offers[0].schema)?;
+        for member in preferred.values() {
             if schemas.shape(member)?.kind == Kind::File {
-                return Ok(Some(offers.swap_remove(position)));
+                let mut offer = offers.swap_remove(position);
+                let other = &offers[0].media_type;
+                let has_same_members = schemas.properties(offer.schema)?.keys().eq(preferred.keys());
+                if other.format() == BodyFormat::Json && has_same_members {
+                    offer.without_files = Some(other.or(JSON));
+                }
+                return Ok(Some(offer));
             }
         }
     }
@@ -160,7 +180,10 @@ fn read<'d>(
     };
     let mut fields = BTreeMap::new();
     let mut schema = match format {
-        BodyFormat::Json => schemas.argument(offer.schema)?,
+        BodyFormat::Json => {
+            schemas.patch = Patch::of(&media_type.essence);
+            schemas.argument(offer.schema)?
+        }
         BodyFormat::Form | BodyFormat::Multipart => {
             fields = read_fields(offer.schema, offer.encoding, format, schemas)?;
             let mut schema = schemas.argument(offer.schema)?;
@@ -181,7 +204,8 @@ fn read<'d>(
         schema["contentMediaType"] = media_type.essence.as_str().into();
     }
     let media_type = if format == BodyFormat::Multipart { media_type.essence } else { media_type.written() };
-    Ok(Described { body: Body { media_type, format, required, fields }, schema })
+    let body = Body { media_type, format, required, fields, without_files: offer.without_files };
+    Ok(Described { body, schema })
 }
 
 /// Returns the type to send for a range such as `*/*`.

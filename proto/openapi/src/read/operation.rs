@@ -68,10 +68,12 @@ impl<'a, 'd> Reader<'a, 'd> {
         let fixed_headers = headers::fixed(&declared, self.references);
         let mut body = described.map(|described| described.body);
         if let Some(body) = &mut body
-            && body.format != BodyFormat::Multipart
             && let Some(media_type) = fixed_headers.get("content-type")
         {
-            body.media_type.clone_from(media_type);
+            body.without_files = None;
+            if body.format != BodyFormat::Multipart {
+                body.media_type.clone_from(media_type);
+            }
         }
 
         let base_urls =

@@ -5,8 +5,10 @@
 
 mod assertions;
 mod cycles;
+mod patch;
 mod pattern;
 mod shape;
+mod unicode;
 
 use std::{
     collections::{HashMap, HashSet},
@@ -15,7 +17,7 @@ use std::{
 
 use serde_json::{Map, Value, json};
 
-pub(super) use self::shape::Kind;
+pub(super) use self::{patch::Patch, shape::Kind};
 use super::{
     Budget, References, names,
     text::{is_true, items, members, text},
@@ -56,6 +58,10 @@ pub(super) struct Schemas<'a, 'd> {
     files: HashMap<*const Value, bool>,
     /// The schemas that describe only a part of an object, so that their `additionalProperties: false` would refuse the rest.
     partial: HashSet<*const Value>,
+    /// The kind of patch that the body is.
+    pub(super) patch: Option<Patch>,
+    /// Whether `not` or `if` is being rewritten. There, a schema that accepts more makes the whole refuse more.
+    is_condition: bool,
 }
 
 struct Definition<'d> {
@@ -73,6 +79,8 @@ impl<'a, 'd> Schemas<'a, 'd> {
             names: HashSet::new(),
             files: HashMap::new(),
             partial: HashSet::new(),
+            patch: None,
+            is_condition: false,
         }
     }
 
@@ -138,6 +146,9 @@ impl<'a, 'd> Schemas<'a, 'd> {
         self.budget.write(PUNCTUATION_BYTES)?;
         if let Some(is_array) = self.files.get(&ptr::from_ref(schema)) {
             let mut file = file(*is_array);
+            if is_nullable(schema) {
+                file = or_null(file);
+            }
             describe(&mut file, &schema["description"], "");
             self.budget.write(file.to_string().len())?;
             return Ok(file);
@@ -146,6 +157,16 @@ impl<'a, 'd> Schemas<'a, 'd> {
             return Ok(if schema.is_boolean() { schema.clone() } else { json!({}) });
         }
         let mut keywords = assertions::read(schema, self.budget)?;
+        if !self.is_condition
+            && let Some(Value::String(pattern)) = keywords.get_mut("pattern")
+        {
+            let widened = unicode::widened(pattern);
+            self.budget.write(widened.len().saturating_sub(pattern.len()))?;
+            *pattern = widened;
+        }
+        if self.patch == Some(Patch::Json) && is_bare_object(schema) {
+            keywords.clear();
+        }
         if let Some(target) = self.references.target(schema)? {
             let reference = self.refer(target, schema["$ref"].as_str().unwrap_or_default())?;
             keywords.insert("$ref".to_owned(), reference.into());
@@ -161,6 +182,7 @@ impl<'a, 'd> Schemas<'a, 'd> {
         self.rewrite_single(schema, &mut keywords)?;
         self.open_if_partial(schema, &mut keywords);
         self.rewrite_combined(schema, &read_only, &mut keywords)?;
+        self.open_for_patch(schema, &mut keywords)?;
         if is_true(&schema["nullable"]) || is_true(&schema["x-nullable"]) {
             self.budget.write(REFERENCE_BYTES)?;
             keywords = nullable(keywords);
@@ -210,7 +232,11 @@ impl<'a, 'd> Schemas<'a, 'd> {
                     rewritten = Keywords::from_iter([(String::new(), json!({}))]);
                     break;
                 }
-                if keyword != "properties" || !read_only.contains(name.as_str()) {
+                if keyword == "patternProperties" && !self.is_condition {
+                    let widened = unicode::widened(name);
+                    self.budget.write(widened.len().saturating_sub(name.len()))?;
+                    rewritten.insert(widened, self.rewrite(member, None)?);
+                } else if keyword != "properties" || !read_only.contains(name.as_str()) {
                     rewritten.insert(name.clone(), self.rewrite(member, None)?);
                 }
             }
@@ -249,7 +275,11 @@ impl<'a, 'd> Schemas<'a, 'd> {
             let inner = &schema[keyword];
             if inner.is_object() || inner.is_boolean() {
                 self.budget.write(keyword.len())?;
-                let mut rewritten = self.rewrite(inner, None)?;
+                let was_condition = self.is_condition;
+                self.is_condition |= matches!(keyword, "not" | "if");
+                let rewritten = self.rewrite(inner, None);
+                self.is_condition = was_condition;
+                let mut rewritten = rewritten?;
                 // Springdoc writes Java's `Map<String, Object>` so, whose values may be anything.
                 if keyword == "additionalProperties" && is_bare_object(inner) {
                     rewritten = json!({});
@@ -306,6 +336,26 @@ pub(super) fn describe(schema: &mut Value, description: &Value, note: &str) -> u
 fn is_bare_object(schema: &Value) -> bool {
     let is_note = |key: &str| matches!(key, "description" | "title" | "example" | "nullable");
     schema["type"] == "object" && members(schema).all(|(key, _)| key == "type" || is_note(key))
+}
+
+fn is_nullable(schema: &Value) -> bool {
+    let names_null = |schema: &Value| assertions::types(schema).contains(&"null");
+    is_true(&schema["nullable"])
+        || is_true(&schema["x-nullable"])
+        || names_null(schema)
+        || ["anyOf", "oneOf"].iter().any(|keyword| items(&schema[keyword]).iter().any(names_null))
+}
+
+/// Lets a rewritten schema accept null, and keeps its description in place.
+fn or_null(schema: Value) -> Value {
+    if items(&schema["anyOf"]).contains(&json!({"type": "null"})) {
+        return schema;
+    }
+    let Value::Object(mut keywords) = schema else { return schema };
+    let description = keywords.remove("description").unwrap_or_default();
+    let mut schema = nullable(keywords).into();
+    describe(&mut schema, &description, "");
+    schema
 }
 
 /// Lets a schema accept null. Documents also write `nullable` beside a reference or a combination, and leave null out of an `enum`.

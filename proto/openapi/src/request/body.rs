@@ -6,12 +6,13 @@ use serde_json::value::RawValue;
 use super::{
     Call,
     keys::Taken,
+    losses,
     multipart::Parts,
     pairs::{Origin, Pair, pairs, repeated},
     query::Query,
     value::{Value, is_container, is_json, text},
 };
-use crate::{BODY, Body, BodyFormat, Field, Location, Serialization, json::Member};
+use crate::{BODY, Body, BodyFormat, Field, Location, Method, Serialization, json::Member};
 
 /// The longest form or multipart body. It can be longer than its argument, because names are repeated.
 pub(super) const MAX_FORM_BYTES: usize = 16 << 20;
@@ -24,6 +25,11 @@ pub(super) struct Content {
 pub(super) fn write(call: &Call<'_>) -> Result<Option<Content>, String> {
     let Some(body) = &call.operation.body else { return Ok(None) };
     let Some(&value) = call.arguments.get(BODY) else { return Ok(None) };
+    if let Some(media_type) = &body.without_files
+        && !has_file(body, value)?
+    {
+        return Ok(Some(Content { media_type: media_type.clone(), bytes: value.get().as_bytes().to_vec() }));
+    }
     let bytes = match body.format {
         BodyFormat::Json => value.get().as_bytes().to_vec(),
         BodyFormat::Text if is_container(value) => {
@@ -35,6 +41,13 @@ pub(super) fn write(call: &Call<'_>) -> Result<Option<Content>, String> {
         BodyFormat::Multipart => return Form::read(call, body, value)?.multipart().map(Some),
     };
     Ok(Some(Content { media_type: body.media_type.clone(), bytes }))
+}
+
+fn has_file(body: &Body, value: &RawValue) -> Result<bool, String> {
+    let Value::Object(members) = Value::read(value)? else { return Err("must be an object".to_owned()) };
+    let mut files =
+        members.iter().filter(|member| matches!(body.fields.get(&member.name), Some(Field::File { .. })));
+    Ok(files.any(|file| !matches!(Value::read(file.value), Ok(Value::Array(items)) if items.is_empty())))
 }
 
 /// Reads base 64 in either alphabet, also wrapped in lines or without padding.
@@ -58,6 +71,9 @@ impl<'a> Form<'a> {
     fn read(call: &Call<'_>, body: &'a Body, value: &'a RawValue) -> Result<Self, String> {
         let Value::Object(members) = Value::read(value)? else { return Err("must be an object".to_owned()) };
         let declared = call.declared_members(BODY);
+        if !matches!(call.operation.method, Method::Get | Method::Head | Method::Options) {
+            losses::check(body, value, |name| declared.contains(name))?;
+        }
         // Frameworks merge a form with the query.
         let mut names = call.reserved_keys(Location::Query);
         let reserved = Taken::new(&names);

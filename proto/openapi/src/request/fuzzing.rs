@@ -139,7 +139,13 @@ fn operation(place: Place, serialization: Serialization) -> Operation {
             let field = if place == Place::File { file } else { Field::Value(serialization) };
             let format = if place == Place::Form { BodyFormat::Form } else { BodyFormat::Multipart };
             let fields = BTreeMap::from([("a".to_owned(), field)]);
-            operation.body = Some(Body { media_type: "x/y".to_owned(), format, required: true, fields });
+            operation.body = Some(Body {
+                media_type: "x/y".to_owned(),
+                format,
+                required: true,
+                fields,
+                without_files: None,
+            });
             return operation;
         }
     };

@@ -48,7 +48,7 @@ fn a_form_follows_its_encodings() {
     let encoding =
         json!({"meta": {"style": "deepObject"}, "ids": {"explode": false}, "flat": {"explode": true}});
     let operation = post(FORM, json!({"schema": {"properties": properties}, "encoding": encoding}));
-    let body = r#"{"To": "+1 5&a=b", "Url": ["a", "b"], "none": null, "n": 1.10, "meta": {"k": "v"}, "address": {"a": 1}, "ids": [1, 2]}"#;
+    let body = r#"{"To": "+1 5&a=b", "Url": ["a", "b"], "n": 1.10, "meta": {"k": "v"}, "address": {"a": 1}, "ids": [1, 2]}"#;
     let expected = "To=%2B1%205%26a%3Db&Url=a&Url=b&n=1.10&meta%5Bk%5D=v&address=%7B%22a%22%3A1%7D&ids=1,2";
     assert_eq!(sent(&operation, body), expected);
     assert_eq!(sent(&operation, r#"{"flat": {"a": 1}}"#), "a=1");
@@ -105,4 +105,55 @@ fn repeated_names_cannot_make_a_body_without_bound() {
     let body = json!({"body": {"n".repeat(100_000): vec![0; 200]}});
     assert_refused(&post(FORM, json!({})), &body, "is too long");
     assert_refused(&upload(), &body, "16 MiB");
+}
+
+#[test]
+fn the_offered_json_is_sent_unless_a_file_is_given() {
+    let file = json!({"type": "string", "format": "binary", "nullable": true});
+    let described =
+        json!({"schema": {"properties": {"avatar": file, "team": {}, "tags": {"type": "array"}}}});
+    let content = json!({"application/json": described, FORM: described, "multipart/form-data": described});
+    let operation =
+        operations(json!({"paths": {"/": {"patch": {"requestBody": {"content": content}}}}})).remove(0);
+    let media_type = |body: Value| {
+        made(&operation, json!({ "body": body })).headers["content-type"].to_str().unwrap().to_owned()
+    };
+    let cleared = r#"{"avatar":null,"team":null,"tags":[]}"#;
+    assert_eq!(sent(&operation, cleared), cleared);
+    assert_eq!(media_type(json!({"team": 1})), "application/json");
+    assert!(media_type(json!({"avatar": "YQ=="})).starts_with("multipart/form-data; boundary="));
+    let both = json!({"body": {"avatar": "YQ==", "team": null}});
+    assert_refused(
+        &operation,
+        both,
+        "in \"team\", which multipart/form-data can't carry: leave it out, or send",
+    );
+    let avatar = &operation.input_schema["properties"]["body"]["properties"]["avatar"];
+    assert_eq!(avatar["anyOf"][1], json!({"type": "null"}));
+}
+
+#[test]
+fn what_a_form_cannot_carry_is_refused_if_the_request_changes_something() {
+    let encoding =
+        json!({"deep": {"style": "deepObject"}, "csv": {"explode": false}, "flat": {"explode": true}});
+    let described =
+        json!({"schema": {"properties": {"deep": {}, "csv": {}, "flat": {}}}, "encoding": encoding});
+    for media_type in [FORM, "multipart/form-data"] {
+        let mut operation = post(media_type, described.clone());
+        for lost in [
+            json!({"a": null}),
+            json!({"a": []}),
+            json!({"a": [1, null]}),
+            json!({"csv": [null]}),
+            json!({"flat": {"b": []}}),
+            json!({"deep": {"b": {"c": null}}}),
+            json!({"deep": {}}),
+        ] {
+            assert_refused(&operation, json!({ "body": lost }), "can't carry");
+        }
+        assert!(sent(&operation, r#"{"csv": []}"#).contains("csv"));
+        assert!(sent(&operation, r#"{"a": {"b": null}}"#).contains("null"));
+        operation.method = Method::Get;
+        assert!(!sent(&operation, r#"{"team": null}"#).contains("team"));
+    }
 }
