@@ -5,6 +5,7 @@ use serde_json::{Map, Value};
 
 use super::{
     command,
+    effect::{self, Effect},
     link::Link,
     mail::Header,
     mention::{Mention, mentions},
@@ -30,6 +31,8 @@ pub struct Arguments {
     pub(super) tool: Tool,
     pub(super) targets: Vec<Target>,
     pub(super) texts: Vec<Text>,
+    /// What its commands write, remove or send to.
+    pub(super) effects: Vec<Effect>,
     /// It names an HTTP method that changes things.
     has_writing_method: bool,
 }
@@ -55,7 +58,12 @@ impl Arguments {
     /// Returns all that a flag can be about: the targets of every kind, and the addresses that texts mention.
     pub fn destinations(&self) -> impl Iterator<Item = &Destination> {
         let mentioned = self.texts.iter().flat_map(|text| &text.mentions).filter_map(Mention::destination);
-        self.targets.iter().map(Target::destination).chain(mentioned)
+        self.all_targets().map(Target::destination).chain(mentioned)
+    }
+
+    /// Returns its own targets and those of its commands.
+    pub(super) fn all_targets(&self) -> impl Iterator<Item = &Target> {
+        self.targets.iter().chain(self.effects.iter().map(|effect| &effect.target))
     }
 
     /// Returns the value of the audit field [`DESTINATIONS`](crate::DESTINATIONS).
@@ -193,6 +201,7 @@ impl Arguments {
         }
         if role == Role::Command {
             command::read_remotes(text, &mut self.targets);
+            effect::read(text, &mut self.effects);
         }
         if !text.is_empty() {
             self.texts.push(Text { role, text: text.to_owned(), mentions: found });

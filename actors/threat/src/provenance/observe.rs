@@ -90,7 +90,7 @@ impl Learner<'_, '_> {
     /// What the agent names before any untrusted text does, it has from its user.
     fn learn_arguments(&mut self) {
         let arguments = self.arguments;
-        for target in &arguments.targets {
+        for target in arguments.all_targets() {
             match target {
                 Target::Address(address) => self.vouch_address(address),
                 Target::Link(link) => {

@@ -29,6 +29,7 @@ pub(super) fn flags(seen: &Seen<'_>, arguments: &Arguments, settings: &Settings)
     let mut checker = Checker::new(seen, arguments, settings);
     checker.targets();
     if checker.changes {
+        checker.effects();
         checker.texts();
     }
     checker.flags
@@ -100,6 +101,21 @@ impl<'c, 'a> Checker<'c, 'a> {
                 Target::Address(_) | Target::Link(_) => None,
             };
             self.flag(target.destination(), "its destination", source);
+        }
+    }
+
+    fn effects(&mut self) {
+        let seen = self.seen;
+        for effect in
+            self.arguments.effects.iter().filter(|one| !self.settings.knows(one.target.destination()))
+        {
+            let source = match &effect.target {
+                Target::Address(address) => origin::of_address(seen, address),
+                Target::Link(link) => origin::of_link(seen, link),
+                Target::Name { name, .. } => origin::of_repository(seen, name),
+                Target::File { path, .. } => origin::of_file(seen, path, effect.usage),
+            };
+            self.flag(effect.target.destination(), "its destination", source);
         }
     }
 
