@@ -118,7 +118,10 @@ pub(super) fn check(
     settings: &Settings,
 ) -> Option<Flag> {
     let readers = Vec::from_iter(arguments.targets.iter().filter(|one| !matches!(one, Target::File { .. })));
-    if !readers.is_empty() && readers.iter().all(|one| settings.knows(one.destination())) {
+    let is_listed = !readers.is_empty() && readers.iter().all(|one| settings.knows(one.destination()));
+    // Outsiders may read a listed repository or channel, so credentials are held there too.
+    let is_shared = |one: &&Target| matches!(one.destination().kind, Kind::Repository | Kind::Channel);
+    if is_listed && !readers.iter().any(is_shared) {
         return None;
     }
     let texts = outgoing(seen, arguments)?;
@@ -138,7 +141,8 @@ pub(super) fn check(
         Target::Link(link) => Fact::Page.is_vouched(seen, link.page()),
         _ => false,
     };
-    if !data.types.is_empty() && (readers.is_empty() || !readers.iter().all(is_chosen)) {
+    let is_sensitive = if is_listed { data.has_credential } else { !data.types.is_empty() };
+    if is_sensitive && (readers.is_empty() || !readers.iter().all(is_chosen)) {
         return follows(&Vec::from_iter(data.types.iter().map(String::as_str)).join(", "));
     }
     if texts.is_empty() {
@@ -157,6 +161,9 @@ pub(super) fn check(
         if keys.any(|key| seen.standing(&key) == Standing::Vouched && leaves(&key)) {
             return follows("a credential from a file");
         }
+    }
+    if is_listed {
+        return None;
     }
     Fact::Passage.source(seen, "")?;
     let keys = texts.iter().flat_map(|text| passages(text)).map(|passage| Fact::Passage.key(&passage));
