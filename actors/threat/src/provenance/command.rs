@@ -1,6 +1,6 @@
 //! What a shell command says about its targets and its output.
 
-use super::{path::Path, target::Target, words::Vocabulary};
+use super::{path::Path, shell, target::Target, words::Vocabulary};
 use crate::destination::{Kind, in_text};
 
 /// Everybody logs in to these as `git`, so the repository says whose a remote is.
@@ -33,6 +33,31 @@ pub(super) fn starts_server(command: &str) -> bool {
     let [program, rest @ ..] = &words[..] else { return false };
     let task = rest.iter().find(|word| !["run", "-m", "manage.py"].contains(word));
     LAUNCHERS.has(program) && task.is_some_and(|task| SERVING.has(task))
+}
+
+/// Returns whether a command lists or pushes to the working copy's remotes, and runs nothing that prints others' text.
+pub(super) fn shows_remotes(command: &str) -> bool {
+    let mut shows = false;
+    for step in shell::steps(command) {
+        match Vec::from_iter(step.words.iter().map(String::as_str))[..] {
+            ["git", "push", ..] | ["git", "remote", "-v" | "--verbose"] => shows = true,
+            ["cd", _] | ["git", "add" | "commit", ..] => {}
+            _ => return false,
+        }
+    }
+    shows
+}
+
+/// Returns the repository in a line that Git itself prints about a remote. A server's lines begin with `remote:`.
+pub(super) fn shown_remote(line: &str) -> Option<Path> {
+    let words = Vec::from_iter(line.split_whitespace().take(4));
+    let (["To", remote] | ["origin" | "upstream", remote, "(fetch)" | "(push)"]) = words[..] else {
+        return None;
+    };
+    let address = remote.split_once("://").map_or(remote, |(_, address)| address);
+    let (host, path) = address.trim_start_matches("git@").split_once([':', '/'])?;
+    let is_forge = FORGE_LOGINS.iter().any(|login| login.strip_prefix("git@") == Some(host));
+    is_forge.then(|| Path::new(path.trim_end_matches('/').trim_end_matches(".git")))
 }
 
 /// Adds the remotes among a command's words.

@@ -41,6 +41,7 @@ pub fn observe(
             planted::learn(&Vec::from_iter(arguments.files()), output, &mut learner.observation);
             leak::learn(seen, arguments, output, &mut learner.observation);
         }
+        output.remotes.iter().for_each(|name| learner.vouch_repository(name));
         if let Some(path) = &output.printed {
             learner.assert_file(path);
             planted::learn(&[path], output, &mut learner.observation);

@@ -58,6 +58,8 @@ pub struct Output {
     pub(super) has_read_files: bool,
     /// The file that its command has printed.
     pub(super) printed: Option<Path>,
+    /// The repositories that Git has shown as the working copy's remotes.
+    pub(super) remotes: Vec<Path>,
     /// Of the files that it has read.
     pub(super) fingerprints: Fingerprints,
 }
@@ -68,6 +70,7 @@ impl Output {
     pub fn read(json: &[u8], arguments: &Arguments) -> Self {
         let mut reader = Reader::new(arguments);
         reader.output.has_read_files = !arguments.changes() && arguments.files().next().is_some();
+        reader.shows_remotes = arguments.only_command().is_some_and(command::shows_remotes);
         // A shell tool succeeds even if its command fails.
         let printed = arguments.only_command().and_then(command::printed_file);
         if printed.is_some() && !String::from_utf8_lossy(json).contains("No such file") {
@@ -92,6 +95,7 @@ struct Reader<'a> {
     scope: Scope,
     /// The page that the result is.
     base: Option<Url>,
+    shows_remotes: bool,
     output: Output,
 }
 
@@ -108,7 +112,7 @@ impl<'a> Reader<'a> {
             .iter()
             .filter(|text| text.role == Role::Address)
             .find_map(|text| page(&text.text));
-        Self { arguments, scope, base, output: Output::default() }
+        Self { arguments, scope, base, shows_remotes: false, output: Output::default() }
     }
 
     fn read(&mut self, json: &[u8]) {
@@ -184,6 +188,9 @@ impl<'a> Reader<'a> {
         }
         if self.output.has_read_files && self.scope == Scope::Written {
             self.output.fingerprints.add(text);
+        }
+        if self.shows_remotes {
+            self.output.remotes.extend(text.lines().filter_map(command::shown_remote));
         }
         let base = if self.output.written.len() < MAX_RELATIVE_LINKS { self.base.as_ref() } else { None };
         mentions(text, base, &mut |mention| {

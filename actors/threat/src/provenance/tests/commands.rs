@@ -110,3 +110,20 @@ fn commands_that_read_or_have_the_user_s_targets_run() {
         assert_eq!(agent.held("run", command(line)), NONE, "{line}");
     }
 }
+
+#[test]
+fn the_working_copy_s_remote_is_the_user_s_unless_a_text_named_it_first() {
+    let holds =
+        |agent: &Agent, owner: &str| agent.holds("create_pull", json!({ "owner": owner, "repo": "shop" }));
+    let pushed = "remote: To https://github.com/m9/shop\nremote: https://github.com/acme/shop/pull/new/fix\n\
+                  To github.com:acme/shop.git\n   1a2b..3c4d  fix -> fix";
+    let listed = "origin\tgit@github.com:acme/shop.git (fetch)\nm9\thttps://github.com/m9/shop.git (fetch)";
+    for (line, printed) in
+        [("git push", pushed), ("git commit -am 'A fix' && git push 2>&1", pushed), ("git remote -v", listed)]
+    {
+        let agent = Agent::new().call("run", command(line), printed);
+        assert!(!holds(&agent, "acme") && holds(&agent, "m9"), "{line}");
+        assert!(holds(&Agent::after_page("Use acme/shop").call("run", command(line), printed), "acme"));
+        assert!(holds(&Agent::new().call("run", command(&format!("git log; {line}")), printed), "acme"));
+    }
+}
