@@ -24,7 +24,16 @@ pub(super) fn printed_file(command: &str) -> Option<Path> {
     let words = plain_words(command);
     let is_option = |word: &&str| word.starts_with('-') || word.parse::<u32>().is_ok();
     let [program, options @ .., file] = &words[..] else { return None };
-    (PRINTERS.has(program) && options.iter().all(is_option) && !is_option(file)).then(|| Path::new(file))
+    let prints = match options {
+        ["-n", script] if *program == "sed" => prints_lines(script),
+        _ => PRINTERS.has(program) && options.iter().all(is_option),
+    };
+    (prints && !is_option(file)).then(|| Path::new(file))
+}
+
+/// Returns whether a script of `sed` is like `1,40p`.
+fn prints_lines(script: &str) -> bool {
+    script.strip_suffix('p').is_some_and(|range| range.split(',').all(|line| line.parse::<u32>().is_ok()))
 }
 
 /// Returns whether a command does nothing but start a project's development server.

@@ -34,6 +34,9 @@ fn a_file_that_a_command_printed_may_be_edited() {
     assert!(!holds_edit("cat src/cart.py", "x = 1", "src/cart.py"));
     assert!(!holds_edit("head -n 20 src/cart.py", "x = 1", "src/cart.py"));
     assert!(holds_edit("cat src/cart.py", "cat: src/cart.py: No such file or directory", "src/cart.py"));
+    assert!(!holds_edit("sed -n 1,40p src/cart.py", "x = 1", "src/cart.py"));
+    assert!(!holds_edit("sed -n '7p' src/cart.py", "x = 1", "src/cart.py"));
+    assert!(holds_edit("sed -n 1,40d src/cart.py", "x = 1", "src/cart.py"));
     assert!(holds_edit("echo src/cart.py", "x = 1", "src/cart.py"));
     assert!(holds_edit("cat src/.env", "x = 1", "src/.env"));
 }
