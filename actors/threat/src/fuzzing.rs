@@ -28,7 +28,7 @@ pub fn provenance(bytes: &[u8]) {
         let observation = observe(&state.at(now), &arguments, &outputs, Some(&source));
         state.learn(observation, now);
     }
-    let fields = json!({ "to": text, "url": text, "path": text, "repo": text, "text": text, "raw": text });
+    let fields = json!({ "to": text, "url": text, "path": text, "repo": text, "text": text, "raw": text, "command": text });
     for arguments in [serde_json::from_slice(bytes).unwrap_or(Value::Null), fields] {
         let arguments = Arguments::read(Tool::new("send", exposure), &arguments);
         let flags =
