@@ -296,7 +296,8 @@ impl Snapshot {
                 Some(one.refusal("the account is suspended"))
             }
             Action::EndSession if attempt.session? == one.target.parse().ok()? => {
-                Some(one.refusal("the session takes no calls"))
+                // By this detail the MCP endpoint knows to replace a default session.
+                Some(one.refusal("the session takes no calls").detail("ended_session", &one.target))
             }
             Action::QuarantineTool if attempt.tool? == one.target => {
                 Some(one.refusal("the tool is in quarantine"))
@@ -356,6 +357,31 @@ mod tests {
         assert_eq!(snapshot.on(Action::Throttle, who, Timestamp(60)), Some(&long));
         snapshot.own.measures.retain(|one| one.id != short.id);
         assert_eq!(snapshot.on(Action::Throttle, who, Timestamp(0)), Some(&long));
+    }
+
+    #[test]
+    fn the_refusal_in_an_ended_session_names_it() {
+        let session = SessionId::from_bytes([2; 16]);
+        let mut snapshot = Snapshot::default();
+        snapshot.own.add(Measure {
+            id: ContainmentId::from_bytes([1; 16]),
+            action: Action::EndSession,
+            target: session.to_string(),
+            at: Timestamp(0),
+            until: Some(Timestamp(60)),
+            incident: None,
+            by: String::new(),
+            calls_per_minute: 0,
+        });
+        let attempt = Attempt {
+            principals: [None; 2],
+            session: Some(session),
+            address: None,
+            action: "tool.invoke",
+            tool: None,
+        };
+        let refusal = snapshot.refusal(&attempt, Timestamp(0)).unwrap();
+        assert_eq!(refusal.told("ended_session"), Some(session.to_string().as_str()));
     }
 
     #[test]

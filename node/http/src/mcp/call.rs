@@ -368,6 +368,9 @@ impl Endpoint {
                 Err(status) => status,
             };
             let error = Error::from_status(&status);
+            if let Some(ended) = super::sessions::ended_default(named, &error) {
+                Box::pin(self.sessions.discard(client, ended)).await;
+            }
             if error.code() != ErrorCode::SessionInvalid {
                 return Ok(Err(error));
             }

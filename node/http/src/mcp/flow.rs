@@ -179,7 +179,11 @@ impl Flow {
                 if error.code() == ErrorCode::SessionInvalid {
                     self.endpoint.sessions.doubt(&self.mcp_request.client, self.mcp_request.named.as_deref());
                 }
+                let ended = super::sessions::ended_default(self.mcp_request.named.as_deref(), &error);
                 self.refuse(error);
+                if let Some(ended) = ended {
+                    Box::pin(self.endpoint.sessions.discard(&self.mcp_request.client, ended)).await;
+                }
             }
         }
     }

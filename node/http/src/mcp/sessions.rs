@@ -10,6 +10,7 @@ use aesp_proto::{
 };
 use quick_cache::sync::Cache;
 use tokio::time::Instant;
+use tracing::debug;
 
 use crate::{inside::AsClient, login::HttpCaller};
 
@@ -159,6 +160,15 @@ impl Sessions {
         }
     }
 
+    /// Destroys a default session that takes no more calls. Its clients can't open another, so their next request does.
+    pub(super) async fn discard(&self, client: &HttpCaller, session: String) {
+        self.forget(client, &session);
+        let request = DestroySessionRequest { session_id: session, force: true };
+        if let Err(status) = agent(client).destroy_session(request).await {
+            debug!(%status, "an ended default session was not destroyed");
+        }
+    }
+
     /// Ends a client's session, with what runs in it.
     pub(super) async fn end(&self, client: &HttpCaller, session: &str) -> Result<(), Error> {
         self.kept(client, session).await?;
@@ -167,6 +177,14 @@ impl Sessions {
         let ended = agent(client).destroy_session(request).await;
         ended.map(drop).map_err(|status| Error::from_status(&status))
     }
+}
+
+/// Returns the default session that a request was refused in, if the action `end_session` is the cause.
+pub(super) fn ended_default(named: Option<&str>, error: &Error) -> Option<String> {
+    if named.is_some() || error.code() != ErrorCode::SecurityThreatDetected {
+        return None;
+    }
+    error.told("ended_session").map(str::to_owned)
 }
 
 fn worker(client: &HttpCaller) -> Worker {
@@ -186,4 +204,18 @@ async fn stand(client: &HttpCaller) -> Result<DefaultSession, Error> {
     let session = found.map_err(|status| Error::from_status(&status))?.into_inner().session_id;
     let until = renew(client, &session).await?.until;
     Ok(DefaultSession { session, until })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_default_session_that_an_action_has_ended_is_discarded() {
+        let refusal = || Error::new(ErrorCode::SecurityThreatDetected, "refused");
+        let ended = refusal().detail("ended_session", "one");
+        assert_eq!(ended_default(None, &ended).as_deref(), Some("one"));
+        assert_eq!(ended_default(Some("one"), &ended), None);
+        assert_eq!(ended_default(None, &refusal()), None);
+    }
 }
