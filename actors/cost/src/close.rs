@@ -1,21 +1,24 @@
 //! Closes a month and issues its statement. Each step can be repeated, so a later request finishes what an earlier one began.
 
-use aesp_audit::Event;
+use aesp_audit::{Event, fields};
 use aesp_proto::{
     Error, EventId, TenantId, Timestamp, actions,
     v1::{self, EventType, Outcome},
 };
 use aesp_storage::Transaction;
+use serde_json::json;
 
 use crate::{
-    Costs, Micros, Period, STATEMENT, Settings, Snapshot, Span,
+    Costs, Period, STATEMENT, Settings, Snapshot, Span,
     calendar::{QUARTER_HOUR_MS, floor},
     card::Card,
     caught_up,
-    closings::{self, Closing, Closings, StatementRow},
+    closings::{self, CLOSE, Closing, Closings, StatementRow},
     correction::{self, Correction},
     discount::{self, Cards, VolumeRate},
-    ledger, rollup,
+    ledger,
+    money::wire,
+    rollup,
     statement::{Content, Figures, Terms},
     statements,
     sums::Sums,
@@ -83,8 +86,36 @@ impl Costs {
             let events = Vec::from_iter(some.iter().map(|discount| self.discount_event(&content, discount)));
             self.record_discounts(tenant, month, number * DISCOUNTS_AT_ONCE, events).await?;
         }
+        Box::pin(self.mark_issued(&content)).await
+    }
+
+    /// Notes the statement's total and records it, once. For a billing service, that event completes the month.
+    async fn mark_issued(&self, content: &Content) -> Result<(), Error> {
+        let terms = &content.terms;
+        let tenant = terms.tenant_id;
+        let month = terms.span;
         let total = content.figures.total.0;
-        store.run(move |tx| Box::pin(mark_issued(tx, tenant, month, total))).await
+        let total_micros: i64 = wire(total)?;
+        let issued = json!({
+            "period": terms.period, "end_ms": month.end.0, "total_micros": total_micros, "currency": terms.currency,
+        });
+        let mut event = Event::new(&self.0.entropy, tenant, EventType::SystemEvent, CLOSE, Outcome::Success);
+        event.details.resource = format!("statement:{}", terms.period);
+        event.details.fields.push((fields::ISSUED.to_owned(), issued.to_string()));
+        let recorded = self.0.recorder.record_for(tenant, move |tx| {
+            let event = event.clone();
+            Box::pin(async move {
+                let mut all = Closings::load(tx, tenant).await?;
+                let closing = all.of_month(month).ok_or_else(not_closed)?;
+                if closing.total.is_some() {
+                    return Ok(((), Vec::new()));
+                }
+                closing.total = Some(total);
+                tx.put(tenant, &(), &all).await?;
+                Ok::<_, Error>(((), vec![event]))
+            })
+        });
+        recorded.await
     }
 
     /// Reads the settings and the cards from the store, because the request's view may be older than the closing.
@@ -209,12 +240,6 @@ async fn keep_first(
     }
     tx.put(tenant, &month.start, signed).await?;
     signed.content()
-}
-
-async fn mark_issued(tx: &Transaction, tenant: TenantId, month: Span, total: Micros) -> Result<(), Error> {
-    let mut all = Closings::load(tx, tenant).await?;
-    all.of_month(month).ok_or_else(not_closed)?.total.get_or_insert(total);
-    Ok(tx.put(tenant, &(), &all).await?)
 }
 
 fn not_closed() -> Error {

@@ -17,10 +17,16 @@ pub fn correction(event: &AuditEvent, correction: &str) -> Value {
     billed(event, "aesp.correction.v1", correction)
 }
 
-/// Returns that of a month's closing, which tells a receiver from where on charges are late.
+/// Returns that which begins a month's closing, and tells a receiver from where on charges are late.
 #[must_use]
-pub fn closing(event: &AuditEvent, closing: &str) -> Value {
-    billed(event, "aesp.closing.v1", closing)
+pub fn cutoff(event: &AuditEvent, closing: &str) -> Value {
+    billed(event, "aesp.cutoff.v1", closing)
+}
+
+/// Returns that which ends a month's closing, after its discounts. It has the statement's total.
+#[must_use]
+pub fn closing(event: &AuditEvent, issued: &str) -> Value {
+    billed(event, "aesp.closing.v1", issued)
 }
 
 /// Returns what an operator's test of a sink sends. It has its own type, so that no meter counts it.

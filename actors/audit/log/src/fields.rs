@@ -70,6 +70,8 @@ pub const COST: &str = "cost_micros";
 pub const CORRECTION: &str = "correction";
 /// The month that an event has closed, as JSON. A later charge from before its end is billed in the next month.
 pub const CLOSING: &str = "closing";
+/// The month whose statement was issued, with its total, as JSON. It follows all that the statement has.
+pub const ISSUED: &str = "issued";
 /// In the platform's copy of an event: the tenant in which an operator acted.
 pub const OTHER_TENANT: &str = "tenant";
 
@@ -110,4 +112,11 @@ pub fn correction(event: &AuditEvent) -> Option<&str> {
 pub fn closing(event: &AuditEvent) -> Option<&str> {
     let closing = event.metadata.get(CLOSING)?;
     (!event.external && event.action == "cost.close").then_some(closing.as_str())
+}
+
+/// Returns an event's [`ISSUED`]. An event that a client has reported has none.
+#[must_use]
+pub fn issued(event: &AuditEvent) -> Option<&str> {
+    let issued = event.metadata.get(ISSUED)?;
+    (!event.external && event.action == "cost.close").then_some(issued.as_str())
 }

@@ -37,7 +37,10 @@ impl Filter {
 }
 
 fn is_for_billing(event: &AuditEvent) -> bool {
-    fields::charge(event).is_some() || fields::correction(event).is_some() || fields::closing(event).is_some()
+    fields::charge(event).is_some()
+        || fields::correction(event).is_some()
+        || fields::closing(event).is_some()
+        || fields::issued(event).is_some()
 }
 
 /// Reads the name of an event type: `TOOL_INVOCATION`, or `tool-invocation`.

@@ -44,14 +44,16 @@ pub(crate) fn json(event: &AuditEvent) -> Bytes {
     value(event).to_string().into()
 }
 
-/// Returns an event's charge, correction or closing as a CloudEvent. Only an operator's test of the sink has none.
+/// Returns an event's charge, correction, cutoff or closing as a CloudEvent. Only an operator's test of the sink has none.
 pub(crate) fn cloud_event(event: &AuditEvent) -> Bytes {
     let value = if let Some(charge) = fields::charge(event) {
         cloudevents::charge(event, charge)
     } else if let Some(correction) = fields::correction(event) {
         cloudevents::correction(event, correction)
     } else if let Some(closing) = fields::closing(event) {
-        cloudevents::closing(event, closing)
+        cloudevents::cutoff(event, closing)
+    } else if let Some(issued) = fields::issued(event) {
+        cloudevents::closing(event, issued)
     } else {
         cloudevents::test(event)
     };

@@ -98,8 +98,14 @@ pub(super) async fn cloud_events(books: &Books) -> Amounts {
     let mut amounts = Amounts::new();
     for event in &log.events {
         if let Some(closing) = fields::closing(event) {
-            let sent = cloudevents::closing(event, closing);
+            let sent = cloudevents::cutoff(event, closing);
             closed_until = Timestamp(sent["data"]["end_ms"].as_i64().unwrap());
+        } else if let Some(issued) = fields::issued(event) {
+            let sent = cloudevents::closing(event, issued);
+            let period = sent["data"]["period"].as_str().unwrap();
+            let own = amounts.iter().filter(|(place, _)| place.statement == period);
+            let so_far: Micros = own.map(|(_, cost)| *cost).sum();
+            assert_eq!(so_far, Micros::from(sent["data"]["total_micros"].as_i64().unwrap()), "{period}");
         } else if let Some(charge) = fields::charge(event) {
             let sent = cloudevents::charge(event, charge);
             let time = time_of(&sent);
