@@ -62,13 +62,12 @@ pub(crate) enum Cost {
 
 impl Cost {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
-        let tenant_id = ctx.tenant();
         match self {
             Self::Report(command) => command.run(ctx).await,
             Self::Export(command) => command.run(ctx).await,
             Self::Forecast { days } => forecast(ctx, days).await,
             Self::Recommend => {
-                let request = v1::GetCostRecommendationsRequest { tenant_id };
+                let request = v1::GetCostRecommendationsRequest { tenant_id: ctx.tenant() };
                 let answer = ctx.client()?.costs().get_cost_recommendations(request).await?.into_inner();
                 ctx.console.value(&shown(ctx, "CostRecommendations", &answer)?)
             }
@@ -83,7 +82,8 @@ impl Cost {
             Self::Statement(command) => command.run(ctx).await,
             Self::Verify(command) => command.run(ctx),
             Self::Rebuild => {
-                ctx.client()?.costs().rebuild_cost_ledger(v1::RebuildCostLedgerRequest { tenant_id }).await?;
+                let request = v1::RebuildCostLedgerRequest { tenant_id: ctx.tenant() };
+                ctx.client()?.costs().rebuild_cost_ledger(request).await?;
                 ctx.console.value(&serde_json::json!({ "rebuilding": true }))
             }
         }
