@@ -235,9 +235,33 @@ pub async fn statements(
                 .unwrap_or_default(),
         });
     }
-    if wanted.is_some() && invoices.is_empty() {
-        return Err(Error::new(ErrorCode::NotFound, format!("{period} has no statement"))
-            .remedy("close it: aesp cost close --help"));
+    if let Some(month) = wanted
+        && invoices.is_empty()
+    {
+        return Err(why_no_statement(tx, tenant, &settings.zone, month).await?);
     }
     Ok(v1::ListInvoicesResponse { invoices })
+}
+
+async fn why_no_statement(
+    tx: &Transaction,
+    tenant: TenantId,
+    zone: &Zone,
+    month: Span,
+) -> Result<Error, Error> {
+    let period = zone.format("%Y-%m", month.start);
+    let closings = Closings::load(tx, tenant).await?;
+    let next = closings.0.iter().find(|closing| closing.span.start >= month.start);
+    if let Some(later) = next.filter(|closing| closing.span != month)
+        && first_booked(tx, tenant, month.start).await?.is_none_or(|first| first >= month.end)
+    {
+        let later = zone.format("%Y-%m", later.span.start);
+        let message =
+            format!("{period} has no statement: it had no charges, and closed together with {later}");
+        return Ok(
+            Error::new(ErrorCode::NotFound, message).remedy("list the statements: aesp cost statement")
+        );
+    }
+    let error = Error::new(ErrorCode::NotFound, format!("{period} has no statement"));
+    Ok(error.remedy(format!("once it has ended, close it: aesp cost close {period}")))
 }

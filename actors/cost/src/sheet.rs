@@ -1,5 +1,6 @@
 //! Reads rate cards and usage from CSV, as spreadsheets save it, and writes rate cards.
 
+mod labels;
 mod rates;
 mod record;
 mod table;
@@ -7,5 +8,6 @@ mod table;
 mod tests;
 mod usage;
 
+pub use labels::Labels;
 pub use rates::{rates, write_rates};
-pub use usage::usage;
+pub use usage::{blanks, usage, usage_among};

@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::{
-    Attribution, Costs, Ended, Micros, Quote, Snapshot,
-    calendar::{self, DAY_MS},
+    Attribution, Costs, Ended, Micros, Period, Quote, Snapshot, Zone,
+    calendar::{self, DAY_MS, QUARTER_HOUR_MS},
     card,
     charge::Item,
     exact::Exact,
@@ -40,14 +40,26 @@ impl Row for UsageKey {
 }
 
 impl UsageKey {
-    /// Answers a request whose usage has this digest.
-    fn answer(&self, digest: [u8; 32], replayed: bool) -> Result<v1::RecordUsageResponse, Error> {
-        if self.digest != digest {
+    /// Returns whether this is the usage, also if its date was read in another time zone then.
+    fn is_of(&self, usage: &v1::AccountingEvent, zone: &Zone) -> bool {
+        let has_time = |at: Timestamp| self.digest == digest(usage, at);
+        let at = Timestamp(usage.timestamp_ms);
+        has_time(at) || midnights_elsewhere(zone, at).into_iter().any(has_time)
+    }
+
+    /// Answers a request with this key.
+    fn answer(
+        &self,
+        usage: &v1::AccountingEvent,
+        zone: &Zone,
+        replayed: bool,
+    ) -> Result<v1::RecordUsageResponse, Error> {
+        if !self.is_of(usage, zone) {
             return Err(Error::new(
                 ErrorCode::StateConflict,
                 "this idempotency_key was used for other usage",
             )
-            .remedy("give each usage its own key"));
+            .remedy("give a new key only to usage that is not charged yet, or it is charged twice; to correct what is charged: aesp cost adjust --help"));
         }
         Ok(v1::RecordUsageResponse {
             event_id: self.event.to_string(),
@@ -55,6 +67,23 @@ impl UsageKey {
             replayed,
         })
     }
+}
+
+fn digest(usage: &v1::AccountingEvent, at: Timestamp) -> [u8; 32] {
+    let plain = v1::AccountingEvent { metadata: Default::default(), timestamp_ms: at.0, ..usage.clone() };
+    Sha256::digest(plain.encode_to_vec()).into()
+}
+
+/// If a day begins at this time, returns when that date begins in other time zones, from UTC+14 to UTC-12.
+fn midnights_elsewhere(zone: &Zone, at: Timestamp) -> Vec<Timestamp> {
+    let begins_day = |time: Timestamp| zone.period(Period::Day, time).start == time;
+    if !begins_day(at) {
+        return Vec::new();
+    }
+    let Some(in_utc) = Zone::default().day(&zone.format("%Y-%m-%d", at)) else { return Vec::new() };
+    let all = (-56..=48_i64).map(|quarters| Timestamp(in_utc.0 + quarters * QUARTER_HOUR_MS));
+    // Another midnight of this zone is another date.
+    all.filter(|time| !begins_day(*time)).collect()
 }
 
 async fn earlier(tx: &Transaction, tenant: TenantId, key: &str) -> Result<(Blind, Option<UsageKey>), Error> {
@@ -199,10 +228,9 @@ impl Costs {
                 "usage has an idempotency_key of 1 to 256 bytes, and at most {MAX_NOTES} entries of metadata"
             )));
         }
-        let plain = v1::AccountingEvent { metadata: Default::default(), ..usage.clone() };
-        let digest: [u8; 32] = Sha256::digest(plain.encode_to_vec()).into();
+        let zone = &costs.settings().zone;
         if let Some(row) = self.repeated(tenant, key, &events).await? {
-            return row.answer(digest, true);
+            return row.answer(usage, zone, true);
         }
         costs.settings().check_currency(&usage.currency)?;
         let at = time_of(usage, now)?;
@@ -226,7 +254,7 @@ impl Costs {
                 // What it lacks may have gone to an earlier request with this key, which was still running.
                 Err(shortfall) => {
                     let row = self.repeated(tenant, key, &events).await?.ok_or(shortfall)?;
-                    return row.answer(digest, true);
+                    return row.answer(usage, zone, true);
                 }
             };
         let cost = self.0.remainders.round(tenant, &quote.to, &priced.unit, priced.cost);
@@ -240,6 +268,7 @@ impl Costs {
         own.details
             .fields
             .extend(usage.metadata.iter().map(|(name, text)| (format!("usage.{name}"), text.clone())));
+        let digest = digest(usage, Timestamp(usage.timestamp_ms));
         let row = UsageKey { digest, event: own.id, cost_micros: charge.cost_micros };
         let change = Arc::new((key.to_owned(), row, reservation.post(Some(&charge)), events, uncharged));
         let recorded = self.0.recorder.record_for(tenant, move |tx| {
@@ -259,7 +288,7 @@ impl Costs {
         if !replayed {
             reservation.mark_charged(&charge);
         }
-        row.answer(digest, replayed)
+        row.answer(usage, zone, replayed)
     }
 
     /// Returns what is stored under a key that was seen before, once the repeat's events are recorded.

@@ -4,7 +4,10 @@ use std::collections::BTreeSet;
 
 use aesp_proto::{Error, TenantId, Timestamp, nearest, v1};
 
-use crate::{Costs, Dimension, Micros, Period, Snapshot, Span, caught_up, decimal, report::rounded, rollup};
+use crate::{
+    Costs, Dimension, Micros, Period, Snapshot, Span, calendar::FIRST_BILLED, caught_up, decimal,
+    report::rounded, rollup,
+};
 
 /// How many missing names are looked into: each is compared with every known one.
 const MAX_MISSING: usize = 20;
@@ -61,6 +64,24 @@ impl Costs {
             "list those with charges: aesp cost report --by month --start DATE".to_owned()
         };
         Ok(Some(format!("the correction names the month {period:?}, but that has no charges; {remedy}")))
+    }
+
+    /// Warns of what is dated in the time zone of `before`, if the tenant now has another.
+    ///
+    /// # Errors
+    /// Those of [`caught_up`].
+    pub async fn dated_in_old_zone(&self, before: &Snapshot, zone: &str) -> Result<Option<String>, Error> {
+        let old = before.settings().zone.name();
+        if old == zone {
+            return Ok(None);
+        }
+        let ever = Span { start: FIRST_BILLED, end: Timestamp(i64::MAX) };
+        if before.cards.is_empty() && !self.has_charges(before.tenant, ever).await? {
+            return Ok(None);
+        }
+        Ok(Some(format!(
+            "recorded usage, corrections and rate cards keep their moments, so what was dated the first of a month in {old} may be in the month before in {zone}; check it: aesp cost report --by day --start DATE; to undo it: aesp cost settings --time-zone {old}"
+        )))
     }
 
     async fn has_charges(&self, tenant: TenantId, month: Span) -> Result<bool, Error> {

@@ -212,6 +212,8 @@ async fn refused_rows_mistyped_names_and_usage_at_an_old_price_are_reported() {
             "cost credit 2 --month 2015-01 --tool wm --reason outage",
             ["has no charges", "wm", r#"mean "vm"?"#],
         ),
+        ("cost settings --time-zone America/New_York", ["first of a month", "UTC", "to undo it"]),
+        ("cost settings --time-zone UTC", ["first of a month", "America/New_York", "to undo it"]),
         ("cost settings --share labs:suppport=1", ["labs", "suppport", r#"did you mean "support"?"#]),
         ("cost card add prices.csv --start 2025-01-01", ["old price", "7.00 USD in 1 charge", "cost adjust"]),
     ] {

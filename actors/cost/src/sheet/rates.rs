@@ -1,8 +1,11 @@
 //! Rate cards as sheets.
 
+use std::collections::BTreeSet;
+
 use aesp_proto::v1;
 
 use super::{
+    Labels,
     record::Record,
     table::{self, Columns},
 };
@@ -14,6 +17,7 @@ use crate::{
 const COLUMNS: Columns = Columns {
     required: &["tool", "unit", "price"],
     optional: &["per", "above", "monthly_above", "charge", "currency"],
+    all_or_none: &[],
 };
 
 /// A rate whose prices may have more than six decimals.
@@ -22,6 +26,7 @@ struct Draft {
     unit: String,
     price: Exact,
     per: i64,
+    has_per: bool,
     tiers: Vec<(i64, Exact)>,
     monthly_tiers: Vec<(i64, Exact)>,
     charge: Vec<String>,
@@ -71,6 +76,7 @@ fn add<'a>(drafts: &'a mut Vec<Draft>, row: &Record<'_>) -> Result<&'a Draft, St
             unit: unit.into(),
             price,
             per: per.unwrap_or(1),
+            has_per: per.is_some(),
             tiers: Vec::new(),
             monthly_tiers: Vec::new(),
             charge,
@@ -88,6 +94,21 @@ fn add<'a>(drafts: &'a mut Vec<Draft>, row: &Record<'_>) -> Result<&'a Draft, St
     Ok(rate)
 }
 
+/// Refuses an empty `per` beside a price that looks like one for a million units, if other rows price that unit so. Calls differ that much.
+fn check_no_forgotten_per(drafts: &[Draft]) -> Result<(), String> {
+    let by_million =
+        drafts.iter().filter(|rate| rate.per >= 1_000_000 && !rate.unit.eq_ignore_ascii_case("call"));
+    let units = BTreeSet::from_iter(by_million.map(|rate| rate.unit.as_str()));
+    let doubtful = drafts.iter().find(|rate| {
+        !rate.has_per && units.contains(rate.unit.as_str()) && rate.price >= Exact::of_micros(10_000)
+    });
+    let Some(rate) = doubtful else { return Ok(()) };
+    Err(format!(
+        "per is empty for {:?}, although other rows price {:?} by the million; fill it in, with 1 for each unit",
+        rate.tool, rate.unit
+    ))
+}
+
 /// Reads rates. A row with `above` or `monthly_above` is a tier of an earlier row's rate.
 ///
 /// # Errors
@@ -95,7 +116,10 @@ fn add<'a>(drafts: &'a mut Vec<Draft>, row: &Record<'_>) -> Result<&'a Draft, St
 pub fn rates(text: &str, currency: &str) -> Result<Vec<v1::Rate>, String> {
     let mut drafts = Vec::new();
     // Each row's rate is converted at once as well, so that an error names the row.
-    table::read(text, &COLUMNS, currency, |row| add(&mut drafts, row)?.to_wire().map(drop))?;
+    table::read(text, &COLUMNS, currency, &Labels::default(), |row| {
+        add(&mut drafts, row)?.to_wire().map(drop)
+    })?;
+    check_no_forgotten_per(&drafts)?;
     drafts.iter().map(Draft::to_wire).collect()
 }
 

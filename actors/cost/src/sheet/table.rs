@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::record::{Locale, Record};
+use super::{
+    labels::{Labels, is_one_amount},
+    record::{Locale, Record},
+};
 use crate::{dimension, money, number};
 
 const DELIMITERS: [u8; 3] = [b'\t', b';', b','];
@@ -21,13 +24,22 @@ const TITLE_ROWS: usize = 20;
 pub(super) struct Columns {
     pub(super) required: &'static [&'static str],
     pub(super) optional: &'static [&'static str],
+    /// The optional ones that every row fills if any does.
+    pub(super) all_or_none: &'static [&'static str],
 }
 
 struct Table {
     delimiter: u8,
     headings: Vec<String>,
-    /// Those that aren't empty, each with its number.
-    rows: Vec<(usize, Vec<String>)>,
+    /// Those that aren't empty.
+    rows: Vec<Row>,
+}
+
+struct Row {
+    number: usize,
+    cells: Vec<String>,
+    /// The places of the cells that were in quotes.
+    quoted: Vec<usize>,
 }
 
 /// Visits the rows.
@@ -35,6 +47,7 @@ pub(super) fn read(
     text: &str,
     columns: &Columns,
     currency: &str,
+    known: &Labels,
     mut visit: impl FnMut(&Record<'_>) -> Result<(), String>,
 ) -> Result<(), String> {
     let table = Table::parse(text)?;
@@ -43,11 +56,12 @@ pub(super) fn read(
         return Err("it has no rows".into());
     }
     let locale = table.locale(currency);
-    for (number, cells) in &table.rows {
-        let visited = table.record(cells, columns, locale).and_then(|record| visit(&record));
-        visited.map_err(|why| format!("row {number}: {why}"))?;
+    let labels = table.labels(known, currency);
+    for row in &table.rows {
+        let visited = table.record(row, columns, &labels, locale).and_then(|record| visit(&record));
+        visited.map_err(|why| format!("row {}: {why}", row.number))?;
     }
-    Ok(())
+    columns.all_or_none.iter().try_for_each(|column| table.check_all_or_none(column))
 }
 
 impl Table {
@@ -60,23 +74,24 @@ impl Table {
         let first = lines.iter().find(|line| line.bytes().any(|byte| DELIMITERS.contains(&byte)));
         let count = |mark: &u8| first.map_or(0, |line| line.matches(char::from(*mark)).count());
         let delimiter = DELIMITERS.into_iter().max_by_key(count).unwrap_or(b',');
-        let text = lines.join("\n");
+        let joined = lines.join("\n");
         let mut reader = csv::ReaderBuilder::new()
             .delimiter(delimiter)
             .has_headers(false)
             .flexible(true)
-            .from_reader(text.as_bytes());
+            .from_reader(joined.as_bytes());
         let mut rows = Vec::new();
         for (record, number) in reader.records().zip(1_usize..) {
             let cells = Vec::from_iter(record.map_err(|error| error.to_string())?.iter().map(cleaned));
             if cells.iter().any(|cell| !cell.is_empty()) {
-                rows.push((number, cells));
+                let quoted = quoted_cells(lines.get(number - 1).copied().unwrap_or_default());
+                rows.push(Row { number, cells, quoted });
             }
         }
         if rows.is_empty() {
             return Err("it is empty".into());
         }
-        let (_, headings) = rows.remove(0);
+        let headings = rows.remove(0).cells;
         Ok(Self { delimiter, headings: headings.iter().map(|name| dimension(name)).collect(), rows })
     }
 
@@ -87,8 +102,8 @@ impl Table {
             columns.required.iter().all(|column| cells.iter().any(|cell| dimension(cell) == *column))
         };
         if missing.is_some()
-            && let Some((number, _)) =
-                self.rows.iter().take(TITLE_ROWS).find(|(_, cells)| has_headings(cells))
+            && let Some(Row { number, .. }) =
+                self.rows.iter().take(TITLE_ROWS).find(|row| has_headings(&row.cells))
         {
             return Err(format!("the headings are in row {number}; delete the rows above it"));
         }
@@ -105,7 +120,7 @@ impl Table {
 
     /// The file's other numbers say what 1.000 is. If none does, its delimiter decides.
     fn locale<'a>(&self, currency: &'a str) -> Locale<'a> {
-        let cells = self.rows.iter().flat_map(|(_, cells)| self.headings.iter().zip(cells));
+        let cells = self.rows.iter().flat_map(|row| self.headings.iter().zip(&row.cells));
         let numbers = cells.filter(|(name, _)| NUMBERS.contains(&name.as_str()));
         let marks = BTreeSet::from_iter(numbers.filter_map(|(_, cell)| number::has_decimal_comma(cell)));
         if marks.len() == 1 {
@@ -117,16 +132,18 @@ impl Table {
 
     fn record<'a>(
         &'a self,
-        cells: &'a [String],
+        row: &'a Row,
         columns: &Columns,
+        labels: &Labels,
         locale: Locale<'a>,
     ) -> Result<Record<'a>, String> {
+        let cells = &row.cells;
         // A quote that isn't closed takes the following rows into its cell.
         if cells.iter().any(|cell| cell.contains('\n')) {
             return Err("a cell has several lines, or a quote is not closed".into());
         }
         self.check_width(cells)?;
-        self.check_no_split_number(cells, locale.currency)?;
+        self.check_no_split_number(row, labels, locale.currency)?;
         let named = self.headings.iter().zip(cells).map(|(name, cell)| (name.as_str(), cell.as_str()));
         let record = Record { cells: named.collect(), locale };
         for column in columns.required.iter().chain(columns.optional) {
@@ -164,33 +181,89 @@ impl Table {
         Ok(())
     }
 
-    /// Refuses what looks like `0,05` without quotes in a row that has room for the further cell.
-    fn check_no_split_number(&self, cells: &[String], currency: &str) -> Result<(), String> {
-        if self.delimiter != b',' {
-            return Ok(());
+    /// Returns the cell at this place and the next without their currency, if a comma may have split a number into them.
+    fn halves(&self, row: &Row, at: usize, currency: &str) -> Option<(String, String)> {
+        let is_quoted = row.quoted.contains(&at) || row.quoted.contains(&(at + 1));
+        if self.delimiter != b',' || is_quoted || !NUMBERS.contains(&self.headings.get(at)?.as_str()) {
+            return None;
         }
-        let is_short = cells.len() < self.headings.len();
-        for (names, pair) in self.headings.windows(2).zip(cells.windows(2)) {
-            if !NUMBERS.contains(&names[0].as_str()) {
-                continue;
+        let whole = money::without_currency(row.cells.get(at)?, currency);
+        let rest = money::without_currency(row.cells.get(at + 1)?, currency);
+        Some((whole, rest))
+    }
+
+    /// Adds the labels that some row has beyond doubt.
+    fn labels(&self, known: &Labels, currency: &str) -> Labels {
+        let mut labels = known.clone();
+        for row in &self.rows {
+            for (at, (column, cell)) in self.headings.iter().zip(&row.cells).enumerate() {
+                let halves = at.checked_sub(1).and_then(|before| self.halves(row, before, currency));
+                if halves.is_none_or(|(whole, rest)| !is_one_amount(&whole, &rest)) {
+                    labels.add(column, cell);
+                }
             }
-            let whole = money::without_currency(&pair[0], currency);
-            let rest = money::without_currency(&pair[1], currency);
-            if is_digits(&whole) && may_continue(&whole, &rest, &names[1], is_short) {
+        }
+        labels
+    }
+
+    /// Refuses what looks like `0,05` without quotes in a row that has room for the further cell.
+    fn check_no_split_number(&self, row: &Row, labels: &Labels, currency: &str) -> Result<(), String> {
+        let is_short = row.cells.len() < self.headings.len();
+        for (at, names) in self.headings.windows(2).enumerate() {
+            let Some((whole, rest)) = self.halves(row, at, currency) else { continue };
+            let is_doubtful = match labels.of(&names[1]) {
+                Some(known) => {
+                    is_one_amount(&whole, &rest) && (is_short || !known.contains(&row.cells[at + 1]))
+                }
+                None => is_digits(&whole) && may_continue(&whole, &rest, &names[1], is_short),
+            };
+            if is_doubtful {
                 return Err(format!(
-                    "{} and {} look like the one number {whole},{rest}; put it in quotes, or write {whole}.0 if they are two",
+                    "{} and {} look like the one number {whole},{rest}; quotes settle it: write \"{whole},{rest}\" if it is one, or {whole},\"{rest}\" if they are two",
                     names[0], names[1]
                 ));
             }
         }
         Ok(())
     }
+
+    /// Refuses an empty cell in a column that other rows fill.
+    fn check_all_or_none(&self, column: &str) -> Result<(), String> {
+        let Some(at) = self.headings.iter().position(|name| name == column) else { return Ok(()) };
+        let is_filled = |row: &Row| row.cells.get(at).is_some_and(|cell| !cell.is_empty());
+        match self.rows.iter().find(|row| !is_filled(row)) {
+            Some(row) if self.rows.iter().any(is_filled) => Err(format!(
+                "row {}: {column} is empty, although other rows have one; fill it in",
+                row.number
+            )),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Returns the places of a line's cells that are in quotes, if commas part them.
+fn quoted_cells(line: &str) -> Vec<usize> {
+    let mut quoted = Vec::new();
+    let mut at = 0;
+    let mut is_inside = false;
+    for mark in line.chars() {
+        if mark == '"' {
+            is_inside = !is_inside;
+            if is_inside {
+                quoted.push(at);
+            }
+        } else if mark == ',' && !is_inside {
+            at += 1;
+        }
+    }
+    quoted
 }
 
 /// Returns whether `rest`, under `column`, is more likely the end of the number before it than a value of its own.
 fn may_continue(whole: &str, rest: &str, column: &str, is_short_row: bool) -> bool {
     if let Some((thousands, decimals)) = rest.split_once('.') {
-        return is_short_row && thousands.len() == 3 && is_digits(thousands) && is_digits(decimals);
+        let is_likely = is_short_row || !NUMBERS.contains(&column);
+        return is_likely && thousands.len() == 3 && is_digits(thousands) && is_digits(decimals);
     }
     if !is_digits(rest) {
         return false;
@@ -201,11 +274,11 @@ fn may_continue(whole: &str, rest: &str, column: &str, is_short_row: bool) -> bo
     if NUMBERS.contains(&column) {
         return (rest.len() > 1 && rest.starts_with('0')) || (is_likely && rest.len() <= 3);
     }
-    // A cost centre or a project may be a number, and a unit or a note hardly is.
+    // A key or a name may be a number, and a unit or a note hardly is.
     column == "unit" || (rest.len() <= 3 && (is_likely || NOTES.contains(&column)))
 }
 
-fn is_digits(text: &str) -> bool {
+pub(super) fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 

@@ -166,3 +166,37 @@ fn a_name_is_read_without_the_quotes_and_invisible_marks_around_it() {
     let read = rates("unit, tool, price\ncall, \"a\", 1\ncall,“b”,1\ncall,\u{200b}c\u{a0},1", "USD").unwrap();
     assert_eq!(Vec::from_iter(read.iter().map(|rate| rate.tool.as_str())), ["a", "b", "c"]);
 }
+
+const CENTERS: &str = "key,resource,quantity,unit,cost,cost_center\na,gpu,1,hour,20.50,100\nb,gpu,1,hour,";
+
+#[test]
+fn an_amount_whose_end_could_be_a_cost_center_is_refused() {
+    for end in ["1,500", "12,50", "1,500.00", "1.500,00", "0,0004", "$1,500"] {
+        let error = read_usage(&format!("{CENTERS}{end}")).unwrap_err();
+        assert!(error.starts_with("row 3: cost and cost_center look like"), "{end}: {error}");
+        assert!(error.contains("quotes settle it"), "{error}");
+    }
+}
+
+#[test]
+fn a_number_is_a_cost_center_if_its_form_quotes_another_row_or_the_tenant_say_so() {
+    for (end, center) in [("1,4711", "4711"), ("1,100", "100"), ("1,\"500\"", "500"), ("1.00,500", "500")] {
+        let read = read_usage(&format!("{CENTERS}{end}")).unwrap();
+        assert_eq!((read[1].total_cost, read[1].cost_center.as_str()), (Some(1_000_000), center), "{end}");
+    }
+    let known = Labels { cost_centers: ["500".to_owned()].into(), ..Labels::default() };
+    let read = usage_among(&format!("{CENTERS}1,500"), "USD", &known, |_| Ok(0)).unwrap();
+    assert_eq!(read[1].1.cost_center, "500");
+}
+
+#[test]
+fn an_empty_cell_in_a_column_that_other_rows_fill_is_refused_or_warned_of() {
+    let undated = "key,resource,quantity,unit,time,cost\na,gpu,1,hour,,5\nb,gpu,1,hour,,";
+    let warnings = blanks(&usage(undated, "USD", |_| Ok(0)).unwrap());
+    assert_eq!(warnings.len(), 1);
+    assert!(warnings[0].starts_with("cost is empty in 1 of 2 rows"), "{warnings:?}");
+    let error = read_usage(&format!("{undated}\nc,gpu,1,hour,2026-11-03,5")).unwrap_err();
+    assert!(error.starts_with("row 2: time is empty"), "{error}");
+    let error = rates("tool,unit,price,per\na,token,3,1000000\nb,token,15,", "USD").unwrap_err();
+    assert!(error.starts_with("per is empty"), "{error}");
+}

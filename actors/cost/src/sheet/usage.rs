@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use aesp_proto::v1;
 
 use super::{
+    Labels,
     record::Record,
     table::{self, Columns},
 };
@@ -13,6 +14,7 @@ use crate::{card, exact::Exact, quantity::Quantity};
 const COLUMNS: Columns = Columns {
     required: &["key", "resource", "quantity", "unit"],
     optional: &["time", "cost", "unit_cost", "principal", "cost_center", "project", "currency"],
+    all_or_none: &["time"],
 };
 
 /// Reads usage, each with its idempotency key.
@@ -24,9 +26,22 @@ pub fn usage(
     currency: &str,
     time: impl Fn(&str) -> Result<i64, String>,
 ) -> Result<Vec<(String, v1::AccountingEvent)>, String> {
+    usage_among(text, currency, &Labels::default(), time)
+}
+
+/// As [`usage`], for a tenant whose `known` cost centres and projects may be numbers.
+///
+/// # Errors
+/// The row that is wrong, and why.
+pub fn usage_among(
+    text: &str,
+    currency: &str,
+    known: &Labels,
+    time: impl Fn(&str) -> Result<i64, String>,
+) -> Result<Vec<(String, v1::AccountingEvent)>, String> {
     let mut all = Vec::<(String, v1::AccountingEvent)>::new();
     let mut first_of_key = HashMap::new();
-    table::read(text, &COLUMNS, currency, |row| {
+    table::read(text, &COLUMNS, currency, known, |row| {
         let key = row.text("key");
         // Rounded keys collide, and like usage under one key is charged once.
         if key.contains("E+") && key.replace(',', ".").parse::<f64>().is_ok() {
@@ -43,6 +58,33 @@ pub fn usage(
         Ok(())
     })?;
     Ok(all)
+}
+
+/// Warns of empty cells that get a default, in columns that other rows fill.
+#[must_use]
+pub fn blanks(usage: &[(String, v1::AccountingEvent)]) -> Vec<String> {
+    let warning = |column: &str, meaning: &str, is_blank: fn(&v1::AccountingEvent) -> bool| {
+        let (key, _) = usage.iter().find(|(_, event)| is_blank(event))?;
+        let count = usage.iter().filter(|(_, event)| is_blank(event)).count();
+        (count < usage.len()).then(|| {
+            format!(
+                "{column} is empty in {count} of {} rows, first for the key {key:?}, so {meaning}",
+                usage.len()
+            )
+        })
+    };
+    let warnings = [
+        warning("cost", "the rate card prices them; write 0 for what is free", has_no_cost),
+        warning("principal", "they are charged to you", |event| event.principal_id.is_empty()),
+        warning("cost_center", "they have their principal's, if any", |event| event.cost_center.is_empty()),
+    ];
+    warnings.into_iter().flatten().collect()
+}
+
+fn has_no_cost(event: &v1::AccountingEvent) -> bool {
+    event.total_cost.or(event.unit_cost).is_none()
+        && event.total_cost_decimal.is_empty()
+        && event.unit_cost_decimal.is_empty()
 }
 
 /// A number goes into its integer field if it can, so that a file that an earlier release recorded is known as a repeat.

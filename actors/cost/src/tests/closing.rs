@@ -121,6 +121,33 @@ async fn no_month_closes_while_an_earlier_one_has_charges() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_empty_month_is_said_to_have_closed_with_a_later_one() {
+    let books = Books::open(NOW).await;
+    books.close("2026-02").await.unwrap();
+    for (month, is_closed) in [("2026-01", true), ("2026-03", false)] {
+        let found = books.cluster.store.run(move |tx| Box::pin(statements(tx, TENANT, month))).await;
+        assert_eq!(found.unwrap_err().message().contains("closed together with 2026-02"), is_closed);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn dated_usage_is_a_repeat_after_the_time_zone_has_changed() {
+    let mut books = Books::open(NOW).await;
+    let send = async |books: &Books, time: &str| {
+        let usage = bought(time, 900);
+        let events = vec![books.event("cost.record")];
+        Box::pin(books.node.record_usage(&books.cluster.view, &usage, "a", attribution(), events)).await
+    };
+    assert!(!send(&books, "2026-02-01T00:00Z").await.unwrap().replayed);
+    let settings = v1::CostSettings { time_zone: "America/New_York".into(), ..Default::default() };
+    books.configure(&settings).await.unwrap();
+    assert!(send(&books, "2026-02-01T05:00Z").await.unwrap().replayed);
+    for other in ["2026-02-02T05:00Z", "2026-02-01T06:00Z"] {
+        assert_eq!(send(&books, other).await.unwrap_err().code(), ErrorCode::StateConflict);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_month_that_was_passed_over_gets_its_statement() {
     let books = Books::open(NOW).await;
     books.record(&bought("2026-01-10T00:00Z", 700)).await.unwrap();

@@ -398,7 +398,9 @@ impl EnterpriseCostManagementService for Cost {
             Box::pin(async move { aesp_cost::set_settings(tx, tenant, &settings).await })
         });
         let set = set.await?;
-        let warnings = checked(Box::pin(share_warnings(&self.costs, tenant, &view, &set)).await);
+        let moved = Box::pin(self.costs.dated_in_old_zone(&view.costs, &set.time_zone)).await;
+        let mut warnings = checked(moved.map(Vec::from_iter));
+        warnings.extend(checked(Box::pin(share_warnings(&self.costs, tenant, &view, &set)).await));
         Ok(warning::respond(set, &warnings))
     }
 

@@ -12,7 +12,7 @@ use futures::{StreamExt, stream};
 use serde_json::json;
 
 use super::Locale;
-use crate::{context::Context, failure::Failure, file, progress, when};
+use crate::{console::Format, context::Context, failure::Failure, file, page, progress, when};
 
 const AT_ONCE: usize = 16;
 
@@ -27,10 +27,8 @@ impl Record {
     pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let client = ctx.client()?;
         let locale = Locale::of(&client, ctx.tenant()).await?;
-        let usage = file::parse(&self.file, |text| {
-            let read = sheet::usage(text, &locale.currency, |text| locale.time(text, when::absolute));
-            read.map_err(|why| Failure::usage(why, "correct the file; nothing was recorded"))
-        })?;
+        let usage = Box::pin(self.read(ctx, &client, &locale)).await?;
+        let blanks = sheet::blanks(&usage);
         let bar = progress::items("recording", usage.len());
         let is_stopped = AtomicBool::new(false);
         let record = async |(key, event): (String, _)| {
@@ -60,8 +58,62 @@ impl Record {
             bar.inc(1);
         }
         bar.finish_and_clear();
+        // Scripts read all of standard error as the failure's JSON.
+        if tally.first_failure.is_none() || ctx.console.format != Format::Json {
+            for warning in &blanks {
+                ctx.warnings.show(warning);
+            }
+        }
         tally.show(ctx, &locale.currency)
     }
+
+    /// Asks for the tenant's cost centres and projects only if the file can't be read without them.
+    async fn read(
+        &self,
+        ctx: &Context,
+        client: &aesp_sdk::Client,
+        locale: &Locale,
+    ) -> Result<Vec<(String, v1::AccountingEvent)>, Failure> {
+        let text = file::parse(&self.file, |text| Ok(text.to_owned()))?;
+        let time = |text: &str| locale.time(text, when::absolute);
+        if let Ok(usage) = sheet::usage(&text, &locale.currency, time) {
+            return Ok(usage);
+        }
+        let known = Box::pin(known_labels(client, ctx.tenant())).await;
+        sheet::usage_among(&text, &locale.currency, &known, time).map_err(|why| {
+            Failure::usage(why, "correct the file; nothing was recorded").about(self.file.display())
+        })
+    }
+}
+
+/// Returns those that have charges or are assigned. What can't be read counts as unknown, which only refuses more.
+async fn known_labels(client: &aesp_sdk::Client, tenant_id: String) -> sheet::Labels {
+    let mut known = sheet::Labels::default();
+    let request = v1::GetUsageReportRequest {
+        tenant_id: tenant_id.clone(),
+        start_ms: 1,
+        group_by: vec!["cost_center".into(), "project".into()],
+        ..Default::default()
+    };
+    let report = client.costs().get_usage_report(request).await;
+    for row in report.map(|report| report.into_inner().rows).unwrap_or_default() {
+        known.cost_centers.insert(row.cost_center);
+        known.projects.insert(row.project);
+    }
+    let listed = page::all(async |page| {
+        let request = v1::ListCostAssignmentsRequest {
+            tenant_id: tenant_id.clone(),
+            principal_id: String::new(),
+            page,
+        };
+        let answer = client.costs().list_cost_assignments(request).await?.into_inner();
+        Ok((answer.assignments, answer.next_cursor))
+    });
+    for assignment in listed.await.unwrap_or_default() {
+        known.cost_centers.insert(assignment.cost_center);
+        known.projects.insert(assignment.project);
+    }
+    known
 }
 
 /// Returns whether the login, the permission or the Host is missing. A budget that others have reserved refuses only its own rows.
