@@ -12,7 +12,7 @@ use figment::{
 };
 
 use super::{
-    Audit, AuditArchive, Backup, Bridge, Cluster, Config, Error, Keys, Listen, Telemetry,
+    Audit, AuditArchive, Backup, Bridge, Cluster, Config, Embeddings, Error, Keys, Listen, Telemetry,
     origin::{Origin, line_at, line_of},
     validate::validate,
 };
@@ -145,13 +145,16 @@ pub fn typed(key: &str, text: &str) -> Value {
         pkcs11: Some(Pkcs11Config::default()),
         ..Keys::default()
     };
-    let audit = Audit { archive: Some(AuditArchive::default()), ..Audit::default() };
+    let anchor = Some(aesp_witness::Anchor::default());
+    let audit = Audit { anchor, archive: Some(AuditArchive::default()), ..Audit::default() };
     let vault = aesp_pki::VaultPki { access: Some(VaultConfig::default()), ..Default::default() };
     let pki = aesp_pki::Config { vault, ..Default::default() };
     let cluster = Some(Cluster::default());
     let telemetry = Telemetry { sample_ratio: Some(0.0), ..Telemetry::default() };
     let bridge = Some(Bridge { tenant_servers: Some(true), ..Bridge::default() });
-    let full = Config { bridge, cluster, backup, keys, audit, pki, telemetry, ..Config::default() };
+    let embeddings = Embeddings { dimensions: Some(0), timeout_ms: Some(0), ..Embeddings::default() };
+    let full =
+        Config { bridge, embeddings, cluster, backup, keys, audit, pki, telemetry, ..Config::default() };
     let template = Figment::from(Serialized::defaults(full));
     match template.find_value(key) {
         Ok(Value::Num(_, figment::value::Num::F64(_))) => {

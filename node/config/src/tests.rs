@@ -92,6 +92,13 @@ fn an_unknown_key_is_named_with_its_line_and_the_nearest() {
 }
 
 #[test]
+fn a_number_is_read_as_one_where_its_key_is_absent_by_default() {
+    for key in ["audit.anchor.every_seconds", "embeddings.dimensions", "embeddings.timeout_ms"] {
+        assert!(matches!(crate::typed(key, "60"), figment::value::Value::Num(..)), "{key}");
+    }
+}
+
+#[test]
 fn a_wrong_value_says_what_would_be_right() {
     let error = load_text("[limits]\nconnections = \"many\"\n", &[]).unwrap_err();
     assert!(
