@@ -120,6 +120,9 @@ impl Compliance {
                 let present = versions.last().map(|version| version.fact.clone());
                 evaluation.facts.entry(*id).or_default().extend(present);
             }
+            // It follows from two settings, and its present value is among the facts already.
+            let lifetimes = Box::pin(reader.token_lifetimes(last)).await?;
+            evaluation.versions.insert("token-lifetime", lifetimes);
             evaluation.changes = self.changes(tenant, last).await?;
             evaluation.judge();
             Ok(evaluation)

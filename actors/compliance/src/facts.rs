@@ -7,7 +7,9 @@ mod approvals;
 mod audit;
 mod authority;
 mod changes;
+mod disclosures;
 mod emergencies;
+mod held_roles;
 mod lifetimes;
 mod logged;
 mod logins;
@@ -15,6 +17,7 @@ mod masking;
 mod playbooks;
 mod policy_stages;
 mod privileges;
+mod second_person;
 mod separation;
 mod silences;
 mod subjects;
@@ -140,7 +143,9 @@ pub(crate) struct Reader<'a> {
 impl Reader<'_> {
     pub(crate) async fn read(&self, settings: &Settings) -> Result<Facts, Error> {
         let mut facts = Box::pin(self.access(settings)).await?;
-        facts.extend(Box::pin(self.personal_data()).await?);
+        for (check, more) in Box::pin(self.personal_data()).await? {
+            facts.entry(check).or_default().extend(more);
+        }
         facts.insert("subject-requests-on-time", Box::pin(self.subject_requests()).await?);
         facts.extend(Box::pin(self.audit_log()).await?);
         facts.extend(Box::pin(self.threats()).await?);

@@ -44,11 +44,12 @@ impl Reader<'_> {
         facts.extend(Box::pin(self.accounts(&credentials, settings)).await?);
         facts.extend(Box::pin(self.logins(&authority, &credentials)).await?);
         facts.extend(Box::pin(self.lifetimes()).await?);
-        facts.extend(Box::pin(self.approvals(&authority, &coverage, &policies)).await?);
-        facts.extend(Box::pin(self.emergencies(&coverage, settings)).await?);
+        facts.extend(Box::pin(self.approvals(&authority, &coverage, &policies, &credentials)).await?);
+        facts.extend(Box::pin(self.emergencies(&coverage, settings, &credentials)).await?);
         facts.extend(Box::pin(self.tools(&authority)).await?);
         facts.insert("policy-stages", Box::pin(self.policy_stages(&policies)).await?);
         facts.insert("admin-access-reviewed", Box::pin(self.access_reviews(&authority)).await?);
+        facts.extend(Box::pin(self.disclosures(&authority)).await);
         Ok(facts)
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use aesp_governance::Entitlement;
 use aesp_proto::{Error, Timestamp};
 
-use super::{PAGE, Reader, administrators_role, authority::Authority, page, pages};
+use super::{PAGE, Reader, authority::Authority, page, pages};
 use crate::Fact;
 
 impl Reader<'_> {
@@ -21,7 +21,7 @@ impl Reader<'_> {
         for review in reviews.await? {
             let counts = review.counts;
             // A review of a role that nobody had ends at once, and says nothing of those who have it now.
-            let is_telling = counts.confirmed + counts.revoked > 0 || authority.administrators.is_empty();
+            let is_telling = counts.confirmed + counts.revoked > 0;
             let is_complete = !review.was_cancelled() && counts.open + counts.reported == 0;
             if let (Entitlement::Role(role), Some((at, _))) = (review.plan.entitlement, review.ended)
                 && is_telling
@@ -47,10 +47,6 @@ impl Reader<'_> {
                     facts.push(administrator.fact(false, &format!("the role {role} was never reviewed")))
                 }
             }
-        }
-        if authority.administrators.is_empty() {
-            let role = administrators_role(tenant);
-            examined.insert(role.to_owned(), completed.get(role).copied());
         }
         let ages =
             examined.into_iter().map(|(role, at)| Fact::age(format!("last review of {role}"), at, self.now));

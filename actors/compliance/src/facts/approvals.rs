@@ -11,6 +11,7 @@ use serde_json::json;
 
 use super::{
     PAGE, Reader,
+    accounts::Credentials,
     authority::Authority,
     changes::APPROVAL_ID,
     logged::lapse,
@@ -21,13 +22,13 @@ use crate::{
     Facts,
 };
 
-/// A tool or policy that is in force, and what is stored about it.
-struct InForce {
-    name: String,
+/// A tool, policy or assignment of a role that is in force, and what is stored about it.
+pub(super) struct InForce {
+    pub(super) name: String,
     /// Its last request, if that was granted.
-    approval: Option<Approval>,
+    pub(super) approval: Option<Approval>,
     /// When it came into force, or later.
-    since: Option<Timestamp>,
+    pub(super) since: Option<Timestamp>,
 }
 
 impl Reader<'_> {
@@ -36,16 +37,20 @@ impl Reader<'_> {
         authority: &Authority,
         coverage: &Coverage,
         policies: &[Policy],
+        credentials: &Credentials,
     ) -> Result<Facts, Error> {
         Ok(Facts::from([
-            ("tool-approval", Box::pin(self.tool_approval(&coverage.tools)).await?),
-            ("role-approval", Box::pin(self.role_approval(authority, &coverage.roles)).await?),
-            ("policy-approval", Box::pin(self.policy_approval(&coverage.policies, policies)).await?),
-            ("workflow-approval", Box::pin(self.workflow_approval(&coverage.workflows)).await?),
+            ("tool-approval", Box::pin(self.tool_approval(&coverage.tools, credentials)).await?),
+            ("role-approval", Box::pin(self.role_approval(authority, &coverage.roles, credentials)).await?),
+            (
+                "policy-approval",
+                Box::pin(self.policy_approval(&coverage.policies, policies, credentials)).await?,
+            ),
+            ("workflow-approval", Box::pin(self.workflow_approval(&coverage.workflows, credentials)).await?),
         ]))
     }
 
-    async fn tool_approval(&self, guard: &Guard) -> Result<Vec<Fact>, Error> {
+    async fn tool_approval(&self, guard: &Guard, credentials: &Credentials) -> Result<Vec<Fact>, Error> {
         let changes = self.changes(&["contract.activate"], self.since).await?;
         let mut facts = guard.facts.clone();
         if !guard.is_complete && changes.logged.events.is_empty() {
@@ -53,7 +58,7 @@ impl Reader<'_> {
         }
         let tools = self.tools_in_force().await?;
         if guard.is_complete {
-            facts.extend(tools.iter().filter_map(|tool| self.unapproved(tool)));
+            facts.extend(tools.iter().filter_map(|tool| self.unapproved(tool, credentials)));
         }
         let requested =
             tools.iter().filter_map(|tool| Some((tool.name.as_str(), tool.approval.as_ref()?.requested_at)));
@@ -87,7 +92,12 @@ impl Reader<'_> {
         Ok(found)
     }
 
-    async fn policy_approval(&self, guard: &Guard, policies: &[Policy]) -> Result<Vec<Fact>, Error> {
+    async fn policy_approval(
+        &self,
+        guard: &Guard,
+        policies: &[Policy],
+        credentials: &Credentials,
+    ) -> Result<Vec<Fact>, Error> {
         let tenant = self.view.tenant.id();
         let mut facts = guard.facts.clone();
         let examined = if guard.is_complete { policies } else { &[] };
@@ -96,7 +106,9 @@ impl Reader<'_> {
             let read = self.wiring.store.run(move |tx| {
                 Box::pin(try_join_all(some.iter().cloned().map(|policy| policy_in_force(tx, tenant, policy))))
             });
-            facts.extend(read.await?.iter().flatten().filter_map(|policy| self.unapproved(policy)));
+            facts.extend(
+                read.await?.iter().flatten().filter_map(|policy| self.unapproved(policy, credentials)),
+            );
         }
         let changes =
             self.changes(&["policy.create", "policy.activate", "policy.delete"], self.since).await?;
@@ -108,13 +120,13 @@ impl Reader<'_> {
         Ok(facts)
     }
 
-    fn unapproved(&self, thing: &InForce) -> Option<Fact> {
+    fn unapproved(&self, thing: &InForce, credentials: &Credentials) -> Option<Fact> {
         let name = &thing.name;
         match &thing.approval {
             Some(approval) if self.is_self_approved(approval) => {
                 Some(Is(false, format!("{name}: is in force on the word of its requester's own accounts")))
             }
-            Some(_) => None,
+            Some(approval) => self.doubt(name, approval, credentials),
             None if thing.since.is_some_and(|since| self.now.since(since) > APPROVALS_KEPT) => {
                 Some(Unknown(format!("{name}: is in force for longer than approvals are kept")))
             }
@@ -122,8 +134,14 @@ impl Reader<'_> {
         }
     }
 
-    async fn role_approval(&self, authority: &Authority, guard: &Guard) -> Result<Vec<Fact>, Error> {
+    async fn role_approval(
+        &self,
+        authority: &Authority,
+        guard: &Guard,
+        credentials: &Credentials,
+    ) -> Result<Vec<Fact>, Error> {
         let changes = self.changes(&["role.assign", "role.update", "principal.create"], self.since).await?;
+        let held = if guard.is_complete { Box::pin(self.held_roles(authority)).await? } else { Vec::new() };
         let is_privileged = |role: &str| authority.privileged_roles.contains(role);
         let account = |named: &str| self.view.identity.by_name(named.strip_prefix("principal:")?);
         let assignments =
@@ -149,6 +167,7 @@ impl Reader<'_> {
                 .map(|role| format!("{id}: got the role {role}"))
         };
         let mut facts = guard.facts.clone();
+        facts.extend(held.iter().filter_map(|role| self.unapproved(role, credentials)));
         facts.extend(changes.logged.lapses(|event| {
             let fault = changes.fault(event)?;
             Some(lapse(event, format!("{} {fault}", describe(event)?)))
@@ -156,11 +175,12 @@ impl Reader<'_> {
         Ok(facts)
     }
 
-    async fn workflow_approval(&self, guard: &Guard) -> Result<Vec<Fact>, Error> {
+    async fn workflow_approval(&self, guard: &Guard, credentials: &Credentials) -> Result<Vec<Fact>, Error> {
         let changes = self.changes(&["approval.configure"], self.since).await?;
         // The change that put the guard in place had nobody to ask.
         let mut first_guards = guard.workflows.clone();
         let mut facts = guard.facts.clone();
+        facts.extend(self.doubts(&changes, credentials));
         facts.extend(changes.logged.lapses(|event| {
             let fault = changes.fault(event)?;
             let name = event.resource.strip_prefix("workflow:")?;
@@ -171,7 +191,11 @@ impl Reader<'_> {
     }
 }
 
-async fn granted(tx: &Transaction, tenant: TenantId, artifact: &Artifact) -> Result<Option<Approval>, Error> {
+pub(super) async fn granted(
+    tx: &Transaction,
+    tenant: TenantId,
+    artifact: &Artifact,
+) -> Result<Option<Approval>, Error> {
     Ok(aesp_governance::last_request(tx, tenant, artifact).await?.filter(Approval::was_granted))
 }
 

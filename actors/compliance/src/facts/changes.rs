@@ -12,15 +12,19 @@ use futures::future::try_join_all;
 
 use super::{
     PAGE, Reader,
+    accounts::Credentials,
     authority::owners,
     logged::{Logged, done},
 };
+use crate::Fact;
 
 /// The field of a change's event that lists its approvals.
 pub(super) const APPROVAL_ID: &str = "approval_id";
 
 pub(super) struct Changes {
     pub(super) logged: Logged,
+    /// Those that the changes consumed, unless the requester's own accounts gave them.
+    approvals: Vec<Approval>,
     self_approved: HashSet<ApprovalId>,
 }
 
@@ -52,6 +56,7 @@ impl Reader<'_> {
         logged.events.retain(|event| !event.metadata.contains_key("tenant"));
         let ids = Vec::from_iter(BTreeSet::from_iter(logged.events.iter().flat_map(approvals_of)));
         let mut self_approved = HashSet::new();
+        let mut approvals = Vec::new();
         for some in ids.chunks(PAGE) {
             let some = some.to_vec();
             let read = self.wiring.store.run(move |tx| {
@@ -62,10 +67,20 @@ impl Reader<'_> {
                     }
                 })))
             });
-            let approvals = read.await?.into_iter().flatten();
-            self_approved.extend(approvals.filter(|one| self.is_self_approved(one)).map(|one| one.id));
+            for approval in read.await?.into_iter().flatten() {
+                if self.is_self_approved(&approval) {
+                    self_approved.insert(approval.id);
+                } else {
+                    approvals.push(approval);
+                }
+            }
         }
-        Ok(Changes { logged, self_approved })
+        Ok(Changes { logged, approvals, self_approved })
+    }
+
+    /// Names the changes' approvals behind which no second person is known.
+    pub(super) fn doubts(&self, changes: &Changes, credentials: &Credentials) -> Vec<Fact> {
+        changes.approvals.iter().filter_map(|one| self.doubt(&one.id.to_string(), one, credentials)).collect()
     }
 
     /// Returns whether the requester owns every account that agreed.

@@ -5,7 +5,9 @@ use std::time::Duration;
 use aesp_governance::Override;
 use aesp_proto::{Error, Timestamp};
 
-use super::{PAGE, Reader, authority::owners, logged::lapse, page, pages, workflows::Coverage};
+use super::{
+    PAGE, Reader, accounts::Credentials, authority::owners, logged::lapse, page, pages, workflows::Coverage,
+};
 use crate::{
     Fact::{self, Is, Lapse},
     Facts, Settings,
@@ -13,7 +15,12 @@ use crate::{
 };
 
 impl Reader<'_> {
-    pub(super) async fn emergencies(&self, coverage: &Coverage, settings: &Settings) -> Result<Facts, Error> {
+    pub(super) async fn emergencies(
+        &self,
+        coverage: &Coverage,
+        settings: &Settings,
+        credentials: &Credentials,
+    ) -> Result<Facts, Error> {
         let tenant = self.view.tenant.id();
         let overrides = pages(&self.wiring.store, move |tx, cursor| {
             Box::pin(async move {
@@ -23,7 +30,7 @@ impl Reader<'_> {
         });
         let overrides = overrides.await?;
         let mut second_person = coverage.overrides.clone();
-        second_person.extend(self.begun_alone(&overrides).await?);
+        second_person.extend(self.begun_alone(&overrides, credentials).await?);
         let within = Duration::from_millis(settings.limit(Check::find("overrides-reviewed")?));
         let mut reviews = Vec::from_iter(overrides.iter().filter_map(|one| self.review_of(one, within)));
         // A lapse is ignored once it is on record, so it can't be the only fact.
@@ -34,20 +41,26 @@ impl Reader<'_> {
     }
 
     /// Returns the overrides without a second person: those in force, and those that began since the last results.
-    async fn begun_alone(&self, overrides: &[Override]) -> Result<Vec<Fact>, Error> {
+    async fn begun_alone(
+        &self,
+        overrides: &[Override],
+        credentials: &Credentials,
+    ) -> Result<Vec<Fact>, Error> {
         let in_force = Vec::from_iter(overrides.iter().filter(|one| one.holds(self.now)));
         // The log's clock may be another node's.
         let start =
             in_force.iter().map(|one| Timestamp(one.from.0 - 60_000)).fold(self.since, Timestamp::min);
         let changes = self.changes(&["override.begin"], start).await?;
-        Ok(changes.logged.lapses(|event| {
+        let mut facts = self.doubts(&changes, credentials);
+        facts.extend(changes.logged.lapses(|event| {
             let fault = changes.fault(event)?;
             let id = event.resource.strip_prefix("override:")?;
             if in_force.iter().any(|one| one.id.to_string() == id) {
                 return Some(Is(false, format!("{id}: is in force {fault}")));
             }
             (event.timestamp_ms >= self.since.0).then(|| lapse(event, format!("{id}: was begun {fault}")))
-        }))
+        }));
+        Ok(facts)
     }
 
     /// A review can't be repeated, so one that came late or was not independent is a lapse.

@@ -10,6 +10,7 @@ use crate::{
     Fact::{self, Measures, Unknown},
     Facts,
     check::millis,
+    lapse::Version,
 };
 
 const TOKEN_LIFETIME: &str = "tokens.lifetime_seconds";
@@ -59,6 +60,21 @@ impl Reader<'_> {
             ("login-idle-timeout", older),
             ("session-lifetime", self.older_sessions().await?),
         ]))
+    }
+
+    /// Returns each lifetime that access tokens have been given from `since` on, the oldest first.
+    pub(crate) async fn token_lifetimes(&self, since: Timestamp) -> Result<Vec<Version>, Error> {
+        let tokens = self.past(TOKEN_LIFETIME).await?;
+        let idle = self.past(LOGIN_IDLE).await?;
+        let mut times =
+            Vec::from_iter(tokens.versions.iter().chain(&idle.versions).map(|one| one.changed_at));
+        times.retain(|time| *time >= since);
+        times.sort_unstable();
+        let versions = times.into_iter().map(|set_at| {
+            let lifetime = token_lifetime(tokens.at(set_at), idle.at(set_at), self.wiring.token_lifetime);
+            Version { set_at, fact: Measures("access tokens".into(), millis(lifetime)) }
+        });
+        Ok(versions.collect())
     }
 
     async fn past(&self, key: &'static str) -> Result<Past, Error> {

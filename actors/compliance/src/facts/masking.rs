@@ -11,11 +11,12 @@ use crate::{
     Facts,
 };
 
-const ENFORCED: &str = "masking-enforced";
+pub(super) const ENFORCED: &str = "masking-enforced";
 const PURPOSES: &str = "tool-purposes";
 /// Each check, with the label of its data.
-const MASKED: [(&str, &str); 3] =
+pub(super) const MASKED: [(&str, &str); 3] =
     [("card-data-masked", "pci"), ("health-data-masked", "phi"), ("personal-data-masked", "pii")];
+pub(super) const DISCLOSES_ALL: &str = "a policy or role discloses all that the rules would mask";
 pub(super) const UNSCANNED: &str = "privacy.mode is OFF, so calls aren't scanned";
 
 /// A type of data in a tool's results, for one caller.
@@ -62,7 +63,7 @@ pub(super) fn has_label(data: &DataType, label: &str) -> bool {
 }
 
 /// A tenant's own types count too, whatever their labels.
-fn is_personal(data: &DataType) -> bool {
+pub(super) fn is_personal(data: &DataType) -> bool {
     data.name != TOKEN && data.name != BINARY && !has_label(data, "secret")
 }
 
@@ -141,7 +142,7 @@ impl Reader<'_> {
             return masked.into_iter().chain(unmasked).collect();
         }
         if personal.iter().any(|one| one.fate == Fate::Disclosed) {
-            return vec![Is(false, "a policy or role discloses all that the rules would mask".into())];
+            return vec![Is(false, DISCLOSES_ALL.into())];
         }
         let mut tools = Vec::from_iter(self.view.catalog.defaults().map(|tool| tool.contract().name()));
         if tools.is_empty() {

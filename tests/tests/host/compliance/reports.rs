@@ -113,6 +113,19 @@ async fn a_framework_s_own_limits_judge_the_status_and_every_moment_of_a_period(
     let request = v1::QueryEventsRequest { action: "compliance.evidence".into(), ..Default::default() };
     let evidence = format!("{:?}", world.acme.events(request).await.unwrap());
     assert!(evidence.contains(&world.agent.principal.principal_id) && !evidence.contains("assistant"));
+
+    // In a new tenant, no token is left from the longer default.
+    platform::create_tenant(&world.administrator, "globex").await.unwrap();
+    let other = Operator::of(&world.host, "globex");
+    other.run("tenant config set tokens.lifetime_seconds 600").await;
+    let since = other.run("compliance report --framework soc2").await["end_ms"].clone();
+    other.run("tenant config set tokens.lifetime_seconds 3600").await;
+    other.run("tenant config set tokens.lifetime_seconds 600").await;
+    let report = other.run(&format!("compliance report --framework soc2 --since {since}")).await;
+    let tokens =
+        report["checks"].as_array().unwrap().iter().find(|one| one["id"] == "token-lifetime").unwrap();
+    assert_eq!(tokens["evidence"], json!(["access tokens: 1h"]), "{tokens}");
+    assert_eq!(statuses(&json!({ "checks": [tokens] })), ["pass", "fail", "pass"]);
 }
 
 #[tokio::test]

@@ -2,7 +2,7 @@
 
 use aesp_tests::{Contract, World};
 
-use crate::compliance::Operator;
+use crate::{compliance::Operator, people::own::code};
 
 const REQUIRED: &str = "APPROVAL_REQUIRED";
 const QUIET: &str =
@@ -48,6 +48,13 @@ async fn tools_and_policies_are_in_force_only_with_a_second_person_s_approval() 
     let request =
         ann.run(&remedy.command(0, &[("NAME", "echo"), ("VERSION", "1.0.0"), ("REASON", "used")])).await;
     eve.run(&remedy.command(1, &[("APPROVAL", request["approval_id"].as_str().unwrap())])).await;
+    // Whoever made ann and eve may hold both keys.
+    let remedy = operator.showing("tool-approval", "not_assessed", "behind its approver eve").await;
+    let eva = world.acme.account("eva", &["auditor"]).await.unwrap();
+    let eva = operator.with_key(&eva.api_key);
+    let secret = eva.run("account enroll-codes").await["secret"].as_str().unwrap().to_owned();
+    eva.run(&format!("account enroll-codes {}", code(&secret, 0))).await;
+    operator.run(&remedy.command(0, &[("ACCOUNT", "eve"), ("OWNER", "eva")])).await;
     operator.passing("tool-approval").await;
 
     ann.run("account create helper --role approver").await;
@@ -64,6 +71,16 @@ async fn tools_and_policies_are_in_force_only_with_a_second_person_s_approval() 
         ann.is_refused(&remedy.command(0, &[("POLICY", "quiet"), ("VERSION", "1.0.0")]), REQUIRED).await;
     eve.run(&remedy.command(1, &[("APPROVAL", refusal.rsplit(' ').next().unwrap())])).await;
     operator.passing("policy-approval").await;
+
+    operator.apply_workflow("role", "", "").await;
+    for (role, account) in [("tenant-admin", "ann"), ("approver", "eve"), ("approver", "helper")] {
+        let held = format!("the role {role} of {account}: is in force without an approval");
+        let remedy = operator.failing("role-approval", &held).await;
+        let assign = remedy.command(0, &[("ROLE", role), ("ACCOUNT", account)]);
+        let refusal = operator.is_refused(&assign, REQUIRED).await;
+        eve.run(&remedy.command(1, &[("APPROVAL", refusal.rsplit(' ').next().unwrap())])).await;
+    }
+    operator.passing("role-approval").await;
 }
 
 #[tokio::test]
@@ -83,9 +100,9 @@ async fn roles_and_workflows_change_only_with_a_second_person_s_approval() {
     operator.run("approval workflow delete role").await;
     operator.run("role assign tenant-admin --to assistant").await;
     operator.apply_workflow("role", "", "").await;
-    let remedy =
-        operator.lapsed("role-approval", "assistant: got the role tenant-admin without approval").await;
-    operator.run(&remedy.command(0, &[("ROLE", "tenant-admin"), ("ACCOUNT", "assistant")])).await;
+    operator.lapsed("role-approval", "assistant: got the role tenant-admin without approval").await;
+    let remedy = operator.failing("role-approval", "tenant-admin of assistant: is in force without").await;
+    operator.run(&remedy.command(2, &[("ROLE", "tenant-admin"), ("ACCOUNT", "assistant")])).await;
     operator.with_key(&world.agent.api_key).is_refused("role list", "INSUFFICIENT_PERMISSIONS").await;
     operator.passing("role-approval").await;
 

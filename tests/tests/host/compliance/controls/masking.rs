@@ -124,6 +124,11 @@ async fn masking_cards_alone_passes_no_control_about_leaks() {
     let _worker = patients(&world).await;
     let session = world.session().await.unwrap();
     operator.run("privacy enable --preset pci").await;
+    // No card has left yet.
+    world.acme.policy("open", DISCLOSE).await.unwrap();
+    operator.failing(CARDS, "discloses to every caller").await;
+    let remedy = operator.failing("masking-enforced", "discloses all").await;
+    operator.run(&remedy.command(0, &[("POLICY", "open")])).await;
     assert!(leaks(&session, "email").await);
     operator.showing("masking-enforced", "pass", "left unmasked in results: EMAIL_ADDRESS").await;
     operator.failing("personal-data-masked", "EMAIL_ADDRESS from patients").await;
