@@ -190,7 +190,7 @@ impl Protection {
             HashMap::new()
         };
         if schema.is_some() {
-            self.data.note_look_up(&findings, &restore);
+            self.data.note_look_up(sent, &findings, &restore);
             self.note_unreversed(who, &unreversed_tokens(&findings, &restore)).await?;
         }
         let mut actions =

@@ -1,8 +1,10 @@
 //! Whom a call's arguments ask about. The answer to `get_customer(email)` concerns that customer, also if it has no identifier. Pure.
 
+mod condition;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use aesp_detect::Finding;
+use aesp_detect::{Finding, as_scanned};
 use aesp_proto::PrincipalId;
 use serde::{Deserialize, Serialize};
 
@@ -22,12 +24,17 @@ pub struct LookUp {
 
 impl CallData {
     /// Notes whom the arguments with these findings identify, in clear or by a token that is put back.
-    pub fn note_look_up(&mut self, findings: &[Finding], restored: &HashMap<String, Restored>) {
-        self.look_up = self.looked_up(findings, restored).unwrap_or_default();
+    pub fn note_look_up(&mut self, json: &[u8], findings: &[Finding], restored: &HashMap<String, Restored>) {
+        self.look_up = self.looked_up(as_scanned(json, findings), findings, restored).unwrap_or_default();
     }
 
     /// Returns nothing if the identifiers may be of several people, or of somebody in a role such as a manager's.
-    fn looked_up(&self, findings: &[Finding], restored: &HashMap<String, Restored>) -> Option<LookUp> {
+    fn looked_up(
+        &self,
+        json: &[u8],
+        findings: &[Finding],
+        restored: &HashMap<String, Restored>,
+    ) -> Option<LookUp> {
         let mut by_type = BTreeMap::<String, PrincipalId>::new();
         let mut records = BTreeSet::<&[PrincipalId]>::new();
         for finding in findings {
@@ -41,7 +48,7 @@ impl CallData {
             }
             let identifier = pseudonym(&self.keys, value).ok()?;
             let first = *by_type.entry(data_type.name.clone()).or_insert(identifier);
-            if finding.is_third_party || identifier != first {
+            if finding.is_third_party || identifier != first || !condition::selects_own(json, finding) {
                 return None;
             }
             records.extend(token.map(|token| token.subjects.as_slice()));

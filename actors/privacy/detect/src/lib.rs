@@ -73,7 +73,7 @@ pub use fingerprint::Fingerprint;
 pub use folding::{decode_references, plain_spelling};
 pub use qualifier::Qualifier;
 pub use remembered::Remembered;
-pub use slots::Slots;
+pub use slots::{Slots, names_third_party};
 pub use splice::splice;
 pub use stream::{Scanned, StreamScanner};
 pub use texts::texts;

@@ -44,6 +44,13 @@ impl<'a> Slots<'a> {
     }
 }
 
+/// Returns whether a key says that its value is somebody else's than the record's person's, as `manager_email` does.
+#[must_use]
+pub fn names_third_party(key: &str) -> bool {
+    let detector = Detector::builtin();
+    detector.builtin.keys.read(key.as_bytes()).names_third_party()
+}
+
 impl Vocabulary for Keys {
     fn knows(&self, key: &str) -> bool {
         self.read(key.as_bytes()).is_field()

@@ -19,7 +19,7 @@ async fn look_up(fixture: &Fixture, arguments: &Value, result: &Value) -> Answer
     let tokens = findings.iter().filter(|finding| finding.data_type.name == TOKEN);
     let tokens = Vec::from_iter(tokens.map(|finding| finding.value.as_str()));
     let restored = fixture.privacy.restore(&data.scope, &tokens).await.unwrap();
-    data.note_look_up(&findings, &restored);
+    data.note_look_up(arguments.to_string().as_bytes(), &findings, &restored);
     let tokens = parsed(&masked(&mut data, result, None, Action::Tokenize));
     let outcome = fixture.keep(&mut data).await;
 
@@ -86,5 +86,24 @@ async fn an_answer_is_not_hers_if_it_or_the_arguments_identify_somebody_else() {
         assert_eq!(answer.exported, None);
         fixture.erase(ADA).await.unwrap();
         assert!(fixture.reverses(SESSION, &answer.tokens["last_name"]).await);
+    }
+}
+
+#[tokio::test]
+async fn a_query_for_other_people_is_no_look_up_of_her() {
+    for (condition, is_hers) in [
+        ("manager_email='§'", false),
+        ("lower(referred_by_email) = lower('§')", false),
+        ("email <> '§'", false),
+        ("email > '§'", false),
+        ("email NOT IN ('§')", false),
+        ("email = '§' OR plan = 'gold'", false),
+        ("manager_id = (SELECT id FROM staff WHERE email = '§')", false),
+        ("age > 17 AND plan IS NOT NULL AND\nemail LIKE '§'", true),
+    ] {
+        let fixture = Fixture::new().await;
+        let query = format!("SELECT last_name FROM staff WHERE {}", condition.replace('§', ADA));
+        let answer = look_up(&fixture, &json!({ "sql": query }), &json!({ "last_name": "Babbage" })).await;
+        assert_eq!(answer.exported.is_some(), is_hers, "{condition}");
     }
 }
