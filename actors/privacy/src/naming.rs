@@ -7,7 +7,10 @@ use aesp_proto::{
 };
 use aesp_storage::{Scan, Store, Transaction, encode};
 
-use crate::tokens::{self, TokenRow};
+use crate::{
+    subject::next_session,
+    tokens::{self, TokenRow},
+};
 
 /// How many sessions one transaction searches.
 const SESSIONS_AT_ONCE: usize = 100;
@@ -82,6 +85,33 @@ impl SubjectName {
             .remedy("give the subject's identifier instead"))
     }
 
+    /// Checks that a legal hold on this name, whose id is `subject`, would cover a person. It may be placed before her first call.
+    ///
+    /// # Errors
+    /// `INVALID_REQUEST` for a token of a value that is no identifier, or an identifier amid other text; the store's.
+    pub async fn check_can_be_held(
+        &self,
+        store: &Store,
+        tenant: TenantId,
+        subject: PrincipalId,
+    ) -> Result<(), Error> {
+        let cause = match &self.token {
+            Some(token) => format!("the value of the token {token} is no identifier"),
+            None if has_other_text(self.identifier.trim()) => {
+                "the subject is not an identifier alone".to_owned()
+            }
+            None => return Ok(()),
+        };
+        // A tool's data-subject tag can make any text an identifier.
+        let session = store.run(move |tx| Box::pin(next_session(tx, tenant, subject, None))).await?;
+        if session.is_some() {
+            return Ok(());
+        }
+        let remedy =
+            "give one e-mail address or other identifier, without a name or brackets, or the token of one";
+        Err(Error::invalid(format!("a hold would protect nothing: {cause}")).remedy(remedy))
+    }
+
     /// Returns the subject's consent records. Asking for them by a token doesn't disclose its value.
     #[must_use]
     pub fn show_consents(&self, subject: PrincipalId, mut consents: Vec<Consent>) -> Consents {
@@ -99,6 +129,14 @@ impl std::fmt::Debug for SubjectName {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("SubjectName").field("token", &self.token).finish_non_exhaustive()
     }
+}
+
+/// Returns whether a text is a mailbox with a name, a link, a list or a mask, and so no identifier as it stands.
+fn has_other_text(named: &str) -> bool {
+    let is_separator = |sign: char| sign.is_whitespace() || ",;:()".contains(sign);
+    named.contains(['<', '>', '[', '"', '*'])
+        || named.starts_with('\'')
+        || (named.contains('@') && named.contains(is_separator))
 }
 
 fn split_session(named: &str) -> (&str, Option<SessionId>) {

@@ -12,6 +12,14 @@ impl Base {
         self.subject_id(tenant, &name).await
     }
 
+    /// As [`Base::data_subject`], but refuses a name under which a legal hold would protect nothing.
+    pub async fn held_subject(&self, tenant: TenantId, named: &str) -> Result<PrincipalId, Error> {
+        let name = SubjectName::resolve(&self.store, tenant, named).await?;
+        let subject = self.subject_id(tenant, &name).await?;
+        name.check_can_be_held(&self.store, tenant, subject).await?;
+        Ok(subject)
+    }
+
     /// As [`Base::data_subject`], for a name that is resolved.
     pub async fn subject_id(&self, tenant: TenantId, name: &SubjectName) -> Result<PrincipalId, Error> {
         let named = name.identifier.as_str();

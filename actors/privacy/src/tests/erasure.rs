@@ -217,3 +217,23 @@ async fn a_token_names_its_subject_until_she_is_erased() {
     }
     assert_eq!(token_in("CUSTOMER_0123456789abcdef"), None);
 }
+
+#[tokio::test]
+async fn a_hold_that_would_protect_nothing_is_refused() {
+    let fixture = Fixture::new().await;
+    let tokens =
+        fixture.tokenized(SESSION, &json!({ "last_name": "Byron", "email": "ada@example.org" })).await;
+    for (named, can_be_held) in [
+        (tokens["last_name"].as_str().unwrap(), false),
+        ("Ada Byron <ada@example.org>", false),
+        ("mailto:ada@example.org", false),
+        (tokens["email"].as_str().unwrap(), true),
+        ("not.seen.yet@example.org", true),
+        (PHONE, true),
+    ] {
+        let name = SubjectName::resolve(&fixture.store, TENANT, named).await.unwrap();
+        let subject = fixture.subject(&name.identifier).await;
+        let checked = name.check_can_be_held(&fixture.store, TENANT, subject).await;
+        assert_eq!(checked.is_ok(), can_be_held, "{named}");
+    }
+}

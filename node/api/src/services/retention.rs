@@ -115,7 +115,7 @@ impl retention_service_server::RetentionService for Retention {
             match (asked.principal_id.as_str(), asked.subject.as_str()) {
                 ("", "") => Ok(None),
                 (named, "") => self.subject(tenant, named).await.map(Some),
-                ("", named) => self.base.data_subject(tenant, named).await.map(Some),
+                ("", named) => Box::pin(self.base.held_subject(tenant, named)).await.map(Some),
                 _ => Err(Error::invalid("a hold names a principal or a subject, not both")),
             }
         };
