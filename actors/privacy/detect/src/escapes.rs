@@ -86,7 +86,7 @@ fn with(written: &str, sign: u8, read: impl Fn(&str) -> Option<(char, usize)>) -
 
 fn backslash(rest: &str) -> Option<(char, usize)> {
     match rest.as_bytes() {
-        [_, sign @ (b'\'' | b',' | b';' | b'|' | b'`'), ..] => Some((char::from(*sign), 2)),
+        [_, sign @ (b'\'' | b',' | b';' | b'|' | b'`' | b'$'), ..] => Some((char::from(*sign), 2)),
         bytes => json::escape(bytes),
     }
 }

@@ -103,7 +103,7 @@ fn does_not_fit(token: &str, slot: Slot) -> Error {
         Slot::SqlCode => "put the token in single quotes",
         Slot::SingleQuoted => "put the token in double quotes; in SQL, send the whole statement",
         Slot::Setting(_) | Slot::Command => "put the token in double quotes",
-        Slot::CommandString => "put the token in single quotes",
+        Slot::CommandString | Slot::Variable => "put the token in single quotes",
         _ => "pass the token as an argument or a parameter of its own",
     };
     let place = slot.name();

@@ -10,6 +10,10 @@ const TAG_BYTES: usize = 512;
 const PROGRAMS: [&str; 12] =
     ["echo", "printf", "grep", "cd", "ls", "cp", "mv", "rm", "mkdir", "curl", "git", "sudo"];
 
+/// What shells and Dockerfiles write before an assignment.
+const DECLARATIONS: [&str; 8] =
+    ["export ", "declare -x ", "declare ", "readonly ", "local ", "env ", "ENV ", "ARG "];
+
 fn content(text: &str) -> &str {
     text.trim_start_matches(['\u{feff}', ' ', '\r', '\n'])
 }
@@ -21,6 +25,7 @@ pub(super) fn is_card(text: &str) -> bool {
 pub(super) fn assign(text: &str, gaps: &mut Gaps) {
     let is_card = is_card(text);
     let is_document = content(text).starts_with('<') && text.contains("</");
+    let is_script = is_script(text);
     let mut start = 0;
     for line in text.split_inclusive('\n') {
         let range = start..start + line.len();
@@ -37,11 +42,16 @@ pub(super) fn assign(text: &str, gaps: &mut Gaps) {
         } else if line.trim_start().starts_with('|') {
             gaps.assign(range.clone(), |_| Some(Slot::MarkdownCell));
         }
-        let mut reader = Line::new(line.trim_end());
+        let mut reader = Line::new(line.trim_end(), is_script);
         gaps.assign(range.clone(), |span| {
             Some(reader.slot(span.start - range.start..span.end - range.start))
         });
     }
+}
+
+fn is_script(text: &str) -> bool {
+    let first = content(text).lines().next().unwrap_or_default();
+    first.starts_with("#!") && first.split(' ').any(|word| word.ends_with("sh"))
 }
 
 fn has_tags(line: &str) -> bool {
@@ -66,10 +76,47 @@ fn in_markup(text: &str, at: usize, is_document: bool) -> Option<Slot> {
     }
 }
 
+/// Who reads a line.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    /// A shell.
+    Command,
+    /// A shell, or a reader of env files: `NAME=…`.
+    Variable,
+    /// Perhaps a shell, or a language that expands variables in double quotes: `name="…"`, `$name = "…"`.
+    Assignment,
+    Other,
+}
+
+impl Kind {
+    fn of(line: &str) -> Self {
+        let statement = line.trim_start().trim_start_matches("- ");
+        let declared = DECLARATIONS.iter().find_map(|word| statement.strip_prefix(*word));
+        let name = assigned_name(declared.unwrap_or(statement));
+        let has_sigil = statement.strip_prefix('$').is_some_and(|rest| rest.starts_with(char::is_alphabetic));
+        match name {
+            _ if is_command(line) => Self::Command,
+            Some(_) if declared.is_some() => Self::Command,
+            // `PGPASSWORD=… psql -h db`
+            Some(name) if !name.contains(char::is_lowercase) && statement.contains(" -") => Self::Command,
+            Some(name) if !name.contains(char::is_lowercase) => Self::Variable,
+            Some(_) if !statement.ends_with(',') => Self::Assignment,
+            _ if has_sigil => Self::Assignment,
+            _ => Self::Other,
+        }
+    }
+}
+
+fn assigned_name(statement: &str) -> Option<&str> {
+    let (name, _) = statement.split_once('=')?;
+    let is_name = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
+    (is_name && !name.is_empty()).then_some(name)
+}
+
 /// A line, and the quotes that are open where it has been read to.
 struct Line<'t> {
     text: &'t str,
-    is_command: bool,
+    kind: Kind,
     /// A quote opens nothing if it is the last of its kind.
     last_single: usize,
     last_double: usize,
@@ -79,10 +126,10 @@ struct Line<'t> {
 }
 
 impl<'t> Line<'t> {
-    fn new(text: &'t str) -> Self {
+    fn new(text: &'t str, is_script: bool) -> Self {
         Self {
             text,
-            is_command: is_command(text),
+            kind: if is_script { Kind::Command } else { Kind::of(text) },
             last_single: text.rfind('\'').unwrap_or(0),
             last_double: text.rfind('"').unwrap_or(0),
             at: 0,
@@ -96,12 +143,15 @@ impl<'t> Line<'t> {
         while self.at < span.start {
             self.step(span.start);
         }
+        let expands = self.kind != Kind::Other;
         match self.outer {
+            Some(b'"') if self.is_nested && expands => Slot::InCommandString,
             Some(_) if self.is_nested => Slot::Nested,
             Some(b'\'') => Slot::SingleQuoted,
-            Some(_) if self.is_command => Slot::CommandString,
+            Some(_) if expands => Slot::CommandString,
             Some(_) => Slot::DoubleQuoted,
-            None if self.is_command => Slot::Command,
+            None if self.kind == Kind::Command => Slot::Command,
+            None if self.kind == Kind::Variable => Slot::Variable,
             None if span.end == self.text.len() => setting(&self.text[..span.start]).unwrap_or(Slot::Plain),
             None => Slot::Plain,
         }
@@ -149,7 +199,7 @@ fn is_command(line: &str) -> bool {
 
 /// Reads what stands before a value that ends its line. A label for people, such as `Address:`, is no setting.
 fn setting(before: &str) -> Option<Slot> {
-    let head = before.trim().trim_start_matches("- ").trim_start_matches("export ");
+    let head = before.trim().trim_start_matches("- ");
     let sign = head.chars().next_back().filter(|sign| matches!(sign, ':' | '='))?;
     let key = head[..head.len() - 1].trim_end();
     let is_key = key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte));

@@ -29,10 +29,14 @@ pub enum Slot {
     Nested,
     /// The value of a setting without quotes, after this sign.
     Setting(char),
+    /// The value of an environment variable, without quotes.
+    Variable,
     /// A shell's command, outside quotes.
     Command,
     /// A shell's command, in double quotes.
     CommandString,
+    /// A string inside a shell's double quotes.
+    InCommandString,
     /// The text of an element of XML or HTML.
     Element,
     /// An attribute of such an element.
@@ -82,13 +86,14 @@ impl Slot {
                 let is_yaml = value.starts_with(|first| "*&!|>%@#{[`".contains(first))
                     || value.contains(": ")
                     || value.ends_with(':');
-                let is_syntax =
-                    value.starts_with(['"', '\'']) || value.contains(" #") || (sign == ':' && is_yaml);
-                !is_syntax && !value.contains(LINE_BREAKS)
+                is_bare(value) && !(sign == ':' && is_yaml)
             }
             Self::Command => value.chars().all(|sign| sign.is_alphanumeric() || "@%+=:,./_-".contains(sign)),
             // The same line may be a string of another language, which doesn't know `\$`.
-            Self::CommandString => !value.contains(['$', '`']),
+            Self::CommandString => !value.contains(['$', '`', '!', '\n', '\r']),
+            Self::InCommandString => Self::Nested.takes(value) && Self::CommandString.takes(value),
+            // Some readers of env files expand variables and escapes, and others don't.
+            Self::Variable => is_bare(value) && !value.contains(['$', '`', '\\']),
             _ => true,
         }
     }
@@ -110,6 +115,8 @@ impl Slot {
             Self::Setting(_) => "a setting without quotes",
             Self::Command => "a command without quotes",
             Self::CommandString => "a command's double quotes",
+            Self::InCommandString => "quotes inside a command's double quotes",
+            Self::Variable => "a variable without quotes",
             Self::Element => "an element",
             Self::Attribute => "an attribute",
             Self::Card => "a card",
@@ -117,6 +124,11 @@ impl Slot {
             Self::UrlLogin => "a URL's login",
         }
     }
+}
+
+/// Returns whether a setting's value can do without quotes.
+fn is_bare(value: &str) -> bool {
+    !value.starts_with(['"', '\'']) && !value.contains(" #") && !value.contains(LINE_BREAKS)
 }
 
 fn doubled(value: &str, quote: char) -> String {

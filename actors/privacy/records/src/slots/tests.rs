@@ -109,3 +109,25 @@ fn a_value_without_a_sure_spelling_is_not_written() {
         assert_eq!(filled(template, "17"), Some(template.replace('§', "17")), "{template}");
     }
 }
+
+#[test]
+fn a_value_that_a_shell_would_expand_is_not_written() {
+    for template in [
+        "export DB_PASSWORD=\"§\"",
+        "export DB_PASSWORD=§",
+        "DB_PASSWORD=\"§\"\n",
+        "DB_PASSWORD=§ # rotated\n",
+        "  password=\"§\"\n",
+        "ENV DB_PASSWORD=\"§\"",
+        "#!/bin/sh\nlogin \"§\"\n",
+        "curl -d \"name='§'\" db",
+    ] {
+        for value in ["pa$word", "pa`id`"] {
+            assert_eq!(filled(template, value), None, "{template}");
+        }
+        assert_eq!(filled(template, "17"), Some(template.replace('§', "17")), "{template}");
+    }
+    assert_eq!(filled("export A=\"§\"", "a!b"), None);
+    check("a\\b", "a\\\\b", &["export A=\"§\""]);
+    check("pa$word!", "pa$word!", &["export A='§'", "password = \"§\""]);
+}
