@@ -10,8 +10,9 @@ use crate::{
 };
 
 const MAX_REFERENCE_BYTES: usize = 14;
-const ALL: [Escapes; 9] = [
+const ALL: [Escapes; 10] = [
     Escapes::Backslash,
+    Escapes::Properties,
     Escapes::Doubled(b'"'),
     Escapes::Doubled(b'\''),
     Escapes::Doubled(b'`'),
@@ -41,6 +42,7 @@ pub(crate) fn decode(written: &str, escapes: Escapes) -> Option<Decoded> {
     match escapes {
         Escapes::None => None,
         Escapes::Backslash => with(written, b'\\', backslash),
+        Escapes::Properties => with(written, b'\\', property),
         Escapes::Doubled(quote) => with(written, quote, |rest| {
             (rest.as_bytes().get(1) == Some(&quote)).then_some((char::from(quote), 2))
         }),
@@ -87,6 +89,14 @@ fn with(written: &str, sign: u8, read: impl Fn(&str) -> Option<(char, usize)>) -
 fn backslash(rest: &str) -> Option<(char, usize)> {
     match rest.as_bytes() {
         [_, sign @ (b'\'' | b',' | b';' | b'|' | b'`' | b'$'), ..] => Some((char::from(*sign), 2)),
+        bytes => json::escape(bytes),
+    }
+}
+
+/// Source: `java.util.Properties`, `store`.
+fn property(rest: &str) -> Option<(char, usize)> {
+    match rest.as_bytes() {
+        [_, sign @ (b':' | b'=' | b'#' | b'!' | b' '), ..] => Some((char::from(*sign), 2)),
         bytes => json::escape(bytes),
     }
 }

@@ -43,6 +43,8 @@ pub enum Escapes {
     None,
     /// With backslashes, as in JSON, Python and vCard.
     Backslash,
+    /// With the backslashes of Java's properties files.
+    Properties,
     /// This quote is doubled, as in CSV and SQL.
     Doubled(u8),
     /// With character references, as in XML and HTML.

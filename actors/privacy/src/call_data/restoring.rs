@@ -102,7 +102,8 @@ fn does_not_fit(token: &str, slot: Slot) -> Error {
         Slot::InCell(_) => "put the whole cell in double quotes",
         Slot::SqlCode => "put the token in single quotes",
         Slot::SingleQuoted => "put the token in double quotes; in SQL, send the whole statement",
-        Slot::Setting(_) | Slot::Command => "put the token in double quotes",
+        Slot::Setting | Slot::Command => "put the token in double quotes",
+        Slot::Property => "put the token in double quotes, if the file's format has them",
         Slot::CommandString | Slot::Variable => "put the token in single quotes",
         _ => "pass the token as an argument or a parameter of its own",
     };

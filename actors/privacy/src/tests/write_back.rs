@@ -230,3 +230,15 @@ async fn a_number_in_a_json_file_comes_back_or_is_refused() {
         assert!(fixture.placeholder_in(&seen).await.is_some(), "{seen}");
     }
 }
+
+#[tokio::test]
+async fn the_escapes_of_a_properties_file_stay_in_it() {
+    let fixture = Fixture::new().await;
+    let file = "db.user=app\ndb.password=Xk9\\:b\\=c7Q\n";
+    let seen = fixture.read(file, Action::Tokenize).await;
+    assert_eq!(fixture.write(&seen).await, file);
+    let token = seen.trim_end().rsplit('=').next().unwrap();
+    for template in [r#"{"password": "§"}"#, "db:\n  password: §\n", "§"] {
+        assert_eq!(fixture.write(&template.replace('§', token)).await, template.replace('§', "Xk9:b=c7Q"));
+    }
+}

@@ -124,7 +124,8 @@ pub(super) fn value(statement: Input<'_, '_>, head: &Head<'_>, context: Context)
     let is_description = head.sign == Sign::Colon && sentences::is_description(head.key, written);
     let is_setting = context == Context::Section && head.sign != Sign::Colon;
     let is_code = is_alias || expressions::is_code(line, head, span.clone(), is_setting);
-    (!is_code && !is_description && !written.is_empty()).then(|| scalars::data(span))
+    (!is_code && !is_description && !written.is_empty())
+        .then(|| Value { escapes: scalars::escapes_of(head, written), ..scalars::data(span) })
 }
 
 /// Returns whether all the rest of a line is the value.

@@ -62,7 +62,23 @@ pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Optio
         return None;
     }
     let is_encoded = head.sign == Sign::TightEquals && (is_query || follower.starts_with('&'));
-    Some(Value { key: None, span, form, escapes: if is_encoded { Escapes::Percent } else { Escapes::None } })
+    let escapes = if is_encoded { Escapes::Percent } else { escapes_of(head, value) };
+    Some(Value { key: None, span, form, escapes })
+}
+
+/// Returns how a value without quotes is written. A backslash that a properties file wouldn't have shows that it has no escapes.
+pub(super) fn escapes_of(head: &Head<'_>, written: &str) -> Escapes {
+    let is_property =
+        matches!(head.sign, Sign::TightEquals | Sign::Equals) && head.key.starts_with(char::is_lowercase);
+    if !is_property || !written.contains('\\') {
+        return Escapes::None;
+    }
+    let unpaired = written.replace("\\\\", "");
+    let is_escape = |rest: &str| rest.starts_with([':', '=', '#', '!', ' ', 'u']);
+    let has_only_escapes = unpaired.split('\\').skip(1).all(is_escape);
+    // An INI file may have two backslashes that mean two.
+    let is_certain = head.key.contains('.') || unpaired.contains('\\');
+    if has_only_escapes && is_certain { Escapes::Properties } else { Escapes::None }
 }
 
 /// Returns a value whose end is certain.

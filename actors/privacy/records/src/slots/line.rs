@@ -204,5 +204,6 @@ fn setting(before: &str) -> Option<Slot> {
     let key = head[..head.len() - 1].trim_end();
     let is_key = key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte));
     let is_label = key.starts_with(char::is_uppercase) && key.contains(char::is_lowercase);
-    (is_key && !key.is_empty() && !is_label).then_some(Slot::Setting(sign))
+    let slot = if sign == ':' { Slot::Setting } else { Slot::Property };
+    (is_key && !key.is_empty() && !is_label).then_some(slot)
 }

@@ -27,8 +27,10 @@ pub enum Slot {
     SingleQuoted,
     /// A string inside a string.
     Nested,
-    /// The value of a setting without quotes, after this sign.
-    Setting(char),
+    /// The value of a setting without quotes, after a colon.
+    Setting,
+    /// The same after an equals sign, as in properties and INI files.
+    Property,
     /// The value of an environment variable, without quotes.
     Variable,
     /// A shell's command, outside quotes.
@@ -82,11 +84,13 @@ impl Slot {
             Self::SqlCode => value.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.'),
             Self::SingleQuoted => !value.contains(['\'', '\\', '\n', '\r']),
             Self::Nested => !value.contains(['\'', '"', '\\', '\n', '\r']),
-            Self::Setting(sign) => {
+            // A properties file reads a backslash as an escape, and an INI file doesn't.
+            Self::Property => is_bare(value) && !value.contains('\\'),
+            Self::Setting => {
                 let is_yaml = value.starts_with(|first| "*&!|>%@#{[`".contains(first))
                     || value.contains(": ")
                     || value.ends_with(':');
-                is_bare(value) && !(sign == ':' && is_yaml)
+                is_bare(value) && !is_yaml
             }
             Self::Command => value.chars().all(|sign| sign.is_alphanumeric() || "@%+=:,./_-".contains(sign)),
             // The same line may be a string of another language, which doesn't know `\$`.
@@ -112,7 +116,8 @@ impl Slot {
             Self::DoubleQuoted => "double quotes",
             Self::SingleQuoted => "single quotes",
             Self::Nested => "quotes inside quotes",
-            Self::Setting(_) => "a setting without quotes",
+            Self::Setting => "a setting without quotes",
+            Self::Property => "a property without quotes",
             Self::Command => "a command without quotes",
             Self::CommandString => "a command's double quotes",
             Self::InCommandString => "quotes inside a command's double quotes",
