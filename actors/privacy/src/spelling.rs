@@ -9,6 +9,8 @@ use std::ops::Range;
 use aesp_detect::{Finding, Place, Slot, escaped, is_spelling};
 use serde::{Deserialize, Serialize};
 
+use crate::Restored;
+
 /// How far before a token the name of its member may end.
 const LOOK_BACK_BYTES: usize = 1_024;
 const QUOTE: &str = "\\\"";
@@ -24,6 +26,9 @@ pub(crate) struct Spelling {
     /// Whether it was a JSON number, whose token got quotes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_number: bool,
+    /// How far its first line was indented, if it had several in a block.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    indent: Option<usize>,
 }
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -37,7 +42,7 @@ enum Encoding {
 
 impl Spelling {
     fn new(text: String, encoding: Encoding) -> Self {
-        Self { text, encoding, slot: None, is_number: false }
+        Self { text, encoding, slot: None, is_number: false, indent: None }
     }
 
     /// Returns the span of a number's token with its quotes, if it is a whole string in a JSON file or in a piece of one.
@@ -62,7 +67,11 @@ impl Spelling {
         }
         let spelling =
             Self::with_escapes(raw, finding).or_else(|| Self::without_escapes(raw, finding, slot?))?;
-        Some(Self { slot: slot.map(|slot| slot.name().to_owned()), ..spelling })
+        let indent = match slot {
+            Some(Slot::Block(indent)) if finding.value.contains('\n') => Some(indent),
+            _ => None,
+        };
+        Some(Self { slot: slot.map(|slot| slot.name().to_owned()), indent, ..spelling })
     }
 
     /// A file may lack escapes that the Host would add, as a password with `@` in a URL does.
@@ -105,6 +114,9 @@ impl Spelling {
 
     /// Returns whether a token stands in the kind of place that the value stood in.
     pub(crate) fn suits(&self, slot: Slot, token: &Finding) -> bool {
+        if let Some(indent) = self.indent {
+            return slot == Slot::Block(indent);
+        }
         let is_in_json = match slot {
             Slot::Plain => token.depth > 1,
             Slot::DoubleQuoted | Slot::Nested => token.depth == 1,
@@ -127,6 +139,22 @@ impl Spelling {
             }
         }
     }
+}
+
+/// Returns a token's value without the indentation that its later lines had in their block.
+pub(crate) fn unindented(restored: &Restored, slot: Slot, token: &Finding) -> String {
+    let value = &restored.value;
+    let known = restored.spelling.as_ref().and_then(|spelling| spelling.indent);
+    let indent = match (slot, known) {
+        // An edit of the block may begin at the token.
+        (Slot::Plain, _) if token.depth <= 1 => return value.clone(),
+        // A value from a stream has no known place, and most likely returns to its own.
+        (_, Some(indent)) | (Slot::Block(indent), None) => indent,
+        _ => return value.clone(),
+    };
+    let margin = " ".repeat(indent);
+    let is_indented = value.lines().skip(1).all(|line| line.trim().is_empty() || line.starts_with(&margin));
+    if is_indented { value.replace(&format!("\n{margin}"), "\n") } else { value.clone() }
 }
 
 fn unescaped(text: &str) -> Option<String> {

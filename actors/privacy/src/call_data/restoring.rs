@@ -6,7 +6,7 @@ use aesp_detect::{Finding, Place, Slot, Slots, escaped};
 use aesp_proto::Error;
 
 use super::{CallData, Reversed};
-use crate::{Direction, Restored, report::DETOKENIZE};
+use crate::{Direction, Restored, report::DETOKENIZE, spelling::unindented};
 
 /// How much the values behind tokens may add to a document: as much as arguments may have.
 const MAX_RESTORED_BYTES: usize = 1 << 20;
@@ -60,10 +60,11 @@ impl<'a> Restoring<'a> {
         if let Some(spelled) = spelling.and_then(|spelling| spelling.at(self.scanned, token)) {
             return call.note_restored(token, restored).then_some(spelled);
         }
-        let Some(written) = slot.write(&restored.value) else {
+        let Some(written) = slot.write(&unindented(restored, slot, token)) else {
             self.refusal.get_or_insert_with(|| does_not_fit(&token.value, slot));
             return None;
         };
+        self.bytes += written.len().saturating_sub(restored.value.len());
         if !call.note_restored(token, restored) {
             return None;
         }

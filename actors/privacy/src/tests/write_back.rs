@@ -242,3 +242,15 @@ async fn the_escapes_of_a_properties_file_stay_in_it() {
         assert_eq!(fixture.write(&template.replace('§', token)).await, template.replace('§', "Xk9:b=c7Q"));
     }
 }
+
+#[tokio::test]
+async fn a_block_of_yaml_takes_the_indentation_of_its_new_place() {
+    let fixture = Fixture::new().await;
+    let file =
+        "user:\n  email: on@post.example\n  address: |\n    4 Fern Close\n    Derby DE1 1AA\n  plan: a\n";
+    let seen = fixture.read(file, Action::Tokenize).await;
+    assert!(!seen.contains("Derby"), "{seen}");
+    assert_eq!(fixture.write(&seen).await, file);
+    let nested = |text: &str| format!("users:\n  {}\n", text.trim_end().replace('\n', "\n  "));
+    assert_eq!(fixture.write(&nested(&seen)).await, nested(file));
+}

@@ -6,6 +6,8 @@ use super::{Gaps, Slot};
 
 /// How far before a value its tag begins at most.
 const TAG_BYTES: usize = 512;
+/// How far a block is indented at most. Each line of a value grows by that much.
+const MAX_INDENT: usize = 128;
 /// Programs that are often run without an option.
 const PROGRAMS: [&str; 12] =
     ["echo", "printf", "grep", "cd", "ls", "cp", "mv", "rm", "mkdir", "curl", "git", "sudo"];
@@ -142,6 +144,12 @@ impl<'t> Line<'t> {
     fn slot(&mut self, span: Range<usize>) -> Slot {
         while self.at < span.start {
             self.step(span.start);
+        }
+        if (1..=MAX_INDENT).contains(&span.start)
+            && self.kind != Kind::Command
+            && self.text.bytes().take(span.start).all(|byte| byte == b' ')
+        {
+            return Slot::Block(span.start);
         }
         let expands = self.kind != Kind::Other;
         match self.outer {

@@ -31,6 +31,8 @@ pub enum Slot {
     Setting,
     /// The same after an equals sign, as in properties and INI files.
     Property,
+    /// The beginning of a line that is indented by so many spaces, as in a block of YAML.
+    Block(usize),
     /// The value of an environment variable, without quotes.
     Variable,
     /// A shell's command, outside quotes.
@@ -67,6 +69,7 @@ impl Slot {
             Self::DoubleQuoted => with_backslashes(value, "\"\\\n\r\t"),
             Self::CommandString => with_backslashes(value, "\"\\"),
             Self::Card => with_backslashes(&value.replace("\r\n", "\n"), "\\,;\n"),
+            Self::Block(indent) => indented(value, indent),
             Self::Element => with_references(value),
             Self::Attribute => with_references(value).replace('"', "&quot;").replace('\'', "&#39;"),
             Self::Url => percent_encoded(value, ""),
@@ -122,6 +125,7 @@ impl Slot {
             Self::CommandString => "a command's double quotes",
             Self::InCommandString => "quotes inside a command's double quotes",
             Self::Variable => "a variable without quotes",
+            Self::Block(_) => "an indented block",
             Self::Element => "an element",
             Self::Attribute => "an attribute",
             Self::Card => "a card",
@@ -134,6 +138,18 @@ impl Slot {
 /// Returns whether a setting's value can do without quotes.
 fn is_bare(value: &str) -> bool {
     !value.starts_with(['"', '\'']) && !value.contains(" #") && !value.contains(LINE_BREAKS)
+}
+
+/// Indents the lines after the first, but for empty ones.
+fn indented(value: &str, indent: usize) -> String {
+    let mut text = String::with_capacity(value.len());
+    for (index, line) in value.split_inclusive('\n').enumerate() {
+        if index > 0 && !line.trim_matches(LINE_BREAKS).is_empty() {
+            text.push_str(&" ".repeat(indent));
+        }
+        text.push_str(line);
+    }
+    text
 }
 
 fn doubled(value: &str, quote: char) -> String {
