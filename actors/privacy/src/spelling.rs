@@ -117,6 +117,9 @@ impl Spelling {
         if let Some(indent) = self.indent {
             return slot == Slot::Block(indent);
         }
+        if slot == Slot::SqlPiece && self.is_from_single_quotes_of_sql() {
+            return true;
+        }
         let is_in_json = match slot {
             Slot::Plain => token.depth > 1,
             Slot::DoubleQuoted | Slot::Nested => token.depth == 1,
@@ -124,6 +127,13 @@ impl Spelling {
         };
         self.slot.as_deref().is_none_or(|name| name == slot.name())
             || (is_in_json && matches!(self.encoding, Encoding::Json { .. }))
+    }
+
+    /// The stored name of a string of SQL doesn't say which its quotes were, but its escapes do.
+    fn is_from_single_quotes_of_sql(&self) -> bool {
+        let rest = self.text.replace("\\\\", "").replace("\\'", "").replace("''", "");
+        let has_other_quotes = rest.contains('\'') || rest.contains("\"\"") || rest.contains("``");
+        self.slot.as_deref() == Some(Slot::SqlString('\'').name()) && !has_other_quotes
     }
 
     /// Returns the text to put in place of a token, if the token stands as the value did: in a whole file, or in a piece of one.

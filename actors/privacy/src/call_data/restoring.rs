@@ -102,7 +102,9 @@ fn does_not_fit(token: &str, slot: Slot) -> Error {
     let remedy = match slot {
         Slot::InCell(_) => "put the whole cell in double quotes",
         Slot::SqlCode => "put the token in single quotes",
-        Slot::SingleQuoted => "put the token in double quotes; in SQL, send the whole statement",
+        Slot::SingleQuoted | Slot::SqlPiece => {
+            "put the token in double quotes; in SQL, send the whole statement"
+        }
         Slot::Setting | Slot::Command => "put the token in double quotes",
         Slot::Property => "put the token in double quotes, if the file's format has them",
         Slot::CommandString | Slot::Variable => "put the token in single quotes",

@@ -254,3 +254,18 @@ async fn a_block_of_yaml_takes_the_indentation_of_its_new_place() {
     let nested = |text: &str| format!("users:\n  {}\n", text.trim_end().replace('\n', "\n  "));
     assert_eq!(fixture.write(&nested(&seen)).await, nested(file));
 }
+
+#[tokio::test]
+async fn a_row_of_an_insert_gets_its_own_quotes_back() {
+    let fixture = Fixture::new().await;
+    let rows = "(1,'O''Neil','on@post.example'),\n(2,'Bly','bl@post.example');\n";
+    let file = format!("INSERT INTO c (id,last_name,email) VALUES\n{rows}");
+    let seen = fixture.read(&file, Action::Tokenize).await;
+    let (_, seen_rows) = seen.split_once('\n').unwrap();
+    assert_eq!(fixture.write(seen_rows).await, rows);
+    let row = seen_rows.lines().next().unwrap();
+    assert_eq!(fixture.write(row).await, "(1,'O''Neil','on@post.example'),");
+
+    let python = json!({ "text": format!("name = '{}'", row.split('\'').nth(1).unwrap()) }).to_string();
+    assert!(fixture.restored(SESSION, python.as_bytes()).await.is_err());
+}

@@ -25,6 +25,8 @@ pub enum Slot {
     DoubleQuoted,
     /// A string in single quotes, whose escapes differ from language to language.
     SingleQuoted,
+    /// The same in what may be a piece of a statement of SQL, such as one row of an `INSERT`.
+    SqlPiece,
     /// A string inside a string.
     Nested,
     /// The value of a setting without quotes, after a colon.
@@ -85,7 +87,7 @@ impl Slot {
             // MySQL reads a backslash as an escape, and the standard doesn't.
             Self::SqlString(_) => !value.contains('\\'),
             Self::SqlCode => value.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.'),
-            Self::SingleQuoted => !value.contains(['\'', '\\', '\n', '\r']),
+            Self::SingleQuoted | Self::SqlPiece => !value.contains(['\'', '\\', '\n', '\r']),
             Self::Nested => !value.contains(['\'', '"', '\\', '\n', '\r']),
             // A properties file reads a backslash as an escape, and an INI file doesn't.
             Self::Property => is_bare(value) && !value.contains('\\'),
@@ -117,7 +119,7 @@ impl Slot {
             Self::SqlString(_) => "a string of SQL",
             Self::SqlCode => "SQL without quotes",
             Self::DoubleQuoted => "double quotes",
-            Self::SingleQuoted => "single quotes",
+            Self::SingleQuoted | Self::SqlPiece => "single quotes",
             Self::Nested => "quotes inside quotes",
             Self::Setting => "a setting without quotes",
             Self::Property => "a property without quotes",

@@ -13,6 +13,7 @@ const VERBS: [(&str, &str); 16] = [
 ];
 
 pub(super) fn assign(text: &str, gaps: &mut Gaps) {
+    assign_piece(&text[..piece_length(text)], gaps);
     let mut at = 0;
     while at < text.len() {
         at = text.len() - text[at..].trim_start().len();
@@ -22,6 +23,46 @@ pub(super) fn assign(text: &str, gaps: &mut Gaps) {
             // `BEGIN; UPDATE …`
             text[at..].find(['\n', ';']).map_or(text.len(), |length| at + length + 1)
         };
+    }
+}
+
+/// Returns the length of the rows or clauses that a text begins with, if they are all of it or end a statement.
+fn piece_length(text: &str) -> usize {
+    let mut length = 0;
+    for line in text.split_inclusive('\n') {
+        let content = line.trim().trim_start_matches([',', ' ']);
+        let is_clause = ["SET ", "AND ", "OR "].iter().any(|word| content.starts_with(*word));
+        let is_row = content.starts_with('(');
+        if !(is_clause || is_row || content.is_empty() || content.starts_with("-- ")) {
+            return 0;
+        }
+        length += line.len();
+        if content.ends_with(';') {
+            break;
+        }
+    }
+    length
+}
+
+/// Finds the values in the single quotes of such a piece.
+fn assign_piece(piece: &str, gaps: &mut Gaps) {
+    let bytes = piece.as_bytes();
+    let mut open: Option<usize> = None;
+    let mut at = 0;
+    while at < bytes.len() {
+        match (open, bytes[at]) {
+            (None, b'\'' | b'"') => open = Some(at),
+            (Some(_), b'\\') => at += 1,
+            (Some(opener), quote) if quote == bytes[opener] => {
+                // Double quotes inside may be those of JSON.
+                if quote == b'\'' && !piece[opener..at].contains('"') {
+                    gaps.assign(opener..at, |_| Some(Slot::SqlPiece));
+                }
+                open = None;
+            }
+            _ => {}
+        }
+        at += 1;
     }
 }
 
