@@ -12,6 +12,7 @@ mod places;
 mod prose;
 mod scope;
 mod text_records;
+mod unlisted;
 mod values;
 
 use std::{collections::BTreeMap, ops::Range, sync::Arc};

@@ -72,7 +72,7 @@ impl Qualifier {
 }
 
 /// Returns the first word, and what follows it.
-fn next_word(text: &str) -> Option<(&str, &str)> {
+pub(crate) fn next_word(text: &str) -> Option<(&str, &str)> {
     let text = text.trim_start_matches(|letter: char| !letter.is_alphabetic());
     let mut is_after_lower = false;
     let end = text.find(|letter: char| {

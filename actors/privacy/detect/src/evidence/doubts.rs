@@ -9,6 +9,7 @@ use super::{
     scope::{
         ADDRESS, NAMES_PERSON, OF_ACCOUNT, OF_OBJECT, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY, Scope, THING,
     },
+    unlisted::{self, Candidate, Tally},
 };
 use crate::{DataType, hit::Hit, json::Leaf, plausible, rule_names};
 
@@ -32,6 +33,8 @@ pub(super) enum Kind {
     Number,
     /// Base64, in a record that has to show this.
     Binary(u16),
+    /// Capitalised words under a key without a type.
+    Unlisted(Candidate),
 }
 
 impl Kind {
@@ -51,6 +54,11 @@ impl Kind {
         matches!(self, Self::FullName | Self::Name | Self::Word | Self::Login | Self::Place)
     }
 
+    /// Returns whether it is so unlikely to be a finding that it leaves the shape of its record alone.
+    fn is_remote(self) -> bool {
+        matches!(self, Self::Unlisted(Candidate { is_asked_for: false, is_confirmed: false, .. }))
+    }
+
     fn is_weak(self) -> bool {
         self.is_plausible() || self == Self::WeakOdd
     }
@@ -59,7 +67,7 @@ impl Kind {
     fn counts_in(self, shows: u16) -> bool {
         let has = |any: u16| shows & any != 0;
         match self {
-            Self::FullName => has(PERSONAL | NAMES_PERSON),
+            Self::FullName | Self::Unlisted(_) => has(PERSONAL | NAMES_PERSON),
             Self::Place => has(PERSONAL | NAMES_PERSON | ADDRESS),
             // The `name` beside a `value` is a setting's, and that beside a `version` a package's.
             Self::Name | Self::WeakOdd => has(PERSONAL) && !has(PAIR),
@@ -153,11 +161,28 @@ pub(super) struct Doubts<'d> {
     /// Their texts, in one buffer.
     values: String,
     columns: BTreeMap<u64, Column<'d>>,
+    /// The columns whose keys have no type.
+    unlisted: BTreeMap<u64, Tally>,
+    /// The latest mail address that was all of a value.
+    address: String,
 }
 
 impl<'d> Doubts<'d> {
     pub(super) fn waiting(&self) -> usize {
         self.waiting.len()
+    }
+
+    pub(super) fn note_address(&mut self, address: &str) {
+        address.clone_into(&mut self.address);
+    }
+
+    fn add_unlisted(&mut self, mut doubt: Doubt<'d>, mut candidate: Candidate, is_personal: bool) {
+        if is_personal && !candidate.is_confirmed {
+            candidate.is_confirmed = unlisted::spells(&self.address, &self.values[doubt.value.clone()]);
+        }
+        self.unlisted.entry(doubt.column).or_default().count(candidate, is_personal);
+        doubt.kind = Kind::Unlisted(candidate);
+        self.unsettled.push(doubt);
     }
 
     pub(super) fn count_finding(&mut self, column: u64, data_type: &'d Arc<DataType>) {
@@ -206,7 +231,7 @@ impl<'d> Evidence<'d> {
     pub(super) fn doubt(&mut self, scope: &Scope<'d>, hit: Hit<'d>, kind: Kind, leaf: &Leaf<'_>) {
         let values = &mut self.doubts.values;
         let first = values.len();
-        if kind.is_plausible() {
+        if kind.is_plausible() || matches!(kind, Kind::Unlisted(_)) {
             values.push_str(&leaf.text[hit.start..hit.end]);
         }
         let value = first..values.len();
@@ -222,7 +247,7 @@ impl<'d> Evidence<'d> {
             may_be_addressee: false,
         };
         self.doubts.waiting.push(doubt);
-        self.marks += 1;
+        self.marks += usize::from(!kind.is_remote());
     }
 
     /// Keeps the values that an ended record makes a person's, and leaves the others to their columns.
@@ -235,6 +260,10 @@ impl<'d> Evidence<'d> {
             let counts = doubt.kind.counts_in(record.shows);
             if let Kind::Binary(_) = doubt.kind {
                 self.hits.extend(counts.then_some((doubt.leaf, doubt.hit)));
+                continue;
+            }
+            if let Kind::Unlisted(candidate) = doubt.kind {
+                self.doubts.add_unlisted(doubt, candidate, counts);
                 continue;
             }
             doubt.may_be_addressee = !counts && !record.is_place && self.doubts.may_be_addressee(&doubt);
@@ -251,6 +280,18 @@ impl<'d> Evidence<'d> {
 
     pub(super) fn settle_columns(&mut self) {
         for mut doubt in take(&mut self.doubts.unsettled) {
+            if let Kind::Unlisted(candidate) = doubt.kind {
+                let is_personal = doubt.kind.counts_in(doubt.shows);
+                if self
+                    .doubts
+                    .unlisted
+                    .get(&doubt.column)
+                    .is_some_and(|tally| tally.takes(candidate, is_personal))
+                {
+                    self.accept(&doubt, rule_names::COLUMN);
+                }
+                continue;
+            }
             let Some(column) = self.doubts.columns.get(&doubt.column).filter(|column| column.takes(&doubt))
             else {
                 continue;

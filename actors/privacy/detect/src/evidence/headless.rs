@@ -72,7 +72,7 @@ struct Table<'t> {
 }
 
 /// Returns a text's Latin letters, in lower case and without accents.
-fn letters(text: &str) -> String {
+pub(super) fn letters(text: &str) -> String {
     text.nfd().filter(char::is_ascii_alphabetic).map(|letter| letter.to_ascii_lowercase()).collect()
 }
 

@@ -5,6 +5,8 @@ use crate::{couples, keys::Key, plausible, rule::Rule, words::run_start};
 
 /// How much of a text is searched for colours.
 const COLOURED_BYTES: usize = 512;
+/// How much of a text is searched for the end of a name.
+const NAME_BYTES: usize = 128;
 
 /// Returns the value that a text after a key begins with.
 pub(super) fn leading_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
@@ -19,11 +21,32 @@ pub(super) fn leading_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
 
 fn plain_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
     match key.rules.first().map(|rule| &**rule).or(key.weak) {
-        None => text.split([' ', ',', ';']).next().unwrap_or_default().trim_end_matches('.'),
+        None if key.is_serial() => first_word(text),
+        None => full_name(text).unwrap_or_else(|| first_word(text)),
         Some(rule) if rule.row.parts.is_some() => text,
         Some(rule) if rule.data_type.is_secret() => secret(text),
         Some(rule) => phrase(rule, text),
     }
+}
+
+fn first_word(text: &str) -> &str {
+    text.split([' ', ',', ';']).next().unwrap_or_default().trim_end_matches('.')
+}
+
+/// Returns the capitalised words that a text begins with, if they may be a person's full name.
+fn full_name(text: &str) -> Option<&str> {
+    if !text.starts_with(char::is_uppercase) {
+        return None;
+    }
+    let text = &text[..text.floor_char_boundary(NAME_BYTES)];
+    let ends = |sign: char| sign.is_ascii_control() || ",;:=|{}[]<>()".contains(sign);
+    let (mut words, rest) = text.split_at(text.find(ends).unwrap_or(text.len()));
+    if rest.starts_with([':', '=']) {
+        // The last word is the next key.
+        words = words.rsplit_once(' ')?.0;
+    }
+    let name = plausible::leading_name(words).trim_end_matches([' ', '.']);
+    plausible::full_name(name).then_some(name)
 }
 
 fn secret(text: &str) -> &str {

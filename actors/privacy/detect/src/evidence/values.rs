@@ -6,6 +6,7 @@ use super::{
     Evidence, attributes, captions,
     doubts::Kind,
     scope::{ADDRESS, IN_DEPARTMENT, IN_SHOP, MEDIA, NAMES_PERSON, PERSONAL, RESOURCE, Scope},
+    unlisted::{self, Candidate},
 };
 use crate::{
     Error, Place,
@@ -132,6 +133,7 @@ impl<'d> Evidence<'d> {
                         Hit::new(0, leaf.text.len(), &self.detector.builtin.token, ODD, Basis::Surroundings);
                     self.doubt(scope, untyped, Kind::Number, leaf);
                 }
+                (None, None) if unlisted::may_be_name(leaf.text) => self.unlisted(scope, leaf),
                 (None, None) => {}
             }
         }
@@ -167,6 +169,25 @@ impl<'d> Evidence<'d> {
             (None, Some(_)) => self.odd(scope, rule, Kind::Odd, leaf),
             (None, None) => self.odd(scope, rule, Kind::WeakOdd, leaf),
         }
+    }
+
+    /// Notes a value that may be a person's name, though its key has no type.
+    fn unlisted(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) {
+        let is_of_thing = scope.key.role == Role::Thing || scope.parent.role == Role::Thing;
+        if scope.key.matters() || is_of_thing {
+            return;
+        }
+        let name = Self::key_text(&self.labels, scope, leaf);
+        let Some(mut candidate) = Candidate::of(&self.detector.keys, name, leaf.text) else { return };
+        // Programs give names to all kinds of things.
+        candidate.is_asked_for &= leaf.form() != Form::Literal;
+        // Any word of a sentence may stand before a colon.
+        if leaf.form() == Form::Prose && !candidate.is_asked_for && !candidate.is_confirmed {
+            return;
+        }
+        let person = &self.detector.builtin.person;
+        let hit = Hit::new(0, leaf.text.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
+        self.doubt(scope, hit, Kind::Unlisted(candidate), leaf);
     }
 
     /// Notes a value that doesn't have its key's form.
@@ -242,6 +263,9 @@ impl<'d> Evidence<'d> {
         if hit.is_personal(text) {
             let is_other = key.names_third_party() || (key.role == Role::Person && !hit.data_type.identifies);
             scope.shows |= if is_other { NAMES_PERSON } else { PERSONAL };
+        }
+        if hit.data_type.name == "EMAIL_ADDRESS" {
+            self.doubts.note_address(&text[hit.start..hit.end]);
         }
         scope.shows |= if hit.is_location() { ADDRESS } else { 0 };
         let mut types = key.rules.iter().map(|rule| &**rule).chain(key.weak).map(|rule| &rule.data_type);

@@ -20,6 +20,7 @@ mod streams;
 mod structures;
 mod tables;
 mod tenants;
+mod unlisted;
 
 use proptest::prelude::*;
 use regex::{Captures, Regex};

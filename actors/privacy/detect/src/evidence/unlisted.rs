@@ -1,0 +1,162 @@
+//! Finds the names of people under keys that no table lists: `Witness Name`, `Policyholder`.
+//!
+//! Products and places are capitalised too. So besides an identifier in its record, a value needs a key that asks for a name, a common given
+//! name, or a mail address that spells it.
+
+use std::sync::LazyLock;
+
+use ahash::AHashSet;
+
+use super::{headless::letters, places};
+use crate::{
+    keys::{Keys, MAX_KEY_BYTES, Role},
+    plausible,
+    qualifier::next_word,
+    rule::{is_among, list},
+};
+
+pub(super) const CONFIDENCE: f32 = 0.85;
+const MAX_BYTES: usize = 64;
+/// The limit of RFC 5321 §4.5.3.1.3.
+const MAX_ADDRESS_BYTES: usize = 256;
+const MAX_WORDS: usize = 5;
+/// A shorter word is in an address by chance.
+const MIN_LETTERS: usize = 3;
+/// Words of a key that don't say whose name it is.
+const FILLERS: [&str; 8] = ["name", "names", "s", "full", "display", "printed", "text", "value"];
+/// Words that mostly stand for a person. A value of a firm's form still doesn't count.
+const ROLE_WORDS: &str = "client|policyholder|accountholder|shareholder|leaseholder|keyholder|homeowner|parent|child|tenant|landlord|donor|\
+    dependent|dependant|witness|claimant|plaintiff|defendant|volunteer|pupil|carer|caregiver|nominee|trustee|heir|referee|signatory|\
+    cosigner|lessee|occupant|interviewer|interviewee|instructor|tutor|coach|mentor|therapist|dentist|surgeon|attorney|lawyer|solicitor|\
+    technician|caller|speaker|player|athlete|bride|groom|husband|wife|sibling|relative|victim|voter|taxpayer";
+/// Besides the words of [`Role::Thing`].
+const THING_WORDS: &str = "host|server|machine|computer|device|node|cluster|domain|network|database|db|schema|index|bucket|queue|topic|\
+    folder|directory|dir|path|document|doc|attachment|image|sheet|page|form|template|report|dashboard|view|field|key|tag|type|class|kind|\
+    category|method|function|module|component|library|program|programme|process|step|stage|phase|task|job|workflow|pipeline|action|\
+    activity|operation|rule|policy|role|permission|status|state|level|tier|priority|test|case|suite|scenario|feature|option|setting|\
+    metric|model|make|theme|font|color|colour|style|language|locale|currency|timezone|zone|region|country|county|province|district|\
+    territory|area|city|town|place|location|site|venue|building|room|floor|facility|property|office|branch|warehouse|station|airport|\
+    port|destination|origin|route|school|college|university|institution|hospital|clinic|pharmacy|practice|course|subject|degree|major|\
+    exam|title|position|occupation|profession|designation|division|dept|unit|employer|firm|agency|supplier|manufacturer|carrier|courier|\
+    insurer|provider|issuer|publisher|airline|account|workspace|board|sprint|milestone|deal|opportunity|offer|promotion|coupon|segment|\
+    subscription|membership|contract|fund|charity|club|league|game|book|album|song|track|movie|film|show|series|session|meeting|\
+    conference|survey|goods|article|asset|vehicle|car|vessel|pet|dog|cat|breed|species|drug|medication|medicine|diagnosis|procedure|\
+    treatment|browser|os|platform|system|software|agent|bot|source|medium|environment|resource|instance|container|object|entity|\
+    description|summary|message|comment|note|reason|brand|trading|trade|street|road|card|calendar|connection|integration|skill|award";
+/// Frequent given names of many languages, without those that are also words or well-known places.
+const GIVEN_NAMES: &str = "aaron|abdul|adam|adrian|agnieszka|ahmad|ahmed|aisha|alan|albert|alberto|alejandro|alessandro|alex|alexander|\
+    alexandra|ali|alice|alicia|alison|amanda|amelia|amir|amit|amy|ana|andrea|andreas|andrew|andrzej|angela|anil|anita|anja|ann|anna|anne|\
+    anthony|antonio|arjun|arthur|ashley|barbara|ben|benjamin|beth|betty|brandon|brenda|brian|bruno|camille|carl|carla|carlos|carmen|carol|\
+    caroline|catherine|charles|chiara|chloe|chris|christina|christine|christopher|claire|clara|claudia|craig|cynthia|daniel|daniela|david|\
+    deborah|deepak|denise|dennis|diana|diane|diego|dmitri|donald|donna|dorothy|douglas|edward|elena|elizabeth|ella|ellen|emily|emma|eric|\
+    erik|erin|ethan|eva|fatima|felix|fernando|fiona|francesca|francesco|francisco|francois|gabriel|gary|george|giovanni|giulia|giuseppe|\
+    greg|gregory|hannah|hans|harry|hassan|heather|helen|henry|hiroshi|hugo|ian|ibrahim|ida|igor|ines|ingrid|irina|isabel|isabella|ivan|\
+    jack|jacob|james|jane|janet|jason|javier|jean|jeff|jeffrey|jennifer|jeremy|jessica|jim|joan|joanna|joao|joe|johan|johanna|john|jonas|\
+    jonathan|jorge|jose|joseph|joshua|juan|judith|julia|julie|jurgen|justin|karen|karin|karl|katarzyna|kate|katherine|kathleen|keith|kelly|\
+    kenji|kenneth|kevin|kimberly|klaus|kyle|larry|lars|laura|lauren|lea|lena|leo|leon|liam|linda|lisa|louis|louise|luca|lucas|lucia|lucy|\
+    luis|lukas|luke|manuel|mara|marc|marco|marcus|margaret|maria|marie|mario|marta|martha|martin|mary|matteo|matthew|maya|megan|mehmet|mei|\
+    melissa|mia|michael|michelle|miguel|mike|mohamed|mohammed|monica|monika|muhammad|nadia|nancy|natalia|natalie|nathan|neil|nicholas|\
+    nicolas|nicole|nina|noah|nora|olga|oliver|olivia|omar|oscar|pablo|pamela|paolo|patricia|patrick|paul|paula|pedro|peter|petra|philip|\
+    pierre|pieter|piotr|priya|rachel|rafael|rahul|raj|raymond|rebecca|ricardo|richard|robert|roberto|roger|ronald|ruth|ryan|sabine|sam|\
+    samantha|samuel|sandra|sanjay|sara|sarah|scott|sean|sebastian|sergei|sergio|sharon|silvia|simon|sofia|sophia|sophie|stefan|stephanie|\
+    stephen|steve|steven|susan|sven|tanya|teresa|thomas|tim|timothy|tobias|tom|tomasz|tony|tyler|ursula|valentina|vanessa|victor|vincent|\
+    vladimir|walter|wei|william|wolfgang|yuki|yusuf|zoe";
+
+static ROLES: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(ROLE_WORDS).collect());
+static THINGS: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(THING_WORDS).collect());
+static GIVEN: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(GIVEN_NAMES).collect());
+
+/// What speaks for a value being a person's name.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct Candidate {
+    /// Whether its key is `… name` or a role.
+    pub(super) is_asked_for: bool,
+    /// Whether it has a common given name, or its record's address spells it.
+    pub(super) is_confirmed: bool,
+    /// Whether it has no word of a business or a place.
+    pub(super) is_alike: bool,
+}
+
+/// Rules out most values at their first bytes.
+#[inline]
+pub(super) fn may_be_name(value: &str) -> bool {
+    value.len() <= MAX_BYTES
+        && value.starts_with(char::is_uppercase)
+        && !value.bytes().any(|byte| byte.is_ascii_digit() || byte == b'_')
+}
+
+impl Candidate {
+    /// Returns nothing if the value hasn't a name's form, or the key names a thing.
+    pub(super) fn of(keys: &Keys, key: &str, value: &str) -> Option<Self> {
+        let is_full = value.contains(' ');
+        let says_name = key.as_bytes().windows(4).any(|word| word.eq_ignore_ascii_case(b"name"));
+        if key.len() > MAX_KEY_BYTES || !(is_full || says_name) || plausible::leading_name(value) != value {
+            return None;
+        }
+        let word = telling_word(key)?;
+        let singular = word.strip_suffix('s').unwrap_or(&word);
+        let is_thing = THINGS.contains(word.as_str())
+            || THINGS.contains(singular)
+            || keys.read(word.as_bytes()).role == Role::Thing;
+        if is_thing || !plausible::name(value) || value.split(' ').count() > MAX_WORDS {
+            return None;
+        }
+        let given = value.split_once(", ").map_or(value, |(_, given)| given);
+        let is_confirmed = given.split([' ', '-']).take(2).any(|word| GIVEN.contains(letters(word).as_str()));
+        let is_role = ROLES.contains(word.as_str()) || ROLES.contains(singular);
+        Some(Self {
+            is_asked_for: is_full && (says_name || is_role),
+            is_confirmed,
+            is_alike: !places::names_place(value),
+        })
+    }
+}
+
+/// Returns the word of a key that says what it is about, in lower case: the `witness` of `Witness's Full Name` and `Name of witness`.
+fn telling_word(key: &str) -> Option<String> {
+    let words = std::iter::successors(next_word(key), |(_, rest)| next_word(rest)).map(|(word, _)| word);
+    let word = words.filter(|word| !is_among(&FILLERS, word)).last()?.to_lowercase();
+    Some(word.strip_suffix("name").unwrap_or(&word).to_owned())
+}
+
+/// Returns whether a mail address has a name's last word after its first initial. A company's name is in the domain too.
+pub(super) fn spells(address: &str, name: &str) -> bool {
+    if address.len() > MAX_ADDRESS_BYTES {
+        return false;
+    }
+    let Some((local, domain)) = address.split_once('@') else { return false };
+    let Some((first, last)) = name.rsplit_once(' ') else { return false };
+    let last = letters(last);
+    let local = letters(local);
+    let has_initial = |before: &str| !before.is_empty() && letters(first).starts_with(&before[..1]);
+    last.len() >= MIN_LETTERS
+        && local.strip_suffix(&last).is_some_and(has_initial)
+        && !letters(domain).contains(&last)
+}
+
+/// What the candidates of one column have shown.
+#[derive(Default)]
+pub(super) struct Tally {
+    cells: usize,
+    /// The cells in a person's record.
+    personal: usize,
+    confirmed: usize,
+    alike: usize,
+}
+
+impl Tally {
+    pub(super) fn count(&mut self, candidate: Candidate, is_personal: bool) {
+        self.cells += 1;
+        self.personal += usize::from(is_personal);
+        self.confirmed += usize::from(candidate.is_confirmed && candidate.is_alike);
+        self.alike += usize::from(candidate.is_alike);
+    }
+
+    pub(super) fn takes(&self, candidate: Candidate, is_personal: bool) -> bool {
+        let is_of_people =
+            3 * self.confirmed >= self.cells || (candidate.is_asked_for && 3 * self.alike >= 2 * self.cells);
+        candidate.is_alike
+            && (is_personal || 2 * self.personal >= self.cells)
+            && (candidate.is_confirmed || is_of_people)
+    }
+}
