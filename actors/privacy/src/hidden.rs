@@ -124,8 +124,8 @@ impl CallData {
         if is_owned && finding.rule != REMEMBERED {
             return ownership;
         }
-        let Some(fingerprint) = memory.remembered.fingerprint(&finding.value) else { return ownership };
-        let Some(earlier) = memory.owners().get(&fingerprint.loose).cloned() else { return ownership };
+        let Some(original) = memory.remembered.original(&finding.value) else { return ownership };
+        let Some(earlier) = memory.owners().get(&original).cloned() else { return ownership };
         if !is_owned {
             return earlier;
         }

@@ -2,20 +2,23 @@
 //!
 //! Each part of a text costs one keyed hash. The parts after it are hashed only where a value begins with it.
 
+mod file_names;
+
 use std::{
     fmt,
     ops::Range,
-    sync::{Arc, PoisonError, RwLock, RwLockReadGuard},
+    sync::{Arc, LazyLock, PoisonError, RwLock, RwLockReadGuard},
 };
 
 use ahash::{AHashMap, AHashSet};
 
+use self::file_names::People;
 use crate::{
     DataType, Detector, Error, Finding, Fingerprint, Hints, Place,
     error::Budget,
     fingerprint::{HashKey, next_part},
     plausible,
-    rule::list,
+    rule::{is_among, list},
     words::stands_apart,
 };
 
@@ -30,6 +33,10 @@ const MIN_DIGITS: usize = 6;
 /// A single word of so many letters is found in any letter case.
 const ANY_CASE_LETTERS: usize = 7;
 const FILE_NAME_BYTES: usize = 64;
+/// How far from a name the other word of that name ends at most.
+const NEIGHBOUR_BYTES: usize = 48;
+const MAX_EXTENSION_BYTES: usize = 4;
+const PERSON: &str = "PERSON";
 const EXTENSIONS: &str = "pdf|doc|docx|odt|rtf|txt|md|csv|xls|xlsx|ods|ppt|pptx|jpg|jpeg|png|gif|heic|tif|tiff|eml|msg|vcf|ics|zip|mp3|mp4";
 /// Names of people and places that are everyday words in prose or code.
 const EVERYDAY: &str = "april|art|august|bank|banks|bar|base|bath|bell|best|bill|black|block|blue|bond|book|box|branch|bridge|brown|can|\
@@ -54,6 +61,12 @@ struct Index {
     values: AHashMap<u64, Value>,
     exact: AHashSet<u64>,
     type_names: Vec<String>,
+}
+
+impl Index {
+    fn is_person(&self, hash: u64) -> bool {
+        self.values.get(&hash).is_some_and(|value| self.type_names[value.data_type] == PERSON)
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -81,6 +94,17 @@ impl Remembered {
     #[must_use]
     pub fn fingerprint(&self, value: &str) -> Option<Fingerprint> {
         self.key.fingerprint(value)
+    }
+
+    /// Returns [`Fingerprint::loose`] of the value that a text stands for. A file name may have joined or reordered its words.
+    #[must_use]
+    pub fn original(&self, text: &str) -> Option<u64> {
+        let own = self.fingerprint(text)?.loose;
+        let index = self.read();
+        if index.values.contains_key(&own) {
+            return Some(own);
+        }
+        People { key: self.key, index: &index }.original(text).or(Some(own))
     }
 
     /// Returns whether the value is there in this very spelling.
@@ -127,6 +151,17 @@ impl Remembered {
                 if let Some((range, value)) = self.longest(&index, text, part, budget)? {
                     found(range, &index.type_names[value.data_type]);
                 }
+            }
+        }
+    }
+
+    /// Reports the people in file names.
+    fn find_in_file_names(&self, text: &str, mut found: impl FnMut(Range<usize>)) {
+        for stem in file_names::stems(text) {
+            let index = self.read();
+            let people = People { key: self.key, index: &index };
+            for name in people.find(&text[stem.clone()]) {
+                found(stem.start + name.start..stem.start + name.end);
             }
         }
     }
@@ -180,7 +215,24 @@ impl Remembered {
         }
         let is_short_word =
             written.chars().all(char::is_alphabetic) && written.chars().count() < ANY_CASE_LETTERS;
-        (!is_short_word || is_exact(written) || is_in_file_name(&text[parts.end..])).then_some(parts)
+        let is_meant = !is_short_word
+            || is_exact(written)
+            || is_in_file_name(&text[parts.end..])
+            || (index.type_names[value.data_type] == PERSON && self.is_beside_name(index, text, &parts));
+        is_meant.then_some(parts)
+    }
+
+    /// Returns whether the word before or after a word is another remembered name: `JOHN SMITH`, `smith, john`.
+    fn is_beside_name(&self, index: &Index, text: &str, word: &Range<usize>) -> bool {
+        let before = &text[text.ceil_char_boundary(word.start.saturating_sub(NEIGHBOUR_BYTES))..word.start];
+        let after = &text[word.end..text.floor_char_boundary(word.end + NEIGHBOUR_BYTES)];
+        let is_gap = |sign: char| " ,._-^".contains(sign);
+        let is_outside = |sign: char| !sign.is_alphanumeric();
+        let previous = before.trim_end_matches(is_gap).rsplit(is_outside).next();
+        let next = after.trim_start_matches(is_gap).split(is_outside).next();
+        let own = self.key.step(0, &text[word.clone()]);
+        let mut hashes = previous.into_iter().chain(next).map(|other| self.key.step(0, other));
+        hashes.any(|hash| hash != own && index.is_person(hash))
     }
 }
 
@@ -188,9 +240,13 @@ impl Remembered {
 fn is_in_file_name(after: &str) -> bool {
     let after = &after[..after.floor_char_boundary(FILE_NAME_BYTES)];
     let rest = after.trim_start_matches(|sign: char| sign.is_alphanumeric() || matches!(sign, '_' | '-'));
-    let extension =
-        rest.strip_prefix('.').and_then(|rest| rest.split(|sign: char| !sign.is_alphanumeric()).next());
-    extension.is_some_and(|extension| list(EXTENSIONS).any(|known| known.eq_ignore_ascii_case(extension)))
+    rest.strip_prefix('.').is_some_and(begins_with_extension)
+}
+
+fn begins_with_extension(text: &str) -> bool {
+    static KNOWN: LazyLock<Vec<&str>> = LazyLock::new(|| list(EXTENSIONS).collect());
+    let length = text.bytes().take(MAX_EXTENSION_BYTES + 1).take_while(u8::is_ascii_alphanumeric).count();
+    (2..=MAX_EXTENSION_BYTES).contains(&length) && is_among(&KNOWN, &text[..length])
 }
 
 /// Returns whether another occurrence of a value, in any later result, is likely to mean the same.
@@ -246,6 +302,9 @@ impl Detector {
         let is_plain_name = |name: &str| name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
         if place == Place::Name && is_plain_name(text) {
             return Ok(());
+        }
+        if remembered.read().type_names.iter().any(|name| name == PERSON) {
+            remembered.find_in_file_names(text, |range| found(range, &self.builtin.person));
         }
         remembered.find(text, budget, |range, type_name| {
             // The tenant may have removed a type of its own.

@@ -51,6 +51,42 @@ fn a_value_is_found_in_sentences_and_file_names() {
 }
 
 #[test]
+fn a_name_is_found_as_file_names_and_forms_write_it() {
+    let detector = after(&json!([
+        { "full_name": "Marit Oldenkamp" },
+        { "full_name": "Jürgen Müller" },
+        { "full_name": "Samuel Weiß" },
+        { "first_name": "John", "last_name": "Smith" },
+    ]));
+    for (text, expected) in [
+        ("cv/MaritOldenkamp.pdf", "cv/[PERSON].pdf"),
+        ("maritoldenkamp.PDF", "[PERSON].PDF"),
+        ("Marit_Oldenkamp2024.pdf", "[PERSON]2024.pdf"),
+        (
+            "[FILE] Oldenkamp_Marit.pdf\n[FILE] CVOldenkampMarit (2).docx",
+            "[FILE] [PERSON].pdf\n[FILE] CV[PERSON] (2).docx",
+        ),
+        ("CV_Juergen_Mueller.pdf", "CV_[PERSON].pdf"),
+        ("Weiss, Samuel.jpg", "[PERSON].jpg"),
+        ("2024SmithOffer.pdf", "2024[PERSON]Offer.pdf"),
+        ("paid to JOHN SMITH", "paid to [PERSON] [PERSON]"),
+        ("smith, john", "[PERSON], [PERSON]"),
+        (
+            "JOHN = 1; Blacksmith.pdf; Smithy.pdf; MaritOldenkamp.run()",
+            "JOHN = 1; Blacksmith.pdf; Smithy.pdf; MaritOldenkamp.run()",
+        ),
+    ] {
+        let masked = mask_with(&detector, &json!(text).to_string(), &Hints::default());
+        assert_eq!(masked, json!(expected).to_string());
+    }
+    let remembered = detector.remembered.as_ref().unwrap();
+    assert_eq!(
+        remembered.original("MuellerJuergen"),
+        Some(remembered.fingerprint("Jürgen Müller").unwrap().loose)
+    );
+}
+
+#[test]
 fn everyday_words_short_numbers_and_parts_of_words_are_not() {
     let detector = customers();
     for text in ["Long ago", "78750 items", "Brenner Renners", "renner.run()", "0.4155550132", "Zoë\tQuillon"]
