@@ -124,6 +124,32 @@ fn blocks_rows_and_cards_are_records() {
 }
 
 #[test]
+fn a_mailbox_is_one_persons_when_the_body_has_labelled_lines() {
+    let mut wrong = Vec::new();
+    for header in [
+        "From: Ada Brill <ab@x.org>",
+        "To: Ada Brill <ab@x.org>, Piet Haverkorn <ph@x.org>",
+        "Cc: \"Brill, Ada\" <ab@x.org>",
+        "Reply-To: Ada Brill (Sales) <ab@x.org>",
+        "From: ab@x.org (Ada Brill)",
+        "Signed-off-by: Ada Brill <ab@x.org>",
+    ] {
+        let mail = format!(
+            "{header}\nSubject: my details\n\nHello,\n\nAddress: 8 Tor Road\nPhone: +44 20 7946 0444\n"
+        );
+        let findings = scan(&json!({ "text": mail }).to_string());
+        let whose = |part: &str| {
+            let found = findings.iter().find(|finding| finding.value.contains(part));
+            found.map(|finding| (finding.record, finding.qualifier, finding.is_third_party))
+        };
+        if whose("Brill").is_none() || whose("Brill") != whose("ab@x.org") {
+            wrong.push(format!("{header}: {:?}, {:?}", whose("Brill"), whose("ab@x.org")));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
 fn a_record_has_its_bytes() {
     for (json, record) in [
         (r#"{"email":"a@x.org","more":{"n":1}}"#, r#"{"email":"a@x.org","more":{"n":1}}"#),

@@ -1,5 +1,7 @@
 //! At a member's end: passes on what it shows, and notes it as a possible record.
 
+use std::ops::Range;
+
 use super::{ABOUT_PERSON, Holds, NAMES_PERSON, PERSONAL, Scope, Sibling, Source, is_attribute};
 use crate::{
     Place,
@@ -10,6 +12,35 @@ use crate::{
     parts::{Part, Relation},
     qualifier::{Qualified, Qualifier},
 };
+
+/// How far after a display name its address ends at most.
+const MAILBOX_BYTES: usize = 320;
+
+/// Returns where a value ends, with the other half of its mailbox if that follows. What the key of `From: Ada <ada@example.org>` says holds
+/// for both the name and the address, though the value of a labelled line is only the first.
+fn mailbox_end(text: &str, value: Range<usize>) -> usize {
+    let limit = text.floor_char_boundary(value.end + MAILBOX_BYTES);
+    let Some(after) = text.get(value.end..limit) else { return value.end };
+    let mut rest = after.trim_start_matches([' ', '"', '\'']);
+    if rest.starts_with('(')
+        && let Some(close) = rest.find([')', '\n'])
+    {
+        rest = &rest[close + 1..];
+        if text.get(value.clone()).is_some_and(|address| address.contains('@')) {
+            return limit - rest.len();
+        }
+        rest = rest.trim_start_matches(' ');
+    }
+    let Some(inside) = ["<", "&lt;", "[mailto:"].iter().find_map(|opener| rest.strip_prefix(opener)) else {
+        return value.end;
+    };
+    let address = inside.split(['>', ']', ' ', '\n']).next().unwrap_or_default();
+    if address.contains('@') {
+        limit - inside.len() + (address.len() + 1).min(inside.len())
+    } else {
+        value.end
+    }
+}
 
 impl<'d> Evidence<'d> {
     /// Settles what waited for a member's end, and passes on what it shows.
@@ -86,7 +117,11 @@ impl<'d> Evidence<'d> {
             _ => member.name(),
         };
         let qualifier = Qualifier::of(name, member.shape == Shape::Scalar);
-        let span = extent.in_input(extent.value.start)..extent.in_input(extent.value.end);
+        let end = match extent.within {
+            Some(within) if member.shape == Shape::Scalar => mailbox_end(within.text, extent.value.clone()),
+            _ => extent.value.end,
+        };
+        let span = extent.in_input(extent.value.start)..extent.in_input(end);
         if qualifier != Qualifier::None {
             self.qualified.push(Qualified { span: span.clone(), qualifier });
         }
