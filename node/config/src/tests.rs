@@ -94,7 +94,7 @@ fn an_unknown_key_is_named_with_its_line_and_the_nearest() {
 #[test]
 fn a_number_is_read_as_one_where_its_key_is_absent_by_default() {
     for key in ["audit.anchor.every_seconds", "embeddings.dimensions", "embeddings.timeout_ms"] {
-        assert!(matches!(crate::typed(key, "60"), figment::value::Value::Num(..)), "{key}");
+        assert!(matches!(typed(key, "60"), figment::value::Value::Num(..)), "{key}");
     }
 }
 
