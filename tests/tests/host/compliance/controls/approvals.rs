@@ -50,8 +50,7 @@ async fn tools_and_policies_are_in_force_only_with_a_second_person_s_approval() 
     eve.run(&remedy.command(1, &[("APPROVAL", request["approval_id"].as_str().unwrap())])).await;
     // Whoever made ann and eve may hold both keys.
     let remedy = operator.showing("tool-approval", "not_assessed", "behind its approver eve").await;
-    operator.run("role create enrolling --grant authentication.enroll=*").await;
-    let eva = world.acme.account("eva", &["auditor", "enrolling"]).await.unwrap();
+    let eva = world.acme.account("eva", &["agent"]).await.unwrap();
     let eva = operator.with_key(&eva.api_key);
     let secret = eva.run("account enroll-codes").await["secret"].as_str().unwrap().to_owned();
     eva.run(&format!("account enroll-codes {}", code(&secret, 0))).await;
