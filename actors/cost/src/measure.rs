@@ -221,8 +221,9 @@ mod tests {
         ] {
             let stored = card::unit(given).unwrap();
             assert_eq!(unit(&stored), expected);
-            let is_own = [card::CALL, card::BYTE].contains(&given);
-            assert_eq!(is_same(&stored, &card::unit(expected).unwrap()), !is_own, "{given}");
+            // The Host's own units have no other spelling, and `Gb` is read as gigabytes.
+            let stays_apart = [card::CALL, card::BYTE, "gbit"].contains(&given);
+            assert_eq!(is_same(&stored, &card::unit(expected).unwrap()), !stays_apart, "{given}");
         }
     }
 

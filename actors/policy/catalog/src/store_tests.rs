@@ -263,7 +263,7 @@ async fn a_search_shows_the_very_text_first_and_then_what_else_is_ranked() {
     for name in names {
         world.create(ACME, draft(name, "1.0.0")).await.unwrap();
     }
-    let digest = |name| Contract::from_draft(&draft(name, "1.0.0"), BTreeSet::new()).unwrap().digest();
+    let digest = |name| Contract::from_draft(&draft(name, "1.0.0"), BTreeSet::from([ACME])).unwrap().digest();
     let ranked = names.map(digest).into_iter().zip(0..4).collect();
     let filter = Filter { text: "Pay".into(), ranked, ..Filter::default() };
     let expected = ["pay_b", "pay_a", "repay", "similar", "close"].map(|name| format!("{name}@1.0.0"));
