@@ -36,7 +36,14 @@ SLOW_TESTS = binary_id(aesp-tests::host) & ( \
 	| test(reports::the_next_owner_records_a_change_once) | test(pki::clients::clients_and_runtimes_outlive) \
 	| test(witnesses::two_witnesses_see_one_history) | test(limits::changed::) | test(directory::calls_go_on_beside_a_storm) \
 	| test(keys::without_the_key_manager_calls_go_on) | test(keys::a_key_manager_that_hangs) \
-	| test(cost_corrections::the_focus_validator) | test(rest_apis::githubs_document))
+	| test(cost_corrections::the_focus_validator) | test(rest_apis::githubs_document) \
+	| test(monitoring::the_rules_pass) | test(life_cycle::the_alert_names_a_programs_lost_bridge) | test(backup::postgres::) \
+	| test(audit_search::events_are_followed_and_found) | test(audit_sinks::every_event_comes_though) | test(full_disk::an_archive) \
+	| test(upgrade::a_cluster_is_rolled_to_the_next_protocol) | test(backup::shutdown::a_node_that_can_not_ship) \
+	| test(backup::a_cluster_is_restored_from_s3) | test(keys::a_key_manager_that_does_not_give) | test(keys::a_rotation_goes_on) \
+	| test(pki::certificates_of_seconds) | test(pki::cluster::nodes_serve_on) | test(false_alerts::a_rolling_restart) \
+	| test(alerts::what_is_silenced) | test(alerts::failed_logins_and_events) | test(retention::a_node_that_dies) \
+	| test(mcp::a_page_of_a_list_ends))
 
 .PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-console bench-large bench-directory bench-mcp bench-privacy fuzz coverage chaos chaos-short simulate advisories clean sdks console compatible test-mcp-servers test-all test-slow test-postgres chaos-postgres test-rest rustdoc
 
