@@ -55,7 +55,7 @@ impl Withheld {
 pub struct ShownTarget {
     /// Its value; nothing if the agent knows only a token for it.
     pub target: Option<String>,
-    /// Then a part of it that tells where the call goes, if one can be shown.
+    /// Then a part of it that shows where the call goes, if one can be shown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub masked: Option<String>,
     /// The tool whose result named it.

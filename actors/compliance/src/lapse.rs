@@ -75,7 +75,7 @@ impl Interval<'_> {
         lapses
     }
 
-    /// Returns whether the lapse tells a report of any framework something that the last results don't.
+    /// Returns whether the lapse adds anything to the last results, under any framework's limits.
     pub(crate) fn is_news(&self, lapse: &Lapse) -> bool {
         self.scope.limits(self.check, &lapse.finding).into_iter().any(|limit| {
             let status = lapse.finding.bare_status(self.check, limit);

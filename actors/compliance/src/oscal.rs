@@ -112,7 +112,7 @@ fn relevant_evidence(check: &v1::ComplianceHistory) -> Vec<Value> {
     all
 }
 
-/// OSCAL has no state for what is undecided, so the reason tells it from a failure.
+/// OSCAL has no state for what is undecided, so the reason distinguishes it from a failure.
 fn objective_status(status: &str) -> Value {
     match status {
         PASS => json!({ "state": "satisfied", "reason": "pass" }),

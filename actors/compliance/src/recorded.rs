@@ -217,7 +217,7 @@ impl Step {
         self.lapses.extend(lapses);
     }
 
-    /// Raises the alert of a check that has begun to fail, and tells tenants of one of the platform.
+    /// Raises the alert of a check that has begun to fail, and notifies tenants if the check is the platform's.
     fn announce(&mut self, interval: &Interval<'_>, is_requested: bool) {
         let Interval { check, now, before, after, .. } = *interval;
         if before.status(check, before.limit) != after.status(check, after.limit) {

@@ -17,7 +17,7 @@ pub fn correction(event: &AuditEvent, correction: &str) -> Value {
     billed(event, "aesp.correction.v1", correction)
 }
 
-/// Returns that which begins a month's closing, and tells a receiver from where on charges are late.
+/// Returns the event that begins a month's closing. Charges that follow it are late.
 #[must_use]
 pub fn cutoff(event: &AuditEvent, closing: &str) -> Value {
     billed(event, "aesp.cutoff.v1", closing)

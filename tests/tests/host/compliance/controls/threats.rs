@@ -1,4 +1,4 @@
-//! Threat detection that is on, and flags nothing, tells nobody or contains nothing.
+//! Threat detection that is on, and flags nothing, notifies nobody or contains nothing.
 
 use aesp_sdk::{ErrorCode, RuntimeBuilder, Session, v1::Effects};
 use aesp_tests::{Contract, HOUR, Worker, World, platform, until};
