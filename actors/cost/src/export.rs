@@ -5,7 +5,7 @@ use aesp_proto::v1;
 use serde_json::{Value, json};
 
 use crate::{
-    Micros, Period, Zone, card, closings::StatementRow, correction::Category, decimal, measure::Measure,
+    Micros, Period, Span, Zone, card, closings::StatementRow, correction::Category, decimal, measure::Measure,
 };
 
 /// What a report must be grouped by to be exported.
@@ -31,6 +31,8 @@ pub struct Account {
     pub currency: String,
     /// Its time zone.
     pub zone: Zone,
+    /// The exported time, at whose bounds a day's rows are cut.
+    pub range: Span,
     /// Its closed months.
     pub closed: Vec<String>,
     /// Those of them for which [`keeps_first_form`] holds.
@@ -84,6 +86,7 @@ pub fn focus(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
     let is_usage = category(row) == Category::Usage;
     let start = zone.day(&row.time).unwrap_or_default();
     let day = zone.period(Period::Day, start);
+    let charged = Span { start: day.start.max(account.range.start), end: day.end.min(account.range.end) };
     let month = zone.period(Period::Month, start);
     let period = zone.format("%Y-%m", start);
     let if_usage = |text: &str| if is_usage { text.to_owned() } else { String::new() };
@@ -104,8 +107,8 @@ pub fn focus(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
         "BillingCurrency" | "PricingCurrency" => account.currency.clone(),
         "BillingPeriodStart" => month.start.rfc3339().unwrap_or_default(),
         "BillingPeriodEnd" => month.end.rfc3339().unwrap_or_default(),
-        "ChargePeriodStart" => day.start.rfc3339().unwrap_or_default(),
-        "ChargePeriodEnd" => day.end.rfc3339().unwrap_or_default(),
+        "ChargePeriodStart" => charged.start.rfc3339().unwrap_or_default(),
+        "ChargePeriodEnd" => charged.end.rfc3339().unwrap_or_default(),
         "ChargeCategory" => charge_category(row).into(),
         "ChargeFrequency" => if is_usage { "Usage-Based" } else { "One-Time" }.into(),
         // FOCUS calls only that a correction which concerns an invoiced period.
@@ -191,6 +194,7 @@ pub fn journal(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::calendar::at;
 
     fn acme() -> Account {
         Account {
@@ -199,6 +203,7 @@ mod tests {
             name: "acme".into(),
             currency: "EUR".into(),
             zone: Zone::default(),
+            range: Span { start: at("2026-10-01T00:00Z"), end: at("2026-11-03T09:15Z") },
             closed: Vec::new(),
             first_form: vec!["2026-10".into()],
         }
@@ -225,6 +230,23 @@ mod tests {
         let revised = written("2026-11-02");
         for part in [",9.000000000000000,1.0,\"Units\",", "render by second", ":unassigned (named):"] {
             assert!(revised.contains(part) && !first.contains(part), "{part}: {first}{revised}");
+        }
+    }
+
+    #[test]
+    fn a_charge_period_is_the_part_of_its_day_that_is_exported() {
+        let range = Span { start: at("2026-11-01T17:30Z"), end: at("2026-11-03T09:15Z") };
+        let account = Account { range, ..acme() };
+        for (day, start, end) in [
+            ("2026-11-01", "2026-11-01T17:30:00Z", "2026-11-02T00:00:00Z"),
+            ("2026-11-02", "2026-11-02T00:00:00Z", "2026-11-03T00:00:00Z"),
+            ("2026-11-03", "2026-11-03T00:00:00Z", "2026-11-03T09:15:00Z"),
+        ] {
+            let row = v1::UsageRow { time: day.into(), unit: "call".into(), ..Default::default() };
+            let mut out = Vec::new();
+            focus(&mut out, &account, &row);
+            let line = String::from_utf8(out).unwrap();
+            assert!(line.contains(&format!(r#""{end}","{start}""#)), "{line}");
         }
     }
 

@@ -93,7 +93,7 @@ pub use moves::note_move;
 pub use platform::currency_totals;
 pub use quote::{Quote, Used};
 pub use recommend::Inventory;
-pub use report::dimension;
+pub use report::{dimension, report_bound};
 pub use reservation::{Covered, Reservation, Shortfall};
 pub use settings::{Settings, TAGS, assign, label, set_settings};
 pub use snapshot::{Snapshot, Update};

@@ -57,6 +57,18 @@ pub(crate) fn rounded(start: Timestamp, end: Timestamp) -> Span {
     }
 }
 
+/// Returns the quarter of an hour at which a report starts or ends when it is asked for `at`.
+///
+/// Starts and ends are rounded alike, so that ranges which meet share nothing. They are rounded down, except in the rest of the
+/// running quarter, where an end would lose the usage so far.
+#[must_use]
+pub fn report_bound(at: Timestamp, now: Timestamp) -> Timestamp {
+    let quarter = rounded(at, at);
+    let is_running = quarter.start <= now && now <= at;
+    if is_running { quarter.end } else { quarter.start }
+}
+
+/// Returns the span that a report covers. It is empty if both bounds are rounded to the same time.
 pub(crate) fn range(zone: &Zone, start_ms: i64, end_ms: i64, now: Timestamp) -> Result<Span, Error> {
     let end = calendar::given("end_ms", end_ms)?.unwrap_or(Timestamp(now.0 + 1));
     let start = calendar::given("start_ms", start_ms)?
@@ -64,7 +76,7 @@ pub(crate) fn range(zone: &Zone, start_ms: i64, end_ms: i64, now: Timestamp) -> 
     if start >= end {
         return Err(Error::invalid("the time range ends before it starts"));
     }
-    Ok(rounded(start, end))
+    Ok(Span { start: report_bound(start, now), end: report_bound(end, now) })
 }
 
 /// Cuts a span at the ends of periods, or of hours.

@@ -8,6 +8,7 @@ mod closing;
 mod filters;
 mod history;
 mod late;
+mod ranges;
 mod retries;
 mod scale;
 mod scopes;

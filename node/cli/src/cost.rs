@@ -6,6 +6,7 @@ mod correction;
 mod filter;
 mod known;
 mod prices;
+mod range;
 mod record;
 mod report;
 mod statement;

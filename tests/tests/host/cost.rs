@@ -272,6 +272,14 @@ async fn small_prices_and_fractions_reach_reports_statements_and_exports() {
     officer.run("cost export --month 2025-01 -f focus.csv").await;
     let focus = std::fs::read_to_string(world.host.folder().join("focus.csv")).unwrap();
     assert!(focus.contains(",1.5,\"GPU-Hours\",3.75,2.500000000000000,"), "{focus}");
+
+    let before = officer.run("cost export --start 2025-01-01 --end 2025-01-05T00:05 -f before.csv").await;
+    let after = officer.run("cost export --start 2025-01-05T00:05 --end 2025-02-01 -f after.csv").await;
+    assert_eq!([&before["total"], &after["total"]], ["0.00", "3.75"]);
+    assert_eq!(before["end_ms"].as_i64().unwrap(), after["start_ms"].as_i64().unwrap());
+    let rounded = officer.command("cost report --end 2025-01-05T00:05 --csv").output().await.unwrap();
+    assert!(String::from_utf8_lossy(&rounded.stderr).contains("ends at 2025-01-05T00:00:00Z"), "{rounded:?}");
+    assert_eq!(officer.run("cost report --end now").await["total_micros"], 4);
 }
 
 #[tokio::test]

@@ -143,6 +143,7 @@ impl Books {
             name: "acme".into(),
             currency: "USD".into(),
             zone: self.zone().clone(),
+            range: span,
             closed: closed.invoices.into_iter().map(|invoice| invoice.period).collect(),
             first_form: Vec::new(),
             without_symbols: Vec::new(),

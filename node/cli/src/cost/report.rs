@@ -2,7 +2,7 @@
 
 use std::{io::Write, path::PathBuf};
 
-use aesp_cost::{Period, Zone, decimal, dimension, export};
+use aesp_cost::{Period, Span, Zone, decimal, dimension, export};
 use aesp_proto::{Timestamp, v1};
 use clap::{Args, ValueEnum};
 use serde_json::json;
@@ -10,34 +10,10 @@ use serde_json::json;
 use super::{
     Locale,
     filter::{Filter, ignored},
+    range::{self, Range},
     table, tenants,
 };
 use crate::{console::Format, context::Context, failure::Failure, progress, render::to_json};
-
-#[derive(Args, Debug)]
-struct Range {
-    /// From this date, time, or duration ago. Dates are in the tenant's time zone [default: the start of this month].
-    #[arg(long, value_name = "TIME")]
-    start: Option<String>,
-    /// The end of the period, which is not included [default: now].
-    #[arg(long, value_name = "TIME")]
-    end: Option<String>,
-    /// A whole month, such as 2026-11.
-    #[arg(long, conflicts_with_all = ["start", "end"])]
-    month: Option<String>,
-}
-
-impl Range {
-    fn read(&self, locale: &Locale) -> Result<(i64, i64), Failure> {
-        if let Some(month) = &self.month {
-            let span = locale.zone.month(month)?;
-            return Ok((span.start.0, span.end.0));
-        }
-        // On the wire, 0 is the default.
-        let start = locale.flag("--start", self.start.as_deref(), true)?.max(self.start.is_some().into());
-        Ok((start, locale.flag("--end", self.end.as_deref(), true)?))
-    }
-}
 
 #[derive(Args, Debug)]
 pub(crate) struct Report {
@@ -67,7 +43,9 @@ impl Report {
         }
         let client = ctx.client()?;
         let tenant_id = ctx.tenant();
-        let (start_ms, end_ms) = self.range.read(&Locale::of(&client, ctx.tenant()).await?)?;
+        let asked = self.range.read(&Locale::of(&client, ctx.tenant()).await?)?;
+        let start_ms = asked.start.0;
+        let end_ms = asked.end.0;
         let mut group_by = Vec::from_iter(self.by.iter().map(|name| dimension(name)));
         if group_by.is_empty() {
             group_by.push("tool".into());
@@ -98,6 +76,9 @@ impl Report {
             }
             (to_json("UsageReport", &answer)?, "rows", table::columns(&group_by))
         };
+        let bound = |name: &str| Timestamp(value[name].as_i64().unwrap_or_default());
+        let covered = Span { start: bound("start_ms"), end: bound("end_ms") };
+        range::warn_if_rounded(ctx, asked, covered);
         if ctx.console.format == Format::Json && !self.csv {
             return ctx.console.value(&value);
         }
@@ -106,8 +87,8 @@ impl Report {
             return table::write_csv(&rows, &columns);
         }
         table::show(ctx, rows, &columns)?;
-        let [start, end] = ["start_ms", "end_ms"]
-            .map(|name| Timestamp(value[name].as_i64().unwrap_or_default()).rfc3339().unwrap_or_default());
+        let start = covered.start.rfc3339().unwrap_or_default();
+        let end = covered.end.rfc3339().unwrap_or_default();
         let total = decimal(value["total_micros"].as_i64().unwrap_or_default().into());
         let currency = value["currency"].as_str().unwrap_or_default();
         ctx.console.note(&format!("Total: {total} {currency}, from {start} to {end}"))
@@ -130,7 +111,9 @@ impl Report {
             request.month.clone_from(month);
         } else {
             let utc = Locale { currency: String::new(), zone: Zone::default() };
-            (request.start_ms, request.end_ms) = self.range.read(&utc)?;
+            let asked = self.range.read(&utc)?;
+            request.start_ms = asked.start.0;
+            request.end_ms = asked.end.0;
         }
         tenants::report(ctx, &request, self.csv).await
     }
@@ -170,14 +153,13 @@ enum Kind {
 impl Export {
     pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let client = ctx.client()?;
-        let mut out = Vec::new();
         let mut costs = client.costs();
         let locale = Locale::of(&client, ctx.tenant()).await?;
-        let (start_ms, end_ms) = self.range.read(&locale)?;
+        let asked = self.range.read(&locale)?;
         let mut request = v1::GetUsageReportRequest {
             tenant_id: ctx.tenant(),
-            start_ms,
-            end_ms,
+            start_ms: asked.start.0,
+            end_ms: asked.end.0,
             group_by: vec!["day".into()],
             filter: None,
             as_billed: true,
@@ -189,29 +171,21 @@ impl Export {
         let statements = costs.list_invoices(statements).await?.into_inner().invoices;
         let closed = Vec::from_iter(statements.into_iter().map(|statement| statement.period));
         let days = costs.get_usage_report(request.clone()).await?.into_inner();
-        let mut first_form = Vec::new();
-        let mut without_symbols = Vec::new();
-        for period in &closed {
-            if days.rows.iter().any(|row| row.time.starts_with(period.as_str())) {
-                let asked = v1::ListInvoicesRequest { tenant_id: ctx.tenant(), period: period.clone() };
-                let found = costs.list_invoices(asked).await?.into_inner().invoices;
-                if found.iter().any(export::keeps_first_form) {
-                    first_form.push(period.clone());
-                }
-                if found.iter().any(export::lacks_symbols) {
-                    without_symbols.push(period.clone());
-                }
-            }
-        }
-        let account = export::Account {
+        let covered = Span { start: Timestamp(days.start_ms), end: Timestamp(days.end_ms) };
+        range::warn_if_rounded(ctx, asked, covered);
+        // Without an end, today's rows keep one period in every export, so that a later one replaces them.
+        let end = if asked.end == range::DEFAULT { Timestamp(i64::MAX) } else { covered.end };
+        let mut account = export::Account {
             id: tenant.tenant_id,
             name: tenant.name,
             currency: locale.currency,
             zone: locale.zone,
+            range: Span { start: covered.start, end },
             closed,
-            first_form,
-            without_symbols,
+            first_form: Vec::new(),
+            without_symbols: Vec::new(),
         };
+        Box::pin(note_earlier_forms(&client, &mut account, &days.rows)).await?;
         let bar = progress::items("exporting", days.rows.len());
         let mut rows = Vec::new();
         request.group_by = export::GROUP_BY.map(str::to_owned).into();
@@ -224,11 +198,26 @@ impl Export {
             bar.inc(1);
         }
         bar.finish_and_clear();
-        if self.format == Kind::Focus {
-            export::focus_head(&mut out);
+        self.write(ctx, &account, &rows, covered)
+    }
+
+    fn write(
+        &self,
+        ctx: &Context,
+        account: &export::Account,
+        rows: &[v1::UsageRow],
+        covered: Span,
+    ) -> Result<(), Failure> {
+        let mut out = Vec::new();
+        match self.format {
+            Kind::Focus => {
+                export::focus_head(&mut out);
+                rows.iter().for_each(|row| export::focus(&mut out, account, row));
+            }
+            Kind::Journal => {
+                rows.iter().for_each(|row| export::journal(&mut out, account, row));
+            }
         }
-        let write = if self.format == Kind::Focus { export::focus } else { export::journal };
-        rows.iter().for_each(|row| write(&mut out, &account, row));
         if self.file.as_os_str() == "-" {
             return std::io::stdout().write_all(&out).map_err(Failure::of_output);
         }
@@ -239,8 +228,35 @@ impl Export {
             )
         })?;
         let total = decimal(rows.iter().map(|row| i128::from(row.cost_micros)).sum());
-        ctx.console.value(
-            &json!({ "file": self.file, "rows": rows.len(), "total": total, "currency": account.currency }),
-        )
+        ctx.console.value(&json!({
+            "file": self.file,
+            "rows": rows.len(),
+            "total": total,
+            "currency": account.currency,
+            "start_ms": covered.start.0,
+            "end_ms": covered.end.0,
+        }))
     }
+}
+
+/// Notes the closed months among `days` whose exports keep the form of an earlier release.
+async fn note_earlier_forms(
+    client: &aesp_sdk::Client,
+    account: &mut export::Account,
+    days: &[v1::UsageRow],
+) -> Result<(), Failure> {
+    for period in &account.closed {
+        if !days.iter().any(|row| row.time.starts_with(period.as_str())) {
+            continue;
+        }
+        let request = v1::ListInvoicesRequest { tenant_id: account.id.clone(), period: period.clone() };
+        let found = client.costs().list_invoices(request).await?.into_inner().invoices;
+        if found.iter().any(export::keeps_first_form) {
+            account.first_form.push(period.clone());
+        }
+        if found.iter().any(export::lacks_symbols) {
+            account.without_symbols.push(period.clone());
+        }
+    }
+    Ok(())
 }

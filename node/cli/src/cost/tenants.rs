@@ -1,9 +1,9 @@
 //! The platform's report across tenants.
 
-use aesp_cost::{currency_totals, decimal};
-use aesp_proto::v1;
+use aesp_cost::{Span, currency_totals, decimal, report_bound};
+use aesp_proto::{Clock, SystemClock, Timestamp, v1};
 
-use super::table;
+use super::{range, table};
 use crate::{console::Format, context::Context, failure::Failure, page, render::to_json};
 
 /// Shows all pages. It fails after that if a tenant is missing, so that no script bills from a part.
@@ -20,6 +20,7 @@ pub(super) async fn report(
     });
     let mut tenants = listed.await?;
     tenants.sort_by(|one, other| one.tenant.cmp(&other.tenant));
+    warn_if_rounded(ctx, request, &tenants);
     let totals = currency_totals(&tenants)?;
     let costs = v1::PlatformCosts { tenants, totals, next_cursor: String::new() };
     if ctx.console.format == Format::Json && !csv {
@@ -34,6 +35,19 @@ pub(super) async fn report(
         format!("the report lacks {names}; of {}: {}", first.tenant, first.unavailable),
         format!("see the remedy with: aesp cost report -t {}", first.tenant),
     ))
+}
+
+fn warn_if_rounded(ctx: &Context, request: &v1::GetPlatformCostsRequest, tenants: &[v1::TenantUsageReport]) {
+    let asked = Span { start: Timestamp(request.start_ms), end: Timestamp(request.end_ms) };
+    let covered = match tenants.iter().find_map(|tenant| tenant.report.as_ref()) {
+        Some(report) => Span { start: Timestamp(report.start_ms), end: Timestamp(report.end_ms) },
+        // An answer without charges names no range.
+        None => {
+            let now = SystemClock.now();
+            Span { start: report_bound(asked.start, now), end: report_bound(asked.end, now) }
+        }
+    };
+    range::warn_if_rounded(ctx, asked, covered);
 }
 
 fn write_rows(
