@@ -149,6 +149,7 @@ impl Costs {
             shares_follow_usage: true,
             revised_exports: true,
             unit_symbols: true,
+            distinct_accounts: true,
             adjusted_splits,
             volume_rates: discount::volume_rates(&sums, &cards),
         };

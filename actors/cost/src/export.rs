@@ -1,11 +1,14 @@
 //! Costs as other systems read them: FOCUS 1.2, an hledger journal, and CSV.
 
+mod journal;
+
 use aesp_audit_formats::csv;
 use aesp_proto::v1;
 use serde_json::{Value, json};
 
+pub use self::journal::{journal, shared_account};
 use crate::{
-    Micros, Period, Span, Zone, card, closings::StatementRow, correction::Category, decimal, measure::Measure,
+    Period, Span, Zone, card, closings::StatementRow, correction::Category, decimal, measure::Measure,
 };
 
 /// What a report must be grouped by to be exported.
@@ -39,6 +42,8 @@ pub struct Account {
     pub first_form: Vec<String>,
     /// Those of them for which [`lacks_symbols`] holds.
     pub without_symbols: Vec<String>,
+    /// Those of them for which [`merges_accounts`] holds.
+    pub merged_accounts: Vec<String>,
 }
 
 impl Account {
@@ -59,6 +64,13 @@ pub fn keeps_first_form(invoice: &v1::Invoice) -> bool {
 pub fn lacks_symbols(invoice: &v1::Invoice) -> bool {
     let Ok(signed) = serde_json::from_slice(&invoice.statement_json) else { return true };
     !StatementRow(signed).content().is_ok_and(|content| content.terms.unit_symbols)
+}
+
+/// Returns whether the statement's month was closed when similar names shared a journal's account, as they must then go on doing.
+#[must_use]
+pub fn merges_accounts(invoice: &v1::Invoice) -> bool {
+    let Ok(signed) = serde_json::from_slice(&invoice.statement_json) else { return true };
+    !StatementRow(signed).content().is_ok_and(|content| content.terms.distinct_accounts)
 }
 
 /// Appends a line of CSV in which no text can become a formula. An empty cell has no quotes, so that it reads as null.
@@ -165,38 +177,12 @@ fn description(account: &Account, row: &v1::UsageRow) -> String {
     }
 }
 
-/// Appends a row as a balanced transaction of a journal, which books it to its cost centre's expenses.
-pub fn journal(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
-    // In a journal these would begin a comment, a subaccount, a tag or the amount.
-    let plain = |text: &str| {
-        Vec::from_iter(text.split_whitespace()).join(" ").replace([';', ':', ',', '|', '[', ']'], "_")
-    };
-    let cost_center = match row.cost_center.as_str() {
-        "" => "unassigned".to_owned(),
-        "unassigned" if account.is_revised(row) => "unassigned (named)".to_owned(),
-        name => plain(name),
-    };
-    let project =
-        if row.project.is_empty() { String::new() } else { format!("  ; project:{}", plain(&row.project)) };
-    let subject = if row.tool.is_empty() { "corrections".to_owned() } else { plain(&row.tool) };
-    let cost = Micros::from(row.cost_micros);
-    let currency = &account.currency;
-    let entry = format!(
-        "{} {}{project}\n    expenses:tools:{cost_center}:{subject}  {} {currency}\n    liabilities:tools  {} {currency}\n\n",
-        row.time,
-        plain(&description(account, row)),
-        decimal(cost),
-        decimal(-cost),
-    );
-    out.extend_from_slice(entry.as_bytes());
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::calendar::at;
 
-    fn acme() -> Account {
+    pub(super) fn acme() -> Account {
         Account {
             without_symbols: Vec::new(),
             id: "t".into(),
@@ -206,6 +192,7 @@ mod tests {
             range: Span { start: at("2026-10-01T00:00Z"), end: at("2026-11-03T09:15Z") },
             closed: Vec::new(),
             first_form: vec!["2026-10".into()],
+            merged_accounts: vec!["2026-10".into()],
         }
     }
 
@@ -272,7 +259,10 @@ mod tests {
             focus.starts_with("-1.50,") && focus.contains(",\"'-1+1\",") && focus.contains(",\"'=cmd()"),
             "{focus}"
         );
-        assert!(journal.contains("    expenses:tools:=cmd() 5 EUR _ a_b:-1+1  -1.50 EUR\n"), "{journal}");
+        assert!(
+            journal.contains("    expenses:tools:=cmd() %205 EUR %3B a%3Ab:-1+1  -1.50 EUR\n"),
+            "{journal}"
+        );
         assert!(journal.starts_with("2026-11-02 Credit - =1 _ a_b\n"), "{journal}");
     }
 }

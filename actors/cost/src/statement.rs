@@ -50,6 +50,9 @@ pub(crate) struct Terms {
     /// Whether its exports write physical units as symbols, such as `kWh`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) unit_symbols: bool,
+    /// Whether its journal gives each name an account of its own.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) distinct_accounts: bool,
     /// How the closed months that it adjusts were split.
     #[serde(default, skip_serializing_if = "Splits::is_empty")]
     pub(crate) adjusted_splits: Splits,

@@ -266,7 +266,9 @@ async fn small_prices_and_fractions_reach_reports_statements_and_exports() {
     let report = officer.run("cost report --month 2025-01 --by unit").await;
     assert_eq!(report["rows"][0]["quantity_decimal"], "1.5");
     officer.run("cost close 2025-01 -f january.json").await;
-    assert_eq!(officer.run("cost statement 2025-01").await["statement"]["lines"][0]["quantity"], "1.5");
+    let statement = officer.run("cost statement 2025-01").await;
+    assert_eq!(statement["statement"]["lines"][0]["quantity"], "1.5");
+    assert_eq!(statement["statement"]["terms"]["distinct_accounts"], true);
     officer.run("audit export -f log.jsonl").await;
     assert_eq!(officer.run("cost verify january.json log.jsonl").await["total"], "3.75");
     officer.run("cost export --month 2025-01 -f focus.csv").await;

@@ -147,6 +147,7 @@ impl Books {
             closed: closed.invoices.into_iter().map(|invoice| invoice.period).collect(),
             first_form: Vec::new(),
             without_symbols: Vec::new(),
+            merged_accounts: Vec::new(),
         };
         let mut out = Vec::new();
         export::focus_head(&mut out);

@@ -184,6 +184,7 @@ impl Export {
             closed,
             first_form: Vec::new(),
             without_symbols: Vec::new(),
+            merged_accounts: Vec::new(),
         };
         Box::pin(note_earlier_forms(&client, &mut account, &days.rows)).await?;
         let bar = progress::items("exporting", days.rows.len());
@@ -215,6 +216,9 @@ impl Export {
                 rows.iter().for_each(|row| export::focus(&mut out, account, row));
             }
             Kind::Journal => {
+                if let Some(warning) = export::shared_account(account, rows) {
+                    ctx.warnings.show(&warning);
+                }
                 rows.iter().for_each(|row| export::journal(&mut out, account, row));
             }
         }
@@ -256,6 +260,9 @@ async fn note_earlier_forms(
         }
         if found.iter().any(export::lacks_symbols) {
             account.without_symbols.push(period.clone());
+        }
+        if found.iter().any(export::merges_accounts) {
+            account.merged_accounts.push(period.clone());
         }
     }
     Ok(())
