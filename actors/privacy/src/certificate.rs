@@ -42,7 +42,8 @@ const REMAINS: [(&str, &str); 14] = [
     ("approvals", "values that an agent wrote in clear into a call that needed approval"),
     (
         "other_identifiers",
-        "data that the Host holds only under another identifier of the subject, or another form of a phone number; a name is no identifier",
+        "data that the Host holds only under another identifier of the subject, or another form of a phone number, such as the stored outcome or \
+         captured content of a call that had only that identifier; a name is no identifier",
     ),
     (
         "audit_skeleton",
@@ -126,6 +127,7 @@ pub async fn certificate(
         "destroyed_keys": destroyed,
         "destroyed_capture_keys": erased.linked.capture_keys,
         "removed_token_copies": erased.linked.token_copies,
+        "still_reversible": erased.linked.still_reversible,
         "remains": remains,
     });
     if erased.has_data {

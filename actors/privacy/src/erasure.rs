@@ -1,18 +1,23 @@
 //! What an erasure removes beside the subject's key.
 
+mod copies;
+
 use std::collections::BTreeSet;
 
 use aesp_proto::{Error, PrincipalId, SessionId, TenantId, Timestamp, v1::SubjectRequestKind};
 use aesp_storage::{Store, Transaction, encode};
 
+use self::copies::{Copies, Values};
+pub use self::copies::{Reason, Reversible};
 use crate::{
     Holds,
     capture::{groups_of, with_keys},
     close_requests_of,
     consent::ConsentRow,
     recipients,
+    rows::ROWS_AT_ONCE,
     subject::{SubjectSession, sessions_of},
-    tokens::{self, TokenRow},
+    tokens::{OpenToken, TokenKey, TokenRow, open_page},
 };
 
 /// An erasure that no hold forbids.
@@ -28,20 +33,15 @@ pub struct Erasure {
     pub at: Timestamp,
 }
 
-/// What went with a subject that wasn't sealed under the subject's own key.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+/// What became of a subject's data that weren't sealed under the subject's own key.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Linked {
     /// Keys of captured content.
     pub capture_keys: usize,
     /// Copies of the subject's tokens that were stored apart from the subject's record.
     pub token_copies: usize,
-}
-
-/// A subject's tokenised values, and the identifiers of the records that they were in.
-#[derive(Default)]
-struct Values {
-    values: BTreeSet<String>,
-    identifiers: BTreeSet<PrincipalId>,
+    /// The tokens that stay.
+    pub still_reversible: Vec<Reversible>,
 }
 
 impl Erasure {
@@ -52,14 +52,13 @@ impl Erasure {
     /// `INVALID_REQUEST` without a reason; those of [`Holds::check_unchanged`]; the store's.
     pub async fn erase_linked(&self, store: &Store) -> Result<Linked, Error> {
         aesp_retention::check_reason(&self.reason)?;
-        let token_copies = self.remove_token_copies(store).await?;
-        let mut capture_keys = 0;
+        let mut linked = self.remove_token_copies(store).await?;
         let mut after = None;
         loop {
             let (keys, last) = store.run_borrowing(move |tx| Box::pin(self.erase_groups(tx, after))).await?;
-            capture_keys += keys;
+            linked.capture_keys += keys;
             if last.is_none() {
-                return Ok(Linked { capture_keys, token_copies });
+                return Ok(linked);
             }
             after = last;
         }
@@ -79,95 +78,61 @@ impl Erasure {
         Ok((erased.keys.len(), groups.last().copied()))
     }
 
-    /// A phone number that a later result had alone is sealed under its own key only, and a surname under none. Such a copy goes. One in
-    /// somebody else's record stays.
-    async fn remove_token_copies(&self, store: &Store) -> Result<usize, Error> {
+    /// A phone number that another result had alone or in a list isn't sealed under the key of the subject's address, and a surname may be
+    /// under none. Such a copy goes. One in somebody else's record stays.
+    async fn remove_token_copies(&self, store: &Store) -> Result<Linked, Error> {
         let tenant = self.holds.tenant;
-        let mut theirs = Values::default();
-        for session in sessions_of(store, tenant, self.holds.subject).await? {
-            let mut after = None;
-            loop {
-                let read =
-                    store.run_borrowing(|tx| Box::pin(self.read_values(tx, session, after.clone()))).await;
-                let (found, next) = read?;
-                theirs.values.extend(found.values);
-                theirs.identifiers.extend(found.identifiers);
-                after = next;
-                if after.is_none() {
-                    break;
-                }
-            }
+        let subject = self.holds.subject;
+        let keys = store.run(move |tx| Box::pin(tx.tenant_keys(tenant))).await?;
+        let mut values = Values::default();
+        for session in sessions_of(store, tenant, subject).await? {
+            each_token(store, tenant, session, |token| values.add(&keys, subject, &token)).await?;
         }
         let mut sessions = BTreeSet::new();
-        for identifier in &theirs.identifiers {
-            sessions.extend(sessions_of(store, tenant, *identifier).await?);
+        for identifier in values.identifiers() {
+            sessions.extend(sessions_of(store, tenant, identifier).await?);
         }
-        let theirs = &theirs;
-        let mut removed = 0;
+        let mut copies = Copies::new(&keys, &self.holds, &values);
+        let mut token_copies = 0;
         for session in sessions {
-            let mut after = None;
-            loop {
-                let done = store
-                    .run_borrowing(|tx| Box::pin(self.remove_copies(tx, session, theirs, after.clone())))
-                    .await;
-                let (count, next) = done?;
-                removed += count;
-                after = next;
-                if after.is_none() {
-                    break;
-                }
+            each_token(store, tenant, session, |token| copies.add(token)).await?;
+            let to_remove = copies.end_session();
+            for some in to_remove.chunks(ROWS_AT_ONCE) {
+                store.run_borrowing(move |tx| Box::pin(self.remove_rows(tx, some))).await?;
             }
+            token_copies += to_remove.len();
         }
-        Ok(removed)
+        Ok(Linked { capture_keys: 0, token_copies, still_reversible: copies.into_reversible() })
     }
 
-    async fn read_values(
-        &self,
-        tx: &Transaction,
-        session: SessionId,
-        after: Option<Vec<u8>>,
-    ) -> Result<(Values, Option<Vec<u8>>), Error> {
-        let tenant = self.holds.tenant;
-        let page = tokens::page(tx, tenant, session, after).await?;
-        let mut found = Values::default();
-        for (key, row) in &page.rows {
-            let owners = row.owners()?;
-            if owners.contains(&self.holds.subject)
-                && let Some(value) = row.value.open::<String>(tx, tenant, &encode(key)).await?
-            {
-                found.values.insert(value);
-                found.identifiers.extend(owners);
-            }
-        }
-        Ok((found, page.next))
-    }
-
-    async fn remove_copies(
-        &self,
-        tx: &Transaction,
-        session: SessionId,
-        theirs: &Values,
-        after: Option<Vec<u8>>,
-    ) -> Result<(usize, Option<Vec<u8>>), Error> {
-        let tenant = self.holds.tenant;
+    async fn remove_rows(&self, tx: &Transaction, keys: &[TokenKey]) -> Result<(), Error> {
         tx.use_reserve();
         self.holds.check_unchanged(tx).await?;
-        let page = tokens::page(tx, tenant, session, after).await?;
-        let mut removed = 0;
-        for (key, row) in &page.rows {
-            let sealers = row.value.owners()?;
-            let is_copy = !sealers.contains(&self.holds.subject)
-                && self.holds.hold_on(&sealers).is_none()
-                && row.owners()?.iter().all(|owner| theirs.identifiers.contains(owner));
-            if is_copy
-                && let Some(value) = row.value.open::<String>(tx, tenant, &encode(key)).await?
-                && theirs.values.contains(&value)
-            {
-                tx.delete::<TokenRow>(tenant, key).await?;
-                removed += 1;
-            }
+        for key in keys {
+            tx.delete::<TokenRow>(self.holds.tenant, key).await?;
         }
-        Ok((removed, page.next))
+        Ok(())
+    }
+}
+
+/// Visits the rows of a session's tokens that weren't erased.
+async fn each_token(
+    store: &Store,
+    tenant: TenantId,
+    session: SessionId,
+    mut visit: impl FnMut(OpenToken) + Send,
+) -> Result<(), Error> {
+    let mut after = None;
+    loop {
+        let (tokens, next) =
+            store.run(move |tx| Box::pin(open_page(tx, tenant, session, after.clone()))).await?;
+        for token in tokens {
+            visit(token);
+        }
+        if next.is_none() {
+            return Ok(());
+        }
+        after = next;
     }
 }
 

@@ -7,6 +7,7 @@
 //! All this is a guess, which is good enough to erase by. An export relies only on [`Link::Certain`].
 
 mod conflicts;
+mod lists;
 mod sides;
 mod sole;
 
@@ -194,6 +195,8 @@ struct Party<'a> {
     members: Vec<Member<'a>>,
     /// Addresses first; none for a crowd.
     identifiers: Vec<PrincipalId>,
+    /// Those of them that are only listed together. They erase its values, and each owns only itself.
+    listed: BTreeSet<PrincipalId>,
     shape: Shape,
     /// How many people with an identifier it shows at least.
     people: usize,
@@ -250,7 +253,9 @@ impl<'a> Party<'a> {
             Shape::Addresses | Shape::People | Shape::Crowd => 2,
         };
         identifiers.truncate(if is_crowd { 0 } else { MAX_OWNERS });
-        Self { record, is_main, members, identifiers, shape, people, sides: Vec::new() }
+        let may_be_list = !is_crowd && addresses != 1 && names != 1;
+        let listed = if may_be_list { lists::listed(&members) } else { BTreeSet::new() };
+        Self { record, is_main, members, identifiers, listed, shape, people, sides: Vec::new() }
     }
 
     fn ownerships(&self) -> Vec<(Member<'a>, Ownership)> {
@@ -275,7 +280,8 @@ impl<'a> Party<'a> {
         if self.shape == Shape::People && !is_address(member.finding) {
             ownership.erasers.clone_from(&self.identifiers);
         } else if self.shape == Shape::Person || !is_address(member.finding) {
-            ownership.owners.clone_from(&self.identifiers);
+            let identifiers = self.identifiers.iter().copied();
+            (ownership.erasers, ownership.owners) = identifiers.partition(|one| self.listed.contains(one));
         }
         if let Some(identifier) = member.identifier {
             ownership.add_owner(identifier);

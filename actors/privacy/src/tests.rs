@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 
 use super::{consent::has_basis, *};
 
+mod copies;
 mod erasure;
 mod hidden_values;
 mod look_up;

@@ -6,6 +6,7 @@
 use aesp_proto::{Error, PrincipalId, SessionId, TenantId, v1::SubjectValue};
 use aesp_storage::{Kind, Row, Scan, TenantKeys, Transaction, encode};
 use data_encoding::HEXLOWER;
+use futures::future::try_join_all;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -19,6 +20,8 @@ const PAGE: usize = 500;
 
 /// The 16 hexadecimal digits of a token.
 pub(crate) type TokenId = [u8; 8];
+/// The last part is a digest of the names of the keys.
+pub(crate) type TokenKey = (SessionId, TokenId, [u8; 8]);
 
 /// One owner's copy of a token's value: two customers with the same surname share a token, and each is erased alone.
 #[derive(Clone, Serialize, Deserialize)]
@@ -54,7 +57,7 @@ impl TokenRow {
 
 /// Some of a session's tokens.
 pub(crate) struct TokenPage {
-    pub(crate) rows: Vec<(<TokenRow as Row>::Key, TokenRow)>,
+    pub(crate) rows: Vec<(TokenKey, TokenRow)>,
     /// The key after which the next page begins.
     pub(crate) next: Option<Vec<u8>>,
 }
@@ -71,10 +74,47 @@ pub(crate) async fn page(
     Ok(TokenPage { rows, next })
 }
 
+/// A row whose value can be read.
+pub(crate) struct OpenToken {
+    pub(crate) key: TokenKey,
+    pub(crate) data_type: String,
+    pub(crate) value: String,
+    pub(crate) ownership: Ownership,
+    /// All whose keys seal it.
+    pub(crate) sealers: Vec<PrincipalId>,
+}
+
+/// Returns the rows of one page that weren't erased, and the key after which the next page begins.
+pub(crate) async fn open_page(
+    tx: &Transaction,
+    tenant: TenantId,
+    session: SessionId,
+    after: Option<Vec<u8>>,
+) -> Result<(Vec<OpenToken>, Option<Vec<u8>>), Error> {
+    let TokenPage { rows, next } = page(tx, tenant, session, after).await?;
+    let mut opening = Vec::new();
+    for (key, row) in rows {
+        opening.push(open_row(tx, tenant, key, row));
+    }
+    let opened = try_join_all(opening).await?;
+    Ok((opened.into_iter().flatten().collect(), next))
+}
+
+async fn open_row(
+    tx: &Transaction,
+    tenant: TenantId,
+    key: TokenKey,
+    row: TokenRow,
+) -> Result<Option<OpenToken>, Error> {
+    let Some(value) = row.value.open::<String>(tx, tenant, &encode(&key)).await? else { return Ok(None) };
+    let ownership = row.ownership()?;
+    let sealers = row.value.owners()?;
+    Ok(Some(OpenToken { key, data_type: row.data_type, value, ownership, sealers }))
+}
+
 impl Row for TokenRow {
     const KIND: Kind = Kind::DATA_TOKEN;
-    /// The last part is a digest of the names of the keys.
-    type Key = (SessionId, TokenId, [u8; 8]);
+    type Key = TokenKey;
 }
 
 /// The value behind a token.

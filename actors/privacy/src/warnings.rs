@@ -75,6 +75,8 @@ pub fn erasure_warnings(named: &str, statement: &Value) -> Vec<String> {
     if statement["remains"]["other_spelling"].is_string() {
         warnings.push(OTHER_SPELLING.to_owned());
     }
+    let reversible = statement["still_reversible"].as_array().into_iter().flatten();
+    warnings.extend(reversible.map(reversible_warning));
     let exports = statement["open_export_requests"].as_array().into_iter().flatten();
     for id in exports.filter_map(Value::as_str) {
         warnings.push(format!(
@@ -82,6 +84,20 @@ pub fn erasure_warnings(named: &str, statement: &Value) -> Vec<String> {
         ));
     }
     warnings
+}
+
+/// Returns the warning about one entry of a certificate's `still_reversible`.
+fn reversible_warning(entry: &Value) -> String {
+    let count = entry["values"].as_u64().unwrap_or_default();
+    let noun = if count == 1 { "value" } else { "values" };
+    let data_type = entry["data_type"].as_str().unwrap_or_default();
+    let why = match entry["reason"].as_str() {
+        Some("other_record") => "also in a record that seems to be somebody else's",
+        Some("legal_hold") => "kept by a legal hold on somebody else (aesp audit hold list)",
+        Some("other_identifier") => "held only under the subject's other identifiers, so erase those too",
+        _ => "see the certificate",
+    };
+    format!("The tokens of {count} {data_type} {noun} linked to the subject can still be reversed: {why}.")
 }
 
 /// Returns the warnings about a whole export.

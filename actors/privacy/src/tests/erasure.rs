@@ -30,7 +30,7 @@ impl Fixture {
         Ok(linked)
     }
 
-    async fn hold(&self, identifier: &str) -> HoldId {
+    pub(super) async fn hold(&self, identifier: &str) -> HoldId {
         let id = HoldId::from_bytes([5; 16]);
         let scope = HoldScope { principal: Some(self.subject(identifier).await), from: None, to: None };
         let new =

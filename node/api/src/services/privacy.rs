@@ -303,7 +303,7 @@ impl PrivacyService for Privacy {
         let resource = format!("subject:{subject}");
         let begun = Box::pin(self.begin_erasure(&granted, subject, name, entry.message.reason)).await;
         let (erasure, erased) = self.base.checked(&granted, &resource, begun).await?;
-        let linked = erased.linked;
+        let capture_keys = erased.linked.capture_keys;
         let asked = Arc::new((erasure, erased));
         let committed = self.base.commit_noting(&granted, &resource, move |tx| {
             let asked = Arc::clone(&asked);
@@ -321,14 +321,14 @@ impl PrivacyService for Privacy {
                 let statement = aesp_privacy::certificate(tx, erasure, erased, keys).await?;
                 let fields = vec![
                     ("keys".to_owned(), keys.to_string()),
-                    ("capture_keys".to_owned(), linked.capture_keys.to_string()),
+                    ("capture_keys".to_owned(), capture_keys.to_string()),
                     ("closed_requests".to_owned(), closed.join("; ")),
                 ];
                 Ok((fields, (keys, statement, connected_in)))
             })
         });
         let (keys, statement, connected_in) = committed.await?;
-        self.retention.metrics().erased(keys + linked.capture_keys);
+        self.retention.metrics().erased(keys + capture_keys);
         self.retention.wake();
         self.base.propagation.apply_all(connected_in.into_iter().chain([tenant])).await?;
         let certificate = self.base.recorder.sign(aesp_privacy::CERTIFICATE, statement);

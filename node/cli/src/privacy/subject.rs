@@ -189,13 +189,15 @@ impl Erase {
         let answer = ctx.client()?.privacy().erase_data_subject(request).await?.into_inner();
         let certificate: Value = serde_json::from_slice(&answer.certificate_json)
             .map_err(|error| Failure::local(error.to_string(), "report this"))?;
-        let keys = certificate["statement"]["destroyed_keys"].as_array().map_or(0, Vec::len);
-        output.write(
-            ctx,
-            &certificate,
-            json!({ "subject_id": answer.subject_id, "destroyed_keys": keys, "result": certificate["statement"]["result"] }),
-        )?;
-        warn(ctx, erasure_warnings(&self.subject, &certificate["statement"]))
+        let statement = &certificate["statement"];
+        let keys = statement["destroyed_keys"].as_array().map_or(0, Vec::len);
+        let mut summary =
+            json!({ "subject_id": answer.subject_id, "destroyed_keys": keys, "result": statement["result"] });
+        if statement["still_reversible"].as_array().is_some_and(|left| !left.is_empty()) {
+            summary["still_reversible"] = statement["still_reversible"].clone();
+        }
+        output.write(ctx, &certificate, summary)?;
+        warn(ctx, erasure_warnings(&self.subject, statement))
     }
 }
 

@@ -45,6 +45,13 @@ const SPELLINGS = "A name, an e-mail address, and a phone number's national and 
 
 const nothingFound = () => callout("warning", "The Host holds nothing under this identifier", `${SPELLINGS} Try the person's others.`);
 
+/** @param {unknown[]} entries */
+const stillReversible = (entries) => {
+  const types = new Set(entries.map((entry) => String(members(entry).data_type)));
+  const about = `They are of the types ${[...types].join(", ")}. The certificate's still_reversible says how many, and why.`;
+  return callout("warning", "Some of this person's tokens can still be reversed", about);
+};
+
 /** @param {Api.SubjectRequest} request */
 const exportData = ({ subject, subject_id, request_id }) =>
   action({
@@ -90,7 +97,9 @@ const erase = ({ subject, subject_id, request_id }) =>
       const named = !subject || TOKEN.test(subject) ? subject_id : subject;
       const { certificate } = await api("POST /v1/privacy/erasures", { subject: named, reason: `request ${request_id}` });
       save(`${request_id}-certificate.json`, [pretty(certificate)]);
-      return /^(nothing_found|already_erased)$/.test(String(members(members(certificate).statement).result)) && nothingFound();
+      const { result, still_reversible } = members(members(certificate).statement);
+      if (Array.isArray(still_reversible) && still_reversible.length) return stillReversible(still_reversible);
+      return /^(nothing_found|already_erased)$/.test(String(result)) && nothingFound();
     },
   });
 

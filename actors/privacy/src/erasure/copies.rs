@@ -1,0 +1,198 @@
+//! Decides what an erasure does with the tokens that the subject's key doesn't seal. Pure.
+//!
+//! A token has a row for each record that had its value, and can be reversed while one of them opens. So a copy of the subject's value is
+//! either removed or named in the certificate.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use aesp_proto::PrincipalId;
+use aesp_storage::TenantKeys;
+use serde::Serialize;
+
+use crate::{
+    Holds,
+    owners::Ownership,
+    people::is_name,
+    phone::other_spelling,
+    pseudonym,
+    subject::normalised,
+    tokens::{OpenToken, TokenKey},
+};
+
+/// Why an erasure leaves a token.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Reason {
+    /// The value is also in a record with an identifier that the subject's records lack.
+    OtherRecord,
+    /// A hold on somebody else keeps it.
+    LegalHold,
+    /// The value was only in a record with another of the subject's identifiers.
+    OtherIdentifier,
+}
+
+/// Values of one type that are linked to an erased subject, and whose tokens can still be reversed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Reversible {
+    /// The name of their type.
+    pub data_type: String,
+    /// Why they stay.
+    pub reason: Reason,
+    /// How many different ones there are.
+    pub values: usize,
+}
+
+/// What the subject's own tokens show.
+#[derive(Default)]
+pub(super) struct Values {
+    /// The subject's values that identify.
+    identifying: BTreeSet<PrincipalId>,
+    /// All of them, without their differences of spelling.
+    plain: BTreeSet<String>,
+    /// Everybody who owns one of them.
+    owners: BTreeSet<PrincipalId>,
+    /// E-mail addresses that the subject doesn't own. A mail's sender and recipient own its other values together.
+    other_addresses: BTreeSet<PrincipalId>,
+}
+
+impl Values {
+    pub(super) fn add(&mut self, keys: &TenantKeys, subject: PrincipalId, token: &OpenToken) {
+        let owners = &token.ownership.owners;
+        if !owners.contains(&subject) {
+            if token.data_type == "EMAIL_ADDRESS" {
+                self.other_addresses.extend(owners.first());
+            }
+            return;
+        }
+        self.owners.extend(owners);
+        self.plain.insert(unspelled(&token.value));
+        if let Some(identifier) = identifier_of(keys, token) {
+            self.identifying.insert(identifier);
+            let spelling = other_spelling(&token.value);
+            self.identifying.extend(spelling.and_then(|spelling| pseudonym(keys, &spelling).ok()));
+        }
+    }
+
+    /// Returns the identifiers of the subject's records.
+    pub(super) fn identifiers(&self) -> BTreeSet<PrincipalId> {
+        self.owners.difference(&self.other_addresses).chain(&self.identifying).copied().collect()
+    }
+}
+
+/// A row with one of the subject's values.
+struct Duplicate {
+    key: TokenKey,
+    data_type: String,
+    /// Without its differences of spelling.
+    value: String,
+    is_identifier: bool,
+    is_held: bool,
+    ownership: Ownership,
+}
+
+/// Sorts the tokens of one session after another into those that go and those that stay.
+pub(super) struct Copies<'a> {
+    keys: &'a TenantKeys,
+    holds: &'a Holds,
+    values: &'a Values,
+    identifiers: BTreeSet<PrincipalId>,
+    /// Of the current session.
+    duplicates: Vec<Duplicate>,
+    /// The owners of the current session's names that aren't the subject's.
+    with_other_name: BTreeSet<Vec<PrincipalId>>,
+    left: BTreeMap<(String, Reason), BTreeSet<String>>,
+}
+
+impl<'a> Copies<'a> {
+    pub(super) fn new(keys: &'a TenantKeys, holds: &'a Holds, values: &'a Values) -> Self {
+        Self {
+            keys,
+            holds,
+            values,
+            identifiers: values.identifiers(),
+            duplicates: Vec::new(),
+            with_other_name: BTreeSet::new(),
+            left: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn add(&mut self, token: OpenToken) {
+        if token.sealers.contains(&self.holds.subject) {
+            return;
+        }
+        let value = unspelled(&token.value);
+        let identifier = identifier_of(self.keys, &token);
+        let is_subjects = match identifier {
+            Some(identifier) => self.values.identifying.contains(&identifier),
+            None => self.values.plain.contains(&value),
+        };
+        let OpenToken { key, data_type, ownership, sealers, .. } = token;
+        if is_subjects {
+            let is_identifier = identifier.is_some();
+            let is_held = self.holds.hold_on(&sealers).is_some();
+            self.duplicates.push(Duplicate { key, data_type, value, is_identifier, is_held, ownership });
+        } else if self.has_stranger(&ownership.owners) {
+            if is_name(&data_type) {
+                self.with_other_name.insert(ownership.owners);
+            }
+        } else if !ownership.owners.is_empty() {
+            self.leave(data_type, Reason::OtherIdentifier, value);
+        }
+    }
+
+    /// Returns the rows to remove from the session whose tokens were added.
+    pub(super) fn end_session(&mut self) -> Vec<TokenKey> {
+        let mut to_remove = Vec::new();
+        for duplicate in std::mem::take(&mut self.duplicates) {
+            if self.is_in_other_record(&duplicate) {
+                self.leave(duplicate.data_type, Reason::OtherRecord, duplicate.value);
+            } else if duplicate.is_held {
+                self.leave(duplicate.data_type, Reason::LegalHold, duplicate.value);
+            } else {
+                to_remove.push(duplicate.key);
+            }
+        }
+        self.with_other_name.clear();
+        to_remove
+    }
+
+    pub(super) fn into_reversible(self) -> Vec<Reversible> {
+        let mut reversible = Vec::new();
+        for ((data_type, reason), values) in self.left {
+            reversible.push(Reversible { data_type, reason, values: values.len() });
+        }
+        reversible
+    }
+
+    /// Many people share a surname. An identifier is somebody else's only in that person's record, and not for standing beside his.
+    fn is_in_other_record(&self, duplicate: &Duplicate) -> bool {
+        let Ownership { owners, certain, .. } = &duplicate.ownership;
+        if !duplicate.is_identifier {
+            return self.has_stranger(owners);
+        }
+        let certain_owners = owners.get(..*certain).unwrap_or_default();
+        self.has_stranger(certain_owners) || self.with_other_name.contains(owners)
+    }
+
+    fn has_stranger(&self, owners: &[PrincipalId]) -> bool {
+        owners.iter().any(|owner| !self.identifiers.contains(owner))
+    }
+
+    fn leave(&mut self, data_type: String, reason: Reason, value: String) {
+        self.left.entry((data_type, reason)).or_default().insert(value);
+    }
+}
+
+/// Returns the pseudonym of a token's value, if that identifies: then it is one of its own owners.
+fn identifier_of(keys: &TenantKeys, token: &OpenToken) -> Option<PrincipalId> {
+    let identifier = pseudonym(keys, &token.value).ok()?;
+    token.ownership.owners.contains(&identifier).then_some(identifier)
+}
+
+/// Returns a value's letters and digits in lower case. One that has none stays whole.
+fn unspelled(value: &str) -> String {
+    let value = normalised(value);
+    let letters = value.chars().filter(|letter| letter.is_alphanumeric());
+    let lower: String = letters.flat_map(char::to_lowercase).collect();
+    if lower.is_empty() { value } else { lower }
+}
