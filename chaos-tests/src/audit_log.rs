@@ -9,7 +9,7 @@ use std::{
 use aesp_merkle::{Hash, leaf_hash};
 use aesp_proto::{WriterId, v1::AuditLeaf};
 use anyhow::Context;
-use data_encoding::BASE64;
+use data_encoding::{BASE64, HEXLOWER};
 use prost::Message;
 use serde::Deserialize;
 
@@ -23,7 +23,7 @@ pub(crate) struct Record {
     pub(crate) succeeded: bool,
     pub(crate) reason: String,
     pub(crate) key: CallKey,
-    /// Which writer, so which incarnation of which node, appended it.
+    /// Which process appended it: the half of an id that all of its writers share.
     pub(crate) writer: String,
     /// What it charges; 0 for nothing.
     pub(crate) cost_micros: i64,
@@ -104,13 +104,14 @@ fn record(line: Line, leaf: &[u8]) -> anyhow::Result<Option<Record>> {
         return Ok(None);
     }
     let leaf = AuditLeaf::decode(leaf)?;
+    let writer = WriterId::from_slice(&leaf.writer_id)?;
     Ok(Some(Record {
         event: view.event_id,
         action: view.action,
         succeeded: view.outcome == "OUTCOME_SUCCESS",
         reason: view.reason,
         key: CallKey { session: view.session_id.into(), invocation: view.invocation_id },
-        writer: WriterId::from_slice(&leaf.writer_id)?.to_string(),
+        writer: HEXLOWER.encode(&writer.as_bytes()[..8]),
         cost_micros: view.metadata.cost_micros.map_or(Ok(0), |cost| cost.parse::<i64>())?,
     }))
 }

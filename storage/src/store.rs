@@ -113,6 +113,12 @@ impl Store {
         self.shared.engine.watch(key)
     }
 
+    /// Returns whether each read and commit is a round trip over the network.
+    #[must_use]
+    pub fn is_remote(&self) -> bool {
+        self.shared.engine.is_remote()
+    }
+
     /// Returns why requests are waiting, if the engine knows.
     #[must_use]
     pub fn outage(&self) -> Option<String> {

@@ -78,6 +78,8 @@ struct Inner {
     lent: Lent,
     abandoned: Abandoned,
     answered: Answered,
+    /// For commits that write only a call's own rows.
+    independent: Recorder,
     timings: Timings,
     memories: Memories,
 }
@@ -110,6 +112,7 @@ impl Calls {
         parts.metrics.limit.set(i64::try_from(parts.calls_in_flight).unwrap_or(i64::MAX));
         let access = &parts.access;
         let memories = Memories::new(parts.store.clone(), Arc::clone(&access.clock), access.entropy.clone());
+        let independent = access.recorder.independent();
         Self(Arc::new(Inner {
             parts,
             room,
@@ -121,6 +124,7 @@ impl Calls {
             lent: Lent::default(),
             abandoned: Abandoned::default(),
             answered: Answered::default(),
+            independent,
             timings: Timings::default(),
             memories,
         }))
@@ -202,6 +206,11 @@ impl Calls {
 
     pub(crate) fn recorder(&self) -> &Recorder {
         &self.0.parts.access.recorder
+    }
+
+    /// Returns the recorder for a call's commit. Calls that write the same rows, such as a budget's lease, take turns.
+    pub(crate) fn recorder_for(&self, shares_rows: bool) -> &Recorder {
+        if shares_rows { self.recorder() } else { &self.0.independent }
     }
 
     pub(crate) fn answered(&self) -> &Answered {

@@ -74,10 +74,11 @@ impl Calls {
         events: Vec<Event>,
     ) -> Result<Option<Receipt>, Error> {
         let shared = Arc::clone(commit);
-        let recorded = self.recorder().record_with_receipt(commit.tenant, events, move |tx| {
-            let commit = Arc::clone(&shared);
-            Box::pin(async move { commit.apply(tx).await })
-        });
+        let recorded =
+            self.recorder_for(commit.shares_rows()).record_with_receipt(commit.tenant, events, move |tx| {
+                let commit = Arc::clone(&shared);
+                Box::pin(async move { commit.apply(tx).await })
+            });
         let ((), receipt) = recorded.await?;
         if let Some(data) = &commit.data {
             self.privacy().mark_written(data);
@@ -90,6 +91,14 @@ impl Calls {
 }
 
 impl CallCommit {
+    /// Returns whether it may write a row that other calls write too.
+    fn shares_rows(&self) -> bool {
+        self.memory.is_some()
+            || self.posting.is_some()
+            || self.data.is_some()
+            || matches!(self.outcome, OutcomeChange::Withdraw(_))
+    }
+
     async fn apply(&self, tx: &Transaction) -> Result<(), Error> {
         if let OutcomeChange::Withdraw(withdrawal) = &self.outcome {
             Box::pin(self.check_unsettled(tx, &withdrawal.invocation)).await?;

@@ -94,8 +94,9 @@ impl Permitted {
     ) -> Result<Option<Reply>, Error> {
         let intent = Arc::new(self.intent(calls, running, dispatch));
         let event = calls.event(self, EventType::ToolInvocation, actions::TOOL_INTENT, Outcome::Success);
+        let recorder = calls.recorder_for(intent.takes_or_holds() || intent.memory.is_some());
         let shared = Arc::clone(&intent);
-        let recorded = calls.recorder().record_unless(intent.belongs.tenant, vec![event], move |tx| {
+        let recorded = recorder.record_unless(intent.belongs.tenant, vec![event], move |tx| {
             let intent = Arc::clone(&shared);
             Box::pin(async move { intent.write(tx).await })
         });

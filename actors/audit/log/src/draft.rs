@@ -1,6 +1,6 @@
 //! Seals events before their batch begins.
 //!
-//! A tenant has one writer, and hashing and encryption are half the cost of an event. So the caller seals the event on its own thread while
+//! A writer works alone, and hashing and encryption are half the cost of an event. So the caller seals the event on its own thread while
 //! the writer commits earlier ones, under the key last used for such events. The batch's transaction still looks up the key, and the writer
 //! seals again if it differs, so nothing is written under a destroyed key.
 

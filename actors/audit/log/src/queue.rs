@@ -34,6 +34,7 @@ struct State {
     waiting: usize,
     arrivals: u64,
     mode: Mode,
+    committing_since: Option<Instant>,
 }
 
 #[derive(Clone, Copy)]
@@ -55,6 +56,7 @@ impl Queue {
             waiting: 0,
             arrivals: 0,
             mode: Mode::Open,
+            committing_since: None,
         };
         Self { state: Mutex::new(state), wake: Notify::new(), limits }
     }
@@ -139,6 +141,15 @@ impl Queue {
     pub(crate) fn is_parked(&self) -> bool {
         let now = Instant::now();
         self.with(|state| matches!(state.mode, Mode::Parked(until) if now < until))
+    }
+
+    /// Notes when the writer's commit began, or that it has ended.
+    pub(crate) fn set_committing_since(&self, since: Option<Instant>) {
+        self.with(|state| state.committing_since = since);
+    }
+
+    pub(crate) fn committing_since(&self) -> Option<Instant> {
+        self.with(|state| state.committing_since)
     }
 
     /// Returns how many units wait.

@@ -9,8 +9,8 @@ use crate::{
     unit::Unit,
 };
 
-/// The queues before the writers. A tenant's units always go to the same writer, so that they keep their order and its log
-/// has one chain; many tenants share the writers, which work side by side and share the store's syncs.
+/// The queues before the writers. A tenant's units go to its own writer, so that they keep their order and don't conflict; only
+/// independent ones may take the next writers. Many tenants share the writers, which work side by side and share the store's syncs.
 pub(crate) struct Queues(Box<[Arc<Queue>]>);
 
 impl Queues {
@@ -24,7 +24,17 @@ impl Queues {
 
     /// Appends a unit to its tenant's queue.
     pub(crate) fn push(&self, tenant: TenantId, unit: Arc<dyn Unit>) -> Result<(), Error> {
-        self.0[usize::from(shard_of(tenant.as_bytes()).0) % self.0.len()].push(tenant, unit)
+        self.soonest(tenant, 1).push(tenant, unit)
+    }
+
+    /// Returns the queue of the first of a tenant's `writers` that isn't committing, or else of the one that began first.
+    pub(crate) fn soonest(&self, tenant: TenantId, writers: usize) -> &Queue {
+        let own = usize::from(shard_of(tenant.as_bytes()).0);
+        let queue = |offset: usize| &*self.0[(own + offset) % self.0.len()];
+        if writers == 1 {
+            return queue(0);
+        }
+        (0..writers).map(queue).min_by_key(|queue| queue.committing_since()).unwrap_or_else(|| queue(0))
     }
 
     /// Takes no more units; the writers end after the last that waits.

@@ -15,7 +15,7 @@ use crate::{
     queues::Queues,
     refused::Refusals,
     unit::{Change, Drafts, Events, Known, Unit},
-    writer::{Signer, Writer},
+    writer::{ProcessId, Signer, Writer},
 };
 
 /// Bounds of the writers. The default is right but for tests.
@@ -64,7 +64,12 @@ impl Default for Options {
 #[derive(Clone)]
 pub struct Recorder {
     inner: Arc<Inner>,
+    /// How many writers may take a tenant's changes.
+    writers_per_tenant: usize,
 }
+
+/// How many commits of one tenant's independent changes may be on their way to a remote store.
+const COMMITS_IN_FLIGHT: usize = 3;
 
 struct Inner {
     store: Store,
@@ -101,20 +106,29 @@ impl Recorder {
             entropy: entropy.clone(),
             turn: Default::default(),
         };
+        let process = ProcessId::random(&entropy);
         let write = |queue: &Arc<Queue>| {
             let store = store.clone();
             let clock = Arc::clone(&clock);
             let entropy = entropy.clone();
             let queue = Arc::clone(queue);
             let queues = Arc::clone(&queues);
-            let signer = Signer { key: Arc::clone(&key), log_epoch };
+            let signer = Signer { key: Arc::clone(&key), log_epoch, process };
             let options = options.clone();
             let committed = committed.clone();
             Writer::new(store, queue, queues, clock, entropy, signer, options, committed)
         };
         let writers = Writers::start(queues.iter().map(write).collect(), flusher, &options).await?;
         let inner = Inner { store, clock, queues, refusals, key, metrics, committed };
-        Ok((Self { inner: Arc::new(inner) }, writers))
+        Ok((Self { inner: Arc::new(inner), writers_per_tenant: 1 }, writers))
+    }
+
+    /// Returns a recorder for changes that share no row with another, and need no order. On a remote store they don't wait for the commit
+    /// that is on its way, but take another writer. LMDB has one commit at a time, so there that would only make batches smaller.
+    #[must_use]
+    pub fn independent(&self) -> Self {
+        let writers_per_tenant = if self.inner.store.is_remote() { COMMITS_IN_FLIGHT } else { 1 };
+        Self { inner: Arc::clone(&self.inner), writers_per_tenant }
     }
 
     /// Runs `change` in a batch's transaction and appends its events in the same commit: both are durable when this
@@ -280,7 +294,7 @@ impl Recorder {
     }
 
     fn push(&self, tenant: TenantId, unit: Arc<dyn Unit>) -> Result<(), Error> {
-        self.inner.queues.push(tenant, unit).inspect_err(|error| {
+        self.inner.queues.soonest(tenant, self.writers_per_tenant).push(tenant, unit).inspect_err(|error| {
             let reason = match error {
                 Error::Overloaded { .. } => "overloaded",
                 Error::Parked { .. } => "parked",

@@ -28,6 +28,7 @@ pub(crate) struct Writer {
     pub(crate) key: Arc<NodeKey>,
     pub(crate) log_epoch: u32,
     pub(crate) options: Options,
+    process: ProcessId,
     /// Notified of each commit.
     committed: watch::Sender<()>,
     chains: Arc<Chains>,
@@ -49,10 +50,27 @@ const GATHER_UNITS: usize = 32;
 
 type Units = Vec<Arc<dyn Unit>>;
 
-/// The key that signs a writer's batches, and the log epoch that they belong to.
+/// The key that signs a writer's batches, and the log epoch and process that they belong to.
 pub(crate) struct Signer {
     pub(crate) key: Arc<NodeKey>,
     pub(crate) log_epoch: u32,
+    pub(crate) process: ProcessId,
+}
+
+/// The first half of the ids of all writers of one process, so that the log shows which events one node wrote.
+#[derive(Clone, Copy)]
+pub(crate) struct ProcessId([u8; 8]);
+
+impl ProcessId {
+    pub(crate) fn random(entropy: &Entropy) -> Self {
+        Self(entropy.below(u64::MAX).to_be_bytes())
+    }
+
+    fn new_writer(self, entropy: &Entropy) -> WriterId {
+        let mut bytes = entropy.bytes();
+        bytes[..self.0.len()].copy_from_slice(&self.0);
+        WriterId::from_bytes(bytes)
+    }
 }
 
 impl Writer {
@@ -66,8 +84,8 @@ impl Writer {
         options: Options,
         committed: watch::Sender<()>,
     ) -> Self {
-        let Signer { key, log_epoch } = signer;
-        let chains = Arc::new(new_chains(&entropy, Timestamp::default()));
+        let Signer { key, log_epoch, process } = signer;
+        let chains = Arc::new(new_chains(process.new_writer(&entropy), Timestamp::default()));
         Self {
             store,
             queue,
@@ -77,6 +95,7 @@ impl Writer {
             key,
             log_epoch,
             options,
+            process,
             committed,
             chains,
             cache: ReadCache::default(),
@@ -181,6 +200,7 @@ impl Writer {
             limit_bytes: self.options.batch_bytes,
         });
         let started = Instant::now();
+        self.queue.set_committing_since(Some(started));
         let outcome = {
             let run = pin!(self.store.run_cached(&mut self.cache, move |tx| {
                 let batch = Arc::clone(&batch);
@@ -188,6 +208,7 @@ impl Writer {
             }));
             stall::timeout(self.options.commit_timeout, run).await
         };
+        self.queue.set_committing_since(None);
         self.metrics().commit_seconds.observe(started.elapsed().as_secs_f64());
         match outcome {
             Err(_) => Err(Failure::TimedOut),
@@ -233,7 +254,8 @@ impl Writer {
     }
 
     fn retire(&mut self) {
-        self.chains = Arc::new(new_chains(&self.entropy, self.chains.last_timestamp));
+        let writer = self.process.new_writer(&self.entropy);
+        self.chains = Arc::new(new_chains(writer, self.chains.last_timestamp));
         self.metrics().writers.inc();
     }
 
@@ -263,6 +285,6 @@ impl From<Failure> for Error {
     }
 }
 
-fn new_chains(entropy: &Entropy, last_timestamp: Timestamp) -> Chains {
-    Chains { writer: WriterId::random(entropy), begun: false, links: HashMap::new(), last_timestamp }
+fn new_chains(writer: WriterId, last_timestamp: Timestamp) -> Chains {
+    Chains { writer, begun: false, links: HashMap::new(), last_timestamp }
 }

@@ -4,7 +4,7 @@
 use std::{
     sync::{
         Arc,
-        atomic::{AtomicUsize, Ordering::SeqCst},
+        atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst},
     },
     time::Duration,
 };
@@ -27,6 +27,8 @@ const NEVER_AFTER_ITSELF: &str = r#"
     forbid(principal, action == AESP::Action::"tool.invoke", resource == AESP::Tool::"count")
     when { context.history.tools.contains("count") };"#;
 
+const DISTANT_COMMIT: Duration = Duration::from_millis(30);
+
 /// Counts what reaches the engine. Reads that wait together are one round trip.
 #[derive(Clone)]
 struct Counting {
@@ -47,6 +49,8 @@ pub(crate) struct Counts {
     /// Rows that were written or removed, and ranges that were cleared.
     mutations: AtomicUsize,
     cleared_ranges: AtomicUsize,
+    /// Whether a commit takes [`DISTANT_COMMIT`].
+    is_distant: AtomicBool,
 }
 
 impl Counts {
@@ -86,6 +90,9 @@ impl Engine for Counting {
         self.counts.mutations.fetch_add(commit.mutations.len(), SeqCst);
         let ranges = commit.mutations.iter().filter(|one| matches!(one, Mutation::ClearRange { .. }));
         self.counts.cleared_ranges.fetch_add(ranges.count(), SeqCst);
+        if self.counts.is_distant.load(SeqCst) {
+            tokio::time::sleep(DISTANT_COMMIT).await;
+        }
         self.inner.commit(commit).await
     }
 
@@ -259,6 +266,21 @@ async fn intents_share_commits_with_each_other_and_with_other_records() {
     join_all(tools.map(|(number, tool)| answered(&pipeline, tool, format!("call-{number}")))).await;
     let commits = counts.take().1;
     assert!(commits <= 12, "{commits} commits for 24 intents and 48 records");
+}
+
+#[tokio::test(start_paused = true)]
+async fn on_a_remote_store_a_call_does_not_wait_for_the_commits_of_two_others() {
+    let (pipeline, counts, _folder) = counted().await;
+    counts.is_distant.store(true, SeqCst);
+    let call = async |number: u32| {
+        tokio::time::sleep(DISTANT_COMMIT * number / 3).await;
+        let began = tokio::time::Instant::now();
+        unnamed(&pipeline, "read", format!("call-{number}")).await;
+        began.elapsed()
+    };
+    // The clock is simulated, and only commits take time.
+    let waits = join_all((0..3).map(call)).await;
+    assert!(waits.iter().all(|wait| *wait < DISTANT_COMMIT * 7 / 6), "{waits:?}");
 }
 
 /// The limits are about a tenth above what was counted. Allocations include those of the store and the Runtime in memory.

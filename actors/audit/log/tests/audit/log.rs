@@ -2,14 +2,14 @@
 #![expect(clippy::disallowed_methods, reason = "tasks end with the test")]
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking, also outside of its function")]
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::HashSet, sync::Arc, time::Duration};
 
 use aesp_audit::{
     Details, Error, Event, Export, Filter, Options, Origin, Query, Recorder, Refused, Report, open_origins,
     query, verify, words,
 };
 use aesp_proto::{
-    Clock, Entropy, ManualClock, TenantId, Timestamp,
+    Clock, Entropy, ManualClock, TenantId, Timestamp, WriterId,
     v1::{EventType, Outcome},
 };
 use aesp_storage::{Error as StoreError, Store, UnknownCommit};
@@ -77,6 +77,16 @@ impl World {
             out.extend_from_slice(&part);
         }
         out
+    }
+
+    /// Counts the processes that wrote the tenant's log, by the half of an id that their writers share.
+    async fn processes(&self, tenant: TenantId) -> usize {
+        let export = self.export(tenant).await;
+        let trailer = export.trim_ascii_end().rsplit(|byte| *byte == b'\n').next().unwrap();
+        let trailer: serde_json::Value = serde_json::from_slice(trailer).unwrap();
+        let writers = trailer["chains"].as_object().unwrap().keys();
+        let processes = writers.map(|id| id.parse::<WriterId>().unwrap().as_bytes()[..8].to_vec());
+        processes.collect::<HashSet<_>>().len()
     }
 
     async fn verified(&self, tenant: TenantId) -> Report {
@@ -190,6 +200,7 @@ async fn a_crash_and_a_restart_leave_a_log_that_verifies() {
     assert!(matches!(recorder.append(vec![world.event(tenant, "late")]).await, Err(Error::Stopped)));
     let report = world.verified(tenant).await;
     assert_eq!((report.events, report.chains), (2, 2));
+    assert_eq!(world.processes(tenant).await, 2);
 }
 
 #[tokio::test]
@@ -221,6 +232,7 @@ async fn an_outage_fails_everything_at_once_and_ends_by_itself() {
     recorder.append(vec![world.event(tenant, "after")]).await.unwrap();
     assert_eq!(world.actions(tenant).await, ["before", "after"]);
     assert_eq!(world.verified(tenant).await.chains, 2);
+    assert_eq!(world.processes(tenant).await, 1);
 }
 
 #[tokio::test]
