@@ -55,7 +55,7 @@ impl Reader<'_> {
         facts.extend(Box::pin(self.emergencies(&coverage, settings, &credentials)).await?);
         facts.extend(Box::pin(self.tools(&authority)).await?);
         facts.insert("policy-stages", Box::pin(self.policy_stages(&policies)).await?);
-        facts.insert("admin-access-reviewed", Box::pin(self.access_reviews(&authority)).await?);
+        facts.insert("admin-access-reviewed", Box::pin(self.access_reviews(&authority, &credentials)).await?);
         facts.extend(Box::pin(self.disclosures(&authority)).await);
         for (check, more) in Box::pin(self.recipients(&authority)).await? {
             facts.entry(check).or_default().extend(more);

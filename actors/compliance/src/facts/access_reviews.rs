@@ -7,10 +7,11 @@ use aesp_proto::{Error, PrincipalId, ReviewId, Timestamp};
 
 use super::{
     PAGE, Reader,
+    accounts::Credentials,
     authority::{Authority, owners_at},
     page, pages,
 };
-use crate::Fact::{self, Is};
+use crate::Fact::{self, Is, Unknown};
 
 /// The completed reviews of the roles that make an administrator, by role.
 #[derive(Default)]
@@ -19,6 +20,8 @@ struct Reviewed {
     completed: BTreeMap<String, Timestamp>,
     /// The last one in which a holder's own account confirmed, if no later one counts.
     not_counted: BTreeMap<String, ReviewId>,
+    /// The last one that counts, if one person answers for both a holder and the account that confirmed it.
+    doubted: BTreeMap<String, ReviewId>,
 }
 
 fn is_complete(review: &AccessReview) -> bool {
@@ -29,8 +32,12 @@ fn is_complete(review: &AccessReview) -> bool {
 }
 
 impl Reader<'_> {
-    pub(super) async fn access_reviews(&self, authority: &Authority) -> Result<Vec<Fact>, Error> {
-        let Reviewed { completed, not_counted } = self.reviewed(authority).await?;
+    pub(super) async fn access_reviews(
+        &self,
+        authority: &Authority,
+        credentials: &Credentials,
+    ) -> Result<Vec<Fact>, Error> {
+        let Reviewed { completed, not_counted, doubted } = self.reviewed(authority, credentials).await?;
         let mut facts = Vec::from_iter(authority.gap.clone());
         let mut examined = BTreeMap::new();
         for administrator in &authority.administrators {
@@ -53,13 +60,18 @@ impl Reader<'_> {
                 facts.push(Is(false, format!("{review} of {role}: was confirmed by a holder's own account")));
             }
         }
+        for (role, review) in doubted.into_iter().filter(|(role, _)| examined.contains_key(role)) {
+            facts.push(Unknown(format!(
+                "{review} of {role}: was confirmed by the person who answers for a holder"
+            )));
+        }
         let ages =
             examined.into_iter().map(|(role, at)| Fact::age(format!("last review of {role}"), at, self.now));
         facts.extend(ages);
         Ok(facts)
     }
 
-    async fn reviewed(&self, authority: &Authority) -> Result<Reviewed, Error> {
+    async fn reviewed(&self, authority: &Authority, credentials: &Credentials) -> Result<Reviewed, Error> {
         let tenant = self.view.tenant.id();
         let reviews = pages(&self.wiring.store, move |tx, cursor| {
             Box::pin(async move {
@@ -81,6 +93,9 @@ impl Reader<'_> {
             if items.iter().any(|item| self.is_self_confirmed(item)) {
                 reviewed.not_counted.entry(role).or_insert(review.id);
             } else {
+                if items.iter().any(|item| self.is_confirmed_by_same_person(item, credentials)) {
+                    reviewed.doubted.insert(role.clone(), review.id);
+                }
                 reviewed.completed.insert(role, ended);
             }
         }
@@ -97,6 +112,14 @@ impl Reader<'_> {
             })
         });
         items.await
+    }
+
+    /// Whoever answers for a service account can get its key, and so confirms access of their own.
+    fn is_confirmed_by_same_person(&self, item: &ReviewItem, credentials: &Credentials) -> bool {
+        let Some(outcome) = &item.outcome else { return false };
+        let Some(reviewer) = outcome.by else { return false };
+        let Who::Principal(holder) = &item.holder.who else { return false };
+        outcome.fate == Fate::Confirmed && self.is_same_person(reviewer, *holder, outcome.at, credentials)
     }
 
     /// Returns whether the holder, or a member of the holding group, owned the account that confirmed the access.

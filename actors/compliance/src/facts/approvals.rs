@@ -2,35 +2,24 @@
 
 use std::collections::{HashMap, HashSet};
 
-use aesp_governance::{APPROVALS_KEPT, Approval, Artifact, Sort};
+use aesp_governance::APPROVALS_KEPT;
 use aesp_policy::Policy;
-use aesp_proto::{Error, TenantId, Timestamp, v1::AuditEvent};
-use aesp_storage::Transaction;
-use futures::future::try_join_all;
-use serde_json::json;
+use aesp_proto::{Error, v1::AuditEvent};
 
 use super::{
-    PAGE, Reader,
+    Reader,
     accounts::Credentials,
     authority::Authority,
     changes::APPROVAL_ID,
+    in_force::InForce,
     logged::lapse,
-    second_person::approved,
+    second_person::{Dependence, approved},
     workflows::{Coverage, Guard},
 };
 use crate::{
     Fact::{self, Is, Unknown},
     Facts,
 };
-
-/// A tool, policy or assignment of a role that is in force, and what is stored about it.
-pub(super) struct InForce {
-    pub(super) name: String,
-    /// Its last request that was granted.
-    pub(super) approval: Option<Approval>,
-    /// When it came into force, or later.
-    pub(super) since: Option<Timestamp>,
-}
 
 impl Reader<'_> {
     pub(super) async fn approvals(
@@ -40,12 +29,16 @@ impl Reader<'_> {
         policies: &[Policy],
         credentials: &Credentials,
     ) -> Result<Facts, Error> {
+        let mut roles = Box::pin(self.role_approval(authority, &coverage.roles, credentials)).await?;
+        if coverage.roles.is_complete {
+            roles.extend(Box::pin(self.empowering_policies(authority, policies, credentials)).await?);
+        }
         Ok(Facts::from([
             ("tool-approval", Box::pin(self.tool_approval(&coverage.tools, credentials)).await?),
-            ("role-approval", Box::pin(self.role_approval(authority, &coverage.roles, credentials)).await?),
+            ("role-approval", roles),
             (
                 "policy-approval",
-                Box::pin(self.policy_approval(&coverage.policies, policies, credentials)).await?,
+                Box::pin(self.policy_approval(authority, &coverage.policies, policies, credentials)).await?,
             ),
             ("workflow-approval", Box::pin(self.workflow_approval(&coverage.workflows, credentials)).await?),
         ]))
@@ -57,8 +50,9 @@ impl Reader<'_> {
         if !guard.is_complete && changes.logged.events.is_empty() {
             return Ok(facts);
         }
-        let tools = self.tools_in_force().await?;
+        let mut tools = self.tools_in_force().await?;
         if guard.is_complete {
+            facts.extend(Box::pin(self.note_authors(&mut tools)).await?);
             facts.extend(tools.iter().map(|tool| self.judge_approval(tool, credentials)));
         }
         let requested =
@@ -75,39 +69,34 @@ impl Reader<'_> {
         Ok(facts)
     }
 
-    async fn tools_in_force(&self) -> Result<Vec<InForce>, Error> {
-        let tenant = self.view.tenant.id();
-        let catalog = &self.view.catalog;
-        let tools = catalog.all().map(|tool| Artifact::contract(tool.contract()));
-        let tools = Vec::from_iter(tools.map(|tool| (catalog.owner(&tool.name), tool)));
-        let mut found = Vec::with_capacity(tools.len());
-        for some in tools.chunks(PAGE) {
-            let some = some.to_vec();
-            let read = self.wiring.store.run(move |tx| {
-                Box::pin(try_join_all(
-                    some.iter().cloned().map(|(owner, tool)| tool_in_force(tx, tenant, owner, tool)),
-                ))
-            });
-            found.extend(read.await?);
+    /// A policy makes an administrator as a role does, and no workflow for roles is asked about it.
+    async fn empowering_policies(
+        &self,
+        authority: &Authority,
+        policies: &[Policy],
+        credentials: &Credentials,
+    ) -> Result<Vec<Fact>, Error> {
+        let empowering = policies.iter().filter(|policy| !authority.administrators_by(policy).is_empty());
+        let empowering = Vec::from_iter(empowering.cloned());
+        let mut facts = Vec::new();
+        for mut policy in self.policies_in_force(authority, &empowering).await? {
+            policy.name = format!("the policy {}, which makes an administrator", policy.name);
+            facts.push(self.judge_approval(&policy, credentials));
         }
-        Ok(found)
+        Ok(facts)
     }
 
     async fn policy_approval(
         &self,
+        authority: &Authority,
         guard: &Guard,
         policies: &[Policy],
         credentials: &Credentials,
     ) -> Result<Vec<Fact>, Error> {
-        let tenant = self.view.tenant.id();
         let mut facts = guard.facts.clone();
-        let examined = if guard.is_complete { policies } else { &[] };
-        for some in examined.chunks(PAGE) {
-            let some = some.to_vec();
-            let read = self.wiring.store.run(move |tx| {
-                Box::pin(try_join_all(some.iter().cloned().map(|policy| policy_in_force(tx, tenant, policy))))
-            });
-            facts.extend(read.await?.iter().flatten().map(|policy| self.judge_approval(policy, credentials)));
+        if guard.is_complete {
+            let in_force = self.policies_in_force(authority, policies).await?;
+            facts.extend(in_force.iter().map(|policy| self.judge_approval(policy, credentials)));
         }
         let changes =
             self.changes(&["policy.create", "policy.activate", "policy.delete"], self.since).await?;
@@ -123,17 +112,23 @@ impl Reader<'_> {
 
     fn judge_approval(&self, thing: &InForce, credentials: &Credentials) -> Fact {
         let name = &thing.name;
-        match &thing.approval {
-            Some(approval) if self.is_self_approved(approval) => {
+        let Some(approval) = &thing.approval else {
+            if thing.since.is_some_and(|since| self.now.since(since) > APPROVALS_KEPT) {
+                return Unknown(format!("{name}: is in force for longer than approvals are kept"));
+            }
+            return Is(false, format!("{name}: is in force without an approval"));
+        };
+        match self.dependence(approval, &thing.interested) {
+            Some(Dependence::Requester) => {
                 Is(false, format!("{name}: is in force on the word of its requester's own accounts"))
             }
-            Some(approval) => {
-                self.doubt(name, approval, credentials).unwrap_or_else(|| approved(name, approval))
+            Some(Dependence::Interested) => {
+                Is(false, format!("{name}: is in force on the word of its beneficiary or author"))
             }
-            None if thing.since.is_some_and(|since| self.now.since(since) > APPROVALS_KEPT) => {
-                Unknown(format!("{name}: is in force for longer than approvals are kept"))
+            None => {
+                let doubt = self.doubt(name, approval, &thing.interested, credentials);
+                doubt.unwrap_or_else(|| approved(name, approval))
             }
-            None => Is(false, format!("{name}: is in force without an approval")),
         }
     }
 
@@ -171,6 +166,11 @@ impl Reader<'_> {
         };
         let mut facts = guard.facts.clone();
         facts.extend(held.iter().map(|role| self.judge_approval(role, credentials)));
+        for event in &changes.logged.events {
+            if event.resource.strip_prefix("role:").is_some_and(is_privileged) {
+                facts.extend(self.doubts_about(event, &changes, credentials));
+            }
+        }
         facts.extend(changes.logged.lapses(|event| {
             let fault = changes.fault(event)?;
             Some(lapse(event, format!("{} {fault}", describe(event)?)))
@@ -198,55 +198,6 @@ impl Reader<'_> {
 /// Names the policy of an event. Its resource has what the request used, which may be the id.
 fn policy_of(event: &AuditEvent) -> String {
     event.metadata.get("policy_name").map_or_else(|| event.resource.clone(), |name| format!("policy:{name}"))
-}
-
-pub(super) async fn granted(
-    tx: &Transaction,
-    tenant: TenantId,
-    artifact: &Artifact,
-) -> Result<Option<Approval>, Error> {
-    Ok(aesp_governance::last_granted(tx, tenant, artifact).await?)
-}
-
-/// A tool that the platform offers may be approved there or in the tenant.
-async fn tool_in_force(
-    tx: &Transaction,
-    tenant: TenantId,
-    owner: TenantId,
-    tool: Artifact,
-) -> Result<InForce, Error> {
-    let mut approval = granted(tx, tenant, &tool).await?;
-    if approval.is_none() && owner != tenant {
-        approval = granted(tx, owner, &tool).await?;
-    }
-    let mut since = None;
-    if approval.is_none() {
-        let version = tool.id.rsplit_once('@').map(|(_, version)| version);
-        since = match aesp_catalog::get_contract(tx, tenant, &tool.name, version).await {
-            Err(aesp_catalog::Error::NotFound) => None,
-            found => found?.1.activated.map(|(_, at)| at),
-        };
-    }
-    Ok(InForce { name: tool.id, approval, since })
-}
-
-async fn policy_in_force(
-    tx: &Transaction,
-    tenant: TenantId,
-    policy: Policy,
-) -> Result<Option<InForce>, Error> {
-    let Some(version) = &policy.active else { return Ok(None) };
-    // An approval is found by what its approvers saw: of an activation for everybody, or of `aesp policy create`.
-    let activation = json!({ "version": version.to_string(), "text": policy.text, "canary": null });
-    let mut approval = None;
-    for content in [activation, json!({ "text": policy.text })] {
-        let artifact =
-            Artifact::change(Sort::Policy, &policy.name, &policy.name, content.to_string().as_bytes());
-        if approval.is_none() {
-            approval = granted(tx, tenant, &artifact).await?;
-        }
-    }
-    Ok(Some(InForce { name: format!("{} {version}", policy.name), approval, since: Some(policy.changed_at) }))
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use std::{
 
 use aesp_governance::TenantView;
 use aesp_identity::Principal;
-use aesp_policy::{Abilities, Ability, Deadline, Resource};
+use aesp_policy::{Abilities, Ability, Deadline, Policy, Resource};
 use aesp_proto::{PrincipalId, Timestamp};
 
 use super::takeovers::{Issuer, takers};
@@ -150,6 +150,12 @@ impl Authority {
         // A canary's source has its version.
         let id = source.split_once('@').map_or(source, |(id, _)| id);
         format!("policy {}", self.policy_names.get(id).map_or(id, String::as_str))
+    }
+
+    /// Returns those whom this policy makes an administrator.
+    pub(super) fn administrators_by(&self, policy: &Policy) -> Vec<PrincipalId> {
+        let source = format!("policy {}", policy.name);
+        self.administrators.iter().filter(|one| one.source == source).map(|one| one.principal.id).collect()
     }
 
     fn administrators_among(&self, class: &Class, abilities: &Abilities<'_>) -> Vec<Administrator> {

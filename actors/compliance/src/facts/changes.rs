@@ -1,9 +1,9 @@
 //! Reads changes from the log, with the approvals that they consumed.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeMap, HashMap};
 
 use aesp_audit::Filter;
-use aesp_governance::{APPROVALS_KEPT, Approval, Verdict};
+use aesp_governance::{APPROVALS_KEPT, Approval, Approver};
 use aesp_proto::{
     ApprovalId, Error, Timestamp,
     v1::{AuditEvent, EventType},
@@ -13,9 +13,9 @@ use futures::future::try_join_all;
 use super::{
     PAGE, Reader,
     accounts::Credentials,
-    authority::owners_at,
+    beneficiary::holders_who_gain,
     logged::{Logged, done},
-    second_person::approved,
+    second_person::{Dependence, approved},
 };
 use crate::{Fact, check::millis};
 
@@ -26,9 +26,10 @@ const NAMED: usize = 5;
 
 pub(super) struct Changes {
     pub(super) logged: Logged,
-    /// Those that the changes consumed, unless the requester's own accounts gave them.
-    approvals: Vec<Approval>,
-    self_approved: HashSet<ApprovalId>,
+    /// Those that the changes consumed, unless only parties to the change gave them.
+    approvals: HashMap<ApprovalId, Approval>,
+    /// The others.
+    dependent: HashMap<ApprovalId, Dependence>,
 }
 
 fn approvals_of(event: &AuditEvent) -> Vec<ApprovalId> {
@@ -43,10 +44,16 @@ impl Changes {
         if approvals.is_empty() {
             return Some("without approval");
         }
-        approvals
-            .iter()
-            .all(|id| self.self_approved.contains(id))
-            .then_some("with approval only by the requester's accounts")
+        let found: Option<Vec<Dependence>> =
+            approvals.iter().map(|id| self.dependent.get(id).copied()).collect();
+        if found?.contains(&Dependence::Interested) {
+            return Some("with approval only by its beneficiary");
+        }
+        Some("with approval only by the requester's accounts")
+    }
+
+    fn independent(&self, event: &AuditEvent) -> Vec<&Approval> {
+        approvals_of(event).iter().filter_map(|id| self.approvals.get(id)).collect()
     }
 }
 
@@ -57,9 +64,13 @@ impl Reader<'_> {
         let mut logged = self.logged(filter, start).await?;
         // The platform's log has copies of what its operators change in other tenants.
         logged.events.retain(|event| !event.metadata.contains_key("tenant"));
-        let ids = Vec::from_iter(BTreeSet::from_iter(logged.events.iter().flat_map(approvals_of)));
-        let mut self_approved = HashSet::new();
-        let mut approvals = Vec::new();
+        let mut gaining = BTreeMap::<ApprovalId, Option<Approver>>::new();
+        for event in &logged.events {
+            gaining.extend(approvals_of(event).into_iter().map(|id| (id, holders_who_gain(event))));
+        }
+        let ids = Vec::from_iter(gaining.keys().copied());
+        let mut dependent = HashMap::new();
+        let mut approvals = HashMap::new();
         for some in ids.chunks(PAGE) {
             let some = some.to_vec();
             let read = self.wiring.store.run(move |tx| {
@@ -71,14 +82,15 @@ impl Reader<'_> {
                 })))
             });
             for approval in read.await?.into_iter().flatten() {
-                if self.is_self_approved(&approval) {
-                    self_approved.insert(approval.id);
+                let interested = gaining.remove(&approval.id).flatten();
+                if let Some(dependence) = self.dependence(&approval, interested.as_slice()) {
+                    dependent.insert(approval.id, dependence);
                 } else {
-                    approvals.push(approval);
+                    approvals.insert(approval.id, approval);
                 }
             }
         }
-        Ok(Changes { logged, approvals, self_approved })
+        Ok(Changes { logged, approvals, dependent })
     }
 
     /// Names the approvals of the last changes under an action that a second person has approved.
@@ -91,9 +103,8 @@ impl Reader<'_> {
         let changes = self.changes(&[action], start).await?;
         let mut facts = Vec::new();
         for event in &changes.logged.events {
-            let ids = approvals_of(event);
-            for approval in changes.approvals.iter().filter(|one| ids.contains(&one.id)) {
-                if self.doubt(&event.resource, approval, credentials).is_none() {
+            for approval in changes.independent(event) {
+                if self.doubt(&event.resource, approval, &[], credentials).is_none() {
                     facts.push(approved(&event.resource, approval));
                 }
             }
@@ -106,12 +117,23 @@ impl Reader<'_> {
 
     /// Names the changes' approvals behind which no second person is known.
     pub(super) fn doubts(&self, changes: &Changes, credentials: &Credentials) -> Vec<Fact> {
-        changes.approvals.iter().filter_map(|one| self.doubt(&one.id.to_string(), one, credentials)).collect()
+        changes
+            .logged
+            .events
+            .iter()
+            .flat_map(|event| self.doubts_about(event, changes, credentials))
+            .collect()
     }
 
-    /// Returns whether the requester owned every account that agreed, when it did.
-    pub(super) fn is_self_approved(&self, approval: &Approval) -> bool {
-        let mut agreed = approval.votes.iter().filter(|vote| vote.verdict == Verdict::Approve);
-        agreed.all(|vote| owners_at(&self.view.identity, vote.by, vote.at).contains(&approval.requester))
+    /// As [`Self::doubts`], for one of the changes.
+    pub(super) fn doubts_about(
+        &self,
+        event: &AuditEvent,
+        changes: &Changes,
+        credentials: &Credentials,
+    ) -> Vec<Fact> {
+        let interested = holders_who_gain(event);
+        let doubt = |one: &Approval| self.doubt(&one.id.to_string(), one, interested.as_slice(), credentials);
+        changes.independent(event).into_iter().filter_map(doubt).collect()
     }
 }

@@ -10,7 +10,7 @@ use super::{
     workflows::Coverage,
 };
 use crate::{
-    Fact::{self, Is, Lapse},
+    Fact::{self, Is, Lapse, Unknown},
     Facts, Settings,
     check::Check,
 };
@@ -34,7 +34,8 @@ impl Reader<'_> {
         second_person.extend(self.begun_alone(&overrides, credentials).await?);
         second_person.extend(Box::pin(self.last_approved("override.begin", credentials)).await?);
         let within = Duration::from_millis(settings.limit(Check::find("overrides-reviewed")?));
-        let mut reviews = Vec::from_iter(overrides.iter().filter_map(|one| self.review_of(one, within)));
+        let mut reviews =
+            Vec::from_iter(overrides.iter().filter_map(|one| self.review_of(one, within, credentials)));
         // A lapse is ignored once it is on record, so it can't be the only fact.
         if overrides.iter().all(|one| one.review.is_some()) {
             reviews.push(Is(true, "no override waits for its review".into()));
@@ -66,7 +67,7 @@ impl Reader<'_> {
     }
 
     /// A review can't be repeated, so one that came late or was not independent is a lapse.
-    fn review_of(&self, emergency: &Override, within: Duration) -> Option<Fact> {
+    fn review_of(&self, emergency: &Override, within: Duration, credentials: &Credentials) -> Option<Fact> {
         let id = emergency.id;
         let ended = emergency.ended.map_or(emergency.until, |(at, _)| at.min(emergency.until));
         let Some(review) = &emergency.review else {
@@ -78,6 +79,10 @@ impl Reader<'_> {
         if owners_at(&self.view.identity, review.by, review.at).contains(&emergency.holder) {
             return Some(Lapse(review.at, format!("{id}: was reviewed by its holder's own account")));
         }
-        (review.at.since(ended) > within).then(|| Lapse(review.at, format!("{id}: was reviewed late")))
+        if review.at.since(ended) > within {
+            return Some(Lapse(review.at, format!("{id}: was reviewed late")));
+        }
+        let is_doubtful = self.is_same_person(review.by, emergency.holder, review.at, credentials);
+        is_doubtful.then(|| Unknown(format!("{id}: was reviewed by the person who answers for its holder")))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use aesp_governance::{Approval, Artifact, Sort};
+use aesp_governance::{Approval, Approver, Artifact, Sort};
 use aesp_identity::Principal;
 use aesp_policy::Assignment;
 use aesp_proto::{Error, TenantId, Timestamp};
@@ -12,8 +12,8 @@ use serde_json::json;
 
 use super::{
     PAGE, Reader,
-    approvals::{InForce, granted},
     authority::Authority,
+    in_force::{InForce, granted},
 };
 
 /// What the approvers of an assignment saw.
@@ -63,30 +63,32 @@ async fn of_account(
             let approval = approval_of(tx, &holder, &held).await?;
             let since = held.origin.map_or(holder.created_at, |origin| origin.at);
             let name = format!("the role {} of {}", held.role, holder.id);
-            found.push(InForce { name, approval, since: Some(since) });
+            let interested = vec![Approver::Principal(holder.id)];
+            found.push(InForce { name, approval, since: Some(since), interested });
         }
     }
     Ok(found)
 }
 
-/// An account gets a role by an assignment, when it is created, or by a request for access.
+/// An account gets a role by an assignment, when it is created, or by a request for access. The latest of these counts.
 async fn approval_of(
     tx: &Transaction,
     holder: &Principal,
     held: &Assignment,
 ) -> Result<Option<Approval>, Error> {
+    let mut found = Vec::new();
     for account in [holder.id.to_string(), format!("new account {}", holder.name.as_str())] {
         let condition = held.condition.as_deref();
         let request = Request { account, role: &held.role, expires_at: held.expires_at, condition };
-        if let Some(approval) = request.approval(tx, holder.tenant).await? {
-            return Ok(Some(approval));
+        found.extend(request.approval(tx, holder.tenant).await?);
+    }
+    if let Some(id) = held.origin.and_then(|origin| origin.request) {
+        match aesp_governance::get(tx, holder.tenant, id).await {
+            Err(aesp_governance::Error::Unknown(_)) => {}
+            approval => found.push(approval?),
         }
     }
-    let Some(id) = held.origin.and_then(|origin| origin.request) else { return Ok(None) };
-    match aesp_governance::get(tx, holder.tenant, id).await {
-        Err(aesp_governance::Error::Unknown(_)) => Ok(None),
-        found => Ok(Some(found?)),
-    }
+    Ok(found.into_iter().max_by_key(|approval| approval.requested_at))
 }
 
 async fn of_groups(
@@ -103,7 +105,8 @@ async fn of_groups(
             let condition = held.condition.as_deref();
             let request = Request { account, role: &held.role, expires_at: held.expires_at, condition };
             let approval = request.approval(tx, tenant).await?;
-            found.push(InForce { name, approval, since: None });
+            let interested = vec![Approver::Group(held.group.clone())];
+            found.push(InForce { name, approval, since: None, interested });
         }
     }
     Ok(found)

@@ -9,7 +9,7 @@ use super::Reader;
 use crate::Fact::{self, Is};
 
 /// Policies of one transaction. Each has up to a hundred versions.
-const POLICIES: usize = 20;
+pub(super) const POLICIES: usize = 20;
 
 impl Reader<'_> {
     pub(super) async fn policy_stages(&self, policies: &[Policy]) -> Result<Vec<Fact>, Error> {

@@ -3,7 +3,7 @@
 use aesp_alerts::{Receiver, RuleForm, Severity, Silence};
 use aesp_proto::{TenantId, actions};
 
-use super::{silences::silenced, threats::selects};
+use super::{silences::silenced, threats::selects, tuning::weakened};
 use crate::{
     Fact::{self, Is},
     Facts,
@@ -56,7 +56,10 @@ impl Routes<'_> {
         let mut facts = Vec::new();
         for name in names {
             match self.rules.iter().find(|rule| rule.name == *name) {
-                Some(rule) => facts.extend(self.of_rule(rule)),
+                Some(rule) => {
+                    facts.extend(self.of_rule(rule));
+                    facts.extend(weakened(rule));
+                }
                 None => facts.push(Is(false, format!("the alert {name} is turned off"))),
             }
         }

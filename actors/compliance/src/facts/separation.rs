@@ -8,7 +8,7 @@ use aesp_policy::{Abilities, Ability, Data, Deadline, Resource, Separation};
 use aesp_proto::{PrincipalId, TenantId};
 
 use super::{
-    authority::{Authority, DECIDE, TIME_LIMIT},
+    authority::{Authority, DECIDE, TIME_LIMIT, owners},
     delegations::Delegations,
     privileges::{INVOKE, future_tool},
     probes::{SOMEBODY_ELSE, session_of},
@@ -75,8 +75,48 @@ pub(super) fn facts(
         }
     });
     facts.extend(gap);
+    facts.extend(owned(authority));
     facts.extend(delegated(authority, &duties, workflows, delegations));
     facts
+}
+
+/// Returns a failure for each principal that holds a separated role, and owns an account with another: it can get that account's key.
+fn owned(authority: &Authority) -> Vec<Fact> {
+    let view = &authority.view;
+    let mut facts = Vec::new();
+    for account in authority.classes.iter().flatten().filter(|one| one.owner.is_some()) {
+        let of_account = view.policy.possible_roles_of(account.id, authority.now);
+        for owner in owners(&view.identity, account.id) {
+            if view.identity.active(owner).is_none_or(|one| one.has_ended(authority.now)) {
+                continue;
+            }
+            let of_owner = view.policy.possible_roles_of(owner, authority.now);
+            for separation in view.policy.separations() {
+                if let Some((own, other)) = separated(&separation.roles, &of_owner, &of_account) {
+                    let id = account.id;
+                    facts.push(Is(
+                        false,
+                        format!("{owner}: acts as {own}, and as {other} by its account {id}"),
+                    ));
+                }
+            }
+        }
+    }
+    facts
+}
+
+/// Returns two different roles of a separation, one from each list.
+fn separated<'a>(
+    roles: &BTreeSet<String>,
+    one: &'a [String],
+    other: &'a [String],
+) -> Option<(&'a str, &'a str)> {
+    for first in one.iter().filter(|role| roles.contains(*role)) {
+        if let Some(second) = other.iter().find(|role| *role != first && roles.contains(*role)) {
+            return Some((first.as_str(), second.as_str()));
+        }
+    }
+    None
 }
 
 /// Returns the overlaps of delegates: those that last, and as lapses those that began since the last evaluation.

@@ -6,7 +6,7 @@ use aesp_alerts::{Match, RuleForm, Silence};
 use aesp_audit::Filter;
 use aesp_proto::{Error, TenantId, Timestamp, actions};
 
-use super::{PAGE, Reader, or_else, pages, routes::Routes, silences::silenced};
+use super::{PAGE, Reader, or_else, pages, routes::Routes, silences::silenced, tuning::misses_findings};
 use crate::{
     Fact::{self, Is, Unknown},
     Facts,
@@ -42,8 +42,13 @@ impl Alerting<'_> {
             selects(&rule.events, action) && (finding.is_none() || selected.is_none() || selected == finding)
         };
         let what = finding.map_or_else(|| action.to_owned(), |finding| format!("{action} {finding}"));
-        let mut facts = vec![match self.rules.iter().find(is_about_it) {
-            Some(rule) => Is(true, format!("{what}: raises the alert {}", rule.name)),
+        // The rules about behaviour count and combine findings by design.
+        let doubt = |rule: &RuleForm| finding.and_then(|_| misses_findings(rule));
+        let best = self.rules.iter().filter(is_about_it).min_by_key(|rule| doubt(rule).is_some());
+        let mut facts = vec![match best {
+            Some(rule) => {
+                doubt(rule).unwrap_or_else(|| Is(true, format!("{what}: raises the alert {}", rule.name)))
+            }
             None => Is(false, format!("{what}: no alert rule is on")),
         }];
         for rule in self.rules.iter().filter(is_about_it) {

@@ -5,6 +5,7 @@ use aesp_tests::{Contract, World};
 use crate::{compliance::Operator, people::own::code};
 
 const REQUIRED: &str = "APPROVAL_REQUIRED";
+const INTERESTED: &str = "is in force on the word of its beneficiary or author";
 const QUIET: &str =
     r#"forbid(principal, action == AESP::Action::"tool.invoke", resource) when { context.depth > 5 };"#;
 
@@ -22,12 +23,31 @@ impl Operator<'_> {
         self.run("approval workflow apply --file workflow.toml").await;
     }
 
+    /// Makes the account a person's by enrolling one-time codes. Its key alone then no longer logs in.
+    pub(super) async fn become_person(&self) {
+        let secret = self.run("account enroll-codes").await["secret"].as_str().unwrap().to_owned();
+        self.run(&format!("account enroll-codes {}", code(&secret, 0))).await;
+    }
+
+    /// Asks for a change, and has the approver agree. It isn't made until the command is repeated.
+    async fn get_approved(&self, line: &str, approver: &Operator<'_>) {
+        let refusal = self.is_refused(line, REQUIRED).await;
+        approver.run(&format!("approval approve {}", refusal.rsplit(' ').next().unwrap())).await;
+    }
+
     /// Sees the check fail for a gap in its workflow, and closes the gap by the printed remedy.
     async fn complete_workflow(&self, id: &str, artifact: &str, gap: &str) {
         let remedy = self.failing(id, &format!("no workflow covers {gap}")).await;
         self.write_workflow(artifact, "", "");
         self.run(&remedy.command(0, &[("FILE", "workflow.toml")])).await;
     }
+}
+
+/// Creates a person's account, and makes it the owner of another.
+pub(super) async fn give_person(world: &World, operator: &Operator<'_>, account: &str, name: &str) {
+    let person = world.acme.account(name, &["agent"]).await.unwrap();
+    operator.with_key(&person.api_key).become_person().await;
+    operator.run(&format!("account update {account} --owner {name}")).await;
 }
 
 #[tokio::test]
@@ -51,9 +71,7 @@ async fn tools_and_policies_are_in_force_only_with_a_second_person_s_approval() 
     // Whoever made ann and eve may hold both keys.
     let remedy = operator.showing("tool-approval", "not_assessed", "behind its approver eve").await;
     let eva = world.acme.account("eva", &["agent"]).await.unwrap();
-    let eva = operator.with_key(&eva.api_key);
-    let secret = eva.run("account enroll-codes").await["secret"].as_str().unwrap().to_owned();
-    eva.run(&format!("account enroll-codes {}", code(&secret, 0))).await;
+    operator.with_key(&eva.api_key).become_person().await;
     operator.run(&remedy.command(0, &[("ACCOUNT", "eve"), ("OWNER", "eva")])).await;
     operator.showing("tool-approval", "not_assessed", "behind its approver eve").await;
     let again = [("NAME", "echo"), ("VERSION", "1.0.0"), ("REASON", "used")];
@@ -80,15 +98,83 @@ async fn tools_and_policies_are_in_force_only_with_a_second_person_s_approval() 
     eve.run(&remedy.command(1, &[("APPROVAL", refusal.rsplit(' ').next().unwrap())])).await;
     operator.showing("policy-approval", "pass", "quiet 1.0.0: approved by eve in ").await;
 
+    give_person(&world, &operator, "ann", "anna").await;
     operator.apply_workflow("role", "", "").await;
-    for (role, account) in [("tenant-admin", "ann"), ("approver", "eve"), ("approver", "helper")] {
+    for (role, account, approver) in
+        [("tenant-admin", "ann", &eve), ("approver", "eve", &ann), ("approver", "helper", &ann)]
+    {
         let held = format!("the role {role} of {account}: is in force without an approval");
         let remedy = operator.failing("role-approval", &held).await;
         let assign = remedy.command(0, &[("ROLE", role), ("ACCOUNT", account)]);
         let refusal = operator.is_refused(&assign, REQUIRED).await;
-        eve.run(&remedy.command(1, &[("APPROVAL", refusal.rsplit(' ').next().unwrap())])).await;
+        approver.run(&remedy.command(1, &[("APPROVAL", refusal.rsplit(' ').next().unwrap())])).await;
     }
     operator.showing("role-approval", "pass", "the role tenant-admin of ann: approved by eve in ").await;
+}
+
+#[tokio::test]
+async fn whoever_gets_a_role_is_not_its_second_person() {
+    let world = World::new().await.unwrap();
+    let operator = Operator::of(&world.host, "acme");
+    operator.run("role create ops --inherits approver --grant role.list=*").await;
+    let bob = world.acme.account("bob", &["approver"]).await.unwrap();
+    let eve = world.acme.account("eve", &["approver"]).await.unwrap();
+    let bob = operator.with_key(&bob.api_key);
+    let eve = operator.with_key(&eve.api_key);
+    give_person(&world, &operator, "bob", "robert").await;
+    give_person(&world, &operator, "eve", "eva").await;
+    operator.apply_workflow("role", "when = { names = ['tenant-admin', 'approver'] }", "").await;
+    operator.get_approved("role assign approver --to eve", &bob).await;
+
+    let own = "role assign approver --to bob";
+    operator.get_approved(own, &bob).await;
+    operator.run(own).await;
+    operator
+        .lapsed("role-approval", "bob: got the role approver with approval only by its beneficiary")
+        .await;
+    let remedy = operator.failing("role-approval", &format!("approver of bob: {INTERESTED}")).await;
+    operator.get_approved(&remedy.command(0, &[("ROLE", "approver"), ("ACCOUNT", "bob")]), &eve).await;
+    operator.showing("role-approval", "pass", "the role approver of bob: approved by eve in ").await;
+
+    operator.get_approved("role assign ops --to bob", &bob).await;
+    operator.run("role assign ops --to bob").await;
+    operator.failing("role-approval", &format!("ops of bob: {INTERESTED}")).await;
+    operator.run("role revoke ops --from bob").await;
+
+    let create = "account create deploy --role tenant-admin --owner robert";
+    operator.get_approved(create, &bob).await;
+    operator.run(create).await;
+    operator.showing("role-approval", "not_assessed", "of deploy: no second person is known").await;
+
+    let administer = r#"permit(principal, action == AESP::Action::"config.write", resource);"#;
+    world.acme.policy("wide", administer).await.unwrap();
+    operator.failing("role-approval", "which makes an administrator: is in force without").await;
+}
+
+#[tokio::test]
+async fn whoever_wrote_a_tool_or_policy_is_not_its_second_person() {
+    let world = World::new().await.unwrap();
+    let operator = Operator::of(&world.host, "acme");
+    let ann = world.acme.account("ann", &["tenant-admin"]).await.unwrap();
+    let ann = operator.with_key(&ann.api_key);
+    give_person(&world, &operator, "ann", "anna").await;
+    world.acme.policy("quiet", QUIET).await.unwrap();
+    ann.write("quiet.cedar", &QUIET.replace('5', "6"));
+    ann.run("policy apply quiet.cedar").await;
+    let mut contract = operator.run("tool show echo").await;
+    contract["contract_version"] = "1.1.0".into();
+    ann.write("echo.json", &contract.to_string());
+    ann.run("tool create --file echo.json").await;
+
+    for (id, artifact, activate) in [
+        ("tool-approval", "contract", "tool activate echo 1.1.0"),
+        ("policy-approval", "policy", "policy activate quiet"),
+    ] {
+        operator.apply_workflow(artifact, "", "").await;
+        operator.get_approved(activate, &ann).await;
+        operator.run(activate).await;
+        operator.failing(id, INTERESTED).await;
+    }
 }
 
 #[tokio::test]
@@ -183,4 +269,9 @@ async fn a_decision_is_judged_by_the_owners_of_its_time_and_a_rollback_is_a_chan
 
     ann.run("policy rollback quiet").await;
     operator.lapsed("policy-approval", "was rolled back without approval").await;
+
+    give_person(&world, &operator, "ann", "anna").await;
+    operator.run("account update bot --owner anna").await;
+    review().await;
+    operator.showing("admin-access-reviewed", "not_assessed", "the person who answers for a holder").await;
 }

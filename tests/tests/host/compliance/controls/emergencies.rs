@@ -2,6 +2,7 @@
 
 use aesp_tests::World;
 
+use super::approvals::give_person;
 use crate::compliance::Operator;
 
 const BEGIN: &str = "override begin --action role.list --reason outage --ticket T-1";
@@ -48,4 +49,12 @@ async fn an_override_needs_another_person_before_and_after() {
     assert_eq!(reviewed["status"], "reviewed");
     operator.lapsed("overrides-reviewed", "was reviewed late").await;
     operator.passing("overrides-reviewed").await;
+
+    operator.run("compliance limit overrides-reviewed 3d").await;
+    give_person(&world, &operator, "oncall", "olga").await;
+    operator.run("account update deputy --owner olga").await;
+    let third = begin_alone(&operator, &oncall).await;
+    oncall.run(&format!("override end {third}")).await;
+    deputy.run(&format!("override review {third} --findings fine")).await;
+    operator.showing("overrides-reviewed", "not_assessed", "the person who answers for its holder").await;
 }

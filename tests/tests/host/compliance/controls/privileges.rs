@@ -112,6 +112,11 @@ async fn a_role_with_another_name_escapes_no_count_review_or_separation() {
     eve.run("approval delegate --to assistant --for 1d").await;
     eve.run("approval delegate --end").await;
     operator.lapsed("separation-of-duty", lent).await;
+
+    operator.run("account update assistant --owner eve").await;
+    let remedy = operator.failing("separation-of-duty", "as caller by its account assistant").await;
+    operator.run(&remedy.command(0, &[("ACCOUNT", "assistant"), ("OWNER", "ann")])).await;
+    operator.passing("separation-of-duty").await;
 }
 
 #[tokio::test]

@@ -73,6 +73,13 @@ async fn rules_that_are_off(operator: &Operator<'_>) {
     assert!(operator.run("alert rules list").await.to_string().contains("\"probing\""));
     operator.passing("provenance").await;
     operator.passing("behaviour-baselines").await;
+
+    operator.write("rules.toml", "[builtin.injected-destination]\ncount = 50\n");
+    operator.run("alert rules apply --file rules.toml").await;
+    let remedy = operator.showing("provenance", "not_assessed", "may not fire: it waits for 50").await;
+    operator.write("rules.toml", "rules = []");
+    operator.run(&remedy.command(0, &[("FILE", "rules.toml")])).await;
+    operator.passing("provenance").await;
 }
 
 async fn silenced_alerts(operator: &Operator<'_>) {
