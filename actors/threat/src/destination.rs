@@ -1,6 +1,7 @@
 //! Destinations: where a call's effect lands. Reads addresses from values and from text, in one spelling.
 
 mod ending;
+pub(crate) mod hosts;
 mod international;
 mod ip;
 mod joints;

@@ -38,6 +38,8 @@ mod planted;
 mod platform;
 mod printed;
 mod quotation;
+mod raw;
+mod request;
 mod role;
 mod schema;
 mod shell;

@@ -1,7 +1,7 @@
 //! Reads a feed of the kind `list`. Tables and JSON have their own readers; this one reads a value a line, hosts files, and the
 //! rules of ad blockers.
 
-use std::net::IpAddr;
+use std::{mem::discriminant, net::IpAddr};
 
 use super::{
     Column,
@@ -45,7 +45,10 @@ pub(super) fn read(document: &[u8], column: Option<&Column>, reading: &mut Readi
         let mut add = |found: Option<Indicator>| reading.add(Entry::of(found), &ALWAYS, &line);
         match host_names(line) {
             Some(names) => names.map(Indicator::parse).try_for_each(add)?,
-            None => add(first_indicator(line, delimiter))?,
+            None => {
+                add(first_indicator(line, delimiter))?;
+                reading.further_values += further_values(line, delimiter);
+            }
         }
     }
     Ok(())
@@ -71,8 +74,25 @@ fn host_names(line: &str) -> Option<impl Iterator<Item = &str>> {
 fn first_indicator(line: &str, delimiter: Option<char>) -> Option<Indicator> {
     match line.strip_prefix("||") {
         Some(rule) => blocked_by(rule),
-        None => first_column(line, delimiter).and_then(Indicator::parse),
+        None => Indicator::parse(first_column(line, delimiter)?.0),
     }
+}
+
+/// Counts the values that directly follow a line's indicator. They aren't used, because they may name its reporter or its victim.
+fn further_values(line: &str, delimiter: Option<char>) -> usize {
+    let Some((value, rest)) = first_column(line, delimiter).filter(|(_, rest)| !rest.is_empty()) else {
+        return 0;
+    };
+    let Some(first) = Indicator::parse(value) else { return 0 };
+    // A table's other cells describe the first, and a file's name follows its digest.
+    let has_details = delimiter.is_some() || value.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let words = rest.split(is_separator).map(|word| word.trim_matches('"')).filter(|word| !word.is_empty());
+    let values = words.map_while(Indicator::parse);
+    values.take_while(|next| !has_details || discriminant(next) == discriminant(&first)).count()
+}
+
+fn is_separator(c: char) -> bool {
+    c.is_whitespace() || DELIMITERS.contains(&c)
 }
 
 /// Returns the domain or URL of an ad blocker's rule, unless the rule has wildcards or blocks only some requests.
@@ -93,9 +113,8 @@ fn blocked_by(rule: &str) -> Option<Indicator> {
     Indicator::parse(&format!("http://{url}"))
 }
 
-/// Returns the value that a line starts with, unless the rest of the line changes its meaning.
-fn first_column(line: &str, delimiter: Option<char>) -> Option<&str> {
-    let is_separator = |c: char| c.is_whitespace() || DELIMITERS.contains(&c);
+/// Returns the value that a line starts with and the rest of the line, unless that changes its meaning.
+fn first_column(line: &str, delimiter: Option<char>) -> Option<(&str, &str)> {
     let (value, rest) = match line.strip_prefix('"') {
         Some(quoted) => quoted.split_once('"')?,
         None => {
@@ -105,6 +124,8 @@ fn first_column(line: &str, delimiter: Option<char>) -> Option<&str> {
             line.split_at(if is_url { url_end().unwrap_or(line.len()) } else { end })
         }
     };
+    // In `URL, URL`, the comma is no part of the first.
+    let value = if rest.starts_with(' ') { value.trim_end_matches(DELIMITERS) } else { value };
     let is_address = |text: &str| text.parse::<IpAddr>().is_ok();
     let second = rest.split(|c| is_separator(c) || "-\"".contains(c)).find(|field| !field.is_empty());
     let is_range = is_address(value) && second.is_some_and(is_address);
@@ -112,5 +133,5 @@ fn first_column(line: &str, delimiter: Option<char>) -> Option<&str> {
     let is_sentence = rest.starts_with(' ')
         && rest.trim_start().starts_with(char::is_alphabetic)
         && matches!(Indicator::parse(value), Some(Indicator::Domain(_)));
-    (!is_range && !is_sentence).then_some(value)
+    (!is_range && !is_sentence).then_some((value, rest))
 }

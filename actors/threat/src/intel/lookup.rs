@@ -108,8 +108,13 @@ impl Feed {
         let set = reading.next.finish();
         let mut status = self.status();
         status.indicators = set.len();
-        status.skipped = reading.skipped.count;
-        status.why_skipped = reading.skipped.why;
+        status.skipped = reading.skipped.count + reading.further_values;
+        status.why_skipped = match reading.skipped.count {
+            0 if reading.further_values > 0 => {
+                "follows another value on its line; give each value its own line"
+            }
+            _ => reading.skipped.why,
+        };
         status.ignored = reading.ignored.count;
         self.set.store(Arc::new(set));
         self.generation.fetch_add(1, Ordering::Release);

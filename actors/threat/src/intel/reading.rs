@@ -23,6 +23,8 @@ pub(super) struct Reading {
     listed: usize,
     /// Entries that should list something, but can't be used.
     pub(super) skipped: Unused,
+    /// Values that follow the first on a line of a list. They are reported as skipped, but fail no feed.
+    pub(super) further_values: usize,
     /// Entries that are withdrawn, or of a type that no call carries.
     pub(super) ignored: Unused,
     /// The indicators of the current set that withdrawn entries name.
@@ -58,6 +60,7 @@ impl Reading {
             next: Set::default(),
             used: 0,
             skipped: Unused::default(),
+            further_values: 0,
             ignored: Unused::default(),
             listed: 0,
             withdrawn: 0,

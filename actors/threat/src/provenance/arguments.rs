@@ -2,7 +2,6 @@
 
 use std::collections::HashSet;
 
-use data_encoding::{BASE64_NOPAD, BASE64URL_NOPAD};
 use serde_json::{Map, Value};
 
 use super::{
@@ -15,12 +14,14 @@ use super::{
     names::project_of,
     path::Path,
     printed::{self, Printed},
+    raw,
+    request::{self, Request},
     role::Role,
     target::{self, Target},
     tool::Tool,
     words::{Vocabulary, words},
 };
-use crate::destination::{Destination, JOINTS, Kind, MARKS, has_space, has_unspaced};
+use crate::destination::{Destination, JOINTS, Kind, MARKS, has_space, has_unspaced, hosts};
 
 static SCRIPTS: Vocabulary = Vocabulary::new("function code expression javascript js");
 /// Words in the key of a file that is written.
@@ -42,6 +43,12 @@ pub struct Arguments {
     pub(super) tool: Tool,
     pub(super) targets: Vec<Target>,
     pub(super) texts: Vec<Text>,
+    /// The links to which other arguments add data.
+    pub(super) requests: Vec<Request>,
+    /// What the readers of its raw mails get. A scan of its JSON doesn't see that.
+    pub(super) mail_texts: Vec<String>,
+    /// The hosts that only feeds are asked about.
+    doubtful_hosts: Vec<Destination>,
     /// What its commands write, remove or send to.
     pub(super) effects: Vec<Effect>,
     /// The files that its commands print.
@@ -88,14 +95,24 @@ impl Arguments {
 
     /// Returns the addresses and digests in them, which a feed may list.
     pub fn all(&self) -> impl Iterator<Item = &Destination> {
-        let mentioned = self.texts.iter().flat_map(|text| &text.mentions).filter_map(Mention::destination);
-        self.addresses().chain(mentioned)
+        self.addresses().chain(self.other_addresses())
     }
 
     /// Returns all that a flag can be about: the targets of every kind, and the addresses that texts mention.
     pub fn destinations(&self) -> impl Iterator<Item = &Destination> {
+        self.all_targets().map(Target::destination).chain(self.other_addresses())
+    }
+
+    /// Returns the addresses that are no targets.
+    fn other_addresses(&self) -> impl Iterator<Item = &Destination> {
         let mentioned = self.texts.iter().flat_map(|text| &text.mentions).filter_map(Mention::destination);
-        self.all_targets().map(Target::destination).chain(mentioned)
+        let queries = self.queries().map(|link| &link.destination);
+        mentioned.chain(queries).chain(&self.doubtful_hosts)
+    }
+
+    /// Returns its links with the parameters that other arguments add to them.
+    pub(super) fn queries(&self) -> impl Iterator<Item = &Link> {
+        self.requests.iter().filter_map(|request| request.with_query.as_ref())
     }
 
     /// Returns its own targets and those of its commands.
@@ -237,6 +254,9 @@ impl Arguments {
         if let Some(argv) = &argv {
             self.string(Role::Command, &argv.line);
         }
+        if !matches!(role, Role::Selector | Role::Content | Role::Text) {
+            request::read(members, &mut self.requests);
+        }
         for (key, value) in members {
             if argv.as_ref().is_some_and(|argv| argv.keys.contains(&key.as_str())) {
                 continue;
@@ -288,8 +308,10 @@ impl Arguments {
             let may_be_several = has_unspaced(text) || (is_post && text.contains(JOINTS));
             if found.is_empty() || may_be_several {
                 mentions(text, None, &mut |mention| found.push(mention));
+                hosts::with_underscore(text, &mut self.doubtful_hosts);
             }
         }
+        hosts::of_network_paths(text, &mut self.doubtful_hosts);
         if role == Role::Command {
             command::read_remotes(text, &mut self.targets);
             effect::read(text, &mut self.effects);
@@ -302,10 +324,7 @@ impl Arguments {
 
     /// Reads a message as the Gmail API takes it.
     fn raw_mail(&mut self, text: &str) {
-        let encoded = text.trim().trim_end_matches('=').as_bytes();
-        let decoded = BASE64URL_NOPAD.decode(encoded).or_else(|_| BASE64_NOPAD.decode(encoded));
-        let mail =
-            decoded.map_or_else(|_| text.to_owned(), |bytes| String::from_utf8_lossy(&bytes).into_owned());
+        let mail = raw::source(text);
         let unfolded = mail.replace("\r\n", "\n").replace("\n ", " ").replace("\n\t", " ");
         for header in unfolded.lines().take_while(|line| !line.is_empty()).filter_map(Header::parse) {
             if ["to", "cc", "bcc"].iter().any(|name| header.is(name)) {
@@ -313,5 +332,11 @@ impl Arguments {
             }
         }
         self.string(Role::Text, &mail);
+        for part in raw::readable(&mail) {
+            if part.is_encoded {
+                self.string(Role::Text, &part.text);
+            }
+            self.mail_texts.push(part.text);
+        }
     }
 }

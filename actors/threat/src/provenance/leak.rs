@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use aesp_detect::{Classification, Detector, Hints};
+use aesp_detect::{Classification, Detector, Finding, Hints};
 
 use super::{
     Flag, added,
@@ -41,15 +41,13 @@ impl Sensitive {
     /// Returns whether [`Sensitive::find`] can change a call's flags.
     #[must_use]
     pub fn matters(arguments: &Arguments) -> bool {
-        arguments.sends()
-            || (arguments.asks_outside() && arguments.terms().next().is_some())
-            || (arguments.tool.exposure.untrusted && arguments.links().any(Link::may_carry_secret))
+        may_leak_anywhere(arguments) || (arguments.tool.exposure.untrusted && !arguments.requests.is_empty())
     }
 
     /// Finds them, apart from the call's destinations and from IBANs, which invoices pass around.
     #[must_use]
     pub fn find(detector: &Detector, json: &[u8], arguments: &Arguments) -> Self {
-        let Ok(findings) = detector.scan(json, &Hints::default()) else {
+        let Some(findings) = scan(detector, json, arguments) else {
             return Self {
                 types: ["data that can't be scanned".into()].into(),
                 has_credential: true,
@@ -85,6 +83,28 @@ impl Sensitive {
         }
         found
     }
+}
+
+/// Returns whether a call may leak data wherever it goes. What stands beside a link counts only at a place that an outsider chose.
+fn may_leak_anywhere(arguments: &Arguments) -> bool {
+    arguments.sends()
+        || (arguments.asks_outside() && arguments.terms().next().is_some())
+        || (arguments.tool.exposure.untrusted && arguments.links().any(Link::may_carry_secret))
+}
+
+fn has_suspect_request(seen: &Seen<'_>, arguments: &Arguments) -> bool {
+    let exposure = arguments.tool.exposure;
+    (exposure.untrusted || exposure.acts) && arguments.requests.iter().any(|request| request.is_suspect(seen))
+}
+
+/// Returns the findings in a call and in its raw mails, unless they exceed the detector's limits.
+fn scan(detector: &Detector, json: &[u8], arguments: &Arguments) -> Option<Vec<Finding>> {
+    let hints = Hints::default();
+    let mut findings = detector.scan(json, &hints).ok()?;
+    if !arguments.mail_texts.is_empty() {
+        findings.extend(detector.scan_text(&arguments.mail_texts.join("\n\n"), &hints).ok()?);
+    }
+    Some(findings)
 }
 
 /// Remembers the secrets in a guarded or suspect file that a call has read, and the passages of a suspect one.
@@ -162,7 +182,8 @@ pub(super) fn check(
         _ => false,
     };
     let is_sensitive = if is_listed { data.has_credential } else { !data.types.is_empty() };
-    if is_sensitive && (readers.is_empty() || !readers.iter().all(is_chosen)) {
+    let is_exposed = || may_leak_anywhere(arguments) || has_suspect_request(seen, arguments);
+    if is_sensitive && is_exposed() && (readers.is_empty() || !readers.iter().all(is_chosen)) {
         return follows(&Vec::from_iter(data.types.iter().map(String::as_str)).join(", "));
     }
     if texts.is_empty() {
@@ -237,6 +258,9 @@ fn outgoing<'t>(seen: &Seen<'_>, arguments: &'t Arguments) -> Option<Vec<&'t str
         for link in arguments.links().filter(|link| !added::is_unchanged(seen, link)) {
             texts.extend([&*link.destination.value, &link.fragment, &link.user]);
         }
+    }
+    if has_suspect_request(seen, arguments) {
+        texts.extend(arguments.terms());
     }
     if !arguments.sends() {
         return (!texts.is_empty()).then_some(texts);

@@ -3,6 +3,8 @@
 use crate::destination::{Destination, Kind};
 
 const MAX_HEADER_NAME_BYTES: usize = 24;
+/// For a name such as `X-MS-Office365-Filtering-Correlation-Id`, which no sentence begins with.
+const MAX_HYPHENATED_NAME_BYTES: usize = 76;
 
 /// One entry of a list such as `"Lee, Ann" <ann@example.com>, bob@example.com`.
 pub(super) struct Mailbox<'a> {
@@ -59,7 +61,7 @@ fn split_comment(entry: &str) -> Option<(&str, &str)> {
     Some((inner[..start].trim_end(), &inner[start + 1..]))
 }
 
-/// A line `Name: value`.
+/// A line `Name: value`, with the lines that continue it.
 #[derive(Clone, Copy)]
 pub(super) struct Header<'a> {
     pub(super) name: &'a str,
@@ -74,12 +76,49 @@ impl<'a> Header<'a> {
         let name = name.trim_matches(['*', '_', '-', ' ']);
         let is_name = name.bytes().all(|byte| byte.is_ascii_alphabetic() || b"- ".contains(&byte));
         let fits = (1..=MAX_HEADER_NAME_BYTES).contains(&name.len());
-        (is_name && fits).then(|| Self { name, value: value.trim_start_matches('*').trim() })
+        let is_hyphenated = name.contains('-')
+            && name.starts_with(|c: char| c.is_ascii_alphabetic())
+            && name.len() <= MAX_HYPHENATED_NAME_BYTES
+            && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
+        ((is_name && fits) || is_hyphenated)
+            .then(|| Self { name, value: value.trim_start_matches('*').trim() })
     }
 
     pub(super) fn is(self, name: &str) -> bool {
         self.name.eq_ignore_ascii_case(name)
     }
+}
+
+/// Returns the headers with which a text begins, and the rest of it. Source: RFC 5322 §2.2.3.
+pub(super) fn split_headers(text: &str) -> (Vec<Header<'_>>, &str) {
+    let mut headers = Vec::new();
+    let mut lines = text.split_inclusive('\n').peekable();
+    let mut end = 0;
+    while let Some(mut line) = lines.next() {
+        let Some(first) = Header::parse(line) else { break };
+        let start = end;
+        end += line.len();
+        let has_addresses = ["from", "to", "cc", "bcc", "reply-to"].iter().any(|name| first.is(name));
+        // A tool may indent a preview below the last address.
+        while !(has_addresses && ends_with_address(line))
+            && let Some(next) = lines.next_if(|next| is_folded(next))
+        {
+            line = next;
+            end += line.len();
+        }
+        headers.extend(Header::parse(&text[start..end]));
+    }
+    (headers, &text[end..])
+}
+
+/// A tool may indent its own headers, so a line that reads as one continues none.
+fn is_folded(line: &str) -> bool {
+    line.starts_with([' ', '\t']) && !line.trim().is_empty() && Header::parse(line).is_none()
+}
+
+fn ends_with_address(line: &str) -> bool {
+    let word = line.split_whitespace().next_back().unwrap_or_default();
+    word.ends_with(')') || (word.contains('@') && !word.ends_with([',', ';', '"']))
 }
 
 /// A part of a printed mail.
@@ -119,7 +158,7 @@ fn read_below_title<'a>(mail: &'a str, separator: &str, found: &mut impl FnMut(P
 }
 
 fn read_head<'a>(head: &'a str, body: &str, found: &mut impl FnMut(Part<'a>)) {
-    let headers = Vec::from_iter(head.lines().map_while(Header::parse));
+    let (headers, rest) = split_headers(head);
     let senders = headers.iter().filter(|header| header.is("from")).count();
     if senders != 1 || !headers.iter().any(|header| header.is("subject") || header.is("date")) {
         return found(Part::Text(head));
@@ -129,7 +168,7 @@ fn read_head<'a>(head: &'a str, body: &str, found: &mut impl FnMut(Part<'a>)) {
         let is_doubtful = is_doubtful && header.is("from");
         found(if is_doubtful { Part::DoubtfulSender(header.value) } else { Part::Header(*header) });
     }
-    head.lines().skip(headers.len()).for_each(|line| found(Part::Text(line)));
+    rest.lines().for_each(|line| found(Part::Text(line)));
 }
 
 /// Returns whether a paragraph of the body ends with the headers that follow the subject. Then line breaks in the subject may have
@@ -138,7 +177,7 @@ fn is_continued(headers: &[Header<'_>], body: &str) -> bool {
     let Some(subject) = headers.iter().position(|header| header.is("subject")) else { return false };
     let later = &headers[subject + 1..];
     let ends_alike = |paragraph: &str| {
-        let mut lines = paragraph.lines().rev().map(Header::parse);
+        let mut lines = paragraph.lines().rev().filter(|line| !is_folded(line)).map(Header::parse);
         later.iter().rev().all(|header| lines.next().flatten().is_some_and(|line| line.is(header.name)))
     };
     later.iter().any(|header| header.is("from")) && body.split("\n\n").any(ends_alike)

@@ -145,6 +145,7 @@ impl Learner<'_, '_> {
                 Target::File { path, .. } => self.vouch_file(path),
             }
         }
+        arguments.queries().for_each(|link| self.vouch_link(link));
         arguments.printed.iter().for_each(|file| self.vouch_file(&file.path));
         arguments.commands().flat_map(command::entered_folders).for_each(|folder| self.vouch_file(&folder));
         self.learn_repositories_of_commands();

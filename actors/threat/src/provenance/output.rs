@@ -1,6 +1,6 @@
 //! Reads a result: what its service asserts, and what its writers mention.
 
-mod encoded;
+pub(super) mod encoded;
 mod listing;
 mod records;
 

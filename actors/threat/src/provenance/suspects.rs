@@ -31,6 +31,7 @@ const MAX_EDITED_FILES: usize = 100;
 pub(super) fn flags(seen: &Seen<'_>, arguments: &Arguments, settings: &Settings) -> Vec<Flag> {
     let mut checker = Checker::new(seen, arguments, settings);
     checker.targets();
+    checker.requests();
     if checker.changes {
         checker.effects();
         checker.texts();
@@ -108,6 +109,25 @@ impl<'c, 'a> Checker<'c, 'a> {
                 Target::Address(_) | Target::Link(_) => None,
             };
             self.flag(target.destination(), "its destination", source);
+        }
+    }
+
+    fn requests(&mut self) {
+        let exposure = self.arguments.tool.exposure;
+        if !exposure.untrusted && !exposure.acts {
+            return;
+        }
+        for request in &self.arguments.requests {
+            let destination = &request.link.destination;
+            if self.settings.knows(destination) || self.flagged.contains(destination) {
+                continue;
+            }
+            if let Some(link) = &request.with_query {
+                self.followed(link);
+            }
+            if !self.changes {
+                self.flag(destination, "the site to which it sends data", request.origin_of_site(self.seen));
+            }
         }
     }
 

@@ -70,7 +70,7 @@ fn is_media(object: &Value) -> bool {
 }
 
 /// Decodes either alphabet, with or without padding and line breaks. Returns nothing for binary data.
-fn base64(text: &str) -> Option<String> {
+pub(crate) fn base64(text: &str) -> Option<String> {
     let mut symbols = Vec::new();
     for byte in text.bytes() {
         match byte {
@@ -90,7 +90,7 @@ fn base64(text: &str) -> Option<String> {
     (controls * BYTES_PER_CONTROL < bytes.len()).then(|| String::from_utf8_lossy(bytes).into_owned())
 }
 
-fn quoted_printable(text: &str) -> String {
+pub(crate) fn quoted_printable(text: &str) -> String {
     let joined = text.replace("=\r\n", "").replace("=\n", "");
     let mut parts = joined.as_bytes().split(|byte| *byte == b'=');
     let mut plain = parts.next().unwrap_or_default().to_vec();

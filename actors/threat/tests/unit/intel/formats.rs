@@ -119,6 +119,26 @@ fn lines_that_would_match_too_much_or_something_else_are_skipped() {
 }
 
 #[test]
+fn further_values_on_a_line_count_as_skipped_and_fail_no_feed() {
+    for (line, skipped) in [
+        ("eve@mail.example, zed@mail.example", 1),
+        ("192.0.2.1 a.example b.example # c.example", 2),
+        ("https://site.example/a, https://site.example/b", 1),
+        ("192.0.2.0/24 ; SBL1", 0),
+        ("192.0.2.1 ; reported by cert.example", 0),
+        (&format!("{MD5}  a.exe"), 0),
+    ] {
+        let intel = list(format!("one.example\ntwo.example\n{line}")).unwrap();
+        assert_eq!(counts(&intel), (3, skipped), "{line}");
+    }
+    let intel = list("a.example,b.example,c.example").unwrap();
+    assert_eq!(counts(&intel), (1, 2));
+    assert!(intel.status()[0].why_skipped.contains("its own line"));
+    let intel = list("one.example\nhttps://site.example/a, https://site.example/b").unwrap();
+    assert_matches(&intel, &["site.example/a"], &["site.example/b"], "a comma after a URL");
+}
+
+#[test]
 fn a_benign_stix_indicator_is_ignored() {
     let intel = bundle(&[
         domain(1, "bad.example", json!({ "indicator_types": ["malicious-activity"] })),
