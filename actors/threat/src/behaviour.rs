@@ -16,6 +16,7 @@ mod rows;
 mod sketch;
 mod state;
 #[cfg(test)]
+#[path = "../tests/unit/behaviour/mod.rs"]
 mod tests;
 mod whereabouts;
 

@@ -8,7 +8,7 @@ pub(super) const BERLIN: &str = "192.0.2.7";
 pub(super) const SAO_PAULO: &str = "198.51.100.7";
 
 pub(super) fn fixture(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("src/behaviour/tests").join(name)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/unit/behaviour").join(name)
 }
 
 #[test]
