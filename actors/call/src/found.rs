@@ -8,7 +8,7 @@ use aesp_catalog::{Compiled, MAX_PAGE_BYTES};
 use aesp_mcp::wrapper::FIND_TOOLS;
 use aesp_policy::{Context, Decision, History, Resource};
 use aesp_proto::{
-    Error, SessionId, actions,
+    Error, ErrorCode, SessionId, actions,
     v1::{
         EventType, Outcome, PrincipalType, RequestableTool, SearchToolsRequest, SearchToolsResponse,
         ToolSummary,
@@ -93,7 +93,7 @@ impl Calls {
         let context = Context { history: Some(&history), ..self.access().context(caller, session) };
         let resource = tool.resource(caller.tenant());
         let decision = self.access().decision_in(view, caller, &actions::TOOL_INVOKE, &resource, context);
-        matches!(decision, Ok(Decision::Denied(denied)) if denied.lacks_only_grant)
+        matches!(decision, Ok(Decision::Denied(denied)) if denied.code == ErrorCode::InsufficientPermissions)
     }
 
     fn offer_of(&self, view: &View, caller: &Caller, tool: ToolSummary) -> RequestableTool {

@@ -227,11 +227,14 @@ fn combine<'a>(
     }
     // The first one gives the reason or the remedy: the same one on every node, in whatever order it heard of them.
     forbids.sort_unstable_by_key(|entry| entry.policy.id());
+    let has_forbid = !forbids.is_empty();
+    if permits.is_empty() || remedies(&forbids).is_none() {
+        forbids.retain(|entry| is_cause(entry, &case.request.resource));
+    }
     if forbids.is_empty() || is_approved(&forbids, case.request) {
         basis.policies = sources(permits.iter().chain(&forbids));
         if permits.is_empty() {
-            let reason = format!("nothing grants {} here", case.request.action);
-            return deny(basis.clone(), ErrorCode::InsufficientPermissions, reason);
+            return Err(ungranted(case.request.action, has_forbid, basis.clone()));
         }
         permits.extend(notes);
         return Ok(permits);
@@ -239,6 +242,19 @@ fn combine<'a>(
     basis.policies = sources(&forbids);
     let liftable = if permits.is_empty() { None } else { remedies(&forbids) };
     Err(forbidden(&forbids, liftable, || demand(&forbids), basis.clone()))
+}
+
+/// Returns whether a forbid that holds is a cause of a denial. One that an approval or a step-up lifts is not: it need not change.
+///
+/// INVARIANT: for data, every forbid is one. Masking can let a value pass without a permit, unless the denial is a policy's.
+pub(crate) fn is_cause(forbid: &Entry, resource: &Resource<'_>) -> bool {
+    forbid.remedy.is_none() || matches!(resource, Resource::Data { .. })
+}
+
+fn ungranted(action: &str, has_liftable_forbid: bool, basis: Basis) -> Refusal {
+    let code = ErrorCode::InsufficientPermissions;
+    let reason = format!("nothing grants {action} here");
+    Box::new(Decision::Denied(Denied { code, reason, basis, has_liftable_forbid }))
 }
 
 /// Checks what the platform forbids its tenants: that holds in an emergency, too.
@@ -309,8 +325,8 @@ fn forbidden(
         Some(reason) => format!("a policy forbids it: {reason}"),
         None => "a policy of the tenant forbids it".to_owned(),
     };
-    let lacks_only_grant = remedies(forbids).is_some();
-    Box::new(Decision::Denied(Denied { code: ErrorCode::PolicyViolation, reason, basis, lacks_only_grant }))
+    let code = ErrorCode::PolicyViolation;
+    Box::new(Decision::Denied(Denied { code, reason, basis, has_liftable_forbid: false }))
 }
 
 /// Returns where the policies come from, in order, each once.
@@ -322,6 +338,5 @@ fn sources<'a>(entries: impl IntoIterator<Item = &'a &'a Entry>) -> Vec<Arc<str>
 }
 
 fn deny<T>(basis: Basis, code: ErrorCode, reason: impl Into<String>) -> Result<T, Refusal> {
-    let lacks_only_grant = code == ErrorCode::InsufficientPermissions;
-    Err(Box::new(Decision::Denied(Denied { code, reason: reason.into(), basis, lacks_only_grant })))
+    Err(Box::new(Decision::Denied(Denied { code, reason: reason.into(), basis, has_liftable_forbid: false })))
 }

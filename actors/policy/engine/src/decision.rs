@@ -229,7 +229,7 @@ impl StepUp {
     #[must_use]
     pub fn into_denied(self) -> Denied {
         let reason = format!("a stronger authentication is required: {}", self.requirement);
-        Denied { code: ErrorCode::MfaRequired, reason, basis: self.basis, lacks_only_grant: false }
+        Denied { code: ErrorCode::MfaRequired, reason, basis: self.basis, has_liftable_forbid: false }
     }
 }
 
@@ -261,7 +261,7 @@ impl Pending {
     #[must_use]
     pub fn into_denied(self) -> Denied {
         let reason = format!("an approval is required: {}", Vec::from_iter(self.requirements).join(", "));
-        Denied { code: ErrorCode::AuthorizationDenied, reason, basis: self.basis, lacks_only_grant: false }
+        Denied { code: ErrorCode::AuthorizationDenied, reason, basis: self.basis, has_liftable_forbid: false }
     }
 }
 
@@ -275,8 +275,8 @@ pub struct Denied {
     pub reason: String,
     /// What was considered.
     pub basis: Basis,
-    /// Whether nothing grants it, and no policy forbids it except until an approval or a step-up.
-    pub lacks_only_grant: bool,
+    /// Whether nothing grants it, and with a grant it would still need an approval or a step-up.
+    pub has_liftable_forbid: bool,
 }
 
 impl Denied {

@@ -6,7 +6,7 @@ use cedar_policy::Effect;
 use crate::{
     Decision, Request, Snapshot,
     arguments::Extracted,
-    authorize::GUARD_RAIL,
+    authorize::{GUARD_RAIL, is_cause},
     engine::{Case, Findings},
     entities::{Parties, Slice},
     index::{Entry, Lot},
@@ -46,6 +46,7 @@ pub fn obstacles(snapshot: &Snapshot, request: &Request<'_>, decision: &Decision
         let mut found = Findings::default();
         found.evaluate(rules.into_iter(), &Case::new(snapshot, request, &roles, Some(&slice)));
         rules = found.forbids;
+        rules.retain(|entry| is_cause(entry, &request.resource));
     }
     rules.sort_unstable_by_key(|entry| entry.policy.id());
     rules.truncate(MAX_RULES);

@@ -69,6 +69,8 @@ pub fn run_tests_against(text: &str, table: &str, contracts: Contracts<'_>) -> R
             continue;
         }
         let said = match &decision {
+            // The roles of a test grant nothing, so such a forbid is not the denial's cause.
+            Decision::Denied(denied) if denied.has_liftable_forbid => Verdict::Forbid,
             _ if !decision.basis().policies.contains(&tested) => Verdict::Nothing,
             Decision::Permit(_) => Verdict::Permit,
             _ => Verdict::Forbid,

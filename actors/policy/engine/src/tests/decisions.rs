@@ -254,7 +254,11 @@ fn annotations_oblige_step_up_and_wait() {
     assert!(matches!(approved(2, "a", Demand([0; 32])), Decision::Pending(_)), "another's approval");
     assert_eq!(code(approved(2, "b", pending.demands[0])), Some(ErrorCode::InsufficientPermissions));
     assert_eq!(code(approved(3, "a", pending.demands[0])), Some(ErrorCode::PolicyViolation));
-    assert_eq!(code(at(2, "b")), Some(ErrorCode::PolicyViolation), "an approval can't replace a grant");
+    assert_eq!(
+        code(at(2, "b")),
+        Some(ErrorCode::InsufficientPermissions),
+        "an approval can't replace a grant"
+    );
     assert_eq!(code(at(3, "a")), Some(ErrorCode::PolicyViolation), "one of the forbids can't be lifted");
 }
 

@@ -3,6 +3,7 @@
 mod abilities;
 mod arguments;
 mod cached;
+mod causes;
 mod decisions;
 mod engines;
 mod following;
