@@ -98,7 +98,12 @@ pub(crate) fn is_console_read(event: &AuditEvent) -> bool {
         Some((_, "list" | "read")) => true,
         _ => matches!(
             event.action.as_str(),
-            "audit.query" | "audit.prove" | "authorization.search" | "contract.usage" | "server.logs"
+            "audit.query"
+                | "audit.prove"
+                | "authorization.check"
+                | "authorization.search"
+                | "contract.usage"
+                | "server.logs"
         ),
     };
     // These also name changes. Only their lists and dry runs have the type of a read.

@@ -310,6 +310,8 @@ mod tests {
         assert!(!filter.admits(&preview));
         let requests = AuditEvent { action: "access.request".into(), ..read.clone() };
         assert!(!filter.admits(&requests));
+        let check = AuditEvent { action: "authorization.check".into(), ..read.clone() };
+        assert!(!filter.admits(&check));
         let mut shown = vec![
             unmarked,
             AuditEvent { event_type: EventType::ConfigurationChange.into(), ..requests },
