@@ -57,7 +57,7 @@ impl Analyser {
             let why = if among.contains(&policy.id.to_string()) {
                 "whenever it applied, roles or other policies said the same"
             } else {
-                "it applied to none of the calls"
+                "it decided none of the calls"
             };
             PolicyFinding {
                 finding: "policy-never-mattered".into(),
