@@ -22,7 +22,7 @@ import { render } from "./vendor/preact.js";
  * @property {import("./me.js").Needs} [needs]
  * @property {string} [parent] The tab that an item's link back leads to.
  * @property {string} [guide] In place of the page's.
- * @property {(id: string) => import("./html.js").View} show
+ * @property {(id: string) => View} show
  */
 /**
  * @typedef {object} Page

@@ -13,8 +13,7 @@ import { security } from "./pages/security.js";
 import { servers } from "./pages/servers.js";
 import { tools } from "./pages/tools.js";
 
-/** @typedef {import("./main.js").Page} Page */
-/** @typedef {{ name: string, page: Page, group: string, icon: import("./ui/icon.js").Icon }} Entry */
+/** @typedef {{ name: string, page: Page, group: string, icon: Icon }} Entry */
 
 /** @type {Entry[]} */
 export const PAGES = [

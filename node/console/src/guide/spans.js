@@ -1,8 +1,6 @@
 // The code, emphasis and links within a guide's block. All else, HTML too, stays text.
 import { html } from "../html.js";
 
-/** @typedef {import("../html.js").View} View */
-
 const FORMS = [
   /(?<ticks>`+)(?<code>.+?)\k<ticks>/,
   /\\(?<escaped>[^\w\s])/,

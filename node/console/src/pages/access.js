@@ -7,7 +7,7 @@ import { showPolicy } from "./policies/editor.js";
 import { templates } from "./policies/gallery.js";
 import { policies } from "./policies.js";
 
-/** @type {import("../main.js").Page} */
+/** @type {Page} */
 export const access = {
   title: "Access",
   about: "Who may do what, by roles and policies.",

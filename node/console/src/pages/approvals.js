@@ -4,7 +4,7 @@ import { history, pending } from "./approvals/lists.js";
 import { showRequest } from "./approvals/request.js";
 import { reviews, showReview } from "./approvals/reviews.js";
 
-/** @type {import("../main.js").Page} */
+/** @type {Page} */
 export const approvals = {
   title: "Approvals",
   about: "Calls, changes and access that wait for a person.",

@@ -10,8 +10,8 @@ import { card, link, note, problem, save } from "../ui/layout.js";
 import { load, paged } from "../ui/load.js";
 import { useEffect, useState } from "../vendor/hooks.js";
 import { showEvent } from "./event.js";
-import { eventTable, histogram, series } from "./events.js";
-import { UNSUCCESSFUL } from "./outcomes.js";
+import { eventTable, histogram, newestEvents, OUTCOMES, series } from "./events.js";
+import { outcomeOf, UNSUCCESSFUL } from "./outcomes.js";
 
 const RANGES = new Map(Object.entries({ "1h": HOUR, "24h": DAY, "7d": 7 * DAY, "30d": 30 * DAY, all: 0 }));
 const TYPES = [
@@ -22,8 +22,6 @@ const LIVE_ROWS = 200;
 
 /** @param {string[]} names */
 const choices = (names) => ({ "": "any", ...Object.fromEntries(names.map((name) => [name, words(name)])) });
-
-/** @typedef {import("../ui/form.js").Field} Field */
 
 /** @type {Field[]} */
 const RARE_FIELDS = [
@@ -45,7 +43,7 @@ function eventFilters(...time) {
   const onRequest = (field) => ({ ...field, when: (value) => value.on("more") || param(field.name) !== "" });
   return filters([
     { name: "text", label: "Search", type: "search", placeholder: "A name or a tool" },
-    { name: "outcome", label: "Outcome", options: choices(["OUTCOME_SUCCESS", "OUTCOME_FAILURE", "OUTCOME_DENIED"]) },
+    { name: "outcome", label: "Outcome", options: { ...choices(OUTCOMES), OUTCOME_DENIED: "denied or held" } },
     ...time,
     { name: "more", label: "More filters", type: "checkbox" },
     ...RARE_FIELDS.map(onRequest),
@@ -55,7 +53,10 @@ function eventFilters(...time) {
 /** Whoever looks for one request wants it, whatever it is. */
 const hidesReads = () => !param("reads") && !param("correlation");
 
-/** Returns the filter of the address, as the API takes it. */
+/** @param {Api.Outcome} outcome As the console shows it. */
+const isWanted = (outcome) => ["", outcome].includes(param("outcome"));
+
+/** Returns the filter of the address, as the API takes it. Its outcomes are the log's, so they admit more than `isWanted`. */
 async function filter() {
   const one = (/** @type {string} */ name) => (param(name) ? [param(name)] : []);
   const named = param("principal") && !param("principal").startsWith("prn_");
@@ -63,7 +64,7 @@ async function filter() {
   return {
     "filter.text": param("text"),
     "filter.text_matches_names": may("principal.read"),
-    "filter.outcomes": /** @type {Api.Outcome[]} */ (one("outcome")),
+    "filter.outcomes": param("outcome") === "OUTCOME_DENIED" ? UNSUCCESSFUL : /** @type {Api.Outcome[]} */ (one("outcome")),
     "filter.event_types": /** @type {Api.EventType[]} */ (one("type")),
     "filter.actions": one("action"),
     "filter.tools": one("tool"),
@@ -86,7 +87,7 @@ const exportLog = () =>
     label: "Export",
     needs: "audit.export",
     about:
-      "JSON Lines has every event of the time range with its proofs, to verify offline. The other formats apply the filters, and come with a signed manifest. All include the console's reads.",
+      "JSON Lines has every event of the time range with its proofs, to verify offline. The other formats apply the filters, and come with a signed manifest. All include the console's reads. The log has held calls as failures, so “denied or held” exports all failures too.",
     fields: [
       {
         name: "format",
@@ -115,19 +116,12 @@ function chart() {
   return load(
     async () => series({ ...range(), ...(await filter()), "filter.hide_console_reads": hidesReads() && !dropsReads }),
     (all) => {
-      const counts = dropsReads ? all.counts.filter((one) => !isRead(one)) : all.counts;
+      const counts = all.counts.filter((one) => isWanted(one.outcome) && !(dropsReads && isRead(one)));
       const bars = counts.length > 0 && histogram({ ...all, counts }, (from, until) => here({ from, until }));
       return bars && html`${bars}${dropsReads && note("The chart leaves out successful reads.")}`;
     },
     { address: here({ start: "" }) },
   );
-}
-
-/** The filter follows the log, and the badges don't. */
-function outcomeNote() {
-  if (!UNSUCCESSFUL.some((outcome) => outcome === param("outcome"))) return undefined;
-  const other = param("outcome") === "OUTCOME_DENIED" && link(here({ outcome: "OUTCOME_FAILURE" }), "Show those");
-  return html`<p class="note">This filter finds held calls, and those refused for a budget or a missing account, under “failure”, as the log has them. ${other}</p>`;
 }
 
 const namesNote = () =>
@@ -143,15 +137,16 @@ function search() {
     async (page) => {
       const asked = range();
       const wanted = { ...(await filter()), "filter.hide_console_reads": hidesReads() };
-      const found = await api("GET /v1/audit/events", { ...page, ...asked, ...wanted, newest_first: true });
+      const found = await newestEvents({ ...page, ...asked, ...wanted }, param("outcome"));
       return { ...found, keep: { start: asked.start_ms } };
     },
-    ({ events }) => eventTable(events, "No events match. Widen the time range, or remove a filter."),
+    ({ events, next_cursor }) =>
+      eventTable(events, next_cursor ? "None on this page." : "No events match. Widen the time range, or remove a filter."),
   );
   const title = narrowed ? html`${moment(from)} to ${moment(until)} ${link(here({ from: "", until: "" }), "Clear")}` : "Events";
   return html`
     ${narrowed ? eventFilters() : eventFilters({ name: "range", label: "Time", value: "24h", options })}
-    ${card(title, html`${outcomeNote()}${namesNote()}${chart()}${events}`, exportLog())}`;
+    ${card(title, html`${namesNote()}${chart()}${events}`, exportLog())}`;
 }
 
 /** Shows events as they are committed. After a lost connection it goes on from its cursor, at any node. */
@@ -168,7 +163,7 @@ function Tail() {
         for await (const part of stream("GET /v1/audit/events:follow", { ...wanted, cursor, start_ms }, stop.signal)) {
           [cursor, start_ms] = [part.cursor, 0];
           setError(undefined);
-          const newest = [...part.events].reverse();
+          const newest = part.events.filter((event) => isWanted(outcomeOf(event))).reverse();
           if (newest.length) setEvents((old) => [...newest, ...old].slice(0, LIVE_ROWS));
         }
       } catch (error) {
@@ -192,7 +187,7 @@ function Tail() {
   );
 }
 
-/** @type {import("../main.js").Page} */
+/** @type {Page} */
 export const audit = {
   title: "Audit",
   about: "Every call, decision and change, in a log that can be proved.",

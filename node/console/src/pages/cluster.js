@@ -198,7 +198,7 @@ function showNodes() {
   return html`${dead}${card("Nodes", living)}`;
 }
 
-/** @type {import("../main.js").Page} */
+/** @type {Page} */
 export const cluster = {
   title: "Cluster",
   about: "The nodes, and what runs on and around them.",

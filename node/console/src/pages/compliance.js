@@ -187,7 +187,7 @@ function controls(framework) {
   return html`${filters([statusFilter(ORDER), days])}${load(() => api("GET /v1/compliance/report", asked()), show)}`;
 }
 
-/** @type {import("../main.js").Page} */
+/** @type {Page} */
 export const compliance = {
   title: "Compliance",
   about: "Which controls operate, with evidence from the audit log.",

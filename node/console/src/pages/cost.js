@@ -34,7 +34,7 @@ const allTenants = () => html`
     paged((page) => host("GET /v1/cost/tenants", { ...page, month: param("month") }), tenantCosts),
   )}`;
 
-/** @type {import("../main.js").Page} */
+/** @type {Page} */
 export const cost = {
   title: "Cost",
   about: "What calls cost, who pays, and where it stops.",

@@ -140,7 +140,7 @@ function show(event) {
     ["Reported", event.external && "from outside the Host"],
     ["Event id", html`${code(event.event_id)} ${copyButton(event.event_id, "the id")}`],
   ]);
-  /** @type {Array<[string, import("../html.js").View]>} */
+  /** @type {Array<[string, View]>} */
   const fields = Object.entries(metadata).map(([name, value]) => [name, name === "source_event" ? eventLink(value, value) : code(value)]);
   const proof = may("audit.prove") ? load(() => prove(event), verdict) : empty("You need the permission audit.prove to verify it.");
   return html`

@@ -12,17 +12,19 @@ import { plainReason } from "../ui/remedies.js";
 import { resourceOf, verbOf } from "./deeds.js";
 import { DENIED, outcomeBadge, outcomeOf } from "./outcomes.js";
 
-const OUTCOMES = ["OUTCOME_SUCCESS", "OUTCOME_FAILURE", "OUTCOME_DENIED"];
+export const OUTCOMES = ["OUTCOME_SUCCESS", "OUTCOME_FAILURE", "OUTCOME_DENIED"];
 /** The most values that one filter takes. */
 const FILTER_ENTRIES = 100;
 /** The most events that one request returns. */
 const PAGE_EVENTS = 1000;
+/** The most requests for one page of a list. */
+const MAX_ROUNDS = 10;
 /** Counts by the hour would draw too few bars for events that are all younger than this. */
 const RECENT = 160 * MINUTE;
 
 /**
  * @param {string} id
- * @param {import("../html.js").View} label
+ * @param {View} label
  * @param {number} [at] The event's time, which finds it faster.
  */
 export const eventLink = (id, label, at) => (may("audit.query") ? link(to(["audit", "event", id], { at }), label) : label);
@@ -30,7 +32,7 @@ export const eventLink = (id, label, at) => (may("audit.query") ? link(to(["audi
 /**
  * Links to the events that a number counts, for those who may read them.
  * @param {import("../route.js").Params} filter
- * @param {import("../html.js").View} label
+ * @param {View} label
  */
 export const eventsLink = (filter, label) => (may("audit.query") ? link(to(["audit"], filter), label) : label);
 
@@ -60,6 +62,23 @@ export const eventTable = (events, advice) =>
     // The filters search the whole log.
     { search: false },
   );
+
+/**
+ * Reads the newest events. With `outcome`, it keeps those that the console shows so, and reads on until it has enough.
+ * @param {Api.Routes["GET /v1/audit/events"][0] & { limit: number }} request
+ * @param {string} outcome
+ */
+export async function newestEvents(request, outcome) {
+  const events = [];
+  let cursor = request.cursor ?? "";
+  for (let round = 0; round < MAX_ROUNDS; round++) {
+    const page = await api("GET /v1/audit/events", { ...request, cursor, newest_first: true });
+    events.push(...page.events.filter((event) => !outcome || outcomeOf(event) === outcome));
+    cursor = page.next_cursor;
+    if (!cursor || events.length >= request.limit) break;
+  }
+  return { events, next_cursor: cursor };
+}
 
 /**
  * Counts events. One request counts only so many, and the rest follows its cursor.

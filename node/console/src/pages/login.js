@@ -14,7 +14,7 @@ const TO_CONFIRM = "Log in by single sign-on or the directory to decide on your 
 /** The token of a login link that has been opened and not yet used. */
 export const linked = new Store("");
 
-/** @returns {Record<string, { label: string, fields: import("../ui/form.js").Field[] }>} */
+/** @returns {Record<string, { label: string, fields: Field[] }>} */
 function ways() {
   const tenant = { name: "tenant", label: "Tenant", required: true, autocomplete: "organization", value: param("tenant") };
   const secret = /** @type {const} */ ({ type: "password", required: true, autocomplete: "current-password" });
@@ -45,7 +45,7 @@ function ways() {
 export function LoginPage({ why }) {
   const [by, setBy] = useState(localStorage.getItem("login") ?? "provider");
   const fields = ways()[by]?.fields ?? [];
-  const run = async (/** @type {import("../ui/form.js").Values} */ value) => {
+  const run = async (/** @type {Values} */ value) => {
     localStorage.setItem("login", by);
     await logIn({ by, ...Object.fromEntries(fields.map(({ name }) => [name, value(name)])) });
   };

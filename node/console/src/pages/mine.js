@@ -8,7 +8,7 @@ import { client, noRole, tools } from "./mine/tools.js";
 /** In another tenant, these views would show the caller's own tenant under that one's name. */
 const mayReadOwn = () => isOwnTenant() && may("self.read");
 
-/** @type {import("../main.js").Page} */
+/** @type {Page} */
 export const mine = {
   title: "My tools",
   about: "What you and your agents may use, and what they have done.",

@@ -18,22 +18,20 @@ export const DENIED = "Denied or held";
 /** The log's outcomes of what the console counts as denied. @type {Api.Outcome[]} */
 export const UNSUCCESSFUL = ["OUTCOME_DENIED", "OUTCOME_FAILURE"];
 
-/** @param {Api.AuditEvent} event */
-const codeOf = ({ reason }) => reason.split(":")[0] ?? "";
-
 /** @param {string} code Of a call's error. */
 export const isStopped = (code) => STOPPED.includes(code);
 
 /** @param {Api.AuditEvent} event */
-export const isHeld = (event) => codeOf(event) === HELD;
+export const isHeld = ({ reason }) => reason.split(":")[0] === HELD;
 
 /**
+ * Goes by the same sign as the counts: only a call that passed the Host's checks has a version in its resource.
  * @param {Api.AuditEvent} event
  * @returns {Api.Outcome}
  */
 export function outcomeOf(event) {
   const isFailedCall = event.action === "tool.invoke" && event.outcome === "OUTCOME_FAILURE";
-  return isFailedCall && isStopped(codeOf(event)) ? "OUTCOME_DENIED" : event.outcome;
+  return isFailedCall && /^tool:[^@]+$/.test(event.resource) ? "OUTCOME_DENIED" : event.outcome;
 }
 
 /** @param {Api.AuditEvent} event */

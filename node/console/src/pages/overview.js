@@ -64,7 +64,7 @@ function traffic(data) {
     <div class="tiles">
       ${tile({ label: "Calls", icon: "chart", value: number(total), about: `In the last ${period}`, href: search({}) })}
       ${tile({ label: "Denials", icon: "danger", value: number(denied), about: `${Math.round((100 * denied) / (total || 1))} % of calls were denied or held`, href: search({ outcome: "OUTCOME_DENIED" }) })}
-      ${latency(search({ type: "TOOL_INVOCATION" }))}
+      ${latency(search({ type: "TOOL_INVOCATION", range: "24h" }))}
     </div>
     ${card("Calls over time", chart, html`<button type="button" class="quiet" onClick=${reload}>${icon("refresh")}Refresh</button>`)}`;
 }
@@ -172,8 +172,8 @@ const busiest = () =>
       table(
         tools,
         [
-          ["Tool", ([tool]) => tool],
-          ["Share", ([, calls]) => meter(calls, tools[0]?.[1] ?? 0), "wide"],
+          ["Tool", ([tool]) => tool, "wide"],
+          ["Share", ([, calls]) => meter(calls, tools[0]?.[1] ?? 0)],
           ["Calls", ([tool, calls]) => eventsLink({ action: "tool.invoke", tool }, number(calls)), "number"],
         ],
         "No tool was called in the last 24 hours.",
@@ -235,7 +235,7 @@ function show() {
     ${may("audit.query") && card("Latest denials", denials())}`;
 }
 
-/** @type {import("../main.js").Page} */
+/** @type {Page} */
 export const overview = {
   title: "Overview",
   about: "What your agents do, and what needs you.",

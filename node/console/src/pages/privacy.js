@@ -148,7 +148,7 @@ const requests = () =>
       ),
   );
 
-/** @type {import("../main.js").Page} */
+/** @type {Page} */
 export const privacy = {
   title: "Privacy",
   about: "What is masked, which tools carry personal data, and what its subjects ask for.",

@@ -29,7 +29,7 @@ export function parameters(schema) {
 /**
  * Fields are numbered, because a field named "submit" or "elements" would hide a member of its form.
  * @param {Parameters} all
- * @returns {import("../ui/form.js").Field[]}
+ * @returns {Field[]}
  */
 export const fieldsOf = (all) =>
   all.map(({ name, type, required, description, choices }, index) => ({
@@ -46,7 +46,7 @@ export const fieldsOf = (all) =>
 
 /**
  * @param {Parameters} all
- * @param {import("../ui/form.js").Values} value
+ * @param {Values} value
  */
 export function argumentsOf(all, value) {
   const given = all.map((one, index) => ({ ...one, text: value(`argument${index}`) })).filter((one) => one.text !== "");

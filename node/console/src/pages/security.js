@@ -77,7 +77,7 @@ const flagged = () =>
     ),
   );
 
-/** @type {import("../main.js").Page} */
+/** @type {Page} */
 export const security = {
   title: "Security",
   about: "Notice a hijacked agent, see how it happened, and stop it.",

@@ -1,7 +1,7 @@
 import { showServers } from "./servers/list.js";
 import { showServer } from "./servers/server.js";
 
-/** @type {import("../main.js").Page} */
+/** @type {Page} */
 export const servers = {
   title: "Servers",
   about: "The MCP servers and REST APIs whose tools your agents call.",

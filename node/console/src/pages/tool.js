@@ -27,7 +27,6 @@ import { EFFECTS, isInService, isUnserved, NOT_RUNNING, serverOf, state, unserve
 import { isFingerprint } from "./tools/tags.js";
 
 /** @typedef {Api.EnterpriseToolContract} Contract */
-/** @typedef {import("./restrictions.js").Restrictions} Restrictions */
 
 /**
  * Returns all that an administrator answers for in a contract, as text to compare.
@@ -197,7 +196,7 @@ function callers({ tool, listed, restrictions }) {
 /** @param {Contract} tool */
 function tryIt({ name, contract_version: version, parameters: schema }) {
   const all = parameters(schema);
-  const run = async (/** @type {import("../ui/form.js").Values} */ value) => {
+  const run = async (/** @type {Values} */ value) => {
     const args = argumentsOf(all, value);
     // In one session and without a name, a call that had to be approved finds its approval when it is repeated.
     const { session_id } = await host("POST /v1/sessions", { standing: true });

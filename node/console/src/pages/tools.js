@@ -2,7 +2,7 @@ import { showTool } from "./tool.js";
 import { catalogue, drafts } from "./tools/lists.js";
 import { showToolset, toolsets } from "./toolsets/views.js";
 
-/** @type {import("../main.js").Page} */
+/** @type {Page} */
 export const tools = {
   title: "Tools",
   about: "What agents can call, the drafts that wait for review, and selections for teams.",

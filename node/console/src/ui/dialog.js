@@ -7,7 +7,6 @@ import { done, Form, opened } from "./form.js";
 import { problem, text } from "./layout.js";
 import { reload } from "./load.js";
 
-/** @typedef {import("../html.js").View} View */
 /** @typedef {import("./form.js").Action} Action */
 
 export function Dialog() {
@@ -33,7 +32,7 @@ function usePrepared(asked) {
   return state;
 }
 
-/** @param {import("./values.js").Field} field */
+/** @param {Field} field */
 const takesText = ({ type, options }) => (type ? type !== "checkbox" : !options);
 
 /** @param {{ asked: Action }} props */
@@ -61,7 +60,7 @@ function Open({ asked }) {
   };
   // A file field reports its own cancelled chooser with the same event.
   const onCancel = (/** @type {Event} */ event) => event.target === dialog.current && cancel(event);
-  const run = async (/** @type {import("./form.js").Values} */ value) => {
+  const run = async (/** @type {Values} */ value) => {
     const outcome = await action.run(value);
     reload();
     if (action.shows && outcome) return setResult(/** @type {View} */ (outcome));

@@ -8,10 +8,9 @@ import { useOptions } from "./options.js";
 import { Picker } from "./picker.js";
 import { asRows, held, valuesOf } from "./values.js";
 
-/** @typedef {import("./values.js").Field} Field */
 /** @typedef {import("./values.js").Data} Data */
 /** @typedef {import("./values.js").Datum} Datum */
-/** @typedef {{ field: Field, datum: Datum, values: import("./values.js").Values, set: (datum: Datum) => void }} Bound */
+/** @typedef {{ field: Field, datum: Datum, values: Values, set: (datum: Datum) => void }} Bound */
 /** @typedef {Bound & { common: { id: string } }} Control */
 /** @typedef {{ currentTarget: HTMLInputElement }} Edit */
 

@@ -11,16 +11,13 @@ import { note, problem } from "./layout.js";
 import { reload } from "./load.js";
 import { held, submitted } from "./values.js";
 
-/** @typedef {import("../html.js").View} View */
 /** @typedef {import("./values.js").Data} Data */
-/** @typedef {import("./values.js").Field} Field */
-/** @typedef {import("./values.js").Values} Values */
 /**
  * @typedef {object} Button
  * @property {string} label
  * @property {import("../me.js").Needs} [needs]
  * @property {"primary" | "danger" | "quiet"} [tone]
- * @property {import("./icon.js").Icon} [icon]
+ * @property {Icon} [icon]
  * @property {(value: Values) => Promise<unknown>} run
  * @property {boolean} [shows] What `run` returns is a view to show; a dialog stays open for it. A `linkButton` in it leads on.
  * @property {boolean} [saves] After it, the guarded fields count as saved. By default, unless it `shows`.

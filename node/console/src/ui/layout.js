@@ -8,8 +8,6 @@ import { icon } from "./icon.js";
 import { plainly, remedy } from "./remedies.js";
 import { IsPartial, Table } from "./table.js";
 
-/** @typedef {import("../html.js").View} View */
-
 /**
  * @param {View} title
  * @param {View} body
@@ -28,7 +26,7 @@ export const columns = (...cards) => html`<div class="columns">${cards}</div>`;
  * What stands in place of a list that has nothing.
  * @param {View} advice What to do first.
  * @param {View} [actions] The button that does it.
- * @param {import("./icon.js").Icon} [picture]
+ * @param {Icon} [picture]
  */
 export const empty = (advice, actions, picture) =>
   html`<div class="empty">${picture && icon(picture)}<div>${advice}</div><div class="actions">${actions}</div></div>`;
@@ -46,7 +44,7 @@ function NoRows({ advice }) {
  * A table that sorts and searches. On a phone, each row becomes a block whose cells have their headings beside them.
  * @template T
  * @param {T[]} rows
- * @param {import("./table.js").Column<T>[]} cells
+ * @param {Column<T>[]} cells
  * @param {View} advice What to do if the whole list has no rows.
  * @param {import("./table.js").Options} [options]
  */
@@ -116,7 +114,7 @@ const TONES = Object.entries({
 
 /** @typedef {"good" | "warn" | "bad" | "info" | "plain"} Tone */
 
-/** @type {Record<string, import("./icon.js").Icon>} */
+/** @type {Record<string, Icon>} */
 const TONE_ICONS = { good: "check", warn: "warning", bad: "danger" };
 
 /**

@@ -6,8 +6,6 @@ import { useEffect, useState } from "../vendor/hooks.js";
 import { problem } from "./layout.js";
 import { IsPartial } from "./table.js";
 
-/** @typedef {import("../html.js").View} View */
-
 const RETRY_MS = 3000;
 const changes = new Store(0);
 

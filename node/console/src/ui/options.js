@@ -6,8 +6,8 @@ const TYPING_MS = 200;
 
 /**
  * Returns the options, which are missing while they load, or why they can't be loaded.
- * @param {import("./values.js").Field} field
- * @param {import("./values.js").Values} values
+ * @param {Field} field
+ * @param {Values} values
  * @param {string} typed
  * @returns {{ all?: import("./values.js").Option[], error?: unknown }}
  */

@@ -4,8 +4,6 @@ import { useEffect, useRef } from "../vendor/hooks.js";
 import { icon } from "./icon.js";
 import { empty, text } from "./layout.js";
 
-/** @typedef {import("../html.js").View} View */
-
 /**
  * A message that stands out.
  * @param {"info" | "good" | "warning" | "danger"} tone
@@ -24,7 +22,7 @@ export const callout = (tone, title, body, actions) => html`
  * @typedef {object} Exhibit
  * @property {string} title
  * @property {string} [href] Makes the title a link.
- * @property {import("./icon.js").Icon} [icon] Without one, the title's first letter.
+ * @property {Icon} [icon] Without one, the title's first letter.
  * @property {View} [badge]
  * @property {View} [about] Cut after three lines.
  * @property {View} [body]
@@ -93,7 +91,7 @@ export const log = (lines, advice) => (lines.length ? html`<${Log} lines=${lines
 
 /**
  * A figure with its meaning. With `href`, it leads to what it counts.
- * @param {{ label: string, icon: import("./icon.js").Icon, value: string, about: string, href?: string, isAlarming?: boolean }} figure
+ * @param {{ label: string, icon: Icon, value: string, about: string, href?: string, isAlarming?: boolean }} figure
  */
 export const tile = ({ label, icon: picture, value, about, href, isAlarming }) => html`
   <${href ? "a" : "div"} class="tile" href=${href}>

@@ -18,7 +18,7 @@ const labelOf = (/** @type {Option} */ option) => option.label || option.value;
 /**
  * Returns the options that have every typed word, an exact match first. In a search for what exists, such as tools, a part of a name
  * means that name. Elsewhere the text may be a new value that only resembles an option, so it comes first.
- * @param {import("./values.js").Field} field
+ * @param {Field} field
  * @param {Option[]} all
  * @param {string} typed
  */

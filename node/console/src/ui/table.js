@@ -5,7 +5,6 @@ import { useContext, useState } from "../vendor/hooks.js";
 import { createContext } from "../vendor/preact.js";
 import { icon } from "./icon.js";
 
-/** @typedef {import("../html.js").View} View */
 /**
  * A column sorts by what its cells show (a time by its moment), unless it has a `key`.
  * @template T

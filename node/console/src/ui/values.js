@@ -1,7 +1,6 @@
 // What a form's fields are, and how their values are read.
 import { decode } from "../json.js";
 
-/** @typedef {import("../html.js").View} View */
 /** @typedef {{ value: string, label?: string, about?: string }} Option */
 /** @typedef {Record<string, string> | Option[]} Options Labels by value, or a list. */
 /** @typedef {{ [name: string]: Datum | undefined }} Data */

@@ -118,9 +118,9 @@ async function mendsARefusal(user, tenant, key) {
   await user.press(/^\d+ \w+ 20\d\d/, "office_mail");
   await user.act("Grant", {}, { result: "helper may now call office_mail" });
   assert.deepEqual((await roleNamed(tenant, "call-office_mail")).grants, [{ actions: ["tool.invoke"], resources: ["tool:office_mail"] }]);
-  await user.sees("Allowed since");
+  await user.sees("Granted since");
   await user.open("access/refusals");
-  await user.waitFor(user.within("office_mail").getByText("allowed since"));
+  await user.waitFor(user.within("office_mail").getByText("granted since"));
   assert.equal(await user.within("office_mail").getByRole("button", { name: "Grant" }).count(), 0);
 }
 
@@ -273,6 +273,17 @@ async function asksForRoles(t, user, tenant) {
   await approver.sees(/^as long as the account/);
 }
 
+async function grantsAToolThatNeedsApproval(user, tenant) {
+  const text = '@approval("calls") forbid (principal, action == AESP::Action::"tool.invoke", resource == AESP::Tool::"office_read");';
+  await tenant.ask("POST /v1/rpc/EnterprisePolicyService/UpdatePolicy", { name: "ask-first", text });
+  await tenant.ask("POST /v1/rpc/EnterprisePolicyService/ActivatePolicy", { policy_id: "ask-first" });
+  await refusedCall(tenant, (await tenant.account("novice", ["agent"])).key, "office_read", "INSUFFICIENT_PERMISSIONS");
+  await user.openAfresh("access/refusals");
+  await user.act("Grant", {}, { row: "novice", result: /^novice has the role [\w-]+$/ });
+  await user.waitFor(user.within("novice").getByText("granted since"));
+  await tenant.ask("POST /v1/rpc/EnterprisePolicyService/DisablePolicy", { policy_id: "ask-first" });
+}
+
 async function grantsNoRetiredTool(user, tenant) {
   await tenant.ask("POST /v1/contracts/office_mail/versions/1.0.0:retire", { reason: "unused" });
   await user.openAfresh("access/refusals");
@@ -299,6 +310,7 @@ export default async function (t, world) {
   await findsTheFailedCondition(user, tenant);
   await managesAPolicy(user, tenant, key);
   await everyTemplateHolds(tenant);
+  await grantsAToolThatNeedsApproval(user, tenant);
   await asksForRoles(t, user, tenant);
   await grantsNoRetiredTool(user, tenant);
 }

@@ -117,8 +117,18 @@ async function overviewReadsLittle(user, tenant) {
   await user.waitFor(calls.getByText(String(shown + 1), { exact: true }));
   const written = (await events()).length - before;
   assert(written > 0 && written <= MOST_READS_A_MINUTE, `a minute on the overview wrote ${written} events`);
+  const denials = Number(
+    await user.page
+      .getByRole("link", { name: /^Denials/ })
+      .locator("strong")
+      .innerText(),
+  );
   await user.press(/^Denials/);
   await user.waitFor(user.within("tool:office_echo").getByText("denied").first());
+  await user.waitFor(user.within("tool:office_mail").getByText("held", { exact: true }).first());
+  assert.equal(await user.page.locator("tbody tr").count(), denials);
+  await user.openAfresh("audit?action=tool.invoke&outcome=OUTCOME_FAILURE");
+  await user.sees("No events match");
 }
 
 async function auditHidesOnlyTheConsolesReads(user, tenant) {

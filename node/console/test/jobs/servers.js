@@ -148,6 +148,13 @@ async function mendsAFailingProgram(owner) {
   await owner.waitFor(owner.page.locator(".log").getByText("OFFICE_TOKEN is not set").first());
   await owner.act("Settings", { "Secrets to add": [{ Variable: "OFFICE_TOKEN", "Secret value": "letmein" }] }, { confirm: "Save" });
   await owner.sees("Tools wait for your review");
+  await owner.press("Settings");
+  await owner.fill({ Command: `${await owner.scope.getByLabel("Command", { exact: true }).inputValue()}\n--verbose` });
+  await owner.warned(() => owner.press("Save"), { discard: false });
+  await owner.sees("Nothing was saved. To keep OFFICE_TOKEN, SIGNING_SALT");
+  await owner.fill({ "Secrets to add": ["OFFICE_TOKEN", "SIGNING_SALT"].map((Variable) => ({ Variable, "Secret value": "letmein" })) });
+  await owner.press("Save");
+  await owner.waitFor(owner.page.getByRole("dialog"), "detached");
   await owner.act("Remove");
   await owner.waitFor(owner.page.getByRole("link", { name: "wiki" }));
   assert.equal(await owner.within("office").count(), 0);

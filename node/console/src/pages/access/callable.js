@@ -56,7 +56,7 @@ function reasons({ forbidden_by = [], depends_on = [], refusal }, principal, sou
 /**
  * The search asks only roles and policies, so it says "allowed" only if the user can see that nothing else forbids the call.
  * @param {Api.AccessEntity} found
- * @param {{ principal?: Api.Principal, inTheWay: Obstacle[], restrictions: import("../restrictions.js").Restrictions, sources: Sources }} known
+ * @param {{ principal?: Api.Principal, inTheWay: Obstacle[], restrictions: Restrictions, sources: Sources }} known
  */
 export function termsOf(found, { principal, inTheWay, restrictions, sources }) {
   const limits = limitsOf(found);

@@ -11,9 +11,6 @@ import { allPrincipals, allRoles, groupOptions, groupRoles, principalOptions, ro
 import { newKey } from "./keys.js";
 import { accountObstacles } from "./standing.js";
 
-/** @typedef {import("../../ui/values.js").Field} Field */
-/** @typedef {import("../../ui/values.js").Values} Values */
-
 const AGENT = "agent";
 const KEY = "YOUR_API_KEY";
 
@@ -57,7 +54,7 @@ function end(value) {
 /**
  * @param {string} name
  * @param {string[]} remarks
- * @param {import("../../html.js").View} configuration
+ * @param {View} configuration
  */
 const given = (name, remarks, configuration) => html`
   <div class="stack">

@@ -61,14 +61,20 @@ async function decideAgain(event, principal_id) {
   return api("POST /v1/authorize", { principal_id, action: event.action, resource, context }).catch(() => undefined);
 }
 
+/** A request that only lacks an approval or a stronger login needs no other role. @param {Api.AuthorizeActionResponse} [decision] */
+const isGranted = (decision) =>
+  decision?.authorized || /^(an approval|a stronger authentication) is required/.test(decision?.decision_reason ?? "");
+
+/** @param {Refusal} event */
+const partiesOf = (event) => [event.principal_id, event.on_behalf_of].filter(Boolean);
+
 /**
  * Returns the roles that would grant it and that count only under a condition, a sentence for each; nothing if the user can't read them.
  * @param {Refusal} event
  * @param {import("./conditions.js").Roles} roles
  */
 export async function conditionsAgainst(event, roles) {
-  const ids = [event.principal_id, event.on_behalf_of].filter(Boolean);
-  const parties = await Promise.all(ids.map(readPrincipal));
+  const parties = await Promise.all(partiesOf(event).map(readPrincipal));
   if (!may("role.list") || parties.includes(undefined)) return undefined;
   const known = [...roles.byName.values()];
   const everyRole = [...roles.byName.keys()];
@@ -79,26 +85,22 @@ export async function conditionsAgainst(event, roles) {
 }
 
 /**
- * Returns who still lacks the permission. An agent that acts for a user needs it as much as the user does.
+ * Returns who still lacks the permission; everybody if the Host can't be asked. An agent needs it as much as the user for whom it acts.
+ * @param {Refusal} event
+ */
+export async function stillRefused(event) {
+  const ids = partiesOf(event);
+  const decisions = await Promise.all(ids.map((id) => decideAgain(event, id)));
+  return ids.filter((_, index) => !isGranted(decisions[index]));
+}
+
+/**
  * @param {Refusal} event
  * @returns {Promise<Option[]>}
  */
 async function lacking(event) {
-  const ids = [event.principal_id, event.on_behalf_of].filter(Boolean);
-  const { names } = await api("POST /v1/rpc/EnterpriseAuthenticationService/GetNames", { ids });
-  const decisions = await Promise.all(ids.map((id) => decideAgain(event, id)));
-  return ids.filter((_, index) => !decisions[index]?.authorized).map((id) => ({ value: id, label: names[id] ?? id }));
-}
-
-/**
- * Returns whether the Host now allows what it refused for want of a role. False if it can't be asked.
- * @param {Refusal} event
- */
-export async function isMended(event) {
-  if (!lacksRole(event)) return false;
-  const ids = [event.principal_id, event.on_behalf_of].filter(Boolean);
-  const decisions = await Promise.all(ids.map((id) => decideAgain(event, id)));
-  return decisions.every((decision) => decision?.authorized);
+  const { names } = await api("POST /v1/rpc/EnterpriseAuthenticationService/GetNames", { ids: partiesOf(event) });
+  return (await stillRefused(event)).map((id) => ({ value: id, label: names[id] ?? id }));
 }
 
 /**
@@ -145,7 +147,7 @@ async function narrowRole(event, wanted) {
 async function assign(event, { value: id, label: name }, role) {
   const remarks = await assignToPrincipal(id, [role]);
   const decision = await decideAgain(event, id);
-  const isShared = decision?.authorized && Boolean(event.on_behalf_of);
+  const isShared = isGranted(decision) && Boolean(event.on_behalf_of);
   const [other] = isShared ? await lacking(event) : [];
   if (other) {
     const rest = "An agent and the user for whom it acts both need the permission. Press Grant again.";
@@ -153,7 +155,9 @@ async function assign(event, { value: id, label: name }, role) {
   }
   if (decision?.authorized) return callout("good", `${name} may now ${deed(event)}`, list([`It has the role ${role}.`, ...remarks]));
   if (!decision) return callout("info", `${name} has the role ${role}`, list(remarks));
-  return callout("warning", `${name} has the role ${role}, and is still refused`, list([decision.decision_reason, ...remarks]));
+  const details = list([sentence(decision.decision_reason), ...remarks]);
+  if (isGranted(decision)) return callout("good", `${name} has the role ${role}`, details);
+  return callout("warning", `${name} has the role ${role}, and is still refused`, details);
 }
 
 /**
@@ -164,10 +168,10 @@ async function prepare(event) {
   if (await isGone(toolOf(event))) return { title: "Nothing to grant", about: GONE, confirm: "OK" };
   const [recipients, wanted] = await Promise.all([lacking(event), wantedBy(event)]);
   const [first] = recipients;
-  if (!first) return { title: "Already allowed", about: "The Host allows this by now, so there is nothing to grant.", confirm: "OK" };
+  if (!first) return { title: "Nothing to grant", about: "It is granted by now.", confirm: "OK" };
   const options = await candidates(event, wanted);
   if (!options[0]) throw new Error("no role grants this, and you may not create one; ask an administrator who may");
-  const run = async (/** @type {import("../../ui/values.js").Values} */ value) => {
+  const run = async (/** @type {Values} */ value) => {
     const role = value("role") === NEW_ROLE ? await narrowRole(event, wanted) : value("role");
     return assign(event, recipients.find((one) => one.value === value("to")) ?? first, role);
   };

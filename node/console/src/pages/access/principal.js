@@ -77,7 +77,7 @@ function keyless({ status, api_keys, persons, certificate_identities }) {
 
 /**
  * @param {Api.Principal} principal
- * @param {import("../restrictions.js").Restrictions} restrictions
+ * @param {Restrictions} restrictions
  */
 function callable(principal, restrictions) {
   const id = principal.principal_id;

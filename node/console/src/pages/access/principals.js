@@ -27,7 +27,7 @@ function rolesOf({ assignments, persons }) {
 
 /**
  * @param {Api.ListPrincipalsResponse} found
- * @param {import("../restrictions.js").Restrictions} restrictions
+ * @param {Restrictions} restrictions
  */
 const rows = ({ principals }, restrictions) =>
   table(
@@ -42,7 +42,7 @@ const rows = ({ principals }, restrictions) =>
     "Nobody yet. Choose Give access to create an account for your first agent.",
   );
 
-/** @param {import("../restrictions.js").Restrictions} restrictions */
+/** @param {Restrictions} restrictions */
 const listed = (restrictions) =>
   paged(
     (page) => api("GET /v1/principals", page),

@@ -15,7 +15,7 @@ import { isHeld, outcomeBadge, outcomeOf, UNSUCCESSFUL } from "../outcomes.js";
 import { giveRealValues } from "../policies/gallery.js";
 import { allPolicies, GONE, isGone } from "./choices.js";
 import { readRoles } from "./conditions.js";
-import { conditionsAgainst, deed, grant, isMended, lacksRole, toolOf } from "./grant.js";
+import { conditionsAgainst, deed, grant, lacksRole, stillRefused, toolOf } from "./grant.js";
 import { GUARD_RAIL, openPolicy, policyName, policyOf } from "./sources.js";
 
 /** @type {Api.EventType[]} */
@@ -47,8 +47,8 @@ function forbidding({ policy_violations }, policies) {
  */
 async function examine(event, roles) {
   if (await isGone(toolOf(event))) return { mended: false, gone: true };
-  const [mended, conditions] = await Promise.all([isMended(event), conditionsAgainst(event, roles)]);
-  return { mended, conditions };
+  const [refused, conditions] = await Promise.all([stillRefused(event), conditionsAgainst(event, roles)]);
+  return { mended: !refused.length, conditions };
 }
 
 /** Where a condition failed, the way leads to it: a new role would bypass it. @param {Api.AuditEvent} event */
@@ -115,7 +115,7 @@ export function refusalAdvice(event) {
     finding: lacksRole(event) ? await examine(event, await readRoles()) : UNCHECKED,
   });
   const show = (/** @type {Awaited<ReturnType<typeof read>>} */ { policies, finding }) => {
-    if (finding.mended) return callout("good", "Allowed since", "Roles and policies now allow this request from the same address.");
+    if (finding.mended) return callout("good", "Granted since", "This request is now granted from the same address.");
     if (finding.gone) return callout("info", "Nothing to grant", GONE);
     const buttons = ways(event, policies, finding);
     return (
@@ -170,7 +170,7 @@ const rows = ({ groups, policies }) =>
       ["Outcome", ({ event }) => outcomeBadge(event)],
       ["Why", ({ event, finding }) => why(event, finding), "wide"],
       ["Times", ({ times }) => times, "number"],
-      ["Actions", ({ event, finding }) => (finding.mended ? badge("allowed since", "good") : ways(event, policies, finding)), "buttons"],
+      ["Actions", ({ event, finding }) => (finding.mended ? badge("granted since", "good") : ways(event, policies, finding)), "buttons"],
     ],
     "No request of a known caller was refused. Failed logins are under Audit.",
   );

@@ -8,8 +8,6 @@ import { paged } from "../../ui/load.js";
 import { callout } from "../../ui/panels.js";
 import { actionOptions, allRoles, resourceOptions, roleOptions, toolsInService } from "./choices.js";
 
-/** @typedef {import("../../ui/values.js").Field} Field */
-
 /**
  * The pickers start with the role's own values, and take any text. So a pattern, a version or a tool that they don't offer stays as it is.
  * @param {Api.Role} [role]
@@ -62,7 +60,7 @@ async function fieldsOf(role) {
   ];
 }
 
-/** @param {import("../../ui/values.js").Values} value */
+/** @param {Values} value */
 const entered = (value) => ({
   description: value("description"),
   inherits: value.list("inherits"),

@@ -22,7 +22,7 @@ export function accountObstacles(principal) {
 
 /**
  * @param {Api.Principal} principal
- * @param {import("../restrictions.js").Restrictions} restrictions
+ * @param {Restrictions} restrictions
  */
 export function standing(principal, restrictions) {
   const own = accountObstacles(principal);

@@ -19,7 +19,7 @@ import { decisionButton } from "./request.js";
  */
 export function requestTool(name) {
   const principal_id = param("account");
-  const run = async (/** @type {import("../../ui/form.js").Values} */ value) => {
+  const run = async (/** @type {Values} */ value) => {
     await api("POST /v1/access-requests", { kind: "tool", name, principal_id, ...terms(value) });
     go(to(["approvals", "access"]));
   };

@@ -5,7 +5,7 @@ import { copyable } from "../../ui/copy.js";
 import { action } from "../../ui/form.js";
 import { callout } from "../../ui/panels.js";
 
-/** @param {import("../../ui/values.js").Values} value */
+/** @param {Values} value */
 async function create(value) {
   const { api_key } = await api("POST /v1/service-accounts", { name: value("name"), roles: ["tenant-admin"] });
   const next = "It is never shown again. Log out, or open a private window, and log in with it under API key. Then open Approvals.";

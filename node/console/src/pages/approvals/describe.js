@@ -119,9 +119,9 @@ export function waitsFor(approval) {
   const earlier = approval.votes.filter((vote) => vote.stage < approval.stage);
   const began = Math.max(approval.requested_at_ms, ...earlier.map((vote) => vote.at_ms));
   const late = began + stage.escalate_after_seconds * 1000;
+  const others = stage.escalate_to.filter((one) => !stage.approvers.includes(one));
   const escalation =
-    stage.escalate_to.length > 0 &&
-    html`; ${late <= Date.now() ? "since" : "from"} ${time(late)} also ${inline(stage.escalate_to.map(approver))}`;
+    others.length > 0 && html`; ${late <= Date.now() ? "since" : "from"} ${time(late)} also ${inline(others.map(approver))}`;
   return html`${approvers}${missing > 1 && ` (${missing} more approvals)`}${escalation}`;
 }
 

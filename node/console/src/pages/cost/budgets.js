@@ -12,8 +12,6 @@ import { who } from "../../ui/names.js";
 import { count, decimal, exactly, micros } from "./amounts.js";
 import { accounts, PAYERS, REVOKED } from "./choices.js";
 
-/** @typedef {import("../../ui/values.js").Field} Field */
-/** @typedef {import("../../ui/values.js").Values} Values */
 /** @typedef {Partial<Api.BudgetDefinition>} Budget */
 
 /** @type {Record<string, string>} */

@@ -6,8 +6,6 @@ import { may } from "../../me.js";
 import { searchTools } from "../../ui/tool-search.js";
 import { allPrincipals } from "../access/choices.js";
 
-/** @typedef {import("../../ui/values.js").Field} Field */
-
 export const REVOKED = " (revoked)";
 
 /** @param {string} dimension */

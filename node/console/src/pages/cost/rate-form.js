@@ -3,8 +3,6 @@
 import { count, decimal, micros } from "./amounts.js";
 import { billableTools } from "./choices.js";
 
-/** @typedef {import("../../ui/values.js").Field} Field */
-/** @typedef {import("../../ui/values.js").Values} Values */
 /** @typedef {Omit<Api.Rate, "tool">} Terms */
 
 const UNITS = [

@@ -2,6 +2,7 @@
 import { api } from "../../api.js";
 import { DAY, money, number, words } from "../../format.js";
 import { html } from "../../html.js";
+import { may } from "../../me.js";
 import { here, param } from "../../route.js";
 import { bars, meter } from "../../ui/chart.js";
 import { filters } from "../../ui/form.js";
@@ -70,8 +71,9 @@ function spend({ rows, currency, total_micros, start_ms, end_ms, isWidened, hist
     const events = { tool: row.tool, principal: row.principal_id || row.user_id, session: row.session_id };
     // The link would drop a filter by anything else, and show more than the row counts.
     const keepsFilter = !param("named") || (param("only") || "tools") === `${param("by") || "tool"}s`;
-    if (!keepsFilter || !Object.values(events).some(Boolean)) return row.charges;
-    return eventsLink({ ...events, from: start_ms, until: end_ms }, number(row.charges));
+    if (!may("audit.query") || !keepsFilter || !Object.values(events).some(Boolean)) return row.charges;
+    // The log has no filter for charges, so the link is not the number's.
+    return [number(row.charges), " · ", eventsLink({ ...events, from: start_ms, until: end_ms }, "all events")];
   };
   const list = table(
     rows.slice(0, MAX_ROWS),

@@ -10,8 +10,6 @@ import { callout } from "../../ui/panels.js";
 import { exactly, micros } from "./amounts.js";
 import { months, PAYERS } from "./choices.js";
 
-/** @typedef {import("../../ui/values.js").Values} Values */
-
 const KINDS = { credit: "Credit", lower: "Adjustment that lowers the costs", raise: "Adjustment that raises the costs" };
 
 /** @param {Api.Invoice} [invoice] */

@@ -12,13 +12,13 @@ import { offerButton } from "./offer.js";
 
 /** @typedef {import("../../ui/layout.js").Tone} Tone */
 
-/** @type {import("../../ui/form.js").Field[]} */
+/** @type {Field[]} */
 export const TERMS = [
   { name: "why", label: "Why you need it", required: true },
   { name: "for", label: "For", value: "604800", options: { 86400: "a day", 604800: "a week", 7776000: "90 days", "": "no set time" } },
 ];
 
-/** @param {import("../../ui/form.js").Values} value */
+/** @param {Values} value */
 export const terms = (value) => ({ justification: value("why"), duration_seconds: Number(value("for")) });
 
 /** @type {Record<string, Tone>} */

@@ -8,7 +8,6 @@ import { badge, card, list, note, table, text } from "../../ui/layout.js";
 import { load } from "../../ui/load.js";
 import { ownConnections, ownCredentials, ownTools } from "./lists.js";
 
-/** @typedef {import("../../html.js").View} View */
 /**
  * @typedef {object} Account
  * @property {string} name
@@ -128,7 +127,7 @@ export async function accountsFor(tools) {
 /** @param {Account} account */
 export const accountBadge = ({ state }) => badge(state, state === "connected" ? "good" : "warn");
 
-/** @type {import("../../ui/table.js").Column<Account>[]} */
+/** @type {Column<Account>[]} */
 const COLUMNS = [
   ["Account", (one) => html`${text(one.name)}${note(one.servers.length ? one.about : "None of your tools needs it.")}`, "wide"],
   ["State", accountBadge],

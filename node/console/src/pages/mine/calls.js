@@ -27,7 +27,8 @@ function result(call) {
 /** @param {Api.OwnCall} call */
 function why(call) {
   const details = call.code === "TOOL_FAILED" ? "" : plainReason(call.reason);
-  return html`${causeOf(call.code, call.reason) ?? sentence(words(call.code))}${note(details)}`;
+  const cause = causeOf(call.code, call.reason) ?? sentence(words(call.code));
+  return html`${cause}${!cause.startsWith(details) && note(details)}`;
 }
 
 /** @param {Api.OwnCall} call */

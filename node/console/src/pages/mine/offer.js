@@ -16,7 +16,7 @@ async function deciders() {
   return pages.flatMap((page) => page.roles).map(({ name }) => ({ value: `role:${name}`, label: name }));
 }
 
-/** @param {import("../../ui/form.js").Values} value */
+/** @param {Values} value */
 async function setOwners(value) {
   for (const chosen of value.list("access")) {
     const [kind, ...name] = chosen.split(":");

@@ -14,7 +14,6 @@ import { callout } from "../../ui/panels.js";
 import { maySimulate, nameTaken, simulate, simulateNew, validate } from "./checks.js";
 import { activate, disable, remove, rollBack } from "./rollout.js";
 
-/** @typedef {import("../../ui/values.js").Values} Values */
 /** @typedef {{ policy: Api.Policy, shown: Api.PolicyVersion }} Opened */
 
 const EXAMPLE = `forbid (principal, action == AESP::Action::"tool.invoke", resource)
@@ -60,7 +59,7 @@ const sourceOf = (value) => ({ text: value("text"), tests: value("tests") });
 
 /**
  * @param {Opened | undefined} opened
- * @returns {import("../../ui/values.js").Field[]}
+ * @returns {Field[]}
  */
 function fieldsOf(opened) {
   const text = opened?.shown.text ?? EXAMPLE;

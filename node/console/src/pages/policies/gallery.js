@@ -11,8 +11,6 @@ import { policyLink, saveNew } from "./editor.js";
 import { REAL_VALUES, TEMPLATES, written } from "./templates.js";
 
 /** @typedef {import("./templates.js").Template} Template */
-/** @typedef {import("../../ui/values.js").Field} Field */
-/** @typedef {import("../../ui/values.js").Values} Values */
 
 /** @type {Record<string, Partial<Field>>} */
 const INPUTS = {

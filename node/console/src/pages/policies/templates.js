@@ -6,7 +6,7 @@
  * @property {string} name The policy's name, unless the user chooses another.
  * @property {string} title
  * @property {string} about
- * @property {import("../../ui/icon.js").Icon} icon
+ * @property {Icon} icon
  * @property {{ kind: "tools" | "names" | "roles" | "number" | "text", label: string, value?: string, hint?: string }} [input]
  * @property {(given: string[]) => { rules: string[], tests: Test[] }} write
  */

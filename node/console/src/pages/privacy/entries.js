@@ -10,8 +10,6 @@ import { edited, saveRules, strings, usual } from "./settings.js";
 
 /** @typedef {import("./settings.js").Entry} Entry */
 /** @typedef {import("./settings.js").Settings} Settings */
-/** @typedef {import("../../ui/values.js").Field} Field */
-/** @typedef {import("../../ui/values.js").Values} Values */
 /**
  * @typedef {object} List
  * @property {"rules" | "allow" | "types"} key
@@ -22,11 +20,11 @@ import { edited, saveRules, strings, usual } from "./settings.js";
  * @property {Entry} fresh What a new entry starts as.
  * @property {boolean} [isOrdered]
  * @property {(entry: Entry, settings: Settings) => Field[]} fields Each is named as the member that it edits.
- * @property {import("../../ui/table.js").Column<Entry>[]} columns
+ * @property {Column<Entry>[]} columns
  */
 
 const DIRECTIONS = { results: "Results", arguments: "Arguments", "": "Results and arguments" };
-/** @type {Partial<import("../../ui/values.js").Field> & { label: string }} */
+/** @type {Partial<Field> & { label: string }} */
 const TOOLS = {
   label: "Tools",
   search: searchTools,
@@ -170,7 +168,7 @@ function warnOfOverlaps(rules, saved, { types }) {
 
 /**
  * @param {Settings} settings
- * @returns {import("../../ui/table.js").Column<Entry>}
+ * @returns {Column<Entry>}
  */
 function overlapColumn({ rules, types }) {
   const found = overlaps(rules.rules ?? [], types);
@@ -245,7 +243,7 @@ function remove(list, settings, index) {
  */
 function listCard(list, settings) {
   const entries = settings.rules[list.key] ?? [];
-  /** @type {import("../../ui/table.js").Column<Entry>} */
+  /** @type {Column<Entry>} */
   const buttons = ["Actions", (_, index) => [edit(list, settings, index), remove(list, settings, index)], "buttons"];
   const overlap = list.isOrdered && entries.length > 1 ? [overlapColumn(settings)] : [];
   const rows = table(entries, [...list.columns, ...overlap, buttons], list.empty, { sort: !list.isOrdered && entries.length > 1 });

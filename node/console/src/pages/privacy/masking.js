@@ -16,8 +16,6 @@ import { edited, loadSettings, masksAnything, saveMode, saveRules, strings, usua
 
 /** @typedef {import("./settings.js").Settings} Settings */
 /** @typedef {import("./settings.js").Rules} Rules */
-/** @typedef {import("../../ui/values.js").Field} Field */
-/** @typedef {import("../../ui/values.js").Values} Values */
 
 /** @type {Record<string, string>} */
 const PRESETS = { gdpr: "Personal data (GDPR)", hipaa: "Personal and health data (HIPAA)", pci: "Payment cards (PCI DSS)" };

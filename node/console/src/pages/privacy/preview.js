@@ -7,7 +7,6 @@ import { who } from "../../ui/names.js";
 import { callout } from "../../ui/panels.js";
 import { searchTools } from "../../ui/tool-search.js";
 
-/** @typedef {import("../../ui/values.js").Values} Values */
 /** @typedef {import("./settings.js").Rules} Rules */
 
 export const EXAMPLE = "last_name,email,card_number,plan\nByron,ada@example.org,4111 1111 1111 1111,gold";
@@ -26,7 +25,7 @@ export const ACTIONS = {
 /** @type {Record<string, string>} */
 export const KINDS = { pii: "personal data", pci: "payment cards", phi: "health data", secret: "credentials", binary: "images and files" };
 
-/** @type {import("../../ui/values.js").Field[]} */
+/** @type {Field[]} */
 export const SAMPLE_FIELDS = [
   {
     name: "sample",

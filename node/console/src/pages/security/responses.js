@@ -9,8 +9,6 @@ import { who } from "../../ui/names.js";
 import { searchTools } from "../../ui/tool-search.js";
 import { allPrincipals } from "../access/choices.js";
 
-/** @typedef {import("../../ui/form.js").Field} Field */
-
 /**
  * The responses by the kind of their target.
  * @type {Record<string, Record<string, string>>}

@@ -8,7 +8,6 @@ import { named, who } from "../../ui/names.js";
 import { eventLink } from "../events.js";
 import { actor } from "./responses.js";
 
-/** @typedef {import("../../html.js").View} View */
 /** @typedef {{ at_ms: number, isAlarming: boolean, says: View, links: View[] }} Step */
 
 /** The findings about one call. The others are about behaviour over time. */

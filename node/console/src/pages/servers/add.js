@@ -14,8 +14,6 @@ import { kindOf, targetOf } from "./state.js";
 /** @typedef {Api.Routes["POST /v1/servers:parse"][0]} Pasted */
 /** @typedef {Api.ParseServersResponse} Parsed */
 /** @typedef {import("../../ui/form.js").Action} Action */
-/** @typedef {import("../../ui/form.js").Field} Field */
-/** @typedef {import("../../ui/form.js").Values} Values */
 
 /** @param {Api.ParsedServer} server */
 const found = ({ definition, secrets }) =>

@@ -62,7 +62,7 @@ function arrival(name) {
 
 /**
  * @param {Api.Server} server
- * @param {import("../../ui/form.js").Values} value
+ * @param {Values} value
  */
 async function admit(server, value) {
   const runtime_id = value("name");
@@ -86,7 +86,7 @@ async function admit(server, value) {
 
 /**
  * @param {Api.Server} server
- * @returns {Promise<import("../../ui/form.js").Field[]>}
+ * @returns {Promise<Field[]>}
  */
 const fieldsOf = async (server) => [
   { name: "name", label: "Bridge's name", value: await proposedName(server), required: true },

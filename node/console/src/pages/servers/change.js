@@ -11,11 +11,14 @@ import { grantOf, settingsFields, settingsOf, unfilled } from "./settings.js";
 
 /** @typedef {Api.Server} Server */
 /** @typedef {import("./state.js").Definition} Definition */
-/** @typedef {import("../../ui/form.js").Values} Values */
+/** @typedef {import("./settings.js").Settings} Settings */
+
+/** The names of a program's secrets that the Host takes for credentials, and not for options. */
+const CREDENTIAL = /(token|secret|password|apikey|(^|_)(key|pat|pass|auth|credentials?))$/i;
 
 /**
  * @param {Definition} definition
- * @returns {import("../../ui/form.js").Field}
+ * @returns {Field}
  */
 function targetField({ remote, program }) {
   if (remote) return { name: "target", label: "URL", value: remote.url, required: true };
@@ -43,6 +46,31 @@ function withTarget(definition, target) {
   return { ...definition, remote: { ...remote, url: target, openapi: remote.openapi && { ...remote.openapi, follows_document: false } } };
 }
 
+/** Where a server's secrets go, in a form to compare. @param {Settings["definition"]} definition */
+function destination({ remote, program } = {}) {
+  const variables = Object.entries(program?.env ?? {}).sort();
+  return JSON.stringify([remote?.url, remote?.ca_pem, program?.command, program?.folder, variables]);
+}
+
+/**
+ * Returns the stored secrets that the Host would drop with a change, because it could send them elsewhere.
+ * @param {Server} server
+ * @param {Settings} settings
+ */
+function secretsAtRisk({ definition: old, secret_names }, { definition = {}, secrets }) {
+  const command = definition.program?.command?.join(" ");
+  const given = Object.keys(secrets);
+  const added = given.filter((name) => !secret_names.includes(name));
+  const steersProgram = command && added.some((name) => !CREDENTIAL.test(name) || command.includes(`\${${name}}`));
+  const isMoved = steersProgram || destination(old) !== destination(definition);
+  const isRelabelled = Object.entries(old?.labels ?? {}).some(([label, value]) => definition.labels?.[label] !== value);
+  const hasOtherIssuer = old?.remote?.oauth?.issuer !== definition.remote?.oauth?.issuer;
+  const isDropped = (/** @type {string} */ name) => isMoved || (name.startsWith("oauth:") ? hasOtherIssuer : isRelabelled);
+  // The letter case of a header doesn't count.
+  const key = (/** @type {string} */ name) => (command ? name : name.toLowerCase());
+  return secret_names.filter((name) => isDropped(name) && !given.map(key).includes(key(name)));
+}
+
 /**
  * Returns what a change has lost, or left without effect.
  * @param {Server} before
@@ -68,13 +96,16 @@ function editing(server, label, definition, tone) {
   const { name, revision, secret_names, definition: before } = server;
   const run = async (/** @type {Values} */ value) => {
     const settings = settingsOf(withTarget(definition, value("target")), value);
+    const atRisk = secretsAtRisk(server, settings).join(", ");
+    if (atRisk && !confirm(`This change drops the secrets ${atRisk}. Save without them?`))
+      throw new Error(`Nothing was saved. To keep ${atRisk}, enter the values again.`);
     const named = await withOwnNames(name, settings.definition);
     const stored = await api("PUT /v1/servers/{name}", { name, expected_revision: revision, ...settings, definition: named });
     const warnings = await warningsAbout(server, stored);
     return warnings.length > 0 && callout("warning", "Saved, with warnings", list(warnings));
   };
   const drops =
-    " Another URL, command, variable, working directory, authority or label drops the stored secrets, so give them again with it.";
+    " Another URL, command, argument, variable, working directory, authority or label drops the stored secrets, so give them again with it.";
   const isPersonal = grantOf(before ?? {}) === "OAUTH_GRANT_AUTHORIZATION_CODE";
   const ends = " Another URL, authority, login, client id or issuer, or narrower scopes, disconnects everybody's account at this server.";
   return action({

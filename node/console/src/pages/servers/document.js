@@ -3,7 +3,7 @@ import { items } from "../../format.js";
 
 /**
  * @param {Api.ServerOpenapi} [stored]
- * @returns {import("../../ui/form.js").Field[]}
+ * @returns {Field[]}
  */
 export const choiceFields = (stored) => [
   {
@@ -17,7 +17,7 @@ export const choiceFields = (stored) => [
   { name: "paths", label: "Only these paths", value: stored?.paths.join(" "), hint: "Such as /orders* or !/admin*." },
 ];
 
-/** @param {import("../../ui/form.js").Values} value */
+/** @param {Values} value */
 export const choiceOf = (value) => ({
   operations: items(value("operations")),
   tags: value("tags")

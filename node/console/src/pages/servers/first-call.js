@@ -18,7 +18,6 @@ import { toolsOf } from "./state.js";
 
 /** @typedef {Api.EnterpriseToolContract} Contract */
 /** @typedef {import("../../ui/form.js").Action} Action */
-/** @typedef {import("../../ui/form.js").Values} Values */
 
 /** The tenants in which a call was made here. The audit log's index has it a moment later. */
 export const called = new Set();
@@ -74,7 +73,7 @@ function chooseAnother(server, tools) {
     if (tool) opened.set(calling(server, tools, tool));
     return true;
   };
-  /** @type {import("../../ui/form.js").Field} */
+  /** @type {Field} */
   const field = { name: "tool", label: "Tool", type: "picker", single: true, open: true, required: true, options };
   return tools.length > 1 && action({ label: "Choose another tool", fields: [field], confirm: "Continue", shows: true, run });
 }

@@ -108,7 +108,7 @@ function Servers({ rows }) {
 /** @param {Api.Tenant[]} all */
 function tenants(all) {
   if (!all.length) return checklistOf([]);
-  /** @type {import("../../ui/table.js").Column<Api.Tenant>[]} */
+  /** @type {Column<Api.Tenant>[]} */
   const columns = [
     ["Tenant", (tenant) => link(to(["servers"], { tenant: tenant.name }), tenant.name)],
     ["Display name", (tenant) => tenant.display_name, "wide"],

@@ -6,7 +6,7 @@ import { missingTools } from "./outage.js";
 import { review } from "./review.js";
 import { awaitsReview, isOutOfReach, isServing, lacksBridge, needsOtherCommand, plainCause, wantsLogin } from "./state.js";
 
-/** @typedef {{ tone: "info" | "warning" | "danger", title: string, about: string, button?: import("../../html.js").View }} Need */
+/** @typedef {{ tone: "info" | "warning" | "danger", title: string, about: string, button?: View }} Need */
 
 /**
  * @param {Api.Server} server

@@ -104,7 +104,7 @@ export async function unservedNames() {
 /**
  * Says why a server that serves gets no calls.
  * @param {Api.Server} server
- * @param {import("../restrictions.js").Restrictions} restrictions
+ * @param {Restrictions} restrictions
  * @returns {import("./next.js").Need | undefined}
  */
 export function cutOff(server, restrictions) {

@@ -221,7 +221,7 @@ export const draftAgain = ({ name }) =>
 export function replaceDocument(server) {
   const remote = server.definition?.remote;
   if (!remote?.openapi) return undefined;
-  const run = async (/** @type {import("../../ui/form.js").Values} */ value) => {
+  const run = async (/** @type {Values} */ value) => {
     const openapi = { ...remote.openapi, ...choiceOf(value) };
     const definition = { ...server.definition, remote: { ...remote, openapi } };
     opened.set(reviewing(server, { definition, openapi_document: value("document") && (await packed(value("document"))) }));

@@ -19,7 +19,6 @@ import { bridgeName, isManaged, kindOf, pace, plainCause, stateBadge, targetOf, 
 import { callsByUser, toolsTable, toolUsage, usersTable } from "./usage.js";
 
 /** @typedef {Api.Server} Server */
-/** @typedef {import("../restrictions.js").Restrictions} Restrictions */
 
 /** @param {Record<string, string>} [map] */
 const pairs = (map = {}) => inline(Object.entries(map).map(([name, value]) => code(`${name}=${value}`)));

@@ -2,8 +2,6 @@
 import { items } from "../../format.js";
 
 /** @typedef {import("./state.js").Definition} Definition */
-/** @typedef {import("../../ui/form.js").Field} Field */
-/** @typedef {import("../../ui/form.js").Values} Values */
 /** @typedef {{ definition: Api.Routes["POST /v1/servers"][0]["definition"], secrets: Record<string, string> }} Settings */
 
 export const ISOLATIONS = {

@@ -31,7 +31,7 @@ export const isManaged = (server) => Boolean(server.definition?.remote || server
 
 /**
  * @param {Definition} [definition]
- * @returns {{ label: string, icon: import("../../ui/icon.js").Icon }}
+ * @returns {{ label: string, icon: Icon }}
  */
 export function kindOf(definition) {
   if (definition?.remote?.openapi) return { label: "REST API", icon: "grid" };

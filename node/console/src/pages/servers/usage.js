@@ -57,10 +57,10 @@ const byName = (contracts) => [...new Map(contracts.map((tool) => [tool.name, to
  * @param {Contract[]} tools
  * @param {Map<string, Api.ToolUsage> | undefined} usage
  * @param {boolean} isDown Whether their server is.
- * @param {import("../restrictions.js").Restrictions} restrictions
+ * @param {Restrictions} restrictions
  */
 export function toolsTable(tools, usage, isDown, restrictions) {
-  /** @type {(heading: string, field: "succeeded" | "failed" | "denied" | "callers") => import("../../ui/table.js").Column<Contract>} */
+  /** @type {(heading: string, field: "succeeded" | "failed" | "denied" | "callers") => Column<Contract>} */
   const figure = (heading, field) => [heading, (tool) => usage?.get(tool.name)?.[field] ?? 0, "number"];
   const figures = [figure("Succeeded", "succeeded"), figure("Failed", "failed"), figure(DENIED, "denied"), figure("Callers", "callers")];
   const isUnserved = (/** @type {Contract} */ tool) => isDown || usage?.get(tool.name)?.available === false;

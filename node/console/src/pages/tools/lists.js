@@ -12,7 +12,7 @@ import { activateSelected, edit, rejectSelected } from "./review.js";
 import { EFFECTS, serverOf, state, withoutDefault } from "./state.js";
 
 /** @typedef {Api.EnterpriseToolContract} Contract */
-/** @typedef {import("../../ui/table.js").Column<Contract>} Column */
+/** @typedef {Column<Contract>} ToolColumn */
 
 /** Most catalogues fit one page, so that sorting covers all of them. */
 const PAGE = 500;
@@ -21,7 +21,7 @@ const STATUSES = { ACTIVE: "Active", DEPRECATED: "Deprecated", RETIRED: "Retired
 /** The filters search all pages. */
 const TABLE = { search: false };
 
-/** @type {import("../../ui/form.js").Field[]} */
+/** @type {Field[]} */
 const SEARCH = [
   { name: "text", label: "Name or description", type: "search" },
   { name: "tag", label: "Tag" },
@@ -40,7 +40,7 @@ function serverFilter(tool) {
   return server && link(here({ tag: `server:${server}` }), server);
 }
 
-/** @type {Column[]} */
+/** @type {ToolColumn[]} */
 const COLUMNS = [
   ["Tool", title, "wide", (tool) => tool.name],
   ["Server", serverFilter],
@@ -64,7 +64,7 @@ async function read(status, page) {
 
 /**
  * @param {Api.ContractStatus} status
- * @param {(page: Page) => import("../../html.js").View} show
+ * @param {(page: Page) => View} show
  */
 const contracts = (status, show) => paged((page) => read(status, page), show, { limit: PAGE });
 
@@ -75,7 +75,7 @@ function nothing(advice) {
   return empty(advice, may("server.create") && linkButton(to(["servers"]), "Go to Servers", "primary"), "tool");
 }
 
-/** @param {import("../restrictions.js").Restrictions} restrictions */
+/** @param {Restrictions} restrictions */
 function listed(restrictions) {
   const status = /** @type {Api.ContractStatus} */ (param("status") || "ACTIVE");
   const show = (/** @type {Page} */ page) => {

@@ -10,7 +10,6 @@ import { CLASSIFICATIONS, EFFECTS } from "./state.js";
 import { isPin, KNOWN_TAGS } from "./tags.js";
 
 /** @typedef {Api.EnterpriseToolContract} Contract */
-/** @typedef {import("../../ui/values.js").Values} Values */
 
 const RISKS = { LOW: "Low", MEDIUM: "Medium", HIGH: "High" };
 
@@ -26,7 +25,7 @@ async function checkUnchanged({ name, contract_version: version, digest }) {
 
 /**
  * @param {Contract} draft
- * @returns {import("../../ui/values.js").Field[]}
+ * @returns {Field[]}
  */
 const fieldsOf = (draft) => [
   {
@@ -148,7 +147,7 @@ export const rejectSelected = (chosen) =>
     about: html`<p>${inline(chosen.map((draft) => draft.name))}</p><p>${FINAL}</p>`,
     shows: true,
     run: async (value) => {
-      /** @type {import("../../html.js").View[]} */
+      /** @type {View[]} */
       const refusals = [];
       for (const draft of chosen) await retireDraft(draft, value("reason")).catch((error) => refusals.push(problem(error)));
       return html`<p>${chosen.length - refusals.length} of ${chosen.length} rejected.</p>${refusals}`;

@@ -51,7 +51,7 @@ function isOnlyForOthers({ offered_to, owner_tenant_id }) {
 /**
  * It is green only if the user can see that it runs, and that no policy or response to a threat stops every call.
  * @param {Contract} tool
- * @param {import("../restrictions.js").Restrictions} restrictions
+ * @param {Restrictions} restrictions
  * @param {string[]} [unserved] From a list that has the tool.
  * @param {boolean} [lacksDefault]
  */

@@ -10,8 +10,6 @@ import { servers, tags, toolsOrPattern } from "./choices.js";
 import { Preview } from "./offer.js";
 
 /** @typedef {Partial<Api.ToolsetDefinition>} Definition */
-/** @typedef {import("../../ui/values.js").Field} Field */
-/** @typedef {import("../../ui/values.js").Values} Values */
 
 /** @type {Record<string, string>} */
 export const MODES = { TOOLSET_MODE_LIST: "List every tool", TOOLSET_MODE_SEARCH: "Search for tools" };

@@ -32,7 +32,7 @@ export const warnings = (all) => all.length > 0 && callout("warning", "Check thi
 
 /**
  * @param {Api.ToolsetOffer} offer
- * @param {import("../restrictions.js").Restrictions} restrictions
+ * @param {Restrictions} restrictions
  * @param {Set<string>} unserved The names of the tools that nothing runs.
  */
 export const offered = ({ contracts, next_cursor }, restrictions, unserved) =>
