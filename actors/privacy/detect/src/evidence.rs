@@ -14,6 +14,7 @@ mod names;
 mod ordinary;
 mod places;
 mod prose;
+mod remainder;
 mod scope;
 mod text_records;
 mod unlisted;

@@ -201,6 +201,9 @@ impl<'d> Evidence<'d> {
         {
             self.scratch.push(whole);
         }
+        if !overlapping.is_empty() || !self.scratch.is_empty() {
+            self.text_remainder(scope, key, &value)?;
+        }
         self.marks += usize::from(!overlapping.is_empty());
         self.weigh(scope, key, &value, !overlapping.is_empty());
         if is_prose && key.weak.is_some() && self.patterns.has_personal_neighbour(string, &span) {
@@ -214,7 +217,7 @@ impl<'d> Evidence<'d> {
     }
 
     /// Returns what the forms give in a value that stands alone, less the lookalikes that its key disproves.
-    fn forms(&self, key: Key<'d>, value: &str) -> Result<Vec<Hit<'d>>, Error> {
+    pub(super) fn forms(&self, key: Key<'d>, value: &str) -> Result<Vec<Hit<'d>>, Error> {
         let mut hits = Vec::new();
         Scan::new(self.detector, value, &mut hits).run(
             Key { role: key.role, ..Key::default() },

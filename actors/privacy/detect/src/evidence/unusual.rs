@@ -2,18 +2,21 @@
 
 use aesp_records::Form;
 
-use crate::{json::Leaf, masks::is_masked, plausible, rule::Rule, source_code, words::without_zero_fraction};
+use crate::{masks::is_masked, plausible, rule::Rule, source_code, words::without_zero_fraction};
 
-const MAX_BYTES: usize = 512;
+pub(super) const MAX_BYTES: usize = 512;
 
-pub(super) fn is_literal(rule: &Rule, key: &str, leaf: &Leaf<'_>) -> bool {
-    let value = without_zero_fraction(leaf.text.trim_ascii());
-    if value.len() > MAX_BYTES || leaf.form() == Form::Prose || is_masked(value) {
+pub(super) fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool {
+    let value = without_zero_fraction(text.trim_ascii());
+    if value.len() > MAX_BYTES || form == Form::Prose || is_masked(value) {
         return false;
     }
     // A repository's `full_name` is its owner's and its own.
     let is_double_name = key != "full_name" && is_slashed_name(value);
     if rule.row.name == "PERSON" && (matches!(value, "Na" | "Nan" | "Nil") || is_double_name) {
+        return true;
+    }
+    if rule.row.name == "DATE_OF_BIRTH" && is_day_and_month(value) {
         return true;
     }
     let has_space = value.contains(' ');
@@ -30,6 +33,15 @@ pub(super) fn is_literal(rule: &Rule, key: &str, leaf: &Leaf<'_>) -> bool {
         return value.contains(char::is_alphabetic) && !is_path;
     }
     value.contains(|sign: char| sign.is_numeric() && sign != '0')
+}
+
+/// Returns whether a value is a date without a year, which else reads as a version: `12.5.`, `3. 7.`, `5.12`.
+fn is_day_and_month(value: &str) -> bool {
+    let Some((first, second)) = value.strip_suffix('.').unwrap_or(value).split_once('.') else {
+        return false;
+    };
+    let numbers = [first, second].map(|number| number.trim_ascii().parse::<u8>());
+    matches!(numbers, [Ok(1..=31), Ok(1..=12)] | [Ok(1..=12), Ok(1..=31)])
 }
 
 /// Tells `Smith/Jones` and `SMITH/ANN` from `acme/web` and `N/A`.

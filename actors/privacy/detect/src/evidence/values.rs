@@ -30,7 +30,7 @@ use crate::{
 };
 
 /// The confidence of a value that only its column gives away.
-const ODD: f32 = 0.5;
+pub(super) const ODD: f32 = 0.5;
 const MAX_ODD_BYTES: usize = 128;
 /// No shorter number is a mistyped identifier.
 const MIN_DIGITS: usize = 9;
@@ -70,6 +70,7 @@ impl<'d> Evidence<'d> {
                 self.read_folded_lines(text)?;
             }
             self.credit_key(scope, key);
+            self.json_remainder(scope, key, leaf);
             self.weigh(scope, key, leaf, false);
             self.signs.note_value(&self.detector.keys, scope.uses, leaf.name().is_empty(), text);
             if classes.may_have_records() {
@@ -83,7 +84,7 @@ impl<'d> Evidence<'d> {
     }
 
     /// Returns the text of the key that a value has.
-    fn key_text<'a>(labels: &'a Labels<'_>, scope: &Scope<'_>, leaf: &Leaf<'a>) -> &'a str {
+    pub(super) fn key_text<'a>(labels: &'a Labels<'_>, scope: &Scope<'_>, leaf: &Leaf<'a>) -> &'a str {
         scope.label.map_or(leaf.name(), |number| &labels.label(number).text)
     }
 
@@ -153,7 +154,7 @@ impl<'d> Evidence<'d> {
             match (key.weak, key.rules.first()) {
                 (Some(rule), _) => self.weak(scope, rule, leaf),
                 (None, Some(rule)) if rule.data_type.is_secret() => self.spaced_secret(scope, rule, leaf),
-                (None, Some(rule)) if key.is_certain && is_literal(rule, name(), leaf) => {
+                (None, Some(rule)) if key.is_certain && is_literal(rule, name(), leaf.text, leaf.form()) => {
                     self.doubt_whole(scope, rule, Kind::Unusual, leaf)
                 }
                 (None, Some(rule)) => self.odd(scope, rule, Kind::Odd, leaf),

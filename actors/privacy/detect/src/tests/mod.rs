@@ -3,13 +3,11 @@
 mod blobs;
 mod documents;
 mod formats;
-mod free_text;
 #[expect(dead_code, reason = "the integration tests use the rest")]
 #[path = "../../tests/detect/marked.rs"]
 mod marked;
 mod ordinary;
 mod streams;
-mod structures;
 mod tables;
 
 use proptest::prelude::*;

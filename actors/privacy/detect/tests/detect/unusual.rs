@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::marked::{check_marked, check_texts, mask};
 
-fn assert_hidden(cases: impl IntoIterator<Item = (String, &'static str)>) {
+pub(crate) fn assert_hidden(cases: impl IntoIterator<Item = (String, &'static str)>) {
     let mut open = Vec::new();
     for (document, value) in cases {
         let masked = mask(&document);
@@ -15,7 +15,7 @@ fn assert_hidden(cases: impl IntoIterator<Item = (String, &'static str)>) {
     assert!(open.is_empty(), "{}", open.join("\n"));
 }
 
-fn in_formats(key: &str, value: &str) -> Vec<String> {
+pub(crate) fn in_formats(key: &str, value: &str) -> Vec<String> {
     let texts = [
         format!("id,{key},plan\n1,{value},free\n"),
         format!("id\t{key}\n1\t{value}\n"),
@@ -68,6 +68,7 @@ fn an_unusual_value_under_a_certain_key_is_masked() {
         ("last_name", "smith-jones"),
         ("first_name", "Na"),
         ("first_name", "Nan"),
+        ("first_name", "Nil"),
         ("last_name", "Smith/Jones"),
         ("passenger_name", "SMITH/ANN"),
         ("last_name", "王"),
@@ -79,6 +80,10 @@ fn an_unusual_value_under_a_certain_key_is_masked() {
         ("date_of_birth", "May 3"),
         ("date_of_birth", "昭和56年1月2日"),
         ("date_of_birth", "spring 84"),
+        ("birthday", "12.5."),
+        ("birthday", "3. 7."),
+        ("birthday", "5.31"),
+        ("birthday", "3/7"),
         ("phone", "112"),
         ("phone", "x4471"),
         ("mobile_number", "62889"),
@@ -107,6 +112,30 @@ fn code_placeholders_and_empty_values_stay_under_a_certain_key() {
         mask,
     );
     check_texts(&["last_name = row[2]\nphone = fields[10]\nssn = parse(line, 3)\n"]);
+}
+
+#[test]
+fn the_copies_of_a_value_in_attributes_are_masked() {
+    let cells = [
+        r#"<td data-order="«DATE_OF_BIRTH 19450414»"><time datetime="«DATE_OF_BIRTH 1945-04-14»">«DATE_OF_BIRTH 14 Apr 1945»</time></td>"#,
+        r#"<td data-id="70412" title="«DATE_OF_BIRTH Saturday, 14 April 1945»">«DATE_OF_BIRTH 14/04/45»</td>"#,
+        r#"<td data-order="3" title="Changed in 2024"><span title="«DATE_OF_BIRTH 1945-04-14»">«DATE_OF_BIRTH 14 Apr 1945»</span></td>"#,
+    ];
+    for cell in cells {
+        let name = r#"<td data-sort="«PERSON trew ann»" title="Click to edit">«PERSON Ann Trew»</td>"#;
+        let paid = r#"<td data-order="2024-01-05">5 Jan</td>"#;
+        check_texts(&[
+            &format!(
+                "<table><tr><th>Full name</th><th>Date of birth</th><th>Paid</th></tr><tr>{name}{cell}{paid}</tr></table>"
+            ),
+            &format!("<table><tr><th>Date of birth</th>{cell}</tr><tr><th>Paid</th>{paid}</tr></table>"),
+            &format!("<dl><dt>Date of birth</dt>{}</dl>", cell.replace("td", "dd")),
+        ]);
+    }
+    check_texts(&[
+        r#"<p>Date of birth: <time datetime="«DATE_OF_BIRTH 1945-04-14»">«DATE_OF_BIRTH 14 Apr 1945»</time></p>"#,
+        r#"<time itemprop="birthDate" datetime="«DATE_OF_BIRTH 1945-04-14»">«DATE_OF_BIRTH 14 Apr 1945»</time>"#,
+    ]);
 }
 
 #[test]

@@ -52,8 +52,11 @@ pub(super) fn is_code(input: Input<'_, '_>, head: &Head<'_>, span: Range<usize>,
     let rest = markup::after(input.text, span.start, EXPRESSION_BYTES);
     let (name, after) = split_name(rest);
     let is_whole = name.len() >= value.len();
-    let is_keyword =
-        is_among(&KEYWORDS, name) && (is_whole || after.trim_start().starts_with(is_punctuation));
+    // `Nil` is a given name, and no constant of YAML.
+    let is_given_name = value == "Nil" && head.sign == Sign::Colon;
+    let is_keyword = !is_given_name
+        && is_among(&KEYWORDS, name)
+        && (is_whole || after.trim_start().starts_with(is_punctuation));
     // `First name: Any` is no type, and `DB_PASSWORD=Otter(x)` no call.
     let is_keyword = is_keyword
         && !(head.sign == Sign::Colon && head.key.contains(' ') && head.key.starts_with(char::is_uppercase));

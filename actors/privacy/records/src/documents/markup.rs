@@ -1,6 +1,7 @@
 //! XML and HTML, also as fragments amid other text.
 
 mod content;
+mod copies;
 mod dialects;
 mod elements;
 mod kinds;

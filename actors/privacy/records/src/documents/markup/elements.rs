@@ -137,8 +137,9 @@ impl<'t> Elements<'_, 't, '_> {
             }
             _ => None,
         };
-        let Some(span) = attribute.map(|attribute| &attribute.value).or(text) else { return member };
-        Member { key, is_labelled: true, value: vec![Piece::new(span.clone())], ..member }
+        let spans = attribute.map(|attribute| &attribute.value).into_iter().chain(text);
+        let value: Vec<_> = spans.cloned().map(Piece::new).collect();
+        if value.is_empty() { member } else { Member { key, is_labelled: true, value, ..member } }
     }
 
     /// Returns an element's text, or else its attribute `value`.

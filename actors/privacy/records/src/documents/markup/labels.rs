@@ -4,6 +4,7 @@ use std::{borrow::Cow, ops::Range};
 
 use super::{
     content::{self, Group, MAX_KEY_BYTES, Piece},
+    copies::with_copies,
     kinds::Kind,
     tree::{Node, ROOT, Tree},
 };
@@ -99,6 +100,8 @@ impl<'t> Page<'_, 't, '_> {
         let Some(term) = &self.term else { return };
         let pieces = content::shown_text(self.tree, index);
         let form = content::form_of(self.tree.text, &pieces);
+        let pieces =
+            if self.writer.knows(&term.key) { with_copies(self.tree, index, &pieces) } else { pieces };
         self.add(term.key.clone(), term.start, &pieces, form);
     }
 
@@ -181,8 +184,11 @@ impl<'t> Page<'_, 't, '_> {
         }
         // Only an element of its own shows where a value ends.
         let is_enclosed = self.tree.nodes[index - 1].after == index + 1;
-        let pieces = [Piece::new(line)];
+        let mut pieces = vec![Piece::new(line)];
         let form = if is_enclosed { content::form_of(text, &pieces) } else { Form::Prose };
+        if is_enclosed && self.writer.knows(&label.key) {
+            pieces = with_copies(self.tree, index - 1, &pieces);
+        }
         self.add(label.key, label.start, &pieces, form);
     }
 }

@@ -8,10 +8,11 @@ use std::borrow::Cow;
 use self::spans::Spans;
 use super::{
     content::{self, Group, Piece},
+    copies::with_copies,
     kinds::Kind,
     tree::Tree,
 };
-use crate::{Container, Form, documents::writer::Writer, headings::undecorated};
+use crate::{Container, Form, Value, documents::writer::Writer, headings::undecorated};
 
 /// Further columns aren't read.
 const MAX_COLUMNS: usize = 512;
@@ -245,12 +246,17 @@ impl<'t> Table<'_, 't, '_> {
             let mut above = headings.iter().skip(cell.column).take(cell.columns).flatten();
             let known = above.clone().find(|key| cell.columns > 1 && self.writer.knows(key));
             if let Some(key) = known.or_else(|| above.next()) {
-                content::write(
-                    self.writer,
-                    content::values(tree.text, key.clone(), &cell.pieces, Form::Data),
-                );
+                let values = self.values(key.clone(), cell, Form::Data);
+                content::write(self.writer, values);
             }
         }
+    }
+
+    /// Returns what a cell shows. Under a known key, the copies in its attributes count too.
+    fn values(&self, key: Cow<'t, str>, cell: &Cell, form: Form) -> Vec<Value<'t>> {
+        let pieces = with_copies(self.tree, cell.index, &cell.pieces);
+        let has_copies = pieces.len() > cell.pieces.len() && self.writer.knows(&key);
+        content::values(self.tree.text, key, if has_copies { &pieces } else { &cell.pieces }, form)
     }
 
     fn add_headings(&self, row: &Row, headings: &mut Vec<Option<Cow<'t, str>>>) {
@@ -292,7 +298,7 @@ impl<'t> Table<'_, 't, '_> {
                 {
                     groups.resize_with(groups.len().max(distance + 1), Group::default);
                     let form = content::form_of(text, &cell.pieces);
-                    let values = content::values(text, key.clone(), &cell.pieces, form);
+                    let values = self.values(key.clone(), cell, form);
                     groups[distance].add(self.writer, heading.start, values);
                     distance += 1;
                 }

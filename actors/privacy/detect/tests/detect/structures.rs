@@ -1,7 +1,11 @@
 //! Pairs, wrappers, tables and columns. Each case is JSON, and is also read amid text.
 
-use super::{check_marked, mask};
-use crate::{Detector, Hints, fuzzing::masked};
+use aesp_detect::{Detector, Hints};
+
+use crate::{
+    marked::{check_marked, mask},
+    masked,
+};
 
 #[track_caller]
 fn check(cases: &[&str]) {

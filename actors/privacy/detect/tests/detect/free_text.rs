@@ -1,6 +1,8 @@
 //! Keys, tables and tokens in plain text.
 
-use crate::{Detector, Finding, Hints, fuzzing::masked};
+use aesp_detect::{Detector, Finding, Hints};
+
+use crate::masked;
 
 fn scan(text: &str) -> Vec<Finding> {
     Detector::builtin().scan_text(text, &Hints::default()).unwrap()

@@ -1,0 +1,156 @@
+//! Judges what other findings leave of a value under a certain key: the name in `Ada Byron 415-555-0132`.
+
+use std::ops::Range;
+
+use aesp_records::Form;
+
+use super::{Evidence, doubts::Kind, scope::Scope, unusual};
+use crate::{
+    Error,
+    hit::{BY_KEY, Basis, Hit},
+    json::Leaf,
+    keys::{Key, Keys},
+    masks::is_masked,
+    plausible,
+    rule::Rule,
+    rule_names,
+};
+
+const SEPARATORS: &str = ",;:|/-–—•·#*\"(";
+/// Words that only lead to an identifier.
+const JOINERS: [&str; 8] = ["and", "or", "at", "on", "via", "mailto", "ext", "c/o"];
+/// How many words a label has at most: `date of birth`.
+const MAX_LABEL_WORDS: usize = 3;
+
+impl<'d> Evidence<'d> {
+    /// Judges the rest of a string of JSON, whose hits are in `scratch`.
+    #[inline]
+    pub(super) fn json_remainder(&mut self, scope: &Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) {
+        if !self.scratch.is_empty()
+            && let Some(rule) = self.open_rule(key, leaf)
+        {
+            self.remainder(scope, rule, leaf, Vec::new());
+        }
+    }
+
+    /// Judges the rest of a text's value, in which the scan of the text has found something.
+    pub(super) fn text_remainder(
+        &mut self,
+        scope: &Scope<'d>,
+        key: Key<'d>,
+        leaf: &Leaf<'_>,
+    ) -> Result<(), Error> {
+        if let Some(rule) = self.open_rule(key, leaf) {
+            let forms = self.forms(key, leaf.text)?;
+            self.remainder(scope, rule, leaf, forms);
+        }
+        Ok(())
+    }
+
+    /// Returns the rule of a certain key, unless one hit is all of the value.
+    fn open_rule(&self, key: Key<'d>, leaf: &Leaf<'_>) -> Option<&'d Rule> {
+        let rule = key.rules.first()?;
+        let is_short_value = leaf.text.len() <= unusual::MAX_BYTES && leaf.form() != Form::Prose;
+        let is_whole = |hit: &Hit<'_>| hit.end - hit.start == leaf.text.len();
+        let is_open = key.is_certain && is_short_value && !self.scratch.iter().any(is_whole);
+        (is_open && !rule.data_type.is_secret()).then_some(rule)
+    }
+
+    /// Judges each part of a value that neither `scratch` nor the other hits cover.
+    fn remainder(&mut self, scope: &Scope<'d>, rule: &'d Rule, leaf: &Leaf<'_>, mut hits: Vec<Hit<'d>>) {
+        let text = leaf.text;
+        hits.extend(&self.scratch);
+        hits.sort_by_key(|hit| hit.start);
+        let is_own = |hit: &Hit<'_>| *hit.data_type == rule.data_type;
+        if hits.iter().all(is_own) {
+            return;
+        }
+        let is_person = rule.row.name == "PERSON";
+        // Beside the key's own value, a mask or markup, the rest is more likely a remark or a tag.
+        let needs_full_name = hits.iter().any(|hit| is_own(hit) || hit.is_shield()) || has_other_syntax(text);
+        let name = Self::key_text(&self.labels, scope, leaf);
+        let mut values = Vec::new();
+        for gap in gaps(text, &hits) {
+            let part = without_label(&self.detector.keys, text, gap);
+            let value = &text[part.clone()];
+            let is_usual = rule.row.shape.is_empty() && (rule.row.check)(value);
+            let is_full_name = is_person && plausible::full_name(value);
+            let is_value = if needs_full_name {
+                is_full_name
+            } else {
+                is_usual || unusual::is_literal(rule, name, value, leaf.form())
+            };
+            if is_value && !JOINERS.contains(&value) {
+                // A word after the identifier may be a remark such as `Work`, which must not be sought elsewhere.
+                let is_sure = is_full_name || (is_usual && values.is_empty());
+                values.push((part, is_sure));
+            }
+        }
+        for (part, is_sure) in values {
+            let hit = Hit::new(part.start, part.end, &rule.data_type, BY_KEY - 0.05, Basis::Surroundings);
+            if is_sure {
+                self.scratch.push(hit.by(rule_names::KEY));
+            } else {
+                self.doubt(scope, Hit { confidence: super::values::ODD, ..hit }, Kind::Unusual, leaf);
+            }
+        }
+    }
+}
+
+fn has_other_syntax(value: &str) -> bool {
+    value.contains(['{', '\\', '='])
+        || value.contains("://")
+        || value.contains("</")
+        || value.split([' ', ',']).any(is_masked)
+}
+
+/// Returns the ranges of a text before, between and after hits that are in order.
+fn gaps(text: &str, hits: &[Hit<'_>]) -> Vec<Range<usize>> {
+    let mut gaps = Vec::new();
+    let mut start = 0;
+    for hit in hits {
+        gaps.push(start..hit.start);
+        start = start.max(hit.end);
+    }
+    gaps.push(start..text.len());
+    gaps.retain(|gap| !gap.is_empty());
+    gaps
+}
+
+/// Returns a range without the spaces and signs that set it off from its neighbours.
+fn trimmed(text: &str, range: Range<usize>) -> Range<usize> {
+    let separates = |sign: char| sign.is_whitespace() || SEPARATORS.contains(sign);
+    let rest = text[range.clone()].trim_start_matches(|sign| separates(sign) || ")]>.".contains(sign));
+    let start = range.end - rest.len();
+    let has_brackets = rest.contains('(');
+    let ends = |sign: char| separates(sign) || "[<".contains(sign) || (sign == ')' && !has_brackets);
+    start..start + rest.trim_end_matches(ends).len()
+}
+
+/// Returns a gap's words, without a label at their end: the `MRN` of `Byron, Ada MRN 00441122`.
+fn without_label(keys: &Keys, text: &str, gap: Range<usize>) -> Range<usize> {
+    let part = trimmed(text, gap);
+    let words = &text[part.clone()];
+    let has_colon = text[part.end..].starts_with(':');
+    let starts = words.rmatch_indices([' ', '(']).map(|(at, _)| at + 1).chain([0]);
+    let is_label = |start: &usize| {
+        let (before, label) = words.split_at(*start);
+        // `Pan` and `Cell` are surnames too, so a label must stand out from the name.
+        let is_set_off = has_colon || (before.is_empty() && part.start > 0) || differs_in_case(before, label);
+        is_set_off && is_identifiers_key(keys, label.trim_end_matches('.'))
+    };
+    let label = starts.take(MAX_LABEL_WORDS).filter(is_label).last();
+    label.map_or(part.clone(), |start| trimmed(text, part.start..part.start + start))
+}
+
+/// Returns whether a label is all in lower case or in capitals, after a name that has both.
+fn differs_in_case(name: &str, label: &str) -> bool {
+    let is_mixed = |text: &str| text.contains(char::is_lowercase) && text.contains(char::is_uppercase);
+    is_mixed(name) && !is_mixed(label)
+}
+
+fn is_identifiers_key(keys: &Keys, label: &str) -> bool {
+    let is_identifier = |rule: &Rule| rule.data_type.identifies || rule.row.name == "DATE_OF_BIRTH";
+    keys.field_ending(label)
+        .is_some_and(|(field, is_whole)| is_whole && field.rules.iter().any(|rule| is_identifier(rule)))
+}
