@@ -393,5 +393,10 @@ fn is_address(finding: &Finding) -> bool {
 
 /// Returns whether a value follows a word, as in "referred by …", and so is not the value of a field.
 fn is_mention(raw: &[u8], finding: &Finding) -> bool {
-    matches!(raw.get(..finding.span.start), Some([.., letter, b' ']) if letter.is_ascii_alphabetic())
+    match raw.get(..finding.span.start) {
+        // The letter of an escaped line break or tab ends no word.
+        Some([.., b'\\', b'n' | b'r' | b't', b' ']) => false,
+        Some([.., letter, b' ']) => letter.is_ascii_alphabetic(),
+        _ => false,
+    }
 }

@@ -49,16 +49,12 @@ async fn an_export_and_an_erasure_reach_the_further_lines_of_her_row() {
 
 #[tokio::test]
 async fn a_plus_in_a_value_does_not_join_the_next_row() {
-    let table = [
-        " id |      email      | group",
-        "----+-----------------+-------",
-        "  1 | ada@example.org | A+",
-        "  2 | bob@example.org | B-",
-    ];
+    let table =
+        "      email      | group\n-----------------+-------\n ada@example.org | A+\n bob@example.org | B-\n";
     let fixture = Fixture::new().await;
     let data = fixture.call(SESSION).await;
-    let json = json!({ "text": table.join("\n") }).to_string().into_bytes();
+    let json = json!({ "text": table }).to_string().into_bytes();
     let findings = data.detector.scan(&json, &Hints::default()).unwrap();
     let parts = parts_of(&data.keys, &json, &findings, fixture.subject(ADA).await, false, &LookUp::default());
-    assert_eq!(parsed(&parts.certain.content_json.unwrap()), json!(["1 | ada@example.org | A+"]));
+    assert_eq!(parsed(&parts.certain.content_json.unwrap()), json!(["ada@example.org | A+"]));
 }
