@@ -13,6 +13,7 @@ use crate::{Estimate, Forecast, Span, Zone, calendar::HOUR_MS};
 pub(crate) const HOURS_AHEAD: usize = 93 * 24;
 /// Usage that is later than this may as well have stopped.
 const MAX_LATE_DAYS: usize = 7;
+const NO_RECENT_USAGE: &str = "too little history: there is no recent usage with a cost; a forecast reads the last eight weeks, without the present hour and late usage for closed months";
 
 /// The spend that is expected, and not yet recorded.
 #[derive(Debug)]
@@ -31,8 +32,11 @@ pub(crate) fn since_first(series: &[f64]) -> &[f64] {
 }
 
 fn too_short(hours: usize) -> String {
+    if hours == 0 {
+        return NO_RECENT_USAGE.to_owned();
+    }
     format!(
-        "too little history: {hours} hours since the first charge, and a forecast needs {}",
+        "too little history: {hours} hours since the first charge of the last eight weeks, and a forecast needs {}",
         Forecast::MIN_HOURS
     )
 }
@@ -66,7 +70,7 @@ impl Projection {
         let recorded = &series[..series.len() - late_hours];
         let hourly = Forecast::of(recorded, late_hours + HOURS_AHEAD).ok_or_else(|| {
             format!(
-                "too little history: the charges span {} hours, and a forecast needs {}",
+                "too little history: the charges of the last eight weeks span {} hours, and a forecast needs {}",
                 recorded.len(),
                 Forecast::MIN_HOURS
             )

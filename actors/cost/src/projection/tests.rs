@@ -72,11 +72,13 @@ fn an_hourly_series_is_forecast_as_it_is() {
 }
 
 #[test]
-fn monthly_irregular_and_old_lumps_have_no_forecast() {
+fn without_a_forecast_the_cause_is_named() {
     for (series, cause) in [
         (lumps(3_000.0, [20, 50]), "monthly rows"),
         (lumps(100.0, [2, 11, 30, 34]), "irregular"),
         (lumps(100.0, 9..=56), "9 days old"),
+        (lumps(0.0, [1]), "no recent usage"),
+        (lumps(100.0, [1]), "45 hours since the first charge of the last eight weeks"),
     ] {
         let why = project(&series).unwrap_err();
         assert!(why.contains(cause), "{why}");
