@@ -147,6 +147,7 @@ impl Costs {
             previous_closing_event: previous,
             shared: settings.shared.clone(),
             shares_follow_usage: true,
+            shares_ignore_late_usage: true,
             revised_exports: true,
             unit_symbols: true,
             distinct_accounts: true,
@@ -237,12 +238,12 @@ fn adjusted_months(sums: &Sums, corrections: &[Correction]) -> Vec<String> {
     months.into_iter().filter(|month| !month.is_empty()).cloned().collect()
 }
 
-/// Cuts a month at the quarters of an hour in which rate cards start or end.
-fn cut_at_cards(costs: &Snapshot, month: Span) -> Vec<Span> {
+/// Cuts a span at the quarters of an hour in which rate cards start or end.
+pub(crate) fn cut_at_cards(costs: &Snapshot, span: Span) -> Vec<Span> {
     let changes = costs.cards.iter().flat_map(|card| card.ends_at.into_iter().chain([card.starts_at]));
     let mut bounds: Vec<Timestamp> = changes.map(|at| floor(at, QUARTER_HOUR_MS)).collect();
-    bounds.retain(|at| month.contains(*at));
-    bounds.extend([month.start, month.end]);
+    bounds.retain(|at| span.contains(*at));
+    bounds.extend([span.start, span.end]);
     bounds.sort();
     bounds.dedup();
     bounds.windows(2).map(|pair| Span { start: pair[0], end: pair[1] }).collect()

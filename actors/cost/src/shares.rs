@@ -1,7 +1,8 @@
 //! Decides by which rules and proportions each of a month's amounts is split.
 //!
-//! Proportions follow usage, so that one cost centre's credit raises no other's bill. An amount that concerns a closed month is split as
-//! that month was, so that a refund reaches those who paid.
+//! Proportions follow a month's own usage, so that one cost centre's credit or late usage changes no other's bill. An amount that concerns a
+//! closed month is split as that month was, so that a refund reaches those who paid. A month without a statement had no split, so what
+//! concerns it is split as the month in which it is booked.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +36,12 @@ impl Split {
         let mut proportions = BTreeMap::<String, Amount>::new();
         if terms.shares_follow_usage {
             for line in figures.lines {
-                if !terms.adjusted_splits.contains_key(&line.adjusts) {
+                let is_ignored = if terms.shares_ignore_late_usage {
+                    !line.adjusts.is_empty()
+                } else {
+                    terms.adjusted_splits.contains_key(&line.adjusts)
+                };
+                if !is_ignored {
                     proportions.entry(line.cost_center).or_insert(Amount(0)).0 += line.amount.0;
                 }
             }
@@ -108,17 +114,26 @@ impl Bookings {
 
     /// Splits them as a statement with these terms does.
     pub(crate) fn stated_shares(&self, terms: &Terms) -> Shares {
-        if terms.shares_follow_usage {
+        if !terms.shares_follow_usage {
+            let all = self.own_part(&Splits::new());
+            return allocation::chargeback(&all.costs, &all.costs, &terms.shared);
+        }
+        if terms.shares_ignore_late_usage {
             return self.shares(&terms.shared, &terms.adjusted_splits);
         }
-        let all = self.own_part(&Splits::new());
-        allocation::chargeback(&all.costs, &all.costs, &terms.shared)
+        let with_late_usage = self.own_part(&terms.adjusted_splits).usage;
+        self.shares_by(&with_late_usage, &terms.shared, &terms.adjusted_splits)
     }
 
-    /// Splits what adjusts a month in `adjusted` as that was, and the rest by `shared`.
+    /// Splits what adjusts a month in `adjusted` as that was, and the rest by `shared` and the month's own usage.
     pub(crate) fn shares(&self, shared: &Shared, adjusted: &Splits) -> Shares {
+        let own_usage = self.0.get("").map(|part| part.usage.clone()).unwrap_or_default();
+        self.shares_by(&own_usage, shared, adjusted)
+    }
+
+    fn shares_by(&self, proportions: &Amounts, shared: &Shared, adjusted: &Splits) -> Shares {
         let own = self.own_part(adjusted);
-        let mut all = allocation::chargeback(&own.costs, &own.usage, shared);
+        let mut all = allocation::chargeback(&own.costs, proportions, shared);
         for (month, part) in &self.0 {
             if let Some(split) = adjusted.get(month) {
                 add_shares(&mut all, split.apply(&part.costs));

@@ -44,6 +44,9 @@ pub(crate) struct Terms {
     /// Whether shares follow usage alone. A statement without it has split by the costs after discounts and corrections.
     #[serde(default)]
     pub(crate) shares_follow_usage: bool,
+    /// Whether only the month's own usage gives its proportions. Without it, so does late usage for months that have no statement.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) shares_ignore_late_usage: bool,
     /// Whether the month is exported in the present form. Without it, its exports keep the form that they had when it closed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) revised_exports: bool,

@@ -12,8 +12,8 @@ use aesp_proto::{Error, TenantId, Timestamp, nearest, v1};
 pub(crate) use self::list::listed;
 pub use self::spelling::KnownNames;
 use crate::{
-    Costs, Dimension, Micros, Period, Snapshot, Span, calendar::FIRST_BILLED, caught_up, decimal,
-    report::rounded, rollup,
+    Costs, Dimension, Micros, Period, Snapshot, Span, calendar::FIRST_BILLED, caught_up, close::cut_at_cards,
+    decimal, report::rounded, rollup,
 };
 
 /// How many missing names are looked into: each is compared with every known one.
@@ -58,7 +58,7 @@ impl Costs {
         let zone = &costs.settings().zone;
         let now = self.0.clock.now();
         let month = zone.month(period)?;
-        if month.contains(now) || self.has_charges(costs.tenant, month).await? {
+        if month.contains(now) || Box::pin(self.has_usage(costs, month)).await? {
             return Ok(None);
         }
         // The usual slip is in the year.
@@ -66,7 +66,7 @@ impl Costs {
         while zone.format("%m", latest.start) != zone.format("%m", month.start) {
             latest = zone.period(Period::Month, Timestamp(latest.start.0 - 1));
         }
-        let remedy = if self.has_charges(costs.tenant, latest).await? {
+        let remedy = if Box::pin(self.has_usage(costs, latest)).await? {
             format!("did you mean {:?}?", zone.format("%Y-%m", latest.start))
         } else {
             "list those with charges: aesp cost report --by month --start DATE".to_owned()
@@ -98,7 +98,27 @@ impl Costs {
         Ok(first.is_some_and(|first| first < month.end))
     }
 
-    /// Warns of the usage that is recorded in the span of a card, which was added at `now`.
+    /// Returns whether a month has charges, or late usage that is booked after it.
+    async fn has_usage(&self, costs: &Snapshot, month: Span) -> Result<bool, Error> {
+        if self.has_charges(costs.tenant, month).await? {
+            return Ok(true);
+        }
+        let now = self.0.clock.now();
+        if now < month.end {
+            return Ok(false);
+        }
+        let period = costs.settings().zone.format("%Y-%m", month.start);
+        let later = [rounded(month.end, Timestamp(now.0 + 1))];
+        let mut has_late = false;
+        let searched = rollup::visit(&self.0.store, costs.tenant, &later, false, |_, row| {
+            has_late |= row.line.adjusts == period;
+            Ok(())
+        });
+        searched.await?;
+        Ok(has_late)
+    }
+
+    /// Warns of the usage that is recorded where a card holds, which was added at `now`.
     ///
     /// # Errors
     /// Those of [`caught_up`].
@@ -116,10 +136,11 @@ impl Costs {
         caught_up(&self.0.store, costs.tenant).await?;
         let mut charges = 0_i64;
         let mut cost: Micros = 0;
-        let spans = [rounded(start, end)];
-        let summed = rollup::visit(&self.0.store, costs.tenant, &spans, false, |_, row| {
+        let spans = cut_at_cards(costs, rounded(start, end));
+        let summed = rollup::visit(&self.0.store, costs.tenant, &spans, false, |at, row| {
+            let holds = costs.card_at(spans[at].last()).is_none_or(|other| other.starts_at <= start);
             // Late usage happened in an earlier month than the one that it is booked in.
-            if row.line.adjusts.is_empty() {
+            if holds && row.line.adjusts.is_empty() {
                 charges += row.charges;
                 cost += row.cost();
             }

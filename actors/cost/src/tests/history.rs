@@ -322,6 +322,27 @@ async fn live(time_zone: &str, first_prices: [Option<Price>; 2], actions: Vec<Ac
     Box::pin(history.assert_agreement()).await;
 }
 
+#[tokio::test(start_paused = true)]
+async fn late_usage_for_a_month_without_a_statement_agrees_with_the_model() {
+    let usage = |cost_center: &'static str, days_ago: i64| Action::Use {
+        payer: Payer { tool: TOOLS[0], cost_center },
+        hours_ago: days_ago * 24,
+        tenths: 10,
+        own_cost: None,
+    };
+    let actions = vec![
+        Action::Share(Sharing::ByCost),
+        usage(SHARED, 1),
+        usage("labs", 1),
+        usage("sales", 1),
+        // February, and January with it.
+        Action::Close { offset: -1 },
+        usage("labs", 50),
+        usage(SHARED, 50),
+    ];
+    Box::pin(live("UTC", [Some(CONTRACT); 2], actions)).await;
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(32))]
 

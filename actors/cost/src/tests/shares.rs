@@ -88,3 +88,46 @@ async fn a_statement_that_split_by_corrected_costs_still_verifies() {
     ]);
     verify(&statement, books.audit_export().await.as_slice()).unwrap();
 }
+
+/// January closes together with February, and then gets usage.
+async fn with_late_usage_for_a_month_without_a_statement() -> Books {
+    let books = sharing_platform().await;
+    buy(&books, "2026-03", &[("platform", 1_000), ("labs", 10), ("support", 10)]).await;
+    books.close("2026-02").await.unwrap();
+    buy(&books, "2026-01", &[("labs", 80)]).await;
+    books
+}
+
+#[tokio::test(start_paused = true)]
+async fn late_usage_changes_no_proportions_with_or_without_a_statement() {
+    let books = with_late_usage_for_a_month_without_a_statement().await;
+    buy(&books, "2026-02", &[("labs", 5)]).await;
+    buy(&books, "2026-01", &[("platform", 100)]).await;
+    assert_eq!(bills(&books, "2026-03").await, [95 + 550, 0, 10 + 550]);
+
+    adjust(&books, "2026-03", "platform", -200).await;
+    books.cluster.clock.set(at("2026-05-02T00:00Z"));
+    assert_eq!(bills(&books, "2026-04").await, [-100, 0, -100]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_statement_that_split_by_late_usage_still_verifies() {
+    let books = with_late_usage_for_a_month_without_a_statement().await;
+    let mut statement = signed(&books.close("2026-03").await.unwrap()).statement;
+    statement["terms"].as_object_mut().unwrap().remove("shares_ignore_late_usage").unwrap();
+    statement["chargeback"] = serde_json::json!([
+        { "cost_center": "labs", "direct": "90.00", "shared": "900.00", "total": "990.00" },
+        { "cost_center": "platform", "direct": "1000.00", "shared": "-1000.00", "total": "0.00" },
+        { "cost_center": "support", "direct": "10.00", "shared": "100.00", "total": "110.00" },
+    ]);
+    verify(&statement, books.audit_export().await.as_slice()).unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_month_with_only_late_usage_is_not_called_empty() {
+    let books = with_late_usage_for_a_month_without_a_statement().await;
+    books.cluster.roll_up().await;
+    let view = &books.cluster.view;
+    assert_eq!(Box::pin(books.node.empty_month(view, "2026-01")).await.unwrap(), None);
+    assert!(Box::pin(books.node.empty_month(view, "2026-02")).await.unwrap().is_some());
+}

@@ -173,8 +173,6 @@ async fn reports_budgets_and_settings_say_what_they_leave_out() {
     books.close("2026-03").await.unwrap();
     assert_eq!(books.node.pending_discounts(view, march).await.unwrap(), None);
 
-    assert_eq!(view.partial_chargeback(march, books.now()), None);
-    assert!(view.partial_chargeback(Span { end: at("2026-03-15T00:00Z"), ..march }, books.now()).is_some());
     let budget = v1::BudgetDefinition { scope: v1::BudgetScope::CostCenter.into(), ..Default::default() };
     assert_eq!(view.uncounted(&budget, books.now()).len(), 2);
     assert!(books.node.unconverted(view, "EUR").await.unwrap().unwrap().contains("1.00 USD is now 1.00 EUR"));
@@ -196,4 +194,48 @@ fn a_standard_unit_is_no_misspelling_of_another() {
     let text = "key,resource,quantity,unit\na,s,1,ms\nb,s,1,kWh\nc,s,1,d\n";
     let warnings = known.near_misses(&sheet::usage(text, "USD", |_| Ok(0)).unwrap());
     assert!(warnings.is_empty(), "{warnings:?}");
+}
+
+async fn warns_of_a_part(books: &Books, start: &str, end: &str) -> bool {
+    let range = Span { start: at(start), end: at(end) };
+    Box::pin(books.node.partial_chargeback(&books.cluster.view, range)).await.unwrap().is_some()
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_part_of_a_closed_month_is_warned_of_by_its_own_rules() {
+    let mut books = tiered_books().await;
+    books.close("2026-02").await.unwrap();
+    let shared = vec![shared_by("platform", &[])];
+    books.configure(&v1::CostSettings { shared, ..Default::default() }).await.unwrap();
+    assert!(!warns_of_a_part(&books, "2026-02-01T00:00Z", "2026-02-15T00:00Z").await);
+    books.close("2026-03").await.unwrap();
+    books.configure(&v1::CostSettings::default()).await.unwrap();
+    assert!(warns_of_a_part(&books, "2026-03-01T00:00Z", "2026-03-15T00:00Z").await);
+    assert!(!warns_of_a_part(&books, "2026-03-01T00:00Z", "2026-04-01T00:00Z").await);
+}
+
+#[tokio::test(start_paused = true)]
+async fn discounts_are_pending_where_a_card_holds_again() {
+    let mut books = tiered_books().await;
+    let ends_at_ms = at("2026-03-10T00:00Z").0;
+    books.add_card(&v1::RateCard { ends_at_ms, ..card("gpu,hour,1,", "2026-02-01T00:00Z") }).await.unwrap();
+    for (period, is_pending) in [("2026-02", false), ("2026-03", true)] {
+        let month = books.zone().month(period).unwrap();
+        let warning = books.node.pending_discounts(&books.cluster.view, month).await.unwrap();
+        assert_eq!(warning.is_some(), is_pending, "{period}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_earlier_card_counts_no_usage_that_a_later_one_prices() {
+    let mut books = tiered_books().await;
+    books.add_card(&card("gpu,hour,5,", "2026-03-01T00:00Z")).await.unwrap();
+    for time in ["2026-02-04T00:00Z", "2026-03-04T00:00Z"] {
+        books.record(&hours(1, "a", time)).await.unwrap();
+    }
+    books.cluster.roll_up().await;
+    let earlier = v1::RateCard { currency: "USD".into(), ..card("gpu,hour,3,", "2026-02-01T00:00Z") };
+    let said = Box::pin(books.node.recorded_under(&books.cluster.view, &earlier, books.now())).await;
+    let said = said.unwrap().unwrap();
+    assert!(said.contains("2.00 USD in 1 charge;"), "{said}");
 }

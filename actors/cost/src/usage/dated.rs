@@ -67,7 +67,7 @@ fn booked_later(costs: &Snapshot, at: Timestamp, open: Timestamp) -> Option<Stri
     let zone = &costs.settings().zone;
     (at < open).then(|| {
         format!(
-            "{} is closed, so its late usage is on the statement of {}, and moves no shared costs",
+            "{} is closed, so its late usage is on the statement of {}, and changes no proportions of shared costs",
             zone.format("%Y-%m", at),
             zone.format("%Y-%m", open)
         )

@@ -116,7 +116,8 @@ impl Costs {
         Ok(usage)
     }
 
-    async fn rules_of(&self, costs: &Snapshot, month: Span) -> Result<Shared, Error> {
+    /// Returns the rules by which a month's shared costs are split.
+    pub(super) async fn rules_of(&self, costs: &Snapshot, month: Span) -> Result<Shared, Error> {
         if closings::stated_months(&self.0.store, costs.tenant).await?.contains(&month) {
             return Ok(closings::content(&self.0.store, costs.tenant, month).await?.terms.shared);
         }

@@ -21,6 +21,26 @@ impl Costs {
         Ok(costs.has_monthly_tiers(open).then(|| warning.to_owned()))
     }
 
+    /// Warns of a chargeback for a part of a month whose shares follow usage.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn partial_chargeback(&self, costs: &Snapshot, range: Span) -> Result<Option<String>, Error> {
+        let warning = "a part of a month is split by the usage in that part, so the parts need not sum to the month's chargeback; for what is billed, give --month";
+        let past_end = Some(range.end).filter(|end| *end < self.0.clock.now());
+        for bound in past_end.into_iter().chain([range.start]) {
+            let month = costs.settings().zone.period(Period::Month, bound);
+            if month.start == bound {
+                continue;
+            }
+            let shared = Box::pin(self.rules_of(costs, month)).await?;
+            if shared.values().any(|weights| weights.is_empty()) {
+                return Ok(Some(warning.to_owned()));
+            }
+        }
+        Ok(None)
+    }
+
     /// Warns of the amounts in the currency of `before`, if the tenant now has another.
     ///
     /// # Errors
@@ -38,22 +58,12 @@ impl Costs {
 }
 
 impl Snapshot {
-    /// Returns whether a card with volume discounts holds when a span starts, or starts within it.
+    /// Returns whether a card with volume discounts holds at some time in a span.
     fn has_monthly_tiers(&self, span: Span) -> bool {
-        let later = self.cards.iter().map(|card| &**card).filter(|card| span.contains(card.starts_at));
-        let mut cards = self.card_at(span.start).into_iter().chain(later);
+        let changes = self.cards.iter().flat_map(|card| card.ends_at.into_iter().chain([card.starts_at]));
+        let times = changes.filter(|at| span.contains(*at)).chain([span.start]);
+        let mut cards = times.filter_map(|at| self.card_at(at));
         span.start < span.end && cards.any(|card| card.has_monthly_tiers())
-    }
-
-    /// Warns of a chargeback for a part of a month, where shares follow usage.
-    #[must_use]
-    pub fn partial_chargeback(&self, range: Span, now: Timestamp) -> Option<String> {
-        let settings = self.settings();
-        let begins_month = |at: Timestamp| settings.zone.period(Period::Month, at).start == at;
-        let is_whole = begins_month(range.start) && (range.end >= now || begins_month(range.end));
-        let follows_usage = settings.shared.values().any(|weights| weights.is_empty());
-        let warning = "a part of a month is split by the usage in that part, so the parts need not sum to the month's chargeback; for what is billed, give --month";
-        (follows_usage && !is_whole).then(|| warning.to_owned())
     }
 
     /// Warns of the budgets that stay in the time zone of this snapshot, if the tenant now has another.

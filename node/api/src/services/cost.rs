@@ -196,7 +196,8 @@ impl EnterpriseCostManagementService for Cost {
         let costs = Box::pin(self.chargeback(&view, asked)).await;
         let costs = self.answer(&granted, "chargeback", costs).await?.into_inner();
         let range = Span { start: Timestamp(costs.start_ms), end: Timestamp(costs.end_ms) };
-        let mut warnings = Vec::from_iter(view.costs.partial_chargeback(range, self.base.clock.now()));
+        let partial = Box::pin(self.costs.partial_chargeback(&view.costs, range)).await?;
+        let mut warnings = Vec::from_iter(partial);
         warnings.extend(Box::pin(self.costs.pending_discounts(&view.costs, range)).await?);
         Ok(warning::respond(costs, &warnings))
     }

@@ -80,11 +80,11 @@ impl Model {
         self.cards.iter().filter(runs).max_by_key(|card| card.start)
     }
 
-    /// Returns a cost centre's usage on a statement, without that of months which have their own weights.
+    /// Returns a cost centre's usage on a statement, without late usage.
     pub(super) fn usage(&self, statement: &str, cost_center: &str) -> Micros {
         let counts = |entry: &&Entry| {
             let place = &entry.place;
-            let is_own = place.statement == statement && !self.weights.contains_key(&place.month);
+            let is_own = place.statement == statement && place.month == statement;
             is_own && entry.tenths > 0 && place.cost_center == cost_center
         };
         self.entries.iter().filter(counts).map(|entry| entry.cost).sum()
