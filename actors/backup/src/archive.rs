@@ -1,6 +1,7 @@
 mod frame;
 mod keys;
 mod locks;
+mod loss;
 pub(crate) mod name;
 mod plan;
 mod rows;
@@ -15,6 +16,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use time::OffsetDateTime;
 
 use self::keys::Keys;
+pub use self::loss::Loss;
 pub(crate) use self::{
     frame::{FORMAT, Kind},
     name::{OfLine, OfSnapshot},
@@ -23,7 +25,7 @@ pub(crate) use self::{
         ChunkEnd, ChunkHead, LineHead, Manifest, ManifestChunk, SegmentHead, read_segment, write_segment,
     },
 };
-use crate::{ClusterId, Error, Line, Target};
+use crate::{ClusterId, Error, Line, SnapshotId, Target, Version};
 
 /// The backups of one cluster. Cheap to clone.
 #[derive(Clone)]
@@ -35,6 +37,8 @@ pub(crate) struct Shared {
     pub(crate) keys: Keys,
     /// The end of new objects' locks when those of the older ones were last extended.
     locks_extended: Mutex<Option<OffsetDateTime>>,
+    /// Where the segment begins in which a snapshot does. Finding it lists a whole line, which may have 100,000 segments.
+    first_segment: Mutex<Option<(SnapshotId, Version)>>,
     shown: String,
 }
 
@@ -114,6 +118,7 @@ impl Archive {
             cluster: object.cluster,
             keys,
             locks_extended: Mutex::default(),
+            first_segment: Mutex::default(),
             shown,
         })))
     }

@@ -22,7 +22,7 @@ mod verify;
 mod writer;
 
 pub use aesp_objects::{Credentials, Target};
-pub use archive::{Archive, ArchiveKey};
+pub use archive::{Archive, ArchiveKey, Loss};
 pub use error::Error;
 pub use info::{ArchiveInfo, LineInfo, SnapshotInfo};
 pub use point::{ClusterId, Line, Point, Scope, SnapshotId, Version};

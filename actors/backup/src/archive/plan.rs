@@ -93,16 +93,6 @@ impl Archive {
     pub async fn list(&self) -> Result<Vec<SnapshotInfo>, Error> {
         Ok(self.0.overview().await?.snapshots)
     }
-
-    /// Returns whether a snapshot's manifest is there. Unlike [`list`](Self::list), it doesn't list the journal's many segments.
-    ///
-    /// # Errors
-    /// That of the object store.
-    pub async fn has_snapshot(&self, id: SnapshotId) -> Result<bool, Error> {
-        let objects = self.0.objects.list(name::SNAPSHOTS).await?;
-        let mut parts = objects.into_iter().filter_map(|(object, _)| name::of_snapshot(&object));
-        Ok(parts.any(|part| matches!(part, OfSnapshot::Manifest(own) if own == id)))
-    }
 }
 
 impl Shared {

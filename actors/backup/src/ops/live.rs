@@ -5,7 +5,7 @@ use aesp_supervision::Jobs;
 use tokio::sync::OnceCell;
 
 use super::{Error, FdbLive, Location, Metrics, PostgresLive, Watched, Wiring, fdb, job, postgres};
-use crate::{Archive, ClusterId, Writer, ops::Settings};
+use crate::{Archive, ClusterId, Loss, Version, Writer, ops::Settings};
 
 /// How this node stands to backups. Cheap to clone.
 #[derive(Clone)]
@@ -107,14 +107,20 @@ impl Backups {
         }
     }
 
-    /// Returns whether a snapshot that the Host took has gone from the archive. The node that took it never looks for it again.
+    /// Returns what the archive has lost of a snapshot that the Host took. The node that took it never looks for it again.
     ///
     /// # Errors
     /// Those of the archive.
-    pub async fn has_lost(&self, snapshot: &str, cluster: &str) -> Result<bool, Error> {
-        let Self::Live(live) = self else { return Ok(false) };
-        let Ok(id) = snapshot.parse() else { return Ok(false) };
-        Ok(!live.archive(cluster).await?.has_snapshot(id).await?)
+    pub async fn find_loss(
+        &self,
+        snapshot: &str,
+        shipped: Version,
+        cluster: &str,
+    ) -> Result<Option<Loss>, Error> {
+        let Self::Live(live) = self else { return Ok(None) };
+        let Ok(id) = snapshot.parse() else { return Ok(None) };
+        let archive = live.archive(cluster).await?;
+        Ok(archive.find_loss(id, shipped).await?)
     }
 
     /// Returns whether backups do what they should, as far as this node takes them.

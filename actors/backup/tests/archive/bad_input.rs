@@ -1,7 +1,7 @@
 use std::{fs, path::Path};
 
 use aesp_backup::{
-    Archive, ClusterId, Credentials, Error, Point, Scope, Shipper, SnapshotInfo, Target, Version,
+    Archive, ClusterId, Credentials, Error, Loss, Point, Scope, Shipper, SnapshotInfo, Target, Version,
 };
 use aesp_proto::Entropy;
 use aesp_storage::LmdbEngine;
@@ -93,6 +93,46 @@ async fn missing_swapped_and_doubled_segments_are_found() {
     assert_eq!(writer.line().0, 2);
     back_up(&writer).await;
     restored(&fixture.archive().await, Point::Latest).await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lost_file_is_found_without_a_verification() {
+    let (fixture, info) = archive().await;
+    let archive = fixture.archive().await;
+    let shipped = archive.info().await.unwrap().lines[0].to;
+    let loss = async || archive.find_loss(info.id, shipped).await.unwrap();
+    for part in ["chunks", "segments", "manifest", "archive.json", "keys/", "00000001/line"] {
+        assert_eq!(loss().await, None, "before {part}");
+        let paths = fixture.files(part);
+        let kept = Vec::from_iter(paths.iter().map(|path| fs::read(path).unwrap()));
+        for path in &paths {
+            fs::remove_file(path).unwrap();
+        }
+        match (part, loss().await) {
+            ("chunks" | "segments", Some(Loss::Part(what)))
+            | ("archive.json" | "keys/" | "00000001/line", Some(Loss::Base(what))) => {
+                assert!(what.contains(part), "{what}");
+            }
+            ("manifest", Some(Loss::Snapshot)) => {}
+            (_, other) => panic!("without {part}: {other:?}"),
+        }
+        for (path, whole) in paths.iter().zip(kept) {
+            fs::write(path, whole).unwrap();
+        }
+    }
+    fs::write(&fixture.files("chunks")[1], b"cut off").unwrap();
+    assert!(matches!(loss().await, Some(Loss::Part(what)) if what.contains("its size")));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_journal_that_is_not_shipped_yet_is_not_lost() {
+    let fixture = Fixture::new().await;
+    let writer = fixture.writer().await;
+    fixture.set("row", b"value").await;
+    let id = snapshot(&writer).await.unwrap().id;
+    let archive = fixture.archive().await;
+    assert_eq!(archive.find_loss(id, Version(0)).await.unwrap(), None);
+    assert!(matches!(archive.find_loss(id, Version(u64::MAX)).await.unwrap(), Some(Loss::Part(_))));
 }
 
 #[tokio::test(flavor = "multi_thread")]

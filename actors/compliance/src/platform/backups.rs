@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use aesp_backup::ops::WAL_ARCHIVE;
+use aesp_audit::Filter;
+use aesp_backup::{Loss, Version, ops::WAL_ARCHIVE};
 use aesp_proto::{
     Error, Timestamp, actions, chain,
     v1::{BackupStatus, Outcome},
@@ -12,9 +13,9 @@ use super::{Platform, age};
 use crate::{
     Fact::{self, Is, Unknown},
     Facts, Log, Outage, events,
+    log::time_of,
 };
 
-pub(super) const UNCONFIGURED: &str = "no backup is configured";
 const NO_SNAPSHOT: &str = "the archive has no snapshot to restore";
 
 /// Of PostgreSQL's backups the Host sees only the WAL archive. Without one, a drill is the only evidence.
@@ -58,10 +59,45 @@ fn last_drill(status: &BackupStatus, now: Timestamp) -> Fact {
     }
 }
 
+/// A verification that found a file missing or damaged counts until a snapshot that began after it, or until one passes.
+async fn failed_verification(log: Log<'_>, status: &BackupStatus) -> Result<Option<Fact>, Error> {
+    if status.last_snapshot.is_empty() {
+        return Ok(None);
+    }
+    // A verification that names no snapshot is of the last.
+    let resources = vec!["backup:".to_owned(), format!("backup:{}", status.last_snapshot)];
+    let passes = Filter { resources, ..events("backup.operate", Outcome::Success) };
+    let began = Timestamp(status.last_snapshot_ms);
+    for word in ["missing", "damaged"] {
+        let words = [word.to_owned()].into();
+        let failures = Filter { outcomes: vec![Outcome::Failure], words, ..passes.clone() };
+        if let Some(failure) = log.last(&failures, Some(began)).await?
+            && log.first(&passes, time_of(&failure)).await?.is_none()
+        {
+            let what = format!("a verification failed, and no snapshot is newer: {}", failure.reason);
+            return Ok(Some(Is(false, what)));
+        }
+    }
+    Ok(None)
+}
+
 impl Platform {
+    async fn loss(&self, status: &BackupStatus) -> Option<Fact> {
+        let shipped = Version(status.restorable_version);
+        let found = self.backups.find_loss(&status.last_snapshot, shipped, self.cluster.id());
+        let what = match Box::pin(found).await {
+            Ok(None) => return None,
+            Ok(Some(Loss::Snapshot)) => NO_SNAPSHOT.to_owned(),
+            Ok(Some(Loss::Part(what))) => format!("the last snapshot can't be restored: {what}"),
+            Ok(Some(Loss::Base(what))) => format!("nothing can be restored from the archive: {what}"),
+            Err(error) => format!("backups fail: {}", chain(&error)),
+        };
+        Some(Is(false, what))
+    }
+
     pub(super) async fn backups_and_drills(&self, log: Log<'_>) -> Result<Facts, Error> {
         if self.backups.watched().is_err() {
-            return Ok(Facts::from([("restore-drill", vec![Is(false, UNCONFIGURED.into())])]));
+            return Ok(Facts::new());
         }
         let outage = Outage {
             failure: events(&actions::BACKUP_FAILED, Outcome::Failure),
@@ -76,11 +112,8 @@ impl Platform {
                 backups.extend(disproved(&status));
                 backups.extend(unproved(&status));
                 drills.push(last_drill(&status, log.now));
-                match Box::pin(self.backups.has_lost(&status.last_snapshot, self.cluster.id())).await {
-                    Ok(false) => {}
-                    Ok(true) => backups.push(Is(false, NO_SNAPSHOT.into())),
-                    Err(error) => backups.push(Is(false, format!("backups fail: {}", chain(&error)))),
-                }
+                backups.extend(self.loss(&status).await);
+                backups.extend(Box::pin(failed_verification(log, &status)).await?);
             }
             Err(error) => {
                 backups.push(Is(false, format!("backups fail: {}", chain(&error))));

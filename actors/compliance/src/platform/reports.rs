@@ -10,15 +10,16 @@ use aesp_supervision::{Jobs, Schedule};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Mutex;
 
-use super::{Platform, backups::UNCONFIGURED};
+use super::Platform;
 use crate::{Fact, Facts, Wiring, check::DIFFERENT};
 
 const JOB: Schedule = Schedule::new("compliance-report", Duration::from_secs(2)).optional();
 const PLATFORM: TenantId = TenantId::PLATFORM;
 /// How long the report of a node that has gone is kept for the next evaluations.
 const KEPT: Duration = Duration::from_secs(86_400);
+const UNCONFIGURED: &str = "no backup is configured";
 /// The checks that a node reports on.
-const CHECKS: [&str; 10] = [
+const CHECKS: [&str; 11] = [
     "key-manager",
     "certificate-age",
     "certificate-revocation",
@@ -29,11 +30,12 @@ const CHECKS: [&str; 10] = [
     "alert-receivers",
     "threat-feeds",
     "backup-age",
+    "restore-drill",
 ];
 
-/// Returns whether a check is of what works only while a node runs. That is all that nodes report on, apart from their binary.
+/// Returns whether a check is of what works only while a node runs. That is all that nodes report on, apart from their binary and past drills.
 pub(crate) fn needs_a_node(check: &str) -> bool {
-    CHECKS.contains(&check) && check != "fips-module"
+    CHECKS.contains(&check) && !matches!(check, "fips-module" | "restore-drill")
 }
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]

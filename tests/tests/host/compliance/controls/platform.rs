@@ -126,7 +126,25 @@ async fn backups(operator: &Operator<'_>) {
     operator.run(&remedy.command(0, &[])).await;
     operator.passing("restore-drill").await;
 
-    fs::remove_dir_all(operator.host.folder().join("archive/snapshots")).unwrap();
+    let snapshots = operator.host.folder().join("archive/snapshots");
+    let last_chunk = || {
+        let folders = fs::read_dir(&snapshots).unwrap().map(|entry| entry.unwrap().path());
+        folders.max().unwrap().join("chunks/00000000")
+    };
+    fs::remove_file(last_chunk()).unwrap();
+    let remedy = operator.failing("backup-age", "chunks/00000000 is missing").await;
+    operator.run(&remedy.command(0, &[])).await;
+    operator.passing("backup-age").await;
+
+    let whole = fs::read(last_chunk()).unwrap();
+    fs::write(last_chunk(), vec![0; whole.len()]).unwrap();
+    fails(operator.command("backup verify")).await;
+    operator.failing("backup-age", "a verification failed").await;
+    fs::write(last_chunk(), whole).unwrap();
+    operator.run("backup verify").await;
+    operator.passing("backup-age").await;
+
+    fs::remove_dir_all(&snapshots).unwrap();
     assert_eq!(operator.run("backup status").await["trouble"], "");
     fails(operator.command("drill")).await;
     let drill = operator.failing("restore-drill", "did not pass").await;
