@@ -170,7 +170,7 @@ impl Timeline {
                 period = v1::CompliancePeriod { status: EXCEPTED.into(), start_ms, ..period };
             }
             if index == 0 {
-                let note = self.unseen_recovery(&period.status, &of_run(next).status, next);
+                let note = self.unseen_recovery(run, &period.status, &of_run(next).status, next);
                 period.evidence.extend(note);
             }
             append(&mut periods, period);
@@ -194,8 +194,9 @@ impl Timeline {
     }
 
     /// Says so if a status was last found before the period, and the next evaluation found a better one. It may have ended in between.
-    fn unseen_recovery(&self, status: &str, later_status: &str, later: &Run) -> Option<String> {
-        let previous_ms = entries::previous_ms(&later.evidence)?;
+    fn unseen_recovery(&self, run: &Run, status: &str, later_status: &str, later: &Run) -> Option<String> {
+        // An evaluation begins a moment before its results are recorded.
+        let previous_ms = entries::previous_ms(&later.evidence)?.max(run.event.timestamp_ms);
         let has_recovered = !is_worse(EXCEPTED, status) && is_worse(EXCEPTED, later_status);
         (has_recovered && previous_ms < self.period.start).then(|| {
             let last = time(previous_ms);

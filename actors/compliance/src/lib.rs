@@ -33,6 +33,7 @@ pub use bundle::{KEYS_FILE, UNCERTIFIED, Verified, verify};
 pub use framework::{Framework, delete_framework, framework, frameworks, put_framework};
 pub use platform::{Node, Platform, Setup};
 pub use profile::{Plan, Profile, weakens_retention, weakens_setting};
+pub use render::other_stretches;
 pub use report::Format;
 pub use runs::{Compliance, Wiring};
 pub use settings::{Settings, stored_limit};

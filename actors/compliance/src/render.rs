@@ -7,6 +7,10 @@ use prost::Message;
 use prost_reflect::{DynamicMessage, SerializeOptions};
 use serde_json::Value;
 
+use crate::{check::EXCEPTED, finding::is_worse};
+
+/// How many stretches of a check the table and CSV show besides its last.
+const EARLIER_STRETCHES: usize = 10;
 const STATUSES: [&str; 7] =
     ["pass", "fail", "gap", "excepted", "not_applicable", "by_design", "not_assessed"];
 
@@ -27,9 +31,37 @@ pub(crate) fn time(ms: i64) -> String {
     Timestamp(ms).rfc3339().unwrap_or_default()
 }
 
+/// Describes the other stretches in which a check that didn't pass had its status. Its own evidence is of the last.
+#[must_use]
+pub fn other_stretches(check: &v1::ComplianceHistory) -> Vec<String> {
+    if is_worse(EXCEPTED, &check.status) {
+        return Vec::new();
+    }
+    let mut stretches = Vec::from_iter(check.periods.iter().filter(|period| period.status == check.status));
+    // With further periods, the last may be among those.
+    if check.further_periods == 0 {
+        stretches.pop();
+    }
+    let mut lines = Vec::new();
+    for stretch in stretches.iter().take(EARLIER_STRETCHES) {
+        let start = time(stretch.start_ms);
+        let end = time(stretch.end_ms);
+        lines.push(format!("{} from {start} to {end}: {}", stretch.status, stretch.evidence.join("; ")));
+    }
+    if stretches.len() > EARLIER_STRETCHES {
+        lines.push(format!("and {} more, which JSON and HTML list", stretches.len() - EARLIER_STRETCHES));
+    }
+    if check.further_periods > 0 {
+        lines.push(format!("{} later stretches of any status aren't listed", check.further_periods));
+    }
+    lines
+}
+
 fn evidence(check: &v1::ComplianceHistory) -> String {
     let limit = if check.limit.is_empty() { String::new() } else { format!(" (limit {})", check.limit) };
-    format!("{}{limit}: {}", check.id, check.evidence.join("; "))
+    let mut lines = check.evidence.clone();
+    lines.extend(other_stretches(check).iter().map(|line| format!("also: {line}")));
+    format!("{}{limit}: {}", check.id, lines.join("; "))
 }
 
 pub(crate) fn csv(report: &v1::ComplianceReport) -> String {

@@ -649,6 +649,32 @@ fn a_failure_that_was_last_found_before_the_period_says_so() {
 }
 
 #[test]
+fn the_results_with_which_a_period_begins_were_not_found_before_it() {
+    let mut tenant = Tenant::new(ACME);
+    tenant.finds(0, IDLE, vec![idle(0)]);
+    tenant.finds(MINUTE, IDLE, vec![idle(900)]);
+    for event in &mut tenant.events {
+        event.timestamp_ms += 5;
+    }
+    let history = tenant.history("pci-dss", IDLE, 5..2 * MINUTE);
+    assert_eq!(history.status, "fail");
+    assert!(!history.evidence.concat().contains("before the period"), "{:?}", history.evidence);
+}
+
+#[test]
+fn csv_shows_the_earlier_failures_and_counts_those_without_room() {
+    let mut tenant = Tenant::new(ACME);
+    for (minute, seconds) in (0..).zip([86_400, 900].into_iter().chain([960, 900].repeat(12))) {
+        tenant.finds(minute * MINUTE, IDLE, vec![idle(seconds)]);
+    }
+    let csv = |minutes: i64| render::csv(&tenant.report("pci-dss", 0..minutes * MINUTE));
+    let two = csv(4);
+    assert!(two.contains("idle_seconds: 1d") && two.contains("idle_seconds: 16m"), "{two}");
+    assert!(csv(26).contains("also: and 2 more"));
+    assert!(render::other_stretches(&tenant.history("pci-dss", IDLE, 0..2 * MINUTE)).is_empty());
+}
+
+#[test]
 fn a_failure_is_kept_if_a_later_evaluation_is_recorded_first() {
     let mut tenant = Tenant::new(ACME);
     tenant.finds(0, IDLE, vec![idle(900)]);

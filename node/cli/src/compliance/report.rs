@@ -8,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use aesp_compliance::KEYS_FILE;
+use aesp_compliance::{KEYS_FILE, other_stretches};
 use aesp_proto::{Timestamp, v1};
 use clap::Args;
 use serde_json::json;
@@ -145,6 +145,9 @@ fn show(ctx: &Context, report: &v1::ComplianceReport) -> Result<(), Failure> {
         }
         if !check.evidence.is_empty() {
             console.line(&format!("      found: {}", check.evidence.join("; ")))?;
+        }
+        for line in other_stretches(check) {
+            console.line(&format!("      also:  {line}"))?;
         }
     }
     if let Some(gaps) = shown["gaps"].as_array().filter(|gaps| !gaps.is_empty()) {

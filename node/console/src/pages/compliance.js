@@ -161,9 +161,13 @@ function controls(framework) {
   const show = (/** @type {Api.ComplianceReport} */ report) => {
     const evidence = (/** @type {string} */ id) => {
       const check = report.checks.find((one) => one.id === id);
-      const last = check?.periods.filter((period) => period.status === check.status).at(-1);
+      const stretches = check?.periods.filter((period) => period.status === check.status) ?? [];
+      const last = stretches.at(-1);
+      const hasMore = stretches.length > 1 && UNMET.includes(check?.status ?? "");
+      const more = hasMore ? [`and ${stretches.length - 1} more, which the downloaded report lists`] : [];
+      const found = [...(check?.evidence ?? []), ...more].join("; ");
       const title = last?.event_id ? eventLink(last.event_id, check?.title) : text(check?.title ?? id);
-      return html`<div>${badge(check?.status ?? "gap")} ${title}${note(check?.evidence.join("; ") ?? "")}</div>`;
+      return html`<div>${badge(check?.status ?? "gap")} ${title}${note(found)}</div>`;
     };
     const rows = table(
       worstFirst(report.controls),
