@@ -1,6 +1,6 @@
 //! Whether tools, roles, policies and workflows were changed only with a second person's approval.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use aesp_governance::APPROVALS_KEPT;
 use aesp_policy::Policy;
@@ -180,19 +180,34 @@ impl Reader<'_> {
 
     async fn workflow_approval(&self, guard: &Guard, credentials: &Credentials) -> Result<Vec<Fact>, Error> {
         let changes = self.changes(&["approval.configure"], self.since).await?;
-        // The change that put the guard in place had nobody to ask.
-        let mut first_guards = guard.workflows.clone();
+        let exempt = before_protection(&changes.logged.events, &guard.workflows);
         let mut facts = guard.facts.clone();
         facts.extend(Box::pin(self.last_approved("approval.configure", credentials)).await?);
         facts.extend(self.doubts(&changes, credentials));
         facts.extend(changes.logged.lapses(|event| {
             let fault = changes.fault(event)?;
             let name = event.resource.strip_prefix("workflow:")?;
-            let is_first = !event.metadata.contains_key(APPROVAL_ID) && first_guards.remove(name);
-            (!is_first).then(|| lapse(event, format!("the workflow {name} was changed {fault}")))
+            let is_exempt = exempt.contains(event.event_id.as_str());
+            (!is_exempt).then(|| lapse(event, format!("the workflow {name} was changed {fault}")))
         }));
         Ok(facts)
     }
+}
+
+/// Returns the ids of the changes that had nobody to ask: the one that put a guard in place, and those before it. The newest event is first.
+fn before_protection<'a>(events: &'a [AuditEvent], guards: &BTreeSet<String>) -> HashSet<&'a str> {
+    let is_approved = |event: &AuditEvent| event.metadata.contains_key(APPROVAL_ID);
+    let is_guard = |event: &AuditEvent| {
+        event.resource.strip_prefix("workflow:").is_some_and(|name| guards.contains(name))
+    };
+    let Some(added) = events.iter().position(|event| is_guard(event) && !is_approved(event)) else {
+        return HashSet::new();
+    };
+    let mut exempt = HashSet::from([events[added].event_id.as_str()]);
+    // An approval shows an earlier protection. What was changed while that was lifted isn't exempt.
+    let oldest = events[added..].iter().rev().take_while(|event| !is_approved(event));
+    exempt.extend(oldest.map(|event| event.event_id.as_str()));
+    exempt
 }
 
 /// Names the policy of an event. Its resource has what the request used, which may be the id.
@@ -203,6 +218,24 @@ fn policy_of(event: &AuditEvent) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn workflows_from_before_the_protection_need_no_approval() {
+        let change = |(id, name, is_approved): (&str, &str, bool)| {
+            let resource = format!("workflow:{name}");
+            let mut event = AuditEvent { event_id: id.into(), resource, ..AuditEvent::default() };
+            event.metadata.extend(is_approved.then(|| (APPROVAL_ID.to_owned(), "approval".to_owned())));
+            event
+        };
+        let guards = BTreeSet::from(["guard".to_owned()]);
+        let first =
+            [("4", "later", false), ("3", "guard", false), ("2", "role", false), ("1", "tool", false)]
+                .map(change);
+        assert_eq!(before_protection(&first, &guards), HashSet::from(["1", "2", "3"]));
+        assert!(before_protection(&first, &BTreeSet::new()).is_empty());
+        let lifted = [("3", "guard", false), ("2", "role", false), ("1", "guard", true)].map(change);
+        assert_eq!(before_protection(&lifted, &guards), HashSet::from(["3"]));
+    }
 
     #[test]
     fn a_policy_is_named_also_if_the_request_had_its_id() {
