@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use aesp_audit::{DISORDER, Filter, Query};
+use aesp_audit::{DISORDER, Filter, Page, Query};
 use aesp_proto::{
     Error, TenantId, Timestamp,
     v1::{AuditEvent, Outcome},
@@ -10,6 +10,8 @@ use aesp_proto::{
 use aesp_search::Index;
 
 use crate::Fact;
+
+const PAGE: usize = 1_000;
 
 /// A tenant's audit log, as one evaluation reads it.
 #[derive(Clone, Copy)]
@@ -64,6 +66,24 @@ impl Log<'_> {
     ) -> Result<Option<AuditEvent>, Error> {
         let filter = filter.clone();
         self.one(Query { start, filter, newest_first: true, ..Query::new(self.tenant) }).await
+    }
+
+    /// Returns a page of such events from `start` on, the newest first. The first page's cursor is empty.
+    pub(crate) async fn page(
+        &self,
+        filter: &Filter,
+        start: Timestamp,
+        cursor: String,
+    ) -> Result<Page, Error> {
+        let query = Query {
+            start: Some(start),
+            filter: filter.clone(),
+            newest_first: true,
+            limit: PAGE,
+            cursor,
+            ..Query::new(self.tenant)
+        };
+        Ok(Box::pin(self.index.search(&query)).await?.page)
     }
 
     async fn one(&self, mut query: Query) -> Result<Option<AuditEvent>, Error> {

@@ -1,6 +1,6 @@
 //! Finds the calls whose results left unmasked, and the rules that would let others. The log has the calls that the inventory lacks.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use aesp_audit::{Filter, fields};
 use aesp_privacy::{Action, BINARY, Direction, Rules};
@@ -16,6 +16,8 @@ const REMEMBERED: Duration = Duration::from_secs(86_400);
 const RULES: &str = "privacy.rules";
 /// How many versions of the rules are searched for those of a call.
 const VERSIONS: usize = 20;
+/// How many calls with unmasked results one evaluation reads for a label.
+const MOST_LEAKS: usize = 10_000;
 
 /// An entry of an event's `result_findings`.
 #[derive(Deserialize)]
@@ -125,23 +127,72 @@ impl Written {
     }
 }
 
+/// A version of the rules.
+struct Version {
+    since: Timestamp,
+    written: Value,
+}
+
+/// Judges one leak of each kind. Leaks are of a kind if the same version of the rules allowed them for the same tool.
+struct Leaks<'a> {
+    label: &'a str,
+    rules: &'a Rules,
+    /// The newest first; never empty.
+    versions: &'a [Version],
+    judged: BTreeSet<(String, Option<usize>)>,
+}
+
+impl Leaks<'_> {
+    /// Returns a fact if the leak is the first of its kind, and could happen again.
+    fn judge(&mut self, event: &AuditEvent) -> Option<Fact> {
+        if !was_allowed(event, self.label, self.rules) {
+            return None;
+        }
+        let tool = aesp_audit::tool(&event.resource).unwrap_or_default();
+        let version = self.versions.iter().position(|version| version.since < time_of(event));
+        if !self.judged.insert((tool.to_owned(), version)) {
+            return None;
+        }
+        let then = version.map(|index| self.versions[index].written.clone());
+        let written = Written { then, now: self.versions[0].written.clone() };
+        written.still_allows(event, self.label, self.rules)
+    }
+}
+
 impl Reader<'_> {
     pub(super) async fn left_unmasked(&self, label: &str, rules: &Rules) -> Result<Vec<Fact>, Error> {
-        let log = self.log();
         let words = [fields::unmasked_word(label)].into();
         let filter = Filter { words, external: Some(false), ..Filter::default() };
+        let ends = self.log().ends(&filter).await?;
+        let lapse = |event: &AuditEvent| Fact::Lapse(time_of(event), describe(event, label, rules));
+        let mut facts = Vec::from_iter(ends.iter().map(lapse));
+        facts.extend(Box::pin(self.still_allowed(&filter, label, rules)).await?);
+        Ok(facts)
+    }
+
+    /// Returns a fact for each kind of recent leak that the rules may still allow.
+    async fn still_allowed(&self, filter: &Filter, label: &str, rules: &Rules) -> Result<Vec<Fact>, Error> {
         let remembered = Timestamp(self.now.0.saturating_sub_unsigned(millis(REMEMBERED)));
-        let Some(last) = log.last(&filter, Some(remembered.min(self.since))).await? else {
-            return Ok(Vec::new());
-        };
+        let start = remembered.min(self.since);
+        let versions = self.versions_of_rules(start).await?;
+        let mut leaks = Leaks { label, rules, versions: &versions, judged: BTreeSet::new() };
         let mut facts = Vec::new();
-        if time_of(&last) >= self.since {
-            for event in log.ends(&filter).await? {
-                facts.push(Fact::Lapse(time_of(&event), describe(&event, label, rules)));
+        let mut cursor = String::new();
+        let mut read = 0;
+        while read < MOST_LEAKS {
+            let page = self.log().page(filter, start, cursor).await?;
+            facts.extend(page.events.iter().filter_map(|event| leaks.judge(event)));
+            if page.next_cursor.is_empty() {
+                return Ok(facts);
             }
+            read += page.events.len();
+            cursor = page.next_cursor;
         }
-        if was_allowed(&last, label, rules) {
-            facts.extend(self.written_rules(time_of(&last)).await?.still_allows(&last, label, rules));
+        // A rule that allows is named without a leak; an entry with values is not.
+        if !entries(&versions[0].written, "allow").is_empty() {
+            let what =
+                format!("only the last {read} calls with unmasked {label} were held against the allow-list");
+            facts.push(Fact::Unknown(what));
         }
         Ok(facts)
     }
@@ -160,10 +211,12 @@ impl Reader<'_> {
 
     /// Returns today's rules as they are written.
     pub(super) async fn present_rules(&self) -> Result<Value, Error> {
-        Ok(self.written_rules(self.now).await?.now)
+        let mut versions = self.versions_of_rules(self.now).await?;
+        Ok(versions.swap_remove(0).written)
     }
 
-    async fn written_rules(&self, at: Timestamp) -> Result<Written, Error> {
+    /// Returns today's rules, followed by earlier ones if they have changed since `at`.
+    async fn versions_of_rules(&self, at: Timestamp) -> Result<Vec<Version>, Error> {
         let tenant = self.view.tenant.id();
         let read = self.wiring.store.run(move |tx| {
             Box::pin(async move {
@@ -175,10 +228,11 @@ impl Reader<'_> {
             })
         });
         let versions = read.await?;
-        let parse =
-            |version: &aesp_tenant::Value| serde_json::from_str::<Value>(&version.value).unwrap_or_default();
-        let then = versions.iter().find(|version| version.changed_at < at).map(parse);
-        Ok(Written { then, now: parse(&versions[0]) })
+        let parse = |version: &aesp_tenant::Value| Version {
+            since: version.changed_at,
+            written: serde_json::from_str(&version.value).unwrap_or_default(),
+        };
+        Ok(versions.iter().map(parse).collect())
     }
 }
 
@@ -202,6 +256,33 @@ mod tests {
         assert!(matches!(judge(json!([content, other])), Some(Fact::Is(false, _))));
         assert!(matches!(judge(json!([other])), Some(Fact::Unknown(_))));
         assert_eq!(judge(json!([elsewhere])), None);
+    }
+
+    #[test]
+    fn a_later_leak_of_another_kind_hides_none() {
+        let card = json!({ "values": ["4111 1111 1111 1111"], "tools": ["pay"] });
+        let removed = json!({ "pointers": ["/id"] });
+        let versions = [
+            Version { since: Timestamp(30), written: json!({ "presets": ["pci"], "allow": [card] }) },
+            Version {
+                since: Timestamp(20),
+                written: json!({ "presets": ["pci"], "allow": [card, removed] }),
+            },
+            Version { since: Timestamp(10), written: json!({ "presets": ["pci"], "allow": [card] }) },
+        ];
+        let rules = Rules::read(&versions[0].written.to_string()).unwrap();
+        let mut leaks = Leaks { label: "pci", rules: &rules, versions: &versions, judged: BTreeSet::new() };
+        let mut judge = |tool: &str, timestamp_ms: i64, findings: Value| {
+            let mut event =
+                AuditEvent { resource: format!("tool:{tool}"), timestamp_ms, ..AuditEvent::default() };
+            event.metadata.insert("result_findings".into(), findings.to_string());
+            leaks.judge(&event)
+        };
+        assert_eq!(judge("pay", 26, json!([{ "type": "CREDIT_CARD", "action": "record" }])), None);
+        assert_eq!(judge("say", 25, json!([])), None);
+        assert!(matches!(judge("pay", 24, json!([])), Some(Fact::Unknown(_))));
+        assert!(matches!(judge("pay", 15, json!([])), Some(Fact::Is(false, _))));
+        assert_eq!(judge("pay", 14, json!([])), None, "a kind is named once");
     }
 
     #[test]
