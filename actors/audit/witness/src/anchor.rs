@@ -3,7 +3,7 @@ use std::{sync::Arc, time::Duration};
 use aesp_cluster::Fence;
 use aesp_keys::Secrets;
 use aesp_merkle::sha256;
-use aesp_objects::{Credentials, Error as StoreError, KeptFiles};
+use aesp_objects::{Credentials, Error as StoreError, Files, KeptFiles};
 use aesp_proto::{Clock, TenantId, Timestamp, actions};
 use aesp_storage::{Kind, Row, Store};
 use aesp_transparency::platform::Status;
@@ -17,6 +17,8 @@ use crate::{Anchor, Metrics, reporter::Reporter};
 const PLATFORM: TenantId = TenantId::PLATFORM;
 /// How long the log may grow without a newer checkpoint with its quorum before the newest is anchored with what cosignatures there are.
 const QUORUM_TIMEOUT: Duration = Duration::from_secs(10);
+/// How often the last anchor is read back while no other is due.
+const READ_BACK: Duration = Duration::from_secs(60);
 
 /// The last checkpoint that was anchored.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,6 +42,23 @@ impl Row for AnchorRow {
     type Key = ();
 }
 
+impl AnchorRow {
+    /// Judges what the target returned for this anchor. A refusal to read says nothing about it.
+    fn compare(&self, found: Result<&[u8], &StoreError>) -> Result<(), String> {
+        let object = &self.object;
+        let is_same = |note: &[u8]| name(&self.origin, self.size, &String::from_utf8_lossy(note)) == *object;
+        match found {
+            Ok(note) if is_same(note) => Ok(()),
+            Ok(_) => Err(format!("the last anchor, {object}, was changed")),
+            Err(StoreError::Refused(_)) => Ok(()),
+            Err(StoreError::Missing { .. }) => {
+                Err(format!("the last anchor, {object}, is gone from the target"))
+            }
+            Err(error) => Err(format!("the last anchor can't be read: {}", words(error.clone()))),
+        }
+    }
+}
+
 /// Writes checkpoints where even who has every key can't change them.
 pub struct Anchors {
     pub(crate) config: Anchor,
@@ -51,6 +70,8 @@ pub struct Anchors {
     /// What failed last: it is on record once.
     pub(crate) failing: Option<String>,
     pub(crate) files: KeptFiles,
+    /// When this node last read an earlier anchor back.
+    pub(crate) read_at: Option<Timestamp>,
 }
 
 /// Returns the name of an anchor: a folder a log, in it the sizes in order, and the start of the content's hash.
@@ -61,7 +82,7 @@ pub fn name(origin: &str, size: u64, note: &str) -> String {
 }
 
 impl Anchors {
-    /// Anchors the newest checkpoint if it is time.
+    /// Anchors the newest checkpoint if it is time, or if the last anchor is gone.
     pub(crate) async fn step(&mut self, fence: Fence, status: &Status, quorum: bool) {
         let last =
             self.store.run(|tx| Box::pin(async move { tx.get::<AnchorRow>(PLATFORM, &()).await })).await;
@@ -73,8 +94,19 @@ impl Anchors {
         self.metrics
             .anchored_size
             .set(last.as_ref().map_or(0, |last| i64::try_from(last.size).unwrap_or(i64::MAX)));
-        if last.as_ref().is_some_and(|last| !self.due(last, status, now)) {
-            return;
+        // After a failure only a new anchor shows that the target works.
+        if let Some(last) = last.as_ref().filter(|_| self.failing.is_none()) {
+            let is_due = self.due(last, status, now);
+            // Also before each new anchor, which would hide the loss of those before it.
+            if is_due || self.is_read_due(now) {
+                self.read_at = Some(now);
+                if let Err(why) = self.read_back(last).await {
+                    return self.fail(why).await;
+                }
+            }
+            if !is_due {
+                return;
+            }
         }
         // The newest with its quorum, unless there was none for some time.
         let before = last.as_ref().map_or(0, |last| last.size);
@@ -87,17 +119,8 @@ impl Anchors {
         };
         let object =
             if self.config.target.is_empty() { String::new() } else { name(&head.origin, head.size, note) };
-        match self.write(&object, note).await {
-            Ok(()) => {}
-            Err(why) => {
-                self.metrics.anchor_failures.inc();
-                if self.failing.as_ref() != Some(&why) {
-                    warn!(why, "failed to anchor a checkpoint; will retry");
-                    self.reporter.alert(actions::LOG_ANCHOR_FAILED, "platform-log", &why, &[]).await;
-                    self.failing = Some(why);
-                }
-                return;
-            }
+        if let Err(why) = self.write(&object, note).await {
+            return self.fail(why).await;
         }
         let fields = [
             ("origin", head.origin.clone()),
@@ -133,10 +156,42 @@ impl Anchors {
         waited && status.head.size > last.size && status.weight > last.weight + 1
     }
 
+    fn is_read_due(&self, now: Timestamp) -> bool {
+        let interval = READ_BACK.min(self.config.every());
+        self.read_at.is_none_or(|at| now < at || now.since(at) >= interval)
+    }
+
+    async fn fail(&mut self, why: String) {
+        self.metrics.anchor_failures.inc();
+        if self.failing.as_ref() != Some(&why) {
+            warn!(why, "failed to anchor a checkpoint; will retry");
+            self.reporter.alert(actions::LOG_ANCHOR_FAILED, "platform-log", &why, &[]).await;
+            self.failing = Some(why);
+        }
+    }
+
+    /// Checks that the target still has the last anchor.
+    async fn read_back(&self, last: &AnchorRow) -> Result<(), String> {
+        if last.object.is_empty() || self.config.target.is_empty() {
+            return Ok(());
+        }
+        let files = self.open().await?;
+        let found = files.read(&last.object).await;
+        last.compare(found.as_deref())
+    }
+
     async fn write(&self, object: &str, note: &str) -> Result<(), String> {
         if object.is_empty() {
             return Ok(());
         }
+        let files = self.open().await?;
+        if files.create(object, note.to_owned().into()).await.map_err(words)? {
+            return Ok(());
+        }
+        Err(format!("{object} has another content than it was given"))
+    }
+
+    async fn open(&self) -> Result<Arc<Files>, String> {
         let roots = self.config.ca.as_deref().map(std::fs::read_to_string).transpose();
         let secret = match &self.config.secret {
             None => None,
@@ -148,11 +203,7 @@ impl Anchors {
             roots_pem: roots.map_err(|error| format!("ca can't be read: {error}"))?,
             ..Credentials::default()
         };
-        let files = self.files.open(&self.config.at(credentials).map_err(words)?).map_err(words)?;
-        if files.create(object, note.to_owned().into()).await.map_err(words)? {
-            return Ok(());
-        }
-        Err(format!("{object} has another content than it was given"))
+        self.files.open(&self.config.at(credentials).map_err(words)?).map_err(words)
     }
 }
 
@@ -160,5 +211,22 @@ fn words(error: StoreError) -> String {
     match error {
         StoreError::Target(what) => what,
         error => error.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_anchor_that_is_gone_or_changed_fails_and_one_that_may_not_be_read_does_not() {
+        let object = name("log", 3, "note");
+        let last =
+            AnchorRow { origin: "log".into(), size: 3, object: object.clone(), ..AnchorRow::default() };
+        assert_eq!(last.compare(Ok(b"note".as_slice())), Ok(()));
+        assert_eq!(last.compare(Err(&StoreError::Refused("403".into()))), Ok(()));
+        assert!(last.compare(Ok(b"other".as_slice())).unwrap_err().contains("was changed"));
+        assert!(last.compare(Err(&StoreError::Missing { object })).unwrap_err().contains("is gone"));
+        assert!(last.compare(Err(&StoreError::Unavailable("503".into()))).unwrap_err().contains("503"));
     }
 }

@@ -193,6 +193,7 @@ impl Witnessing {
             metrics: wiring.metrics.clone(),
             failing: None,
             files: KeptFiles::default(),
+            read_at: None,
         });
         let inner = Arc::clone(&self.0);
         work.spawn(async move { anchor(anchors, &inner, fence).await });

@@ -20,7 +20,7 @@ use aesp_proto::{
 use aesp_storage::Store;
 use aesp_supervision::Jobs;
 use aesp_transparency::{LogKeys, Sealer};
-use aesp_witness::{Anchor, Config, Metrics, Wiring, WitnessRow, WitnessServer, Witnessing};
+use aesp_witness::{Anchor, AnchorRow, Config, Metrics, Wiring, WitnessRow, WitnessServer, Witnessing};
 use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair};
 use axum::{Router, body::Bytes, extract::State, http::StatusCode, response::IntoResponse, routing::post};
 use tokio::time::{Instant, sleep};
@@ -209,6 +209,15 @@ impl World {
         .await
     }
 
+    async fn anchor_in_target(&self) -> AnchorRow {
+        let folder = self.folder.path().join("anchors");
+        self.until("the target has the last anchor", async || {
+            let (_, anchor) = self.witnessing.known().await.unwrap();
+            anchor.filter(|anchor| folder.join(&anchor.object).is_file()).ok_or("it hasn't")
+        })
+        .await
+    }
+
     async fn events(&self, action: &str) -> Vec<AuditEvent> {
         let page = query(&self.store, &Query { limit: 1_000, ..Query::new(PLATFORM) }).await.unwrap();
         page.events.into_iter().filter(|event| event.action == action).collect()
@@ -351,4 +360,18 @@ async fn anchors_carry_the_cosignature_and_stop_when_the_log_does() {
         assert!(world.counted("aesp_anchors_total", "") <= anchored + 1.0, "anchors are anchored for ever");
         while world.sealer.advance(PLATFORM, fence).await.unwrap() != Advance::AtEnd {}
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn deleted_anchors_are_reported_and_another_is_written() {
+    let world = World::new().await;
+    world.says(Lie::None);
+    let folder = world.folder.path().join("anchors");
+    world.anchor_in_target().await;
+    std::fs::rename(&folder, folder.with_extension("moved")).unwrap();
+    let reported = async || world.events("log.anchor_failed").await.into_iter().next().ok_or("it isn't");
+    let failure = world.until("the loss is reported", reported).await;
+    assert!(failure.reason.contains("is gone"), "{}", failure.reason);
+    let row = world.anchor_in_target().await;
+    assert!(row.at.0 > failure.timestamp_ms, "the failure would count against the new anchor");
 }
