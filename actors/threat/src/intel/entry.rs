@@ -105,6 +105,7 @@ impl Entry {
 impl Type {
     /// Returns the indicator if the value is of this type.
     pub(super) fn read(self, value: &str) -> Option<Indicator> {
+        let value = if self == Self::Email { without_display_name(value) } else { value };
         match (self, Indicator::parse(value)?) {
             (Self::Address, network @ Indicator::Network(_)) => Some(network),
             (Self::Name, host) if !value.contains(['/', '@']) => Some(host),
@@ -117,4 +118,18 @@ impl Type {
             _ => None,
         }
     }
+}
+
+/// Returns the address in `Eve <eve@mail.example>` or `eve@mail.example (Eve)`. A list of several stays whole, and so is skipped.
+fn without_display_name(value: &str) -> &str {
+    let value = value.trim();
+    let commented = value.strip_suffix(')').and_then(|rest| rest.rsplit_once(" ("));
+    let mailbox = commented.map_or(value, |(mailbox, _)| mailbox.trim_end());
+    let Some((name, address)) = mailbox.strip_suffix('>').and_then(|rest| rest.rsplit_once('<')) else {
+        return mailbox;
+    };
+    let mut unquoted = name.split('"').step_by(2);
+    let is_list =
+        unquoted.any(|part| part.contains('<') || (part.contains('@') && part.contains([',', ';'])));
+    if is_list { value } else { address }
 }

@@ -59,6 +59,21 @@ fn an_event_lists_what_is_meant_for_detection() {
     assert_eq!(counts(&read(&json!({ "response": { "Attribute": [found] } }))), (1, 0));
 }
 
+#[test]
+fn a_display_name_is_no_part_of_an_address() {
+    let senders = [
+        "Eve <a@mail.example>",
+        "\"Lee, ceo@own.example\" <b@mail.example>",
+        "<c[@]mail[.]example>",
+        "d@mail.example (Eve)",
+        "Eve <e@mail.example>, Bob <f@mail.example>",
+    ];
+    let intel = read(&json!({ "Attribute": senders.map(|sender| attribute("email-src", sender)) }));
+    let hits = ["a@mail.example", "b@mail.example", "c@mail.example", "d@mail.example"];
+    assert_matches(&intel, &hits, &["ceo@own.example", "f@mail.example"], "the senders");
+    assert_eq!(counts(&intel), (4, 1));
+}
+
 #[tokio::test]
 async fn only_changed_events_are_fetched_also_after_a_restart() {
     let world = World::new().await;
