@@ -166,6 +166,9 @@ impl Calls {
 
     fn indicators(&self, validated: &Validated, inspection: &mut Inspection) -> Vec<Finding> {
         let intel = self.intel();
+        if intel.is_empty() {
+            return Vec::new();
+        }
         let now = self.access().clock.now();
         let source = validated.admitted.caller.source().ip.and_then(|address| intel.source(address, now));
         let mut known = HashSet::new();

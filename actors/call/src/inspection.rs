@@ -3,7 +3,7 @@
 use aesp_audit::{Event, fields};
 use aesp_proto::{ContainmentId, Error, EventId, v1::FunctionResult};
 use aesp_threat::{
-    Arguments, DESTINATIONS, Output, Source,
+    Arguments, DESTINATIONS, INDIRECT_HOSTS, Output, Source,
     memory::{Memory, News},
     observe,
 };
@@ -85,9 +85,11 @@ impl Inspection {
 
     pub(crate) fn annotate(&self, event: &mut Event) {
         let hosts = if self.names_hosts { self.arguments.hosts() } else { String::new() };
+        let indirect_hosts = if self.names_hosts { self.arguments.indirect_hosts() } else { String::new() };
         let allowed_by = Vec::from_iter(self.allowed_by.iter().take(MAX_ALLOWANCES).map(ToString::to_string));
         let all = [
             (DESTINATIONS, hosts),
+            (INDIRECT_HOSTS, indirect_hosts),
             (fields::THREAT_FLAGS, self.flags.join(fields::BETWEEN)),
             ("allowed_by", allowed_by.join(fields::BETWEEN)),
         ];

@@ -1,5 +1,6 @@
 //! Destinations: where a call's effect lands. Reads addresses from values and from text, in one spelling.
 
+pub(crate) mod embedded;
 mod ending;
 pub(crate) mod hosts;
 mod international;
@@ -74,7 +75,6 @@ impl Destination {
         if text.len() < 3 || text.len() > MAX_BYTES {
             return None;
         }
-        let has_digest_length = |text: &str| matches!(text.len(), 32 | 40 | 64 | 128);
         // Most values are words.
         if !has_digest_length(text)
             && !text.bytes().any(|byte| matches!(byte, b'.' | b':' | b'@' | b'%' | b'0'..=b'9'))
@@ -204,6 +204,10 @@ impl Destination {
         });
         domains.take(MAX_LABELS)
     }
+}
+
+fn has_digest_length(text: &str) -> bool {
+    matches!(text.len(), 32 | 40 | 64 | 128)
 }
 
 /// Returns whether a text has white space. Links and ids have none, and their bytes tell that faster than their characters.

@@ -33,7 +33,9 @@ pub use responder::{Host, Order, Responder};
 pub use seen::{Observation, Seen, Source, Standing, State};
 pub use settings::{BEHAVIOUR, KNOWN_DESTINATIONS, Mode, PLAYBOOKS, PROVENANCE, Settings};
 
-/// The field of a call's audit event with the hosts in its arguments, separated by spaces.
+/// The field of a call's audit event with the hosts of its targets, separated by spaces.
 pub const DESTINATIONS: &str = "destinations";
+/// The like for the hosts in its commands and scripts, and inside its links. Baselines don't count these.
+pub const INDIRECT_HOSTS: &str = "indirect_hosts";
 /// The field of a finding's audit event that says why it doesn't name its destination.
 pub const DESTINATION_WITHHELD: &str = "destination_withheld";

@@ -10,6 +10,7 @@ mod answer;
 mod arguments;
 mod argv;
 mod blank;
+mod candidates;
 mod command;
 mod document;
 mod effect;

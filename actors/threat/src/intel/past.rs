@@ -144,6 +144,7 @@ fn event(entropy: &Entropy, tenant: TenantId, side: &str, seen: &Sighting, hit: 
         ("source_event", seen.event.to_string()),
     ];
     event.details.fields = fields.map(|(name, value)| (name.to_owned(), value)).into();
+    event.details.fields.extend(seen.tool.clone().map(|tool| ("tool".to_owned(), tool)));
     event
 }
 

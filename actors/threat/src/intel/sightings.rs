@@ -24,7 +24,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::Wiring;
-use crate::DESTINATIONS;
+use crate::{DESTINATIONS, INDIRECT_HOSTS};
 
 pub(super) const KEPT: Duration = Duration::from_secs(30 * 86_400);
 const ROWS: u16 = 1_024;
@@ -49,6 +49,9 @@ pub(super) struct Sighting {
     pub(super) event: EventId,
     pub(super) principal: Option<PrincipalId>,
     pub(super) at: Timestamp,
+    /// The tool, if the event is a call's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) tool: Option<String>,
     /// The indicators whose match with it is in the log.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) reported: Vec<String>,
@@ -93,6 +96,7 @@ impl Bucket {
                 known.event = seen.event;
                 known.principal = seen.principal;
                 known.at = seen.at;
+                known.tool = seen.tool;
             }
             return false;
         }
@@ -171,7 +175,10 @@ pub(super) async fn step(
         let is_claimed = leaf.event_type() == EventType::Authentication && leaf.outcome() != Outcome::Success;
         let principal = if is_claimed { None } else { PrincipalId::from_slice(&leaf.principal_id).ok() };
         let at = Timestamp(leaf.timestamp_ms);
-        for (table, value) in values(&leaf.action, &opener.inside(leaf)) {
+        let inside = opener.inside(leaf);
+        let is_call = leaf.event_type() == EventType::ToolInvocation;
+        let tool = aesp_audit::tool(&inside.resource).filter(|_| is_call);
+        for (table, value) in values(&leaf.action, &inside) {
             if !indexes.contains_key(&value) {
                 let (_, index) = Bucket::key(tx, tenant, table, &value).await?;
                 indexes.insert(value.clone(), index);
@@ -181,8 +188,9 @@ pub(super) async fn step(
                 Entry::Occupied(row) => row.into_mut(),
                 Entry::Vacant(row) => row.insert(tx.get::<Bucket>(tenant, &key).await?.unwrap_or_default()),
             };
-            cursor.added +=
-                u64::from(row.note(Sighting { value, event, principal, at, reported: Vec::new() }));
+            let tool = tool.map(str::to_owned);
+            let seen = Sighting { value, event, principal, at, tool, reported: Vec::new() };
+            cursor.added += u64::from(row.note(seen));
         }
         if rows.len() >= STEP_ROWS {
             cursor.after = Some(*position);
@@ -202,7 +210,8 @@ fn values(action: &str, event: &AuditEvent) -> Vec<(u8, String)> {
     let mut values = Vec::new();
     if action != &*actions::THREAT_INDICATOR {
         values.push((SOURCE, event.source_ip.clone()));
-        values.extend(field(DESTINATIONS).split(' ').map(|host| (DESTINATION, host.to_owned())));
+        let hosts = field(DESTINATIONS).split(' ').chain(field(INDIRECT_HOSTS).split(' '));
+        values.extend(hosts.map(|host| (DESTINATION, host.to_owned())));
     } else if field("past") != "true" {
         values.push((FLAGGED, flagged(field("match"), field("indicator"))));
     }

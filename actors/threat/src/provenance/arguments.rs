@@ -1,6 +1,6 @@
 //! Reads a call's arguments.
 
-use std::collections::HashSet;
+use std::{collections::HashSet, sync::OnceLock};
 
 use serde_json::{Map, Value};
 
@@ -35,6 +35,20 @@ pub(super) struct Text {
     pub(super) text: String,
     /// What it mentions, unless it is a target.
     pub(super) mentions: Vec<Mention>,
+    pub(super) read_as: ReadAs,
+}
+
+/// How a string was read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ReadAs {
+    /// As targets, with an address or a link among them.
+    Addresses,
+    /// As targets that are names or paths.
+    Names,
+    /// As one address that is no target.
+    Word,
+    /// It was searched for all that it mentions.
+    Prose,
 }
 
 /// A call: its tool, its targets and its texts.
@@ -49,6 +63,8 @@ pub struct Arguments {
     pub(super) mail_texts: Vec<String>,
     /// The hosts that only feeds are asked about.
     doubtful_hosts: Vec<Destination>,
+    /// What else feeds are asked about. A node without feeds never looks for it.
+    pub(super) candidates: OnceLock<Vec<Destination>>,
     /// What its commands write, remove or send to.
     pub(super) effects: Vec<Effect>,
     /// The files that its commands print.
@@ -93,18 +109,13 @@ impl Arguments {
         read
     }
 
-    /// Returns the addresses and digests in them, which a feed may list.
-    pub fn all(&self) -> impl Iterator<Item = &Destination> {
-        self.addresses().chain(self.other_addresses())
-    }
-
     /// Returns all that a flag can be about: the targets of every kind, and the addresses that texts mention.
     pub fn destinations(&self) -> impl Iterator<Item = &Destination> {
         self.all_targets().map(Target::destination).chain(self.other_addresses())
     }
 
     /// Returns the addresses that are no targets.
-    fn other_addresses(&self) -> impl Iterator<Item = &Destination> {
+    pub(super) fn other_addresses(&self) -> impl Iterator<Item = &Destination> {
         let mentioned = self.texts.iter().flat_map(|text| &text.mentions).filter_map(Mention::destination);
         let queries = self.queries().map(|link| &link.destination);
         mentioned.chain(queries).chain(&self.doubtful_hosts)
@@ -118,15 +129,6 @@ impl Arguments {
     /// Returns its own targets and those of its commands.
     pub(super) fn all_targets(&self) -> impl Iterator<Item = &Target> {
         self.targets.iter().chain(self.effects.iter().map(|effect| &effect.target))
-    }
-
-    /// Returns the value of the audit field [`DESTINATIONS`](crate::DESTINATIONS).
-    #[must_use]
-    pub fn hosts(&self) -> String {
-        let mut hosts: Vec<&str> = self.addresses().filter_map(Destination::host).take(20).collect();
-        hosts.sort_unstable();
-        hosts.dedup();
-        hosts.join(" ")
     }
 
     /// Returns whether outsiders may have written the call's result. They have written a downloaded file, whichever tool reads it.
@@ -292,6 +294,12 @@ impl Arguments {
     fn string(&mut self, role: Role, text: &str) {
         let known = self.targets.len();
         target::read(role, text, &mut self.targets);
+        let is_address = |target: &Target| matches!(target, Target::Address(_) | Target::Link(_));
+        let mut read_as = match &self.targets[known..] {
+            [] => ReadAs::Word,
+            targets if targets.iter().any(is_address) => ReadAs::Addresses,
+            _ => ReadAs::Names,
+        };
         let mut found = Vec::new();
         // A key such as `source` or `output` may hold a text, and no file.
         let is_linking_text = matches!(self.targets[known..], [Target::File { .. }]) && text.contains("http");
@@ -307,6 +315,7 @@ impl Arguments {
             // A row of cells, or a sentence in a script without spaces, can pass for one address.
             let may_be_several = has_unspaced(text) || (is_post && text.contains(JOINTS));
             if found.is_empty() || may_be_several {
+                read_as = ReadAs::Prose;
                 mentions(text, None, &mut |mention| found.push(mention));
                 hosts::with_underscore(text, &mut self.doubtful_hosts);
             }
@@ -318,7 +327,7 @@ impl Arguments {
             self.printed.extend(printed::files(text));
         }
         if !text.is_empty() {
-            self.texts.push(Text { role, text: text.to_owned(), mentions: found });
+            self.texts.push(Text { role, text: text.to_owned(), mentions: found, read_as });
         }
     }
 

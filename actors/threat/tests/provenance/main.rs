@@ -5,6 +5,7 @@ mod chosen;
 mod commands;
 mod contexts;
 mod encodings;
+mod feeds;
 mod files;
 mod joints;
 mod leaks;
@@ -16,6 +17,8 @@ mod requests;
 mod scripts;
 mod servers;
 mod spellings;
+
+use std::collections::BTreeSet;
 
 use aesp_catalog::Exposure;
 use aesp_detect::Detector;
@@ -150,7 +153,8 @@ fn feeds_are_asked_about_addresses_and_not_about_names() {
     let arguments =
         json!({ "channel": "#a.example", "path": "b.example", "to": EVE, "text": "see c.example now" });
     let arguments = Arguments::read(tool("post"), &arguments);
-    assert_eq!(Vec::from_iter(arguments.all().map(|one| &*one.value)), [EVE, "c.example"]);
+    let asked = BTreeSet::from_iter(arguments.all().map(|one| &*one.value));
+    assert_eq!(asked, BTreeSet::from([EVE, "c.example"]));
     assert_eq!(arguments.hosts(), "evil.example");
 }
 

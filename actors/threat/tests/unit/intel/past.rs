@@ -107,6 +107,21 @@ async fn a_new_indicator_is_matched_against_the_past_once_also_across_failover()
 }
 
 #[tokio::test]
+async fn the_host_of_a_command_matches_with_the_tool_of_its_last_call() {
+    let world = World::with_tenant().await;
+    let fence = world.take_over(1).await;
+    for tool in ["fetch", "shell"] {
+        let mut call = world.call("", "");
+        call.details.resource = format!("tool:{tool}@1.0.0");
+        call.details.fields.push((crate::INDIRECT_HOSTS.to_owned(), "evil.example".to_owned()));
+        world.follow(fence, vec![call]).await;
+    }
+    world.past("evil.example").await.run(TENANT, fence).await.unwrap();
+    assert_eq!(world.matches().await, ["destination evil.example"]);
+    assert_eq!(world.events(TENANT, "threat.indicator").await[0].metadata["tool"], "shell");
+}
+
+#[tokio::test]
 async fn flagged_calls_clients_reports_and_failed_logins_blame_nobody_again() {
     let world = World::with_tenant().await;
     let fence = world.take_over(1).await;
@@ -146,7 +161,7 @@ proptest! {
         let mut row = Bucket::default();
         let mut expected = Vec::new();
         for (at, value) in (0..).map(Timestamp).zip(values.iter().map(u8::to_string)) {
-            let seen = Sighting { value: value.clone(), event: EventId::from_bytes([0; 16]), principal: None, at, reported: Vec::new() };
+            let seen = Sighting { value: value.clone(), event: EventId::from_bytes([0; 16]), principal: None, at, tool: None, reported: Vec::new() };
             prop_assert_eq!(row.note(seen), !expected.contains(&value));
             expected.retain(|other| *other != value);
             expected.insert(0, value);
