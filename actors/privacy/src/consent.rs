@@ -38,6 +38,9 @@ struct Record {
     granted_at: i64,
     expires_at: i64,
     withdrawn_at: i64,
+    /// When it was stored. Older rows lack it.
+    #[serde(default)]
+    recorded_at: i64,
 }
 
 impl Record {
@@ -62,7 +65,31 @@ impl Record {
             granted_at: consent.granted_at_ms,
             expires_at: consent.expires_at_ms,
             withdrawn_at: consent.withdrawn_at_ms,
+            recorded_at: now.0,
         })
+    }
+
+    /// Returns the latest date that it states, or 0.
+    fn stated_date(&self) -> i64 {
+        self.granted_at.max(self.withdrawn_at)
+    }
+
+    /// Returns the date that it states, or else when it was stored.
+    fn date(&self) -> i64 {
+        match self.stated_date() {
+            0 => self.recorded_at,
+            date => date,
+        }
+    }
+
+    /// Returns whether it is the later of two records. A withdrawal wins a tie, and wins over a grant without a date, which may be from
+    /// an old file. Of two grants with one date, the new one is a correction.
+    fn supersedes(&self, stored: &Self) -> bool {
+        match (self.withdrawn_at, stored.withdrawn_at) {
+            (0, 0) => self.date() >= stored.date(),
+            (_, 0) => self.stated_date() >= stored.stated_date(),
+            _ => self.stated_date() > stored.stated_date(),
+        }
     }
 
     /// Returns until when it permits calls.
@@ -187,7 +214,7 @@ pub async fn consents(
     Ok(all(tx, tenant, subject).await?.into_iter().map(|record| record.into_wire(now)).collect())
 }
 
-/// Stores records, and returns those that were stored with their subjects. An old file that is imported again ends no withdrawal.
+/// Stores records, and returns those that were stored with their subjects. Unless `reinstate` is set, a record replaces only an earlier one.
 ///
 /// # Errors
 /// `INVALID_REQUEST`, with the record's number in the detail `record`; the store's.
@@ -213,7 +240,11 @@ pub async fn put_consents(
     let each = by_subject.into_iter().map(|(subject, records)| async move {
         let mut stored = Vec::new();
         let mut weakened = false;
-        for record in records {
+        let mut still_withdrawn = 0_u32;
+        for mut record in records {
+            if reinstate && record.stated_date() == 0 {
+                record.granted_at = now.0;
+            }
             let before = match get(tx, tenant, subject, &record.purpose).await? {
                 Some(before) => before,
                 // An erasure counts as a withdrawal.
@@ -223,30 +254,32 @@ pub async fn put_consents(
                     Record { withdrawn_at, ..Record::default() }
                 }
             };
-            if before.withdrawn_at == 0
-                || reinstate
-                || record.granted_at.max(record.withdrawn_at) > before.withdrawn_at
-            {
+            if reinstate || record.supersedes(&before) {
                 weakened |= !before.purpose.is_empty() && record.valid_until() < before.valid_until();
                 put(tx, tenant, subject, &record).await?;
                 stored.push((subject, record.into_wire(now)));
+            } else if before.withdrawn_at != 0 {
+                still_withdrawn += 1;
             }
         }
-        Ok::<_, Error>((stored, weakened))
+        Ok::<_, Error>(Changes { stored, still_withdrawn, weakened })
     });
-    let (stored, weakened): (Vec<_>, Vec<_>) = try_join_all(each).await?.into_iter().unzip();
-    if weakened.contains(&true) {
+    let changes = try_join_all(each).await?;
+    if changes.iter().any(|of_subject| of_subject.weakened) {
         tx.bump_revision(tenant).await?;
     }
-    let stored = stored.concat();
-    let count = |records: usize| u32::try_from(records).unwrap_or(u32::MAX);
-    Ok((
-        PutConsentsResponse {
-            stored: count(stored.len()),
-            still_withdrawn: count(consents.len() - stored.len()),
-        },
-        stored,
-    ))
+    let still_withdrawn = changes.iter().map(|of_subject| of_subject.still_withdrawn).sum();
+    let stored: Vec<_> = changes.into_iter().flat_map(|of_subject| of_subject.stored).collect();
+    let count = u32::try_from(stored.len()).unwrap_or(u32::MAX);
+    Ok((PutConsentsResponse { stored: count, still_withdrawn }, stored))
+}
+
+/// What became of one subject's records.
+struct Changes {
+    stored: Vec<(PrincipalId, Consent)>,
+    still_withdrawn: u32,
+    /// Whether a record permits less than the one that it replaced.
+    weakened: bool,
 }
 
 /// Withdraws consent to one purpose, also before there is a record, or to all that have one. Running calls check again.
@@ -285,4 +318,36 @@ pub async fn withdraw(
     }
     tx.bump_revision(tenant).await?;
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NOW: i64 = 100;
+
+    fn record(granted_at: i64, withdrawn_at: i64) -> Record {
+        Record { granted_at, withdrawn_at, recorded_at: NOW, ..Record::default() }
+    }
+
+    #[test]
+    fn the_later_record_wins_in_either_order() {
+        for (case, winner, loser) in [
+            ("a later grant", record(20, 0), record(10, 0)),
+            ("a grant after a withdrawal", record(30, 0), record(10, 20)),
+            ("a withdrawal after a grant", record(10, 30), record(20, 0)),
+            ("a tie", record(0, 20), record(20, 0)),
+            ("a later withdrawal", record(0, 30), record(10, 20)),
+            ("a grant without a date", record(0, 0), record(NOW - 1, 0)),
+            ("a withdrawal and a grant without a date", record(0, 20), record(0, 0)),
+        ] {
+            assert!(winner.supersedes(&loser), "{case}");
+            assert!(!loser.supersedes(&winner), "{case}");
+        }
+    }
+
+    #[test]
+    fn a_grant_with_the_same_date_corrects_the_stored_one() {
+        assert!(Record { expires_at: 50, ..record(10, 0) }.supersedes(&record(10, 0)));
+    }
 }

@@ -1,6 +1,9 @@
 //! Consent records, one at a time or from a spreadsheet.
 
-use std::path::PathBuf;
+use std::{
+    cmp::Reverse,
+    path::{Path, PathBuf},
+};
 
 use aesp_privacy::MAX_CONSENTS;
 use aesp_proto::{
@@ -9,7 +12,7 @@ use aesp_proto::{
 };
 use clap::{Args, Subcommand, builder::NonEmptyStringValueParser};
 
-use crate::{context::Context, failure::Failure, file, progress, update::readable, when};
+use crate::{context::Context, failure::Failure, file, progress, render::to_json, update::readable, when};
 
 const SHOWN: &[&str] =
     &["purpose", "valid", "legal_basis", "source", "granted_at_ms", "expires_at_ms", "withdrawn_at_ms"];
@@ -109,33 +112,42 @@ impl Consent {
             Self::Show { subject } => {
                 privacy.get_consents(v1::GetConsentsRequest { tenant_id, subject }).await?
             }
-            Self::Import { file } => {
-                let consents = file::parse(&file, |text| {
-                    read(text).map_err(|why| Failure::usage(why, "correct the file; nothing was imported"))
-                })?;
-                let bar = progress::items("importing", consents.len());
-                let mut total = v1::PutConsentsResponse::default();
-                for some in consents.chunks(MAX_CONSENTS) {
-                    let request = v1::PutConsentsRequest {
-                        tenant_id: tenant_id.clone(),
-                        consents: some.to_vec(),
-                        reinstate: false,
-                    };
-                    let done = bar.position();
-                    let answer = privacy
-                        .put_consents(request)
-                        .await
-                        .map_err(|status| Failure::from(status).about(format!("after {done} records")))?;
-                    total.stored += answer.get_ref().stored;
-                    total.still_withdrawn += answer.get_ref().still_withdrawn;
-                    bar.inc(some.len() as u64);
-                }
-                drop(bar);
-                return ctx.console.one("PutConsentsResponse", &total);
-            }
+            Self::Import { file } => return import(ctx, &file).await,
         };
         ctx.show_list("Consents", answer, "consents", SHOWN)
     }
+}
+
+async fn import(ctx: &Context, path: &Path) -> Result<(), Failure> {
+    let mut privacy = ctx.client()?.privacy();
+    let mut consents = file::parse(path, |text| {
+        read(text).map_err(|why| Failure::usage(why, "correct the file; nothing was imported"))
+    })?;
+    // Newest first, so that the Host leaves out the older rows and doesn't store them for a moment.
+    consents.sort_by_key(|consent| Reverse(precedence(consent)));
+    let bar = progress::items("importing", consents.len());
+    let mut total = v1::PutConsentsResponse::default();
+    for some in consents.chunks(MAX_CONSENTS) {
+        let request =
+            v1::PutConsentsRequest { tenant_id: ctx.tenant(), consents: some.to_vec(), reinstate: false };
+        let done = bar.position();
+        let answer = privacy
+            .put_consents(request)
+            .await
+            .map_err(|status| Failure::from(status).about(format!("after the {done} newest records")))?;
+        total.stored += answer.get_ref().stored;
+        total.still_withdrawn += answer.get_ref().still_withdrawn;
+        bar.inc(some.len() as u64);
+    }
+    drop(bar);
+    let mut report = to_json("PutConsentsResponse", &total)?;
+    report["superseded"] = consents.len().saturating_sub(total.stored as usize).into();
+    ctx.console.value(&report)
+}
+
+/// Returns a record's date, and whether it is a withdrawal. Rows without a date rank last, so they meet the file's withdrawals.
+fn precedence(consent: &v1::Consent) -> (i64, bool) {
+    (consent.granted_at_ms.max(consent.withdrawn_at_ms), consent.withdrawn_at_ms != 0)
 }
 
 /// Returns a heading or a value in lower case, with `_` between its words.

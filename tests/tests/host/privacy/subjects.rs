@@ -52,6 +52,8 @@ async fn a_call_without_a_basis_is_refused_and_a_withdrawal_holds_on_every_node_
     let saved = "\u{feff}Subject;Purpose;Expires at\r\nAda@Example.org;Marketing;\r\ncharles@example.org;marketing;2020-01-01\r\n";
     officer.write("consents.csv", saved);
     assert_eq!(officer.run("privacy consent import consents.csv").await["stored"], 2);
+    officer.write("older.csv", "subject,purpose,granted_at\ncharles@example.org,marketing,2019-01-01\n");
+    assert_eq!(officer.run("privacy consent import older.csv").await["superseded"], 1);
     refused(call(&sessions[1], "mail", mail("charles@example.org")).await, &no_basis);
     refused(
         call(&sessions[1], "slow", json!({ "to": ["ada@example.org", "charles@example.org"] })).await,
