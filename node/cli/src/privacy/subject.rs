@@ -137,6 +137,18 @@ impl Request {
     }
 }
 
+/// Says who may export. The administrator from `aesp init` may not, whatever its roles are.
+fn export_failure(status: tonic::Status) -> Failure {
+    let failure = Failure::from(status);
+    if !failure.is_denial() {
+        return failure;
+    }
+    failure.with_next(
+        "export with the key of an account of that tenant that has privacy.export; operators of the platform can't. \
+         To create one: aesp account create privacy-officer -t TENANT --role tenant-admin",
+    )
+}
+
 impl Export {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let mut privacy = ctx.client()?.privacy();
@@ -151,7 +163,8 @@ impl Export {
                 subject: subject.clone(),
                 cursor: std::mem::take(&mut all.next_cursor),
             };
-            let page = privacy.export_data_subject(request).await?.into_inner().encode_to_vec();
+            let answer = privacy.export_data_subject(request).await.map_err(export_failure)?;
+            let page = answer.into_inner().encode_to_vec();
             bar.inc(page.len() as u64);
             // Merging appends to each list.
             all.merge(page.as_slice()).map_err(|error| Failure::local(error.to_string(), "report this"))?;
