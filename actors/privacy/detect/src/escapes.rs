@@ -1,5 +1,7 @@
 //! Decodes a value of a text's records, keeping the way back to the text's bytes.
 
+mod hl7;
+
 use aesp_records::{Encoding, Escapes};
 
 use crate::{
@@ -10,7 +12,7 @@ use crate::{
 };
 
 const MAX_REFERENCE_BYTES: usize = 14;
-const ALL: [Escapes; 10] = [
+const ALL: [Escapes; 11] = [
     Escapes::Backslash,
     Escapes::Properties,
     Escapes::Doubled(b'"'),
@@ -18,6 +20,7 @@ const ALL: [Escapes; 10] = [
     Escapes::Doubled(b'`'),
     Escapes::References,
     Escapes::Percent,
+    Escapes::Hl7,
     Escapes::Encoded(Encoding::Folded),
     Escapes::Encoded(Encoding::QuotedPrintable),
     Escapes::Encoded(Encoding::Words),
@@ -48,6 +51,7 @@ pub(crate) fn decode(written: &str, escapes: Escapes) -> Option<Decoded> {
         }),
         Escapes::References => with(written, b'&', reference),
         Escapes::Percent => with(written, b'%', percent),
+        Escapes::Hl7 => hl7::decode(written).map(|text| Decoded { text, shifts: Vec::new() }),
         Escapes::Encoded(encoding) => {
             let text = encoding.decode(written);
             (text != written).then_some(Decoded { text, shifts: Vec::new() })

@@ -56,7 +56,7 @@ impl<V: Visitor> Replay<'_, '_, V> {
         let member = Member { step: step(&value.key, index), shape: Shape::Scalar, is_boolean: false };
         let encoded = &self.text.text[value.span.clone()];
         let decoded = escapes::without_nuls(encoded).or_else(|| escapes::decode(encoded, value.escapes));
-        let is_opaque = matches!(value.escapes, Escapes::Encoded(_)) && decoded.is_some();
+        let is_opaque = matches!(value.escapes, Escapes::Encoded(_) | Escapes::Hl7) && decoded.is_some();
         let leaf = Leaf {
             text: decoded.as_ref().map_or(encoded, |decoded| &decoded.text),
             start: value.span.start,

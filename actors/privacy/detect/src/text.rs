@@ -1,5 +1,7 @@
 //! Scans one text: a pass for literals (prefixes of credentials, context words), and one for digits and signs.
 
+mod lists;
+
 use std::{convert::Infallible, ops::Range, sync::Arc};
 
 use aesp_records::decorations;
@@ -27,7 +29,7 @@ const MIN_BYTES: usize = 6;
 const IDENTIFIER_BYTES: usize = 96;
 /// How far after its context word a value begins at most.
 const CONTEXT_BYTES: usize = 40;
-/// How much of a field's value is searched for the field's shape.
+/// How far a field's shape is sought past the beginning of its value, and past each finding in it.
 const FIELD_BYTES: usize = 256;
 const BY_CONTEXT: f32 = 0.65;
 /// The confidence of a value that has its key's shape, but a wrong checksum: a mistyped card number is still sensitive.
@@ -338,15 +340,7 @@ impl<'d, 't> Scan<'d, 't> {
         let skipped = link.filter(|at| !rule.shape().is_match(&value.as_bytes()[..*at])).unwrap_or(0);
         let start = start + skipped;
         let value = &value[skipped..];
-        for found in rule.shape().find_iter(&value.as_bytes()[..value.len().min(FIELD_BYTES)]) {
-            let from = start + found.start();
-            let to = start + found.end();
-            if let Some(to) = self.checked(rule, rule.shape(), from, to) {
-                self.push(from, to, rule, BY_KEY, basis);
-            } else if found.len() == value.len() && value.len() >= MIN_BYTES && rule.data_type.identifies {
-                self.push(from, to, rule, MISTYPED, basis);
-            }
-        }
+        self.listed(rule, start..start + value.len(), basis);
     }
 
     /// Looks at a value that isn't its field's as it stands, but may be so without its decoration.

@@ -37,7 +37,7 @@ fn unfolded(value: &str) -> String {
     let mut lines = value.split(['\r', '\n']);
     let mut text = String::from(lines.next().unwrap_or_default());
     text.extend(lines.map(continuation));
-    text.replace("\\n", " ").replace('\\', "")
+    text.replace("\\n", " ").replace("\\N", " ").replace('\\', "")
 }
 
 /// Removes soft line breaks.

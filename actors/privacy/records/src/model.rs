@@ -51,6 +51,8 @@ pub enum Escapes {
     References,
     /// Percent-encoded, as in a query string.
     Percent,
+    /// With the sequences of HL7 version 2, such as `\T\`. It is masked as a whole.
+    Hl7,
     /// So that the value can only be decoded, and masked, as a whole.
     Encoded(Encoding),
 }

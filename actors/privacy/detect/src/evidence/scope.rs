@@ -1,9 +1,11 @@
 //! What a member inherits from its container, and what it shows about the record around it.
 
 mod closing;
+mod siblings;
 
 use serde_json::Value;
 
+use self::siblings::{Outline, Siblings};
 use super::{
     Evidence, attributes,
     maps::Map,
@@ -117,18 +119,8 @@ pub(crate) struct Scope<'d> {
     has_wrapped: bool,
     /// Whether any other member may be a finding.
     has_own: bool,
-    /// The hash of its first member's name.
-    first_name: u64,
-    last_record: Option<Sibling>,
-}
-
-/// A record that is a member of a record.
-#[derive(Clone, Copy)]
-struct Sibling {
-    column: u64,
-    /// `None` unless it is personal.
-    first_name: Option<u64>,
-    part: usize,
+    outline: Outline,
+    siblings: Siblings,
 }
 
 fn is_secret(key: Key<'_>) -> bool {
@@ -237,7 +229,7 @@ impl<'d> Scope<'d> {
     pub(super) fn admit(&mut self, member: Member<'_>) -> Option<usize> {
         let index = index(member.step);
         if self.holds == Holds::Nothing {
-            self.first_name = HASHER.hash_one(member.name());
+            self.outline.first_name = HASHER.hash_one(member.name());
         }
         if self.holds != Holds::Members {
             self.holds = if index.is_some() { Holds::Items } else { Holds::Members };

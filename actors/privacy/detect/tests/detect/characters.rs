@@ -113,3 +113,24 @@ fn values_are_found_in_file_names_and_emphasis() {
         "ssn_«US_SSN 536904399»_a.pdf passport_«PASSPORT_NUMBER C01X0047».jpg",
     ]);
 }
+
+#[test]
+fn values_with_the_escapes_of_hl7_are_found_whole() {
+    for name in
+        [r"M\XFC\LLER", r"SMITH\T\JONES", r"\XD6\ZT\XDC\RK", r"O\E\BRIEN", r"\H\Renner\N\", r"A\S\B\F\Cole"]
+    {
+        check_texts(&[&format!(
+            "MSH|^~\\&|A\rPID|1||«MEDICAL_RECORD_NUMBER 123\\X2D\\45678»^^^H^MR||«PERSON {name}»^«PERSON J\\XFC\\RG»||||||||\
+             «PHONE_NUMBER 555\\X2D\\0132»\rNK1|1|«PERSON {name}»^«PERSON Ada»\r"
+        )]);
+    }
+}
+
+#[test]
+fn names_with_the_escapes_of_a_card_are_found_whole() {
+    for line in
+        [r"FN:«PERSON Ada\NByron»", r"FN:«PERSON Ada\: Byron»", r"N:«PERSON Smith\\Jones»;«PERSON Ada»"]
+    {
+        check_texts(&[&format!("BEGIN:VCARD\n{line}\nEND:VCARD\n")]);
+    }
+}

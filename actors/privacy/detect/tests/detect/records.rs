@@ -187,3 +187,23 @@ fn a_section_that_an_identifier_names_is_that_persons_record() {
     cases.push(("## a@x.org\nLast name: Renner\n## Others\nDate of birth: 1980-02-03\n", "aab"));
     check(&cases, |text| json!({ "content": [{ "type": "text", "text": text }] }).to_string());
 }
+
+#[test]
+fn each_persons_section_is_a_record_in_any_order_of_keys() {
+    let alice = "[alice]\nemail = \"a@x.org\"\nlast_name = \"Quandt\"\n";
+    let others = [
+        ("[bob]\nlast_name = \"Rosskamp\"\nemail = \"b@x.org\"\n", "aabb"),
+        ("\n[bob]\nrole = admin\nlast_name = Rosskamp\nemail = b@x.org\n", "aabb"),
+        ("[bob]\nphone = 555 0132\nlast_name = Rosskamp\n", "aabb"),
+        ("[db]\npassword = Otter-81x\n[bob]\nlast_name = Rosskamp\nemail = b@x.org\n", "aabcc"),
+        (
+            "[bob]\nphone = 555 0132\nlast_name = Rosskamp\n[cy]\ndob = 1980-02-03\nemail = c@x.org\n",
+            "aabbcc",
+        ),
+        ("[employment]\nssn = 536-90-4399\ndob = 1980-02-03\n", "aaaa"),
+    ];
+    check(&others, |other| json!({ "text": format!("{alice}{other}") }).to_string());
+    let json =
+        r#"{"alice":{"ssn":"536-90-4399","phone":"5550132"},"bob":{"phone":"5550133","ssn":"536-90-4398"}}"#;
+    check(&[(json, "aabb")], str::to_owned);
+}

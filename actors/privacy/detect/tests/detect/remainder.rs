@@ -57,3 +57,29 @@ fn the_name_is_sought_elsewhere_and_a_remark_is_not() {
         "contact_name,note\n«PERSON Ada Byron» «PHONE_NUMBER 415-555-0132» «PERSON Daytime»,Ask «PERSON Ada Byron» in the Daytime\n",
     ]);
 }
+
+#[test]
+fn each_number_of_a_list_is_found() {
+    for value in [
+        "«PHONE_NUMBER 4155550132», «PHONE_NUMBER 4155550133»",
+        "«PHONE_NUMBER 0612345678»,«PHONE_NUMBER 0687654321»;«PHONE_NUMBER 0687654322»",
+        "«PHONE_NUMBER 62889» or «PHONE_NUMBER 62890»|«PHONE_NUMBER 62891»",
+        "«PHONE_NUMBER 4155550132» (home), «PHONE_NUMBER 4155550133» (work)",
+        "«PHONE_NUMBER 4155550132 / 4155550133» / «PHONE_NUMBER 4155550134»",
+        "home «PHONE_NUMBER +44 20 7946 0958», work «PHONE_NUMBER 4155550133»",
+        "«PHONE_NUMBER 4155550132», 2024-01-15",
+        "«PHONE_NUMBER 4155550132» since 2019",
+    ] {
+        check_marked(&[&json!({ "phone": value }).to_string()], mask);
+        check_marked(&[&json!(format!("id,phone\n1,\"{value}\"\n")).to_string()], mask);
+    }
+}
+
+#[test]
+fn a_long_list_is_read_to_its_end() {
+    for (key, prefix) in [("phone", "41555501"), ("mobile", "41555501"), ("passport", "C01X00T")] {
+        let values: Vec<_> = (10..90).map(|number| format!("{prefix}{number}")).collect();
+        let masked = mask(&json!({ key: values.join(", ") }).to_string());
+        assert!(!masked.contains(|sign: char| sign.is_ascii_digit()), "{masked}");
+    }
+}

@@ -177,7 +177,7 @@ impl Messages<'_, '_, '_> {
             // Only names and streets repeat themselves in their subcomponents.
             parts.truncate(if matches!(key, "last_name" | "street") { parts.len() } else { 1 });
             for part in parts.into_iter().map(|part| without_closers(text, part)) {
-                self.writer.field(key, part, Escapes::None);
+                self.writer.field(key, part, Escapes::Hl7);
             }
         }
         if is_doctor {

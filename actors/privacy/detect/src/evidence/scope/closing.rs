@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::{ABOUT_PERSON, Holds, NAMES_PERSON, PERSONAL, Scope, Sibling, Source, is_attribute};
+use super::{ABOUT_PERSON, Holds, NAMES_PERSON, Outline, PERSONAL, Scope, Source, is_attribute};
 use crate::{
     Place,
     evidence::{Evidence, names::HASHER},
@@ -129,6 +129,9 @@ impl<'d> Evidence<'d> {
         if is_surname_key(name) {
             self.layout.surnames.push(span.clone());
         }
+        if member.shape != Shape::Record && !scope.key.names_third_party() {
+            outer.outline.note_finding(name, scope.key);
+        }
         let is_entry = scope.position.is_some() && scope.source == Source::Container;
         match scope.position {
             Some(_) if is_entry && member.shape == Shape::Scalar => {
@@ -152,16 +155,13 @@ impl<'d> Evidence<'d> {
         }
         let mut position = if scope.is_wrapper() { None } else { scope.position };
         if scope.holds == Holds::Members && scope.position.is_none() && !scope.is_wrapper() {
-            // Records of one name, or of people that begin alike, are the entries of a list.
+            // Records of one name, or of people with similar keys, are the entries of a list.
             let is_personal = scope.shows & PERSONAL != 0
                 && relation != Relation::Detail
                 && relation != Relation::ThirdParty;
-            let first_name = is_personal.then_some(scope.first_name);
-            let sibling = Sibling { column: scope.column, first_name, part: self.parts.len() };
-            if let Some(last) = outer.last_record.replace(sibling)
-                && (last.column == scope.column || (is_personal && last.first_name == first_name))
-            {
-                self.parts[last.part].position.get_or_insert(0);
+            let person = is_personal.then_some(Outline { length: scope.length, ..scope.outline });
+            if let Some(earlier) = outer.siblings.add(self.parts.len(), scope.column, person) {
+                self.parts[earlier].position.get_or_insert(0);
                 position = Some(outer.length);
             }
         }

@@ -6,6 +6,7 @@ use crate::{
     Encoding, Escapes,
     code::bytes::run_end,
     documents::lines::{Line, Lines, trimmed},
+    words::is_among,
 };
 
 const MAX_NAME_BYTES: usize = 48;
@@ -132,9 +133,12 @@ impl Property {
 
     /// Returns how a value of this property is written.
     pub(super) fn escapes(&self, value: &str) -> Escapes {
+        // The usual decoding leaves these a backslash, with which a name reads as code.
+        let has_rare_escape = ["\\N", "\\:", "\\\\"].iter().any(|escape| value.contains(escape));
+        let is_place = name(&self.unfolded).is_some_and(|name| is_among(&["ADR", "LABEL"], name));
         if self.is_quoted_printable && value.contains('=') {
             Escapes::Encoded(Encoding::QuotedPrintable)
-        } else if value.contains(['\r', '\n']) {
+        } else if value.contains(['\r', '\n']) || (has_rare_escape && !is_place) {
             Escapes::Encoded(Encoding::Folded)
         } else {
             Escapes::Backslash

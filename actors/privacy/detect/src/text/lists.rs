@@ -1,0 +1,74 @@
+//! Finds each value of a field's shape in a value that may list several.
+
+use std::ops::Range;
+
+use super::{FIELD_BYTES, MIN_BYTES, MISTYPED, Scan};
+use crate::{
+    hit::{BY_KEY, Basis},
+    plausible,
+    rule::Rule,
+};
+
+impl<'d> Scan<'d, '_> {
+    /// Adds the values of a rule's shape in a field's value.
+    pub(super) fn listed(&mut self, rule: &'d Rule, field: Range<usize>, basis: Basis) {
+        let value = &self.bytes[field.clone()];
+        let mut searched = 0;
+        let mut last_end = 0;
+        while let Some(found) =
+            rule.shape().find_at(&value[..value.len().min(last_end + FIELD_BYTES)], searched)
+        {
+            let from = field.start + found.start();
+            let to = field.start + found.end();
+            searched = found.end();
+            if let Some(to) = self.checked(rule, rule.shape(), from, to) {
+                self.push(from, to, rule, BY_KEY, basis);
+                last_end = to - field.start;
+            } else if found.len() == value.len() && value.len() >= MIN_BYTES && rule.data_type.identifies {
+                self.push(from, to, rule, MISTYPED, basis);
+                return;
+            }
+        }
+        // That shape takes almost any digits, so it matches only at the beginning.
+        if rule.row.name == "PHONE_NUMBER" && rule.row.shape.starts_with('^') {
+            self.further_phones(rule, field.start + last_end..field.end, last_end > 0, basis);
+        }
+    }
+
+    /// Adds the phone numbers in the rest of a field's value.
+    fn further_phones(&mut self, rule: &'d Rule, rest: Range<usize>, follows_number: bool, basis: Basis) {
+        let mut numbers = Vec::new();
+        let mut last_end = rest.start;
+        let mut searched = rest.start;
+        while let Some(number) = self.next_digits(rule, searched..rest.end.min(last_end + FIELD_BYTES)) {
+            searched = number.end;
+            let digits = &self.text[number.clone()];
+            let is_item = follows_number && is_separator(&self.text[last_end..number.start]);
+            if plausible::phone(digits) || (is_item && !plausible::is_date(digits) && !digits.contains('.')) {
+                last_end = number.end;
+                numbers.push(number);
+            }
+        }
+        // A value in which nothing is found by its form is masked as a whole, with its words.
+        let has_form = |number: &Range<usize>| self.text[number.clone()].contains(['+', '(', '-', ' ', '.']);
+        if follows_number || (numbers.len() > 1 && numbers.iter().any(has_form)) {
+            for number in numbers {
+                self.push(number.start, number.end, rule, BY_KEY, basis);
+            }
+        }
+    }
+
+    /// Returns the first match of an anchored shape that begins at any digit, plus or bracket.
+    fn next_digits(&self, rule: &Rule, range: Range<usize>) -> Option<Range<usize>> {
+        let end = range.end;
+        let mut starts = range.filter(|at| matches!(self.bytes[*at], b'0'..=b'9' | b'+' | b'('));
+        starts.find_map(|start| {
+            let found = rule.shape().find(&self.bytes[start..end])?;
+            Some(start..self.checked(rule, rule.shape(), start, start + found.end())?)
+        })
+    }
+}
+
+fn is_separator(gap: &str) -> bool {
+    matches!(gap.trim(), "" | "," | ";" | "|" | "/" | "&" | "or" | "and")
+}
