@@ -1,20 +1,12 @@
 //! Writes records on one line, for tests to compare.
 
+#[path = "../tests/records/vocabulary.rs"]
+mod vocabulary;
+
 use std::ops::Range;
 
+pub(crate) use self::vocabulary::Common;
 use crate::{Container, Event, Records, Vocabulary, model::Input};
-
-/// A few keys.
-pub(crate) struct Common;
-
-impl Vocabulary for Common {
-    fn knows(&self, key: &str) -> bool {
-        let key = key.to_ascii_lowercase();
-        let words =
-            ["name", "mail", "phone", "dob", "birth", "ssn", "pass", "token", "secret", "address", "city"];
-        words.iter().any(|word| key.contains(word))
-    }
-}
 
 /// Returns what one reader finds in a text, as [`outline`] writes it.
 pub(crate) fn read_with(

@@ -2,7 +2,6 @@
 
 mod blobs;
 mod documents;
-mod formats;
 #[expect(dead_code, reason = "the integration tests use the rest")]
 #[path = "../../tests/detect/marked.rs"]
 mod marked;

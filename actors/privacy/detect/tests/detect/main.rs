@@ -9,6 +9,7 @@ mod decorated;
 mod every_format;
 mod files;
 mod folded_lines;
+mod formats;
 mod free_text;
 mod headless;
 mod irregular;

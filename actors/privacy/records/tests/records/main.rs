@@ -4,17 +4,8 @@
 mod encoding;
 mod read;
 mod slots;
+mod vocabulary;
 
 use aesp_records::Vocabulary;
 
-/// A few keys.
-struct Common;
-
-impl Vocabulary for Common {
-    fn knows(&self, key: &str) -> bool {
-        let key = key.to_ascii_lowercase();
-        let words =
-            ["name", "mail", "phone", "dob", "birth", "ssn", "pass", "token", "secret", "address", "city"];
-        words.iter().any(|word| key.contains(word))
-    }
-}
+use self::vocabulary::Common;

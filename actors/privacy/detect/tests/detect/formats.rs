@@ -1,9 +1,9 @@
 //! Records in the formats of text.
 
+use aesp_detect::{Detector, Finding, Hints, is_spelling};
 use serde_json::json;
 
-use super::{check_marked, mask};
-use crate::{Detector, Finding, Hints, is_spelling};
+use crate::marked::{check_marked, mask};
 
 fn scan(text: &str) -> Vec<Finding> {
     Detector::builtin().scan_text(text, &Hints::default()).unwrap()
