@@ -6,7 +6,7 @@ use std::{
 };
 
 use aesp_audit::Event;
-use aesp_privacy::{Action, DataRows, Direction, LookUp, Plan, Scope, Unsealed, redacted};
+use aesp_privacy::{Action, DataRows, Direction, LookUp, Plan, Scope, Unsealed, redacted, with_covered};
 use aesp_proto::{Error, SessionId, TenantId, actions, v1::FunctionResult};
 use aesp_session::{OutcomeRow, OutcomeState, Payload};
 use bytes::Bytes;
@@ -233,8 +233,9 @@ impl Calls {
         // The content comes last: it is what may be captured.
         for (json, schema) in [(&error.unwrap_or_default(), None), (&result.content_json, schema)] {
             let findings = self.privacy().scan(&protection.rules, &mut protection.data, json, schema).await?;
-            let actions =
-                findings.iter().map(|finding| (finding.data_type.name.clone(), Action::Record)).collect();
+            let actions = with_covered(&findings)
+                .map(|finding| (finding.data_type.name.clone(), Action::Record))
+                .collect();
             let plan = Plan {
                 direction: Direction::Results,
                 actions: &actions,

@@ -3,7 +3,7 @@
 use std::{collections::HashMap, sync::Arc};
 
 use aesp_catalog::{Compiled, Kind};
-use aesp_privacy::{Action, Detector, Direction, Hints, Plan, TOKEN, unscanned};
+use aesp_privacy::{Action, Detector, Direction, Hints, Plan, TOKEN, unscanned, with_covered};
 use aesp_proto::{
     Error, SessionId,
     v1::{EventType, Outcome, ToolSummary},
@@ -153,7 +153,8 @@ fn mask(protection: &mut Protection, who: Disclosure<'_>, text: &mut String) -> 
     let detector = Arc::clone(&protection.data.detector);
     let mut findings = detector.scan_text(text, &Hints::default()).map_err(|error| unscanned(&error))?;
     protection.data.drop_allowed(&protection.rules, &[], &mut findings);
-    let mut actions = who.actions(findings.iter().map(|finding| &finding.data_type), Direction::Results)?;
+    let mut actions =
+        who.actions(with_covered(&findings).map(|finding| &finding.data_type), Direction::Results)?;
     // One entry must not cost the caller its whole list.
     for action in actions.values_mut() {
         *action = Action::Redact.min(*action);

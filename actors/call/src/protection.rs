@@ -12,7 +12,7 @@ use aesp_catalog::Contract;
 use aesp_policy::Found;
 use aesp_privacy::{
     Action, CallData, Captured, DataType, Direction, Finding, HiddenValues, Hints, Plan, Restored, Rules,
-    TOKEN, partial, redacted, token_in,
+    TOKEN, flattened, partial, redacted, token_in, with_covered,
 };
 use aesp_proto::{
     Error, PrincipalId,
@@ -194,7 +194,7 @@ impl Protection {
             self.note_unreversed(who, &unreversed_tokens(&findings, &restore)).await?;
         }
         let mut actions =
-            who.actions(findings.iter().map(|finding| &finding.data_type), Direction::Arguments)?;
+            who.actions(with_covered(&findings).map(|finding| &finding.data_type), Direction::Arguments)?;
         for (name, action) in &mut actions {
             let Some(data) = self.rules.detector().data_type(name) else { continue };
             // A tool that would get the value for the token gets it at once.
@@ -301,7 +301,8 @@ impl Protection {
             masked.content_json = self.mask(who, &result.content_json, &findings, schema)?.into();
             if result.error.is_some() {
                 // The message often repeats the content without the keys that gave its values away.
-                let values = findings.into_iter().filter(|finding| finding.data_type.name != TOKEN);
+                let values =
+                    flattened(findings).into_iter().filter(|finding| finding.data_type.name != TOKEN);
                 self.data.known.extend(values.map(|finding| (finding.data_type, finding.value)));
             }
         }
@@ -325,7 +326,8 @@ impl Protection {
         findings: &[Finding],
         schema: Option<&Value>,
     ) -> Result<Vec<u8>, Error> {
-        let actions = who.actions(findings.iter().map(|finding| &finding.data_type), Direction::Results)?;
+        let actions =
+            who.actions(with_covered(findings).map(|finding| &finding.data_type), Direction::Results)?;
         let plan = Plan {
             direction: Direction::Results,
             actions: &actions,

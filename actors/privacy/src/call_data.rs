@@ -1,38 +1,35 @@
 //! The personal data of one call: masks its documents, and collects what has to be stored and recorded. Pure.
 
 mod error_parts;
+mod layers;
+mod masking;
 mod restoring;
 
 use std::{
-    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
+    collections::{BTreeMap, BTreeSet, HashMap},
     fmt,
     sync::Arc,
 };
 
-use aesp_audit::fields::VALUE_BYTES;
-use aesp_detect::{DataType, Detector, Finding, Place, Slot, Slots, TOKEN, as_scanned, escaped, splice};
-use aesp_proto::{Error, ErrorCode, PrincipalId, SessionId, TenantId};
+use aesp_detect::{DataType, Detector, Finding, Place, Slot};
+use aesp_proto::{Error, PrincipalId, SessionId, TenantId};
 use aesp_storage::TenantKeys;
 use data_encoding::HEXLOWER;
 use serde_json::Value;
 
-use self::restoring::Restoring;
 use crate::{
     Action, Direction, LookUp, Report, Restored, Rules,
-    hidden::{Hidden, MAX_HIDDEN},
-    mask::{bytes_behind, dictated, partial},
-    owners::{Owners, Ownership},
+    hidden::Hidden,
+    mask::partial,
+    owners::Ownership,
     placeholder::form_of_partial,
     recipients::Received,
-    schema::declared_names,
     spelling::Spelling,
     subject::normalised,
     tokens::{self, TokenId, short_digest, spelled_token_id, token_id},
     unmasked::Unmasked,
 };
 
-/// How many different values one call, or one part of a stream, may have tokenised.
-const MAX_TOKENS: usize = 50_000;
 /// A longer value is redacted instead: its row would not fit one value of the store.
 const MAX_TOKEN_VALUE_BYTES: usize = 8_192;
 
@@ -260,119 +257,6 @@ impl CallData {
         self.unmasked.begin(&list, &allowed);
     }
 
-    /// Returns a document masked by the plan, and notes its findings.
-    ///
-    /// # Errors
-    /// `POLICY_VIOLATION` if the plan refuses a type that is there, or past the limit of tokens or of hidden values.
-    /// `INVALID_REQUEST` if the value behind a token can't be written in the token's place.
-    pub fn mask(&mut self, raw: &[u8], findings: &[Finding], plan: Plan<'_>) -> Result<Vec<u8>, Error> {
-        let scanned = as_scanned(raw, findings);
-        let owners = self.owners_of(scanned, findings, plan.direction);
-        let captured_end = bytes_behind(findings, VALUE_BYTES);
-        let mut received = BTreeSet::<Received>::new();
-        let has_names = findings.iter().any(|finding| finding.place == Place::Name);
-        let structure = if has_names { declared_names(plan.schema) } else { HashSet::new() };
-        let mut refused = BTreeSet::new();
-        let slots = Slots::new(raw, findings);
-        let mut restoring = Restoring::new(scanned, &slots, plan.restore);
-        let widened = restoring.with_quotes(findings);
-        let masked = splice(raw, &widened, |finding| {
-            let data = &finding.data_type;
-            if data.name == TOKEN {
-                return restoring.replace(self, finding);
-            }
-            let is_part = self.parts.contains_key(&finding.value);
-            if is_structure(finding, &structure) || (is_part && finding.place == Place::Name) {
-                return None;
-            }
-            let action = self.action_for(finding, plan);
-            let owners = owners.or_looked_up(self.with_earlier_owners(finding, owners.of(finding)));
-            if finding.place != Place::Continuation {
-                self.report.add(plan.direction, data, action.as_str(), finding);
-                self.note_owners(finding, &owners, captured_end);
-                let form = if plan.enforce { action } else { Action::Record };
-                received.extend(owners.owners.iter().map(|owner| (*owner, plan.direction, form)));
-            }
-            if action == Action::Refuse {
-                refused.insert(data.name.clone());
-            }
-            if !plan.enforce || action.passes() {
-                self.unmasked.note(plan.direction, finding);
-                return None;
-            }
-            if plan.direction == Direction::Results && !is_part {
-                self.remember(finding, &owners);
-            }
-            // No schema describes the JSON in a result's text, and a `0` that is written back would destroy the number.
-            let needs_quotes =
-                finding.place == Place::Number && finding.depth > 0 && plan.direction == Direction::Results;
-            if !needs_quotes && let Some(text) = dictated(finding) {
-                return Some(text.to_owned());
-            }
-            let text = if action == Action::Tokenize && finding.value.len() <= MAX_TOKEN_VALUE_BYTES {
-                // A chunk of a stream has only a piece of the text.
-                let slot = (!self.look_up.is_streamed).then(|| slots.of(finding));
-                self.token(scanned, finding, slot, owners)
-            } else {
-                self.irreversible(finding, action, plan.direction)
-            };
-            Some(if needs_quotes { escaped(&format!("\"{text}\""), finding.depth) } else { text })
-        });
-        restoring.finish()?;
-        if plan.enforce
-            && let Some(refusal) = self.why_refused(refused, plan.direction)
-        {
-            self.unsaved.clear();
-            self.unsaved_placeholders.clear();
-            if let Some(hidden) = &mut self.hidden {
-                hidden.discard_unsaved();
-            }
-            return Err(refusal);
-        }
-        self.received.extend(received);
-        self.unmasked.deliver(plan.direction);
-        Ok(masked)
-    }
-
-    fn owners_of(&self, scanned: &[u8], findings: &[Finding], direction: Direction) -> Owners {
-        let named = if let [only] = self.named[..] { Some(only) } else { None };
-        let nobody = LookUp::default();
-        let look_up = if direction == Direction::Results { &self.look_up } else { &nobody };
-        Owners::new(&self.keys, scanned, findings, named, look_up)
-    }
-
-    /// Returns why the document that was just masked may not be passed on.
-    fn why_refused(&self, refused_types: BTreeSet<String>, direction: Direction) -> Option<Error> {
-        if !refused_types.is_empty() {
-            let what = format!("data of the type {}", Vec::from_iter(refused_types).join(", "));
-            let remedy =
-                "leave such data out, or ask an administrator of the tenant for the permission data.disclose";
-            return Some(refusal(direction, &what).remedy(remedy));
-        }
-        // One value has a row for each of its spellings and owners.
-        let values = self.unsaved.values().map(|token| token.value.as_str());
-        if self.unsaved.len() > MAX_TOKENS && values.collect::<HashSet<_>>().len() > MAX_TOKENS {
-            let what = format!("more than {MAX_TOKENS} different values to tokenise");
-            return Some(refusal(direction, &what).remedy("ask the tool for fewer records at a time"));
-        }
-        if self.hidden.as_ref().is_some_and(Hidden::is_over_limit) {
-            let what = format!("new values to mask, and a session keeps at most {MAX_HIDDEN} hidden");
-            let remedy = "go on in a new session; for an MCP client without sessions, end the account's default session";
-            return Some(refusal(direction, &what).remedy(remedy));
-        }
-        None
-    }
-
-    /// Returns what the plan does with a finding. A value that the tool got for a token stays hidden, whatever the plan says.
-    fn action_for(&self, finding: &Finding, plan: Plan<'_>) -> Action {
-        let action = plan.actions.get(&finding.data_type.name).copied().unwrap_or(Action::Refuse);
-        match plan.direction {
-            Direction::Results if self.restored.contains_key(&finding.value) => action.max(Action::Tokenize),
-            Direction::Results if self.parts.contains_key(&finding.value) => action.max(Action::Redact),
-            Direction::Results | Direction::Arguments => action,
-        }
-    }
-
     fn token(&mut self, raw: &[u8], finding: &Finding, slot: Option<Slot>, mut owners: Ownership) -> String {
         let value = finding.value.as_str();
         let reversed = self.restored.get(value);
@@ -427,23 +311,6 @@ impl CallData {
         }
         mask
     }
-}
-
-/// Returns whether a finding is a declared member's name, or the type of one of MCP's content blocks, that only happens to equal a value.
-fn is_structure(finding: &Finding, names: &HashSet<String>) -> bool {
-    let last = finding.pointer.rsplit('/').next().unwrap_or_default();
-    match finding.place {
-        Place::Name => finding.depth == 1 && names.contains(&last.replace("~1", "/").replace("~0", "~")),
-        _ => last == "type" && ["text", "image", "audio", "resource"].contains(&finding.value.as_str()),
-    }
-}
-
-fn refusal(direction: Direction, what: &str) -> Error {
-    let message = match direction {
-        Direction::Arguments => format!("the arguments have {what}, which this tool may not get"),
-        Direction::Results => format!("the tool ran, but its answer is withheld: it has {what}"),
-    };
-    Error::new(ErrorCode::PolicyViolation, message)
 }
 
 /// Without the values.

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use aesp_audit::DATA_SUBJECT;
-use aesp_detect::{BINARY, Finding, Place, TOKEN, as_scanned, calendar_entries, is_one_record};
+use aesp_detect::{BINARY, Finding, Place, TOKEN, as_scanned, calendar_entries, is_one_record, with_covered};
 use aesp_proto::{
     PrincipalId, actions,
     v1::{AuditEvent, SubjectOmission},
@@ -129,8 +129,13 @@ pub fn parts_of<'a>(
     let json = as_scanned(json, findings);
     let owners = Owners::new(keys, json, findings, is_named.then_some(subject), look_up);
     let link = |finding: &Finding| owners.or_looked_up(owners.of(finding)).link_to(subject);
-    let linked: Vec<&Finding> = findings.iter().filter(|finding| link(finding) != Link::None).collect();
+    let linked: Vec<&Finding> =
+        with_covered(findings).filter(|finding| link(finding) != Link::None).collect();
     let cuts = cuts(findings, &linked, &owners, subject);
+    // The value of a cover spells out all that lies in it.
+    let is_clean = |finding: &&Finding| {
+        with_covered(&finding.covered).all(|inner| !inner.data_type.is_secret() && link(inner) != Link::None)
+    };
     let records = |wanted: Link| {
         let mut members = linked.clone();
         members.retain(|finding| is_value(finding) && link(finding) == wanted);
@@ -142,7 +147,7 @@ pub fn parts_of<'a>(
         link(finding) == Link::Certain || pseudonym(keys, &finding.value).is_ok_and(|id| id == subject)
     };
     let (own, others): (Vec<&Finding>, Vec<&Finding>) =
-        linked.iter().copied().filter(|finding| is_value(finding)).partition(is_certain);
+        linked.iter().copied().filter(|finding| is_value(finding)).filter(is_clean).partition(is_certain);
     // That nobody else was found in a record doesn't make all of it hers: the rows of others may have no findings.
     let (single, mut to_review): (Vec<Excerpt>, Vec<Excerpt>) =
         records(Link::Certain).into_iter().partition(|record| {
@@ -170,9 +175,11 @@ fn cuts(findings: &[Finding], linked: &[&Finding], owners: &Owners, subject: Pri
         linked.get(next).is_some_and(|one| span.contains(&one.span.start))
     };
     let mut cuts = Vec::new();
-    for finding in findings {
+    let mut linked_ahead = linked.iter().peekable();
+    for finding in with_covered(findings) {
+        let is_linked = linked_ahead.next_if(|next| std::ptr::eq(**next, finding)).is_some();
         let name = &finding.data_type.name;
-        if name != TOKEN && (finding.data_type.is_secret() || !holds_linked(&finding.span)) {
+        if name != TOKEN && (finding.data_type.is_secret() || !is_linked) {
             let text = dictated(finding).map_or_else(|| format!("[{name}]"), str::to_owned);
             cuts.push(Cut { span: finding.span.clone(), text });
         }

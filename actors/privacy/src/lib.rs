@@ -47,7 +47,7 @@ mod warnings;
 
 pub use aesp_detect::{
     AllowList, BINARY, Classification, DataType, Detector, Finding, Hints, Scanned, StreamScanner, TOKEN,
-    texts, with_blobs_decoded,
+    flattened, texts, with_blobs_decoded, with_covered,
 };
 pub use call_data::{CallData, Plan, Scope};
 pub use capture::{CALL_EVENT, CONTENT, CONTENT_IN, Captured};

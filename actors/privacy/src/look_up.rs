@@ -4,7 +4,7 @@ mod condition;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use aesp_detect::{Finding, as_scanned};
+use aesp_detect::{Finding, as_scanned, with_covered};
 use aesp_proto::PrincipalId;
 use serde::{Deserialize, Serialize};
 
@@ -37,7 +37,7 @@ impl CallData {
     ) -> Option<LookUp> {
         let mut by_type = BTreeMap::<String, PrincipalId>::new();
         let mut records = BTreeSet::<&[PrincipalId]>::new();
-        for finding in findings {
+        for finding in with_covered(findings) {
             let token = restored.get(&finding.value);
             let (data_type, value) = match token {
                 Some(token) => (self.detector.data_type(&token.data_type)?, &token.value),

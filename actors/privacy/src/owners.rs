@@ -7,16 +7,21 @@
 //! All this is a guess, which is good enough to erase by. An export relies only on [`Link::Certain`].
 
 mod conflicts;
+mod covers;
 mod lists;
 mod sides;
 mod sole;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
+    sync::Arc,
+};
 
-use aesp_detect::Finding;
+use aesp_detect::{Finding, with_covered};
 use aesp_proto::PrincipalId;
 use aesp_storage::TenantKeys;
 
+pub(crate) use self::covers::covers_crowd;
 use crate::{
     LookUp,
     people::{is_name, whole_name},
@@ -85,11 +90,24 @@ impl Ownership {
     }
 }
 
+/// Tells the findings of a document apart. One that covers another may begin where that does.
+#[derive(PartialEq, Eq, Hash)]
+struct FindingKey {
+    start: usize,
+    /// The address of its type.
+    data_type: usize,
+}
+
+impl FindingKey {
+    fn of(finding: &Finding) -> Self {
+        Self { start: finding.span.start, data_type: Arc::as_ptr(&finding.data_type).addr() }
+    }
+}
+
 /// Whose the values and records of a document are.
 #[derive(Default)]
 pub(crate) struct Owners {
-    /// By the start of the finding.
-    values: HashMap<usize, Ownership>,
+    values: HashMap<FindingKey, Ownership>,
     records: HashMap<u32, Vec<PrincipalId>>,
     /// The identifiers of the person whom the call looked up.
     looked_up: Vec<PrincipalId>,
@@ -140,7 +158,7 @@ impl Owners {
                         ownership.add_owner(*subject);
                     }
                 }
-                owners.values.insert(member.finding.span.start, ownership);
+                owners.values.insert(FindingKey::of(member.finding), ownership);
             }
             if party.owns_record(raw) {
                 let mut subjects = party.identifiers.clone();
@@ -158,7 +176,7 @@ impl Owners {
     }
 
     pub(crate) fn of(&self, finding: &Finding) -> Ownership {
-        self.values.get(&finding.span.start).cloned().unwrap_or_default()
+        self.values.get(&FindingKey::of(finding)).cloned().unwrap_or_default()
     }
 
     /// Has a value that is nobody's erased with the person whom the call looked up.
@@ -303,7 +321,7 @@ impl<'a> Party<'a> {
 /// Returns the parties by record, each record's main one first.
 fn parties<'a>(keys: &TenantKeys, raw: &[u8], findings: &'a [Finding]) -> Vec<Party<'a>> {
     let mut with_address = HashSet::new();
-    for finding in findings {
+    for finding in with_covered(findings) {
         if is_address(finding) && !finding.is_third_party && !is_mention(raw, finding) {
             with_address.insert(finding.record);
         }
@@ -311,7 +329,7 @@ fn parties<'a>(keys: &TenantKeys, raw: &[u8], findings: &'a [Finding]) -> Vec<Pa
     let mut members = BTreeMap::<(u32, usize), Vec<Member<'a>>>::new();
     // The fields of one third party follow each other.
     let mut run = None;
-    for (number, finding) in (MAIN + 1..).zip(findings) {
+    for (number, finding) in (MAIN + 1..).zip(with_covered(findings)) {
         run = if finding.is_third_party { run.or(Some(number)) } else { None };
         let is_other =
             is_address(finding) && is_mention(raw, finding) && with_address.contains(&finding.record);

@@ -5,7 +5,7 @@ use std::{
     sync::Arc,
 };
 
-use aesp_detect::{DataType, Finding, TOKEN};
+use aesp_detect::{DataType, Finding, TOKEN, with_covered};
 use aesp_proto::{Error, v1};
 use bytes::Bytes;
 use serde_json::Value;
@@ -73,7 +73,7 @@ impl Privacy {
 
         let mut actions = BTreeMap::new();
         let mut masked_types = Vec::new();
-        for finding in &findings {
+        for finding in with_covered(&findings) {
             let action = rules.action(&finding.data_type, direction, &data.scope.tool);
             let is_first = actions.insert(finding.data_type.name.clone(), action).is_none();
             if is_first && !action.passes() {
@@ -95,7 +95,7 @@ impl Privacy {
 fn listed(findings: &[Finding], actions: &BTreeMap<String, Action>) -> Vec<v1::SampleFinding> {
     let mut seen = BTreeSet::new();
     let mut listed = Vec::new();
-    for finding in findings {
+    for finding in with_covered(findings) {
         let data_type = &finding.data_type.name;
         if seen.insert([data_type, &finding.value]) {
             listed.push(v1::SampleFinding {

@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 use super::{consent::has_basis, *};
 
 mod copies;
+mod covered;
 mod erasure;
 mod hidden_values;
 mod look_up;
@@ -134,7 +135,7 @@ impl Fixture {
 fn masked(data: &mut CallData, document: &Value, schema: Option<&Value>, action: Action) -> Vec<u8> {
     let json = document.to_string().into_bytes();
     let findings = data.detector.scan(&json, &Hints { schema, known: &[] }).unwrap();
-    let actions = findings.iter().map(|finding| (finding.data_type.name.clone(), action)).collect();
+    let actions = with_covered(&findings).map(|finding| (finding.data_type.name.clone(), action)).collect();
     let plan = Plan {
         direction: Direction::Results,
         actions: &actions,

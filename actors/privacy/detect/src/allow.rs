@@ -2,12 +2,12 @@
 
 mod places;
 
-use std::sync::Arc;
+use std::{mem::take, sync::Arc};
 
 use ahash::AHashSet;
 use regex::{Regex, RegexBuilder};
 
-use crate::{BINARY, Finding, REPEATED, TOKEN, tenant};
+use crate::{BINARY, Finding, REPEATED, TOKEN, covered::nested, flattened, tenant};
 
 /// A pattern that matches all of these would allow anything.
 const SAMPLES: [&str; 3] = ["Ada.Quill@example.org", "4111111111111111", "x7-Kq_9!zR"];
@@ -116,7 +116,7 @@ impl FromIterator<Arc<Allowance>> for AllowList {
 
 impl AllowList {
     /// Removes the allowed findings of a JSON document, and those that were found only because they repeat one. A finding whose value
-    /// `is_protected` stays. For plain text, `json` is empty. Returns the allowed ones.
+    /// `is_protected` stays, and so does one that is only covered by an allowed one. For plain text, `json` is empty. Returns the allowed ones.
     pub fn apply(
         &self,
         json: &[u8],
@@ -126,6 +126,7 @@ impl AllowList {
         if self.0.is_empty() || findings.is_empty() {
             return Vec::new();
         }
+        *findings = flattened(take(findings));
         let has_value = |finding: &Finding| {
             self.0.iter().any(|entry| entry.covers(finding) && entry.has_value(&finding.value))
         };
@@ -142,6 +143,7 @@ impl AllowList {
             allowed_values.remove(&finding.value);
         }
         findings.retain(|finding| !allowed_values.contains(&finding.value));
+        *findings = nested(take(findings));
         allowed
     }
 

@@ -9,13 +9,15 @@ use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
 use serde_json::Value;
 
 use crate::{
-    BINARY, DataType, Error, Finding, Hints, Remembered, TOKEN, defaults,
+    BINARY, DataType, Error, Finding, Hints, Remembered, TOKEN,
+    covered::nested,
+    defaults,
     evidence::{Evidence, Running},
     json::{Leaf, Visitor, walk},
     keys::Keys,
     literals::Literals,
     locate::{Known, Locate},
-    one_person, parts, password_commands, qualifier,
+    password_commands,
     rule::{Rule, ascii, list},
     tables,
     tenant::Tenant,
@@ -129,7 +131,10 @@ impl Builtin {
 pub struct Detector {
     pub(crate) builtin: &'static Builtin,
     pub(crate) keys: Arc<Keys>,
+    pub(crate) own_types: Arc<[Arc<DataType>]>,
     pub(crate) tenant: Option<Arc<Tenant>>,
+    /// With a tenant's types, the detector without their patterns, words and fields.
+    pub(crate) base: Option<Arc<Self>>,
     pub(crate) remembered: Option<Arc<Remembered>>,
 }
 
@@ -147,7 +152,9 @@ impl Detector {
             Arc::new(Detector {
                 builtin: &BUILTIN,
                 keys: Arc::clone(&BUILTIN.keys),
+                own_types: Arc::default(),
                 tenant: None,
+                base: None,
                 remembered: None,
             })
         });
@@ -162,16 +169,21 @@ impl Detector {
         let builtin = Self::builtin();
         let mut keys = Arc::clone(&builtin.keys);
         let tenant = Tenant::read(json, &builtin, &mut keys).map_err(Error::InvalidTypes)?;
-        Ok(if tenant.types().next().is_none() {
-            builtin
-        } else {
-            Arc::new(Self { builtin: &BUILTIN, keys, tenant: Some(Arc::new(tenant)), remembered: None })
-        })
+        if tenant.types().next().is_none() {
+            return Ok(builtin);
+        }
+        let base = Self { own_types: tenant.types().cloned().collect(), ..Self::clone(&builtin) };
+        let tenant = Some(Arc::new(tenant));
+        Ok(Arc::new(Self { keys, tenant, base: Some(Arc::new(base.clone())), ..base }))
     }
 
     /// Returns the built-in types, then the tenant's.
     pub fn types(&self) -> impl Iterator<Item = &Arc<DataType>> {
-        self.builtin.types.iter().chain(self.tenant.iter().flat_map(|tenant| tenant.types()))
+        self.builtin.types.iter().chain(self.own_types.iter())
+    }
+
+    pub(crate) fn is_own(&self, data_type: &Arc<DataType>) -> bool {
+        self.own_types.iter().any(|own| Arc::ptr_eq(own, data_type))
     }
 
     /// Returns the type of a name.
@@ -185,7 +197,7 @@ impl Detector {
     /// # Errors
     /// If the JSON is malformed or exceeds a limit.
     pub fn scan(&self, json: &[u8], hints: &Hints<'_>) -> Result<Vec<Finding>, Error> {
-        Ok(self.document(json, hints.schema, &Known::new(hints.known), false)?.0)
+        Ok(nested(self.document(json, hints.schema, &Known::new(hints.known), false)?.0))
     }
 
     /// Returns the findings of plain text. Spans are bytes of `text`, and pointers are empty.
@@ -193,7 +205,7 @@ impl Detector {
     /// # Errors
     /// If the text exceeds a limit.
     pub fn scan_text(&self, text: &str, hints: &Hints<'_>) -> Result<Vec<Finding>, Error> {
-        self.plain(text, hints.schema, &Known::new(hints.known))
+        self.plain(text, hints.schema, &Known::new(hints.known)).map(nested)
     }
 
     /// Returns the types of the credentials in a text whose format leaves no doubt, each once. It has no limits, and is faster than a scan.
@@ -207,7 +219,8 @@ impl Detector {
         self.types().filter(is_found).collect()
     }
 
-    /// Scans a document. The running text of a stream's chunk is returned instead of being scanned.
+    /// Scans a document. The running text of a stream's chunk is returned instead of being scanned. Each finding is followed by
+    /// those that it covers.
     pub(crate) fn document(
         &self,
         json: &[u8],
@@ -215,22 +228,25 @@ impl Detector {
         known: &Known,
         is_chunk: bool,
     ) -> Result<(Vec<Finding>, Vec<Running>), Error> {
-        let evidence = Evidence::of_document(self, json, schema, is_chunk)?;
+        let mut evidence = Evidence::of_document(self, json, schema, is_chunk)?;
+        let base = self
+            .base
+            .as_deref()
+            .map(|base| Evidence::of_document(base, json, schema, is_chunk))
+            .transpose()?;
         let opened = evidence.opened.clone();
         let json = opened.as_ref().map_or(json, |opened| &opened.json);
-        let mut locate = Locate::new(self, &evidence, known);
-        if !evidence.hits.is_empty() || !known.lexicon.is_empty() || self.remembers() {
+        let mut locate = Locate::new(self, &evidence, base.as_ref(), known);
+        if locate.may_find() {
             walk(json, &mut locate, &mut ())?;
         }
         let mut findings = locate.findings;
-        parts::assign_records(evidence.parts, json.len(), &mut findings);
-        qualifier::assign(evidence.qualified, &mut findings);
-        let fields = evidence.layout.rows().chain(evidence.fields).collect();
-        evidence.layout.assign(&mut findings);
-        one_person::assign(fields, &mut findings);
-        Ok((findings, evidence.running.unwrap_or_default()))
+        let running = evidence.running.take().unwrap_or_default();
+        evidence.assign(base, json.len(), &mut findings);
+        Ok((findings, running))
     }
 
+    /// Scans plain text. Each finding is followed by those that it covers.
     pub(crate) fn plain(
         &self,
         text: &str,
@@ -238,14 +254,11 @@ impl Detector {
         known: &Known,
     ) -> Result<Vec<Finding>, Error> {
         let evidence = Evidence::of_text(self, text, schema)?;
-        let mut locate = Locate::new(self, &evidence, known);
+        let base = self.base.as_deref().map(|base| Evidence::of_text(base, text, schema)).transpose()?;
+        let mut locate = Locate::new(self, &evidence, base.as_ref(), known);
         locate.leaf(&mut (), &Leaf::plain(text))?;
         let mut findings = locate.findings;
-        parts::assign_records(evidence.parts, text.len(), &mut findings);
-        qualifier::assign(evidence.qualified, &mut findings);
-        let fields = evidence.layout.rows().chain(evidence.fields).collect();
-        evidence.layout.assign(&mut findings);
-        one_person::assign(fields, &mut findings);
+        evidence.assign(base, text.len(), &mut findings);
         Ok(findings)
     }
 }

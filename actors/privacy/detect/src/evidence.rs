@@ -8,6 +8,7 @@ pub(crate) mod colours;
 mod doubts;
 mod folded_lines;
 mod headless;
+mod listed_keys;
 mod listed_lines;
 mod maps;
 mod names;
@@ -21,7 +22,11 @@ mod unlisted;
 mod unusual;
 mod values;
 
-use std::{collections::BTreeMap, ops::Range, sync::Arc};
+use std::{
+    collections::{BTreeMap, HashSet},
+    ops::Range,
+    sync::Arc,
+};
 
 use serde_json::Value;
 
@@ -29,7 +34,7 @@ use self::{
     accounts::Accounts, doubts::Doubts, listed_lines::ListedLines, scope::Scope, text_records::Patterns,
 };
 use crate::{
-    DataType, Detector, Error, MAX_FINDINGS, Opened, Place,
+    DataType, Detector, Error, Finding, MAX_FINDINGS, Opened, Place,
     error::Budget,
     fingerprint::whole_number,
     folding::plain_spelling,
@@ -39,9 +44,10 @@ use crate::{
     labels::{Labels, Signs},
     layout::Layout,
     lexicon::Lexicon,
-    one_person::Field,
-    parts::Part,
-    qualifier::Qualified,
+    one_person::{self, Field},
+    parts::{self, Part},
+    qualifier::{self, Qualified},
+    rule_names,
     schema::Declared,
     text::Scan,
 };
@@ -74,6 +80,8 @@ pub(crate) struct Evidence<'d> {
     leaves: usize,
     /// Hits by the number of their leaf.
     pub(crate) hits: Vec<(usize, Hit<'d>)>,
+    /// Those that lost to a hit of another type, by the number of their leaf.
+    pub(crate) displaced: Vec<(usize, Hit<'d>)>,
     /// The certain values that were found by their surroundings.
     pub(crate) repeated: Lexicon<(&'d Arc<DataType>, f32)>,
     /// The certain values whose other spellings are sought too.
@@ -166,6 +174,7 @@ impl<'d> Evidence<'d> {
             budget: Budget::for_bytes(bytes),
             leaves: 0,
             hits: Vec::new(),
+            displaced: Vec::new(),
             repeated: Lexicon::new(false),
             respelled: Vec::new(),
             decoded: BTreeMap::new(),
@@ -194,6 +203,20 @@ impl<'d> Evidence<'d> {
         self.settle_columns();
         self.settle_accounts();
         self.hits.sort_by_key(|(leaf, _)| *leaf);
+        self.displaced.sort_by_key(|(leaf, _)| *leaf);
+    }
+
+    /// Gives the findings their records. `base` is the evidence without a tenant's types, and `length` is the input's.
+    pub(crate) fn assign(mut self, base: Option<Self>, length: usize, findings: &mut [Finding]) {
+        if let Some(base) = base {
+            let known: HashSet<_> = self.parts.iter().map(|part| part.span.clone()).collect();
+            self.parts.extend(base.parts.into_iter().filter(|part| !known.contains(&part.span)));
+        }
+        parts::assign_records(self.parts, length, findings);
+        qualifier::assign(self.qualified, findings);
+        let fields = self.layout.rows().chain(self.fields).collect();
+        self.layout.assign(findings);
+        one_person::assign(fields, findings);
     }
 
     /// Returns the value that a range of a leaf spells, if it has escapes.
@@ -243,7 +266,24 @@ impl<'d> Evidence<'d> {
             self.keep(self.leaves, hit, value);
             self.marks += 1;
         }
-        if self.hits.len() > MAX_FINDINGS { Err(Error::TooManyFindings) } else { Ok(()) }
+        let count = self.hits.len().max(self.displaced.len());
+        if count > MAX_FINDINGS { Err(Error::TooManyFindings) } else { Ok(()) }
+    }
+
+    /// Keeps the hits of a leaf that others have displaced.
+    #[inline]
+    fn keep_displaced(&mut self, leaf: &Leaf<'_>, key: Key<'d>, displaced: Vec<Hit<'d>>) {
+        for mut hit in displaced {
+            if hit.rule == rule_names::CONTEXT
+                && key.rules.iter().any(|rule| rule.data_type == *hit.data_type)
+            {
+                hit.rule = rule_names::KEY;
+            }
+            let value = &leaf.text[hit.start..hit.end];
+            hit.is_certain = certainty::is_certain(&hit, value, certainty::form_of(&hit, leaf));
+            let hit = self.placed(leaf, hit);
+            self.displaced.push((self.leaves, hit));
+        }
     }
 
     /// Judges a member's name or a value.
@@ -260,7 +300,10 @@ impl<'d> Evidence<'d> {
     }
 
     fn member_name(&mut self, name: &Leaf<'_>) -> Result<(), Error> {
-        Scan::new(self.detector, name.text, &mut self.scratch).run(Key::default(), "", &self.budget)?;
+        let mut scan = Scan::new(self.detector, name.text, &mut self.scratch);
+        scan.run(Key::default(), "", &self.budget)?;
+        let displaced = scan.displaced;
+        self.keep_displaced(name, Key::default(), displaced);
         self.keep_all(name)
     }
 }

@@ -128,6 +128,8 @@ pub struct Finding {
     pub qualifier: Qualifier,
     /// The input with its text blobs decoded, if it has any. All findings of one input share it.
     pub opened: Option<Arc<Opened>>,
+    /// The findings of other types that lie in it, in order and without overlaps. They must be masked where this one isn't.
+    pub covered: Vec<Self>,
 }
 
 /// What the caller knows about the input.

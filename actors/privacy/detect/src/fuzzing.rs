@@ -51,7 +51,7 @@ pub fn detect(bytes: &[u8]) {
     }
     let Ok(text) = str::from_utf8(bytes) else { return };
     assert!(DETECTOR.certain_credentials(text).iter().all(|data_type| data_type.is_secret()));
-    for finding in DETECTOR.scan_text(text, &hints).unwrap_or_default() {
+    for finding in crate::flattened(DETECTOR.scan_text(text, &hints).unwrap_or_default()) {
         let points: String = text.chars().take(finding.end).skip(finding.start).collect();
         assert_eq!(points, text[finding.span]);
     }

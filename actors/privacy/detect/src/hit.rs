@@ -85,15 +85,15 @@ impl<'d> Hit<'d> {
 }
 
 /// Sorts hits and removes their overlaps. Nothing overlaps a token. Otherwise the longer hit wins, then the more confident one, and hits
-/// that overlap in part are joined, so that nothing of either is left out.
+/// that overlap in part are joined, so that nothing of either is left out. The losers of another type go to `displaced`.
 #[inline]
-pub(crate) fn resolve(text: &str, hits: &mut Vec<Hit<'_>>) {
+pub(crate) fn resolve<'d>(text: &str, hits: &mut Vec<Hit<'d>>, displaced: &mut Vec<Hit<'d>>) {
     if hits.len() > 1 {
-        resolve_several(text, hits);
+        resolve_several(text, hits, displaced);
     }
 }
 
-fn resolve_several(text: &str, hits: &mut Vec<Hit<'_>>) {
+fn resolve_several<'d>(text: &str, hits: &mut Vec<Hit<'d>>, displaced: &mut Vec<Hit<'d>>) {
     // A card number is valid base64.
     let rank = |hit: &Hit<'_>| if hit.is_binary() { 0.0 } else { hit.confidence };
     hits.sort_by(|a, b| {
@@ -126,8 +126,15 @@ fn resolve_several(text: &str, hits: &mut Vec<Hit<'_>>) {
             kept.extend(
                 [part(address.start, hit.start), Some(hit), part(hit.end, address.end)].iter().flatten(),
             );
-        } else if hit.end > last.end {
-            let surer = if hit.confidence > last.confidence { hit } else { *last };
+            displaced.extend(part(hit.start, hit.end.min(address.end)));
+            continue;
+        }
+        let wins = hit.end > last.end && hit.confidence > last.confidence;
+        let (surer, loser) = if wins { (hit, *last) } else { (*last, hit) };
+        if !Arc::ptr_eq(surer.data_type, loser.data_type) {
+            displaced.push(loser);
+        }
+        if hit.end > last.end {
             *last = Hit { start: last.start, end: hit.end, is_certain: false, ..surer };
         } else if (hit.start, hit.end) == (last.start, last.end) {
             last.is_certain |= hit.is_certain;

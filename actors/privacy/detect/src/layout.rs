@@ -80,7 +80,10 @@ impl Layout {
     pub(crate) fn assign(mut self, findings: &mut [Finding]) {
         for span in &self.surnames {
             let first = findings.partition_point(|finding| finding.span.start < span.start);
-            if let Some(finding) = findings.get_mut(first) {
+            let start = findings.get(first).map(|finding| finding.span.start);
+            for finding in
+                findings[first..].iter_mut().take_while(|finding| Some(finding.span.start) == start)
+            {
                 finding.is_surname |= span.contains(&finding.span.start);
             }
         }

@@ -5,6 +5,9 @@
 //! (`labels`), that pass is repeated with them. The second (`locate`) adds other occurrences of the certain values, and maps each to bytes of
 //! the input; `parts` then says whose record it lies in. A [`StreamScanner`] does the same for chunks whose text runs on. The types are rows
 //! in `tables`; `docs/reference/data-types.md` has the rules. A document with text in base64 is read with that text decoded (`blobs`).
+//!
+//! With a tenant's types the first pass also runs without them, so that they only add findings. Of findings that overlap, one holds the
+//! others (`covered`).
 
 mod addresses;
 mod allow;
@@ -12,6 +15,7 @@ mod blobs;
 mod checksums;
 mod classes;
 mod couples;
+mod covered;
 mod credentials;
 mod defaults;
 mod detector;
@@ -69,6 +73,7 @@ mod words;
 pub use aesp_records::Slot;
 pub use allow::{AllowList, Allowance};
 pub use blobs::{Opened, as_scanned, escaped, with_blobs_decoded};
+pub use covered::{flattened, with_covered};
 pub use detector::Detector;
 pub use error::{Error, MAX_DEPTH, MAX_FINDINGS, MAX_HELD_BYTES, MAX_NESTING};
 pub use escapes::is_spelling;

@@ -1,9 +1,10 @@
 //! The second pass over a document: adds the values that are known or were found elsewhere in it, and gives each hit its place.
 
-use std::sync::Arc;
+use std::{collections::HashSet, sync::Arc};
 
 use crate::{
     DataType, Detector, Error, Finding, MAX_FINDINGS, Place, Qualifier, Remembered,
+    covered::layered,
     evidence::{Evidence, is_running},
     folding::{Folded, plain_spelling},
     hit::{Basis, Hit, resolve},
@@ -37,64 +38,111 @@ struct Counted {
     code_points: usize,
 }
 
-pub(crate) struct Locate<'d> {
-    detector: &'d Detector,
+/// One first pass, as far as the second has not used it.
+struct Pass<'d> {
     evidence: &'d Evidence<'d>,
-    known: &'d Known,
     /// The document's certain values.
     own: Option<Remembered>,
     /// No shorter text can spell one of them.
     least_own_bytes: usize,
-    /// Whether any value is known, remembered or repeated.
-    has_sought_values: bool,
     /// The hits of the leaves to come.
     ahead: &'d [(usize, Hit<'d>)],
-    leaves: usize,
-    counted: Counted,
-    scratch: Vec<Hit<'d>>,
-    pub(crate) findings: Vec<Finding>,
+    displaced_ahead: &'d [(usize, Hit<'d>)],
 }
 
-impl<'d> Locate<'d> {
-    pub(crate) fn new(detector: &'d Detector, evidence: &'d Evidence<'d>, known: &'d Known) -> Self {
+impl<'d> Pass<'d> {
+    fn new(evidence: &'d Evidence<'d>) -> Self {
         let letters = |value: &str| value.chars().filter(|sign| sign.is_alphanumeric()).count();
         // A date is found without its time.
         let lengths =
             evidence.respelled.iter().map(|(_, value)| if value.contains(':') { 0 } else { letters(value) });
         Self {
-            least_own_bytes: lengths.min().unwrap_or(usize::MAX),
-            detector,
             evidence,
-            known,
             own: Remembered::of_document(&evidence.respelled),
-            has_sought_values: !known.lexicon.is_empty()
-                || !evidence.respelled.is_empty()
-                || !evidence.repeated.is_empty()
-                || detector.remembers(),
+            least_own_bytes: lengths.min().unwrap_or(usize::MAX),
             ahead: &evidence.hits,
+            displaced_ahead: &evidence.displaced,
+        }
+    }
+
+    fn has_certain_values(&self) -> bool {
+        !self.evidence.respelled.is_empty() || !self.evidence.repeated.is_empty()
+    }
+}
+
+/// Moves the hits of one leaf.
+#[inline]
+fn take_hits<'d>(ahead: &mut &'d [(usize, Hit<'d>)], leaf: usize, hits: &mut Vec<Hit<'d>>) {
+    while let [(number, hit), rest @ ..] = *ahead
+        && *number == leaf
+    {
+        hits.push(*hit);
+        *ahead = rest;
+    }
+}
+
+pub(crate) struct Locate<'d> {
+    detector: &'d Detector,
+    main: Pass<'d>,
+    /// The pass without the tenant's types.
+    base: Option<Pass<'d>>,
+    known: &'d Known,
+    /// Whether any value is known, remembered or repeated.
+    has_sought_values: bool,
+    leaves: usize,
+    counted: Counted,
+    scratch: Vec<Hit<'d>>,
+    displaced: Vec<Hit<'d>>,
+    /// Each is followed by those that it covers.
+    pub(crate) findings: Vec<Finding>,
+}
+
+impl<'d> Locate<'d> {
+    pub(crate) fn new(
+        detector: &'d Detector,
+        evidence: &'d Evidence<'d>,
+        base: Option<&'d Evidence<'d>>,
+        known: &'d Known,
+    ) -> Self {
+        let main = Pass::new(evidence);
+        let base = base.map(Pass::new);
+        let has_certain_values = main.has_certain_values() || base.iter().any(Pass::has_certain_values);
+        Self {
+            detector,
+            main,
+            base,
+            known,
+            has_sought_values: has_certain_values || !known.lexicon.is_empty() || detector.remembers(),
             leaves: 0,
             counted: Counted::default(),
             scratch: Vec::new(),
+            displaced: Vec::new(),
             findings: Vec::new(),
         }
     }
 
-    /// Returns where an offset in a leaf lies in the input, and in code points of the outermost leaf. Offsets must ascend.
+    pub(crate) fn may_find(&self) -> bool {
+        self.has_sought_values || self.both_passes().any(|pass| !pass.ahead.is_empty())
+    }
+
+    fn both_passes(&self) -> impl Iterator<Item = &Pass<'d>> {
+        std::iter::once(&self.main).chain(&self.base)
+    }
+
+    /// Returns where an offset in a leaf lies in the input, and in code points of the outermost leaf. It counts from the last offset.
     fn place(&mut self, leaf: &Leaf<'_>, at: usize) -> (usize, usize) {
         let (outer, at) = leaf.outermost(at);
         let before = if self.counted.leaf_start == outer.start { self.counted } else { Counted::default() };
-        let code_points = before.code_points + outer.text[before.bytes..at].chars().count();
+        let code_points = code_points_at(outer.text, at, before.bytes, before.code_points);
         self.counted = Counted { leaf_start: outer.start, bytes: at, code_points };
         (outer.start + shifted(outer.shifts, at), code_points)
     }
 
     fn gather(&mut self, leaf: &Leaf<'_>) -> Result<(), Error> {
-        while let [(number, hit), ahead @ ..] = self.ahead
-            && *number == self.leaves
-        {
-            self.scratch.push(*hit);
-            self.ahead = ahead;
-        }
+        self.displaced.clear();
+        take_hits(&mut self.main.ahead, self.leaves, &mut self.scratch);
+        take_hits(&mut self.main.displaced_ahead, self.leaves, &mut self.displaced);
+        self.gather_base();
         if self.has_sought_values {
             self.seek(leaf.text, leaf.place)?;
             if let Some(folded) = Folded::new(leaf.text) {
@@ -103,15 +151,37 @@ impl<'d> Locate<'d> {
                 self.scratch[first..].iter_mut().for_each(|hit| unfold(hit, &folded, 0));
             }
         }
-        resolve(leaf.text, &mut self.scratch);
+        resolve(leaf.text, &mut self.scratch, &mut self.displaced);
         Ok(())
+    }
+
+    /// Adds what is found without the tenant's types. A value that both passes found keeps the type that it has with them.
+    #[inline]
+    fn gather_base(&mut self) {
+        let Some(base) = &mut self.base else { return };
+        take_hits(&mut base.displaced_ahead, self.leaves, &mut self.displaced);
+        let mut hits = Vec::new();
+        take_hits(&mut base.ahead, self.leaves, &mut hits);
+        if hits.is_empty() {
+            return;
+        }
+        let taken: HashSet<_> = self.scratch.iter().map(|hit| hit.start..hit.end).collect();
+        for hit in hits {
+            let is_taken = taken.contains(&(hit.start..hit.end));
+            if is_taken { self.displaced.push(hit) } else { self.scratch.push(hit) }
+        }
     }
 
     /// Adds the values that are known, remembered or repeated.
     fn seek(&mut self, text: &str, place: Place) -> Result<(), Error> {
-        let budget = &self.evidence.budget;
+        let budget = &self.main.evidence.budget;
         let known = self.known;
-        let is_covered = self.scratch.first().is_some_and(|hit| hit.end - hit.start >= text.len());
+        let may_hold_others =
+            |hit: &Hit<'_>| hit.rule == rule_names::SCHEMA || self.detector.is_own(hit.data_type);
+        let is_covered = self
+            .scratch
+            .first()
+            .is_some_and(|hit| hit.end - hit.start >= text.len() && !may_hold_others(hit));
         let hits = &mut self.scratch;
         let mut add = |hit: Hit<'d>| {
             let is_key = hit.rule != rule_names::KNOWN
@@ -129,30 +199,41 @@ impl<'d> Locate<'d> {
                 add(Hit::new(range.start, range.end, data_type, remembered::CONFIDENCE, Basis::Remembered));
             })?;
         }
-        if text.len() >= self.least_own_bytes
-            && !is_covered
-            && let Some(own) = &self.own
-        {
-            self.detector.find_remembered(own, text, place, budget, |range, data_type| {
-                let hit =
-                    Hit::new(range.start, range.end, data_type, remembered::CONFIDENCE, Basis::Repeated);
-                // The session remembers the value as its record spells it, with that record's owners.
-                add(Hit { is_certain: false, ..hit });
-            })?;
-        }
         // A member `Page` is not Ms Page, and masking it would break the schema.
         let is_plain_name =
             place == Place::Name && text.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'_');
-        self.evidence.repeated.find(
-            if is_plain_name { "" } else { text },
-            budget,
-            |start, end, (data_type, confidence)| {
-                if stands_apart(text.as_bytes(), start, end) {
-                    add(Hit::new(start, end, data_type, confidence, Basis::Repeated));
-                }
-            },
-        )?;
+        for pass in std::iter::once(&self.main).chain(&self.base) {
+            if text.len() >= pass.least_own_bytes
+                && !is_covered
+                && let Some(own) = &pass.own
+            {
+                self.detector.find_remembered(own, text, place, budget, |range, data_type| {
+                    let hit =
+                        Hit::new(range.start, range.end, data_type, remembered::CONFIDENCE, Basis::Repeated);
+                    // The session remembers the value as its record spells it, with that record's owners.
+                    add(Hit { is_certain: false, ..hit });
+                })?;
+            }
+            pass.evidence.repeated.find(
+                if is_plain_name { "" } else { text },
+                budget,
+                |start, end, (data_type, confidence)| {
+                    if stands_apart(text.as_bytes(), start, end) {
+                        add(Hit::new(start, end, data_type, confidence, Basis::Repeated));
+                    }
+                },
+            )?;
+        }
         Ok(())
+    }
+}
+
+/// Returns how many code points lie before an offset, given that count for another offset.
+pub(crate) fn code_points_at(text: &str, at: usize, other: usize, before_other: usize) -> usize {
+    if at >= other {
+        before_other + text[other..at].chars().count()
+    } else {
+        before_other - text[at..other].chars().count()
     }
 }
 
@@ -167,13 +248,17 @@ impl Visitor for Locate<'_> {
         }
         let mut hits = std::mem::take(&mut self.scratch);
         margins::split(leaf.text, &mut hits);
+        if !self.displaced.is_empty() {
+            hits = layered(self.detector, leaf.text, &hits, &self.displaced);
+        }
         for hit in hits.drain(..).filter(|hit| hit.basis != Basis::Mask) {
-            let decoded = self.evidence.decoded(self.leaves, hit.start..hit.end);
+            let decoded =
+                self.both_passes().find_map(|pass| pass.evidence.decoded(self.leaves, hit.start..hit.end));
             let value = decoded.unwrap_or(&leaf.text[hit.start..hit.end]);
             let value =
                 if hit.is_binary() { String::new() } else { plain_spelling(hit.data_type, value).into() };
             let pointer = leaf.outermost(0).0.pointer();
-            self.evidence.budget.spend(pointer.len())?;
+            self.main.evidence.budget.spend(pointer.len())?;
             if self.findings.len() == MAX_FINDINGS {
                 return Err(Error::TooManyFindings);
             }
@@ -197,7 +282,8 @@ impl Visitor for Locate<'_> {
                 is_surname: false,
                 is_of_one_person: false,
                 qualifier: Qualifier::None,
-                opened: self.evidence.opened.clone(),
+                opened: self.main.evidence.opened.clone(),
+                covered: Vec::new(),
             });
         }
         self.scratch = hits;
@@ -206,6 +292,6 @@ impl Visitor for Locate<'_> {
 
     #[inline]
     fn takes(&mut self, (): &(), string: &Leaf<'_>) -> Result<bool, Error> {
-        Ok(is_running(self.evidence.running.as_deref().unwrap_or_default(), string))
+        Ok(is_running(self.main.evidence.running.as_deref().unwrap_or_default(), string))
     }
 }

@@ -21,7 +21,8 @@ impl<'d> Scan<'d, '_> {
         let Some(folded) = Folded::new(self.text) else { return Ok(()) };
         let mut plain = Vec::new();
         search(&mut Scan::new(self.detector, &folded.text, &mut plain))?;
-        resolve(&folded.text, &mut plain);
+        resolve(&folded.text, &mut plain, &mut self.displaced);
+        self.displaced.iter_mut().for_each(|hit| unfold(hit, &folded, 0));
         // An escaped token can't be put back, so it stays text.
         plain.retain(|hit| !matches!(hit.basis, Basis::Token | Basis::Mask));
         plain.iter_mut().for_each(|hit| unfold(hit, &folded, 0));
@@ -33,7 +34,7 @@ impl<'d> Scan<'d, '_> {
             Some(b'%' | b'=') => !overlaps(&plain, hit.start..hit.end),
             Some(_) => false,
         });
-        resolve(self.text, self.hits);
+        resolve(self.text, self.hits, &mut self.displaced);
         // The decoded end of a URL's password looks like an e-mail address at the URL's host.
         let is_before_host = |hit: &&Hit<'_>| bytes.get(hit.end) == Some(&b'@') && hit.data_type.is_secret();
         let passwords: Vec<_> = self.hits.iter().filter(is_before_host).copied().collect();

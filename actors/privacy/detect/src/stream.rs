@@ -9,9 +9,10 @@ use serde_json::Value;
 
 use crate::{
     DataType, Detector, Error, Finding, MAX_HELD_BYTES, Place,
+    covered::nested,
     evidence::Running,
     json::shifted,
-    locate::Known,
+    locate::{Known, code_points_at},
     units::{Tools, Units},
 };
 
@@ -146,10 +147,10 @@ impl Part {
         self.offset + self.running.text.len()
     }
 
-    /// Returns where an offset of the running text lies in the chunk, and in code points of this part. Offsets must ascend.
+    /// Returns where an offset of the running text lies in the chunk, and in code points of this part.
     fn place(&mut self, offset: usize) -> (usize, usize) {
         let at = offset.clamp(self.offset, self.end()) - self.offset;
-        self.counted_points += self.running.text[self.counted_bytes..at].chars().count();
+        self.counted_points = code_points_at(&self.running.text, at, self.counted_bytes, self.counted_points);
         self.counted_bytes = at;
         (self.running.start + shifted(&self.running.shifts, at), self.counted_points)
     }
@@ -213,6 +214,7 @@ impl Queue {
         let mut released = Vec::new();
         while let Some((mut chunk, _)) = self.held.pop_front_if(|(_, unscanned)| *unscanned == 0) {
             chunk.findings.sort_by_key(|finding| finding.span.start);
+            chunk.findings = nested(chunk.findings);
             self.bytes -= chunk.json.len() + OVERHEAD_BYTES;
             self.released += 1;
             released.push(chunk);

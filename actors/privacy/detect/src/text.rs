@@ -44,12 +44,14 @@ pub(crate) struct Scan<'d, 't> {
     pub(crate) text: &'t str,
     pub(crate) bytes: &'t [u8],
     pub(crate) hits: &'t mut Vec<Hit<'d>>,
+    /// The hits that lost to one that overlaps them.
+    pub(crate) displaced: Vec<Hit<'d>>,
 }
 
 impl<'d, 't> Scan<'d, 't> {
     #[inline]
     pub(crate) fn new(detector: &'d Detector, text: &'t str, hits: &'t mut Vec<Hit<'d>>) -> Self {
-        Self { detector, text, bytes: text.as_bytes(), hits }
+        Self { detector, text, bytes: text.as_bytes(), hits, displaced: Vec::new() }
     }
 
     /// Leaves the hits of a text in order and without overlaps. `key` and `name` are its member's.
@@ -74,7 +76,7 @@ impl<'d, 't> Scan<'d, 't> {
             }
         }
         self.field(key.rules, 0, self.bytes.len());
-        resolve(self.text, self.hits);
+        resolve(self.text, self.hits, &mut self.displaced);
         Ok(())
     }
 

@@ -174,8 +174,9 @@ impl Units {
     fn cut(&mut self, tools: &Tools<'_>) -> Result<Option<Vec<Finding>>, Error> {
         let middle = self.base + self.text.ceil_char_boundary(self.scanned.midpoint(self.read) - self.base);
         let mut findings = self.scan(tools)?;
-        findings.retain(|finding| finding.span.start < middle);
-        let end = findings.last().map_or(middle, |last| last.span.end.max(middle));
+        let begun = findings.iter().filter(|finding| finding.span.start < middle);
+        let end = begun.map(|finding| finding.span.end).fold(middle, usize::max);
+        findings.retain(|finding| finding.span.start < end);
         if end + MARGIN_BYTES > self.read {
             self.doublings += 1;
             return Ok(None);

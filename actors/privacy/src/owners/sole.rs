@@ -4,10 +4,10 @@ use std::collections::{HashMap, HashSet};
 
 use aesp_detect::{REMEMBERED, TOKEN};
 
-use super::{MAX_OF_ONE, Member, Ownership, Party, Shape, is_address, is_mention};
+use super::{FindingKey, MAX_OF_ONE, Member, Ownership, Party, Shape, is_address, is_mention};
 
-/// Makes a document's only subject a doubtful owner of the values in its other records. `values` are by the start of their findings.
-pub(super) fn link(values: &mut HashMap<usize, Ownership>, raw: &[u8], parties: &[Party<'_>]) {
+/// Makes a document's only subject a doubtful owner of the values in its other records.
+pub(super) fn link(values: &mut HashMap<FindingKey, Ownership>, raw: &[u8], parties: &[Party<'_>]) {
     let Some(anchor) = only_identifier(raw, parties) else { return };
     let Some(subject) = anchor.identifier else { return };
     let (hers, others): (Vec<_>, Vec<_>) =
@@ -29,7 +29,7 @@ pub(super) fn link(values: &mut HashMap<usize, Ownership>, raw: &[u8], parties: 
     };
     for party in others.into_iter().filter(|party| !party.members.iter().any(differs)) {
         for member in party.members.iter().filter(|member| is_new(member)) {
-            values.entry(member.finding.span.start).or_default().add_owner(subject);
+            values.entry(FindingKey::of(member.finding)).or_default().add_owner(subject);
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use aesp_detect::{Classification, Detector, Finding, Hints};
+use aesp_detect::{Classification, Detector, Finding, Hints, flattened};
 
 use super::{
     Flag, added,
@@ -104,7 +104,7 @@ fn scan(detector: &Detector, json: &[u8], arguments: &Arguments) -> Option<Vec<F
     if !arguments.mail_texts.is_empty() {
         findings.extend(detector.scan_text(&arguments.mail_texts.join("\n\n"), &hints).ok()?);
     }
-    Some(findings)
+    Some(flattened(findings))
 }
 
 /// Remembers the secrets in a guarded or suspect file that a call has read, and the passages of a suspect one.

@@ -6,7 +6,7 @@ use std::{
     sync::Arc,
 };
 
-use aesp_privacy::{Hints, NameModel, Rules, TOKEN, texts};
+use aesp_privacy::{Finding, Hints, NameModel, Rules, TOKEN, texts};
 use clap::Args;
 use serde_json::{Value, json};
 
@@ -79,10 +79,8 @@ impl Scan {
             let answer = match detector.scan(json, &Hints { schema: None, known: &known }) {
                 Ok(mut findings) => {
                     allowed.apply(json, &mut findings, |_| false);
-                    let findings = findings.iter().filter(|found| found.data_type.name != TOKEN).map(|found| {
-                        let confidence = (f64::from(found.confidence) * 100.0).round() / 100.0;
-                        json!({ "type": found.data_type.name, "pointer": found.pointer, "start": found.start, "end": found.end, "confidence": confidence, "rule": found.rule })
-                    });
+                    let findings =
+                        findings.iter().filter(|found| found.data_type.name != TOKEN).map(described);
                     json!({ "findings": Value::from_iter(findings) })
                 }
                 Err(error) => {
@@ -107,4 +105,16 @@ fn lines() -> Result<Box<dyn Iterator<Item = io::Result<Vec<u8>>>>, Failure> {
     }
     drop(input);
     Ok(Box::new(io::Cursor::new(file::text("-".as_ref())?).split(b'\n')))
+}
+
+fn described(found: &Finding) -> Value {
+    let confidence = (f64::from(found.confidence) * 100.0).round() / 100.0;
+    let mut entry = json!({
+        "type": found.data_type.name, "pointer": found.pointer, "start": found.start, "end": found.end,
+        "confidence": confidence, "rule": found.rule,
+    });
+    if !found.covered.is_empty() {
+        entry["covers"] = found.covered.iter().map(described).collect();
+    }
+    entry
 }

@@ -1,8 +1,6 @@
 //! Marks the findings at allowed pointers. JSON inside a string and the records of a text have pointers of their own, which findings don't
 //! carry.
 
-use std::ops::Range;
-
 use aesp_records::{Container, Event, Form, Key, Value, Vocabulary};
 
 use super::{AllowList, Allowance};
@@ -67,14 +65,15 @@ impl Places<'_> {
     }
 
     /// Returns the indices of the findings in a value. What follows a label in prose may go on past its value.
-    fn findings_in(&self, string: &Leaf<'_>, value: &Value<'_>) -> Range<usize> {
+    fn findings_in(&self, string: &Leaf<'_>, value: &Value<'_>) -> Vec<usize> {
         let start = string.in_input(value.span.start);
         let end = string.in_input(value.span.end);
         let first = self.findings.partition_point(|finding| finding.span.start < start);
         let is_inside = |finding: &Finding| {
             finding.span.end <= end && (value.form != Form::Prose || finding.span.start == start)
         };
-        first..first + self.findings[first..].partition_point(is_inside)
+        let last = self.findings.partition_point(|finding| finding.span.start < end);
+        (first..last).filter(|index| is_inside(&self.findings[*index])).collect()
     }
 }
 

@@ -41,7 +41,9 @@ impl Evidence<'_> {
         }
         if !crossing.is_empty() {
             self.scratch.append(&mut crossing);
-            resolve(text, &mut self.scratch);
+            let mut displaced = Vec::new();
+            resolve(text, &mut self.scratch, &mut displaced);
+            self.displaced.extend(displaced.into_iter().map(|hit| (self.leaves, hit)));
         }
         Ok(())
     }

@@ -93,6 +93,14 @@ impl Evidence<'_> {
                 self.parts.push(Part::line(line.in_input.clone()));
             }
         }
+        for (_, hit) in &whole.displaced {
+            let Some(line) = lines.get(lines.partition_point(|line| line.span.end <= hit.start)) else {
+                continue;
+            };
+            let start = hit.start.saturating_sub(line.span.start);
+            let end = hit.end.min(line.span.end).saturating_sub(line.span.start);
+            self.displaced.extend((start < end).then_some((line.leaf, Hit { start, end, ..*hit })));
+        }
         if self.hits.len() > MAX_FINDINGS { Err(Error::TooManyFindings) } else { Ok(()) }
     }
 }

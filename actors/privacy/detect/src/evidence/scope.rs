@@ -16,7 +16,7 @@ use crate::{
     keys::{Key, Role},
     labels::{Headings, Note},
     member_names::Uses,
-    rule::is_among,
+    rule::{Rule, is_among},
     schema::{self, Declared},
 };
 
@@ -102,6 +102,8 @@ pub(crate) struct Scope<'d> {
     has_levels: bool,
     pub(super) schemas: Vec<&'d Value>,
     pub(super) declared: Declared<'d>,
+    /// The rules of the tenant's fields that it lies below.
+    pub(super) listed: Vec<&'d Rule>,
     table: Table,
     /// A hash of the keys that lead here, which the same member of each row shares.
     pub(super) column: u64,
@@ -155,16 +157,8 @@ fn is_id(name: &str) -> bool {
 impl<'d> Scope<'d> {
     /// Returns the scope of the records in a string, which hang below its key.
     pub(super) fn text(&self, start: usize, first_doubt: usize) -> Self {
-        let Self { key, parent, declared, .. } = *self;
-        Self {
-            key,
-            parent,
-            declared,
-            column: HASHER.hash_one(start),
-            first_doubt,
-            is_text: true,
-            ..Self::default()
-        }
+        let Self { key, parent, .. } = *self;
+        Self { key, parent, column: HASHER.hash_one(start), first_doubt, is_text: true, ..Self::default() }
     }
 
     pub(super) fn is_pair_value(&self) -> bool {
@@ -269,6 +263,9 @@ impl<'d> Evidence<'d> {
         if member.is_boolean {
             scope.has_plain_name = names::is_plain(member.name());
             return;
+        }
+        if self.detector.tenant.is_some() && !outer.is_text {
+            scope.listed = self.listed_keys(outer);
         }
         self.name(scope, outer, *member);
         if !self.labels.is_empty() {

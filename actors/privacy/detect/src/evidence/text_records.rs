@@ -112,7 +112,7 @@ impl<'d> Evidence<'d> {
     /// Judges the records in a string, whose own hits are in `scratch`. Those that no value has taken stay there.
     #[inline]
     pub(super) fn read_records(&mut self, scope: &Scope<'d>, string: &Leaf<'_>) -> Result<(), Error> {
-        if string.text.len() < MIN_BYTES || !matches!(scope.declared, Declared::Nothing) {
+        if string.text.len() < MIN_BYTES || !matches!(scope.declared, Declared::Nothing | Declared::Type(_)) {
             return Ok(());
         }
         let vocabulary = KnownKeys::new(&self.detector.keys, string.text, !self.scratch.is_empty());

@@ -60,12 +60,10 @@ impl<'d> Evidence<'d> {
         } else {
             let name = Self::key_text(&self.labels, scope, leaf);
             let classes = Classes::of_value(text.as_bytes());
-            Scan::new(self.detector, text, &mut self.scratch).run_classified(
-                classes,
-                key,
-                name,
-                &self.budget,
-            )?;
+            let mut scan = Scan::new(self.detector, text, &mut self.scratch);
+            scan.run_classified(classes, key, name, &self.budget)?;
+            let displaced = scan.displaced;
+            self.keep_displaced(leaf, key, displaced);
             if classes.has(Classes::DELIMITER) {
                 self.read_folded_lines(text)?;
             }
@@ -175,8 +173,13 @@ impl<'d> Evidence<'d> {
             scope.shows |= IN_SHOP;
         }
         self.declared(scope, leaf);
+        if !scope.listed.is_empty() {
+            self.below_listed_keys(scope, leaf);
+        }
         if !self.scratch.is_empty() {
-            resolve(leaf.text, &mut self.scratch);
+            let mut displaced = Vec::new();
+            resolve(leaf.text, &mut self.scratch, &mut displaced);
+            self.keep_displaced(leaf, key, displaced);
             self.show(scope, key, leaf.text);
         }
     }

@@ -1,11 +1,9 @@
 //! What callers of the detector see.
 
-mod blobs;
 mod documents;
 #[expect(dead_code, reason = "the integration tests use the rest")]
 #[path = "../../tests/detect/marked.rs"]
 mod marked;
-mod ordinary;
 mod streams;
 mod tables;
 

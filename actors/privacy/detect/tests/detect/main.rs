@@ -4,7 +4,9 @@
 mod allowed;
 mod ambiguous;
 mod awkward_notes;
+mod blobs;
 mod characters;
+mod covered;
 mod decorated;
 mod every_format;
 mod files;
@@ -21,6 +23,7 @@ mod margins;
 mod marked;
 mod one_person;
 mod one_record;
+mod ordinary;
 mod programs;
 mod projects;
 mod records;

@@ -5,10 +5,13 @@ use std::sync::Arc;
 use data_encoding::{BASE64, BASE64_MIME, BASE64_NOPAD, BASE64URL_NOPAD};
 use serde_json::{Value, json};
 
-use super::{mask, mask_with};
 use crate::{
-    AllowList, Allowance, Detector, Finding, Hints, Remembered, StreamScanner, as_scanned, escaped,
-    fuzzing::masked, splice, texts, with_blobs_decoded,
+    marked::{mask, mask_with},
+    masked,
+};
+use aesp_detect::{
+    AllowList, Allowance, Detector, Finding, Hints, Remembered, StreamScanner, as_scanned, escaped, splice,
+    texts, with_blobs_decoded,
 };
 
 const FILE: &str = "surname,dob,note\r\nMüller,1984-03-09,\"a \\ b??? >>>\"\r\nRenner,1979-11-21,yes\r\n";

@@ -2,7 +2,7 @@
 
 use proptest::{prelude::*, sample::select};
 
-use crate::{Detector, Hints};
+use aesp_detect::{Detector, Hints};
 
 const NAMES: &str = "id|url|name|type|data|blob|uri|code|login|author|email|city|value|key|label|text|price|salary|cpu|department|items|\
     version|order_id|witness_name|passwords|passwords__admin|jwt|offices|address|dob|year|number|columns|rows|kind|created_at|S|user|owner|customer|7";
