@@ -85,7 +85,7 @@ export async function* stream(route, request, signal) {
 /**
  * Reads every page of a list.
  * @template {{ next_cursor: string }} T
- * @param {(page: { limit: number, cursor: string }) => Promise<T>} get
+ * @param {(page: Paging) => Promise<T>} get
  */
 export async function allPages(get) {
   const pages = [];
@@ -103,7 +103,7 @@ export async function allPages(get) {
  * @template {string} K
  * @template {{ next_cursor: string } & Record<K, unknown[]>} T
  * @param {K} member The one that holds a page's items.
- * @param {(page: { limit: number, cursor: string }) => Promise<T>} get
+ * @param {(page: Paging) => Promise<T>} get
  */
 export async function allItems(member, get) {
   const pages = await allPages(get);

@@ -19,7 +19,7 @@ import { render } from "./vendor/preact.js";
  * One view of a page, at `#/PAGE/VIEW/ID`. With a label it is a tab; without, it shows one item, which `titled` names.
  * @typedef {object} Tab
  * @property {string} [label]
- * @property {import("./me.js").Needs} [needs]
+ * @property {Needs} [needs]
  * @property {string} [parent] The tab that an item's link back leads to.
  * @property {string} [guide] In place of the page's.
  * @property {(id: string) => View} show

@@ -33,7 +33,7 @@ export const PAGES = [
 
 /**
  * A person lands on the first of these that they may use and whose condition holds, or else on "My tools".
- * @type {Array<[name: string, when?: import("./me.js").Needs]>}
+ * @type {Array<[name: string, when?: Needs]>}
  */
 const LANDINGS = [
   ["overview", "audit.query"],

@@ -1,16 +1,76 @@
 import { api, host } from "../api.js";
 import { MINUTE, number, sum, time } from "../format.js";
 import { html } from "../html.js";
-import { may } from "../me.js";
+import { may, me } from "../me.js";
 import { to } from "../route.js";
 import { meter } from "../ui/chart.js";
 import { action } from "../ui/form.js";
 import { badge, card, empty, facts, linkButton, list, note, table, text } from "../ui/layout.js";
 import { load } from "../ui/load.js";
 import { callout } from "../ui/panels.js";
-import { absentRuntimes, deadNodes, mayOperate } from "./cluster/missing.js";
 import { readRestrictions, targetsOf } from "./restrictions.js";
 import { bridgeName } from "./servers/state.js";
+
+// The nodes and Runtimes that should be there and are not. The Host remembers them, so everybody sees the same.
+
+/** @param {Api.DeadNode} node */
+const remove = ({ name, incarnation }) =>
+  action({
+    label: "Remove",
+    title: `Remove ${name}`,
+    needs: "cluster.operate",
+    tone: "danger",
+    about: "For a node that won't come back. It is no longer shown as dead.",
+    run: () => host("DELETE /v1/cluster/nodes/{node}", { node: String(incarnation) }),
+  });
+
+/** @param {Api.ListDeadNodesResponse} found */
+function deadNodes({ nodes }) {
+  const rows = table(
+    nodes,
+    [
+      ["Node", (one) => one.name || "Name unknown", "wide"],
+      ["State", () => badge("dead", "bad")],
+      ["Since", (one) => time(one.died_at_ms)],
+      ["Actions", remove, "buttons"],
+    ],
+    "",
+  );
+  const advice = "The other nodes have taken over their work. Start each again on its machine, or remove it.";
+  return nodes.length > 0 && card("Dead nodes", html`<p>${advice}</p>${rows}`);
+}
+
+/**
+ * A Runtime may serve several tenants, so the Host lets only the platform's principals drain or revoke it.
+ * @param {"runtime.drain" | "runtime.revoke"} change
+ */
+const mayOperate = (change) => me.tenant === "platform" && may(change);
+
+/** @param {string} runtime_id */
+const revoke = (runtime_id) =>
+  action({
+    label: "Revoke",
+    title: `Revoke ${runtime_id}`,
+    needs: () => mayOperate("runtime.revoke"),
+    tone: "danger",
+    about: "For a Runtime that won't come back. It can no longer connect, for any tenant.",
+    run: () => host("DELETE /v1/runtime-registrations/{runtime_id}", { runtime_id }),
+  });
+
+/** @param {string[]} ids */
+function absentRuntimes(ids) {
+  const rows = table(
+    ids,
+    [
+      ["Runtime", (id) => id, "wide"],
+      ["State", () => badge("not connected", "bad")],
+      ["Actions", revoke, "buttons"],
+    ],
+    "",
+  );
+  const advice = "These are registered, and have stopped or never started. Tools that only they run can't be called.";
+  return ids.length > 0 && card("Missing Runtimes", html`<p>${advice}</p>${rows}`);
+}
 
 const LIVE = { every: 10_000 };
 const SINK_LAG_MS = 5 * MINUTE;

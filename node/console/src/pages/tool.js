@@ -26,8 +26,6 @@ import { activate, edit, makeDefault, reject } from "./tools/review.js";
 import { EFFECTS, isInService, isUnserved, NOT_RUNNING, serverOf, state, unservedWarning } from "./tools/state.js";
 import { isFingerprint } from "./tools/tags.js";
 
-/** @typedef {Api.EnterpriseToolContract} Contract */
-
 /**
  * Returns all that an administrator answers for in a contract, as text to compare.
  * @param {Contract} contract
@@ -162,7 +160,7 @@ const usage = (tool, restrictions) =>
 
 /** @param {Awaited<ReturnType<typeof read>>} found */
 function callers({ tool, listed, restrictions }) {
-  const get = async (/** @type {{ limit: number, cursor: string }} */ page) => {
+  const get = async (/** @type {Paging} */ page) => {
     const question = { subject: { type: "principal" }, ...INVOKE, resource: { type: "tool", id: `${tool.name}@${tool.contract_version}` } };
     const [answer, principals] = await Promise.all([
       api("POST /v1/access:search", { ...page, question, sought: "ACCESS_SOUGHT_SUBJECT" }),

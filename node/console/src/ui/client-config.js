@@ -16,7 +16,7 @@ function Clients({ answer, apiKey }) {
   const chosen = all.find((one) => one.client === client) ?? all[0];
   if (!chosen) return null;
   const fields = [{ name: "client", label: "Client", options: all.map((one) => ({ value: one.client, label: one.title })) }];
-  const choose = (/** @type {import("./values.js").Data} */ data) => {
+  const choose = (/** @type {Data} */ data) => {
     localStorage.setItem(REMEMBERED, String(data.client));
     setClient(String(data.client));
   };

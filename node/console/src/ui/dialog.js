@@ -7,8 +7,6 @@ import { done, Form, opened } from "./form.js";
 import { problem, text } from "./layout.js";
 import { reload } from "./load.js";
 
-/** @typedef {import("./form.js").Action} Action */
-
 export function Dialog() {
   const asked = useStore(opened);
   // One dialog can open the next, which starts afresh.

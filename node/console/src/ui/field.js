@@ -8,11 +8,8 @@ import { useOptions } from "./options.js";
 import { Picker } from "./picker.js";
 import { asRows, held, valuesOf } from "./values.js";
 
-/** @typedef {import("./values.js").Data} Data */
-/** @typedef {import("./values.js").Datum} Datum */
 /** @typedef {{ field: Field, datum: Datum, values: Values, set: (datum: Datum) => void }} Bound */
 /** @typedef {Bound & { common: { id: string } }} Control */
-/** @typedef {{ currentTarget: HTMLInputElement }} Edit */
 
 /** @param {Control} props */
 function Select({ field, datum, values, set, common }) {

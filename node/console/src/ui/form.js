@@ -11,11 +11,10 @@ import { note, problem } from "./layout.js";
 import { reload } from "./load.js";
 import { held, submitted } from "./values.js";
 
-/** @typedef {import("./values.js").Data} Data */
 /**
  * @typedef {object} Button
  * @property {string} label
- * @property {import("../me.js").Needs} [needs]
+ * @property {Needs} [needs]
  * @property {"primary" | "danger" | "quiet"} [tone]
  * @property {Icon} [icon]
  * @property {(value: Values) => Promise<unknown>} run

@@ -64,7 +64,7 @@ export const load = (get, show, { every = 0, address = route.value } = {}) =>
 /**
  * Loads one page of a list. The cursor is in the address.
  * @template {{ next_cursor: string, keep?: import("../route.js").Params }} T `keep` is what the next page must ask with, too.
- * @param {(page: { limit: number, cursor: string }) => Promise<T>} get
+ * @param {(page: Paging) => Promise<T>} get
  * @param {(data: T) => View} show
  * @param {{ every?: number, limit?: number }} options
  */

@@ -9,7 +9,7 @@ const TYPING_MS = 200;
  * @param {Field} field
  * @param {Values} values
  * @param {string} typed
- * @returns {{ all?: import("./values.js").Option[], error?: unknown }}
+ * @returns {{ all?: Option[], error?: unknown }}
  */
 export function useOptions({ options = [], search, dependsOn = [] }, values, typed = "") {
   const [loaded, setLoaded] = useState(/** @type {ReturnType<typeof useOptions> & { asked?: string }} */ ({}));

@@ -8,8 +8,6 @@ import { note, problem, text } from "./layout.js";
 import { useOptions } from "./options.js";
 import { asList } from "./values.js";
 
-/** @typedef {import("./values.js").Option} Option */
-
 const MAX_SHOWN = 50;
 const AS_TYPED = "As typed";
 
@@ -142,7 +140,7 @@ export function Picker({ field, datum, values, set, common }) {
         <input ...${common} ref=${input} role="combobox" required=${field.required && !chosen.length} value=${typed} spellcheck=${false}
           placeholder=${placeholder} aria-autocomplete="list" aria-expanded=${isExpanded}
           aria-controls=${isExpanded ? list : undefined} aria-activedescendant=${isOpen && isExpanded ? `${list}-${active}` : undefined}
-          onInput=${(/** @type {{ currentTarget: HTMLInputElement }} */ event) => search(event.currentTarget.value, true)}
+          onInput=${(/** @type {Edit} */ event) => search(event.currentTarget.value, true)}
           onKeyDown=${onKeyDown} onClick=${() => setOpen(!isOpen || typed !== "")} onFocus=${() => typed && setOpen(true)} onBlur=${() => setOpen(false)} />
       </div>
       <div class="choices" hidden=${!isShown} onMouseDown=${(/** @type {Event} */ event) => event.preventDefault()}>

@@ -7,7 +7,7 @@ import { FAILURES } from "./causes.js";
 /**
  * A remedy that names one of `commands` and matches `when`, and what to do here instead. The commands are written out, so that
  * scripts/check-messages finds one that is gone. `$1` in `say` and `path` is the command's first argument, which it must then have.
- * @typedef {{ commands?: string[], when?: RegExp, say: string, path: string[], label: string, needs?: import("../me.js").Needs }} Remedy
+ * @typedef {{ commands?: string[], when?: RegExp, say: string, path: string[], label: string, needs?: Needs }} Remedy
  * @type {Remedy[]}
  */
 // biome-ignore format: one row a line

@@ -131,7 +131,7 @@ export function Table({ rows, columns, search = rows.length >= SEARCH_FROM_ROWS,
     columns.map(
       ([name, , style], at) => isUsed[at] && html`<td class=${style} data-label=${name}><div>${cellText(line.cells[at])}</div></td>`,
     );
-  const onInput = (/** @type {{ currentTarget: HTMLInputElement }} */ event) => setWanted(event.currentTarget.value);
+  const onInput = (/** @type {Edit} */ event) => setWanted(event.currentTarget.value);
   const field = html`<input type="search" aria-label="Search this list" placeholder="Search" value=${wanted} onInput=${onInput} />`;
   return html`
     <div class="table-tools">

@@ -9,7 +9,6 @@ import { policyName } from "./sources.js";
 
 /** @typedef {{ needs_approval?: boolean, forbidden_by?: string[], depends_on?: string[], refusal?: string }} Limits */
 /** @typedef {Awaited<ReturnType<typeof readSources>>} Sources */
-/** @typedef {import("../restrictions.js").Obstacle} Obstacle */
 
 export const INVOKE = { action: "tool.invoke", action_properties: { or_with_approval: true, with_limits: true } };
 const ROLE = "role:";

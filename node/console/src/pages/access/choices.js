@@ -6,8 +6,6 @@ import { CLASSIFICATIONS, isInService } from "../tools/state.js";
 import { isFingerprint } from "../tools/tags.js";
 import { kindOf } from "./standing.js";
 
-/** @typedef {import("../../ui/values.js").Option} Option */
-
 /** The actions that no built-in role has. */
 const OTHER_ACTIONS = ["data.access", "data.detokenize", "data.disclose", "data.retain", "data.share"];
 
@@ -105,7 +103,7 @@ export function actionOptions(roles) {
 
 /**
  * Returns servers, tools and tags, as `tag:TAG` and `tool:NAME`.
- * @param {Api.EnterpriseToolContract[]} tools
+ * @param {Contract[]} tools
  * @returns {Option[]}
  */
 export function toolOptions(tools) {
@@ -125,7 +123,7 @@ export function toolOptions(tools) {
 }
 
 /**
- * @param {Api.EnterpriseToolContract[]} tools
+ * @param {Contract[]} tools
  * @returns {Option[]}
  */
 export const resourceOptions = (tools) => [

@@ -12,7 +12,6 @@ import { granting, grantsOnly } from "./granting.js";
 
 /** @typedef {Pick<Api.AuditEvent, "action" | "resource" | "reason" | "principal_id" | "on_behalf_of"> & { source_ip?: string }} Refusal */
 /** @typedef {import("./granting.js").Wanted} Wanted */
-/** @typedef {import("../../ui/values.js").Option} Option */
 
 /** No role's name has a space. */
 const NEW_ROLE = "a new role";
@@ -162,7 +161,7 @@ async function assign(event, { value: id, label: name }, role) {
 
 /**
  * @param {Refusal} event
- * @returns {Promise<Partial<import("../../ui/form.js").Action>>}
+ * @returns {Promise<Partial<Action>>}
  */
 async function prepare(event) {
   if (await isGone(toolOf(event))) return { title: "Nothing to grant", about: GONE, confirm: "OK" };

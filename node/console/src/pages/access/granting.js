@@ -4,7 +4,7 @@
  * @typedef {object} Wanted
  * @property {string} action
  * @property {string} resource As a grant would name it: `tool:NAME`, `data:CLASS`, `session:own` or `*`.
- * @property {Api.EnterpriseToolContract} [tool]
+ * @property {Contract} [tool]
  */
 
 /**

@@ -68,7 +68,7 @@ function rolesOf(principal, ofGroups) {
 /**
  * An account that has neither a key, a certificate nor a person can't log in.
  * @param {Api.Principal} principal
- * @returns {import("../restrictions.js").Obstacle[]}
+ * @returns {Obstacle[]}
  */
 function keyless({ status, api_keys, persons, certificate_identities }) {
   const canLogIn = api_keys.length + persons.length + certificate_identities.length > 0;
@@ -83,7 +83,7 @@ function callable(principal, restrictions) {
   const id = principal.principal_id;
   const question = { subject: { type: "principal", id }, ...INVOKE, resource: { type: "tool" } };
   const tool = (/** @type {Api.AccessEntity} */ one) => (may("contract.read") ? link(to(["tools", "tool", one.id]), one.id) : one.id);
-  const get = async (/** @type {{ limit: number, cursor: string }} */ page) => {
+  const get = async (/** @type {Paging} */ page) => {
     const [answer, unserved] = await Promise.all([
       api("POST /v1/access:search", { ...page, question, sought: "ACCESS_SOUGHT_RESOURCE" }),
       unservedNames(),

@@ -142,7 +142,7 @@ function grouped(events) {
   return [...groups.values()];
 }
 
-/** @param {{ limit: number, cursor: string }} page */
+/** @param {Paging} page */
 async function get(page) {
   const request = { ...page, "filter.event_types": TYPES, newest_first: true };
   const found = await api("GET /v1/audit/events", { ...request, "filter.outcomes": UNSUCCESSFUL });

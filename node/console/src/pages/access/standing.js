@@ -9,7 +9,7 @@ export const kindOf = ({ type }) => (type === "USER" ? "person" : words(type));
 /**
  * Returns why all its requests are refused. Its status stays "active" in the API while it is suspended, and after its end.
  * @param {Api.Principal} [principal]
- * @returns {import("../restrictions.js").Obstacle[]}
+ * @returns {Obstacle[]}
  */
 export function accountObstacles(principal) {
   if (!principal) return [];

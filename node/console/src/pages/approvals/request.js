@@ -13,8 +13,25 @@ import { load } from "../../ui/load.js";
 import { callout } from "../../ui/panels.js";
 import { onlyTheTenantDecides } from "./decider.js";
 import { isCall, isDangerous, isFlagged, nameOf, subject, targets, waitsFor, warnings, whyHeld, whyOutdated } from "./describe.js";
-import { recipients } from "./recipients.js";
 import { assignmentTerms } from "./roles.js";
+
+// Finds whom a held call's arguments address. It goes by the usual names of parameters, so the approver still reads the whole.
+
+const NAMES =
+  /^(?:(?:to|cc|bcc)(?:recipients|address(?:es)?|emails?)?|recipients?(?:emails?|address(?:es)?)?|emails?(?:address(?:es)?)?|attendees|channel(?:id)?|phone(?:number)?|url)$/;
+
+/**
+ * @param {unknown} value
+ * @param {boolean} isAddressed Whether a parameter around it has one of those names.
+ * @returns {string[]}
+ */
+function recipients(value, isAddressed = false) {
+  if (typeof value === "string") return isAddressed && value ? [value] : [];
+  if (!value || typeof value !== "object") return [];
+  const within = (/** @type {[string, unknown]} */ [name, member]) =>
+    recipients(member, isAddressed || NAMES.test(name.toLowerCase().replace(/[_-]/g, "")));
+  return [...new Set(Object.entries(value).flatMap(within))];
+}
 
 /** @param {string} approval_id */
 const read = (approval_id) => api("POST /v1/rpc/EnterpriseGovernanceService/GetApproval", { approval_id });
@@ -22,7 +39,7 @@ const read = (approval_id) => api("POST /v1/rpc/EnterpriseGovernanceService/GetA
 /**
  * @param {string} approval_id
  * @param {Api.ApprovalDecision} decision
- * @param {Omit<import("../../ui/form.js").Action, "run">} looks
+ * @param {Omit<Action, "run">} looks
  */
 export const decisionButton = (approval_id, decision, looks) =>
   action({

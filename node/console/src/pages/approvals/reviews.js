@@ -36,7 +36,7 @@ export const reviews = () =>
  * @param {Api.ReviewItem} item
  */
 function buttons(review_id, item) {
-  const button = (/** @type {string} */ label, /** @type {Partial<import("../../ui/form.js").Action>} */ looks = {}) =>
+  const button = (/** @type {string} */ label, /** @type {Partial<Action>} */ looks = {}) =>
     action({
       label,
       title: `${label} the access of ${item.principal_name || item.group}`,

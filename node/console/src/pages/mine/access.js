@@ -1,5 +1,5 @@
 // A person's access requests, and the list of what they can request.
-import { allItems, host } from "../../api.js";
+import { allItems, allPages, host } from "../../api.js";
 import { time } from "../../format.js";
 import { html } from "../../html.js";
 import { may, me } from "../../me.js";
@@ -8,9 +8,51 @@ import { action } from "../../ui/form.js";
 import { badge, card, code, note, table } from "../../ui/layout.js";
 import { load } from "../../ui/load.js";
 import { whyOutdated } from "../approvals/describe.js";
-import { offerButton } from "./offer.js";
 
 /** @typedef {import("../../ui/layout.js").Tone} Tone */
+
+// An administrator lists tools and roles for everybody to request, by naming their owners.
+
+async function unlisted() {
+  const pages = await allPages((page) => host("GET /v1/owners", { ...page, orphaned: true }));
+  const all = pages.flatMap((page) => page.resources);
+  // A request for a tool makes such a role.
+  const named = all.filter(({ kind, name }) => kind === "tool" || !name.startsWith("use."));
+  return named.map(({ kind, name }) => ({ value: `${kind}:${name}`, label: name, about: kind }));
+}
+
+async function deciders() {
+  const pages = await allPages((page) => host("GET /v1/roles", page));
+  return pages.flatMap((page) => page.roles).map(({ name }) => ({ value: `role:${name}`, label: name }));
+}
+
+/** @param {Values} value */
+async function setOwners(value) {
+  for (const chosen of value.list("access")) {
+    const [kind, ...name] = chosen.split(":");
+    await host("PUT /v1/owners/{kind}/{name}", { kind, name: name.join(":"), owners: value.list("owners") });
+  }
+}
+
+const offerButton = () =>
+  action({
+    label: "Add to this list",
+    icon: "add",
+    needs: () => may("access.own") && may("role.assign"),
+    about: "Everybody who may request access sees the names of these tools and roles, and can ask for them.",
+    fields: [
+      { name: "access", label: "Tools and roles", type: "picker", required: true, options: unlisted },
+      {
+        name: "owners",
+        label: "Who decides",
+        type: "picker",
+        required: true,
+        options: deciders,
+        hint: "Anybody who has one of these roles, and is an approver or an administrator.",
+      },
+    ],
+    run: setOwners,
+  });
 
 /** @type {Field[]} */
 export const TERMS = [

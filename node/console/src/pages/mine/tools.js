@@ -115,7 +115,7 @@ function setUp({ servers, toolsets }) {
     ...servers.filter((value) => !toolsets.includes(value)).map((value) => ({ value, label: `Server ${value}` })),
   ];
   const toolset = options.find(({ value }) => value === param("toolset"))?.value ?? "";
-  const choose = (/** @type {import("../../ui/values.js").Data} */ data) => go(here({ toolset: String(data.toolset) }));
+  const choose = (/** @type {Data} */ data) => go(here({ toolset: String(data.toolset) }));
   const fields = [{ name: "toolset", label: "Tools to offer", options }];
   return card("Set up a client", html`<${Fields} fields=${fields} data=${{ toolset }} set=${choose} />${clientConfig(toolset)}`);
 }

@@ -82,7 +82,7 @@ function show({ masked, refusal, findings, exempt_principal_ids }) {
 /**
  * The button for a form that has `SAMPLE_FIELDS`.
  * @param {(value: Values) => Rules} rulesOf
- * @returns {import("../../ui/form.js").Button}
+ * @returns {Button}
  */
 export const previewButton = (rulesOf) => ({
   label: "Preview",

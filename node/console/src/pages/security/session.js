@@ -37,7 +37,7 @@ function step(event) {
 
 /**
  * @param {string} session_id
- * @param {{ limit: number, cursor: string }} page
+ * @param {Paging} page
  */
 async function read(session_id, page) {
   const found = await api("GET /v1/audit/events", { ...page, session_id, "filter.actions": ACTIONS });

@@ -13,7 +13,6 @@ import { kindOf, targetOf } from "./state.js";
 
 /** @typedef {Api.Routes["POST /v1/servers:parse"][0]} Pasted */
 /** @typedef {Api.ParseServersResponse} Parsed */
-/** @typedef {import("../../ui/form.js").Action} Action */
 
 /** @param {Api.ParsedServer} server */
 const found = ({ definition, secrets }) =>

@@ -16,9 +16,6 @@ import { loginLink } from "./review.js";
 import { ensureRole } from "./role.js";
 import { toolsOf } from "./state.js";
 
-/** @typedef {Api.EnterpriseToolContract} Contract */
-/** @typedef {import("../../ui/form.js").Action} Action */
-
 /** The tenants in which a call was made here. The audit log's index has it a moment later. */
 export const called = new Set();
 

@@ -92,7 +92,7 @@ function Servers({ rows }) {
   };
   const key = ORDERS[order]?.key ?? (() => 0);
   const found = rows.filter(matches).sort((left, right) => key(right) - key(left));
-  const onInput = (/** @type {{ currentTarget: HTMLInputElement }} */ event) => setWanted(event.currentTarget.value);
+  const onInput = (/** @type {Edit} */ event) => setWanted(event.currentTarget.value);
   const onChange = (/** @type {{ currentTarget: HTMLSelectElement }} */ event) => setOrder(event.currentTarget.value);
   const options = Object.entries(ORDERS).map(([value, { label }]) => html`<option value=${value}>${label}</option>`);
   return html`

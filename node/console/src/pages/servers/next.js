@@ -11,7 +11,7 @@ import { awaitsReview, isOutOfReach, isServing, lacksBridge, needsOtherCommand, 
 /**
  * @param {Api.Server} server
  * @param {"primary"} [tone] Of the button.
- * @param {Api.EnterpriseToolContract[]} [unserved] Active tools that nothing runs.
+ * @param {Contract[]} [unserved] Active tools that nothing runs.
  * @returns {Need | undefined}
  */
 export function needOf(server, tone, unserved = []) {

@@ -50,7 +50,7 @@ function toolsChanged(servers) {
 
 /**
  * @param {Api.Server[]} servers
- * @param {Api.EnterpriseToolContract[]} unserved
+ * @param {Contract[]} unserved
  */
 function toolsMissing(servers, unserved) {
   const names = servers.filter((server) => !server.changed_tools && missingTools(server, unserved)).map((server) => server.name);
@@ -119,7 +119,7 @@ export function cutOff(server, restrictions) {
 
 /**
  * @param {Api.Server} server
- * @param {Api.EnterpriseToolContract[]} unserved
+ * @param {Contract[]} unserved
  * @returns {import("./next.js").Need | undefined}
  */
 export function missingTools(server, unserved) {

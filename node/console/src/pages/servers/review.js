@@ -17,8 +17,6 @@ import { choiceFields, choiceOf, packed } from "./document.js";
 import { toolsOf } from "./state.js";
 
 /** @typedef {Api.Server} Server */
-/** @typedef {Api.EnterpriseToolContract} Contract */
-/** @typedef {import("../../ui/form.js").Action} Action */
 /** @typedef {Pick<Api.Routes["PUT /v1/servers/{name}"][0], "definition" | "openapi_document">} Revision */
 
 const UPGRADE = "POST /v1/servers/{name}:upgrade";

@@ -1,5 +1,5 @@
 // The role that grants a server's tools. `aesp server add` makes the same.
-import { allPages, api } from "../../api.js";
+import { allItems, api } from "../../api.js";
 import { warned } from "../../http.js";
 
 /**
@@ -9,8 +9,8 @@ import { warned } from "../../http.js";
 export async function ensureRole(server) {
   const name = `mcp-${server}`;
   const grants = [{ actions: ["tool.invoke"], resources: [`tag:server:${server}`] }];
-  const listed = await allPages((page) => api("GET /v1/roles", page));
-  const stored = listed.flatMap((page) => page.roles).find((role) => role.name === name);
+  const listed = await allItems("roles", (page) => api("GET /v1/roles", page));
+  const stored = listed.find((role) => role.name === name);
   if (!stored) {
     await api("POST /v1/roles", { role: { name, description: `Calls the tools of the MCP server ${server}.`, grants } });
     // That no contract has the tag yet is expected.

@@ -89,7 +89,7 @@ function logLines({ statuses }) {
  */
 function use(server, address, restrictions) {
   const isDown = ["SERVER_STATE_FAILING", "SERVER_STATE_NO_BRIDGE"].includes(server.state);
-  const show = (/** @type {Api.EnterpriseToolContract[]} */ tools) => {
+  const show = (/** @type {Contract[]} */ tools) => {
     const listed = load(toolUsage, (usage) => toolsTable(tools.filter(isInService), usage, isDown, restrictions), { address });
     const users = load(() => callsByUser(tools), usersTable, { address: tools });
     const grant = may("role.assign") && linkButton(to(["access"]), "Give access");

@@ -11,7 +11,6 @@ import { DENIED } from "../outcomes.js";
 import { obstacleBadges, obstacles } from "../restrictions.js";
 import { EFFECTS, NOT_RUNNING, serverOf } from "../tools/state.js";
 
-/** @typedef {Api.EnterpriseToolContract} Contract */
 /** @typedef {{ calls: number, failed: number }} Use */
 
 const weekAgo = () => Date.now() - 7 * DAY;

@@ -11,7 +11,6 @@ import { readRestrictions, restrictionNotice } from "../restrictions.js";
 import { activateSelected, edit, rejectSelected } from "./review.js";
 import { EFFECTS, serverOf, state, withoutDefault } from "./state.js";
 
-/** @typedef {Api.EnterpriseToolContract} Contract */
 /** @typedef {Column<Contract>} ToolColumn */
 
 /** Most catalogues fit one page, so that sorting covers all of them. */
@@ -51,7 +50,7 @@ const COLUMNS = [
 
 /**
  * @param {Api.ContractStatus} status
- * @param {{ limit: number, cursor: string }} page
+ * @param {Paging} page
  */
 async function read(status, page) {
   const found = await api("GET /v1/contracts", { ...page, status, text: param("text"), tag: param("tag") });

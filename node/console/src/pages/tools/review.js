@@ -9,8 +9,6 @@ import { inline, problem } from "../../ui/layout.js";
 import { CLASSIFICATIONS, EFFECTS } from "./state.js";
 import { isPin, KNOWN_TAGS } from "./tags.js";
 
-/** @typedef {Api.EnterpriseToolContract} Contract */
-
 const RISKS = { LOW: "Low", MEDIUM: "Medium", HIGH: "High" };
 
 /**

@@ -8,8 +8,6 @@ import { callout } from "../../ui/panels.js";
 import { obstacleBadges, obstacles } from "../restrictions.js";
 import { isServing, plainCause } from "../servers/state.js";
 
-/** @typedef {Api.EnterpriseToolContract} Contract */
-
 export const UNSERVED = "No server is running this tool";
 /** @type {Record<string, string>} */
 export const EFFECTS = { READ_ONLY: "Only reads", IDEMPOTENT: "Changes, safe to repeat", NON_IDEMPOTENT: "Changes, not safe to repeat" };
@@ -27,7 +25,7 @@ export const serverOf = (tool) => tool.compliance_tags.find((tag) => tag.startsW
  */
 export const isUnserved = (tool, unserved) => Boolean(unserved?.includes(`${tool.name}@${tool.contract_version}`));
 
-/** @type {import("../restrictions.js").Obstacle} */
+/** @type {Obstacle} */
 export const NOT_RUNNING = { label: UNSERVED, tone: "bad", about: `${UNSERVED}.` };
 
 /**

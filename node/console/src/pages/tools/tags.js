@@ -6,7 +6,7 @@ export const isFingerprint = (/** @type {string} */ tag) => /^mcp-(tool|shape):/
 /** Tags that an import sets, and no form changes. */
 export const isPin = (/** @type {string} */ tag) => isFingerprint(tag) || tag === "mcp" || tag.startsWith("server:");
 
-/** @type {import("../../ui/values.js").Option[]} */
+/** @type {Option[]} */
 export const KNOWN_TAGS = [
   { value: "results:untrusted", about: "Outsiders may have written its results" },
   { value: "results:trusted", about: "Only your own people write its results" },

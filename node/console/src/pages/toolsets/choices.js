@@ -4,8 +4,6 @@ import { allItems, api } from "../../api.js";
 import { searchTools } from "../../ui/tool-search.js";
 import { isPin } from "../tools/tags.js";
 
-/** @typedef {import("../../ui/values.js").Option} Option */
-
 const asOptions = (/** @type {string[]} */ values) => [...new Set(values)].sort().map((value) => ({ value }));
 
 /** Returns the stored toolsets and those of servers. */
