@@ -11,6 +11,7 @@ mod duration;
 mod entropy;
 mod error;
 mod id;
+mod invisible;
 mod nearest;
 mod operation;
 mod position;

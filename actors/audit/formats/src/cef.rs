@@ -166,8 +166,11 @@ mod tests {
             let (head, pairs) = read(&line);
             prop_assert_eq!(&head[..3], ["CEF:0", "AESP", "AESP Host"]);
             prop_assert_eq!(&head[5], &format!("{action} UNSPECIFIED"));
-            let shown: Vec<_> = reason.split('\r').map(aesp_proto::printable).collect();
-            prop_assert_eq!(&pairs["reason"], &shown.join("\r"));
+            let shown = reason.chars().map(|c| match c {
+                c if c != '\r' && aesp_proto::is_unprintable(c) => format!("\\u{:04x}", u32::from(c)),
+                c => c.to_string(),
+            });
+            prop_assert_eq!(&pairs["reason"], &shown.collect::<String>());
             prop_assert_eq!((pairs["act"].as_str(), pairs["externalId"].as_str()), (action.as_str(), "evt_1"));
         }
     }
