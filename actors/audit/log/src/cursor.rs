@@ -10,6 +10,8 @@ const VERSION: u8 = 2;
 const QUERY_BYTES: usize = 8;
 /// The filter's last fields where they ask for nothing. They are left out of the hash, so that cursors from releases without them hold.
 const UNUSED_FIELDS: &str = ", names: {}, hide_console_reads: false }";
+/// As [`UNUSED_FIELDS`], for releases that have those and lack this one.
+const NO_POLICY_NAMES: &str = ", policy_names: {}";
 
 /// Returns the cursor of a query after this position: version, a hash of the query, the position.
 pub(crate) fn encode(query: &Query, position: &Position) -> String {
@@ -31,7 +33,7 @@ pub(crate) fn decode(query: &Query, cursor: &str) -> Result<Position, Error> {
 /// Identifies all of the query but its cursor and limit.
 fn fingerprint(query: &Query) -> [u8; QUERY_BYTES] {
     let Query { tenant, start, end, filter, newest_first, .. } = query;
-    let filter = format!("{filter:?}").replace(UNUSED_FIELDS, " }");
+    let filter = format!("{filter:?}").replace(NO_POLICY_NAMES, "").replace(UNUSED_FIELDS, " }");
     let text = format!("{tenant} {start:?} {end:?} {filter} {newest_first}");
     let mut out = [0; QUERY_BYTES];
     out.copy_from_slice(&sha256(&[text.as_bytes()])[..QUERY_BYTES]);
@@ -45,7 +47,8 @@ mod tests {
 
     #[test]
     fn the_filters_later_fields_count_only_when_they_are_used() {
-        assert!(format!("{:?}", Filter::default()).ends_with(&format!("words: {{}}{UNUSED_FIELDS}")));
+        let unused = format!("{:?}", Filter::default()).replace(NO_POLICY_NAMES, "");
+        assert!(unused.ends_with(&format!("words: {{}}{UNUSED_FIELDS}")));
         let plain = Query::new(aesp_proto::TenantId::PLATFORM);
         let hiding =
             Query { filter: Filter { hide_console_reads: true, ..Filter::default() }, ..plain.clone() };

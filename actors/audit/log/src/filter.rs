@@ -53,6 +53,8 @@ pub struct Filter {
     /// The words of some principals' names. They count as words of the events that [`Filter::principals`] would find for each, and of
     /// those that mention its id.
     pub names: BTreeMap<PrincipalId, BTreeSet<String>>,
+    /// The words of some policies' names, by what [`policies_of`] calls each. They count as words of the events that it decided.
+    pub policy_names: BTreeMap<String, BTreeSet<String>>,
     /// Leaves out the reads by which the console fills its pages.
     pub hide_console_reads: bool,
 }
@@ -142,7 +144,11 @@ impl Filter {
             |id: PrincipalId| actors.contains(&Some(id)) || found.contains(id_word(id).as_str());
         let is_in_a_name =
             |word: &String| self.names.iter().any(|(id, name)| name.contains(word) && is_involved(*id));
-        self.words.iter().all(|word| found.contains(word.as_str()) || is_in_a_name(word))
+        let deciding = || policies_of(event).filter_map(|policy| self.policy_names.get(policy));
+        let is_in_a_policy = |word: &String| deciding().any(|name| name.contains(word));
+        self.words
+            .iter()
+            .all(|word| found.contains(word.as_str()) || is_in_a_name(word) || is_in_a_policy(word))
     }
 }
 
@@ -338,6 +344,19 @@ mod tests {
             let filter = Filter { policies: vec![policy.into()], ..Filter::default() };
             assert_eq!(filter.admits(&event), fits, "{policy}");
         }
+    }
+
+    #[test]
+    fn a_policys_name_counts_among_the_words_of_what_it_decided() {
+        let refused_by = |policy: &str| AuditEvent {
+            resource: "tool:echo@1.0.0".into(),
+            policy_violations: vec![policy.into()],
+            ..AuditEvent::default()
+        };
+        let policy_names = BTreeMap::from([("p1".to_owned(), words("blocked-tools"))]);
+        let filter = Filter { words: words("blocked-tools echo"), policy_names, ..Filter::default() };
+        assert!(filter.admits(&refused_by("p1")));
+        assert!(!filter.admits(&refused_by("p2")));
     }
 
     #[test]

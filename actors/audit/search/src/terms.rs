@@ -102,7 +102,8 @@ pub(crate) fn wanted(keys: &TenantKeys, filter: &Filter) -> Vec<Vec<Term>> {
     texts('i', &filter.source_ips);
     texts('r', &filter.resources);
     texts('x', &filter.policies);
-    let is_in_a_name = |word: &&String| filter.names.values().any(|name| name.contains(*word));
+    let names = || filter.names.values().chain(filter.policy_names.values());
+    let is_in_a_name = |word: &&String| names().any(|name| name.contains(*word));
     let (of_names, plain): (Vec<&String>, Vec<&String>) = filter.words.iter().partition(is_in_a_name);
     for word in plain {
         any_of('w', &mut std::iter::once(word.clone()));
@@ -119,15 +120,17 @@ pub(crate) fn wanted(keys: &TenantKeys, filter: &Filter) -> Vec<Vec<Term>> {
     if filter.external == Some(true) {
         any_of('e', &mut std::iter::once("1".to_owned()));
     }
-    out.extend(of_names.into_iter().map(|word| word_or_principal(keys, filter, word)));
+    out.extend(of_names.into_iter().map(|word| word_or_named(keys, filter, word)));
     out
 }
 
-/// Returns the terms of a word, and of the principals whose names have it, as actors and as mentioned.
-fn word_or_principal(keys: &TenantKeys, filter: &Filter, word: &str) -> Vec<Term> {
+/// Returns the terms of a word, and of those whose names have it: principals, as actors and as mentioned, and policies.
+fn word_or_named(keys: &TenantKeys, filter: &Filter, word: &str) -> Vec<Term> {
     let named = filter.names.iter().filter(|(_, name)| name.contains(word));
     let principals = named.flat_map(|(id, _)| {
         [format!("p{}", HEXLOWER.encode(id.as_bytes())), format!("w{}", aesp_audit::id_word(*id))]
     });
-    principals.chain([format!("w{word}")]).map(|text| Term::new(keys, &text)).collect()
+    let deciding = filter.policy_names.iter().filter(|(_, name)| name.contains(word));
+    let policies = deciding.map(|(policy, _)| format!("x{policy}"));
+    principals.chain(policies).chain([format!("w{word}")]).map(|text| Term::new(keys, &text)).collect()
 }

@@ -2,6 +2,7 @@ mod export;
 mod filter;
 mod follow;
 mod names;
+mod policy_names;
 mod statistics;
 
 use std::pin::Pin;
@@ -100,15 +101,16 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
             ..Query::new(granted.tenant())
         };
         let mut query = filter::in_time(query, asked.start_ms, asked.end_ms);
-        self.match_names(&granted, asked.filter.as_ref(), &mut query.filter).await?;
+        let warnings = self.match_names(&granted, asked.filter.as_ref(), &mut query.filter).await?;
         let found = self.index.search(&query).await.map_err(Error::from)?;
         self.reads(&granted, "audit log").await?;
         self.base.access.still(&granted).await?;
-        Ok(Response::new(QueryEventsResponse {
+        let answer = QueryEventsResponse {
             events: found.page.events,
             next_cursor: found.page.next_cursor,
             index: Some(statistics::index(&found.index, false)),
-        }))
+        };
+        Ok(aesp_proto::warning::respond(answer, &warnings))
     }
 
     async fn get_compliance_report(
@@ -126,11 +128,12 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let mut question = statistics::question(&entry.message, granted.tenant())?;
-        self.match_names(&granted, entry.message.filter.as_ref(), &mut question.filter).await?;
+        let warnings =
+            self.match_names(&granted, entry.message.filter.as_ref(), &mut question.filter).await?;
         let counted = self.index.statistics(&question).await.map_err(Error::from)?;
         self.reads(&granted, "audit log statistics").await?;
         self.base.access.still(&granted).await?;
-        Ok(Response::new(statistics::answer(counted)))
+        Ok(aesp_proto::warning::respond(statistics::answer(counted), &warnings))
     }
 
     async fn follow_events(

@@ -45,6 +45,7 @@ pub(super) fn filter(asked: Option<&AuditFilter>) -> Result<Filter, Error> {
         external: asked.external,
         words,
         names: BTreeMap::new(),
+        policy_names: BTreeMap::new(),
         hide_console_reads: asked.hide_console_reads,
     })
 }

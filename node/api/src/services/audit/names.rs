@@ -1,4 +1,4 @@
-//! Lets the text of a search match principals' names. Events have only their ids.
+//! Lets the text of a search match the names of principals and policies. Events have only their ids.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,16 +12,18 @@ use super::Audit;
 const MAX_NAMES: usize = 100;
 
 impl Audit {
-    /// Adds the names that fit the filter's words, if the request asks for that.
+    /// Adds the ids of the policies that the filter names and, if the request asks for that, the names that fit its words.
+    /// Returns warnings about names that it doesn't know.
     pub(super) async fn match_names(
         &self,
         granted: &Granted,
         asked: Option<&AuditFilter>,
         filter: &mut Filter,
-    ) -> Result<(), Error> {
-        let Some(asked) = asked.filter(|asked| asked.text_matches_names) else { return Ok(()) };
+    ) -> Result<Vec<String>, Error> {
+        let warnings = Box::pin(self.resolve_policies(granted, filter)).await?;
+        let Some(asked) = asked.filter(|asked| asked.text_matches_names) else { return Ok(warnings) };
         if filter.words.is_empty() {
-            return Ok(());
+            return Ok(warnings);
         }
         let tenant = granted.tenant();
         // The results would show whose name a word is in.
@@ -29,7 +31,8 @@ impl Audit {
         let view = self.base.views.get(tenant).await?;
         let names = view.identity.principals().map(|principal| (principal.id, principal.name.as_str()));
         filter.names = id_as_name(&asked.text).unwrap_or_else(|| best_names(names, &filter.words));
-        Ok(())
+        Box::pin(self.match_policy_names(granted, filter)).await?;
+        Ok(warnings)
     }
 }
 
@@ -40,13 +43,16 @@ fn id_as_name(text: &str) -> Option<BTreeMap<PrincipalId, BTreeSet<String>>> {
 }
 
 /// Returns the wanted words of each name that has some. Names with more of them come first, and then those with fewer other words.
-fn best_names<'a>(
-    names: impl Iterator<Item = (PrincipalId, &'a str)>,
+pub(super) fn best_names<'a, Id: Ord>(
+    names: impl Iterator<Item = (Id, &'a str)>,
     wanted: &BTreeSet<String>,
-) -> BTreeMap<PrincipalId, BTreeSet<String>> {
+) -> BTreeMap<Id, BTreeSet<String>> {
     let mut found = Vec::new();
-    // Names are in lower case, as words are.
-    for (id, name) in names.filter(|(_, name)| wanted.iter().any(|word| name.contains(word.as_str()))) {
+    for (id, name) in names {
+        let lower = name.to_lowercase();
+        if !wanted.iter().any(|word| lower.contains(word.as_str())) {
+            continue;
+        }
         let own = words(name);
         let shared = &own & wanted;
         if !shared.is_empty() {
@@ -99,5 +105,11 @@ mod tests {
         assert_eq!(found[&id(200)], words("ann example com"));
         assert_eq!(search("joanna"), BTreeMap::from([(id(201), words("joanna"))]));
         assert!(search("anna").is_empty());
+    }
+
+    #[test]
+    fn a_name_with_capitals_is_found() {
+        let found = best_names([(1, "Blocked-Tools"), (2, "other")].into_iter(), &words("blocked"));
+        assert_eq!(found, BTreeMap::from([(1, words("blocked"))]));
     }
 }
