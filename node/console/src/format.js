@@ -47,12 +47,24 @@ export const words = (constant) =>
 /** @param {string} text */
 export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 
+/** Controls, what Unicode lets a font ignore, and blanks that are no spaces. */
+const HIDDEN = /(?![\t\n]|\r\n)[\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}\u2028\u2029\u2800\uFFFC\u{1D159}]/u;
+/** Emoji are made with some of those: a pictograph with its selector and joiner, a keycap, and the flags of England, Scotland and Wales. */
+const EMOJI = [
+  /🏴\u{E0067}\u{E0062}(?:\u{E0065}\u{E006E}\u{E0067}|\u{E0073}\u{E0063}\u{E0074}|\u{E0077}\u{E006C}\u{E0073})\u{E007F}/u,
+  /[\p{ExtPict}\p{EMod}][\uFE0E\uFE0F]?(?:\u200D(?=\p{ExtPict}))?/u,
+  /[\d#*]\uFE0F\u20E3/u,
+];
+const EMOJI_OR_HIDDEN = new RegExp(`${EMOJI.map((one) => one.source).join("|")}|(${HIDDEN.source})`, "gu");
+
 /**
  * Names the characters that would hide or reorder an outsider's text.
  * @param {string} text
  */
 export const visible = (text) =>
-  text.replace(/(?![\t\n]|\r\n)[\p{Cc}\p{Cf}]/gu, (hidden) => `⟨U+${hidden.codePointAt(0)?.toString(16).toUpperCase().padStart(4, "0")}⟩`);
+  text.replace(EMOJI_OR_HIDDEN, (all, hidden) =>
+    hidden ? `⟨U+${hidden.codePointAt(0).toString(16).toUpperCase().padStart(4, "0")}⟩` : all,
+  );
 
 /**
  * Splits a list that a person typed.

@@ -1,4 +1,5 @@
 // Starts the console: the login or the frame, the dialog, and the state of the connection.
+
 import { Frame } from "./frame.js";
 import { html, useStore } from "./html.js";
 import { connected } from "./http.js";
@@ -12,6 +13,7 @@ import { done, opened } from "./ui/form.js";
 import { text } from "./ui/layout.js";
 import { load, reload } from "./ui/load.js";
 import { forgetNames } from "./ui/names.js";
+import { kept } from "./ui/values.js";
 import { useEffect } from "./vendor/hooks.js";
 import { render } from "./vendor/preact.js";
 
@@ -42,6 +44,7 @@ function App() {
   useEffect(() => void (waiting && state === "in" && location.replace(waiting)), [waiting, state]);
   useEffect(() => opened.set(undefined), [address, state]);
   useEffect(forgetNames, [state, param("tenant")]);
+  useEffect(() => kept.clear(), [state, param("tenant")]);
   useEffect(() => void (isConnected && state === "in" && reload()), [isConnected]);
   useEffect(() => {
     const timer = setTimeout(() => done.set(""), 6000);

@@ -82,6 +82,7 @@ const ACTIONS = /** @type {const} */ ([
   "principal.revoke",
   "principal.revoke_key",
   "principal.rotate_key",
+  "principal.update",
   "role.assign",
   "role.create",
   "role.delete",

@@ -1,8 +1,6 @@
-import { groups } from "./access/groups.js";
-import { showPrincipal } from "./access/principal.js";
-import { principals } from "./access/principals.js";
+import { principals, showPrincipal } from "./access/principal.js";
 import { refusals } from "./access/refusals.js";
-import { roles } from "./access/roles.js";
+import { groups, roles } from "./access/roles.js";
 import { showPolicy } from "./policies/editor.js";
 import { templates } from "./policies/gallery.js";
 import { policies } from "./policies.js";

@@ -155,14 +155,18 @@ export function restrictionNotice(restrictions, call = {}) {
     budgets.length > 0 && linkButton(to(["cost", "budgets"]), "Go to Budgets"),
   ];
   const title = isBarred(found) ? "Calls are refused" : "Some calls are restricted";
+  return [lines.length > 0 && callout(isBarred(found) ? "danger" : "warning", title, list(lines), buttons), unreadNote(restrictions)];
+}
+
+/** @param {Restrictions} restrictions */
+export function unreadNote(restrictions) {
   const unread = [
     !restrictions.responses && "quarantines and other responses to threats (incident.read)",
     !restrictions.blocked && "policies that block a tool (authorization.search)",
     !restrictions.budgets && "budgets (budget.list)",
   ].filter(Boolean);
-  return [
-    lines.length > 0 && callout(isBarred(found) ? "danger" : "warning", title, list(lines), buttons),
+  return (
     unread.length > 0 &&
-      note(`These can also stop calls, but you lack the permission to see them, or they couldn't be read: ${unread.join("; ")}.`),
-  ];
+    note(`These can also stop calls, but you lack the permission to see them, or they couldn't be read: ${unread.join("; ")}.`)
+  );
 }

@@ -73,12 +73,13 @@ function Open({ asked }) {
   const onClose = () => opened.value === asked && opened.set(undefined);
   const guarded = fields.map((field) => ({ guard: takesText(field), ...field }));
   const buttons = [{ label: action.confirm ?? label, tone: tone === "danger" ? tone : "primary", run }, ...also];
+  const back = asked.back && !result && html`<button type="button" onClick=${() => opened.set(asked.back)}>Back</button>`;
   const form = html`
     ${about && html`<div class="about">${text(about)}</div>`}
-    <${Form} fields=${guarded} buttons=${buttons} isEdited=${isEdited}><button type="button" onClick=${cancel}>Cancel</button><//>`;
+    <${Form} fields=${guarded} buttons=${buttons} isEdited=${isEdited} step=${asked}>${back}<button type="button" onClick=${cancel}>Cancel</button><//>`;
   return html`
     <dialog ref=${dialog} class=${action.wide ? "wide" : ""} aria-labelledby="dialog-title" onCancel=${onCancel} onClose=${onClose} onClick=${onClick}>
       <h2 id="dialog-title">${text(title)}</h2>
-      ${shown ? html`<div>${shown}</div><div class="actions"><button type="button" onClick=${close}>Close</button></div>` : form}
+      ${shown ? html`<div>${shown}</div><div class="actions">${back}<button type="button" onClick=${close}>Close</button></div>` : form}
     </dialog>`;
 }

@@ -6,7 +6,7 @@ import { icon } from "./icon.js";
 import { problem, text } from "./layout.js";
 import { useOptions } from "./options.js";
 import { Picker } from "./picker.js";
-import { asRows, held, valuesOf } from "./values.js";
+import { asRows, held, kept, valuesOf } from "./values.js";
 
 /** @typedef {{ field: Field, datum: Datum, values: Values, set: (datum: Datum) => void }} Bound */
 /** @typedef {Bound & { common: { id: string } }} Control */
@@ -30,7 +30,14 @@ function Select({ field, datum, values, set, common }) {
 /** @param {Control} props */
 function Input({ field: { type = "text", placeholder }, datum, set, common }) {
   if (type === "file") {
-    return html`<input ...${common} type="file" onChange=${(/** @type {Edit} */ event) => set(event.currentTarget.files?.[0] ?? "")} />`;
+    // After "Back", the field shows its file again.
+    const restore = (/** @type {HTMLInputElement | null} */ input) => {
+      if (!input || input.value || !(datum instanceof File)) return;
+      const chosen = new DataTransfer();
+      chosen.items.add(datum);
+      input.files = chosen.files;
+    };
+    return html`<input ...${common} type="file" ref=${restore} onChange=${(/** @type {Edit} */ event) => set(event.currentTarget.files?.[0] ?? "")} />`;
   }
   if (type === "checkbox") {
     const onChange = (/** @type {Edit} */ event) => set(event.currentTarget.checked);
@@ -102,6 +109,7 @@ export function Fields({ fields, data, set }) {
     const edit = (/** @type {Datum} */ datum) => {
       // A password manager fills several fields before the next render.
       latest.current = { ...latest.current, [field.name]: datum };
+      if (field.keep) kept.set(field.name, datum);
       set(latest.current);
     };
     return html`<${Labelled} key=${field.name} field=${field} datum=${held(field, data)} values=${values} set=${edit} />`;

@@ -31,6 +31,8 @@ import { held, submitted } from "./values.js";
  * @property {boolean} [wide]
  * @property {() => Promise<Partial<Action>>} [prepare] Loads more of these properties when the dialog opens.
  * @property {(value: Values) => string} [next] The link to follow once it is done.
+ * @property {Action} [back] The step before, which `proceed` sets.
+ * @property {Store<Data>} [entered] What was entered in its dialog, for when the next step goes back.
  */
 /** @typedef {Button & Asking} Action */
 
@@ -38,15 +40,16 @@ import { held, submitted } from "./values.js";
  * Keeps what was entered, and has the frame warn while a guarded field differs from what was saved.
  * @param {Field[]} fields
  * @param {{ current: () => boolean }} [isEdited] Is given the same test.
+ * @param {Action} [step] A dialog's action. A later step holds what was entered in the earlier ones.
  */
-function useDraft(fields, isEdited) {
-  const [entered] = useState(() => new Store(/** @type {Data} */ ({})));
+function useDraft(fields, isEdited, step) {
+  const [entered] = useState(() => step?.entered ?? new Store(/** @type {Data} */ ({})));
   const draft = useRef({ entered, fields, saved: /** @type {Data} */ ({}), isSaving: false }).current;
   draft.fields = fields;
   useStore(entered);
   useEffect(() => {
     const differs = (/** @type {Field} */ field) => JSON.stringify(held(field, entered.value)) !== JSON.stringify(held(field, draft.saved));
-    const test = () => !draft.isSaving && draft.fields.some((field) => field.guard && differs(field));
+    const test = () => !draft.isSaving && (Boolean(step?.back) || draft.fields.some((field) => field.guard && differs(field)));
     if (isEdited) isEdited.current = test;
     editors.add(test);
     return () => void editors.delete(test);
@@ -56,11 +59,11 @@ function useDraft(fields, isEdited) {
 
 /**
  * A form that shows its error, or else what came of it. Each button has a function of its own.
- * @param {{ fields: Field[], buttons: Button[], children?: View, isEdited?: { current: () => boolean } }} props
+ * @param {{ fields: Field[], buttons: Button[], children?: View, isEdited?: { current: () => boolean }, step?: Action }} props
  */
-export function Form({ fields, buttons, children, isEdited }) {
+export function Form({ fields, buttons, children, isEdited, step }) {
   const [outcome, setOutcome] = useState(/** @type {{ busy?: boolean, shown?: View, madeFrom?: Data }} */ ({}));
-  const draft = useDraft(fields, isEdited);
+  const draft = useDraft(fields, isEdited, step);
   const area = useRef(/** @type {HTMLElement | null} */ (null));
   // In a long form, the outcome would appear below the window's edge.
   useEffect(() => {
@@ -139,8 +142,11 @@ export const done = new Store("");
 /** @param {Action} asked */
 function begin(asked) {
   warned.set([]);
-  opened.set(asked);
+  opened.set({ ...asked, entered: new Store({}) });
 }
+
+/** Opens the next step of the open dialog. @param {Action} step */
+export const proceed = (step) => opened.set({ ...step, back: opened.value, entered: new Store({}) });
 
 /**
  * A button for those who may. It opens a dialog.

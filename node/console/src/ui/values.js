@@ -29,6 +29,7 @@ import { decode } from "../json.js";
  * @property {(value: Values) => View} [show] What a "view" shows. It follows the typing.
  * @property {(value: Values) => boolean} [when] Whether the field is there.
  * @property {boolean} [guard] Warns before its edits are lost. In a dialog, all but checkboxes and selects do so by themselves.
+ * @property {boolean} [keep] What is entered comes back in every such field of its name.
  * @property {View} [hint]
  * @property {string} [placeholder]
  * @property {string} [autocomplete]
@@ -42,14 +43,17 @@ import { decode } from "../json.js";
  */
 export const listed = (options) => (Array.isArray(options) ? options : Object.entries(options).map(([value, label]) => ({ value, label })));
 
+/** What fields with `keep` held last, until the login or the tenant changes. @type {Map<string, Datum>} */
+export const kept = new Map();
+
 /**
  * Returns what a field holds: what was entered, or else its first value.
  * @param {Field} field
  * @param {Data} data
  * @returns {Datum}
  */
-export function held({ name, type, value, options }, data) {
-  const given = data[name] ?? value ?? "";
+export function held({ name, type, value, options, keep }, data) {
+  const given = data[name] ?? (keep ? kept.get(name) : undefined) ?? value ?? "";
   if (type === "picker" || !options || typeof options === "function") return given;
   const all = listed(options);
   return all.some((option) => option.value === given) ? given : (all[0]?.value ?? "");

@@ -4,7 +4,7 @@ import { TEMPLATES, written } from "../../src/pages/policies/templates.js";
 import { HOSTILE, tool } from "../tenant.js";
 
 const ACTIONS = [
-  ...["principal.list", "principal.read", "principal.create", "principal.rotate_key", "principal.revoke_key"],
+  ...["principal.list", "principal.read", "principal.create", "principal.rotate_key", "principal.revoke_key", "principal.update"],
   ...["role.list", "role.create", "role.update", "role.assign", "contract.list", "authorization.check", "audit.query"],
   ...["policy.list", "policy.read", "policy.update", "policy.validate", "policy.simulate", "policy.activate", "policy.delete"],
   ...["contract.read", "authorization.search"],
@@ -88,6 +88,17 @@ async function givesAccess(user, tenant, erin) {
   await user.act("Give access", { "Person or account": "mallory" }, { result: "The account is suspended" });
   await user.act("Give access", { "Person or account": "helper" }, { result: "Bearer YOUR_API_KEY" });
 
+  const expires_at_ms = Date.parse("2099-01-06T00:00+09:00");
+  await tenant.ask("POST /v1/service-accounts", { name: "temp", expires_at_ms });
+  await user.act("Give access", { "Person or account": "temp" }, { result: "The account itself ends earlier, on 6 Jan 2099" });
+  await user.press("temp");
+  await user.press("Change the end");
+  assert.equal(await user.scope.getByLabel("Last day").inputValue(), "2099-01-05");
+  await user.scope.getByLabel("Last day").fill("2099-03-31");
+  await user.press("Save");
+  await user.sees("1 Apr 2099");
+  await user.open("access/principals");
+
   await user.press("Groups");
   await user.act("Give access", { Group: erin.group, Roles: "legacy" }, { result: "It holds no secret" });
   await user.sees("legacy");
@@ -116,7 +127,7 @@ async function mendsARefusal(user, tenant, key) {
   await user.press("Refusals");
   await user.looksAt(/^No role granted it$/);
   await user.press(/^\d+ \w+ 20\d\d/, "office_mail");
-  await user.act("Grant", {}, { result: "helper may now call office_mail" });
+  await user.act("Grant", {}, { result: "office_mail: No server is running" });
   assert.deepEqual((await roleNamed(tenant, "call-office_mail")).grants, [{ actions: ["tool.invoke"], resources: ["tool:office_mail"] }]);
   await user.sees("Granted since");
   await user.open("access/refusals");
@@ -279,7 +290,7 @@ async function grantsAToolThatNeedsApproval(user, tenant) {
   await tenant.ask("POST /v1/rpc/EnterprisePolicyService/ActivatePolicy", { policy_id: "ask-first" });
   await refusedCall(tenant, (await tenant.account("novice", ["agent"])).key, "office_read", "INSUFFICIENT_PERMISSIONS");
   await user.openAfresh("access/refusals");
-  await user.act("Grant", {}, { row: "novice", result: /^novice has the role [\w-]+$/ });
+  await user.act("Grant", {}, { row: "novice", result: /^novice has the role [\w-]+, but check this$/ });
   await user.waitFor(user.within("novice").getByText("granted since"));
   await tenant.ask("POST /v1/rpc/EnterprisePolicyService/DisablePolicy", { policy_id: "ask-first" });
 }

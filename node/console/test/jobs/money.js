@@ -30,6 +30,8 @@ async function masks(t, tenant) {
   assert.match(await echo("ada@example.org"), /ada@example\.org/);
   await user.press("Turn masking on");
   await user.sees("Masking is on", "sees-all");
+  await user.openAfresh("privacy/masking");
+  assert.equal(await user.scope.getByLabel("Sample", { exact: true }).inputValue(), SAMPLE);
   assert.match(await echo("ada@example.org"), /<EMAIL_ADDRESS_/);
 
   await tenant.ask("PUT /v1/config/privacy.rules", { value: JSON.stringify({ ...(await rules()), ...STORED }) });

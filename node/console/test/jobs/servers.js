@@ -54,6 +54,11 @@ async function reachesAFirstCall(user, cluster, wiki) {
   await user.press("Add a server");
   await user.fill({ "URL, command or client's file": `${wiki.origin}/mcp?api_key=${wiki.key}` });
   await user.press("Continue");
+  await user.sees("Add this server");
+  await user.warned(() => user.page.keyboard.press("Escape"), { discard: false });
+  await user.press("Back");
+  assert((await user.scope.getByLabel("URL, command or client's file").inputValue()).startsWith(wiki.origin));
+  await user.press("Continue");
   await user.fill({ "Server's name": "wiki" });
   await user.looksAt("Stored as secrets");
   await user.press("Add");
@@ -115,6 +120,8 @@ async function addsARestApi(user, wiki) {
   await user.press("Add a REST API");
   const file = { name: "shop.json", mimeType: "application/json", buffer: Buffer.from(JSON.stringify(document)) };
   await user.page.getByLabel("OpenAPI document").setInputFiles(file);
+  await user.press("Continue");
+  await user.press("Back");
   await user.press("Continue");
   await user.fill({ "Server's name": "shop" });
   await user.press("Add");

@@ -1,11 +1,16 @@
 // What searches for who can call what have in common. They find every call that is granted, with what limits it.
+
 import { sentence } from "../../format.js";
-import { badge, note } from "../../ui/layout.js";
+import { badge, list, note } from "../../ui/layout.js";
+import { callout } from "../../ui/panels.js";
 import { plainly } from "../../ui/remedies.js";
-import { BLOCKED, obstacleBadges } from "../restrictions.js";
+import { BLOCKED, obstacleBadges, obstacles, readRestrictions, unreadNote } from "../restrictions.js";
+import { unservedNames } from "../servers/outage.js";
+import { NOT_RUNNING } from "../tools/state.js";
 import { allPolicies } from "./choices.js";
-import { conditional, onlyWhen, readRoles } from "./conditions.js";
+import { conditional, onlyWhen, readPrincipal, readRoles } from "./conditions.js";
 import { policyName } from "./sources.js";
+import { accountObstacles, keyless } from "./standing.js";
 
 /** @typedef {{ needs_approval?: boolean, forbidden_by?: string[], depends_on?: string[], refusal?: string }} Limits */
 /** @typedef {Awaited<ReturnType<typeof readSources>>} Sources */
@@ -72,3 +77,32 @@ export const caveat = () =>
   note(
     "A call can still be refused for its arguments, by a limit on its rate, or because the caller has not connected an account at the server.",
   );
+
+/**
+ * Says that access is granted, and names what stops its use all the same.
+ * @param {{ works: string, granted: string }} titles For when nothing is in the way, and otherwise.
+ * @param {{ principals: string[], tools: string[], remarks: string[], details?: string[] }} access The remarks are warnings too.
+ */
+export async function verdict({ works, granted }, { principals, tools, remarks, details = [] }) {
+  const [restrictions, unserved, accounts] = await Promise.all([
+    readRestrictions(),
+    unservedNames().catch(() => new Set()),
+    Promise.all(principals.map((id) => readPrincipal(id).catch(() => undefined))),
+  ]);
+  /** @type {Map<string, string[]>} */
+  const affected = new Map();
+  const add = (/** @type {string} */ name, /** @type {Obstacle[]} */ found) => {
+    for (const { about } of found) affected.set(about, [...(affected.get(about) ?? []), name]);
+  };
+  for (const account of accounts.filter((one) => one !== undefined)) {
+    const own = [...accountObstacles(account), ...keyless(account)];
+    add(account.name, own.length ? own : obstacles(restrictions, { principal: account.principal_id }));
+  }
+  for (const tool of tools) add(tool, [...obstacles(restrictions, { tool }), ...(unserved.has(tool) ? [NOT_RUNNING] : [])]);
+  const some = (/** @type {string[]} */ names) => names.slice(0, 5).join(", ") + (names.length > 5 ? " and others" : "");
+  const warnings = [...[...affected].map(([about, names]) => `${some(names)}: ${about}`), ...remarks];
+  const body = [list([...warnings, ...details]), tools.length > 0 && unreadNote(restrictions)];
+  if (warnings.length) return callout("warning", `${granted}, but check this`, body);
+  const isKnown = !accounts.includes(undefined) && (restrictions.responses || !tools.length);
+  return isKnown ? callout("good", works, body) : callout("info", granted, body);
+}

@@ -1,15 +1,16 @@
 // Gives roles to a person, a group or a new account, and shows what their client needs.
+
 import { api } from "../../api.js";
+import { moment } from "../../format.js";
 import { html } from "../../html.js";
 import { may } from "../../me.js";
 import { clientConfig } from "../../ui/client-config.js";
 import { action } from "../../ui/form.js";
-import { list } from "../../ui/layout.js";
-import { callout } from "../../ui/panels.js";
 import { assignToGroup, assignToPrincipal, mayAssign } from "./assign.js";
-import { allPrincipals, allRoles, groupOptions, groupRoles, principalOptions, roleOptions } from "./choices.js";
+import { verdict } from "./callable.js";
+import { allPrincipals, allRoles, groupOptions, groupRoles, principalOptions, roleOptions, toolsInService } from "./choices.js";
+import { familyOf, granting } from "./granting.js";
 import { newKey } from "./keys.js";
-import { accountObstacles } from "./standing.js";
 
 const AGENT = "agent";
 const KEY = "YOUR_API_KEY";
@@ -51,40 +52,59 @@ function end(value) {
   return midnight;
 }
 
+/** Returns the names of the tools that these roles grant. @param {string[]} names */
+async function toolsOf(names) {
+  const [roles, tools] = await Promise.all([allRoles(), toolsInService()]);
+  const byName = new Map(roles.map((role) => [role.name, role]));
+  const family = names.flatMap((name) => [...familyOf(name, byName)]).flatMap((name) => byName.get(name) ?? []);
+  const isGranted = (/** @type {Contract} */ tool) =>
+    granting(family, { action: "tool.invoke", resource: `tool:${tool.name}`, tool }).length > 0;
+  return [...new Set(tools.filter(isGranted).map((tool) => tool.name))];
+}
+
 /**
  * @param {string} name
- * @param {string[]} remarks
+ * @param {{ principals: string[], roles: string[], remarks: string[] }} access
  * @param {View} configuration
  */
-const given = (name, remarks, configuration) => html`
-  <div class="stack">
-    ${remarks.length ? callout("warning", `Check the roles of ${name}`, list(remarks)) : callout("good", `${name} has access`)}
-    ${configuration}
-  </div>`;
+async function given(name, { principals, roles, remarks }, configuration) {
+  // The roles are assigned by now, and a new key must show whatever fails.
+  const tools = await toolsOf(roles).catch(() => []);
+  const outcome = await verdict({ works: `${name} has access`, granted: `${name} has the roles` }, { principals, tools, remarks });
+  return html`<div class="stack">${outcome}${configuration}</div>`;
+}
 
 /**
  * @param {Api.Principal} principal
  * @param {Values} value
  */
 async function toPrincipal(principal, value) {
+  const { principal_id, expires_at_ms } = principal;
   const roles = value.list("roles");
-  const remarks = await assignToPrincipal(principal.principal_id, roles, end(value));
-  const barred = accountObstacles(principal).map(({ about }) => `${about} Its requests are refused, whatever its roles grant.`);
+  const remarks = await assignToPrincipal(principal_id, roles, end(value));
+  if (expires_at_ms > Date.now() && expires_at_ms < (end(value) || Infinity)) {
+    remarks.push(`The account itself ends earlier, on ${moment(expires_at_ms)}, and its access with it.`);
+  }
   const isAgent = roles.includes(AGENT) || principal.assignments.some((one) => one.role === AGENT);
-  return given(principal.name, [...barred, ...remarks], isAgent && (principal.persons.length ? forPeople() : forAccount()));
+  return given(
+    principal.name,
+    { principals: [principal_id], roles, remarks },
+    isAgent && (principal.persons.length ? forPeople() : forAccount()),
+  );
 }
 
 /** @param {Values} value */
 async function toGroup(value) {
   const roles = value.list("roles");
   const remarks = await assignToGroup(value("group"), roles, end(value));
-  return given(value("group"), remarks, roles.includes(AGENT) && forPeople());
+  return given(value("group"), { principals: [], roles, remarks }, roles.includes(AGENT) && forPeople());
 }
 
 /** @param {Values} value */
 async function toNewAccount(value) {
-  const request = { name: value("name"), roles: value.list("roles"), expires_at_ms: end(value) };
-  return newKey(await api("POST /v1/service-accounts", request));
+  const roles = value.list("roles");
+  const made = await api("POST /v1/service-accounts", { name: value("name"), roles, expires_at_ms: end(value) });
+  return given(value("name"), { principals: [], roles, remarks: [] }, newKey(made));
 }
 
 /** @param {string} kind The recipient that is selected at first. */
@@ -156,3 +176,18 @@ export const assignRoles = (principal) =>
     prepare: async () => ({ fields: roleFields(await allRoles(), []) }),
     run: (value) => toPrincipal(principal, value),
   });
+
+/** @param {Api.Principal} principal */
+export function changeEnd({ principal_id, name, expires_at_ms }) {
+  // Swedish writes a date as the field takes it.
+  const last = expires_at_ms ? new Date(expires_at_ms - 1).toLocaleDateString("sv") : "";
+  const hint = "The account ends at midnight after it, in your time zone; without one, never. An earlier end also ends its logins.";
+  return action({
+    label: "Change the end",
+    title: `Change the end of ${name}`,
+    confirm: "Save",
+    needs: "principal.update",
+    fields: [{ name: "last", label: "Last day", type: "date", value: last, hint }],
+    run: (value) => api("POST /v1/rpc/EnterpriseIdentityService/UpdateServiceAccount", { principal_id, expires_at_ms: end(value) }),
+  });
+}

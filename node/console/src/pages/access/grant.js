@@ -1,4 +1,5 @@
 // The dialog that mends a refusal with a role, and then asks the Host whether that was enough.
+
 import { api } from "../../api.js";
 import { sentence } from "../../format.js";
 import { may } from "../../me.js";
@@ -6,6 +7,7 @@ import { action } from "../../ui/form.js";
 import { list } from "../../ui/layout.js";
 import { callout } from "../../ui/panels.js";
 import { assignToPrincipal, mayAssign } from "./assign.js";
+import { verdict } from "./callable.js";
 import { allRoles, GONE, isGone, toolsInService } from "./choices.js";
 import { conditional, onlyWhen, readPrincipal, readRoles } from "./conditions.js";
 import { granting, grantsOnly } from "./granting.js";
@@ -66,6 +68,9 @@ const isGranted = (decision) =>
 
 /** @param {Refusal} event */
 const partiesOf = (event) => [event.principal_id, event.on_behalf_of].filter(Boolean);
+
+/** Whose request it was, and for which tool. @param {Refusal} event */
+export const accessOf = (event) => ({ principals: partiesOf(event), tools: [toolOf(event)].filter(Boolean) });
 
 /**
  * Returns the roles that would grant it and that count only under a condition, a sentence for each; nothing if the user can't read them.
@@ -152,11 +157,11 @@ async function assign(event, { value: id, label: name }, role) {
     const rest = "An agent and the user for whom it acts both need the permission. Press Grant again.";
     return callout("warning", `${name} has the role ${role}, but ${other.label} is still refused`, list([rest, ...remarks]));
   }
-  if (decision?.authorized) return callout("good", `${name} may now ${deed(event)}`, list([`It has the role ${role}.`, ...remarks]));
-  if (!decision) return callout("info", `${name} has the role ${role}`, list(remarks));
-  const details = list([sentence(decision.decision_reason), ...remarks]);
-  if (isGranted(decision)) return callout("good", `${name} has the role ${role}`, details);
-  return callout("warning", `${name} has the role ${role}, and is still refused`, details);
+  const granted = `${name} has the role ${role}`;
+  const details = !decision ? [] : [decision.authorized ? `It has the role ${role}.` : sentence(decision.decision_reason)];
+  if (decision && !isGranted(decision)) return callout("warning", `${granted}, and is still refused`, list([...details, ...remarks]));
+  const works = decision?.authorized ? `${name} may now ${deed(event)}` : granted;
+  return verdict({ works, granted }, { ...accessOf(event), remarks, details });
 }
 
 /**

@@ -1,4 +1,4 @@
-// One person or account: its standing, roles, keys and tools.
+// The list of people and accounts, and the page of one: its standing, roles, keys and tools.
 import { api } from "../../api.js";
 import { moment, time } from "../../format.js";
 import { html } from "../../html.js";
@@ -7,7 +7,7 @@ import { to } from "../../route.js";
 import { copyButton } from "../../ui/copy.js";
 import { action } from "../../ui/form.js";
 import { titled } from "../../ui/heading.js";
-import { card, code, facts, inline, link, linkButton, list, table } from "../../ui/layout.js";
+import { card, code, facts, inline, link, linkButton, list, note, table, text } from "../../ui/layout.js";
 import { load, paged } from "../../ui/load.js";
 import { who } from "../../ui/names.js";
 import { callout } from "../../ui/panels.js";
@@ -15,12 +15,53 @@ import { eventsLink } from "../events.js";
 import { obstacleBadges, obstacles, readRestrictions, restrictionNotice } from "../restrictions.js";
 import { unservedNames } from "../servers/outage.js";
 import { NOT_RUNNING } from "../tools/state.js";
-import { terms } from "./assign.js";
+import { hasEnded, terms } from "./assign.js";
 import { caveat, INVOKE, readSources, termsOf } from "./callable.js";
 import { groupRoles } from "./choices.js";
-import { assignRoles } from "./give.js";
+import { assignRoles, changeEnd, giveAccess } from "./give.js";
 import { keysOf } from "./keys.js";
-import { accountObstacles, kindOf, standing } from "./standing.js";
+import { accountObstacles, keyless, kindOf, standing } from "./standing.js";
+
+/** @param {Api.Principal} principal */
+function named({ principal_id, name, persons }) {
+  const title = may("principal.read") ? link(to(["access", "principal", principal_id]), name) : text(name);
+  return html`${title}${note(persons[0]?.display_name || persons[0]?.email || "")}`;
+}
+
+/** @param {Api.Principal} principal */
+function roleNames({ assignments, persons }) {
+  const own = assignments.filter((one) => !hasEnded(one)).map((one) => (one.condition ? `${one.role} (conditional)` : one.role));
+  const groups = persons.flatMap((person) => person.groups);
+  const more = groups.length > 3 ? ` and ${groups.length - 3} more` : "";
+  return html`${inline(own)}${groups.length > 0 && note(`Member of ${groups.slice(0, 3).join(", ")}${more}`)}`;
+}
+
+/**
+ * @param {Api.ListPrincipalsResponse} found
+ * @param {Restrictions} restrictions
+ */
+const rows = ({ principals }, restrictions) =>
+  table(
+    principals.toSorted((left, right) => left.name.localeCompare(right.name)),
+    [
+      ["Name", named],
+      ["Type", kindOf],
+      ["Status", (one) => standing(one, restrictions)],
+      ["Roles", roleNames, "wide"],
+      ["Created", (one) => time(one.created_at_ms)],
+    ],
+    "Nobody yet. Choose Give access to create an account for your first agent.",
+  );
+
+/** @param {Restrictions} restrictions */
+const listed = (restrictions) =>
+  paged(
+    (page) => api("GET /v1/principals", page),
+    (found) => rows(found, restrictions),
+    { limit: 200 },
+  );
+
+export const principals = () => card("People and accounts", load(readRestrictions, listed), giveAccess("principal"));
 
 /**
  * @param {Api.Principal} principal
@@ -63,16 +104,6 @@ function rolesOf(principal, ofGroups) {
     may("role.list") || !groups.length ? "It has no roles." : "It has no roles, unless a group gives it one under a condition.",
   );
   return card("Roles", rows, principal.status === "PRINCIPAL_ACTIVE" && assignRoles(principal));
-}
-
-/**
- * An account that has neither a key, a certificate nor a person can't log in.
- * @param {Api.Principal} principal
- * @returns {Obstacle[]}
- */
-function keyless({ status, api_keys, persons, certificate_identities }) {
-  const canLogIn = api_keys.length + persons.length + certificate_identities.length > 0;
-  return canLogIn || status !== "PRINCIPAL_ACTIVE" ? [] : [{ label: "no key", tone: "warn", about: "The account has no key." }];
 }
 
 /**
@@ -143,7 +174,7 @@ function show({ principal, restrictions, ofGroups }) {
   return html`
     ${titled(name)}
     ${suspension(principal) ?? restrictionNotice(restrictions, { principal: principal_id })}
-    ${card("Details", about, isRevocable && revoke)}
+    ${card("Details", about, isRevocable && [changeEnd(principal), revoke])}
     ${rolesOf(principal, ofGroups)}
     ${keysOf(principal)}
     ${may("authorization.search") && card("What it can call", callable(principal, restrictions))}`;

@@ -1,4 +1,5 @@
 // Refused requests, each with the way to what would change the answer: a grant, a policy or a response to a threat.
+
 import { api } from "../../api.js";
 import { sentence, time } from "../../format.js";
 import { html } from "../../html.js";
@@ -13,9 +14,10 @@ import { plainReason } from "../../ui/remedies.js";
 import { eventLink } from "../events.js";
 import { isHeld, outcomeBadge, outcomeOf, UNSUCCESSFUL } from "../outcomes.js";
 import { giveRealValues } from "../policies/gallery.js";
+import { verdict } from "./callable.js";
 import { allPolicies, GONE, isGone } from "./choices.js";
 import { readRoles } from "./conditions.js";
-import { conditionsAgainst, deed, grant, lacksRole, stillRefused, toolOf } from "./grant.js";
+import { accessOf, conditionsAgainst, deed, grant, lacksRole, stillRefused, toolOf } from "./grant.js";
 import { GUARD_RAIL, openPolicy, policyName, policyOf } from "./sources.js";
 
 /** @type {Api.EventType[]} */
@@ -104,6 +106,12 @@ function why(event, { mended, conditions }) {
  */
 const isRefusal = (event) => outcomeOf(event) === "OUTCOME_DENIED" && Boolean(event.principal_id) && !event.external;
 
+/** @param {Api.AuditEvent} event */
+function grantedSince(event) {
+  const details = ["This request is now granted from the same address."];
+  return verdict({ works: "Granted since", granted: "Granted since" }, { ...accessOf(event), remarks: [], details });
+}
+
 /**
  * What an event's page shows about its refusal; nothing for any other event.
  * @param {Api.AuditEvent} event
@@ -115,7 +123,11 @@ export function refusalAdvice(event) {
     finding: lacksRole(event) ? await examine(event, await readRoles()) : UNCHECKED,
   });
   const show = (/** @type {Awaited<ReturnType<typeof read>>} */ { policies, finding }) => {
-    if (finding.mended) return callout("good", "Granted since", "This request is now granted from the same address.");
+    if (finding.mended)
+      return load(
+        () => grantedSince(event),
+        (view) => view,
+      );
     if (finding.gone) return callout("info", "Nothing to grant", GONE);
     const buttons = ways(event, policies, finding);
     return (

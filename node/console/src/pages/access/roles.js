@@ -1,12 +1,40 @@
-// Roles: the list, and the form that creates or edits one.
+// Roles: the list, the form that creates or edits one, and the roles of the groups that identity providers and directories report.
 import { api } from "../../api.js";
 import { html } from "../../html.js";
 import { may } from "../../me.js";
 import { action } from "../../ui/form.js";
 import { badge, card, code, inline, note, table, text } from "../../ui/layout.js";
-import { paged } from "../../ui/load.js";
+import { load, paged } from "../../ui/load.js";
 import { callout } from "../../ui/panels.js";
-import { actionOptions, allRoles, resourceOptions, roleOptions, toolsInService } from "./choices.js";
+import { terms } from "./assign.js";
+import { actionOptions, allRoles, groupRoles, resourceOptions, roleOptions, toolsInService } from "./choices.js";
+import { giveAccess } from "./give.js";
+
+/** @param {Api.GroupRole} given */
+const removeFromGroup = ({ group, role }) =>
+  action({
+    label: "Remove",
+    title: `Remove the role ${role} from ${group}`,
+    needs: "role.revoke",
+    tone: "danger",
+    about: "Every member loses it at once, unless they also have it in another way.",
+    run: () => api("POST /v1/rpc/EnterpriseAuthorizationService/RevokeGroupRole", { group, role }),
+  });
+
+/** @param {Api.GroupRole[]} given */
+const groupRows = (given) =>
+  table(
+    given,
+    [
+      ["Group", (one) => one.group],
+      ["Role", (one) => one.role],
+      ["Terms", terms, "wide"],
+      ["Actions", removeFromGroup, "buttons"],
+    ],
+    "No group has a role. Groups come from the tenant's identity provider or directory.",
+  );
+
+export const groups = () => card("Roles of groups", load(groupRoles, groupRows), giveAccess("group"));
 
 /**
  * The pickers start with the role's own values, and take any text. So a pattern, a version or a tool that they don't offer stays as it is.

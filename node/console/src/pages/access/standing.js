@@ -29,3 +29,13 @@ export function standing(principal, restrictions) {
   const found = own.length ? own : obstacles(restrictions, { principal: principal.principal_id });
   return obstacleBadges(found) ?? badge(principal.status, restrictions.responses ? undefined : "plain");
 }
+
+/**
+ * An account that has neither a key, a certificate nor a person can't log in.
+ * @param {Api.Principal} principal
+ * @returns {Obstacle[]}
+ */
+export function keyless({ status, api_keys, persons, certificate_identities }) {
+  const canLogIn = api_keys.length + persons.length + certificate_identities.length > 0;
+  return canLogIn || status !== "PRINCIPAL_ACTIVE" ? [] : [{ label: "no key", tone: "warn", about: "The account has no key." }];
+}

@@ -24,7 +24,10 @@ export function requestTool(name) {
     go(to(["approvals", "access"]));
   };
   const account = principal_id && html`<p>The account ${who(principal_id)} gets it. You must be its owner.</p>`;
-  const asking = form(TERMS, { label: "Request access", tone: "primary", run });
+  const asking = form(
+    TERMS.map((field) => ({ ...field, guard: true })),
+    { label: "Request access", tone: "primary", run },
+  );
   return html`${titled(`Request the tool ${name}`)}${card("Your request", html`${account}${asking}`)}`;
 }
 

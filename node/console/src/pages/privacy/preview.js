@@ -34,6 +34,7 @@ export const SAMPLE_FIELDS = [
     value: EXAMPLE,
     verbatim: true,
     guard: false,
+    keep: true,
     hint: "Paste what a tool returns: JSON, a table, a file or prose. The Host neither stores nor logs it.",
   },
   {
@@ -42,13 +43,14 @@ export const SAMPLE_FIELDS = [
     type: "picker",
     single: true,
     guard: false,
+    keep: true,
     free: true,
     search: searchTools,
     listedWith: "contract.list",
     placeholder: "None",
     hint: "Without one, the rules for particular tools are left out.",
   },
-  { name: "as_arguments", label: "The sample goes to the tool, as its arguments", type: "checkbox" },
+  { name: "as_arguments", label: "The sample goes to the tool, as its arguments", type: "checkbox", keep: true },
 ];
 
 /** The Host names no more accounts than this. */

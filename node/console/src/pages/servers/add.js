@@ -3,7 +3,7 @@ import { api } from "../../api.js";
 import { sentence } from "../../format.js";
 import { html } from "../../html.js";
 import { may } from "../../me.js";
-import { action, opened } from "../../ui/form.js";
+import { action, proceed } from "../../ui/form.js";
 import { code, facts, inline, list, problem, text } from "../../ui/layout.js";
 import { callout } from "../../ui/panels.js";
 import { choiceFields, choiceOf, packed } from "./document.js";
@@ -128,9 +128,9 @@ async function read(pasted) {
   const parsed = await api("POST /v1/servers:parse", pasted);
   const [first, second] = parsed.servers;
   const lacksVariables = parsed.refused.length > 0 && parsed.variables.length > 0 && !pasted.variables;
-  if (lacksVariables) opened.set(askVariables(pasted, parsed.variables));
-  else if (second) opened.set(confirmSeveral(parsed));
-  else if (first) opened.set(confirmOne(pasted, parsed, first));
+  if (lacksVariables) proceed(askVariables(pasted, parsed.variables));
+  else if (second) proceed(confirmSeveral(parsed));
+  else if (first) proceed(confirmOne(pasted, parsed, first));
   else throw new Error(parsed.refused.map(({ name, reason }) => `${name} can't be added: ${reason}.`).join(" "));
   return true;
 }

@@ -7,7 +7,7 @@ import { Problem } from "../../http.js";
 import { pretty } from "../../json.js";
 import { may } from "../../me.js";
 import { to } from "../../route.js";
-import { action, opened } from "../../ui/form.js";
+import { action, opened, proceed } from "../../ui/form.js";
 import { badge, block, link, list, note, table, text } from "../../ui/layout.js";
 import { callout } from "../../ui/panels.js";
 import { warning } from "../../ui/warnings.js";
@@ -222,7 +222,7 @@ export function replaceDocument(server) {
   const run = async (/** @type {Values} */ value) => {
     const openapi = { ...remote.openapi, ...choiceOf(value) };
     const definition = { ...server.definition, remote: { ...remote, openapi } };
-    opened.set(reviewing(server, { definition, openapi_document: value("document") && (await packed(value("document"))) }));
+    proceed(reviewing(server, { definition, openapi_document: value("document") && (await packed(value("document"))) }));
     return true;
   };
   return action({
