@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     Action, Direction, LookUp,
-    hidden::MAX_HIDDEN,
+    hidden::{Hidden, MAX_HIDDEN},
     mask::{bytes_behind, dictated},
     owners::{Owners, Ownership, covers_crowd},
     recipients::Received,
