@@ -22,6 +22,7 @@ mod misp;
 mod past;
 mod pattern;
 mod query;
+mod quotes;
 mod reading;
 mod records;
 mod refresh;
@@ -35,6 +36,7 @@ mod table;
 #[path = "../tests/unit/intel/mod.rs"]
 mod tests;
 mod text;
+mod urls;
 
 pub use config::{Column, FeedConfig, FeedKind};
 pub use feeds::{Feeds, Wiring};

@@ -12,6 +12,7 @@ use super::{
     set::ALWAYS,
     table::{self, Table},
     text::{self, DELIMITERS},
+    urls,
 };
 
 /// The lines from which the format is inferred.
@@ -29,8 +30,13 @@ pub(super) fn read(document: &[u8], column: Option<&Column>, reading: &mut Readi
     if records::is_json(first) {
         return records::read(&text, column, reading);
     }
+    let is_in_urls = |delimiter: char| {
+        column.is_none()
+            && urls::contain(&sample, delimiter)
+            && !Table::new(&text, delimiter).has_clear_headings()
+    };
     // A URL may contain a comma or semicolon, so it ends at one only in a table.
-    let delimiter = table::delimiter(&sample);
+    let delimiter = table::delimiter(&sample).filter(|delimiter| !is_in_urls(*delimiter));
     let has_rules = holds_for_most(&sample, |line| host_names(line).is_some() || line.starts_with("||"));
     if column.is_some() || (delimiter.is_some() && !has_rules) {
         let table = Table::new(&text, delimiter.unwrap_or(' '));
@@ -119,7 +125,7 @@ fn first_column(line: &str, delimiter: Option<char>) -> Option<(&str, &str)> {
         Some(quoted) => quoted.split_once('"')?,
         None => {
             let end = line.find(is_separator).unwrap_or(line.len());
-            let is_url = line[..end].contains("//");
+            let is_url = line[..end].contains("//") || (end < line.len() && urls::has_path(&line[..end]));
             let url_end = || line.find(|c: char| c.is_whitespace() || Some(c) == delimiter);
             line.split_at(if is_url { url_end().unwrap_or(line.len()) } else { end })
         }

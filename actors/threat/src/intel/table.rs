@@ -7,10 +7,13 @@ use csv::{ReaderBuilder, StringRecord};
 use super::{
     Column,
     columns::{Columns, Field, SAMPLE_ROWS},
+    entry::Entry,
     headings::Role,
     indicator::Indicator,
+    quotes::{self, Ending},
     reading::Reading,
     row,
+    set::ALWAYS,
     text::{self, DELIMITERS},
 };
 
@@ -20,6 +23,7 @@ const TITLE_ROWS: usize = 10;
 const HEADING_COMMENTS: usize = 100;
 /// A comment with more words between its separators is a sentence.
 const HEADING_WORDS: usize = 2;
+const HIDDEN: Entry = Entry::Skipped("looks like a row, but is inside a quote that an earlier row opens");
 
 pub(super) struct Table {
     csv: Csv,
@@ -34,6 +38,8 @@ struct Csv {
     delimiter: char,
     /// The start of a row whose quote is never closed, and so hides all later rows.
     unclosed: Option<String>,
+    /// The lines inside quoted cells that look like rows.
+    hidden: Vec<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -125,6 +131,11 @@ impl Table {
         !self.headings.is_empty()
     }
 
+    /// Returns whether it has headings that can't be a remark in a comment.
+    pub(super) fn has_clear_headings(&self) -> bool {
+        self.heading_row.is_some() || self.headings.iter().any(|heading| Role::of(heading).names_indicators())
+    }
+
     pub(super) fn columns(&self, column: Option<&Column>) -> Result<Columns, String> {
         let rows = Vec::from_iter(self.rows().take(SAMPLE_ROWS));
         Columns::new(&Vec::from_iter(rows.iter().map(|cells| self.fields(cells))), column)
@@ -133,6 +144,9 @@ impl Table {
     pub(super) fn read(&self, columns: &Columns, reading: &mut Reading) -> Result<(), String> {
         if let Some(start) = &self.csv.unclosed {
             return Err(format!("a quote in it is never closed: {start}"));
+        }
+        for line in &self.csv.hidden {
+            reading.add(HIDDEN, &ALWAYS, line)?;
         }
         self.rows().try_for_each(|cells| row::read(&self.fields(&cells), &Whole(&cells), columns, reading))
     }
@@ -156,13 +170,37 @@ impl Table {
     }
 }
 
+impl State {
+    /// Appends a line to `tidy`, without the spaces before its cells. Returns where in `tidy` it opens a quote that it doesn't close.
+    fn copy(&mut self, line: &str, delimiter: char, tidy: &mut String) -> Option<usize> {
+        let mut opening = None;
+        for c in line.chars() {
+            *self = match (*self, c) {
+                (Self::Quoted, '"') => Self::AfterQuote,
+                (Self::Quoted, _) | (Self::AfterQuote, '"') => Self::Quoted,
+                (Self::StartOfCell, '"') => {
+                    opening = Some(tidy.len());
+                    Self::Quoted
+                }
+                (Self::StartOfCell, ' ') => continue,
+                _ if c == delimiter => Self::StartOfCell,
+                _ => Self::Unquoted,
+            };
+            tidy.push(c);
+        }
+        opening.filter(|_| *self == Self::Quoted)
+    }
+}
+
 impl Csv {
     fn new(text: &str, delimiter: char) -> Self {
         let mut tidy = String::with_capacity(text.len());
         let mut state = State::StartOfCell;
         let mut start_of_row = "";
         let mut layout = None;
-        for line in text::lines(text) {
+        let mut hidden = Vec::new();
+        let mut lines = text::lines(text);
+        while let Some(line) = lines.next() {
             if state != State::Quoted {
                 if delimiter == ';' && layout.is_none() {
                     layout = Layout::of(line);
@@ -173,20 +211,24 @@ impl Csv {
                 state = State::StartOfCell;
                 start_of_row = line;
             }
-            for c in line.chars() {
-                state = match (state, c) {
-                    (State::Quoted, '"') => State::AfterQuote,
-                    (State::Quoted, _) | (State::StartOfCell | State::AfterQuote, '"') => State::Quoted,
-                    (State::StartOfCell, ' ') => continue,
-                    _ if c == delimiter => State::StartOfCell,
-                    _ => State::Unquoted,
-                };
-                tidy.push(c);
+            if let Some(opening) = state.copy(line, delimiter, &mut tidy) {
+                match Ending::among(lines.clone(), delimiter) {
+                    Ending::Closed { lines: count } => {
+                        let rows = quotes::hidden_rows(line, lines.clone().take(count), delimiter);
+                        hidden.extend(rows.into_iter().map(str::to_owned));
+                    }
+                    Ending::Stray => {
+                        let rest = tidy.split_off(opening);
+                        tidy.push_str(&rest.replace('"', ""));
+                        state = State::Unquoted;
+                    }
+                    Ending::Never => {}
+                }
             }
             tidy.push('\n');
         }
         let unclosed = (state == State::Quoted).then(|| text::quote(start_of_row));
-        Self { text: tidy, delimiter, unclosed }
+        Self { text: tidy, delimiter, unclosed, hidden }
     }
 
     fn rows(&self) -> impl Iterator<Item = StringRecord> {

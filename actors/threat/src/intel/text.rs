@@ -40,7 +40,7 @@ pub(super) fn plain(document: &[u8]) -> Result<Cow<'_, str>, String> {
 }
 
 /// Returns the lines without the spaces around them. Tabs stay, because they may separate empty cells.
-pub(super) fn lines(text: &str) -> impl Iterator<Item = &str> {
+pub(super) fn lines(text: &str) -> impl Iterator<Item = &str> + Clone {
     text.split(['\n', '\r']).map(|line| line.trim_matches(['\u{feff}', ' ']))
 }
 

@@ -273,3 +273,71 @@ fn a_row_whose_first_cell_is_empty_is_no_comment() {
         assert_reads(document, &["bad.example", "192.0.2.60"], &misses);
     }
 }
+
+#[test]
+fn the_rows_between_two_stray_quotes_are_used() {
+    for (head, first, row, last) in [
+        ("ioc,comment", "a.example,\"Invoice lure", "badN.example,x", "z.example,\"Urgent\" lure"),
+        ("ioc,comment", "a.example,\"Invoice lure", "badN.example,x", "z.example,\"quoted, rightly\""),
+        ("comment,ioc", "\"Invoice lure,a.example", "x,badN.example", "\"Urgent\" lure,z.example"),
+        ("ioc,comment", "\"a.example\",\"cut", "\"badN.example\",\"x\"", "\"z.example\",\"\""),
+    ] {
+        for delimiter in [",", "\t", ";", "|"] {
+            let document = (rows(&format!("{head}\n{first}\n"), row) + last).replace(',', delimiter);
+            assert_reads(&document, &["a.example", "bad1.example", "bad3.example", "z.example"], &[]);
+        }
+    }
+}
+
+#[test]
+fn rows_inside_a_cell_that_is_closed_rightly_are_skipped() {
+    let document = rows("ioc,comment\na.example,\"Invoice lure\n", "badN.example,x") + "z.example,size 5\"\n";
+    let error = list(document).unwrap_err();
+    assert!(error.contains("4 of its 5 entries are skipped: `bad1.example,x` looks like a row"), "{error}");
+}
+
+#[test]
+fn a_quoted_cell_may_have_line_breaks() {
+    for comment in [
+        "one\r\n\r\ntwo, \"\"three\"\"",
+        "imitates\ngood.example\ngood.example",
+        "imitates\ngood.example, a shop\nsince May",
+        "ends with a break\n",
+    ] {
+        let document = rows("ioc,comment,tag\n", &format!("badN.example,\"{comment}\",x"));
+        assert_reads(&document, &["bad1.example", "bad3.example"], &["good.example"]);
+    }
+}
+
+#[test]
+fn a_list_whose_urls_all_have_a_separator_is_no_table() {
+    for head in ["", "# Our list, updated daily\n"] {
+        for url in [
+            "https://badN.example/a,b",
+            "https://badN.example/a;s=N",
+            "https://badN.example/a,N,page.html",
+            "badN.example/a,b",
+        ] {
+            let whole = url.replace('N', "2");
+            for note in ["", " # a note"] {
+                assert_reads(&rows(head, &format!("{url}{note}")), &[&whole], &["bad2.example/a"]);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_url_ends_at_the_separator_of_a_table() {
+    for (head, rest) in [
+        ("url,tag\n", ",b"),
+        ("# url,tag\n", ",b"),
+        ("a.example,b\n", ",b"),
+        ("", ",phishing"),
+        ("", ",b,2025-12-20"),
+        ("", ",Invoice lure"),
+        ("", ", b"),
+        ("", "\tb"),
+    ] {
+        assert_reads(&rows(head, &format!("https://badN.example/a{rest}")), &["bad2.example/a"], &[]);
+    }
+}
