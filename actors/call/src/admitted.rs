@@ -7,7 +7,7 @@ use aesp_audit::{
 use aesp_catalog::{Compiled, Role};
 use aesp_cost::{Covered, Quote};
 use aesp_proto::{
-    Action, Error, ErrorCode, Timestamp,
+    Action, Error, ErrorCode, PrincipalId, Timestamp,
     v1::{EventType, Outcome},
 };
 use aesp_session::SessionInfo;
@@ -88,9 +88,9 @@ impl Calls {
         let scanned = view.scans(contract.map(Arc::as_ref));
         let lasts = self.lasts(&view, contract, &session, &request);
         let now = self.access().clock.now();
-        if let Some(throttle) = view.threats.on(aesp_threat::Action::Throttle, owner.principal_id(), now) {
-            self.throttles().admit(throttle, now)?;
-        }
+        let parties = parties(&caller, &session);
+        self.throttles()
+            .admit(&view.threats.on_parties(aesp_threat::Action::Throttle, &parties, now), now)?;
         let slot = self.tenants().admit_call(&view.tenant, lasts).await?;
         let place = self.room().take()?;
         if let Some(reader) = contract.filter(|contract| contract.role() == Role::Links) {
@@ -181,10 +181,16 @@ impl Admitted {
         }
     }
 
-    /// Returns the action against a threat that its session's owner is under, if there is one.
+    /// Returns the action against a threat that one of its parties is under, if there is one.
     pub(crate) fn under(&self, action: aesp_threat::Action) -> Option<&aesp_threat::Measure> {
-        self.view.threats.on(action, self.session.principal, self.at)
+        let parties = parties(&self.caller, &self.session);
+        self.view.threats.on_parties(action, &parties, self.at).first().copied()
     }
+}
+
+/// Returns who makes a call and for whom: the caller, which may be a Runtime, the session's owner, and the person whom that acts for.
+fn parties(caller: &Caller, session: &SessionInfo) -> [Option<PrincipalId>; 3] {
+    [Some(caller.principal_id()), Some(session.principal), session.on_behalf_of]
 }
 
 /// A call that was refused, with what its record needs.

@@ -5,10 +5,11 @@ use aesp_audit::{
     fields::{ARGUMENTS_CONTENT, RESULT_CONTENT, STREAM_CONTENT, VALUE_BYTES},
 };
 use aesp_catalog::{Contract, Risk};
+use aesp_proto::{Error, SessionId};
 use aesp_session::OutcomeRow;
 use aesp_tenant::Capture;
 
-use crate::{View, admitted::Admitted, protection::Redacted, summary::summary};
+use crate::{Calls, View, admitted::Admitted, protection::Redacted, summary::summary};
 
 /// Bytes of a payload that go to the log: more than it keeps, so that it marks the cut.
 pub(crate) const CONTENT_BYTES: usize = VALUE_BYTES + 1;
@@ -45,6 +46,28 @@ impl Admitted {
     }
 }
 
+impl Calls {
+    /// As [`Admitted::capture`], for a result that comes apart from its call.
+    pub(crate) async fn capture_of_report(
+        &self,
+        view: &View,
+        session: SessionId,
+        row: &OutcomeRow,
+    ) -> Result<Capture, Error> {
+        let chosen = view.tenant.config().capture(&row.tool);
+        let now = self.access().clock.now();
+        let action = aesp_threat::Action::Capture;
+        if !view.threats.measures(now).any(|measure| measure.action == action) {
+            return Ok(chosen);
+        }
+        let Some(info) = self.sessions().find(view.tenant.id(), session).await? else { return Ok(chosen) };
+        let caller = row.called_by.as_ref().map(|called_by| called_by.principal);
+        let parties = [caller, Some(info.principal), info.on_behalf_of];
+        let is_watched = !view.threats.on_parties(action, &parties, now).is_empty();
+        Ok(if is_watched { Capture::Content } else { chosen })
+    }
+}
+
 pub(crate) fn arguments(event: &mut Event, admitted: &Admitted) {
     let arguments = &admitted.request.arguments;
     event.details.arguments = Some(arguments.clone());
@@ -60,11 +83,16 @@ pub(crate) fn result(event: &mut Event, admitted: &Admitted, result: &[u8]) {
 }
 
 /// As [`result`], for the one that the event has already, which came apart from its call. `capturable` is what may be kept of it.
-pub(crate) fn reported(event: &mut Event, view: &View, row: &OutcomeRow, capturable: &[u8]) {
+pub(crate) fn reported(
+    event: &mut Event,
+    view: &View,
+    row: &OutcomeRow,
+    capture: Capture,
+    capturable: &[u8],
+) {
     // Without its contract nobody knows how long it may be kept.
     let Some(found) = view.catalog.find(&row.tool, Some(&row.version)) else { return };
     classify(event, found.contract());
-    let capture = view.tenant.config().capture(&row.tool);
     let result = event.details.result.clone();
     summarise(event, capture, RESULT_SUMMARY, &result.unwrap_or_default());
     content(event, capture, RESULT_CONTENT, capturable);

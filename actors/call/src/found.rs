@@ -112,7 +112,8 @@ impl Calls {
     /// A query isn't scanned, so nobody could erase the people whom it names. A tenant that scans its calls therefore keeps none.
     fn captures_queries(&self, view: &View, caller: &Caller) -> bool {
         let now = self.access().clock.now();
-        let is_watched = view.threats.on(aesp_threat::Action::Capture, caller.principal_id(), now).is_some();
+        let parties = [Some(caller.principal_id()), caller.on_behalf_of()];
+        let is_watched = !view.threats.on_parties(aesp_threat::Action::Capture, &parties, now).is_empty();
         (is_watched || view.tenant.config().capture(FIND_TOOLS) == Capture::Content) && !view.scans(None)
     }
 }

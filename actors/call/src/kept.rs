@@ -169,9 +169,10 @@ impl Calls {
         event: &mut Event,
     ) -> Result<Payload, Error> {
         let contract = view.catalog.find(&row.tool, Some(&row.version));
+        let capture = self.capture_of_report(view, session, row).await?;
         if !view.scans(contract.map(Arc::as_ref)) {
             let content = event.details.result.clone().unwrap_or_default();
-            captured::reported(event, view, row, &content);
+            captured::reported(event, view, row, capture, &content);
             return Ok(Payload::of(result.encode_to_vec().into()));
         }
         let tenant = view.tenant.id();
@@ -191,7 +192,7 @@ impl Calls {
         }
         let schema = contract.map(|compiled| compiled.contract().result());
         let noted = self.note_reported(&mut protection, row, result, schema).await;
-        captured::reported(event, view, row, &protection.captured.result);
+        captured::reported(event, view, row, capture, &protection.captured.result);
         if noted.is_err() {
             remove_content(event);
         }

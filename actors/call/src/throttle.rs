@@ -20,7 +20,26 @@ struct Minute {
 pub(crate) struct Throttles(DashMap<ContainmentId, Minute>);
 
 impl Throttles {
-    pub(crate) fn admit(&self, throttle: &Measure, now: Timestamp) -> Result<(), Error> {
+    /// Counts a call against each throttle, or against none if one refuses it.
+    pub(crate) fn admit(&self, throttles: &[&Measure], now: Timestamp) -> Result<(), Error> {
+        for (position, throttle) in throttles.iter().enumerate() {
+            if let Err(refusal) = self.count(throttle, now) {
+                self.refund(&throttles[..position]);
+                return Err(refusal);
+            }
+        }
+        Ok(())
+    }
+
+    fn refund(&self, throttles: &[&Measure]) {
+        for throttle in throttles {
+            if let Some(mut minute) = self.0.get_mut(&throttle.id) {
+                minute.calls = minute.calls.saturating_sub(1);
+            }
+        }
+    }
+
+    fn count(&self, throttle: &Measure, now: Timestamp) -> Result<(), Error> {
         self.0.retain(|_, minute| now.since(minute.began) < MINUTE);
         let mut minute = self.0.entry(throttle.id).or_insert(Minute { began: now, calls: 0 });
         if minute.calls < throttle.calls_per_minute {
@@ -34,5 +53,32 @@ impl Throttles {
         Err(Error::new(ErrorCode::RateLimitExceeded, message)
             .retry_after(minute.began.plus(MINUTE).since(now))
             .remedy(format!("wait, or have an administrator end this: aesp threat undo {}", throttle.id)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_call_counts_against_each_throttle_unless_one_refuses_it() {
+        let now = Timestamp(0);
+        let throttle = |id, calls_per_minute| Measure {
+            id: ContainmentId::from_bytes([id; 16]),
+            action: aesp_threat::Action::Throttle,
+            target: String::new(),
+            at: now,
+            until: None,
+            incident: None,
+            by: String::new(),
+            calls_per_minute,
+        };
+        let agent = throttle(1, 2);
+        let person = throttle(2, 1);
+        let throttles = Throttles::default();
+        assert!(throttles.admit(&[&agent, &person], now).is_ok());
+        assert!(throttles.admit(&[&agent, &person], now).is_err());
+        assert!(throttles.admit(&[&agent], now).is_ok());
+        assert!(throttles.admit(&[&agent], now).is_err());
     }
 }

@@ -281,6 +281,23 @@ impl Snapshot {
         all.min_by_key(|one| one.calls_per_minute)
     }
 
+    /// As [`Snapshot::on`] for each party to a request: who asks, and for whom. No measure comes twice.
+    #[must_use]
+    pub fn on_parties(
+        &self,
+        action: Action,
+        parties: &[Option<PrincipalId>],
+        now: Timestamp,
+    ) -> Vec<&Measure> {
+        let mut found = Vec::new();
+        for measure in parties.iter().flatten().filter_map(|party| self.on(action, *party, now)) {
+            if !found.contains(&measure) {
+                found.push(measure);
+            }
+        }
+        found
+    }
+
     /// Returns the refusal of a request that a measure forbids.
     #[must_use]
     pub fn refusal(&self, attempt: &Attempt<'_>, now: Timestamp) -> Option<Error> {

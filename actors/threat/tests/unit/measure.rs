@@ -26,6 +26,10 @@ fn a_longer_or_stricter_action_holds_beside_another() {
     assert_eq!(snapshot.measures(Timestamp(0)).next(), Some(&long));
     assert_eq!(snapshot.on(Action::Throttle, who, Timestamp(0)), Some(&short));
     assert_eq!(snapshot.on(Action::Throttle, who, Timestamp(60)), Some(&long));
+    let agent = Some(PrincipalId::from_bytes([2; 16]));
+    let on = |parties: &[Option<PrincipalId>]| snapshot.on_parties(Action::Throttle, parties, Timestamp(0));
+    assert_eq!(on(&[agent, Some(who), Some(who)]), [&short]);
+    assert!(on(&[agent, None]).is_empty());
     snapshot.own.measures.retain(|one| one.id != short.id);
     assert_eq!(snapshot.on(Action::Throttle, who, Timestamp(0)), Some(&long));
 }

@@ -152,6 +152,36 @@ async fn each_action_holds_when_it_returns_and_ends_when_it_is_undone() {
 }
 
 #[tokio::test]
+async fn an_action_on_a_person_covers_the_calls_that_an_agent_makes_for_her() {
+    let world = World::new().await.unwrap();
+    offer(&world.acme).await;
+    let _worker = Worker::start(serve(world.runtime().unwrap())).await.unwrap();
+    let officer = Officer::of(&world.host, &world.acme).await;
+    let agent = world.agent.client(&world.host).unwrap();
+    let ada = world.acme.account("ada", &["agent"]).await.unwrap();
+    let login = aesp_sdk::v1::AuthenticateServiceAccountRequest { api_key: ada.api_key };
+    let hers = agent.authentication().authenticate_service_account(login).await.unwrap().into_inner();
+    let request =
+        aesp_sdk::v1::ExchangeTokenRequest { subject_token: hers.access_token, provider: String::new() };
+    let both = agent.authentication().exchange_token(request).await.unwrap().into_inner();
+    let token = aesp_sdk::Credentials::Token(both.access_token.as_str().into());
+    let client = aesp_sdk::Client::builder(world.host.tls(None).unwrap()).endpoint(world.host.endpoint());
+    let client = client.credentials(token).retry(aesp_sdk::Retry::NEVER).build().unwrap();
+    let for_ada = client.session(HOUR).await.unwrap();
+    let own = agent.session(HOUR).await.unwrap();
+
+    officer.run("threat contain capture ada").await;
+    call(&for_ada, "inbox", json!({ "note": "kept" })).await.unwrap();
+    assert!(events(&world.acme, "tool.invoke").await[0].metadata["arguments_content"].contains("kept"));
+
+    officer.run("threat contain require-approval ada").await;
+    officer.run("threat contain throttle ada --calls-per-minute 1").await;
+    refused(call(&for_ada, "inbox", json!({})).await, &[ErrorCode::ApprovalRequired]);
+    refused(call(&for_ada, "inbox", json!({})).await, &[ErrorCode::RateLimitExceeded]);
+    call(&own, "inbox", json!({})).await.unwrap();
+}
+
+#[tokio::test]
 async fn failed_logins_in_another_s_name_suspend_nobody() {
     let world = World::new().await.unwrap();
     let officer = Officer::of(&world.host, &world.acme).await;
