@@ -36,7 +36,14 @@ fn is_one_url(line: &str, delimiter: char) -> bool {
         && !url.contains('"')
         && has_path(start)
         && !start.ends_with('/')
+        && !is_score_or_name(rest)
         && !rest.split(delimiter).any(is_cell)
+}
+
+/// Returns whether all that follows a separator is one number or word, such as a score or a malware family.
+fn is_score_or_name(rest: &str) -> bool {
+    let is_name = rest.len() > 2 && rest.chars().all(|c| c.is_alphanumeric() || c == '_' || c == '-');
+    is_name || rest.parse::<f64>().is_ok()
 }
 
 /// Returns whether text after a separator is what tables have there: nothing, a time, a label or another indicator.
