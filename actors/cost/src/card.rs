@@ -216,8 +216,12 @@ pub async fn add_card(
             "the rate card would price no call: version {} starts after it, and has started",
             newer.version
         );
-        return Err(Error::new(ErrorCode::StateConflict, message)
-            .remedy("leave out the start, so that it starts now; for a past span, give it an end"));
+        let later = others.iter().map(|other| other.starts_at).filter(|start| card.starts_at < *start);
+        let next_start = later.min().and_then(Timestamp::rfc3339).unwrap_or_default();
+        let remedy = format!(
+            "leave out the start, so that it starts now; to price the time before the next card, give it the end {next_start}"
+        );
+        return Err(Error::new(ErrorCode::StateConflict, message).remedy(remedy));
     }
     others.sort_by_key(|other| other.starts_at);
     let replaces_one = holding(others.iter(), card.starts_at).is_some();

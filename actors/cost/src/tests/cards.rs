@@ -39,6 +39,16 @@ async fn the_earlier_card_holds_again_and_a_newer_one_replaces_a_running_one() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_card_before_the_one_in_force_is_told_its_end() {
+    let mut books = Books::open(NOW).await;
+    books.add_card(&card("*", "04-05", None)).await.unwrap();
+    let refusal = books.add_card(&card("*", "04-01", None)).await.unwrap_err();
+    assert!(refusal.remediation().unwrap().ends_with("the end 2026-04-05T00:00:00Z"), "{refusal:?}");
+    books.add_card(&card("*", "04-01", Some("04-05"))).await.unwrap();
+    assert_eq!(versions(&books, &["03-31", "04-04", "04-05"]), [0, 2, 1]);
+}
+
 #[test]
 fn no_card_holds_after_one_that_an_earlier_release_stored_with_an_end() {
     let stored = [
