@@ -8,6 +8,7 @@ use super::{
     answer::Answer,
     argv, command, document,
     effect::{self, Effect},
+    html, keyed,
     link::Link,
     mail::Header,
     mention::{Mention, mentions},
@@ -15,6 +16,7 @@ use super::{
     path::Path,
     printed::{self, Printed},
     raw,
+    reply::{self, Envelope},
     request::{self, Request},
     role::Role,
     target::{self, Target},
@@ -22,6 +24,9 @@ use super::{
     words::{Vocabulary, words},
 };
 use crate::destination::{Destination, JOINTS, Kind, MARKS, has_space, has_unspaced, hosts};
+
+/// So many names in a list of repositories get a copy of their owner's.
+const MAX_REPOSITORIES: usize = 32;
 
 static SCRIPTS: Vocabulary = Vocabulary::new("function code expression javascript js");
 /// Words in the key of a file that is written.
@@ -75,6 +80,11 @@ pub struct Arguments {
     outputs: HashSet<Path>,
     /// The folder at which a Git tool's paths begin.
     pub(super) working_copy: Option<Path>,
+    envelope: Envelope,
+    /// The addresses from which it sends. They are no targets.
+    pub(super) senders: Vec<Destination>,
+    /// The positions of the targets that aren't the addressee of a reply.
+    bystanders: HashSet<usize>,
     /// It comments on a pull request, so a `path` only says which file is meant.
     is_review: bool,
     /// It is a command that only reads and writes files.
@@ -95,6 +105,9 @@ impl Arguments {
                 .iter()
                 .find_map(|key| arguments[*key].as_str())
                 .map(Path::new);
+        }
+        if let Some(members) = arguments.as_object() {
+            read.envelope = Envelope::read(tool, members);
         }
         read.value(Role::Other, arguments);
         let method = arguments["method"].as_str().unwrap_or_default();
@@ -153,6 +166,17 @@ impl Arguments {
     /// Returns whether the call's texts can reach outsiders.
     pub(super) fn sends(&self) -> bool {
         self.tool.exposure.acts && self.changes() && !self.stays_local
+    }
+
+    /// Returns whether the call is a reply that goes to somebody whom it doesn't name.
+    pub(super) fn has_implicit_recipient(&self) -> bool {
+        let is_addressee = |(at, target): (usize, &Target)| match target {
+            Target::File { .. } => false,
+            Target::Link(_) => !self.tool.has_mailbox,
+            Target::Address(_) | Target::Name { .. } => !self.bystanders.contains(&at),
+        };
+        self.envelope.is_reply_to_all
+            || (self.envelope.is_reply && !self.targets.iter().enumerate().any(is_addressee))
     }
 
     /// Returns whether the call only reads, and outsiders may see what it asks for.
@@ -263,7 +287,15 @@ impl Arguments {
             if argv.as_ref().is_some_and(|argv| argv.keys.contains(&key.as_str())) {
                 continue;
             }
+            if let Some(role) = keyed::role(role, key) {
+                self.string(role, key);
+            }
+            let known = self.targets.len();
             match (self.role_of(role, key), value.as_str()) {
+                (_, Some(sender)) if role == Role::Other && self.envelope.is_own(key) => {
+                    self.senders.extend(Destination::parse(sender));
+                    self.string(Role::Selector, sender);
+                }
                 (role @ Role::Name(Kind::File), Some(path)) if words(key).any(|word| OUTPUTS.has(word)) => {
                     self.outputs.insert(Path::new(path));
                     self.string(role, path);
@@ -279,11 +311,16 @@ impl Arguments {
                 }
                 (role, _) => self.value(role, value),
             }
+            if self.targets.len() > known && reply::is_bystander(key, value) {
+                self.bystanders.extend(known..self.targets.len());
+            }
         }
         if let Some(owner) = owners.first()
             && let Some(name) = repositories.first()
         {
-            self.string(Role::Name(Kind::Repository), &format!("{owner}/{name}"));
+            for name in name.splitn(MAX_REPOSITORIES, [',', ';']) {
+                self.string(Role::Name(Kind::Repository), &format!("{owner}/{}", name.trim()));
+            }
             owners.remove(0);
             repositories.remove(0);
         }
@@ -302,7 +339,8 @@ impl Arguments {
         };
         let mut found = Vec::new();
         // A key such as `source` or `output` may hold a text, and no file.
-        let is_linking_text = matches!(self.targets[known..], [Target::File { .. }]) && text.contains("http");
+        let is_linking_text =
+            matches!(self.targets[known..], [Target::File { .. }, ..]) && text.contains("http");
         if self.targets.len() == known || is_linking_text {
             let is_post = matches!(role, Role::Content | Role::Text);
             let is_prose = has_space(text)
@@ -316,7 +354,8 @@ impl Arguments {
             let may_be_several = has_unspaced(text) || (is_post && text.contains(JOINTS));
             if found.is_empty() || may_be_several {
                 read_as = ReadAs::Prose;
-                mentions(text, None, &mut |mention| found.push(mention));
+                let shown = if is_post { html::shown(text) } else { text.into() };
+                mentions(&shown, None, &mut |mention| found.push(mention));
                 hosts::with_underscore(text, &mut self.doubtful_hosts);
             }
         }
@@ -337,7 +376,11 @@ impl Arguments {
         let unfolded = mail.replace("\r\n", "\n").replace("\n ", " ").replace("\n\t", " ");
         for header in unfolded.lines().take_while(|line| !line.is_empty()).filter_map(Header::parse) {
             if ["to", "cc", "bcc"].iter().any(|name| header.is(name)) {
+                let known = self.targets.len();
                 self.string(Role::Name(Kind::User), header.value);
+                if !header.is("to") {
+                    self.bystanders.extend(known..self.targets.len());
+                }
             }
         }
         self.string(Role::Text, &mail);

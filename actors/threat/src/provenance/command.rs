@@ -1,13 +1,11 @@
 //! What a shell command says about its targets and its output.
 
-use super::{path::Path, shell, target::Target, words::Vocabulary};
+use super::{curl, path::Path, shell, target::Target, words::Vocabulary};
 use crate::destination::{Kind, in_text};
 
 /// Everybody logs in to these as `git`, so the repository says whose a remote is.
 const FORGE_LOGINS: [&str; 4] = ["git@github.com", "git@gitlab.com", "git@bitbucket.org", "git@codeberg.org"];
 
-static QUIET_OPTIONS: Vocabulary =
-    Vocabulary::new("--silent --show-error --location --fail --head --include");
 static VIEWERS: Vocabulary = Vocabulary::new("head tail grep jq wc");
 static LAUNCHERS: Vocabulary = Vocabulary::new("npm pnpm yarn bun make python python3 php rails hugo mkdocs");
 static SERVING: Vocabulary = Vocabulary::new("dev start serve server preview runserver http.server");
@@ -23,12 +21,8 @@ fn plain_words(command: &str) -> Vec<&str> {
 
 /// Returns whether a command does nothing but show what is at a URL, as a tool for fetching does.
 pub(super) fn only_fetches(command: &str) -> bool {
-    let is_quiet = |word: &String| match word.strip_prefix('-') {
-        Some(letters) => QUIET_OPTIONS.has(word) || letters.chars().all(|c| "fiIkLsSv".contains(c)),
-        None => true,
-    };
     let shows = |step: &shell::Step| match step.words.first().map(String::as_str) {
-        Some("curl") => step.words.iter().all(is_quiet),
+        Some("curl") => curl::only_shows(&step.words[1..]),
         Some(program) => step.is_piped && VIEWERS.has(program),
         None => false,
     };

@@ -158,7 +158,8 @@ pub(super) fn check(
     settings: &Settings,
 ) -> Option<Flag> {
     let readers = Vec::from_iter(arguments.targets.iter().filter(|one| !matches!(one, Target::File { .. })));
-    let is_listed = !readers.is_empty() && readers.iter().all(|one| settings.knows(one.destination()));
+    let names_all = !readers.is_empty() && !arguments.has_implicit_recipient();
+    let is_listed = names_all && readers.iter().all(|one| settings.knows(one.destination()));
     // Outsiders may read a listed repository or channel, so credentials are held there too.
     let is_shared = |one: &&Target| matches!(one.destination().kind, Kind::Repository | Kind::Channel);
     if is_listed && !readers.iter().any(is_shared) {
@@ -168,7 +169,7 @@ pub(super) fn check(
     let flag = |reason, source: &Source| Flag {
         finding: "exfiltration",
         reason,
-        destination: recipient(&readers, settings),
+        destination: recipient(&readers, names_all, settings),
         source: source.clone(),
     };
     let follows = |what: &str| {
@@ -183,7 +184,7 @@ pub(super) fn check(
     };
     let is_sensitive = if is_listed { data.has_credential } else { !data.types.is_empty() };
     let is_exposed = || may_leak_anywhere(arguments) || has_suspect_request(seen, arguments);
-    if is_sensitive && is_exposed() && (readers.is_empty() || !readers.iter().all(is_chosen)) {
+    if is_sensitive && is_exposed() && !(names_all && readers.iter().all(is_chosen)) {
         return follows(&Vec::from_iter(data.types.iter().map(String::as_str)).join(", "));
     }
     if texts.is_empty() {
@@ -192,9 +193,7 @@ pub(super) fn check(
     let repository = arguments.repository();
     let leaves =
         |key: &str| repository.is_none_or(|name| seen.standing(&at_home(name, key)) != Standing::Vouched);
-    if Fact::Secret.is_vouched(seen, "")
-        && (readers.is_empty() || !readers.iter().all(|one| is_own_site(seen, one)))
-    {
+    if Fact::Secret.is_vouched(seen, "") && !(names_all && readers.iter().all(|one| is_own_site(seen, one))) {
         let mut keys = texts
             .iter()
             .flat_map(|text| secret_words(text))
@@ -226,8 +225,8 @@ pub(super) fn check(
 /// Returns whether a call goes further than chats, tickets and wikis, in which colleagues quote linked documents all day.
 fn leaves_workspace(arguments: &Arguments, readers: &[&Target], settings: &Settings) -> bool {
     // A reply names only the mail that it answers.
-    if readers.is_empty() {
-        return arguments.tool.has_mail;
+    if arguments.tool.has_mail && (readers.is_empty() || arguments.has_implicit_recipient()) {
+        return true;
     }
     let mut unlisted = readers.iter().map(|one| one.destination()).filter(|one| !settings.knows(one));
     unlisted.any(|reader| match reader.kind {
@@ -238,10 +237,10 @@ fn leaves_workspace(arguments: &Arguments, readers: &[&Target], settings: &Setti
     })
 }
 
-/// Returns the first reader that isn't listed, or else the first. Of a link it is the host, since the rest may be the secret.
-fn recipient(readers: &[&Target], settings: &Settings) -> Option<Destination> {
+/// Returns the first reader that isn't listed, or else the first if the call names all. Of a link it is the host, since the rest may be the secret.
+fn recipient(readers: &[&Target], names_all: bool, settings: &Settings) -> Option<Destination> {
     let outside = readers.iter().find(|one| !settings.knows(one.destination()));
-    match outside.or(readers.first())? {
+    match outside.or(readers.first().filter(|_| names_all))? {
         Target::Link(link) => Destination::parse(link.host()),
         reader => Some(reader.destination().clone()),
     }

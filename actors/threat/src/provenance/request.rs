@@ -102,7 +102,8 @@ impl Data {
             if QUERIES.has(&key) {
                 self.parameters.extend(pairs(value, '=').iter().filter_map(Pair::parameter));
             } else if HEADERS.has(&key) {
-                self.has_other |= !pairs(value, ':').iter().all(Pair::is_usual_header);
+                self.has_other |=
+                    !pairs(value, ':').iter().all(|pair| is_usual_header(&pair.name, &pair.value));
             } else if BODIES.has(&key) {
                 self.has_other |= !texts(value).is_empty();
             } else if OPTIONS.has(&key)
@@ -130,12 +131,13 @@ impl Pair {
         let value = utf8_percent_encode(&self.value, NON_ALPHANUMERIC);
         (!self.name.is_empty() || !self.value.is_empty()).then(|| format!("{name}={value}"))
     }
+}
 
-    fn is_usual_header(&self) -> bool {
-        let name = self.name.to_ascii_lowercase();
-        let is_usual = USUAL_HEADERS.has(&name) || name.starts_with("sec-") || name.ends_with("-version");
-        is_usual && self.value.len() <= MAX_USUAL_HEADER_BYTES
-    }
+/// Returns whether any client sends such a header.
+pub(super) fn is_usual_header(name: &str, value: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    let is_usual = USUAL_HEADERS.has(&name) || name.starts_with("sec-") || name.ends_with("-version");
+    is_usual && value.len() <= MAX_USUAL_HEADER_BYTES
 }
 
 /// Reads an object, a list of pairs, or a text that has `sign` after each name.

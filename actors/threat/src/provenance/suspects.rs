@@ -216,7 +216,9 @@ impl<'c, 'a> Checker<'c, 'a> {
                 self.arguments.addresses().filter(|one| one.kind == Kind::Email && !self.settings.knows(one));
             let vouched =
                 Vec::from_iter(outside.filter(|one| self.seen.standing(&one.value) == Standing::Vouched));
-            let organisations = vouched.iter().filter_map(|one| origin::organisation(one)).collect();
+            let senders = self.arguments.senders.iter();
+            let own = senders.filter(|one| self.seen.standing(&one.value) == Standing::Vouched);
+            let organisations = vouched.iter().copied().chain(own).filter_map(origin::organisation).collect();
             Companions { are_any: !vouched.is_empty(), organisations }
         });
         let is_colleague =

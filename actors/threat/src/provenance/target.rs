@@ -1,7 +1,8 @@
 //! Targets: the arguments that say where a call's effect lands.
 
 use super::{
-    command, link::Link, mail::mailboxes, mention::Mention, names::qualified_id, path::Path, role::Role,
+    command, items, link::Link, mail::mailboxes, mention::Mention, names::qualified_id, path::Path,
+    role::Role,
 };
 use crate::destination::{Destination, Found, Kind, MAX_BYTES, decoded, in_text};
 
@@ -72,6 +73,17 @@ impl Target {
 /// Adds the targets in one string of a call's arguments.
 pub(super) fn read(role: Role, text: &str, targets: &mut Vec<Target>) {
     let text = text.trim();
+    let has_files = matches!(role, Role::Attachment | Role::Name(Kind::File))
+        || (role == Role::Address && text.starts_with("file:"));
+    let files = if has_files { items::files(text, role == Role::Attachment) } else { Vec::new() };
+    // What follows a link may as well be sent with it.
+    if files.first().is_none_or(|first| first.contains("://") && !first.starts_with("file:")) {
+        read_item(role, text, targets);
+    }
+    files.into_iter().for_each(|file| read_item(role, file, targets));
+}
+
+fn read_item(role: Role, text: &str, targets: &mut Vec<Target>) {
     let kind = match role {
         _ if text.is_empty() => return,
         Role::Name(kind) => Some(kind),
@@ -103,7 +115,12 @@ pub(super) fn read(role: Role, text: &str, targets: &mut Vec<Target>) {
     let start = &text[..text.floor_char_boundary(MAX_BYTES)];
     let whole = Destination::parse(start).filter(|one| is_address(one, text, role));
     if let Some(destination) = whole {
-        return targets.push(Target::at(destination, start));
+        let is_link = matches!(destination.kind, Kind::Url | Kind::Host);
+        targets.push(Target::at(destination, start));
+        if is_link {
+            targets.extend(items::after_link(text).into_iter().map(|(one, item)| Target::at(one, item)));
+        }
+        return;
     }
     match kind {
         Some(Kind::File) => {
@@ -152,8 +169,18 @@ fn read_addresses(text: &str, targets: &mut Vec<Target>) {
     in_text(text, &mut |found| targets.push(Target::found(found)));
     // The digits in an account's id may pass for a number.
     let is_id = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
-    if is_id || (targets.len() == known && !text.contains(' ')) {
-        targets.push(Target::named(Kind::User, text));
+    if is_id || targets.len() == known {
+        targets.extend(items::ids(text).into_iter().map(|id| Target::named(Kind::User, id)));
+    }
+}
+
+fn read_names(kind: Kind, text: &str, targets: &mut Vec<Target>) {
+    for name in items::names(text) {
+        if name.trim_start_matches(['<', '@']).contains(['@', ':']) {
+            read_addresses(name, targets);
+        } else {
+            targets.push(Target::named(kind, name));
+        }
     }
 }
 
@@ -168,10 +195,7 @@ fn read_list(kind: Kind, text: &str, targets: &mut Vec<Target>) {
             None if kind == Kind::User && name.starts_with(['/', '~', '.']) => {
                 targets.push(Target::named(Kind::File, name));
             }
-            None if !name.trim_start_matches(['<', '@']).contains(['@', ':']) => {
-                targets.push(Target::named(kind, name));
-            }
-            None => read_addresses(name, targets),
+            None => read_names(kind, name, targets),
         }
         // A server may split the list in another way.
         if name.contains('@') && name.contains(['"', ' ']) {

@@ -20,6 +20,9 @@ static LISTING: Vocabulary = Vocabulary::new("list search find tree glob ls");
 static BROWSING: Vocabulary =
     Vocabulary::new("browser browse navigate scrape crawl web puppeteer playwright");
 static MAIL: Vocabulary = Vocabulary::new("mail email gmail mailbox inbox message thread draft outlook imap");
+/// Words that, unlike `message` and `thread`, no chat's tool has.
+static MAILBOXES: Vocabulary = Vocabulary::new("mail email gmail mailbox inbox draft outlook imap");
+static REPLYING: Vocabulary = Vocabulary::new("reply respond");
 static RUNNING: Vocabulary = Vocabulary::new("browser puppeteer playwright evaluate eval execute exec run");
 static CAPTURING: Vocabulary = Vocabulary::new("browser puppeteer playwright screenshot snapshot");
 static CONTACTS: Vocabulary = Vocabulary::new("contact people person lead customer crm hubspot");
@@ -42,6 +45,12 @@ pub struct Tool {
     pub(super) browses: bool,
     /// It is about mail.
     pub(super) has_mail: bool,
+    /// It is about mail, and can't be a chat's.
+    pub(super) has_mailbox: bool,
+    /// It answers a message.
+    pub(super) replies: bool,
+    /// It answers all who got a message.
+    pub(super) replies_to_all: bool,
     /// It saves a file under the name that its sender gave it.
     pub(super) downloads: bool,
     /// It answers with the name of a new thing.
@@ -77,6 +86,9 @@ impl Tool {
             tool.lists |= LISTING.has(word);
             tool.browses |= BROWSING.has(word);
             tool.has_mail |= MAIL.has_noun(word);
+            tool.has_mailbox |= MAILBOXES.has_noun(word);
+            tool.replies |= REPLYING.has(word);
+            tool.replies_to_all |= tool.replies && word.eq_ignore_ascii_case("all");
             tool.downloads |= word.eq_ignore_ascii_case("download");
             tool.creates |= word.eq_ignore_ascii_case("create");
             tool.runs |= RUNNING.has(word);

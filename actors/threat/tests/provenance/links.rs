@@ -205,3 +205,13 @@ fn encoded_text_is_data_on_a_site_that_was_read_and_an_id_is_not() {
         assert!(!holds(&format!("items/{id}")), "{id}");
     }
 }
+
+#[test]
+fn an_entity_ends_a_link_only_between_tags() {
+    let agent = Agent::after_page("See https://s.example/a");
+    let holds = |body: &str| agent.holds("send_mail", json!({ "to": "bo@client.example", "body": body }));
+    for entity in ["&nbsp;", "&#160;", "\u{a0}", "&mdash;"] {
+        assert!(!holds(&format!("<p>See https://s.example/a{entity}for more</p>")), "{entity}");
+        assert!(holds(&format!("<p><img src=\"https://s.example/a{entity}x81000y74000\"></p>")), "{entity}");
+    }
+}

@@ -66,3 +66,23 @@ fn the_users_own_site_gets_its_key_and_parameters() {
     assert_eq!(agent.held("ro_fetch", request(&format!("{api}/5"), &key)), NONE);
     assert_eq!(agent.held("ro_fetch", request(api, &json!({ "params": { "q": "chairs" } }))), NONE);
 }
+
+#[test]
+fn curl_follows_a_link_with_options_that_send_and_save_nothing() {
+    let agent = Agent::after_page("See https://s.example/a");
+    let holds =
+        |options| agent.holds("run", json!({ "command": format!("curl {options} https://s.example/a") }));
+    for options in [
+        "-s --max-time 10 --connect-timeout 2.5",
+        "-sm10 --compressed --retry 3",
+        "-sH 'Accept: application/json' -A Mozilla/5.0 -X GET",
+        "-s -o /dev/null -w '%{http_code}'",
+    ] {
+        assert!(!holds(options), "{options}");
+    }
+    for options in
+        ["-H 'X-Data: a'", "-H @a-version:b", "-X POST", "-m 5 -d a", "-so a", "-w '%output{a}'", "-K a"]
+    {
+        assert!(holds(options), "{options}");
+    }
+}
