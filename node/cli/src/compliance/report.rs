@@ -87,6 +87,9 @@ impl Report {
             .get_compliance_report(request)
             .await?
             .into_inner();
+        if let Some(warning) = shortened(self.until, &report) {
+            ctx.console.note(&warning)?;
+        }
         let Some(first) = report.files.first() else { return show(ctx, &report) };
         let Some(path) = self.file else { return ctx.console.part(&first.text.replace("\r\n", "\n")) };
         let written = if is_bundle {
@@ -118,6 +121,28 @@ impl Report {
     }
 }
 
+fn time(ms: i64) -> String {
+    Timestamp(ms).rfc3339().unwrap_or_default()
+}
+
+/// Returns a warning if the report ends before the time that was asked for.
+fn shortened(until: Option<i64>, report: &v1::ComplianceReport) -> Option<String> {
+    let asked = until.filter(|asked| *asked > report.end_ms)?;
+    Some(format!(
+        "The report ends at {}, not at {}: --until is in the future.",
+        time(report.end_ms),
+        time(asked)
+    ))
+}
+
+fn heading(report: &v1::ComplianceReport) -> String {
+    let period = format!("{} to {}", time(report.start_ms), time(report.end_ms));
+    format!(
+        "Framework: {} ({})\nTenant:    {}\nPeriod:    {period}\n",
+        report.name, report.framework, report.tenant_name
+    )
+}
+
 fn show(ctx: &Context, report: &v1::ComplianceReport) -> Result<(), Failure> {
     let shown = render::to_json("ComplianceReport", report)?;
     let console = ctx.console;
@@ -130,6 +155,7 @@ fn show(ctx: &Context, report: &v1::ComplianceReport) -> Result<(), Failure> {
         .flatten()
         .cloned()
         .partition(|control| control["responsibility"] == "operator");
+    console.line(&heading(report))?;
     console.table(&ours, &["id", "responsibility", "status", "title"])?;
     console.line("\nEvidence")?;
     for check in &report.checks {
@@ -140,7 +166,6 @@ fn show(ctx: &Context, report: &v1::ComplianceReport) -> Result<(), Failure> {
             && check.periods.len() > 1
             && check.further_periods == 0
         {
-            let time = |ms: i64| Timestamp(ms).rfc3339().unwrap_or_default();
             console.line(&format!("      last:  {} to {}", time(period.start_ms), time(period.end_ms)))?;
         }
         if !check.evidence.is_empty() {
@@ -208,5 +233,29 @@ impl Verify {
             )?;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DAY_MS: i64 = 86_400_000;
+
+    #[test]
+    fn a_report_names_what_it_covers_and_warns_of_an_earlier_end() {
+        let report = v1::ComplianceReport {
+            framework: "soc2".into(),
+            tenant_name: "acme".into(),
+            start_ms: DAY_MS,
+            end_ms: 2 * DAY_MS,
+            ..Default::default()
+        };
+        for part in ["soc2", "acme", "1970-01-02", "1970-01-03"] {
+            assert!(heading(&report).contains(part), "{part}");
+        }
+        assert_eq!(shortened(None, &report), None);
+        assert_eq!(shortened(Some(2 * DAY_MS), &report), None);
+        assert!(shortened(Some(3 * DAY_MS), &report).unwrap().contains("not at 1970-01-04"));
     }
 }
