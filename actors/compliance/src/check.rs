@@ -35,6 +35,12 @@ pub(crate) const DOWNTIME: &str = "nodes may have been down";
 pub(crate) const DIFFERENT: &str = "the nodes have different settings";
 /// How the evidence of a time that lies ahead of this node's clock ends.
 pub(crate) const AHEAD: &str = "is dated in the future";
+/// How the evidence of a lag that may be only downtime ends.
+pub(crate) const CATCHING_UP: &str = "the node has started recently, and may be catching up";
+/// How the evidence of a pass under a looser limit ends.
+pub(crate) const UNMEASURED: &str = "its value is unknown";
+/// How the evidence of a platform's result that is known only under other limits begins.
+pub(crate) const UNJUDGED: &str = "no framework of the platform has the limit";
 const OVER: &str = "the failure is over";
 pub(crate) const DAY_MS: u64 = 86_400_000;
 /// The measure of what never ends, or never happened.
@@ -246,6 +252,12 @@ impl Check {
         if !evidence.is_empty() && evidence.iter().all(|line| line.ends_with(AHEAD)) {
             return format!("correct the clock that is wrong, then: {}", self.remedy(limit));
         }
+        if !evidence.is_empty() && evidence.iter().all(|line| line.ends_with(CATCHING_UP)) {
+            return "wait a few minutes, then: aesp compliance check".into();
+        }
+        if evidence.iter().any(|line| line.ends_with(UNMEASURED)) {
+            return self.remedy_for_unmeasured(limit);
+        }
         let is_shown = |cause: &&Cause| evidence.iter().any(|line| line.contains(&cause.evidence));
         match self.causes.iter().find(is_shown) {
             Some(cause) => self.with_limit(&cause.remedy, limit),
@@ -253,9 +265,24 @@ impl Check {
         }
     }
 
+    /// Nothing is known to be wrong, so the remedy is to have it measured.
+    fn remedy_for_unmeasured(&self, limit: u64) -> String {
+        if self.applies_limit {
+            return format!("aesp compliance limit {} {}", self.id, self.show(limit));
+        }
+        "that time can't be assessed any more; new results have the value: aesp compliance check".into()
+    }
+
     /// Returns the remedy with the name that the administrators' role has in this tenant. A tenant can't mend the platform.
     pub(crate) fn remedy_in(&self, tenant: TenantId, evidence: &[String], limit: u64) -> String {
         if self.platform && tenant != TenantId::PLATFORM {
+            if evidence.iter().any(|line| line.starts_with(UNJUDGED)) {
+                let shown = self.show(limit);
+                return format!(
+                    "ask the platform's operators to add a framework that limits {} to {shown}",
+                    self.id
+                );
+            }
             return "ask the platform's operators".into();
         }
         self.remedy_for(evidence, limit).replace("tenant-admin", administrators_role(tenant))

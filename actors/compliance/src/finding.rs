@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Fact,
-    check::{Check, EXCEPTED, FAIL, GAP, NEVER, NOT_APPLICABLE, NOT_ASSESSED, PASS},
+    check::{Check, EXCEPTED, FAIL, GAP, NEVER, NOT_APPLICABLE, NOT_ASSESSED, PASS, UNJUDGED, UNMEASURED},
     text::cut,
 };
 
@@ -209,10 +209,10 @@ impl Finding {
             further = self.further;
         }
         if self.lacks_measure(check, limit) {
-            lines.push(format!("it passed the limit {}, and its value is unknown", check.show(self.limit)));
+            lines.push(format!("it passed the limit {}, and {UNMEASURED}", check.show(self.limit)));
         }
         if status == NOT_ASSESSED && !self.verdicts.is_empty() && !self.verdicts.contains_key(&limit) {
-            lines.push(format!("no framework of the platform has the limit {}", check.show(limit)));
+            lines.push(format!("{UNJUDGED} {}", check.show(limit)));
         }
         if self.undated {
             lines.insert(0, "the next evaluation found this, and nothing shows when it began".into());

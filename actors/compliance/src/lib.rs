@@ -28,6 +28,7 @@ mod runs;
 mod scope;
 mod settings;
 mod text;
+mod uptime;
 
 pub use bundle::{KEYS_FILE, UNCERTIFIED, Verified, verify};
 pub use framework::{Framework, delete_framework, framework, frameworks, put_framework};

@@ -14,7 +14,7 @@ use aesp_storage::Store;
 use async_trait::async_trait;
 
 pub(crate) use self::reports::{facts_of_departed, facts_of_others, needs_a_node, start_reporting};
-use crate::{Fact, Facts, Log, check::AHEAD};
+use crate::{Fact, Facts, Log, check::AHEAD, uptime::Uptime};
 
 /// How far the clock that dated something may be ahead of this node's.
 const MAX_SKEW: Duration = Duration::from_secs(300);
@@ -50,6 +50,8 @@ pub struct Setup {
 pub struct Platform {
     pub node: Box<dyn Node>,
     pub setup: Setup,
+    /// When this node started.
+    pub started: Timestamp,
     pub store: Store,
     pub cluster: Cluster,
     pub alerts: aesp_alerts::Alerts,
@@ -80,6 +82,10 @@ fn redundancy(nodes: &[NodeStatus]) -> Fact {
 }
 
 impl Platform {
+    pub(crate) fn uptime(&self, now: Timestamp) -> Uptime {
+        Uptime(now.since(self.started))
+    }
+
     pub(crate) async fn facts(&self, log: Log<'_>) -> Result<Facts, Error> {
         let mut nodes = self.cluster.status().await?;
         nodes.retain(|node| node.state != MemberState::Joining || node.incarnation == self.cluster.own());

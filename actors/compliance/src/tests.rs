@@ -116,6 +116,8 @@ fn facts_that_apply_the_limit_themselves_pass_no_stricter_one() {
     let finding = Finding::of(check, &[Fact::Is(true, "no account is unused".into())], 90 * DAY_MS);
     assert_eq!(finding.status(check, 90 * DAY_MS), "pass");
     assert_eq!(finding.status(check, 35 * DAY_MS), "not_assessed");
+    let evidence = finding.evidence(check, 35 * DAY_MS, &Snapshot::empty(TenantId::PLATFORM));
+    assert_eq!(check.remedy_for(&evidence, 35 * DAY_MS), "aesp compliance limit unused-accounts 35d");
 }
 
 #[test]

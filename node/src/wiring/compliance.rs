@@ -29,6 +29,7 @@ pub(super) fn start(
     let platform = Platform {
         node: Box::new(own),
         setup: setup(config),
+        started: node.clock.now(),
         store: node.store.clone(),
         cluster: node.cluster.clone(),
         alerts: audit.alerts.clone(),

@@ -1,6 +1,9 @@
 //! What the audit log keeps, and for how long.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use aesp_audit::{RetentionPolicy, STANDARD_CLASS};
 use aesp_proto::{Error, Timestamp};
@@ -13,7 +16,11 @@ use crate::{
     Fact::{self, Is, Measures},
     Facts,
     check::{DAY_MS, NEVER, millis},
+    uptime::Uptime,
 };
+
+/// How long a node that has started may need to erase what has become due.
+const FIRST_ERASURE: Duration = Duration::from_secs(600);
 
 impl Reader<'_> {
     pub(super) async fn audit_log(&self) -> Result<Facts, Error> {
@@ -30,7 +37,7 @@ impl Reader<'_> {
         let (policy, partitions) = read.await?;
         let mut long_enough = periods(&policy, &partitions, &limits);
         let mut bounded = long_enough.clone();
-        bounded.extend(oldest_readable(&partitions, now));
+        bounded.extend(oldest_readable(&partitions, now, self.wiring.platform.uptime(now)));
         long_enough.extend(maximum(&limits));
         if let Some(end) = self.newest_erased().await? {
             long_enough.push(Measures("age of the newest erased events".into(), whole_days(end, now)));
@@ -119,9 +126,12 @@ fn maximum(limits: &Limits) -> Option<Fact> {
 }
 
 /// Measures what is really left: a legal hold, or a job that fails, keeps events beyond their days.
-fn oldest_readable(partitions: &[Partition], now: Timestamp) -> Option<Fact> {
+fn oldest_readable(partitions: &[Partition], now: Timestamp, uptime: Uptime) -> Option<Fact> {
     let oldest = partitions.iter().min_by_key(|one| one.partition.period.end())?;
-    let age = whole_days(oldest.partition.period.end(), now);
+    let is_catching_up = oldest.held_by.is_none() && !uptime.exceeds(FIRST_ERASURE);
+    // An erasure that became due while no node ran isn't late yet.
+    let due = oldest.until.filter(|due| is_catching_up && uptime.misses_part_of(now.since(*due)));
+    let age = whole_days(oldest.partition.period.end(), due.unwrap_or(now));
     let name = match oldest.held_by {
         Some(hold) => format!("age of the events under the legal hold {hold}"),
         None => "age of the oldest readable events".to_owned(),

@@ -40,9 +40,11 @@ impl Reader<'_> {
     pub(super) async fn playbooks(&self, rules: &[RuleForm]) -> Result<Vec<Fact>, Error> {
         let covered = rules.iter().filter(|rule| needs_playbook(rule)).map(|rule| self.playbook_for(rule));
         let mut facts = or_else(covered, false, "no alert rule is on for a severe threat");
+        let uptime = self.wiring.platform.uptime(self.now);
         for measure in self.view.threats.measures(self.now) {
             if measure.action == Action::Webhook && self.now.since(measure.at) > UNDELIVERED {
-                facts.push(Is(false, format!("not delivered: webhook {} ({})", measure.target, measure.id)));
+                let what = format!("not delivered: webhook {} ({})", measure.target, measure.id);
+                facts.push(uptime.overdue(UNDELIVERED, what));
             }
         }
         let log = self.log();

@@ -128,10 +128,12 @@ impl Reader<'_> {
         if self.now.since(waiting) < LAG {
             return Ok(None);
         }
-        // Only a later event shows that a node has been running since.
+        // Without a later event, no node has run since. With one, a node may have run only for a moment.
         let later = self.log().first(&Filter::default(), waiting.plus(LAG)).await?;
         let is_stalled = later.is_some_and(|event| self.now.since(time_of(&event)) > CATCHING_UP);
-        Ok(is_stalled.then(|| Is(false, "the baselines are more than ten minutes behind the log".into())))
+        let uptime = self.wiring.platform.uptime(self.now);
+        Ok(is_stalled
+            .then(|| uptime.overdue(LAG, "the baselines are more than ten minutes behind the log".into())))
     }
 
     async fn open_incidents(&self) -> Result<Vec<Fact>, Error> {

@@ -14,14 +14,22 @@ use crate::{
     Fact::{self, Is, Unknown},
     Facts, Log, Outage, events,
     log::time_of,
+    uptime::{Uptime, catching_up},
 };
 
+/// How long a node that has started may need to ship its journal.
+const FIRST_SHIPMENT: Duration = Duration::from_secs(300);
 const NO_SNAPSHOT: &str = "the archive has no snapshot to restore";
 
 /// Of PostgreSQL's backups the Host sees only the WAL archive. Without one, a drill is the only evidence.
-fn restorable(status: &BackupStatus, now: Timestamp) -> Fact {
+fn restorable(status: &BackupStatus, now: Timestamp, uptime: Uptime) -> Fact {
     if status.restorable_to_ms > 0 {
-        return age("newest restorable moment", Some(Timestamp(status.restorable_to_ms)), now);
+        let name = "newest restorable moment";
+        let moment = Timestamp(status.restorable_to_ms);
+        if !uptime.exceeds(FIRST_SHIPMENT) && uptime.misses_part_of(now.since(moment)) {
+            return catching_up(name);
+        }
+        return age(name, Some(moment), now);
     }
     if status.target != WAL_ARCHIVE {
         return Is(false, NO_SNAPSHOT.into());
@@ -108,7 +116,7 @@ impl Platform {
         let mut drills = log.lapses(&events(&actions::BACKUP_DRILL, Outcome::Failure)).await?;
         match self.node.backup_status().await {
             Ok(status) => {
-                backups.push(restorable(&status, log.now));
+                backups.push(restorable(&status, log.now, self.uptime(log.now)));
                 backups.extend(disproved(&status));
                 backups.extend(unproved(&status));
                 drills.push(last_drill(&status, log.now));
@@ -141,6 +149,17 @@ mod tests {
         assert_eq!(disproved(&status(false, 11)), None);
         assert_eq!(disproved(&status(true, 5)), None);
         assert!(disproved(&BackupStatus { target: WAL_ARCHIVE.into(), ..status(false, 11) }).is_some());
+    }
+
+    #[test]
+    fn a_node_that_has_started_gets_time_to_ship_its_journal() {
+        let status = BackupStatus { restorable_to_ms: 1, ..BackupStatus::default() };
+        let now = Timestamp(200_000_001);
+        assert!(matches!(restorable(&status, now, Uptime(Duration::ZERO)), Unknown(_)));
+        assert!(matches!(
+            restorable(&status, now, Uptime(FIRST_SHIPMENT * 2)),
+            Fact::Measures(_, 200_000_000)
+        ));
     }
 
     #[test]

@@ -7,7 +7,7 @@ use aesp_proto::{Error, Timestamp, actions, v1::Outcome};
 
 use super::Platform;
 use crate::{
-    Fact::{self, Is, Measures, Unknown},
+    Fact::{self, Is, Unknown},
     Facts, Log, Outage, events,
 };
 
@@ -73,7 +73,7 @@ impl Platform {
         let mut facts = log.outages(&outage).await?;
         let (_, reports) = self.sinks.reports(name).await?;
         let lag_ms = reports.iter().map(|(_, report)| report.lag_ms).max().unwrap_or_default();
-        facts.push(Measures(format!("lag of {name}"), lag_ms));
+        facts.extend(self.uptime(log.now).lag(format!("lag of {name}"), Duration::from_millis(lag_ms)));
         let failing = reports.iter().find(|(_, report)| !report.why.is_empty());
         facts.extend(failing.map(|(_, report)| Is(false, format!("{name} takes no events: {}", report.why))));
         let refusals = about(&resource, "sink.dead_letter", Outcome::Failure);

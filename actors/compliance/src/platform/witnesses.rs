@@ -10,6 +10,7 @@ use super::Platform;
 use crate::{
     Fact::{self, Is},
     Facts, Log, Outage, events,
+    uptime::{Uptime, catching_up},
 };
 
 /// How long an event may wait for a cosignature, or for an anchor that is due.
@@ -26,18 +27,31 @@ async fn is_overdue(log: Log<'_>, last: Timestamp, longest: Duration) -> Result<
     Ok(next.is_some_and(|event| log.now.since(Timestamp(event.timestamp_ms)) > longest))
 }
 
-async fn cosignatures(log: Log<'_>, rows: &[WitnessRow], quorum: usize) -> Result<Vec<Fact>, Error> {
+async fn cosignatures(
+    log: Log<'_>,
+    rows: &[WitnessRow],
+    quorum: usize,
+    uptime: Uptime,
+) -> Result<Vec<Fact>, Error> {
     let mut facts = log.lapses(&events(&actions::WITNESS_CONTRADICTED, Outcome::Failure)).await?;
     let mut cosigning = 0;
+    let mut late = 0;
     for row in rows {
         if row.contradiction.is_some() {
             facts.push(Is(false, format!("{} contradicts the log", row.name)));
-        } else if row.size > 0 && row.trouble.is_empty() && !is_overdue(log, row.at, OVERDUE).await? {
-            cosigning += 1;
+        } else if row.size > 0 && row.trouble.is_empty() {
+            if is_overdue(log, row.at, OVERDUE).await? {
+                late += 1;
+            } else {
+                cosigning += 1;
+            }
         }
     }
     if quorum > 0 {
-        facts.push(Is(cosigning >= quorum, format!("{cosigning} of {} cosign; {quorum} must", rows.len())));
+        let count = format!("{cosigning} of {} cosign; {quorum} must", rows.len());
+        let is_met = cosigning >= quorum;
+        let may_be_met = cosigning + late >= quorum && !uptime.exceeds(OVERDUE);
+        facts.push(if !is_met && may_be_met { catching_up(&count) } else { Is(is_met, count) });
     }
     let outage = Outage {
         failure: events(&actions::WITNESS_QUORUM_LOST, Outcome::Failure),
@@ -48,7 +62,12 @@ async fn cosignatures(log: Log<'_>, rows: &[WitnessRow], quorum: usize) -> Resul
     Ok(facts)
 }
 
-async fn anchors(log: Log<'_>, last: Option<AnchorRow>, every: Duration) -> Result<Vec<Fact>, Error> {
+async fn anchors(
+    log: Log<'_>,
+    last: Option<AnchorRow>,
+    every: Duration,
+    uptime: Uptime,
+) -> Result<Vec<Fact>, Error> {
     let outage = Outage {
         failure: events(&actions::LOG_ANCHOR_FAILED, Outcome::Failure),
         recovery: events(&actions::LOG_ANCHORED, Outcome::Success),
@@ -59,9 +78,12 @@ async fn anchors(log: Log<'_>, last: Option<AnchorRow>, every: Duration) -> Resu
     if let Some(failure) = log.last(&outage.failure, last.as_ref().map(|last| last.at)).await? {
         facts.push(Is(false, format!("anchors don't arrive: {}", failure.reason)));
     } else if let Some(last) = last {
-        let is_late = is_overdue(log, last.at, every + OVERDUE).await?;
-        let how = if is_late { "anchors don't arrive since" } else { "the last anchor is" };
-        facts.push(Is(!is_late, format!("{how} {}", last.object)));
+        let allowed = every + OVERDUE;
+        facts.push(if is_overdue(log, last.at, allowed).await? {
+            uptime.overdue(allowed, format!("anchors don't arrive since {}", last.object))
+        } else {
+            Is(true, format!("the last anchor is {}", last.object))
+        });
     } else {
         facts.push(Is(false, "anchors don't arrive: there is none yet".into()));
     }
@@ -72,10 +94,11 @@ impl Platform {
     pub(super) async fn witnesses_and_anchors(&self, log: Log<'_>) -> Result<Facts, Error> {
         let (rows, last_anchor) = self.witnessing.known().await?;
         let (_, quorum) = self.witnessing.configured();
+        let uptime = self.uptime(log.now);
         let mut facts = Facts::new();
-        facts.insert("witnesses", Box::pin(cosignatures(log, &rows, quorum)).await?);
+        facts.insert("witnesses", Box::pin(cosignatures(log, &rows, quorum, uptime)).await?);
         if let Some(every) = self.setup.anchor_every {
-            facts.insert("log-anchors", Box::pin(anchors(log, last_anchor, every)).await?);
+            facts.insert("log-anchors", Box::pin(anchors(log, last_anchor, every, uptime)).await?);
         }
         Ok(facts)
     }
