@@ -138,7 +138,7 @@ fn shortened(until: Option<i64>, report: &v1::ComplianceReport) -> Option<String
 fn heading(report: &v1::ComplianceReport) -> String {
     let period = format!("{} to {}", time(report.start_ms), time(report.end_ms));
     format!(
-        "Framework: {} ({})\nTenant:    {}\nPeriod:    {period}\n",
+        "Framework: {} ({})\nTenant:    {}\nPeriod:    {period}",
         report.name, report.framework, report.tenant_name
     )
 }
@@ -156,6 +156,7 @@ fn show(ctx: &Context, report: &v1::ComplianceReport) -> Result<(), Failure> {
         .cloned()
         .partition(|control| control["responsibility"] == "operator");
     console.line(&heading(report))?;
+    console.line("")?;
     console.table(&ours, &["id", "responsibility", "status", "title"])?;
     console.line("\nEvidence")?;
     for check in &report.checks {
