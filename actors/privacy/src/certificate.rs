@@ -12,7 +12,7 @@ use crate::{Erasure, Linked, SubjectName, requests::open_exports, subject::norma
 pub const CERTIFICATE: &str = "aesp-erasure-certificate-v1";
 
 /// What no erasure reaches.
-const REMAINS: [(&str, &str); 14] = [
+const REMAINS: [(&str, &str); 15] = [
     ("tools", "the data that tools and agents hold"),
     ("sinks", "events that sinks and exports have received"),
     ("backups", "the destroyed keys in earlier backups, until these expire"),
@@ -37,6 +37,11 @@ const REMAINS: [(&str, &str); 14] = [
     (
         "earlier_releases",
         "content that releases before 0.3.0 captured, unless the call named the subject, and tokens that they didn't link to the subject",
+    ),
+    (
+        "contracts",
+        "values in the contracts of tools, resources and prompts, such as an address in a resource's URI, and in the contracts' names, which \
+         audit events keep; retire such a contract",
     ),
     ("cost_corrections", "what somebody wrote as the reason of a credit or an adjustment"),
     ("approvals", "values that an agent wrote in clear into a call that needed approval"),

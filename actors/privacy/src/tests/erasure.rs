@@ -267,6 +267,7 @@ async fn an_export_request_that_an_erasure_overtakes_is_named_and_closed_as_such
         &Erased { name, is_account: false, has_data: true, has_other_spelling: false, linked, salt: [0; 16] };
     let statement =
         store.run_borrowing(move |tx| Box::pin(certificate(tx, erasure, erased, 1))).await.unwrap();
+    assert!(statement["remains"]["contracts"].is_string(), "{statement}");
     let warnings = erasure_warnings(address, &statement);
     assert!(warnings.iter().any(|warning| warning.contains(&id.to_string())), "{warnings:?}");
 
