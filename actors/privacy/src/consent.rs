@@ -28,6 +28,20 @@ impl Row for ConsentRow {
     type Key = (PrincipalId, Blind);
 }
 
+/// When a subject was last erased. An erasure that finds nothing destroys no key, so nothing else shows it.
+#[derive(Serialize, Deserialize)]
+struct LastErasure {
+    at: Timestamp,
+}
+
+impl Row for LastErasure {
+    const KIND: Kind = Kind::CONSENT;
+    /// [`ERASED`] and the subject, so that it isn't among the subject's records.
+    type Key = ([u8; 1], PrincipalId);
+}
+
+const ERASED: [u8; 1] = [0];
+
 /// Times are in milliseconds, and 0 for none.
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Record {
@@ -57,6 +71,7 @@ impl Record {
         {
             return Err(Error::invalid("a grant or withdrawal lies in the future, or a time before 1970"));
         }
+        let has_agreed_again = consent.granted_at_ms > consent.withdrawn_at_ms;
         Ok(Self {
             subject: consent.subject.trim().to_owned(),
             purpose: purpose(&consent.purpose)?,
@@ -64,7 +79,7 @@ impl Record {
             source: consent.source.clone(),
             granted_at: consent.granted_at_ms,
             expires_at: consent.expires_at_ms,
-            withdrawn_at: consent.withdrawn_at_ms,
+            withdrawn_at: if has_agreed_again { 0 } else { consent.withdrawn_at_ms },
             recorded_at: now.0,
         })
     }
@@ -168,6 +183,28 @@ async fn all(tx: &Transaction, tenant: TenantId, subject: PrincipalId) -> Result
     Ok(records)
 }
 
+/// Records an erasure, so that no earlier or undated grant is imported after it.
+///
+/// # Errors
+/// The store's.
+pub async fn note_erasure(
+    tx: &Transaction,
+    tenant: TenantId,
+    subject: PrincipalId,
+    at: Timestamp,
+) -> Result<(), Error> {
+    tx.use_reserve();
+    Ok(tx.put(tenant, &(ERASED, subject), &LastErasure { at }).await?)
+}
+
+/// Returns when the subject was last erased, or 0. Of some erasures there are only the destroyed keys.
+async fn erased_at(tx: &Transaction, tenant: TenantId, subject: PrincipalId) -> Result<i64, Error> {
+    let noted = tx.get::<LastErasure>(tenant, &(ERASED, subject)).await?;
+    let destroyed = tx.destroyed_subjects(tenant, subject).await?;
+    let times = destroyed.iter().map(|(_, row)| row.at.0).chain(noted.map(|erasure| erasure.at.0));
+    Ok(times.max().unwrap_or_default())
+}
+
 /// Returns a purpose for which one of the subjects has no legal basis.
 ///
 /// # Errors
@@ -248,11 +285,7 @@ pub async fn put_consents(
             let before = match get(tx, tenant, subject, &record.purpose).await? {
                 Some(before) => before,
                 // An erasure counts as a withdrawal.
-                None => {
-                    let erased = tx.destroyed_subjects(tenant, subject).await?;
-                    let withdrawn_at = erased.iter().map(|(_, row)| row.at.0).max().unwrap_or_default();
-                    Record { withdrawn_at, ..Record::default() }
-                }
+                None => Record { withdrawn_at: erased_at(tx, tenant, subject).await?, ..Record::default() },
             };
             if reinstate || record.supersedes(&before) {
                 weakened |= !before.purpose.is_empty() && record.valid_until() < before.valid_until();
@@ -343,6 +376,16 @@ mod tests {
         ] {
             assert!(winner.supersedes(&loser), "{case}");
             assert!(!loser.supersedes(&winner), "{case}");
+        }
+    }
+
+    #[test]
+    fn the_later_of_one_records_dates_holds() {
+        for (granted_at_ms, withdrawn_at_ms, is_valid) in [(30, 20, true), (20, 20, false), (10, 20, false)] {
+            let purpose = "marketing".to_owned();
+            let consent = Consent { purpose, granted_at_ms, withdrawn_at_ms, ..Consent::default() };
+            let read = Record::read(&consent, Timestamp(NOW)).unwrap();
+            assert_eq!(read.into_wire(Timestamp(NOW)).valid, is_valid, "{consent:?}");
         }
     }
 

@@ -52,7 +52,9 @@ pub use aesp_detect::{
 pub use call_data::{CallData, Plan, Scope};
 pub use capture::{CALL_EVENT, CONTENT, CONTENT_IN, Captured};
 pub use certificate::{CERTIFICATE, Erased, certificate, is_certificate_of};
-pub use consent::{MAX_CONSENTS, check_consent, consents, missing_basis, purpose, put_consents, withdraw};
+pub use consent::{
+    MAX_CONSENTS, check_consent, consents, missing_basis, note_erasure, purpose, put_consents, withdraw,
+};
 pub use erasure::{Erasure, Linked, Reason, Reversible, forget};
 pub use export::{
     SubjectPart, SubjectParts, is_about, left_out, parts_of, remove_subjects_content, take_content,

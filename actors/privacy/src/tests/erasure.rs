@@ -275,3 +275,24 @@ async fn an_export_request_that_an_erasure_overtakes_is_named_and_closed_as_such
     let listed = store.run(move |tx| Box::pin(requests(tx, TENANT, None, "", 10, now))).await.unwrap();
     assert!(listed.requests[0].resolution.contains("erased before the export"), "{listed:?}");
 }
+
+#[tokio::test]
+async fn an_erasure_that_found_nothing_outranks_earlier_and_undated_grants() {
+    let fixture = Fixture::new().await;
+    let store = &fixture.store;
+    let ada = fixture.subject("C-17").await;
+    let now = fixture.clock.now();
+    store.run(move |tx| Box::pin(note_erasure(tx, TENANT, ada, now))).await.unwrap();
+    store.run(move |tx| Box::pin(forget(tx, TENANT, ada, false, now))).await.unwrap();
+    assert!(!has_data(store, TENANT, ada, now).await.unwrap());
+    for (granted_at_ms, is_valid) in [(0, false), (now.0 - 1, false), (now.0 + 1, true)] {
+        let subject = "C-17".into();
+        let purpose = "marketing".into();
+        let consents = &[Consent { subject, purpose, granted_at_ms, ..Consent::default() }];
+        store
+            .run_borrowing(move |tx| Box::pin(put_consents(tx, TENANT, consents, false, now)))
+            .await
+            .unwrap();
+        assert_eq!(fixture.may(ada).await, is_valid, "{granted_at_ms}");
+    }
+}

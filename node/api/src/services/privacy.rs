@@ -317,6 +317,7 @@ impl PrivacyService for Privacy {
                     .await?;
                 let keys = keys.keys.len();
                 aesp_threat::forget(tx, tenant, subject).await?;
+                aesp_privacy::note_erasure(tx, tenant, subject, now).await?;
                 let closed = aesp_privacy::forget(tx, tenant, subject, erased.has_data, now).await?;
                 let statement = aesp_privacy::certificate(tx, erasure, erased, keys).await?;
                 let fields = vec![

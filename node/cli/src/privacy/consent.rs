@@ -147,7 +147,8 @@ async fn import(ctx: &Context, path: &Path) -> Result<(), Failure> {
 
 /// Returns a record's date, and whether it is a withdrawal. Rows without a date rank last, so they meet the file's withdrawals.
 fn precedence(consent: &v1::Consent) -> (i64, bool) {
-    (consent.granted_at_ms.max(consent.withdrawn_at_ms), consent.withdrawn_at_ms != 0)
+    let date = consent.granted_at_ms.max(consent.withdrawn_at_ms);
+    (date, date != 0 && date == consent.withdrawn_at_ms)
 }
 
 /// Returns a heading or a value in lower case, with `_` between its words.
