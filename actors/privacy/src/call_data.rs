@@ -73,6 +73,7 @@ pub(crate) struct UnsavedToken {
     pub(crate) erasers: usize,
     /// How many of the first ones are certain.
     pub(crate) certain: usize,
+    pub(crate) is_unassigned: bool,
     pub(crate) whole_name: Option<String>,
 }
 
@@ -283,6 +284,7 @@ impl CallData {
             spelling,
             erasers,
             certain: owners.certain,
+            is_unassigned: owners.is_unassigned,
             whole_name: owners.whole_name.take(),
         };
         self.unsaved.insert((id, owners.all()), unsaved);

@@ -9,6 +9,7 @@
 mod conflicts;
 mod covers;
 mod lists;
+mod ownership;
 mod sides;
 mod sole;
 
@@ -17,11 +18,14 @@ use std::{
     sync::Arc,
 };
 
-use aesp_detect::{Finding, with_covered};
+use aesp_detect::{Finding, Qualifier, with_covered};
 use aesp_proto::PrincipalId;
 use aesp_storage::TenantKeys;
 
-pub(crate) use self::covers::covers_crowd;
+pub(crate) use self::{
+    covers::covers_crowd,
+    ownership::{Link, Ownership},
+};
 use crate::{
     LookUp,
     people::{is_name, whole_name},
@@ -36,59 +40,6 @@ const MAX_OF_ONE: usize = 8;
 pub(crate) const NAME_PARTS: usize = 3;
 /// The number of the party that a record is about.
 const MAIN: usize = 0;
-
-/// Whom one value concerns.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Ownership {
-    /// Whose it seems to be. It is erased with them.
-    pub(crate) owners: Vec<PrincipalId>,
-    /// Whom else it is erased with.
-    pub(crate) erasers: Vec<PrincipalId>,
-    /// How many of the first owners are certain: their identifiers are in its record, which can only be about one person.
-    pub(crate) certain: usize,
-    /// For a name with certain owners: all parts of the name in its record.
-    pub(crate) whole_name: Option<String>,
-}
-
-/// How a value is linked to a subject.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Link {
-    /// It is the subject's.
-    Certain,
-    /// It may be the subject's or somebody else's.
-    Doubtful,
-    /// It has no link to the subject, or goes with somebody else's identifier.
-    None,
-}
-
-impl Ownership {
-    pub(crate) fn link_to(&self, subject: PrincipalId) -> Link {
-        match self.owners.iter().position(|owner| *owner == subject) {
-            Some(place) if place < self.certain => Link::Certain,
-            Some(_) => Link::Doubtful,
-            None if self.owners.is_empty() && self.erasers.contains(&subject) => Link::Doubtful,
-            None => Link::None,
-        }
-    }
-
-    /// Returns the owners, then the erasers.
-    pub(crate) fn all(&self) -> Vec<PrincipalId> {
-        [self.owners.as_slice(), self.erasers.as_slice()].concat()
-    }
-
-    fn add_owner(&mut self, subject: PrincipalId) {
-        self.erasers.retain(|eraser| *eraser != subject);
-        if !self.owners.contains(&subject) {
-            self.owners.push(subject);
-        }
-    }
-
-    pub(crate) fn add_eraser(&mut self, subject: PrincipalId) {
-        if !self.owners.contains(&subject) && !self.erasers.contains(&subject) {
-            self.erasers.push(subject);
-        }
-    }
-}
 
 /// Tells the findings of a document apart. One that covers another may begin where that does.
 #[derive(PartialEq, Eq, Hash)]
@@ -215,6 +166,8 @@ struct Party<'a> {
     identifiers: Vec<PrincipalId>,
     /// Those of them that are only listed together. They erase its values, and each owns only itself.
     listed: BTreeSet<PrincipalId>,
+    /// Whether these are all of one type, so that none goes with another.
+    is_one_list: bool,
     shape: Shape,
     /// How many people with an identifier it shows at least.
     people: usize,
@@ -273,7 +226,8 @@ impl<'a> Party<'a> {
         identifiers.truncate(if is_crowd { 0 } else { MAX_OWNERS });
         let may_be_list = !is_crowd && addresses != 1 && names != 1;
         let listed = if may_be_list { lists::listed(&members) } else { BTreeSet::new() };
-        Self { record, is_main, members, identifiers, listed, shape, people, sides: Vec::new() }
+        let is_one_list = lists::are_of_one_type(&members, &listed);
+        Self { record, is_main, members, identifiers, listed, is_one_list, shape, people, sides: Vec::new() }
     }
 
     fn ownerships(&self) -> Vec<(Member<'a>, Ownership)> {
@@ -281,12 +235,16 @@ impl<'a> Party<'a> {
             return self.members.iter().map(|member| (*member, self.ownership(member))).collect();
         }
         let mut all = Vec::new();
+        let people = self.sides.iter().filter(|side| side.shows_person()).count();
         for side in &self.sides {
+            let is_left_over = people > 1 && !side.shows_person();
             for member in &side.members {
                 let mut ownership = side.ownership(member);
                 for subject in self.ownership(member).all() {
                     ownership.add_eraser(subject);
                 }
+                let has_role = matches!(member.finding.qualifier, Qualifier::Role(_));
+                ownership.is_unassigned |= is_left_over && !has_role && !ownership.erasers.is_empty();
                 all.push((*member, ownership));
             }
         }
@@ -304,7 +262,17 @@ impl<'a> Party<'a> {
         if let Some(identifier) = member.identifier {
             ownership.add_owner(identifier);
         }
+        let is_listed = member.identifier.is_some_and(|identifier| self.listed.contains(&identifier));
+        let stands_alone = is_listed && self.is_one_list;
+        ownership.is_unassigned = !stands_alone && !ownership.erasers.is_empty();
         ownership
+    }
+
+    /// Returns whether it has a name or an address.
+    fn shows_person(&self) -> bool {
+        self.members
+            .iter()
+            .any(|member| is_address(member.finding) || is_name(&member.finding.data_type.name))
     }
 
     /// A text that only mentions somebody is not her record.

@@ -191,6 +191,7 @@ impl DataRows {
                 spelling: token.spelling.map(|spelling| Sealed::new(&keys, &place, &spelling)).transpose()?,
                 erasers: token.erasers,
                 certain: token.certain,
+                is_unassigned: token.is_unassigned,
                 whole_name: token.whole_name.map(|name| Sealed::new(&keys, &place, &name)).transpose()?,
             };
             self.add(&[&place], Content::Token(key, row));

@@ -37,6 +37,9 @@ pub(crate) struct TokenRow {
     /// How many of its first owners are certain.
     #[serde(default)]
     pub(crate) certain: usize,
+    /// Whether its record doesn't show whose it is.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_unassigned: bool,
     /// For a name with certain owners: all parts of the name in its record.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) whole_name: Option<Sealed>,
@@ -51,7 +54,13 @@ impl TokenRow {
     fn ownership(&self) -> Result<Ownership, Error> {
         let mut owners = Vec::from_iter(self.value.owners()?.into_iter().skip(1));
         let erasers = owners.split_off(owners.len().saturating_sub(self.erasers));
-        Ok(Ownership { owners, erasers, certain: self.certain, whole_name: None })
+        Ok(Ownership {
+            owners,
+            erasers,
+            certain: self.certain,
+            is_unassigned: self.is_unassigned,
+            whole_name: None,
+        })
     }
 }
 

@@ -22,3 +22,10 @@ pub(super) fn listed(members: &[Member<'_>]) -> BTreeSet<PrincipalId> {
     }
     by_type.into_values().filter(|of_type| of_type.len() > 1).flatten().collect()
 }
+
+/// Returns whether the `listed` identifiers have one type.
+pub(super) fn are_of_one_type(members: &[Member<'_>], listed: &BTreeSet<PrincipalId>) -> bool {
+    let in_list = members.iter().filter(|member| member.identifier.is_some_and(|one| listed.contains(&one)));
+    let types: BTreeSet<&str> = in_list.map(|member| member.finding.data_type.name.as_str()).collect();
+    types.len() == 1
+}

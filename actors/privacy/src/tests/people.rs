@@ -269,3 +269,25 @@ async fn a_phone_number_is_found_with_and_without_its_trunk_zero() {
         assert_eq!(known_pseudonym(&fixture.store, TENANT, named, now).await.unwrap(), own);
     }
 }
+
+#[tokio::test]
+async fn a_number_that_may_be_either_persons_is_reviewed() {
+    let his = "bob@example.org,+44 20 7946 0959";
+    for file in [
+        format!(
+            "parent1_name,parent1_email,parent1_phone,parent2_name,parent2_email,parent2_phone\nAda Byron,{ADA},{PHONE},Bob Yeo,{his}\n"
+        ),
+        format!("parent1_email,parent1_phone,parent2_email,parent2_phone\n{ADA},{PHONE},{his}\n"),
+        format!(
+            "sender_name,sender_email,recipient_name,recipient_email,phone\nAda Byron,{ADA},Bob Yeo,bob@example.org,{PHONE}\n"
+        ),
+    ] {
+        let fixture = Fixture::new().await;
+        fixture.tokenized(SESSION, &json!({ "text": file })).await;
+        let ada = fixture.subject(ADA).await;
+        let found = fixture.store.run(move |tx| Box::pin(tokens_of(tx, TENANT, SESSION, ada, None))).await;
+        let doubtful = found.unwrap().doubtful;
+        assert!(doubtful.iter().any(|one| one.value == PHONE), "{file}");
+        assert!(doubtful.iter().all(|one| one.value != "bob@example.org"), "{file}");
+    }
+}
