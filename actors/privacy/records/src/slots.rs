@@ -1,9 +1,11 @@
 //! Says what surrounds a value in a text, so that another value can be written there without changing what the text means.
 
 mod line;
+mod raw;
 mod slot;
 mod sql;
 mod url;
+mod yaml;
 
 use std::ops::Range;
 

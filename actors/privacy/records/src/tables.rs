@@ -17,6 +17,7 @@ mod sort;
 mod sql;
 mod table;
 #[cfg(test)]
+#[path = "../tests/unit/tables/mod.rs"]
 mod tests;
 mod transposed;
 mod tuples;

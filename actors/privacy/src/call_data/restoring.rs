@@ -108,7 +108,11 @@ fn does_not_fit(token: &str, slot: Slot) -> Error {
         Slot::SingleQuoted | Slot::SqlPiece => {
             "put the token in double quotes; in SQL, send the whole statement"
         }
-        Slot::Setting | Slot::Command => "put the token in double quotes",
+        Slot::Setting | Slot::Flow | Slot::Command => "put the token in double quotes",
+        Slot::Item | Slot::InSetting => {
+            "put the whole value in double quotes; in Markdown, begin the item with *"
+        }
+        Slot::RawString | Slot::AtString => "put the token in double quotes without a prefix",
         Slot::Property => "put the token in double quotes, if the file's format has them",
         Slot::CommandString | Slot::Variable => "put the token in single quotes",
         _ => "pass the token as an argument or a parameter of its own",

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::{Gaps, Slot};
+use super::{Gaps, Slot, raw::Prefix, yaml};
 
 /// How far before a value its tag begins at most.
 const TAG_BYTES: usize = 512;
@@ -28,10 +28,12 @@ pub(super) fn assign(text: &str, gaps: &mut Gaps) {
     let is_card = is_card(text);
     let is_document = content(text).starts_with('<') && text.contains("</");
     let is_script = is_script(text);
+    let mut yaml = yaml::Reader::default();
     let mut start = 0;
     for line in text.split_inclusive('\n') {
         let range = start..start + line.len();
         start = range.end;
+        let node = yaml.node(line);
         if !gaps.has_unknown(&range) {
             continue;
         }
@@ -46,7 +48,11 @@ pub(super) fn assign(text: &str, gaps: &mut Gaps) {
         }
         let mut reader = Line::new(line.trim_end(), is_script);
         gaps.assign(range.clone(), |span| {
-            Some(reader.slot(span.start - range.start..span.end - range.start))
+            let at = span.start - range.start;
+            let slot = reader.slot(at..span.end - range.start);
+            let is_unquoted = matches!(slot, Slot::Plain | Slot::Block(_) | Slot::Setting);
+            let in_yaml = if is_unquoted { node.as_ref().and_then(|node| node.slot(at)) } else { None };
+            Some(in_yaml.unwrap_or(slot))
         });
     }
 }
@@ -125,6 +131,8 @@ struct Line<'t> {
     at: usize,
     outer: Option<u8>,
     is_nested: bool,
+    /// That of the last double quotes that were opened.
+    prefix: Prefix,
 }
 
 impl<'t> Line<'t> {
@@ -137,6 +145,7 @@ impl<'t> Line<'t> {
             at: 0,
             outer: None,
             is_nested: false,
+            prefix: Prefix::None,
         }
     }
 
@@ -156,6 +165,8 @@ impl<'t> Line<'t> {
             Some(b'"') if self.is_nested && expands => Slot::InCommandString,
             Some(_) if self.is_nested => Slot::Nested,
             Some(b'\'') => Slot::SingleQuoted,
+            Some(_) if self.prefix == Prefix::At => Slot::AtString,
+            Some(_) if self.prefix != Prefix::None => Slot::RawString,
             Some(_) if expands => Slot::CommandString,
             Some(_) => Slot::DoubleQuoted,
             None if self.kind == Kind::Command => Slot::Command,
@@ -163,6 +174,11 @@ impl<'t> Line<'t> {
             None if span.end == self.text.len() => setting(&self.text[..span.start]).unwrap_or(Slot::Plain),
             None => Slot::Plain,
         }
+    }
+
+    /// A shell has no prefixes: `curl -d @"…"`.
+    fn prefix_before(&self, quote: usize) -> Prefix {
+        if self.kind == Kind::Command { Prefix::None } else { Prefix::of(&self.text[..quote]) }
     }
 
     /// Reads the next sign before the value that begins at `value`.
@@ -173,11 +189,24 @@ impl<'t> Line<'t> {
         let follows_word = bytes[..at].last().is_some_and(u8::is_ascii_alphanumeric);
         let is_apostrophe = follows_word && bytes.get(at + 1).is_some_and(u8::is_ascii_alphabetic);
         match (self.outer, &bytes[at..]) {
-            (None, [b'"', ..]) if at < self.last_double => self.outer = Some(b'"'),
+            (None, [b'"', ..]) if at < self.last_double => {
+                self.outer = Some(b'"');
+                self.prefix = self.prefix_before(at);
+            }
             // A prefix may stand before the quote: `b'…'`, `-p'…'`.
-            (None, [b'\'', ..]) if at < self.last_single && (!follows_word || self.at == value) => {
+            (None, [b'\'', ..])
+                if at < self.last_single
+                    && (!follows_word || self.at == value || self.prefix_before(at) == Prefix::Raw) =>
+            {
                 self.outer = Some(b'\'');
             }
+            (Some(b'"'), [b'"', b'"', ..]) if self.prefix == Prefix::At => self.at += 1,
+            (Some(b'"'), [b'"', rest @ ..]) if self.prefix == Prefix::Fenced && !rest.starts_with(b"#") => {
+                self.is_nested = !self.is_nested;
+            }
+            // A raw string may end with a backslash: `r"C:\", …`.
+            (Some(b'"'), [b'\\', b'"', b',' | b')' | b';' | b' ' | b'#', ..])
+                if self.prefix != Prefix::None => {}
             (Some(b'"'), [b'\\', next, ..]) => {
                 self.is_nested ^= *next == b'"';
                 self.at += 1;
@@ -206,7 +235,7 @@ fn is_command(line: &str) -> bool {
 }
 
 /// Reads what stands before a value that ends its line. A label for people, such as `Address:`, is no setting.
-fn setting(before: &str) -> Option<Slot> {
+pub(super) fn setting(before: &str) -> Option<Slot> {
     let head = before.trim().trim_start_matches("- ");
     let sign = head.chars().next_back().filter(|sign| matches!(sign, ':' | '='))?;
     let key = head[..head.len() - 1].trim_end();

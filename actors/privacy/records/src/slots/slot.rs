@@ -23,6 +23,10 @@ pub enum Slot {
     SqlCode,
     /// A string as JSON, YAML, TOML and most programming languages write it.
     DoubleQuoted,
+    /// A string without escapes: `r"…"`.
+    RawString,
+    /// `@"…"`, which has escapes in Objective-C and none in C#.
+    AtString,
     /// A string in single quotes, whose escapes differ from language to language.
     SingleQuoted,
     /// The same in what may be a piece of a statement of SQL, such as one row of an `INSERT`.
@@ -33,6 +37,12 @@ pub enum Slot {
     Setting,
     /// The same after an equals sign, as in properties and INI files.
     Property,
+    /// An item of a list without quotes, after a dash.
+    Item,
+    /// A later part of such an item, or of a value after a colon.
+    InSetting,
+    /// YAML in brackets or braces, outside quotes.
+    Flow,
     /// The beginning of a line that is indented by so many spaces, as in a block of YAML.
     Block(usize),
     /// The value of an environment variable, without quotes.
@@ -91,12 +101,21 @@ impl Slot {
             Self::Nested => !value.contains(['\'', '"', '\\', '\n', '\r']),
             // A properties file reads a backslash as an escape, and an INI file doesn't.
             Self::Property => is_bare(value) && !value.contains('\\'),
-            Self::Setting => {
-                let is_yaml = value.starts_with(|first| "*&!|>%@#{[`".contains(first))
-                    || value.contains(": ")
-                    || value.ends_with(':');
-                is_bare(value) && !is_yaml
+            Self::Setting | Self::Item => {
+                let is_yaml = value.starts_with(|first| "*&!|>%@{}[],`".contains(first))
+                    || value.starts_with("- ")
+                    || value.starts_with("? ");
+                is_bare(value) && Self::InSetting.takes(value) && !is_yaml
             }
+            Self::InSetting => {
+                let has_comment = value.starts_with('#') || value.contains(" #");
+                let has_key = value.contains(": ") || value.ends_with(':');
+                !has_comment && !has_key && !value.contains(LINE_BREAKS)
+            }
+            Self::Flow => Self::Setting.takes(value) && !value.contains([',', '[', ']', '{', '}', '?']),
+            // In Python, a last backslash would keep the string open.
+            Self::RawString => !value.contains(['"', '\n', '\r']) && !value.ends_with('\\'),
+            Self::AtString => !value.contains(['"', '\\', '\n', '\r']),
             Self::Command => value.chars().all(|sign| sign.is_alphanumeric() || "@%+=:,./_-".contains(sign)),
             // The same line may be a string of another language, which doesn't know `\$`.
             Self::CommandString => !value.contains(['$', '`', '!', '\n', '\r']),
@@ -122,6 +141,11 @@ impl Slot {
             Self::SingleQuoted | Self::SqlPiece => "single quotes",
             Self::Nested => "quotes inside quotes",
             Self::Setting => "a setting without quotes",
+            Self::Item => "a list without quotes",
+            Self::InSetting => "a part of a setting without quotes",
+            Self::Flow => "brackets without quotes",
+            Self::RawString => "a raw string",
+            Self::AtString => "a string after @",
             Self::Property => "a property without quotes",
             Self::Command => "a command without quotes",
             Self::CommandString => "a command's double quotes",

@@ -135,3 +135,56 @@ fn a_value_that_a_shell_would_expand_is_not_written() {
     check("a\\b", "a\\\\b", &["export A=\"§\""]);
     check("pa$word!", "pa$word!", &["export A='§'", "password = \"§\""]);
 }
+
+#[test]
+fn a_value_that_yaml_would_misread_is_not_written() {
+    let blocks = [
+        "ship_to:\n  - §\n",
+        "- §",
+        "command:\n  - --requirepass\n  - § # rotated\n",
+        "- - §\r\n",
+        "notes:\n- ship to § today\n",
+        "ship_to: § # home\n",
+        "ship_to: c/o §\n",
+    ];
+    let flows =
+        ["ship_to: [§]\n", "[§]", "to: [a, §, \"b\"] # all\n", "- {to: §, n: 1}\n", "to: [\n  a,\n  §\n]\n"];
+    for template in blocks.iter().chain(&flows) {
+        for value in ["12 Main St Apt #4", "#Xk9mP2vL", "a: b", "a\nb"] {
+            assert_eq!(filled(template, value), None, "{template}");
+        }
+    }
+    for template in flows {
+        assert_eq!(filled(template, "Elm Rd 7, Leeds"), None, "{template}");
+    }
+    check("Elm Rd 7, Leeds", "Elm Rd 7, Leeds", &blocks);
+    check("Sean O'Driscoll", "Sean O'Driscoll", &flows);
+    let others = [
+        "to:\n  - \"§\"\n",
+        "to: [\"§\"]",
+        "* §",
+        "To do:\n- write to §\n",
+        "- [ ] call §",
+        "- [§](a.md)",
+        "to: [a]\n  §",
+    ];
+    check("Elm Rd, Apt #4", "Elm Rd, Apt #4", &others);
+}
+
+#[test]
+fn a_raw_string_gets_no_escapes() {
+    let raw =
+        ["PASSWORD = r\"§\"\n", "PASSWORD=r\"§\"", "f(Rb\"a §\")", "p = r\"\"\"§\"\"\"", "let p = r#\"§\"#;"];
+    check("a\\nb", "a\\nb", &raw);
+    for template in raw {
+        assert_eq!(filled(template, "a\"b"), None, "{template}");
+        assert_eq!(filled(template, "a\\"), None, "{template}");
+    }
+    for template in
+        ["var p = @\"§\";", "var p = @$\"a \"\" §\";", "p = r'a §'", "let p = r#\"{\"p\": \"§\"}\"#;"]
+    {
+        assert_eq!(filled(template, "a\\nb"), None, "{template}");
+        assert_eq!(filled(template, "17"), Some(template.replace('§', "17")), "{template}");
+    }
+    check("a\\nb", "a\\\\nb", &["f(r\"C:\\\", \"§\")", "f(r\"a\", b\"§\")", "curl -d @\"§\""]);
+}
