@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use aesp_catalog::{Plan, Step};
+use aesp_catalog::{Plan, Stage, Step};
 use aesp_proto::{Error, v1};
 
 /// The most bytes of differences and reasons in an answer. gRPC clients read 4 MiB by default.
@@ -113,13 +113,24 @@ impl Progress {
     }
 }
 
-/// Describes an added tool, which may have no draft to look at. The console reads these sentences by their beginnings.
+/// Returns whether the step's new version is served already, as after the activation of its draft.
+pub(crate) fn only_retires(step: &Step) -> bool {
+    step.target.as_ref().is_some_and(|target| target.stage == Stage::Activated)
+}
+
+/// Says what is left of an accepted change, or describes an added tool, which may have no draft to look at. The console reads an
+/// added tool's sentences by their beginnings.
 fn introduction(step: &Step) -> Vec<String> {
+    let Some(target) = &step.target else { return Vec::new() };
+    let contract = &target.contract;
+    if only_retires(step) {
+        let old: Vec<_> = step.retires.iter().map(ToString::to_string).collect();
+        let served = contract.version();
+        return vec![format!("{served} is served already; all that remains is to retire {}", old.join(", "))];
+    }
     if step.from.is_some() {
         return Vec::new();
     }
-    let Some(target) = &step.target else { return Vec::new() };
-    let contract = &target.contract;
     vec![
         format!("the risk is {}", contract.risk().as_str()),
         format!("its effect is {}", contract.effects().as_str()),
@@ -134,4 +145,41 @@ fn bounded(mut refused: Vec<v1::ImportRefusal>) -> Vec<v1::ImportRefusal> {
         refused[MAX_REFUSALS - 1].reason = reason;
     }
     refused
+}
+
+#[cfg(test)]
+mod tests {
+    use aesp_catalog::Target;
+    use aesp_proto::TenantId;
+
+    use super::*;
+    use crate::{ToolList, tools::awaits_acceptance};
+
+    /// Returns the step from 0.9.0 to 1.0.0.
+    fn change(stage: Stage) -> Step {
+        let list = ToolList::parse(br#"{"tools": [{"name": "read", "inputSchema": {"type": "object"}}]}"#);
+        let (mut drafted, _) = list.unwrap().drafted(TenantId::PLATFORM, "wiki", None).unwrap();
+        Step {
+            name: "read".into(),
+            from: Some("0.9.0".parse().unwrap()),
+            target: Some(Target { contract: drafted.contracts.remove(0), stage }),
+            differences: Vec::new(),
+            retires: vec!["0.9.0".parse().unwrap()],
+        }
+    }
+
+    #[test]
+    fn a_change_whose_draft_was_activated_only_leaves_the_old_version_to_retire() {
+        let accepted = change(Stage::Activated);
+        assert!(!awaits_acceptance(&accepted));
+        assert_eq!(introduction(&accepted), ["1.0.0 is served already; all that remains is to retire 0.9.0"]);
+    }
+
+    #[test]
+    fn a_draft_and_a_removal_await_acceptance() {
+        let drafted = change(Stage::Stored);
+        assert!(awaits_acceptance(&drafted));
+        assert_eq!(introduction(&drafted), Vec::<String>::new());
+        assert!(awaits_acceptance(&Step { target: None, ..drafted }));
+    }
 }

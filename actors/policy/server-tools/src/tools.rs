@@ -7,7 +7,7 @@ use std::{
 };
 
 use aesp_audit::Recorder;
-use aesp_catalog::{Histories, Listings, Plan, ServerVersion, Status};
+use aesp_catalog::{Histories, Listings, Plan, ServerVersion, Status, Step};
 use aesp_proto::{Entropy, Error, ErrorCode, TenantId, v1};
 use aesp_servers::Server;
 use aesp_storage::Store;
@@ -17,6 +17,7 @@ use tokio::sync::Semaphore;
 use crate::{
     ToolList,
     choice::{self, Revision},
+    progress::only_retires,
     rows::{self, Index},
 };
 
@@ -35,7 +36,7 @@ pub struct ServerTools {
     changed: Arc<Cache<Compared, u32>>,
 }
 
-/// All that a count of changed tools depends on.
+/// All that a remembered count of changed tools depends on.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct Compared {
     tenant: TenantId,
@@ -60,7 +61,7 @@ pub struct ToolCounts {
     pub active: u32,
     /// With a draft.
     pub draft: u32,
-    /// In service, and an upgrade would change or retire them.
+    /// In service, and an upgrade would change or retire them. Not those whose new version is served already.
     pub changed: u32,
 }
 
@@ -188,8 +189,11 @@ impl ServerTools {
         }
         let Some(list) = self.list(tenant, name, &compared.list).await? else { return Ok(counts) };
         let plan = self.plan(tenant, name, server.cloned(), list).await?;
-        let changed = count(plan.steps.iter().filter(|step| step.from.is_some()).count());
-        self.changed.insert(compared, changed);
+        let changed = count(plan.steps.iter().filter(|step| awaits_acceptance(step)).count());
+        // Such a step depends on which version is the default, and that can change while `compared` stays.
+        if !plan.steps.iter().any(|step| has_active_target(step, &versions)) {
+            self.changed.insert(compared, changed);
+        }
         Ok(ToolCounts { changed, ..counts })
     }
 
@@ -227,6 +231,17 @@ impl ServerTools {
     async fn list(&self, tenant: TenantId, name: &str, digest: &str) -> Result<Option<ToolList>, Error> {
         self.store.run_borrowing(|tx| Box::pin(rows::get(tx, tenant, name, digest))).await
     }
+}
+
+/// Returns whether the step is for a tool in service whose change nobody has accepted yet.
+pub(crate) fn awaits_acceptance(step: &Step) -> bool {
+    step.from.is_some() && !only_retires(step)
+}
+
+fn has_active_target(step: &Step, versions: &[ServerVersion]) -> bool {
+    let Some(target) = &step.target else { return false };
+    let mut active = versions.iter().filter(|one| one.status == Status::Active && one.name == step.name);
+    active.any(|one| one.version == *target.contract.version())
 }
 
 /// Returns the list if it has every tool that the server excludes.
