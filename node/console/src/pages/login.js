@@ -1,8 +1,7 @@
 // The pages before the console: the login, and the question that a login link asks.
 import { html, Store } from "../html.js";
 import { me } from "../me.js";
-import { waitingPage } from "../return.js";
-import { param } from "../route.js";
+import { param, waitingPage } from "../route.js";
 import { logIn } from "../session.js";
 import { Form, form } from "../ui/form.js";
 import { brand, guide, problem, text } from "../ui/layout.js";

@@ -6,8 +6,8 @@ import { isOwnTenant, may } from "../me.js";
 import { to } from "../route.js";
 import { badge, linkButton, list, note } from "../ui/layout.js";
 import { callout } from "../ui/panels.js";
-import { openPolicy, policyName } from "./access/sources.js";
-import { currentRates, isPriced } from "./cost/priced.js";
+import { openPolicy, policyName } from "./access/choices.js";
+import { currentRates, isPriced } from "./cost/prices.js";
 
 /** @typedef {Awaited<ReturnType<typeof readRestrictions>>} Restrictions `responses`, `blocked` and `budgets` are missing if the user can't read them. */
 /** @typedef {{ tool?: string, version?: string, principal?: string }} Call A tool's name and version, and a principal's id. */

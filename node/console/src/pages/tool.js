@@ -23,8 +23,7 @@ import { DENIED } from "./outcomes.js";
 import { isBarred, obstacles, readRestrictions, restrictionNotice } from "./restrictions.js";
 import { argumentsOf, fieldsOf, parameters, resultText } from "./schema.js";
 import { activate, edit, makeDefault, reject } from "./tools/review.js";
-import { EFFECTS, isInService, isUnserved, NOT_RUNNING, serverOf, state, unservedWarning } from "./tools/state.js";
-import { isFingerprint } from "./tools/tags.js";
+import { EFFECTS, isFingerprint, isInService, isUnserved, NOT_RUNNING, serverOf, state, unservedWarning } from "./tools/state.js";
 
 /**
  * Returns all that an administrator answers for in a contract, as text to compare.

@@ -7,9 +7,8 @@ import { plainly } from "../../ui/remedies.js";
 import { BLOCKED, obstacleBadges, obstacles, readRestrictions, unreadNote } from "../restrictions.js";
 import { unservedNames } from "../servers/outage.js";
 import { NOT_RUNNING } from "../tools/state.js";
-import { allPolicies } from "./choices.js";
+import { allPolicies, policyName } from "./choices.js";
 import { conditional, onlyWhen, readPrincipal, readRoles } from "./conditions.js";
-import { policyName } from "./sources.js";
 import { accountObstacles, keyless } from "./standing.js";
 
 /** @typedef {{ needs_approval?: boolean, forbidden_by?: string[], depends_on?: string[], refusal?: string }} Limits */

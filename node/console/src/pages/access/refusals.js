@@ -15,10 +15,9 @@ import { eventLink } from "../events.js";
 import { isHeld, outcomeBadge, outcomeOf, UNSUCCESSFUL } from "../outcomes.js";
 import { giveRealValues } from "../policies/gallery.js";
 import { verdict } from "./callable.js";
-import { allPolicies, GONE, isGone } from "./choices.js";
+import { allPolicies, GONE, GUARD_RAIL, isGone, openPolicy, policyName, policyOf } from "./choices.js";
 import { readRoles } from "./conditions.js";
 import { accessOf, conditionsAgainst, deed, grant, lacksRole, stillRefused, toolOf } from "./grant.js";
-import { GUARD_RAIL, openPolicy, policyName, policyOf } from "./sources.js";
 
 /** @type {Api.EventType[]} */
 const TYPES = ["AUTHORIZATION", "TOOL_INVOCATION"];

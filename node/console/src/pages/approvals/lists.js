@@ -1,13 +1,14 @@
 // The open and the past requests for approval.
-
 import { api } from "../../api.js";
 import { time } from "../../format.js";
 import { html } from "../../html.js";
 import { isOwnTenant, may, me } from "../../me.js";
 import { to } from "../../route.js";
+import { copyable } from "../../ui/copy.js";
+import { action } from "../../ui/form.js";
 import { badge, card, link, note, table, text } from "../../ui/layout.js";
 import { paged } from "../../ui/load.js";
-import { onlyTheTenantDecides } from "./decider.js";
+import { callout } from "../../ui/panels.js";
 import { isCall, nameOf, subject, targets, waitsFor, warningBadges, whyHeld, whyOutdated } from "./describe.js";
 
 /** An outdated request still waits to be rejected. @param {Api.Approval} approval */
@@ -81,3 +82,28 @@ export const history = () => [
     ),
   ),
 ];
+
+// The platform's administrators can't see a tenant's held calls. They can create an account that does.
+
+/** @param {Values} value */
+async function create(value) {
+  const { api_key } = await api("POST /v1/service-accounts", { name: value("name"), roles: ["tenant-admin"] });
+  const next = "It is never shown again. Log out, or open a private window, and log in with it under API key. Then open Approvals.";
+  return html`<div class="stack">${callout("warning", "Copy the API key now", next)}${copyable(api_key, "the key")}</div>`;
+}
+
+const createDecider = () =>
+  action({
+    label: "Create an administrator",
+    icon: "add",
+    needs: "principal.create",
+    about: "The account gets the role tenant-admin. With it, it decides on held calls and manages the whole tenant.",
+    fields: [{ name: "name", label: "Name", required: true, value: "call-approver", hint: "Lower-case letters, digits and . _ @ -" }],
+    confirm: "Create",
+    shows: true,
+    run: create,
+  });
+
+/** @param {string} title */
+export const onlyTheTenantDecides = (title) =>
+  callout("info", title, "Only the tenant's own people and accounts see held calls. Log in as one that may decide.", createDecider());

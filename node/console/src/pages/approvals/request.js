@@ -11,8 +11,8 @@ import { titled } from "../../ui/heading.js";
 import { badge, block, card, code, facts, inline, link, note, table } from "../../ui/layout.js";
 import { load } from "../../ui/load.js";
 import { callout } from "../../ui/panels.js";
-import { onlyTheTenantDecides } from "./decider.js";
 import { isCall, isDangerous, isFlagged, nameOf, subject, targets, waitsFor, warnings, whyHeld, whyOutdated } from "./describe.js";
+import { onlyTheTenantDecides } from "./lists.js";
 import { assignmentTerms } from "./roles.js";
 
 // Finds whom a held call's arguments address. It goes by the usual names of parameters, so the approver still reads the whole.

@@ -6,8 +6,7 @@ import { Problem } from "../../http.js";
 import { may } from "../../me.js";
 import { action } from "../../ui/form.js";
 import { inline, problem } from "../../ui/layout.js";
-import { CLASSIFICATIONS, EFFECTS } from "./state.js";
-import { isPin, KNOWN_TAGS } from "./tags.js";
+import { CLASSIFICATIONS, EFFECTS, isPin, KNOWN_TAGS } from "./state.js";
 
 const RISKS = { LOW: "Low", MEDIUM: "Medium", HIGH: "High" };
 

@@ -11,8 +11,7 @@ import { badge, card, columns, facts, inline, link, note, table, text } from "..
 import { load } from "../../ui/load.js";
 import { readRestrictions, restrictionNotice } from "../restrictions.js";
 import { unservedNames } from "../servers/outage.js";
-import { allToolsets } from "./choices.js";
-import { create, edit, MODES, overridesOf } from "./editor.js";
+import { allToolsets, create, edit, MODES, overridesOf } from "./editor.js";
 import { offered, summary, warnings } from "./offer.js";
 
 /** @param {Api.Toolset} toolset */
