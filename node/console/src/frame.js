@@ -6,7 +6,7 @@ import { may, me } from "./me.js";
 import { otherTenants } from "./pages/servers/tenant.js";
 import { landing, PAGES, pageNamed, tabsOf } from "./pages.js";
 import { param, route, to } from "./route.js";
-import { logOut } from "./session.js";
+import { isShown, logOut } from "./session.js";
 import { action } from "./ui/form.js";
 import { itemName } from "./ui/heading.js";
 import { icon } from "./ui/icon.js";
@@ -44,9 +44,10 @@ function Content({ name }) {
   const section = page?.title ?? "Not found";
   const item = visible(useStore(itemName));
   const heading = useRef(/** @type {HTMLElement | null} */ (null));
+  const hasTitle = useStore(isShown);
   useEffect(() => {
-    document.title = [item, section, "AESP Host"].filter(Boolean).join(" · ");
-  }, [item, section]);
+    if (hasTitle) document.title = [item, section, "AESP Host"].filter(Boolean).join(" · ");
+  }, [item, section, hasTitle]);
   useEffect(() => {
     // The link that was followed is gone, so a keyboard goes on from the heading.
     if (document.activeElement === document.body || !tabs.some(([tab]) => tab === asked)) heading.current?.focus();

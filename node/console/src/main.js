@@ -1,12 +1,13 @@
 // Starts the console: the login or the frame, the dialog, and the state of the connection.
 
+import { host } from "./api.js";
 import { Frame } from "./frame.js";
 import { html, useStore } from "./html.js";
 import { connected } from "./http.js";
-import { loadMe } from "./me.js";
+import { loadMe, me } from "./me.js";
 import { LoginPage, linked, ReplaceLogin } from "./pages/login.js";
 import { param, replace, route, to, waitingPage } from "./route.js";
-import { logIn, login, renew } from "./session.js";
+import { isShown, logIn, login, RETRY_MS, renew } from "./session.js";
 import { Dialog } from "./ui/dialog.js";
 import { done, opened } from "./ui/form.js";
 import { text } from "./ui/layout.js";
@@ -33,17 +34,70 @@ import { render } from "./vendor/preact.js";
  * @property {Record<string, Tab>} views
  */
 
+/** Holds all that needs a login. When a login ends by itself, it is taken out of the document and keeps its edits. */
+const page = document.createElement("div");
+/** Whose page is kept out of the document. */
+let owner = "";
+
+function forget() {
+  opened.set(undefined);
+  forgetNames();
+  kept.clear();
+}
+
+/** What one person sees of one tenant. */
+function Workspace() {
+  const token = useStore(linked);
+  const address = useStore(route);
+  useEffect(() => opened.set(undefined), [address]);
+  useEffect(() => forget, []);
+  return token ? html`<${ReplaceLogin} token=${token} />` : html`<${Frame} /><${Dialog} />`;
+}
+
+function Inside() {
+  useStore(route);
+  const workspace = () => html`<${Workspace} key=${me.id} />`;
+  return !waitingPage() && load(loadMe, workspace, { address: param("tenant"), every: 60_000 });
+}
+
+function hidePage() {
+  const { state, why } = login.value;
+  if (page.isConnected) owner = me.id;
+  page.remove();
+  isShown.set(false);
+  done.set("");
+  document.title = "AESP Host";
+  if (state === "out" && why) return;
+  owner = "";
+  render(null, page);
+}
+
+/** A kept page is shown again only to its owner. */
+async function followLogin() {
+  const now = login.value;
+  if (now.state !== "in") return hidePage();
+  const answer = owner ? await host("POST /v1/rpc/EnterpriseAuthenticationService/WhoAmI").catch(() => {}) : { principal: undefined };
+  if (now !== login.value) return;
+  if (!answer) return void setTimeout(followLogin, RETRY_MS);
+  if (answer.principal?.principal_id !== owner) render(null, page);
+  owner = "";
+  document.body.append(page);
+  isShown.set(true);
+  render(html`<${Inside} />`, page);
+  // A dialog stops being modal when it leaves the document.
+  const dialog = page.querySelector("dialog");
+  dialog?.removeAttribute("open");
+  dialog?.showModal();
+  reload();
+}
+
 function App() {
   const [{ state, why }, isConnected, notice] = [useStore(login), useStore(connected), useStore(done)];
-  const address = useStore(route);
+  useStore(route);
   const waiting = waitingPage();
   const token = useStore(linked);
-  const inside = () => (token ? html`<${ReplaceLogin} token=${token} />` : html`<${Frame} />`);
   useEffect(() => void (token && login.value.state === "out" && logInByLink(token)), [token, state]);
   useEffect(() => void (waiting && state === "in" && location.replace(waiting)), [waiting, state]);
-  useEffect(() => opened.set(undefined), [address, state]);
-  useEffect(forgetNames, [state, param("tenant")]);
-  useEffect(() => kept.clear(), [state, param("tenant")]);
   useEffect(() => void (isConnected && state === "in" && reload()), [isConnected]);
   useEffect(() => {
     const timer = setTimeout(() => done.set(""), 6000);
@@ -51,10 +105,8 @@ function App() {
   }, [notice]);
   return html`
     ${!isConnected && html`<div class="banner" role="alert">The connection to the Host is lost. What you see may be out of date. Trying again…</div>`}
-    ${state === "in" && !waiting && load(loadMe, inside, { address: param("tenant"), every: 60_000 })}
     ${state === "out" && !token && html`<${LoginPage} why=${why} />`}
-    <${Dialog} />
-    <div class="toast" role="status">${text(notice)}</div>`;
+    <div class="toast" role="status">${state === "in" && text(notice)}</div>`;
 }
 
 /** Takes the token out of a link that logs in, and asks the Host whether there is a login already. */
@@ -77,6 +129,7 @@ function logInByLink(token) {
 const left = sessionStorage.getItem("return");
 sessionStorage.removeItem("return");
 if (left && !location.hash) replace(left);
+login.listeners.add(followLogin);
 addEventListener("hashchange", followLink);
 if (!followLink()) renew();
 render(html`<${App} />`, document.body);

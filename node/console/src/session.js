@@ -1,12 +1,15 @@
 // The login: its beginning, renewal and end. The tokens are in a cookie that scripts can't read.
 import { Store } from "./html.js";
 import { connected, json, Problem, send } from "./http.js";
+import { editors, mayLeave } from "./unsaved.js";
 
 const SESSION = "/console/session";
-const RETRY_MS = 2000;
+export const RETRY_MS = 2000;
 
 /** @type {Store<{ state: "unknown" | "in" | "out", why?: Problem }>} */
 export const login = new Store({ state: "unknown" });
+/** Whether the pages are in the document. */
+export const isShown = new Store(false);
 
 let [activeAt, timer] = [Date.now(), 0];
 for (const input of ["keydown", "pointerdown", "wheel"]) addEventListener(input, () => (activeAt = Date.now()), { passive: true });
@@ -53,7 +56,9 @@ export async function logIn(credentials) {
 }
 
 export async function logOut() {
+  if (!mayLeave()) throw new Error("you are still logged in");
   const { address } = await ask("DELETE");
+  editors.clear();
   ended();
   if (address) leave(address);
 }

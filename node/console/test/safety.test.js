@@ -233,6 +233,41 @@ test("a login lasts while its user is active, also in two tabs, and ends when th
   await assert.rejects(withCookie(cookie), { status: 401 });
 });
 
+test("a login that ends hides the page, and keeps its edits for the same person alone", async (t) => {
+  const other = await acme.account("successor", ["tenant-admin"]);
+  const user = await visit(t);
+  const name = user.page.getByRole("dialog").getByLabel("Name", { exact: true });
+  const mayLeave = () => user.page.evaluate(() => dispatchEvent(new Event("beforeunload", { cancelable: true })));
+  const endLogin = async () => {
+    await user.page.context().clearCookies();
+    await user.page.evaluate(async () => (await import("/console/ui/load.js")).reload());
+    await user.sees("Single sign-on");
+    assert.doesNotMatch(await user.page.content(), /dana|Roles|Access|<dialog/);
+    assert.equal(await mayLeave(), false);
+  };
+  await user.open("access/roles");
+  await user.press("Create role");
+  await user.fill({ Name: "half-done" });
+  await endLogin();
+  await user.logIn(acme.admin.key);
+  assert.equal(await name.inputValue(), "half-done");
+  assert.equal(await user.page.locator("dialog:modal").count(), 1);
+  await endLogin();
+  await user.logIn(other.key);
+  await user.sees("successor");
+  assert.equal(await name.count(), 0);
+  assert.equal(await mayLeave(), true);
+});
+
+test("an old version beside one that runs is no outage", async (t) => {
+  const user = await arrive(t);
+  const version = (name, contract_version) => ({ name, contract_version });
+  const contracts = [version("accepted", "1.0.0"), version("accepted", "1.1.0"), version("rejected", "1.0.0")];
+  const pages = [{ contracts, unserved: ["accepted@1.0.0", "rejected@1.0.0"] }];
+  const missing = await user.page.evaluate(async (given) => (await import("/console/pages/servers/outage.js")).neverRun(given), pages);
+  assert.deepEqual(missing, [version("rejected", "1.0.0")]);
+});
+
 test("a dead node is shown, and the login goes on at another", async (t) => {
   const user = await visit(t, acme.admin.key, { node: 2, clock: true });
   await user.sees("Calls over time");

@@ -41,7 +41,7 @@ function Open({ asked }) {
   const isEdited = useRef(() => false);
   const [result, setResult] = useState(/** @type {View} */ (undefined));
   const shown = result || instead;
-  useEffect(() => dialog.current?.showModal(), []);
+  useEffect(() => void (dialog.current?.isConnected && dialog.current.showModal()), []);
   useEffect(() => {
     if (dialog.current?.contains(document.activeElement) && document.activeElement !== dialog.current) return;
     /** @type {HTMLElement | null | undefined} */ (dialog.current?.querySelector("input, select, textarea, button"))?.focus();

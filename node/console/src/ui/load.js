@@ -2,6 +2,7 @@
 import { html, Store, useStore } from "../html.js";
 import { Problem } from "../http.js";
 import { here, param, route } from "../route.js";
+import { isShown } from "../session.js";
 import { useEffect, useState } from "../vendor/hooks.js";
 import { problem } from "./layout.js";
 import { IsPartial } from "./table.js";
@@ -28,6 +29,8 @@ function Load({ get, show, every, address }) {
         if (wanted) setState({ address, got });
         pause = typeof every === "function" ? every(got[0]) : every;
       } catch (error) {
+        // A hidden page keeps its forms, and loads again when it is shown.
+        if (!isShown.value) return;
         const passes = error instanceof Problem && error.passes;
         // What is shown stays through a lost connection, but not through a refusal.
         if (wanted) setState((old) => ({ address, error, got: passes && old.address === address ? old.got : undefined }));

@@ -84,8 +84,17 @@ export async function unservedTools(servers) {
   const reading = serving.length === 1 ? activePages(`server:${serving[0]?.name}`) : firstPage();
   // The states must show even if this can't be read.
   const pages = await reading.catch(() => []);
-  const unserved = pages.flatMap((page) => page.contracts.filter((tool) => isUnserved(tool, page.unserved)));
-  return { unserved, isChecked: pages.at(-1)?.next_cursor === "" };
+  return { unserved: neverRun(pages), isChecked: pages.at(-1)?.next_cursor === "" };
+}
+
+/**
+ * Returns the versions of the tools of which no version runs. An old version beside an accepted change is no outage.
+ * @param {Api.ListContractsResponse[]} pages
+ */
+export function neverRun(pages) {
+  const running = pages.flatMap((page) => page.contracts.filter((tool) => !isUnserved(tool, page.unserved)));
+  const names = new Set(running.map((tool) => tool.name));
+  return pages.flatMap((page) => page.contracts).filter((tool) => !names.has(tool.name));
 }
 
 /** @param {string} [tag] */
@@ -95,10 +104,7 @@ const activePages = (tag) => allPages((page) => api("GET /v1/contracts", { ...pa
 export async function unservedNames() {
   if (!may("contract.list")) return new Set();
   const pages = await activePages();
-  const names = new Set(pages.flatMap((page) => page.contracts).map((tool) => tool.name));
-  const running = pages.flatMap((page) => page.contracts.filter((tool) => !isUnserved(tool, page.unserved)));
-  for (const tool of running) names.delete(tool.name);
-  return names;
+  return new Set(neverRun(pages).map((tool) => tool.name));
 }
 
 /**
