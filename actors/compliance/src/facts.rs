@@ -13,6 +13,7 @@ mod disclosures;
 mod emergencies;
 mod exports;
 mod exposure;
+mod future_tools;
 mod held_roles;
 mod in_force;
 mod key_logins;

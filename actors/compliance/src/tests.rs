@@ -91,6 +91,18 @@ fn remedies_name_pages_and_a_feature_that_exist() {
     assert!(manifest["features"]["fips"].as_array().unwrap().contains(&"aws-lc-rs/fips".into()));
 }
 
+/// The check `policy-stages` asks for a setting under which a new version can't decide at once.
+#[test]
+fn a_remedy_that_applies_a_policy_names_its_stages() {
+    for check in CHECKS.iter() {
+        let causes = check.causes.iter().map(|cause| cause.remedy.clone());
+        for remedy in causes.chain([check.remedy(0)]).filter(|remedy| remedy.contains("aesp policy apply")) {
+            assert!(remedy.contains("aesp policy simulate") && remedy.contains("--shadow"), "{remedy}");
+            assert!(!remedy.contains("--activate"), "{remedy}");
+        }
+    }
+}
+
 #[test]
 fn a_check_names_what_fails_it() {
     let check = Check::find("api-key-age").unwrap();

@@ -12,6 +12,7 @@ use aesp_proto::{Error, PrincipalId, TenantId, actions, v1};
 use super::{
     Reader,
     authority::{ADMINISTRATION, Administrator, Authority},
+    future_tools::{FutureTool, UNNAMED},
     logged::{done, lapse},
     or_else,
 };
@@ -37,7 +38,7 @@ pub(super) fn future_tool(tenant: TenantId, classification: &'static str) -> Res
     let is_dangerous = classification == "RESTRICTED";
     Resource::Tool {
         tenant,
-        name: "(any future tool)",
+        name: UNNAMED,
         version: "1.0.0",
         effects: if is_dangerous { "NON_IDEMPOTENT" } else { "READ_ONLY" },
         risk: if is_dangerous { "HIGH" } else { "LOW" },
@@ -95,10 +96,13 @@ fn count(authority: &Authority, most: u64) -> Vec<Fact> {
 /// Returns the most certain ability to call any tool, in service or to come.
 fn calls_a_tool(authority: &Authority, abilities: &Abilities<'_>) -> Ability {
     let tenant = authority.view.id;
-    let future = CLASSIFICATIONS.map(|classification| future_tool(tenant, classification));
+    let roles = abilities.roles().filter_map(|name| authority.view.policy.role(name));
+    let mut made_up = vec![FutureTool::unnamed()];
+    made_up.extend(roles.flat_map(FutureTool::named_by));
+    let future = made_up.iter().flat_map(|tool| tool.variants(tenant));
     let in_service = authority.view.catalog.all().map(|tool| tool.resource(tenant));
     let mut best = Ability::No;
-    for tool in future.into_iter().chain(in_service) {
+    for tool in future.chain(in_service) {
         best = best.max(abilities.to(INVOKE, &tool));
         if matches!(best, Ability::Yes(_)) {
             break;
