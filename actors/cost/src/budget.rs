@@ -291,7 +291,7 @@ impl Budget {
     }
 }
 
-fn period(wire: &v1::BudgetDefinition) -> Result<Option<Period>, Error> {
+pub(crate) fn period(wire: &v1::BudgetDefinition) -> Result<Option<Period>, Error> {
     Ok(match BudgetPeriod::try_from(wire.period).map_err(|_| Error::invalid("the period is unknown"))? {
         BudgetPeriod::Unspecified => None,
         BudgetPeriod::Day => Some(Period::Day),

@@ -51,7 +51,7 @@ pub struct Terms {
     /// The IANA time zone of its periods [default: the tenant's].
     #[arg(long)]
     time_zone: Option<String>,
-    /// When the budget starts to apply.
+    /// When the budget starts to apply. It limits only the periods from the one in which it was made.
     #[arg(long, value_name = "TIME")]
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "text")]
     start: Option<String>,

@@ -3,7 +3,7 @@
 use aesp_proto::{Error, Timestamp, v1};
 
 use super::listed;
-use crate::{Costs, Period, Snapshot, Span, calendar::FIRST_BILLED, closings::Closings};
+use crate::{Costs, Period, Snapshot, Span, Zone, budget, calendar::FIRST_BILLED, closings::Closings};
 
 impl Costs {
     /// Warns of a report whose range has open months with volume discounts.
@@ -84,12 +84,16 @@ impl Snapshot {
         })
     }
 
-    /// Warns of what a statement has and a budget doesn't count.
+    /// Warns of what a statement has and a budget doesn't count. The snapshot is from before the budget was set.
     #[must_use]
     pub fn uncounted(&self, budget: &v1::BudgetDefinition, now: Timestamp) -> Vec<String> {
         let name = &budget.name;
         let target = &budget.target;
+        let goes_on = self.budget(name).is_ok_and(|before| before.id.to_string() == budget.budget_id);
         let mut warnings = Vec::new();
+        if !goes_on {
+            warnings.extend(ended_periods(budget, now));
+        }
         let is_discounted = self.card_at(now).is_some_and(|card| {
             if budget.scope() == v1::BudgetScope::Tool && !target.is_empty() {
                 return card.rates_of(target).iter().any(|rate| !rate.monthly_tiers.is_empty());
@@ -108,5 +112,46 @@ impl Snapshot {
             ));
         }
         warnings
+    }
+}
+
+/// Warns of a budget whose count begins `now` and whose start lies in a period that has ended.
+fn ended_periods(wire: &v1::BudgetDefinition, now: Timestamp) -> Option<String> {
+    let period = budget::period(wire).ok()??;
+    let zone = Zone::named(&wire.time_zone).ok()?;
+    let first = zone.period(period, now).start;
+    (wire.start_date != 0 && wire.start_date < first.0).then(|| {
+        format!(
+            "the budget {:?} starts in a period that has ended, but holds only from the current one, which began on {}: it neither counts nor limits usage that is dated earlier",
+            wire.name,
+            zone.format("%Y-%m-%d", first)
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::calendar::at;
+
+    #[test]
+    fn a_start_in_an_ended_period_is_warned_of() {
+        let warning = |period: v1::BudgetPeriod, start: Timestamp| {
+            let wire = v1::BudgetDefinition {
+                period: period.into(),
+                start_date: start.0,
+                time_zone: "Europe/Berlin".into(),
+                ..Default::default()
+            };
+            ended_periods(&wire, at("2026-11-15T12:00:00Z"))
+        };
+        let october = at("2026-10-31T22:59:59Z");
+        let november = at("2026-10-31T23:00:00Z");
+        assert!(warning(v1::BudgetPeriod::Month, october).unwrap().contains("began on 2026-11-01"));
+        assert!(warning(v1::BudgetPeriod::Day, november).unwrap().contains("began on 2026-11-15"));
+        assert_eq!(warning(v1::BudgetPeriod::Month, november), None);
+        assert_eq!(warning(v1::BudgetPeriod::Month, Timestamp(0)), None);
+        assert_eq!(warning(v1::BudgetPeriod::Year, october), None);
+        assert_eq!(warning(v1::BudgetPeriod::Unspecified, october), None);
     }
 }
