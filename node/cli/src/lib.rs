@@ -36,6 +36,7 @@ mod runtime;
 mod server_entries;
 mod session;
 mod setup;
+mod signed;
 mod tenant;
 mod tenant_config;
 mod threat;

@@ -6,7 +6,7 @@ use std::{
     path::PathBuf,
 };
 
-use aesp_audit::{Against, PublicKey, Statement, Trust};
+use aesp_audit::{Against, PublicKey, Trust};
 use aesp_cost::{STATEMENT, STATEMENT_V1, Unverified, decimal};
 use aesp_proto::v1;
 use clap::Args;
@@ -96,8 +96,8 @@ fn failure_of(unverified: Unverified) -> Failure {
 impl Verify {
     pub(super) fn run(self, ctx: &Context) -> Result<(), Failure> {
         let original = "both files are valid only if unmodified: use the original copies";
-        let signed: Statement = file::parse(&self.statement, |text| {
-            serde_json::from_str(text)
+        let signed = file::parse(&self.statement, |text| {
+            crate::signed::statement(text)
                 .map_err(|error| Failure::usage(format!("it is no statement: {error}"), original))
         })?;
         let is_statement = [STATEMENT, STATEMENT_V1].contains(&signed.format.as_str());

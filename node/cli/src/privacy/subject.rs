@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use aesp_audit::{PublicKey, Statement};
+use aesp_audit::PublicKey;
 use aesp_privacy::{
     CERTIFICATE, erasure_warnings, export_warnings, identifier_warning, is_certificate_of, token_in,
 };
@@ -217,8 +217,8 @@ impl Erase {
 impl Verify {
     pub(crate) fn run(self, ctx: &Context) -> Result<(), Failure> {
         let original = "a certificate is valid only if unmodified: use the original copy";
-        let certificate: Statement = file::parse(&self.file, |text| {
-            serde_json::from_str(text)
+        let certificate = file::parse(&self.file, |text| {
+            crate::signed::statement(text)
                 .map_err(|error| Failure::usage(format!("it is no certificate: {error}"), original))
         })?;
         let signer = if certificate.format == CERTIFICATE { certificate.signer() } else { None };
