@@ -5,6 +5,10 @@ use std::time::Duration;
 use aesp_proto::{Clock, SystemClock, Timestamp, parse_duration};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
+const DATES: &str =
+    "a date (2026-11-27), a date and time (2026-11-27T05:30, in UTC unless an offset follows)";
+const EPOCH: &str = "seconds or milliseconds since 1970 (10 or 13 digits)";
+
 /// Reads a time, in which a duration means that long ago. Returns milliseconds since 1970.
 pub fn past(text: &str) -> Result<i64, String> {
     moment(text.trim().trim_end_matches(" ago"), SystemClock.now(), -1)
@@ -22,7 +26,7 @@ pub fn absolute(text: &str) -> Result<i64, String> {
             "use a date (2026-11-27) or a date and time (2026-11-27T05:30:00Z), not a duration".into()
         );
     }
-    future(text)
+    future(text).map_err(|_| format!("use {DATES}, or {EPOCH}"))
 }
 
 /// Reads a duration in whole seconds. A number alone is seconds.
@@ -49,11 +53,7 @@ fn moment(text: &str, now: Timestamp, direction: i64) -> Result<i64, String> {
         Err(_) if text.bytes().all(|byte| byte.is_ascii_digit()) => number(text),
         Err(_) => calendar(text),
     };
-    read.filter(|ms| *ms >= 0).ok_or_else(|| {
-        "use a date (2026-11-27), a date and time (2026-11-27T05:30, in UTC unless an offset follows), a duration (90m), \
-         or seconds or milliseconds since 1970 (10 or 13 digits)"
-            .into()
-    })
+    read.filter(|ms| *ms >= 0).ok_or_else(|| format!("use {DATES}, a duration (90m), or {EPOCH}"))
 }
 
 /// Reads a number by its size. Between 2001 and 2286, seconds have 10 digits and milliseconds 13.
@@ -152,6 +152,13 @@ mod tests {
         for text in numbers.into_iter().chain(others) {
             assert!(moment(text, NOW, -1).is_err(), "{text}");
         }
+    }
+
+    #[test]
+    fn a_refusal_suggests_a_duration_only_where_one_is_accepted() {
+        let refusal = absolute("03/10/2026").unwrap_err();
+        assert!(refusal.contains("2026-11-27") && !refusal.contains("duration"), "{refusal}");
+        assert!(past("03/10/2026").unwrap_err().contains("a duration (90m)"));
     }
 
     #[test]
