@@ -99,7 +99,7 @@ async fn a_number_in_somebody_elses_record_stays_and_is_named() {
 async fn a_listed_number_that_a_hold_keeps_is_named() {
     let fixture = Fixture::new().await;
     let tokens = fixture.tokenized(SESSION, &hers()).await;
-    fixture.tokenized(SESSION, &json!({ "phones": [PHONE, HIS_PHONE] })).await;
+    fixture.tokenized(SESSION, &json!({ "text": format!("SMS sent to {PHONE} and {HIS_PHONE}") })).await;
     fixture.hold(HIS_PHONE).await;
     let linked = fixture.erase(ADA).await.unwrap();
     assert_eq!(linked.still_reversible, [one("PHONE_NUMBER", Reason::LegalHold)]);
