@@ -158,7 +158,7 @@ async fn an_action_on_a_person_covers_the_calls_that_an_agent_makes_for_her() {
     let _worker = Worker::start(serve(world.runtime().unwrap())).await.unwrap();
     let officer = Officer::of(&world.host, &world.acme).await;
     let agent = world.agent.client(&world.host).unwrap();
-    let ada = world.acme.account("ada", &["agent"]).await.unwrap();
+    let ada = world.acme.account("ada", &["caller"]).await.unwrap();
     let login = aesp_sdk::v1::AuthenticateServiceAccountRequest { api_key: ada.api_key };
     let hers = agent.authentication().authenticate_service_account(login).await.unwrap().into_inner();
     let request =
