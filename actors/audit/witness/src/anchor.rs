@@ -95,7 +95,9 @@ impl Anchors {
             .anchored_size
             .set(last.as_ref().map_or(0, |last| i64::try_from(last.size).unwrap_or(i64::MAX)));
         // After a failure only a new anchor shows that the target works.
-        if let Some(last) = last.as_ref().filter(|_| self.failing.is_none()) {
+        if self.failing.is_none()
+            && let Some(last) = &last
+        {
             let is_due = self.due(last, status, now);
             // Also before each new anchor, which would hide the loss of those before it.
             if is_due || self.is_read_due(now) {

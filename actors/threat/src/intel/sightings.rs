@@ -177,7 +177,7 @@ pub(super) async fn step(
         let at = Timestamp(leaf.timestamp_ms);
         let inside = opener.inside(leaf);
         let is_call = leaf.event_type() == EventType::ToolInvocation;
-        let tool = aesp_audit::tool(&inside.resource).filter(|_| is_call);
+        let tool = if is_call { aesp_audit::tool(&inside.resource) } else { None };
         for (table, value) in values(&leaf.action, &inside) {
             if !indexes.contains_key(&value) {
                 let (_, index) = Bucket::key(tx, tenant, table, &value).await?;

@@ -188,7 +188,7 @@ impl State {
             };
             tidy.push(c);
         }
-        opening.filter(|_| *self == Self::Quoted)
+        if *self == Self::Quoted { opening } else { None }
     }
 }
 

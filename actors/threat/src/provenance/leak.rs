@@ -240,7 +240,8 @@ fn leaves_workspace(arguments: &Arguments, readers: &[&Target], settings: &Setti
 /// Returns the first reader that isn't listed, or else the first if the call names all. Of a link it is the host, since the rest may be the secret.
 fn recipient(readers: &[&Target], names_all: bool, settings: &Settings) -> Option<Destination> {
     let outside = readers.iter().find(|one| !settings.knows(one.destination()));
-    match outside.or(readers.first().filter(|_| names_all))? {
+    let reader = if names_all { outside.or(readers.first()) } else { outside };
+    match reader? {
         Target::Link(link) => Destination::parse(link.host()),
         reader => Some(reader.destination().clone()),
     }
