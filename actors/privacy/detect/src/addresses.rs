@@ -2,13 +2,14 @@
 
 use std::net::Ipv6Addr;
 
+use aesp_decode::words::{begins_word, is_letter_at, run_end, run_start};
+
 use crate::{
     hit::{Basis, Hit},
     masks::is_masked,
     plausible,
     rule::is_among,
     text::Scan,
-    words::{begins_word, is_letter_at, run_end, run_start},
 };
 
 /// Source: RFC 5321 §4.5.3.1.

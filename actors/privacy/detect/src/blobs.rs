@@ -9,11 +9,12 @@ mod search;
 
 use std::{borrow::Cow, fmt, ops::Range};
 
+use aesp_decode::escapes;
 use aesp_records::Escapes;
 use serde_json::Value;
 
 use self::{base64::Dialect, search::MediaType};
-use crate::{Error, Finding, escapes, evidence::Running};
+use crate::{Error, Finding, evidence::Running};
 
 /// A document whose text blobs are decoded.
 pub struct Opened {

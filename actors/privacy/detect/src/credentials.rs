@@ -2,6 +2,7 @@
 
 use std::sync::LazyLock;
 
+use aesp_decode::words::{is_base64, is_letter_at, run_end, run_start};
 use memchr::memmem;
 use regex::bytes::Regex;
 
@@ -10,7 +11,6 @@ use crate::{
     masks::is_masked,
     rule::{Rule, ascii},
     text::Scan,
-    words::{is_letter_at, run_end, run_start},
 };
 
 /// What documentation writes in place of the random part.
@@ -43,10 +43,6 @@ const HEADER_NAME_BYTES: usize = 32;
 static KEY_LINE: LazyLock<Regex> = LazyLock::new(|| ascii(&format!("[A-Za-z0-9+/]{{{KEY_LINE_BYTES},}}=*")));
 static KEY_END: LazyLock<Regex> = LazyLock::new(|| ascii("^-----END [A-Z0-9 ]{0,40}-----"));
 static LAST_LINE: LazyLock<Regex> = LazyLock::new(|| ascii(r"^(?:\r?\n|\\n)[A-Za-z0-9+/=]+"));
-
-pub(crate) fn is_base64(byte: u8) -> bool {
-    byte.is_ascii_alphanumeric() || matches!(byte, b'+' | b'/')
-}
 
 impl<'d> Scan<'d, '_> {
     /// Tries a rule whose prefix lies between `start` and `after`. Returns the end of what was read.

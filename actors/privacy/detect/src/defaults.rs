@@ -4,9 +4,10 @@
 
 use std::ops::Range;
 
+use aesp_decode::words::run_start;
 use aesp_records::Form;
 
-use crate::{hit::Basis, keys::MAX_KEY_BYTES, source_code, text::Scan, words::run_start};
+use crate::{hit::Basis, keys::MAX_KEY_BYTES, source_code, text::Scan};
 
 /// How the references begin that may have a default.
 pub(crate) const OPENERS: [&str; 8] =

@@ -5,6 +5,7 @@ use std::{
     sync::{Arc, LazyLock, OnceLock},
 };
 
+use aesp_decode::json::{Leaf, Visitor, walk};
 use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
 use serde_json::Value;
 
@@ -13,7 +14,6 @@ use crate::{
     covered::nested,
     defaults,
     evidence::{Evidence, Running},
-    json::{Leaf, Visitor, walk},
     keys::Keys,
     literals::Literals,
     locate::{Known, Locate},

@@ -2,10 +2,8 @@
 
 use std::cell::Cell;
 
-/// How deep arrays and objects nest in one document at most.
-pub const MAX_NESTING: usize = 64;
-/// How many JSON strings enclose a value at most.
-pub const MAX_DEPTH: u8 = 8;
+use aesp_decode::json::{self, MAX_DEPTH, MAX_NESTING};
+
 /// How many findings a document has at most.
 pub const MAX_FINDINGS: usize = 250_000;
 /// How many bytes a stream holds back at most.
@@ -35,6 +33,15 @@ pub enum Error {
     /// A tenant's types are invalid; the administrator corrects them.
     #[error("invalid data types: {0}")]
     InvalidTypes(String),
+}
+
+impl From<json::Error> for Error {
+    fn from(error: json::Error) -> Self {
+        match error {
+            json::Error::Malformed { at } => Self::Malformed { at },
+            json::Error::TooDeep => Self::TooDeep,
+        }
+    }
 }
 
 /// Bounds the kinds of work that input could make quadratic. A unit is about the work of reading one byte.

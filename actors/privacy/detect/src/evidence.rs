@@ -28,6 +28,7 @@ use std::{
     sync::Arc,
 };
 
+use aesp_decode::json::{Extent, Leaf, Member, Scalar, Shift, Step, Visitor, walk};
 use serde_json::Value;
 
 use self::{
@@ -37,15 +38,14 @@ use crate::{
     DataType, Detector, Error, Finding, MAX_FINDINGS, Opened, Place,
     error::Budget,
     fingerprint::whole_number,
-    folding::plain_spelling,
     hit::{Basis, Hit},
-    json::{Extent, Leaf, Member, Scalar, Shift, Step, Visitor, walk},
     keys::Key,
     labels::{Labels, Signs},
     layout::Layout,
     lexicon::Lexicon,
     one_person::{self, Field},
     parts::{self, Part},
+    plain_spelling,
     qualifier::{self, Qualified},
     rule_names,
     schema::Declared,
@@ -310,6 +310,7 @@ impl<'d> Evidence<'d> {
 
 impl<'d> Visitor for Evidence<'d> {
     type Scope = Scope<'d>;
+    type Error = Error;
 
     #[inline]
     fn may_pass(&self, record: &Scope<'d>) -> bool {

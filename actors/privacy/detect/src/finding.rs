@@ -2,6 +2,7 @@
 
 use std::{ops::Range, sync::Arc};
 
+use aesp_decode::json::Place;
 use serde::{Deserialize, Serialize};
 
 use crate::{Opened, Qualifier};
@@ -72,19 +73,6 @@ impl Classification {
             Self::Restricted => "RESTRICTED",
         }
     }
-}
-
-/// What a finding is part of.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place {
-    /// A string, or plain text.
-    Text,
-    /// A JSON number, all of which is the finding.
-    Number,
-    /// A member's name.
-    Name,
-    /// In a stream, the rest of a value that began in an earlier chunk.
-    Continuation,
 }
 
 /// A sensitive value and where it is.

@@ -8,11 +8,13 @@ pub(crate) mod trie;
 
 use std::sync::Arc;
 
+use aesp_decode::{folding::may_fold, words::run_start};
+
 use self::{
     normalised::Normalised,
     trie::{Trie, is_separator},
 };
-use crate::{DataType, folding::may_fold, rule::Rule, words::run_start};
+use crate::{DataType, rule::Rule};
 
 /// How much of a key's end is read.
 pub(crate) const MAX_KEY_BYTES: usize = 64;

@@ -10,6 +10,10 @@ mod records;
 
 use std::{collections::BTreeMap, mem::take};
 
+use aesp_decode::{
+    json::{Extent, Leaf, Member, Shape, Step, Visitor, walk},
+    replay::replay,
+};
 use aesp_records::{Event, Form, Value};
 
 use self::{
@@ -20,10 +24,8 @@ use self::{
 use crate::{
     Error, Place,
     evidence::{Running, is_running},
-    json::{Extent, Leaf, Member, Shape, Step, Visitor, walk},
     keys::{Key, Keys},
     member_names::Uses,
-    replay::replay,
 };
 
 const MAX_LABEL_BYTES: usize = 128;
@@ -245,6 +247,7 @@ impl<'d> Finder<'d, '_> {
 
 impl<'d> Visitor for Finder<'d, '_> {
     type Scope = Scope<'d>;
+    type Error = Error;
 
     fn enter(&mut self, scope: &mut Scope<'d>, outer: &mut Scope<'d>, member: &Member<'_>) {
         self.members += 1;

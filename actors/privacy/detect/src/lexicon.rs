@@ -3,13 +3,10 @@
 //! It is a trie over words, kept as keyed hashes of the values' beginnings. Unlike an automaton it costs next to nothing to build, which
 //! matters because every document gets one for its own values.
 
+use aesp_decode::words::{begins_word, is_letter_at};
 use ahash::{AHashMap, RandomState};
 
-use crate::{
-    Error,
-    error::Budget,
-    words::{begins_word, is_letter_at},
-};
+use crate::{Error, error::Budget};
 
 /// What a step costs, besides its bytes.
 const STEP_UNITS: usize = 4;

@@ -7,36 +7,31 @@
 //! in `tables`; `docs/reference/data-types.md` has the rules. A document with text in base64 is read with that text decoded (`blobs`).
 //!
 //! With a tenant's types the first pass also runs without them, so that they only add findings. Of findings that overlap, one holds the
-//! others (`covered`).
+//! others (`covered`). `aesp_decode` walks the JSON and decodes escapes.
 
 mod addresses;
 mod allow;
 mod blobs;
 mod checksums;
-mod classes;
 mod couples;
 mod covered;
 mod credentials;
 mod defaults;
 mod detector;
 mod error;
-mod escapes;
 mod evidence;
 mod finding;
 mod fingerprint;
-mod folding;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod headers;
 mod hit;
-mod json;
 mod key_position;
 mod keys;
 mod labels;
 mod layout;
 mod lead;
 mod lexicon;
-mod line_folds;
 mod literals;
 mod locate;
 mod logins;
@@ -51,7 +46,6 @@ mod password_commands;
 mod plausible;
 mod qualifier;
 mod remembered;
-mod replay;
 mod rule;
 mod rule_names;
 mod schema;
@@ -67,19 +61,21 @@ mod tests;
 mod text;
 mod texts;
 mod units;
+mod value_spelling;
 mod versions;
-mod words;
 
+pub use aesp_decode::{
+    folding::decode_references,
+    json::{MAX_DEPTH, MAX_NESTING, Place},
+};
 pub use aesp_records::Slot;
 pub use allow::{AllowList, Allowance};
 pub use blobs::{Opened, as_scanned, escaped, with_blobs_decoded};
 pub use covered::{flattened, with_covered};
 pub use detector::Detector;
-pub use error::{Error, MAX_DEPTH, MAX_FINDINGS, MAX_HELD_BYTES, MAX_NESTING};
-pub use escapes::is_spelling;
-pub use finding::{BINARY, Classification, DataType, Finding, Hints, Place, REMEMBERED, REPEATED, TOKEN};
+pub use error::{Error, MAX_FINDINGS, MAX_HELD_BYTES};
+pub use finding::{BINARY, Classification, DataType, Finding, Hints, REMEMBERED, REPEATED, TOKEN};
 pub use fingerprint::Fingerprint;
-pub use folding::{decode_references, plain_spelling};
 pub use one_record::{calendar_entries, is_one_record};
 pub use qualifier::Qualifier;
 pub use remembered::Remembered;
@@ -87,3 +83,4 @@ pub use slots::{Slots, names_third_party};
 pub use splice::splice;
 pub use stream::{Scanned, StreamScanner};
 pub use texts::texts;
+pub use value_spelling::{is_spelling, plain_spelling};

@@ -2,18 +2,21 @@
 
 use std::{collections::HashSet, sync::Arc};
 
+use aesp_decode::{
+    folding::Folded,
+    json::{Leaf, Visitor, shifted},
+    words::stands_apart,
+};
+
 use crate::{
     DataType, Detector, Error, Finding, MAX_FINDINGS, Place, Qualifier, Remembered,
     covered::layered,
     evidence::{Evidence, is_running},
-    folding::{Folded, plain_spelling},
     hit::{Basis, Hit, resolve},
-    json::{Leaf, Visitor, shifted},
     key_position::{is_in_identifier, is_in_key},
     lexicon::Lexicon,
-    margins, remembered, rule_names,
+    margins, plain_spelling, remembered, rule_names,
     spellings::unfold,
-    words::stands_apart,
 };
 
 /// The caller's known values.
@@ -239,6 +242,7 @@ pub(crate) fn code_points_at(text: &str, at: usize, other: usize, before_other: 
 
 impl Visitor for Locate<'_> {
     type Scope = ();
+    type Error = Error;
 
     fn leaf(&mut self, (): &mut (), leaf: &Leaf<'_>) -> Result<(), Error> {
         self.leaves += 1;

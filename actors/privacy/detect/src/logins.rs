@@ -1,5 +1,6 @@
 //! Finds the passwords that only their position gives away: in a line of `.pgpass`, and in a data source name of Go's MySQL driver.
 
+use aesp_decode::words::{run_end, run_start};
 use aesp_records::without_margin;
 
 use crate::{
@@ -7,7 +8,6 @@ use crate::{
     masks::is_masked,
     plausible,
     text::Scan,
-    words::{run_end, run_start},
 };
 
 const LOGIN_BYTES: usize = 512;

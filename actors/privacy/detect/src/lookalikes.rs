@@ -1,12 +1,13 @@
 //! Recognises by their surroundings the numbers and words that only look like evidence: parts of identifiers, constants, dumps.
 
+use aesp_decode::words::{run_end, run_start};
+
 use crate::{
     checksums,
     keys::Role,
     rule::{Rule, is_among},
     text::Scan,
     versions::is_version,
-    words::{run_end, run_start},
 };
 
 /// How far around a value its word or its neighbour is read.

@@ -1,9 +1,8 @@
 //! Recognises what the Host itself put in place of a value.
 
-use crate::{
-    finding::{MAX_NAME_BYTES, is_type_name},
-    words::run_end,
-};
+use aesp_decode::words::run_end;
+
+use crate::finding::{MAX_NAME_BYTES, is_type_name};
 
 const HASH_DIGITS: usize = 16;
 

@@ -14,6 +14,7 @@ use std::{
     sync::{Arc, LazyLock, PoisonError, RwLock, RwLockReadGuard},
 };
 
+use aesp_decode::words::stands_apart;
 use ahash::{AHashMap, AHashSet};
 
 use self::{file_names::People, sketches::Sketches};
@@ -23,7 +24,6 @@ use crate::{
     fingerprint::{HashKey, next_part, plain_part, whole_number},
     plausible,
     rule::list,
-    words::stands_apart,
 };
 
 /// Below that of any other evidence, which then names the type.

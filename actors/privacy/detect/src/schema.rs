@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use aesp_decode::json::Step;
 use serde_json::Value;
 
-use crate::{DataType, Detector, json::Step, keys::Key};
+use crate::{DataType, Detector, keys::Key};
 
 /// How many subschemas apply to one value at most.
 const MAX_APPLYING: usize = 64;

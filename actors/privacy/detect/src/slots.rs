@@ -2,13 +2,10 @@
 
 use std::cell::OnceCell;
 
+use aesp_decode::json::{Leaf, Visitor, walk};
 use aesp_records::{Slot, Vocabulary};
 
-use crate::{
-    Detector, Error, Finding, Place, as_scanned,
-    json::{Leaf, Visitor, walk},
-    keys::Keys,
-};
+use crate::{Detector, Error, Finding, Place, as_scanned, keys::Keys};
 
 /// The slots of a document's findings. The document is read when the first one is needed.
 pub struct Slots<'a> {
@@ -81,6 +78,7 @@ fn offset_in(leaf: &Leaf<'_>, in_input: usize) -> usize {
 
 impl Visitor for Reader<'_> {
     type Scope = ();
+    type Error = Error;
 
     fn leaf(&mut self, (): &mut (), leaf: &Leaf<'_>) -> Result<(), Error> {
         let end = leaf.in_input(leaf.text.len());

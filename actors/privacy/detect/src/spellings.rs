@@ -5,8 +5,9 @@
 
 use std::ops::Range;
 
+use aesp_decode::folding::Folded;
+
 use crate::{
-    folding::Folded,
     hit::{Basis, Hit, resolve},
     text::Scan,
 };

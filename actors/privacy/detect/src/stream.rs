@@ -5,13 +5,13 @@ use std::{
     sync::Arc,
 };
 
+use aesp_decode::json::shifted;
 use serde_json::Value;
 
 use crate::{
     DataType, Detector, Error, Finding, MAX_HELD_BYTES, Place,
     covered::nested,
     evidence::Running,
-    json::shifted,
     locate::{Known, code_points_at},
     units::{Tools, Units},
 };

@@ -4,23 +4,26 @@ mod lists;
 
 use std::{convert::Infallible, ops::Range, sync::Arc};
 
+use aesp_decode::{
+    classes::Classes,
+    folding::Folded,
+    line_folds::indented_breaks,
+    words::{begins_word, is_letter_at, run_end, run_start, stands_apart, without_zero_fraction},
+};
 use aesp_records::decorations;
 
 use crate::{
     Detector, Error,
     addresses::linked_address,
-    classes::Classes,
     defaults,
     detector::Trigger,
     error::Budget,
-    folding::Folded,
     hit::{BY_KEY, Basis, Hit, resolve},
     keys::{Key, Role},
-    line_folds::indented_breaks,
     masks::{hashed_length, is_masked},
     rule::Rule,
     spellings::unfold,
-    words::{begins_word, is_letter_at, run_end, run_start, stands_apart, without_zero_fraction},
+    value_spelling::folded_value,
 };
 
 /// Nothing shorter is found by its form: `a@b.cc`.
@@ -287,7 +290,7 @@ impl<'d, 't> Scan<'d, 't> {
 
     /// Looks at a value in its plain spelling.
     fn plain_value(&mut self, rule: &'d Rule, start: usize, end: usize, basis: Basis) {
-        let Some(folded) = Folded::value(&rule.data_type, &self.text[start..end]) else {
+        let Some(folded) = folded_value(&rule.data_type, &self.text[start..end]) else {
             return self.value_as_written(rule, start, end, basis);
         };
         let mut plain = Vec::new();

@@ -1,10 +1,8 @@
 //! Collects a document's text for a model.
 
-use crate::{
-    Detector, Error, Place,
-    evidence::Evidence,
-    json::{Leaf, Visitor, walk},
-};
+use aesp_decode::json::{Leaf, Visitor, walk};
+
+use crate::{Detector, Error, Place, evidence::Evidence};
 
 struct Texts {
     /// The numbers of the binary leaves, ascending.
@@ -15,6 +13,7 @@ struct Texts {
 
 impl Visitor for Texts {
     type Scope = ();
+    type Error = Error;
 
     fn leaf(&mut self, (): &mut (), leaf: &Leaf<'_>) -> Result<(), Error> {
         self.leaves += 1;

@@ -2,9 +2,11 @@
 //!
 //! INVARIANT: where a unit ends and what it is scanned with depend on the text alone, never on how much of it has arrived.
 
+use aesp_decode::words::is_base64;
+
 use crate::{
     Detector, Error, Finding,
-    credentials::{BODY_OFFSET, KEY_LINE_BYTES, is_base64},
+    credentials::{BODY_OFFSET, KEY_LINE_BYTES},
     error::Budget,
     lead::Lead,
     locate::Known,

@@ -2,10 +2,9 @@
 
 use std::net::Ipv4Addr;
 
-use crate::{
-    keys::{Keys, Role},
-    words::run_start,
-};
+use aesp_decode::words::run_start;
+
+use crate::keys::{Keys, Role};
 
 /// Versions and sections rarely count higher. Only 1 address in 5,000 has four such numbers.
 const LOW: u8 = 30;

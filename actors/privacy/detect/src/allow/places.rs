@@ -1,14 +1,11 @@
 //! Marks the findings at allowed pointers. JSON inside a string and the records of a text have pointers of their own, which findings don't
 //! carry.
 
+use aesp_decode::json::{Leaf, Visitor, walk};
 use aesp_records::{Container, Event, Form, Key, Value, Vocabulary};
 
 use super::{AllowList, Allowance};
-use crate::{
-    Detector, Error, Finding, Place, as_scanned,
-    evidence::colours,
-    json::{Leaf, Visitor, walk},
-};
+use crate::{Detector, Error, Finding, Place, as_scanned, evidence::colours};
 
 /// A longer key matches only `*`, which keeps the comparisons short.
 const MAX_KEY_BYTES: usize = 256;
@@ -79,6 +76,7 @@ impl Places<'_> {
 
 impl Visitor for Places<'_> {
     type Scope = ();
+    type Error = Error;
 
     fn leaf(&mut self, (): &mut (), leaf: &Leaf<'_>) -> Result<(), Error> {
         let span = leaf.in_input(0)..leaf.in_input(leaf.text.len());

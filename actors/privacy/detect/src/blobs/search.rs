@@ -2,12 +2,12 @@
 
 use std::{mem::take, ops::Range};
 
+use aesp_decode::json::{Extent, Leaf, Member, Visitor, walk};
 use serde_json::Value;
 
 use crate::{
     Error, Place,
     evidence::{Running, is_running},
-    json::{Extent, Leaf, Member, Visitor, walk},
     rule::list,
     schema,
 };
@@ -127,6 +127,7 @@ impl Search<'_> {
 
 impl<'a> Visitor for Search<'a> {
     type Scope = Scope<'a>;
+    type Error = Error;
 
     fn enter(&mut self, scope: &mut Scope<'a>, outer: &mut Scope<'a>, member: &Member<'_>) {
         scope.schemas = schema::below(self.schema, &outer.schemas, member.step);

@@ -1,10 +1,10 @@
 //! Decides which findings leave so little doubt that their values are sought elsewhere, also without a key.
 
+use aesp_decode::json::Leaf;
 use aesp_records::Form;
 
 use crate::{
     hit::{Basis, Hit},
-    json::Leaf,
     plausible, remembered, rule_names, source_code,
 };
 

@@ -2,9 +2,8 @@
 
 use std::ops::Range;
 
+use aesp_decode::folding::Folded;
 use aesp_records::{Event, Value};
-
-use crate::folding::Folded;
 
 /// Returns a text without its control sequences, if it has real ones. Those that source code spells out are parts of its strings.
 #[inline]

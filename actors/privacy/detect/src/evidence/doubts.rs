@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, mem::take, ops::Range, sync::Arc};
 
+use aesp_decode::json::Leaf;
 use aesp_records::Form;
 
 use super::{
@@ -12,7 +13,7 @@ use super::{
     },
     unlisted::{self, Candidate, Tally},
 };
-use crate::{DataType, hit::Hit, json::Leaf, plausible, rule_names};
+use crate::{DataType, hit::Hit, plausible, rule_names};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {

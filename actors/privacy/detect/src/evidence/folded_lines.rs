@@ -1,14 +1,13 @@
 //! Finds the values that cross a fold of their line.
 
+use aesp_decode::{folding::Folded, line_folds::line_folds};
 use memchr::{memchr, memchr_iter, memrchr};
 
 use super::Evidence;
 use crate::{
     Error,
-    folding::Folded,
     hit::{Hit, resolve},
     keys::Key,
-    line_folds::line_folds,
     spellings::unfold,
     text::Scan,
 };

@@ -5,11 +5,12 @@ use std::{
     ops::Range,
 };
 
+use aesp_decode::json::{Leaf, Step, Visitor};
+
 use super::Evidence;
 use crate::{
     Error, MAX_FINDINGS,
     hit::{Basis, Hit},
-    json::{Leaf, Step, Visitor},
     labels::Labels,
     parts::Part,
 };

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use aesp_decode::json::Leaf;
 use aesp_records::Form;
 
 use super::{Evidence, scope::Scope};
 use crate::{
     hit::Basis,
-    json::Leaf,
     keys::{Key, Keys},
     plausible,
     qualifier::next_word,

@@ -4,12 +4,12 @@
 
 use std::{cell::RefCell, sync::Arc};
 
+use aesp_decode::classes::Classes;
 use ahash::RandomState;
 
 use super::{attributes, ordinary::Ordinary};
 use crate::{
     Detector,
-    classes::Classes,
     keys::{Key, Keys},
     member_names::Uses,
 };

@@ -4,6 +4,11 @@
 
 use std::sync::Arc;
 
+use aesp_decode::{
+    classes::Classes,
+    json::{Member, Scalar, Shape, Step},
+};
+
 use super::{
     Evidence,
     names::{self, Name},
@@ -11,8 +16,6 @@ use super::{
     unlisted, values,
 };
 use crate::{
-    classes::Classes,
-    json::{Member, Scalar, Shape, Step},
     keys::{Key, Role},
     member_names::Uses,
     schema::Declared,

@@ -1,7 +1,9 @@
 //! Finds where a value ends that only a label begins: `Patient: Ada Byron came in`.
 
+use aesp_decode::words::run_start;
+
 use super::colours;
-use crate::{couples, keys::Key, plausible, rule::Rule, words::run_start};
+use crate::{couples, keys::Key, plausible, rule::Rule};
 
 /// How much of a text is searched for colours.
 const COLOURED_BYTES: usize = 512;

@@ -2,13 +2,13 @@
 
 use std::ops::Range;
 
+use aesp_decode::json::Leaf;
 use aesp_records::Form;
 
 use super::{Evidence, doubts::Kind, scope::Scope, unusual};
 use crate::{
     Error,
     hit::{BY_KEY, Basis, Hit},
-    json::Leaf,
     keys::{Key, Keys},
     masks::is_masked,
     plausible,

@@ -3,6 +3,7 @@
 mod closing;
 mod siblings;
 
+use aesp_decode::json::{Member, Shape, Step};
 use serde_json::Value;
 
 use self::siblings::{Outline, Siblings};
@@ -12,7 +13,6 @@ use super::{
     names::{self, HASHER, Name, mixed},
 };
 use crate::{
-    json::{Member, Shape, Step},
     keys::{Key, Role},
     labels::{Headings, Note},
     member_names::Uses,

@@ -6,6 +6,10 @@ use std::{
     ops::Range,
 };
 
+use aesp_decode::{
+    json::{Leaf, Written},
+    replay::replay,
+};
 use aesp_records::{Escapes, Event, Form, Vocabulary, has_identifier};
 
 use super::{
@@ -18,11 +22,9 @@ use crate::{
     Error,
     addresses::is_local_part,
     hit::{Basis, Hit},
-    json::{Leaf, Written},
     keys::{Key, Keys, Role},
     labels::Labels,
     parts::Part,
-    replay::replay,
     rule_names,
     schema::Declared,
     text::Scan,

@@ -1,8 +1,9 @@
 //! Tells a value of an unusual form from code, a placeholder or a flag, under a key that is certain.
 
+use aesp_decode::words::without_zero_fraction;
 use aesp_records::Form;
 
-use crate::{masks::is_masked, plausible, rule::Rule, source_code, words::without_zero_fraction};
+use crate::{masks::is_masked, plausible, rule::Rule, source_code};
 
 pub(super) const MAX_BYTES: usize = 512;
 

@@ -1,5 +1,10 @@
 //! Judges one value by its key, its parent and the schema.
 
+use aesp_decode::{
+    classes::Classes,
+    json::Leaf,
+    words::{is_base64, without_zero_fraction},
+};
 use aesp_records::{Form, decorations};
 
 use super::{
@@ -13,10 +18,7 @@ use crate::{
     Error, Place,
     addresses::linked_address,
     blobs::Content,
-    classes::Classes,
-    credentials::is_base64,
     hit::{Basis, Hit, resolve},
-    json::Leaf,
     keys::{Key, Role},
     labels::Labels,
     masks::is_masked,
@@ -26,7 +28,6 @@ use crate::{
     schema::Declared,
     source_code,
     text::Scan,
-    words::without_zero_fraction,
 };
 
 /// The confidence of a value that only its column gives away.

@@ -2,7 +2,7 @@
 
 use std::ops::{Range, RangeInclusive};
 
-use crate::words::{run_end, stands_apart};
+use aesp_decode::words::{run_end, stands_apart};
 
 /// A shorter number is too often an amount or an id once its grouping is gone.
 const DIGITS: RangeInclusive<usize> = 8..=20;

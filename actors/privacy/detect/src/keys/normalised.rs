@@ -1,9 +1,9 @@
 //! Gives a key one spelling: without escapes, colours and accents, and with other scripts in lower case and their words apart.
 
+use aesp_decode::folding::Folded;
 use unicode_normalization::char::{decompose_canonical, is_combining_mark};
 
 use super::MAX_KEY_BYTES;
-use crate::folding::Folded;
 
 /// A Hangul syllable of three bytes becomes a space and three letters of three.
 const CAPACITY: usize = 4 * MAX_KEY_BYTES;

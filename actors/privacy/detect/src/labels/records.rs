@@ -2,9 +2,10 @@
 
 use std::mem::take;
 
+use aesp_decode::json::Shape;
+
 use super::{Label, Labels, Note, Scope};
 use crate::{
-    json::Shape,
     keys::{Key, Role},
     member_names::Uses,
 };

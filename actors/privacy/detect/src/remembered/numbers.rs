@@ -2,11 +2,10 @@
 
 use std::ops::Range;
 
+use aesp_decode::words::{begins_word, run_end};
+
 use super::{LOCKED_BYTES, Remembered};
-use crate::{
-    fingerprint::Groups,
-    words::{begins_word, run_end},
-};
+use crate::fingerprint::Groups;
 
 impl Remembered {
     /// Reports the longest number at each group of digits, with the name of its type.

@@ -2,7 +2,9 @@
 
 use std::borrow::Cow;
 
-use crate::{escapes, fingerprint::next_part};
+use aesp_decode::escapes;
+
+use crate::fingerprint::next_part;
 
 /// How many backslashes stand before a sign in a string, and in a string within a string.
 pub(super) const BACKSLASHES: [usize; 2] = [1, 3];

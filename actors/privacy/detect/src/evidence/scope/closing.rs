@@ -2,11 +2,12 @@
 
 use std::ops::Range;
 
+use aesp_decode::json::{Extent, Leaf, Member, Shape};
+
 use super::{ABOUT_PERSON, Holds, NAMES_PERSON, Outline, PERSONAL, Scope, Source, is_attribute};
 use crate::{
     Place,
     evidence::{Evidence, names::HASHER},
-    json::{Extent, Leaf, Member, Shape},
     layout::{Id, Mark, is_id_key, is_surname_key},
     member_names::Uses,
     one_person::Field,

@@ -2,29 +2,36 @@
 
 use std::ops::Range;
 
-use super::Leaf;
-use crate::Error;
+use super::{Error, Leaf};
 
 /// The way from a container to one of its values.
 #[derive(Clone, Copy)]
-pub(crate) enum Step<'a> {
+pub enum Step<'a> {
+    /// To a member of a record.
     Name(&'a str),
+    /// To an item of a list.
     Index(usize),
 }
 
 /// What a value is. A string is a scalar also if it holds a document.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Shape {
+pub enum Shape {
+    /// An object.
     Record,
+    /// An array.
     List,
+    /// Any other value.
     Scalar,
 }
 
 /// A value that is no container.
 #[derive(Clone, Copy)]
-pub(crate) enum Scalar<'a> {
+pub enum Scalar<'a> {
+    /// `null`.
     Null,
+    /// `true` or `false`.
     Boolean,
+    /// Any number.
     Number,
     /// It has no escapes, and may hold a document.
     String(&'a str),
@@ -32,38 +39,47 @@ pub(crate) enum Scalar<'a> {
 
 /// A member of a record, or an item of a list.
 #[derive(Clone, Copy)]
-pub(crate) struct Member<'a> {
-    pub(crate) step: Step<'a>,
-    pub(crate) shape: Shape,
-    /// Whether it is `true` or `false`, which no key makes a finding.
-    pub(crate) is_boolean: bool,
+pub struct Member<'a> {
+    /// Its name or index.
+    pub step: Step<'a>,
+    /// What its value is.
+    pub shape: Shape,
+    /// Whether it is `true` or `false`.
+    pub is_boolean: bool,
 }
 
 impl<'a> Member<'a> {
     /// Returns the name, which is empty for an item.
-    pub(crate) fn name(self) -> &'a str {
+    #[inline]
+    pub fn name(self) -> &'a str {
         if let Step::Name(name) = self.step { name } else { "" }
     }
 }
 
 /// Where a member lies in the text that encloses it.
-pub(crate) struct Extent<'a> {
+pub struct Extent<'a> {
     /// Where its name begins.
-    pub(crate) first: usize,
-    pub(crate) value: Range<usize>,
-    pub(crate) within: Option<&'a Leaf<'a>>,
+    pub first: usize,
+    /// The bytes of its value.
+    pub value: Range<usize>,
+    /// The leaf that has the enclosing text; `None` in the outermost document.
+    pub within: Option<&'a Leaf<'a>>,
 }
 
 impl Extent<'_> {
     /// Returns where an offset of the enclosing text lies in the input.
-    pub(crate) fn in_input(&self, at: usize) -> usize {
+    #[inline]
+    pub fn in_input(&self, at: usize) -> usize {
         self.within.map_or(at, |within| within.in_input(at))
     }
 }
 
 /// Sees a document's values in order. Each value has a scope, which a member's name shares.
-pub(crate) trait Visitor {
+pub trait Visitor {
+    /// What the visitor keeps for each value.
     type Scope: Default;
+    /// Why the walk ends early.
+    type Error: From<Error>;
 
     /// Returns whether the members of a record are offered to [`Self::passes`].
     fn may_pass(&self, _record: &Self::Scope) -> bool {
@@ -78,8 +94,10 @@ pub(crate) trait Visitor {
     /// Fills a member's empty scope, which may be too large to return cheaply.
     fn enter(&mut self, _scope: &mut Self::Scope, _parent: &mut Self::Scope, _member: &Member<'_>) {}
 
-    fn leaf(&mut self, scope: &mut Self::Scope, leaf: &Leaf<'_>) -> Result<(), Error>;
+    /// Sees a string, a number or a name.
+    fn leaf(&mut self, scope: &mut Self::Scope, leaf: &Leaf<'_>) -> Result<(), Self::Error>;
 
+    /// Sees a member after its value.
     fn leave(
         &mut self,
         _scope: &mut Self::Scope,
@@ -90,7 +108,7 @@ pub(crate) trait Visitor {
     }
 
     /// Returns whether the visitor has dealt with a string, which is then neither opened nor a leaf.
-    fn takes(&mut self, _scope: &Self::Scope, _string: &Leaf<'_>) -> Result<bool, Error> {
+    fn takes(&mut self, _scope: &Self::Scope, _string: &Leaf<'_>) -> Result<bool, Self::Error> {
         Ok(false)
     }
 }

@@ -2,7 +2,7 @@
 
 /// A set of kinds of bytes.
 #[derive(Clone, Copy)]
-pub(crate) struct Classes(u8);
+pub struct Classes(u8);
 
 const TABLE: [u8; 256] = {
     let mut table = [0; 256];
@@ -15,15 +15,18 @@ const TABLE: [u8; 256] = {
 };
 
 impl Classes {
-    pub(crate) const DIGIT: Self = Self(1);
-    pub(crate) const CAPITAL: Self = Self(1 << 1);
-    pub(crate) const SPACE: Self = Self(1 << 2);
+    /// A digit of ASCII.
+    pub const DIGIT: Self = Self(1);
+    /// A capital letter of ASCII.
+    pub const CAPITAL: Self = Self(1 << 1);
+    /// The space.
+    pub const SPACE: Self = Self(1 << 2);
     /// An address, a token or a mask may stand at it.
-    pub(crate) const SIGN: Self = Self(1 << 3);
+    pub const SIGN: Self = Self(1 << 3);
     /// It may begin an escape or a terminal sequence, is a NUL, or lies beyond ASCII.
-    pub(crate) const FOLDING: Self = Self(1 << 4);
+    pub const FOLDING: Self = Self(1 << 4);
     /// A control character, a quote, `(` or `|`, which may set a value off.
-    pub(crate) const DELIMITER: Self = Self(1 << 5);
+    pub const DELIMITER: Self = Self(1 << 5);
     const BRACE: Self = Self(1 << 6);
     /// Any other byte but a small letter or `_`.
     const OTHER: Self = Self(1 << 7);
@@ -42,8 +45,9 @@ impl Classes {
         }
     }
 
+    /// Returns the kinds of bytes that a text has.
     #[inline]
-    pub(crate) fn of(text: &[u8]) -> Self {
+    pub fn of(text: &[u8]) -> Self {
         let of_bytes =
             |bytes: &[u8]| bytes.iter().fold(0, |classes, byte| classes | TABLE[usize::from(*byte)]);
         // The last block overlaps the others, which spares a second loop whose end the processor can't predict.
@@ -54,7 +58,7 @@ impl Classes {
 
     /// Leaves out the colon of a URL's scheme and the braces of its template, which are signs of nothing, and a query too short for a value.
     #[inline]
-    pub(crate) fn of_value(text: &[u8]) -> Self {
+    pub fn of_value(text: &[u8]) -> Self {
         match text.strip_prefix(b"https://") {
             Some([rest @ .., b'?', b'a'..=b'z', b'=', b'0'..=b'9']) => {
                 Self::of(rest).and(Self::DIGIT).and(Self::OTHER)
@@ -66,23 +70,25 @@ impl Classes {
 
     /// Returns whether the text is more than one word or a URL without a query, in which the readers find nothing.
     #[inline]
-    pub(crate) fn may_have_records(self) -> bool {
+    pub fn may_have_records(self) -> bool {
         self.has(Self::SPACE.and(Self::SIGN).and(Self::FOLDING).and(Self::DELIMITER).and(Self::BRACE))
     }
 
-    pub(crate) const fn and(self, other: Self) -> Self {
+    /// Returns the union of two sets.
+    #[inline]
+    pub const fn and(self, other: Self) -> Self {
         Self(self.0 | other.0)
     }
 
     /// Returns whether it has any of these.
     #[inline]
-    pub(crate) fn has(self, classes: Self) -> bool {
+    pub fn has(self, classes: Self) -> bool {
         self.0 & classes.0 != 0
     }
 
     /// Returns whether the text has only ASCII's letters and `_`.
     #[inline]
-    pub(crate) fn is_plain_name(self) -> bool {
+    pub fn is_plain_name(self) -> bool {
         self.0 & !Self::CAPITAL.0 == 0
     }
 }

@@ -2,14 +2,16 @@
 //!
 //! Source: RFC 8259, and RFC 6901 for pointers.
 
+mod error;
 mod leaf;
 mod reader;
 mod scalars;
 mod visitor;
 
-pub(crate) use self::{
-    leaf::{Decoded, Leaf, Path, Shift, Written, shifted},
+pub(crate) use self::scalars::escape;
+pub use self::{
+    error::{Error, MAX_DEPTH, MAX_NESTING},
+    leaf::{Decoded, Leaf, Path, Place, Shift, Written, shifted},
     reader::walk,
-    scalars::escape,
     visitor::{Extent, Member, Scalar, Shape, Step, Visitor},
 };

@@ -1,16 +1,16 @@
 //! Parses a document for a visitor, and opens the documents in its strings.
 
 use super::{
-    Decoded, Extent, Leaf, Member, Path, Scalar, Shape, Step, Visitor,
+    Decoded, Error, Extent, Leaf, MAX_DEPTH, MAX_NESTING, Member, Path, Place, Scalar, Shape, Step, Visitor,
     scalars::{escape, number_length, plain_length},
 };
-use crate::{Error, MAX_DEPTH, MAX_NESTING, Place};
 
 /// Checks the syntax of one level only.
 struct Syntax;
 
 impl Visitor for Syntax {
     type Scope = ();
+    type Error = Error;
 
     fn leaf(&mut self, (): &mut (), _: &Leaf<'_>) -> Result<(), Error> {
         Ok(())
@@ -22,13 +22,13 @@ impl Visitor for Syntax {
 }
 
 /// Walks one document. Empty input has no values.
-pub(crate) fn walk<V: Visitor>(json: &[u8], visitor: &mut V, root: &mut V::Scope) -> Result<(), Error> {
+pub fn walk<V: Visitor>(json: &[u8], visitor: &mut V, root: &mut V::Scope) -> Result<(), V::Error> {
     let text = str::from_utf8(json).map_err(|error| Error::Malformed { at: error.valid_up_to() })?;
     let mut reader = Reader { text, at: 0, within: None };
     if reader.peek().is_some() {
         reader.value(visitor, root, None, 0)?;
     }
-    reader.peek().map_or(Ok(()), |_| Err(reader.malformed()))
+    reader.peek().map_or(Ok(()), |_| Err(reader.malformed().into()))
 }
 
 struct Reader<'a> {
@@ -38,6 +38,7 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
+    #[inline]
     fn malformed(&self) -> Error {
         Error::Malformed { at: self.at }
     }
@@ -63,10 +64,12 @@ impl<'a> Reader<'a> {
         found
     }
 
+    #[inline]
     fn expect(&mut self, byte: u8) -> Result<(), Error> {
         if self.eat(byte) { Ok(()) } else { Err(self.malformed()) }
     }
 
+    #[inline]
     fn depth(&self) -> u8 {
         self.within.map_or(0, |within| within.depth)
     }
@@ -77,9 +80,9 @@ impl<'a> Reader<'a> {
         scope: &mut V::Scope,
         path: Option<&Path<'_>>,
         nesting: usize,
-    ) -> Result<(), Error> {
+    ) -> Result<(), V::Error> {
         match self.peek() {
-            Some(b'{' | b'[') if nesting == MAX_NESTING => Err(Error::TooDeep),
+            Some(b'{' | b'[') if nesting == MAX_NESTING => Err(Error::TooDeep.into()),
             Some(b'{') => self.container(b'}', visitor, scope, path, nesting + 1),
             Some(b'[') => self.container(b']', visitor, scope, path, nesting + 1),
             Some(b'"') => {
@@ -125,6 +128,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns the member whose value comes next.
+    #[inline]
     fn member<'s>(&mut self, step: Step<'s>) -> Member<'s> {
         let first = self.peek();
         let shape = match first {
@@ -136,12 +140,12 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads documents that follow each other, as in JSON Lines, like the items of a list. Returns how many there are.
-    fn lines<V: Visitor>(&mut self, visitor: &mut V, scope: &mut V::Scope) -> Result<usize, Error> {
+    fn lines<V: Visitor>(&mut self, visitor: &mut V, scope: &mut V::Scope) -> Result<usize, V::Error> {
         let mut count = 0;
         while self.peek().is_some() {
             let member = self.member(Step::Index(count));
             if count > 0 && member.shape == Shape::Scalar {
-                return Err(self.malformed());
+                return Err(self.malformed().into());
             }
             let start = self.at;
             let mut line = V::Scope::default();
@@ -161,7 +165,7 @@ impl<'a> Reader<'a> {
         scope: &mut V::Scope,
         parent: Option<&Path<'_>>,
         nesting: usize,
-    ) -> Result<(), Error> {
+    ) -> Result<(), V::Error> {
         self.at += 1;
         if self.eat(close) {
             return Ok(());
@@ -198,7 +202,7 @@ impl<'a> Reader<'a> {
                 break;
             }
         }
-        self.expect(close)
+        Ok(self.expect(close)?)
     }
 
     /// Reads on while the visitor passes a record's members. Returns whether it has passed the last.

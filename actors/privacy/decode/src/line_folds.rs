@@ -8,10 +8,11 @@ use std::ops::Range;
 const WRAPPED_BYTES: usize = 40;
 
 /// The bytes between two parts of a value.
-pub(crate) struct LineFold {
-    pub(crate) span: Range<usize>,
+pub struct LineFold {
+    /// Where they lie in the text.
+    pub span: Range<usize>,
     /// What they stand for: a space, or nothing.
-    pub(crate) plain: &'static str,
+    pub plain: &'static str,
 }
 
 #[derive(Clone, Copy)]
@@ -51,7 +52,7 @@ struct Head {
 }
 
 /// Returns the folds that may lie inside a value with a form, in order.
-pub(crate) fn line_folds(text: &str) -> Vec<LineFold> {
+pub fn line_folds(text: &str) -> Vec<LineFold> {
     let mut folds = Vec::<LineFold>::new();
     let mut head: Option<Head> = None;
     let mut is_in_card = false;
@@ -77,7 +78,7 @@ pub(crate) fn line_folds(text: &str) -> Vec<LineFold> {
 }
 
 /// Returns the line breaks of one value that an indentation follows, each as a space.
-pub(crate) fn indented_breaks(text: &str, value: Range<usize>) -> Vec<LineFold> {
+pub fn indented_breaks(text: &str, value: Range<usize>) -> Vec<LineFold> {
     let fold = |at: usize| {
         let after = &text[at + 1..value.end];
         let indent = after.len() - after.trim_start_matches(' ').len();

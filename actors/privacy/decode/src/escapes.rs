@@ -2,46 +2,18 @@
 
 mod hl7;
 
-use aesp_records::{Encoding, Escapes};
+use aesp_records::Escapes;
 
 use crate::{
-    Finding, decode_references,
-    folding::is_utf16,
+    folding::{decode_references, is_utf16},
     json::{self, Decoded},
-    plain_spelling,
 };
 
 const MAX_REFERENCE_BYTES: usize = 14;
-const ALL: [Escapes; 11] = [
-    Escapes::Backslash,
-    Escapes::Properties,
-    Escapes::Doubled(b'"'),
-    Escapes::Doubled(b'\''),
-    Escapes::Doubled(b'`'),
-    Escapes::References,
-    Escapes::Percent,
-    Escapes::Hl7,
-    Escapes::Encoded(Encoding::Folded),
-    Escapes::Encoded(Encoding::QuotedPrintable),
-    Escapes::Encoded(Encoding::Words),
-];
-
-/// Returns whether a text is a finding's whole value in some spelling: `O''Neil`, `ada%40example.org`, `4111&nbsp;1111…`.
-#[must_use]
-pub fn is_spelling(finding: &Finding, written: &str) -> bool {
-    let is_value = |text: &str| plain_spelling(&finding.data_type, text) == finding.value;
-    // Only in a name or an address does a plus stand for a space.
-    let is_spaced_value = |text: &str| is_value(text) || is_value(&text.replace('+', " "));
-    let decodings =
-        |text: &str| ALL.iter().filter_map(|escapes| Some(decode(text, *escapes)?.text)).collect::<Vec<_>>();
-    // A value inside a quoted one has two levels of escapes.
-    let spells =
-        |once: &String| is_spaced_value(once) || decodings(once).iter().any(|twice| is_spaced_value(twice));
-    is_spaced_value(written) || decodings(written).iter().any(spells)
-}
 
 /// Returns a value's characters, if it has escapes.
-pub(crate) fn decode(written: &str, escapes: Escapes) -> Option<Decoded> {
+#[inline]
+pub fn decode(written: &str, escapes: Escapes) -> Option<Decoded> {
     match escapes {
         Escapes::None => None,
         Escapes::Backslash => with(written, b'\\', backslash),
@@ -60,7 +32,8 @@ pub(crate) fn decode(written: &str, escapes: Escapes) -> Option<Decoded> {
 }
 
 /// Returns a value of UTF-16 without its NULs.
-pub(crate) fn without_nuls(written: &str) -> Option<Decoded> {
+#[inline]
+pub fn without_nuls(written: &str) -> Option<Decoded> {
     if !is_utf16(written) {
         return None;
     }
@@ -105,7 +78,8 @@ fn property(rest: &str) -> Option<(char, usize)> {
     }
 }
 
-pub(crate) fn reference(rest: &str) -> Option<(char, usize)> {
+/// Reads the character reference that a text begins with. Returns its character and its length.
+pub fn reference(rest: &str) -> Option<(char, usize)> {
     let length = rest.bytes().take(MAX_REFERENCE_BYTES).position(|byte| byte == b';')? + 1;
     let decoded = decode_references(&rest[..length]);
     let character = decoded.chars().next()?;
@@ -113,7 +87,7 @@ pub(crate) fn reference(rest: &str) -> Option<(char, usize)> {
 }
 
 /// Reads a character whose bytes of UTF-8 are each written as `%XX`.
-pub(crate) fn percent(rest: &str) -> Option<(char, usize)> {
+pub fn percent(rest: &str) -> Option<(char, usize)> {
     let mut bytes = [0; 4];
     for (index, escape) in rest.as_bytes().as_chunks::<3>().0.iter().take(bytes.len()).enumerate() {
         let [b'%', high, low] = *escape else { return None };

@@ -2,7 +2,7 @@
 
 /// Returns whether a byte belongs to a word of an alphabet that is written with spaces: ASCII, or two bytes of UTF-8 from U+00C0 on.
 #[inline]
-pub(crate) fn is_letter_at(text: &[u8], at: usize) -> bool {
+pub fn is_letter_at(text: &[u8], at: usize) -> bool {
     match text.get(at) {
         Some(0x80..=0xbf) => matches!(text[..at].last(), Some(0xc3..=0xdf)),
         Some(byte) => byte.is_ascii_alphanumeric() || (0xc3..=0xdf).contains(byte),
@@ -12,7 +12,7 @@ pub(crate) fn is_letter_at(text: &[u8], at: usize) -> bool {
 
 /// Returns how many bytes at an offset are the rest of an escape that text carries undecoded, such as `\n` or `%20`.
 #[inline]
-pub(crate) fn escape_rest(text: &[u8], at: usize) -> usize {
+pub fn escape_rest(text: &[u8], at: usize) -> usize {
     match (text[..at].last(), &text[at..]) {
         (Some(b'\\'), [b'n' | b'r' | b't', ..]) => 1,
         (Some(b'\\'), [b'u', b'0', b'0', _, b'0'..=b'9' | b'a'..=b'f' | b'A'..=b'F', ..]) => 5,
@@ -23,14 +23,15 @@ pub(crate) fn escape_rest(text: &[u8], at: usize) -> usize {
 
 /// Returns whether no word continues from before an offset.
 #[inline]
-pub(crate) fn begins_word(text: &[u8], at: usize) -> bool {
+pub fn begins_word(text: &[u8], at: usize) -> bool {
     at == 0
         || !is_letter_at(text, at - 1)
         || [1, 2, 5].iter().any(|length| at > *length && escape_rest(text, at - length) == *length)
 }
 
 /// Returns whether an identifier is not a part of a longer word, number, date or UUID.
-pub(crate) fn stands_apart(text: &[u8], start: usize, end: usize) -> bool {
+#[inline]
+pub fn stands_apart(text: &[u8], start: usize, end: usize) -> bool {
     let value = &text[start..end];
     let joins = |sign: u8| match sign {
         // Between dotted numbers a hyphen makes a range.
@@ -55,7 +56,8 @@ fn is_float(value: &[u8], rest: &[u8]) -> bool {
 }
 
 /// Returns the digits of a whole number that is written as a float, and any other value as it is.
-pub(crate) fn without_zero_fraction(value: &str) -> &str {
+#[inline]
+pub fn without_zero_fraction(value: &str) -> &str {
     let whole = value.trim_end_matches('0').strip_suffix('.').filter(|whole| whole.len() + 1 < value.len());
     whole
         .filter(|whole| !whole.is_empty() && whole.bytes().all(|byte| byte.is_ascii_digit()))
@@ -63,11 +65,17 @@ pub(crate) fn without_zero_fraction(value: &str) -> &str {
 }
 
 /// Returns where the bytes that satisfy a test end, from an offset on.
-pub(crate) fn run_end(text: &[u8], from: usize, test: impl Fn(u8) -> bool) -> usize {
+pub fn run_end(text: &[u8], from: usize, test: impl Fn(u8) -> bool) -> usize {
     from + text[from..].iter().take_while(|byte| test(**byte)).count()
 }
 
 /// Returns where the bytes that satisfy a test begin, of at most `limit` before an offset.
-pub(crate) fn run_start(text: &[u8], to: usize, limit: usize, test: impl Fn(u8) -> bool) -> usize {
+pub fn run_start(text: &[u8], to: usize, limit: usize, test: impl Fn(u8) -> bool) -> usize {
     to - text[..to].iter().rev().take(limit).take_while(|byte| test(**byte)).count()
+}
+
+/// Returns whether a byte is in the standard alphabet of base64, without its padding.
+#[inline]
+pub fn is_base64(byte: u8) -> bool {
+    byte.is_ascii_alphanumeric() || matches!(byte, b'+' | b'/')
 }

@@ -5,17 +5,17 @@ use std::slice::Iter;
 use aesp_records::{Container, Escapes, Event, Key, Value};
 
 use crate::{
-    Error, escapes,
+    escapes,
     json::{Extent, Leaf, Member, Path, Shape, Step, Visitor, Written},
 };
 
 /// Visits the events that were read from a leaf's text. The outermost containers are the members of `scope`.
-pub(crate) fn replay<V: Visitor>(
+pub fn replay<V: Visitor>(
     events: &[Event<'_>],
     text: &Leaf<'_>,
     visitor: &mut V,
     scope: &mut V::Scope,
-) -> Result<(), Error> {
+) -> Result<(), V::Error> {
     Replay { events: events.iter(), text, visitor }.members(scope).map(drop)
 }
 
@@ -25,13 +25,14 @@ struct Replay<'a, 't, V> {
     visitor: &'a mut V,
 }
 
+#[inline]
 fn step<'k>(key: &'k Key<'_>, index: usize) -> Step<'k> {
     key.as_deref().map_or(Step::Index(index), Step::Name)
 }
 
 impl<V: Visitor> Replay<'_, '_, V> {
     /// Visits a container's members, and returns its end. Readers bound the nesting.
-    fn members(&mut self, scope: &mut V::Scope) -> Result<usize, Error> {
+    fn members(&mut self, scope: &mut V::Scope) -> Result<usize, V::Error> {
         let mut index = 0;
         loop {
             match self.events.next() {
@@ -52,7 +53,7 @@ impl<V: Visitor> Replay<'_, '_, V> {
         }
     }
 
-    fn value(&mut self, scope: &mut V::Scope, value: &Value<'_>, index: usize) -> Result<(), Error> {
+    fn value(&mut self, scope: &mut V::Scope, value: &Value<'_>, index: usize) -> Result<(), V::Error> {
         let member = Member { step: step(&value.key, index), shape: Shape::Scalar, is_boolean: false };
         let encoded = &self.text.text[value.span.clone()];
         let decoded = escapes::without_nuls(encoded).or_else(|| escapes::decode(encoded, value.escapes));

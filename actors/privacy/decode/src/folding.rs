@@ -14,7 +14,7 @@ mod utf16;
 use std::{borrow::Cow, ops::Range};
 
 pub(crate) use self::utf16::is_utf16;
-use crate::{DataType, classes::Classes, line_folds::LineFold};
+use crate::{classes::Classes, line_folds::LineFold};
 
 /// The bytes that a fold can begin with: the signs of escapes, and the first bytes of the characters that `characters` knows.
 const FIRST_BYTES: [bool; 256] = {
@@ -52,35 +52,35 @@ struct Edit {
 }
 
 /// The copy.
-pub(crate) struct Folded {
-    pub(crate) text: String,
+pub struct Folded {
+    /// The text in its plain spelling.
+    pub text: String,
     edits: Vec<Edit>,
 }
 
 impl Folded {
     /// Returns the plain spelling of a text, if that differs from it.
     #[inline]
-    pub(crate) fn new(text: &str) -> Option<Self> {
+    pub fn new(text: &str) -> Option<Self> {
         if may_fold(text.as_bytes()) { Self::with(text, any_fold) } else { None }
     }
 
     /// Returns a text without its terminal control sequences and the NULs of UTF-16, if it has any.
-    pub(crate) fn without_controls(text: &str) -> Option<Self> {
+    pub fn without_controls(text: &str) -> Option<Self> {
         Self::with(text, |text, at| {
             utf16::fold(text, at).or_else(|| terminal::sequence(&text.as_bytes()[at..]))
         })
     }
 
-    /// Returns the plain spelling of a value of this type. Any character may be a part of a secret, so that loses only its colours.
-    pub(crate) fn value(data_type: &DataType, text: &str) -> Option<Self> {
-        if !may_fold(text.as_bytes()) {
-            return None;
-        }
-        if data_type.is_secret() { Self::without_controls(text) } else { Self::with(text, any_fold) }
+    /// Returns the plain spelling of one value, if that differs from it. Inside a value, `\n` and `\t` may as well be parts of a path, and stay.
+    pub fn of_value(text: &str) -> Option<Self> {
+        Self::with(text, |text, at| {
+            any_fold(text, at).filter(|fold| !fold.plain.is_some_and(char::is_control))
+        })
     }
 
     /// Returns some lines of a text without their folds. Its map counts from the first line.
-    pub(crate) fn joined(text: &str, lines: Range<usize>, folds: &[LineFold]) -> Self {
+    pub fn joined(text: &str, lines: Range<usize>, folds: &[LineFold]) -> Self {
         let mut copy = Self { text: String::new(), edits: Vec::new() };
         let mut copied = lines.start;
         for LineFold { span, plain } in folds {
@@ -121,7 +121,7 @@ impl Folded {
     }
 
     /// Returns the bytes of the text that a range of the copy stands for, without what was removed before and after it. The range isn't empty.
-    pub(crate) fn written(&self, range: Range<usize>) -> Range<usize> {
+    pub fn written(&self, range: Range<usize>) -> Range<usize> {
         let before_start = self.edits.partition_point(|edit| edit.folded.end <= range.start);
         let before_end = self.edits.partition_point(|edit| edit.folded.start < range.end);
         self.shifted(range.start, before_start)..self.shifted(range.end, before_end)
@@ -132,7 +132,7 @@ impl Folded {
     }
 
     /// Returns the start of the escape whose last bytes begin a range of the text, as the `n` of `\n` begins `nada@example.org`.
-    pub(crate) fn escape_cut_by(&self, range: Range<usize>) -> Option<usize> {
+    pub fn escape_cut_by(&self, range: Range<usize>) -> Option<usize> {
         let before = self.edits.partition_point(|edit| edit.written.start < range.start);
         let escape = &self.edits[..before].last()?.written;
         (range.start < escape.end && escape.end <= range.end).then_some(escape.start)
@@ -141,7 +141,7 @@ impl Folded {
 
 /// Checks quickly whether a text may have anything to fold. Any text beyond ASCII may.
 #[inline]
-pub(crate) fn may_fold(text: &[u8]) -> bool {
+pub fn may_fold(text: &[u8]) -> bool {
     Classes::of(text).has(Classes::FOLDING)
 }
 
@@ -157,23 +157,6 @@ fn any_fold(text: &str, at: usize) -> Option<Fold> {
         _ => return utf16::fold(text, at).or_else(|| characters::fold(text, at)),
     };
     Some(Fold { plain: decoded.plain.and_then(characters::plain), ..decoded })
-}
-
-/// Returns a value as it reads, however it was typeset or escaped: `4111&nbsp;1111` is `4111 1111`. A secret loses only its colours.
-#[must_use]
-pub fn plain_spelling<'t>(data_type: &DataType, written: &'t str) -> Cow<'t, str> {
-    if !may_fold(written.as_bytes()) {
-        return written.into();
-    }
-    let folded = if data_type.is_secret() {
-        Folded::without_controls(written)
-    } else {
-        // Inside a value, `\n` and `\t` may as well be parts of a path.
-        Folded::with(written, |text, at| {
-            any_fold(text, at).filter(|fold| !fold.plain.is_some_and(char::is_control))
-        })
-    };
-    folded.map_or(written.into(), |folded| folded.text.into())
 }
 
 /// Returns a text with the character references of XML and the common ones of HTML decoded.

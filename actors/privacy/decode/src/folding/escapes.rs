@@ -3,10 +3,7 @@
 use unicode_normalization::char::compose;
 
 use super::Fold;
-use crate::{
-    credentials::is_base64,
-    words::{run_end, run_start},
-};
+use crate::words::{is_base64, run_end, run_start};
 
 /// A backslash is doubled with each level of quoting.
 const MAX_BACKSLASHES: usize = 8;

@@ -1,0 +1,13 @@
+//! Decodes a document's characters, and maps offsets in the decoded text back to the input. No I/O and no clock.
+//!
+//! [`json`] shows a visitor each string, number and name of a document, and [`replay`] does the same for the records that `aesp_records` reads
+//! from a text, whose values [`escapes`] decodes. [`folding`] gives any text its plain spelling, and [`line_folds`] finds the breaks in long
+//! values. [`classes`] and [`words`] say what kinds of bytes a text has, and where its words end.
+
+pub mod classes;
+pub mod escapes;
+pub mod folding;
+pub mod json;
+pub mod line_folds;
+pub mod replay;
+pub mod words;
