@@ -2,11 +2,9 @@
 
 use std::collections::{BTreeSet, HashSet};
 
+use aesp_destination::{Destination, Kind};
 use aesp_privacy::partial;
-use aesp_threat::{
-    Flag,
-    destination::{Destination, Kind},
-};
+use aesp_threat::Flag;
 use serde::{Deserialize, Serialize};
 
 /// The most targets of one call that its request and its findings name.

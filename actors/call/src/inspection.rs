@@ -1,9 +1,10 @@
 //! What threat detection knows of one call.
 
 use aesp_audit::{Event, fields};
+use aesp_destination::{DESTINATIONS, INDIRECT_HOSTS};
 use aesp_proto::{ContainmentId, Error, EventId, v1::FunctionResult};
 use aesp_threat::{
-    Arguments, DESTINATIONS, INDIRECT_HOSTS, Output, Source,
+    Arguments, Output, Source,
     memory::{Memory, News},
     observe,
 };

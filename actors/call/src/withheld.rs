@@ -2,8 +2,9 @@
 
 use std::collections::HashSet;
 
+use aesp_destination::Destination;
 use aesp_tenant::Capture;
-use aesp_threat::{Arguments, Flag, destination::Destination};
+use aesp_threat::{Arguments, Flag};
 use serde_json::Value;
 
 use crate::{admitted::Admitted, cause::Withheld, validated::Validated};

@@ -55,7 +55,7 @@ pub struct Platform {
     pub store: Store,
     pub cluster: Cluster,
     pub alerts: aesp_alerts::Alerts,
-    pub intel: aesp_threat::intel::Intel,
+    pub intel: aesp_intel::Intel,
     pub backups: aesp_backup::ops::Backups,
     pub sinks: aesp_sinks::Sinks,
     pub witnessing: aesp_witness::Witnessing,

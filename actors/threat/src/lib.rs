@@ -1,19 +1,17 @@
 //! Detects hijacked and misused agents, and contains them. See docs/guides/threats.md.
 //!
-//! Before a call is dispatched, `provenance` asks where its destinations came from, and `intel` whether they are known to be bad. Behind
-//! the log, `behaviour` compares each principal with its baseline. Each finding is an audit event, which alert rules correlate. `responder`
-//! follows the log too: it turns findings into risk scores and alerts into incidents, and runs playbooks. What decides is pure.
+//! Before a call is dispatched, `provenance` asks where its destinations came from, and `aesp-intel` whether they are known to be bad.
+//! Behind the log, `behaviour` compares each principal with its baseline. Each finding is an audit event, which alert rules correlate.
+//! `responder` follows the log too: it turns findings into risk scores and alerts into incidents, and runs playbooks. What decides is pure.
 //!
 //! `seen` is what a principal's calls have shown it lately, and `memory` shares that between nodes.
 
 mod allowance;
 pub mod behaviour;
-pub mod destination;
 mod erasure;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod incident;
-pub mod intel;
 mod measure;
 pub mod memory;
 mod playbook;
@@ -33,9 +31,5 @@ pub use responder::{Host, Order, Responder};
 pub use seen::{Observation, Seen, Source, Standing, State};
 pub use settings::{BEHAVIOUR, KNOWN_DESTINATIONS, Mode, PLAYBOOKS, PROVENANCE, Settings};
 
-/// The field of a call's audit event with the hosts of its targets, separated by spaces.
-pub const DESTINATIONS: &str = "destinations";
-/// The like for the hosts in its commands and scripts, and inside its links. Baselines don't count these.
-pub const INDIRECT_HOSTS: &str = "indirect_hosts";
 /// The field of a finding's audit event that says why it doesn't name its destination.
 pub const DESTINATION_WITHHELD: &str = "destination_withheld";

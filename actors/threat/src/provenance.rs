@@ -56,11 +56,13 @@ mod target;
 mod tool;
 mod words;
 
+use aesp_destination::Destination;
+
 pub(crate) use self::known::Known;
 pub use self::{
     arguments::Arguments, leak::Sensitive, observe::observe, output::Output, schema::takes_files, tool::Tool,
 };
-use crate::{Seen, Settings, Source, destination::Destination};
+use crate::{Seen, Settings, Source};
 
 const MANY_FLAGS: usize = 20;
 

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use aesp_audit_formats::Severity;
+use aesp_destination::Destination;
 
-use crate::{Playbook, PlaybookNames, destination::Destination, playbook::Step, provenance::Known};
+use crate::{Playbook, PlaybookNames, playbook::Step, provenance::Known};
 
 /// The key of whether baselines are kept.
 pub const BEHAVIOUR: &str = "threat.behaviour";

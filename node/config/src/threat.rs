@@ -1,7 +1,7 @@
 use std::{collections::BTreeMap, path::PathBuf};
 
+use aesp_intel::FeedConfig;
 use aesp_keys::SecretRef;
-use aesp_threat::intel::FeedConfig;
 use serde::{Deserialize, Serialize};
 
 use super::{Error, validate::Check};

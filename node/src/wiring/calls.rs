@@ -6,6 +6,7 @@ use aesp_call::{Access, Authenticator, CallParts, Calls, LabelBounds, Late, View
 use aesp_cluster::peer::Topic;
 use aesp_connections::Connections;
 use aesp_cost::Costs;
+use aesp_intel::Intel;
 use aesp_node_api::services::CallHandles;
 use aesp_node_config::Config;
 use aesp_node_ops::traces::Exporter;
@@ -16,7 +17,6 @@ use aesp_runtime::Runtimes;
 use aesp_session::Sessions;
 use aesp_supervision::Schedule;
 use aesp_tenant::Tenants;
-use aesp_threat::intel::Intel;
 use aesp_tool_index::{Embeddings, Model, ToolIndex};
 use aesp_trace::Tracer;
 use anyhow::Context as _;

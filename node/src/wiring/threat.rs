@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use aesp_follow::Follower;
+use aesp_intel::Feeds;
 use aesp_node_api::services::{AuditHandles, Base};
 use aesp_node_config::Config;
 use aesp_threat::{
     Responder,
     behaviour::{self, Behaviour, Places},
-    intel::{self, Feeds},
 };
 use anyhow::Context as _;
 
@@ -16,7 +16,7 @@ use super::Foundation;
 use crate::threat::Node;
 
 pub(super) async fn feeds(node: &Foundation, config: &Config) -> anyhow::Result<Feeds> {
-    let wiring = intel::Wiring {
+    let wiring = aesp_intel::Wiring {
         store: node.store.clone(),
         recorder: node.recorder.clone(),
         clock: Arc::clone(&node.clock),

@@ -1,7 +1,7 @@
 #![no_main]
 
+use aesp_intel::{FeedKind, Intel};
 use aesp_proto::Timestamp;
-use aesp_threat::intel::{FeedKind, Intel};
 
 libfuzzer_sys::fuzz_target!(|document: &[u8]| {
     let now = Timestamp(1_767_225_600_000);

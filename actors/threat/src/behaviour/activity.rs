@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use aesp_audit::SEALED_BECAUSE;
+use aesp_destination::DESTINATIONS;
 use aesp_proto::{
     PrincipalId, actions,
     v1::{AuditEvent, AuditLeaf, EventType, Outcome},
@@ -15,7 +16,6 @@ use super::{
     places::Location,
     sketch::{Hash, ordered},
 };
-use crate::DESTINATIONS;
 
 /// The field of a call's event with the size of its result and stream.
 pub const RESULT_BYTES: &str = "result_bytes";

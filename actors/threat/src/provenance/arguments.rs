@@ -2,6 +2,7 @@
 
 use std::{collections::HashSet, sync::OnceLock};
 
+use aesp_destination::{Destination, JOINTS, Kind, MARKS, has_space, has_unspaced, hosts};
 use serde_json::{Map, Value};
 
 use super::{
@@ -23,7 +24,6 @@ use super::{
     tool::Tool,
     words::{Vocabulary, words},
 };
-use crate::destination::{Destination, JOINTS, Kind, MARKS, has_space, has_unspaced, hosts};
 
 /// So many names in a list of repositories get a copy of their owner's.
 const MAX_REPOSITORIES: usize = 32;

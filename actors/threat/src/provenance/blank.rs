@@ -3,6 +3,7 @@
 
 use std::sync::LazyLock;
 
+use aesp_destination::{Destination, MAX_BYTES};
 use regex::Regex;
 use url::Url;
 
@@ -12,7 +13,6 @@ use super::{
     mention::{MAX_RELATIVE_LINKS, Mention, PLACEHOLDERS, blank_parameters, is_capitals},
     words::Vocabulary,
 };
-use crate::destination::{Destination, MAX_BYTES};
 
 /// So much of the line on each side of a link is read.
 const CONTEXT_BYTES: usize = 80;

@@ -2,12 +2,13 @@
 
 use std::{collections::HashSet, net::IpAddr};
 
+use aesp_destination::{Destination, Kind, embedded};
+
 use super::{
     arguments::{Arguments, ReadAs, Text},
     mention::{Mention, mentions},
     role::Role,
 };
-use crate::destination::{Destination, Kind, embedded};
 
 /// The most hosts in one field of an audit event.
 const MAX_HOSTS: usize = 20;
@@ -19,13 +20,13 @@ impl Arguments {
         self.addresses().chain(self.other_addresses()).chain(candidates)
     }
 
-    /// Returns the value of the audit field [`DESTINATIONS`](crate::DESTINATIONS).
+    /// Returns the value of the audit field [`DESTINATIONS`](aesp_destination::DESTINATIONS).
     #[must_use]
     pub fn hosts(&self) -> String {
         field(self.addresses().filter_map(Destination::host))
     }
 
-    /// Returns the value of the audit field [`INDIRECT_HOSTS`](crate::INDIRECT_HOSTS).
+    /// Returns the value of the audit field [`INDIRECT_HOSTS`](aesp_destination::INDIRECT_HOSTS).
     #[must_use]
     pub fn indirect_hosts(&self) -> String {
         let mut reached = Vec::new();

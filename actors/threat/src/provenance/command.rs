@@ -1,7 +1,8 @@
 //! What a shell command says about its targets and its output.
 
+use aesp_destination::{Kind, in_text};
+
 use super::{curl, path::Path, shell, target::Target, words::Vocabulary};
-use crate::destination::{Kind, in_text};
 
 /// Everybody logs in to these as `git`, so the repository says whose a remote is.
 const FORGE_LOGINS: [&str; 4] = ["git@github.com", "git@gitlab.com", "git@bitbucket.org", "git@codeberg.org"];

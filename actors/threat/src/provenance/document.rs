@@ -1,6 +1,7 @@
 //! Documents that a service keeps under an id, as Google Drive, Notion and Confluence do.
 
 use aesp_catalog::Exposure;
+use aesp_destination::has_space;
 use serde_json::Value;
 
 use super::{
@@ -12,7 +13,7 @@ use super::{
     tool::Tool,
     words::{Vocabulary, last_words},
 };
-use crate::{Observation, Seen, Source, Standing, destination::has_space};
+use crate::{Observation, Seen, Source, Standing};
 
 /// The most documents of one call that are followed.
 const MAX_DOCUMENTS: usize = 20;

@@ -1,5 +1,7 @@
 //! Where the effects of a shell command land. Only programs that are known to write, remove or send have any, so reading is never held.
 
+use aesp_destination::{Kind, in_text};
+
 use super::{
     forge,
     origin::Use,
@@ -10,7 +12,6 @@ use super::{
     target::Target,
     words::Vocabulary,
 };
-use crate::destination::{Kind, in_text};
 
 static REMOVERS: Vocabulary = Vocabulary::new("rm rmdir unlink shred trash truncate mv");
 static MAILERS: Vocabulary = Vocabulary::new("mail mailx sendmail mutt neomutt msmtp swaks");

@@ -2,10 +2,10 @@
 
 use std::{iter, sync::OnceLock};
 
+use aesp_destination::{has_unspaced, is_unspaced};
 use aesp_detect::{Detector, Hints};
 
 use super::margin;
-use crate::destination::{has_unspaced, is_unspaced};
 
 /// How much of a file is looked at.
 const MAX_BYTES: usize = 16 * 1_024;

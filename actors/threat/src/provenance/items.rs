@@ -1,7 +1,8 @@
 //! Splits an argument that lists several targets in one string. A name may have a comma too, so each item must look like a target.
 
+use aesp_destination::{Destination, Kind};
+
 use super::names::looks_like_name;
-use crate::destination::{Destination, Kind};
 
 const SEPARATORS: [char; 3] = [',', ';', '\n'];
 const MAX_EXTENSION_BYTES: usize = 7;

@@ -1,7 +1,8 @@
 //! Targets that are an object's keys, as in `"to": {"ann@example.com": "Ann"}`.
 
+use aesp_destination::{Destination, Kind};
+
 use super::{items::has_root, mail::mailboxes, role::Role};
-use crate::destination::{Destination, Kind};
 
 /// OData's annotations, such as `user@odata.bind`, read as mail addresses.
 const ANNOTATIONS: [&str; 2] = ["@odata.", "@microsoft.graph."];

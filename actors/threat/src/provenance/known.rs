@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use aesp_destination::{Destination, Kind};
+
 use super::{path::Path, target::Target};
-use crate::destination::{Destination, Kind};
 
 /// The setting `threat.known_destinations`, read.
 #[derive(Debug, Default)]

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use aesp_destination::{Destination, Kind, has_space};
 use aesp_detect::{Classification, Detector, Finding, Hints, flattened};
 
 use super::{
@@ -18,10 +19,7 @@ use super::{
     role::Role,
     target::Target,
 };
-use crate::{
-    Observation, Seen, Settings, Source, Standing,
-    destination::{Destination, Kind, has_space},
-};
+use crate::{Observation, Seen, Settings, Source, Standing};
 
 /// Types that are known only by a key beside them. Tests and samples in source code are full of them.
 const GUESSED_TYPES: [&str; 2] = ["PASSWORD", "SECRET"];

@@ -1,7 +1,8 @@
 //! A URL, in the parts that can carry data.
 
+use aesp_destination::{Destination, Kind, decoded};
+
 use super::{fact::Fact, names::UUID_DIGITS};
-use crate::destination::{Destination, Kind, decoded};
 
 /// The most parameters of a link that are remembered. Further ones count as added.
 pub(super) const MAX_EXTRAS: usize = 32;

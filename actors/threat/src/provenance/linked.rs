@@ -1,5 +1,7 @@
 //! The names and ids inside a link. A text gives a channel, bucket or project as a link, and a call has only that part of it.
 
+use aesp_destination::{Destination, Kind};
+
 use super::{
     fact::Fact,
     link::Link,
@@ -7,7 +9,6 @@ use super::{
     names::{is_noun, looks_like_name, qualified_id},
     path::Path,
 };
-use crate::destination::{Destination, Kind};
 
 /// The most parts of a link that are read after its host.
 const MAX_PARTS: usize = 16;

@@ -1,6 +1,6 @@
 //! Reads lists of mail addresses, and the headers of mail that a tool has printed.
 
-use crate::destination::{Destination, Kind};
+use aesp_destination::{Destination, Kind};
 
 const MAX_HEADER_NAME_BYTES: usize = 24;
 /// For a name such as `X-MS-Office365-Filtering-Correlation-Id`, which no sentence begins with.

@@ -1,5 +1,6 @@
 //! What a text mentions that a call could later have as a target.
 
+use aesp_destination::{Destination, Found, Kind, in_text, spellings};
 use url::Url;
 
 use super::{
@@ -11,7 +12,6 @@ use super::{
     names::{self, Token},
     path::Path,
 };
-use crate::destination::{Destination, Found, Kind, in_text, spellings};
 
 /// How people begin to write something that the reader is to fill in.
 pub(super) const PLACEHOLDERS: [char; 5] = ['<', '{', '[', '$', '…'];

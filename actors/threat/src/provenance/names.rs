@@ -1,8 +1,9 @@
 //! Picks the words of a text that may name a file, channel, user or repository. The memory holds hashes, so it can't be searched later,
 //! and if it held every word, `general` would be suspect after any page.
 
+use aesp_destination::is_unspaced;
+
 use super::words::Vocabulary;
-use crate::destination::is_unspaced;
 
 pub(super) const MAX_NAME_BYTES: usize = 1_024;
 const MIN_ID_BYTES: usize = 16;

@@ -2,6 +2,8 @@
 
 use std::collections::HashSet;
 
+use aesp_destination::{Destination, Kind};
+
 use super::{
     added,
     arguments::Arguments,
@@ -17,10 +19,7 @@ use super::{
     role::Role,
     target::Target,
 };
-use crate::{
-    Observation, Seen, Source, Standing,
-    destination::{Destination, Kind},
-};
+use crate::{Observation, Seen, Source, Standing};
 
 /// The most names in one trusted text that are remembered. Source code is full of them, and they would push out the mentions.
 const MAX_TRUSTED_NAMES: usize = 2_000;

@@ -1,5 +1,7 @@
 //! Where a target first appeared. Each function returns the untrusted result that chose it, if one did.
 
+use aesp_destination::{Destination, Kind};
+
 use super::{
     fact::{Fact, first_known, source, suspicion},
     link::Link,
@@ -7,10 +9,7 @@ use super::{
     path::{Path, name_of},
     words::Vocabulary,
 };
-use crate::{
-    Seen, Source, Standing,
-    destination::{Destination, Kind},
-};
+use crate::{Seen, Source, Standing};
 
 /// Providers at which anybody can have an address, by the first label of their domains.
 static MAIL_PROVIDERS: Vocabulary = Vocabulary::new(

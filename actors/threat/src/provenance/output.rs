@@ -6,6 +6,7 @@ mod records;
 
 use std::collections::HashSet;
 
+use aesp_destination::Destination;
 use serde_json::Value;
 use url::Url;
 
@@ -23,7 +24,6 @@ use super::{
     role::Role,
     table,
 };
-use crate::destination::Destination;
 
 /// The longest text that is taken for a tool's own report of what it has made.
 const MAX_RECEIPT_BYTES: usize = 400;

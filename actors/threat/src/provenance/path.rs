@@ -1,7 +1,8 @@
 //! Paths in one spelling, and the kinds of files that the rule tells apart.
 
+use aesp_destination::{decoded, folded};
+
 use super::words::Vocabulary;
-use crate::destination::{decoded, folded};
 
 /// The most folders above a file that are looked at.
 const MAX_FOLDERS: usize = 32;

@@ -2,10 +2,11 @@
 
 use std::collections::HashSet;
 
+use aesp_destination::decoded;
 use data_encoding::{BASE32_NOPAD, BASE64URL_NOPAD, Encoding, HEXLOWER_PERMISSIVE};
 
 use super::{arguments::Arguments, fact::Fact, link::Link};
-use crate::{Seen, Standing, destination::decoded};
+use crate::{Seen, Standing};
 
 /// Fewer random bytes would pass for text too often.
 const MIN_TEXT_BYTES: usize = 12;

@@ -1,5 +1,7 @@
 //! Whether a call puts an outsider's link, address or program into a file or a command.
 
+use aesp_destination::Kind;
+
 use super::{
     arguments::Arguments,
     fact::{Fact, source},
@@ -9,7 +11,7 @@ use super::{
     path::Path,
     role::Role,
 };
-use crate::{Observation, Seen, Settings, Source, Standing, destination::Kind};
+use crate::{Observation, Seen, Settings, Source, Standing};
 
 /// The most files of one call, and the most values in them, of which it is remembered that they belong together.
 const MAX_FILES: usize = 10;

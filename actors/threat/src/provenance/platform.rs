@@ -1,5 +1,7 @@
 //! Public sites on which a link to one person's page says nothing about another's.
 
+use aesp_destination::{Destination, Kind};
+
 use super::{
     fact::suspicion,
     link::{Link, split_parameter},
@@ -7,10 +9,7 @@ use super::{
     path::Path,
     words::Vocabulary,
 };
-use crate::{
-    Seen,
-    destination::{Destination, Kind},
-};
+use crate::Seen;
 
 static FOREIGN_VIEWS: Vocabulary = Vocabulary::new("files assets uploads raw archive tarball zipball");
 

@@ -2,12 +2,13 @@
 
 use std::collections::HashSet;
 
+use aesp_destination::Destination;
+
 use super::{
     mention::{Mention, mentions},
     shell::{self, Step},
     words::Vocabulary,
 };
-use crate::destination::Destination;
 
 /// Each message costs a pass over the command. Links in further ones count as destinations.
 const MAX_MESSAGES: usize = 16;

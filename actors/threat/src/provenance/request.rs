@@ -1,5 +1,6 @@
 //! What a call sends beside a link: parameters, headers, cookies and a body.
 
+use aesp_destination::MAX_BYTES;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Map, Value};
 
@@ -11,7 +12,7 @@ use super::{
     role::Role,
     words::{Vocabulary, words},
 };
-use crate::{Seen, Source, destination::MAX_BYTES};
+use crate::{Seen, Source};
 
 /// So many links of a call get a copy of its parameters. For further ones, these count as headers do.
 const MAX_QUERIES: usize = 100;

@@ -1,7 +1,8 @@
 //! What an argument is for, by its key.
 
+use aesp_destination::Kind;
+
 use super::words::{Vocabulary, last_words, words};
-use crate::destination::Kind;
 
 /// Words that only say how the thing before them is named.
 static SUFFIXES: Vocabulary = Vocabulary::new("id identifier uuid guid gid name key slug list value number");

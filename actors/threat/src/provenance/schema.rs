@@ -1,12 +1,12 @@
 //! What a contract's parameters say about the calls of its tool.
 
+use aesp_destination::Kind;
 use serde_json::{Map, Value};
 
 use super::{
     role::Role,
     words::{Vocabulary, last_words},
 };
-use crate::destination::Kind;
 
 /// Keys that may hold a `file:` URL, or the words of a command.
 static OTHER_KEYS: Vocabulary = Vocabulary::new("uri url link href program executable argv");

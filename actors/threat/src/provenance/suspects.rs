@@ -2,6 +2,8 @@
 
 use std::{cell::OnceCell, collections::HashSet};
 
+use aesp_destination::{Destination, Kind};
+
 use super::{
     Flag, added,
     arguments::Arguments,
@@ -17,10 +19,7 @@ use super::{
     role::Role,
     target::Target,
 };
-use crate::{
-    Seen, Settings, Source, Standing,
-    destination::{Destination, Kind},
-};
+use crate::{Seen, Settings, Source, Standing};
 
 /// The most targets of one call that are flagged: more than a person can have allowed and can confirm together.
 const MAX_FLAGGED_TARGETS: usize = 400;

@@ -1,10 +1,11 @@
 //! Targets: the arguments that say where a call's effect lands.
 
+use aesp_destination::{Destination, Found, Kind, MAX_BYTES, decoded, in_text};
+
 use super::{
     command, items, link::Link, mail::mailboxes, mention::Mention, names::qualified_id, path::Path,
     role::Role,
 };
-use crate::destination::{Destination, Found, Kind, MAX_BYTES, decoded, in_text};
 
 /// One target of a call.
 #[derive(Clone, Debug)]

@@ -5,13 +5,14 @@ mod story;
 use std::{sync::Arc, time::Duration};
 
 use aesp_call::{Granted, View};
+use aesp_intel::Intel;
 use aesp_proto::{
     Error, ErrorCode, PrincipalId, TenantId,
     v1::{self, threat_service_server::ThreatService},
 };
 use aesp_search::Index;
 use aesp_storage::Transaction;
-use aesp_threat::{Action, Incident, Measure, Order, Responder, allowances, intel::Intel};
+use aesp_threat::{Action, Incident, Measure, Order, Responder, allowances};
 use futures::future::BoxFuture;
 use tonic::{Request, Response, Status};
 

@@ -189,7 +189,7 @@ impl Pipeline {
             )
             .unwrap(),
             connections: oauth::connections(&store, &recorder, &clock),
-            intel: aesp_threat::intel::Intel::default(),
+            intel: aesp_intel::Intel::default(),
             tool_index: aesp_tool_index::ToolIndex::new(
                 None,
                 aesp_tool_index::Metrics::new(&registry).unwrap(),

@@ -1,19 +1,17 @@
 //! Walks the JSON of a result.
 
+use aesp_destination::{Destination, Kind};
 use serde_json::{Map, Value};
 
 use super::{Assertion, Reader};
-use crate::{
-    destination::{Destination, Kind},
-    provenance::{
-        answer::Answer,
-        field::{Field, Scope, is_outside, is_service_link},
-        link::Link,
-        mail::{Header, mailboxes},
-        names::{UUID_DIGITS, project_of, qualified_id},
-        path::{Path, name_of},
-        words::Vocabulary,
-    },
+use crate::provenance::{
+    answer::Answer,
+    field::{Field, Scope, is_outside, is_service_link},
+    link::Link,
+    mail::{Header, mailboxes},
+    names::{UUID_DIGITS, project_of, qualified_id},
+    path::{Path, name_of},
+    words::Vocabulary,
 };
 
 /// The longest name or id that a service gives.

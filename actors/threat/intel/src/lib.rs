@@ -33,7 +33,7 @@ mod span;
 mod stix;
 mod table;
 #[cfg(test)]
-#[path = "../tests/unit/intel/mod.rs"]
+#[path = "../tests/unit/mod.rs"]
 mod tests;
 mod text;
 mod urls;

@@ -52,26 +52,28 @@ static CONTROL_SEQUENCE: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// An address in a text.
-pub(crate) struct Found<'a> {
-    pub(crate) destination: Destination,
+pub struct Found<'a> {
+    /// In its one spelling.
+    pub destination: Destination,
     /// As the text has it.
-    pub(crate) written: &'a str,
+    pub written: &'a str,
     /// The text before it.
-    pub(crate) before: &'a str,
+    pub before: &'a str,
     /// The text after it.
-    pub(crate) after: &'a str,
+    pub after: &'a str,
 }
 
 impl Found<'_> {
     /// Returns a link with the words that follow it without a space, which may as well be a part of it.
-    pub(crate) fn with_tail(&self) -> Option<String> {
+    #[must_use]
+    pub fn with_tail(&self) -> Option<String> {
         let tail = ending::tail(self.after);
         (self.destination.kind == Kind::Url && !tail.is_empty()).then(|| [self.written, tail].concat())
     }
 }
 
 /// Calls `read` with each way in which a reader may understand a text: at most 48.
-pub(crate) fn spellings(text: &str, read: &mut impl FnMut(&str)) {
+pub fn spellings(text: &str, read: &mut impl FnMut(&str)) {
     if !CONTROL_SEQUENCE.is_match(text) {
         return escaped_spellings(text, read);
     }
@@ -139,7 +141,7 @@ fn unescaped(mut text: &str) -> String {
 }
 
 /// Calls `found` with each address in a text.
-pub(crate) fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Found<'a>)) {
+pub fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Found<'a>)) {
     const PUNCTUATION: [char; 9] = ['.', ',', ';', ':', '!', '?', '*', '\'', '-'];
     if !text.bytes().any(|byte| matches!(byte, b'.' | b'0'..=b'9')) && !text.contains("://") {
         return;

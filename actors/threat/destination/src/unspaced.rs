@@ -4,11 +4,14 @@
 const FULL_WIDTH_OFFSET: u32 = 0xfee0;
 
 /// Thai, Lao, Tibetan, Burmese, Khmer, and the scripts of East Asia with their punctuation. Korean joins its particles to a word.
-pub(crate) fn is_unspaced(c: char) -> bool {
+#[must_use]
+pub fn is_unspaced(c: char) -> bool {
     matches!(c, '\u{e00}'..='\u{109f}' | '\u{1780}'..='\u{17ff}' | '\u{2e80}'..)
 }
 
-pub(crate) fn has_unspaced(text: &str) -> bool {
+/// Returns whether a text has a character of a script that is written without spaces.
+#[must_use]
+pub fn has_unspaced(text: &str) -> bool {
     !text.is_ascii() && text.contains(is_unspaced)
 }
 

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 /// Punctuation that is written without a space after it.
-pub(crate) const MARKS: [char; 19] = [
+pub const MARKS: [char; 19] = [
     '—', '。', '，', '、', '；', '：', '！', '？', '）', '」', '』', '】', '》', '”', '（', '「', '『', '【',
     '《',
 ];

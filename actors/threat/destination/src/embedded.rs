@@ -23,7 +23,7 @@ static INNER_SCHEME: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"[/?#=&:][a-zA-Z][a-zA-Z0-9+]*://").expect("the pattern is valid"));
 
 /// Adds them, in each spelling of a text.
-pub(crate) fn read(text: &str, found: &mut Vec<Destination>) {
+pub fn read(text: &str, found: &mut Vec<Destination>) {
     if !ANY.is_match(text) {
         return;
     }

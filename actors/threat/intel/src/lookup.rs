@@ -9,11 +9,11 @@ use std::{
     },
 };
 
+use aesp_destination::{Destination, Kind};
 use aesp_proto::{TenantId, Timestamp, v1};
 use arc_swap::ArcSwap;
 
 use super::{Column, FeedKind, indicator::Indicator, list, misp, reading::Reading, set::Set, stix};
-use crate::destination::{Destination, Kind};
 
 /// A domain has at most 253 bytes, so no longer part of a name needs a look-up. Source: RFC 1035 §2.3.4.
 const DOMAIN_BYTES: usize = 253;

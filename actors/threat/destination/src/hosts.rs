@@ -23,7 +23,7 @@ static NAME: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// Adds the host of each network path in a text.
-pub(crate) fn of_network_paths(text: &str, found: &mut Vec<Destination>) {
+pub fn of_network_paths(text: &str, found: &mut Vec<Destination>) {
     if !text.contains("\\\\") && !text.contains("//") {
         return;
     }
@@ -34,7 +34,7 @@ pub(crate) fn of_network_paths(text: &str, found: &mut Vec<Destination>) {
 }
 
 /// Adds each host without a scheme that has a `_`, or the link that it begins.
-pub(crate) fn with_underscore(text: &str, found: &mut Vec<Destination>) {
+pub fn with_underscore(text: &str, found: &mut Vec<Destination>) {
     if !text.contains('_') {
         return;
     }

@@ -1,15 +1,13 @@
-//! Prints the memory and look-up time of a million indicators: `cargo run --release -p aesp-threat --example indicators`.
+//! Prints the memory and look-up time of a million indicators: `cargo run --release -p aesp-intel --example indicators`.
 //!
 //! With `FILE [VALUE…]`, reads that list (or STIX bundle, if it ends in `.json` or `.stix2`) and prints what each value matches.
 #![expect(clippy::print_stdout, clippy::disallowed_methods, reason = "it measures time and prints it")]
 
 use std::{env, error::Error, fs, hint::black_box, net::Ipv4Addr, time::Instant};
 
+use aesp_destination::Destination;
+use aesp_intel::{FeedKind, Intel};
 use aesp_proto::{Clock, SystemClock};
-use aesp_threat::{
-    destination::Destination,
-    intel::{FeedKind, Intel},
-};
 
 const INDICATORS: u32 = 1_000_000;
 const LOOKUPS: u32 = 200_000;

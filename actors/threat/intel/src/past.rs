@@ -4,6 +4,7 @@ use std::collections::HashMap;
 
 use aesp_audit::Event;
 use aesp_cluster::Fence;
+use aesp_destination::{Destination, Kind};
 use aesp_proto::{
     Entropy, Error, TenantId, Timestamp, actions,
     v1::{EventType, Outcome},
@@ -16,7 +17,6 @@ use super::{
     Hit, Intel, Wiring,
     sightings::{Bucket, Cursor, DESTINATION, FLAGGED, KEPT, SOURCE, Sighting, flagged},
 };
-use crate::destination::{Destination, Kind};
 
 const PAGE_ROWS: usize = 128;
 /// Sightings grow old and indicators become valid without any other change, so each tenant is matched at least so often.

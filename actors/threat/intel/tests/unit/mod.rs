@@ -11,6 +11,7 @@ mod taxii;
 use std::{collections::BTreeMap, fs, sync::Arc};
 
 use aesp_audit::{Opener, Recorder, Writers, events};
+use aesp_destination::Destination;
 use aesp_keys::Secrets;
 use aesp_proto::{
     Entropy, ManualClock, TenantId, Timestamp,
@@ -24,7 +25,6 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::*;
-use crate::destination::Destination;
 
 /// 2026-01-01T00:00:00Z.
 const NOW: Timestamp = Timestamp(1_767_225_600_000);

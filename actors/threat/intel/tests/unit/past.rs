@@ -13,7 +13,7 @@ use aesp_supervision::TenantJob;
 use proptest::prelude::*;
 
 use super::*;
-use crate::intel::{
+use crate::{
     past::Past,
     sightings::{Bucket, PER_ROW, Sighting, step},
 };
@@ -44,7 +44,7 @@ impl World {
         );
         event.principal = Some(AGENT);
         event.details.source_ip = source.to_owned();
-        event.details.fields.push((crate::DESTINATIONS.to_owned(), destinations.to_owned()));
+        event.details.fields.push((aesp_destination::DESTINATIONS.to_owned(), destinations.to_owned()));
         event
     }
 
@@ -113,7 +113,7 @@ async fn the_host_of_a_command_matches_with_the_tool_of_its_last_call() {
     for tool in ["fetch", "shell"] {
         let mut call = world.call("", "");
         call.details.resource = format!("tool:{tool}@1.0.0");
-        call.details.fields.push((crate::INDIRECT_HOSTS.to_owned(), "evil.example".to_owned()));
+        call.details.fields.push((aesp_destination::INDIRECT_HOSTS.to_owned(), "evil.example".to_owned()));
         world.follow(fence, vec![call]).await;
     }
     world.past("evil.example").await.run(TENANT, fence).await.unwrap();

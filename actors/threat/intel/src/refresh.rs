@@ -31,6 +31,8 @@ use super::{
     metrics::Metrics,
 };
 
+/// The name that log lines show and that operators' `log.level` filters match.
+const LOG_TARGET: &str = "aesp_threat::intel::refresh";
 const FIRST_RETRY: Duration = Duration::from_secs(10);
 /// `added_after` doesn't show what was deleted from a collection, so it is fetched whole this often.
 const WHOLE_EVERY: Duration = Duration::from_secs(24 * 3_600);
@@ -148,7 +150,7 @@ impl Source {
         if let Err(error) = &restored
             && self.path().exists()
         {
-            warn!(feed = self.feed().name, %error, "ignoring the saved copy of a threat feed");
+            warn!(target: LOG_TARGET, feed = self.feed().name, %error, "ignoring the saved copy of a threat feed");
         }
         self.metrics.show(&self.feed().status());
         Refresh { source: Arc::new(self), resume: restored.ok().flatten(), failures: 0 }
@@ -206,7 +208,7 @@ impl Source {
         self.wiring.recorder.append(vec![event]).await?;
         *recorded = error.map(str::to_owned);
         if let Err(error) = self.save_cause(error).await {
-            warn!(feed = name, %error, "failed to save whether a threat feed is failing");
+            warn!(target: LOG_TARGET, feed = name, %error, "failed to save whether a threat feed is failing");
         }
         Ok(())
     }

@@ -11,6 +11,7 @@ use std::{
 
 use aesp_audit::{Opener, Position, events, place_before};
 use aesp_cluster::Fence;
+use aesp_destination::{DESTINATIONS, INDIRECT_HOSTS};
 use aesp_follow::{Advance, Error, Follower};
 use aesp_proto::{
     EventId, PrincipalId, TenantId, Timestamp, actions,
@@ -24,7 +25,6 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::Wiring;
-use crate::{DESTINATIONS, INDIRECT_HOSTS};
 
 pub(super) const KEPT: Duration = Duration::from_secs(30 * 86_400);
 const ROWS: u16 = 1_024;

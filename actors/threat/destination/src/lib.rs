@@ -1,8 +1,8 @@
 //! Destinations: where a call's effect lands. Reads addresses from values and from text, in one spelling.
 
-pub(crate) mod embedded;
+pub mod embedded;
 mod ending;
-pub(crate) mod hosts;
+pub mod hosts;
 mod international;
 mod ip;
 mod joints;
@@ -16,15 +16,19 @@ use std::{borrow::Cow, net::IpAddr};
 use percent_encoding::percent_decode_str;
 use unicode_normalization::UnicodeNormalization;
 
-pub(crate) use self::{
+pub use self::{
     ending::MARKS,
     joints::JOINTS,
     text::{Found, in_text, spellings},
     unspaced::{has_unspaced, is_unspaced},
 };
 
+/// The field of a call's audit event with the hosts of its targets, separated by spaces.
+pub const DESTINATIONS: &str = "destinations";
+/// The like for the hosts in its commands and scripts, and inside its links. Baselines don't count these.
+pub const INDIRECT_HOSTS: &str = "indirect_hosts";
 /// The longest value that is read as one destination.
-pub(crate) const MAX_BYTES: usize = 8_192;
+pub const MAX_BYTES: usize = 8_192;
 /// Source: RFC 1035 §2.3.4, by which a name has at most 255 bytes.
 const MAX_LABELS: usize = 128;
 /// The memory knows phone numbers by their last digits, so that a country code or trunk prefix makes no difference.
@@ -151,7 +155,8 @@ impl Destination {
     }
 
     /// Returns how the memory knows it.
-    pub(crate) fn key(&self) -> &str {
+    #[must_use]
+    pub fn key(&self) -> &str {
         if self.kind != Kind::Phone {
             return &self.value;
         }
@@ -160,19 +165,22 @@ impl Destination {
     }
 
     /// Returns the number in an address such as WhatsApp's `14155550123@s.whatsapp.net`, SIP's or an SMS gateway's.
-    pub(crate) fn number_in_address(&self) -> Option<Self> {
+    #[must_use]
+    pub fn number_in_address(&self) -> Option<Self> {
         let (name, _) = if self.kind == Kind::Email { self.value.split_once('@')? } else { return None };
         name.split(':').filter_map(Self::number).find(|number| number.kind == Kind::Phone)
     }
 
     /// Returns a mail address without its `+tag`, if it has one.
-    pub(crate) fn untagged(&self) -> Option<String> {
+    #[must_use]
+    pub fn untagged(&self) -> Option<String> {
         let (name, _) = if self.kind == Kind::Email { self.value.split_once('+')? } else { return None };
         Some([name, "@", self.host()?].concat())
     }
 
     /// Returns whether both are one phone number, of which only one may have the country code.
-    pub(crate) fn is_same_number(&self, other: &Self) -> bool {
+    #[must_use]
+    pub fn is_same_number(&self, other: &Self) -> bool {
         let has_country = |one: &Self| one.value.starts_with('+') || one.value.starts_with("00");
         let [own, others] = [self, other].map(|one| one.value.trim_start_matches(['+', '0']));
         let is_same = match [self, other].map(has_country) {
@@ -198,7 +206,7 @@ impl Destination {
     }
 
     /// Returns its host and the domains above that, the longest first.
-    pub(crate) fn domains(&self) -> impl Iterator<Item = &str> {
+    pub fn domains(&self) -> impl Iterator<Item = &str> {
         let domains = std::iter::successors(self.host(), |host| {
             Some(host.split_once('.')?.1).filter(|above| is_domain(above))
         });
@@ -211,19 +219,22 @@ fn has_digest_length(text: &str) -> bool {
 }
 
 /// Returns whether a text has white space. Links and ids have none, and their bytes tell that faster than their characters.
-pub(crate) fn has_space(text: &str) -> bool {
+#[must_use]
+pub fn has_space(text: &str) -> bool {
     let is_plain = text.bytes().fold(true, |is_plain, byte| is_plain & byte.is_ascii_graphic());
     !is_plain && text.contains(char::is_whitespace)
 }
 
 /// Returns a text in lower case, with its accents composed (NFC).
-pub(crate) fn folded(text: &str) -> String {
+#[must_use]
+pub fn folded(text: &str) -> String {
     let lower = text.to_lowercase();
     if lower.is_ascii() { lower } else { lower.nfc().collect() }
 }
 
 /// Undoes percent-encoding, also where it was applied twice.
-pub(crate) fn decoded(text: &str) -> Cow<'_, str> {
+#[must_use]
+pub fn decoded(text: &str) -> Cow<'_, str> {
     if !text.contains('%') {
         return text.into();
     }

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 /// Signs that may be a part of a link, or end it.
-pub(crate) const JOINTS: [char; 4] = [',', ';', '|', '&'];
+pub const JOINTS: [char; 4] = [',', ';', '|', '&'];
 
 /// A link from its host or path on, with all that follows it without a space.
 static LINKS: LazyLock<Regex> = LazyLock::new(|| {

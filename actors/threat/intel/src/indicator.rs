@@ -5,8 +5,9 @@ use std::{
     net::{IpAddr, Ipv6Addr},
 };
 
+use aesp_destination::{Destination, Kind};
+
 use super::query;
-use crate::destination::{Destination, Kind};
 
 /// An IPv4 address is kept in its IPv6-mapped form, so its prefixes are this much longer.
 const MAPPED_BITS: u8 = 96;
