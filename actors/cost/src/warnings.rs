@@ -3,6 +3,7 @@
 mod correction;
 mod limits;
 mod list;
+mod reversal;
 mod spelling;
 
 use std::collections::BTreeSet;

@@ -62,6 +62,45 @@ async fn a_reversal_names_the_discount_that_stays_and_the_net_amount() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_reversal_gets_one_remedy_after_a_change_of_prices() {
+    let mut books = tiered_books().await;
+    books.add_card(&card("gpu,hour,3,\ngpu,hour,1,10", "2026-03-15T00:00Z")).await.unwrap();
+    // The first card charges 240.00, and the second 360.00.
+    books.record(&hours(120, "a", "2026-03-01T00:00Z")).await.unwrap();
+    books.record(&hours(120, "a", "2026-03-20T00:00Z")).await.unwrap();
+    for (amount, commands, expected) in [
+        (60, 1, r#": 30.00 for "gpu" by hour on card 1, 40.00 for "gpu" by hour on card 2"#),
+        (60, 1, "take back only one amount"),
+        (300, 1, "on card 2, a volume discount of 200.00 stays"),
+        (300, 1, "aesp cost adjust 200.00 --month 2026-03"),
+        (400, 0, "several rates"),
+        (600, 1, "aesp cost adjust 330.00 --month 2026-03"),
+    ] {
+        let said = reversal(&books, amount, "a", "2026-03").await;
+        assert!(said.contains(expected), "{amount}: {said}");
+        assert_eq!(said.matches("aesp cost adjust").count(), commands, "{amount}: {said}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_reversal_keeps_no_discount_of_usage_with_other_names() {
+    let books = tiered_books().await;
+    books.record(&hours(100, "a", "2026-03-04T00:00Z")).await.unwrap();
+    books.record(&hours(5, "b", "2026-03-04T00:00Z")).await.unwrap();
+    let said = reversal(&books, 50, "b", "2026-03").await;
+    assert!(said.contains("discount of 5.00 stays"), "{said}");
+
+    let correction = v1::CostCorrection {
+        category: "adjustment".into(),
+        cost_micros: -50_000_000,
+        project: "other".into(),
+        ..Default::default()
+    };
+    let left = books.node.left_by_correction(&books.cluster.view, &correction, "2026-03", None);
+    assert_eq!(Box::pin(left).await.unwrap().join("\n"), "");
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_reversal_names_the_share_and_the_budget_that_stay() {
     let mut books = tiered_books().await;
     let shared = vec![shared_by("platform", &[])];

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use aesp_proto::{Error, PrincipalId, Timestamp, v1};
 
-use super::listed;
+use super::{listed, reversal::Reversal};
 use crate::{
     Attribution, Costs, Micros, Snapshot, Span,
     allocation::{self, Amounts, Shared},
@@ -13,15 +13,11 @@ use crate::{
     caught_up, closings,
     correction::Category,
     decimal,
-    discount::{self, Cards},
     money::wire,
     report::rounded,
     rollup,
     sums::Sums,
 };
-
-/// How many discounts are named.
-const MAX_DISCOUNTS: usize = 3;
 
 /// A correction that is booked.
 struct Booked<'a> {
@@ -35,6 +31,8 @@ struct Booked<'a> {
 #[derive(Default)]
 struct Usage {
     sums: Sums,
+    /// The part of it that has the correction's names.
+    named: Sums,
     by_cost_center: Amounts,
     /// The cost of the usage with the correction's names that came before the closing. Only that has moved shares.
     in_time: Micros,
@@ -72,7 +70,8 @@ impl Costs {
         let is_credit = Category::named(&correction.category) == Some(Category::Credit);
         if booked.amount < 0 && (!is_credit || !booked.to.tool.is_empty()) {
             let cards = Box::pin(self.stored_cards(costs.tenant)).await?;
-            warnings.extend(booked.kept_discounts(&usage.sums, &cards));
+            let reversal = Reversal { period, amount: -booked.amount, all: &usage.sums, named: &usage.named };
+            warnings.extend(reversal.kept_discount(&cards));
             let shared = Box::pin(self.rules_of(costs, month)).await?;
             warnings.extend(booked.kept_share(&usage, &shared));
         }
@@ -106,6 +105,9 @@ impl Costs {
                         usage.has_late = true;
                     }
                 }
+                if booked.may_reverse(&row.line.to) {
+                    usage.named.add(row.clone());
+                }
                 usage.sums.add(row);
             }
             Ok(())
@@ -133,36 +135,9 @@ impl Booked<'_> {
             && (self.to.principal == NOBODY || self.to.principal == charge.principal)
     }
 
-    fn kept_discounts(&self, sums: &Sums, cards: &Cards) -> Vec<String> {
-        let period = self.period;
-        let mut warnings = Vec::new();
-        for rate in discount::volume_rates(sums, cards) {
-            let tool = &rate.tool;
-            let unit = &rate.rate.unit;
-            let is_other_tool = !self.to.tool.is_empty() && self.to.tool != *tool;
-            let is_payer =
-                self.to.cost_center.is_empty() || rate.charged(sums).contains_key(&self.to.cost_center);
-            if is_other_tool || !is_payer {
-                continue;
-            }
-            let kept = rate.saving_on_last(sums, -self.amount);
-            warnings.push(if kept == 0 {
-                format!("reversed usage of {tool:?} by {unit} still counts towards the monthly tiers of {period}, so further usage gets their discount early")
-            } else {
-                format!(
-                    "a volume discount of {kept} stays on the reversed usage of {tool:?} by {unit}; if {gross} is its full price, the net amount is {net}, and this takes the discount back: aesp cost adjust {kept} --month {period} --reason TEXT, with the same names",
-                    kept = decimal(kept),
-                    gross = decimal(-self.amount),
-                    net = decimal(self.amount + kept)
-                )
-            });
-        }
-        if warnings.len() > MAX_DISCOUNTS {
-            let rest = warnings.len() - MAX_DISCOUNTS;
-            warnings.truncate(MAX_DISCOUNTS);
-            warnings.push(format!("reversed usage may also keep the volume discounts of {rest} more rates"));
-        }
-        warnings
+    /// Returns whether a charge has every name that the correction has.
+    fn may_reverse(&self, charge: &Attribution) -> bool {
+        self.concerns(charge) && (self.to.cost_center.is_empty() || self.to.cost_center == charge.cost_center)
     }
 
     fn kept_share(&self, usage: &Usage, shared: &Shared) -> Option<String> {
