@@ -151,6 +151,7 @@ impl Costs {
             revised_exports: true,
             unit_symbols: true,
             distinct_accounts: true,
+            whole_descriptions: true,
             adjusted_splits,
             volume_rates: discount::volume_rates(&sums, &cards),
         };

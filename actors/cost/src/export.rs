@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 pub use self::journal::{journal, shared_account};
 use crate::{
     Period, Span, Zone, card, closings::StatementRow, correction::Category, decimal, measure::Measure,
+    statement::Terms,
 };
 
 /// What a report must be grouped by to be exported.
@@ -44,6 +45,8 @@ pub struct Account {
     pub without_symbols: Vec<String>,
     /// Those of them for which [`merges_accounts`] holds.
     pub merged_accounts: Vec<String>,
+    /// Those of them for which [`replaces_punctuation`] holds.
+    pub without_punctuation: Vec<String>,
 }
 
 impl Account {
@@ -52,25 +55,34 @@ impl Account {
     }
 }
 
+/// Returns whether a statement has a term. One that can't be read has none.
+fn has_term(invoice: &v1::Invoice, term: fn(&Terms) -> bool) -> bool {
+    let Ok(signed) = serde_json::from_slice(&invoice.statement_json) else { return false };
+    StatementRow(signed).content().is_ok_and(|content| term(&content.terms))
+}
+
 /// Returns whether an earlier release closed the statement's month, whose exports must read as they did then.
 #[must_use]
 pub fn keeps_first_form(invoice: &v1::Invoice) -> bool {
-    let Ok(signed) = serde_json::from_slice(&invoice.statement_json) else { return true };
-    !StatementRow(signed).content().is_ok_and(|content| content.terms.revised_exports)
+    !has_term(invoice, |terms| terms.revised_exports)
 }
 
 /// Returns whether the statement's month was closed when physical units were exported as nouns, as they must then stay.
 #[must_use]
 pub fn lacks_symbols(invoice: &v1::Invoice) -> bool {
-    let Ok(signed) = serde_json::from_slice(&invoice.statement_json) else { return true };
-    !StatementRow(signed).content().is_ok_and(|content| content.terms.unit_symbols)
+    !has_term(invoice, |terms| terms.unit_symbols)
 }
 
 /// Returns whether the statement's month was closed when similar names shared a journal's account, as they must then go on doing.
 #[must_use]
 pub fn merges_accounts(invoice: &v1::Invoice) -> bool {
-    let Ok(signed) = serde_json::from_slice(&invoice.statement_json) else { return true };
-    !StatementRow(signed).content().is_ok_and(|content| content.terms.distinct_accounts)
+    !has_term(invoice, |terms| terms.distinct_accounts)
+}
+
+/// Returns whether the statement's month was closed when a journal's descriptions had `_` for punctuation, as they must then keep.
+#[must_use]
+pub fn replaces_punctuation(invoice: &v1::Invoice) -> bool {
+    !has_term(invoice, |terms| terms.whole_descriptions)
 }
 
 /// Appends a line of CSV in which no text can become a formula. An empty cell has no quotes, so that it reads as null.
@@ -193,6 +205,7 @@ mod tests {
             closed: Vec::new(),
             first_form: vec!["2026-10".into()],
             merged_accounts: vec!["2026-10".into()],
+            without_punctuation: vec!["2026-10".into()],
         }
     }
 
@@ -263,6 +276,6 @@ mod tests {
             journal.contains("    expenses:tools:=cmd() %205 EUR %3B a%3Ab:-1+1  -1.50 EUR\n"),
             "{journal}"
         );
-        assert!(journal.starts_with("2026-11-02 Credit - =1 _ a_b\n"), "{journal}");
+        assert!(journal.contains("\n2026-11-02 Credit - =1 , a:b\n"), "{journal}");
     }
 }

@@ -56,6 +56,9 @@ pub(crate) struct Terms {
     /// Whether its journal gives each name an account of its own.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) distinct_accounts: bool,
+    /// Whether its journal's descriptions keep their punctuation.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) whole_descriptions: bool,
     /// How the closed months that it adjusts were split.
     #[serde(default, skip_serializing_if = "Splits::is_empty")]
     pub(crate) adjusted_splits: Splits,

@@ -32,7 +32,7 @@ async fn close_two_months(officer: &Officer<'_>) {
     assert_eq!(officer.run("cost close 2025-01 -f january.json").await["total"], "29.00");
 
     record("late,gpu,1.5,hour,2025-01-20,eng").await;
-    officer.run("cost credit 4 --month 2025-01 --cost-center support --reason =outage").await;
+    officer.run("cost credit 4 --month 2025-01 --cost-center support --reason =outage:[7]").await;
     officer
         .run("cost adjust -2.50 --month 2025-01 --tool gpu --cost-center eng --reason twice --key T-1")
         .await;
@@ -43,7 +43,7 @@ async fn check_exports(world: &World, officer: &Officer<'_>) {
     officer.run("cost export --format journal --month 2025-02 -f costs.journal").await;
     let journal = fs::read_to_string(world.host.folder().join("costs.journal")).unwrap();
     let entry =
-        "2025-02-01 Credit for 2025-01 - =outage\n    expenses:tools:support:corrections  -4.00 USD\n";
+        "2025-02-01 Credit for 2025-01 - =outage:[7]\n    expenses:tools:support:corrections  -4.00 USD\n";
     assert!(journal.contains(entry), "{journal}");
     assert_eq!(officer.run("cost export --start 2025-01-01 -f focus.csv").await["total"], "24.00");
     let focus = fs::read_to_string(world.host.folder().join("focus.csv")).unwrap();
@@ -51,7 +51,7 @@ async fn check_exports(world: &World, officer: &Officer<'_>) {
         r#","Credit",,"Credit - welcome","One-Time","#,
         r#","Usage","Correction","Late usage of gpu by hour in 2025-01","Usage-Based","#,
         r#","Credit","Correction","Volume discount on gpu by hour for 2025-01","One-Time","#,
-        r#","Credit","Correction","Credit for 2025-01 - =outage","One-Time","#,
+        r#","Credit","Correction","Credit for 2025-01 - =outage:[7]","One-Time","#,
         r#","Adjustment","Correction","Adjustment for 2025-01 - twice","One-Time","#,
     ] {
         assert!(focus.contains(cells), "{cells} is not in {focus}");

@@ -19,14 +19,30 @@ pub fn journal(out: &mut Vec<u8>, account: &Account, row: &v1::UsageRow) {
     let cost = Micros::from(row.cost_micros);
     let currency = &account.currency;
     let entry = format!(
-        "{} {}{tag}\n    {}  {} {currency}\n    liabilities:tools  {} {currency}\n\n",
-        row.time,
-        plain(&description(account, row)),
+        "{}{tag}\n    {}  {} {currency}\n    liabilities:tools  {} {currency}\n\n",
+        heading(account, row),
         expenses(account, row),
         decimal(cost),
         decimal(-cost),
     );
     out.extend_from_slice(entry.as_bytes());
+}
+
+/// Returns a transaction's date and description.
+///
+/// hledger ends a description at `;`, reads tags in the rest, and has no escape. So a comma stands for it, and the exact text is in a
+/// comment before the transaction, where neither program reads tags or dates.
+fn heading(account: &Account, row: &v1::UsageRow) -> String {
+    let day = &row.time;
+    let text = description(account, row);
+    if account.without_punctuation.iter().any(|month| day.starts_with(month.as_str())) {
+        return format!("{day} {}", plain(&text));
+    }
+    let text = text.replace(char::is_control, " ");
+    if text.contains(';') {
+        return format!("; {text}\n{day} {}", text.replace(';', ","));
+    }
+    format!("{day} {text}")
 }
 
 /// Warns of the first account that different names share, as they can in months that an earlier release closed.
@@ -165,6 +181,19 @@ mod tests {
             let entry = String::from_utf8(out).unwrap();
             let expected = format!("; project:x%2Cy\n    expenses:tools:labs:{written}  ");
             assert!(entry.contains(&expected), "{entry}");
+        }
+    }
+
+    #[test]
+    fn a_reason_stays_whole_except_in_a_month_of_an_earlier_release() {
+        for (day, reason, expected) in [
+            ("2026-11-02", "See OPS-7: [a|b],  twice", "2026-11-02 Credit - See OPS-7: [a|b],  twice"),
+            ("2026-11-02", "a; project:b", "; Credit - a; project:b\n2026-11-02 Credit - a, project:b"),
+            ("2026-10-02", "a;  project:b", "2026-10-02 Credit - a_ project_b"),
+        ] {
+            let row =
+                v1::UsageRow { category: "credit".into(), reason: reason.into(), ..row(day, "labs", "gpu") };
+            assert_eq!(heading(&acme(), &row), expected);
         }
     }
 

@@ -148,6 +148,7 @@ impl Books {
             first_form: Vec::new(),
             without_symbols: Vec::new(),
             merged_accounts: Vec::new(),
+            without_punctuation: Vec::new(),
         };
         let mut out = Vec::new();
         export::focus_head(&mut out);

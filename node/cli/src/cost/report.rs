@@ -185,6 +185,7 @@ impl Export {
             first_form: Vec::new(),
             without_symbols: Vec::new(),
             merged_accounts: Vec::new(),
+            without_punctuation: Vec::new(),
         };
         Box::pin(note_earlier_forms(&client, &mut account, &days.rows)).await?;
         let bar = progress::items("exporting", days.rows.len());
@@ -263,6 +264,9 @@ async fn note_earlier_forms(
         }
         if found.iter().any(export::merges_accounts) {
             account.merged_accounts.push(period.clone());
+        }
+        if found.iter().any(export::replaces_punctuation) {
+            account.without_punctuation.push(period.clone());
         }
     }
     Ok(())
