@@ -3,13 +3,12 @@
 use std::sync::Arc;
 
 use aesp_call::{Granted, View};
-use aesp_cost::{Attribution, Budget, Costs, Inventory, Span};
+use aesp_cost::{Attribution, Costs, Inventory, Span};
 use aesp_governance::Sort;
 use aesp_proto::{
     Error, ErrorCode, PrincipalId, SessionId, TenantId, Timestamp,
     v1::{
-        self, BudgetScope, EventType, Outcome,
-        enterprise_cost_management_service_server::EnterpriseCostManagementService,
+        self, EventType, Outcome, enterprise_cost_management_service_server::EnterpriseCostManagementService,
     },
     warning,
 };
@@ -18,13 +17,12 @@ use serde_json::json;
 use tonic::{Request, Response, Status};
 
 use super::{
-    Base, enter,
+    Base,
+    cost_assignments::assignments,
+    enter,
     governed::{content, known},
-    limit, parse,
-    warnings::cost::{
-        assignment_warnings, budget_warnings, card_warnings, checked, correction_warnings, note_unpriced,
-        share_warnings,
-    },
+    parse,
+    warnings::cost::{budget_warnings, card_warnings, checked, correction_warnings, share_warnings},
 };
 
 /// What calls cost, and what they may.
@@ -40,25 +38,6 @@ pub(super) fn principal(view: &View, named: &str) -> Result<PrincipalId, Error> 
         Error::new(ErrorCode::NotFound, format!("there is no principal {named:?}"))
             .remedy("list them: aesp account list")
     })
-}
-
-/// Returns one page of the assignments that the request selects.
-fn assignments(
-    view: &View,
-    asked: v1::ListCostAssignmentsRequest,
-) -> Result<v1::ListCostAssignmentsResponse, Error> {
-    let page = asked.page.unwrap_or_default();
-    let after: Option<PrincipalId> = super::optional(&page.cursor)?;
-    let only = if asked.principal_id.is_empty() { None } else { Some(principal(view, &asked.principal_id)?) };
-    let is_wanted = |id| only.is_none_or(|only| id == only) && after.is_none_or(|after| id > after);
-    let mut assignments = view.costs.assignments(is_wanted);
-    let limit = limit(&page);
-    let mut next_cursor = String::new();
-    if assignments.len() > limit {
-        assignments.truncate(limit);
-        next_cursor.clone_from(&assignments[limit - 1].principal_id);
-    }
-    Ok(v1::ListCostAssignmentsResponse { assignments, next_cursor })
 }
 
 impl Cost {
@@ -82,62 +61,6 @@ impl Cost {
     ) -> Result<Response<T>, Status> {
         self.base.was_read(granted, resource.to_owned(), read.as_ref().err().map(Error::code)).await?;
         Ok(Response::new(read?))
-    }
-
-    async fn put_budget(
-        &self,
-        granted: &Granted,
-        view: &View,
-        mut wanted: v1::BudgetDefinition,
-        replace: bool,
-    ) -> Result<v1::BudgetDefinition, Error> {
-        let tenant = granted.tenant();
-        let now = self.base.clock.now();
-        let resource = format!("budget:{}", wanted.name);
-        let before = if replace { view.costs.budget(&wanted.name).ok().cloned() } else { None };
-        let prepared = async {
-            if wanted.scope() == BudgetScope::Principal && !wanted.target.is_empty() {
-                wanted.target = principal(view, &wanted.target)?.to_string();
-            }
-            let budget = Budget::from_wire(
-                &wanted,
-                before.as_deref(),
-                view.costs.settings(),
-                now,
-                &self.base.entropy,
-            )?;
-            let is_new = before.as_ref().is_none_or(|before| before.id != budget.id);
-            let mut opening = Vec::new();
-            if is_new {
-                let nodes = self.cluster.status().await?;
-                let releases = Vec::from_iter(nodes.iter().map(|node| node.version.as_str()));
-                budget.check_releases(&releases)?;
-                opening = self.costs.opening(tenant, &budget, now).await?;
-            }
-            Ok::<_, Error>((Arc::new(budget), opening))
-        };
-        let (budget, opening) = self.base.checked(granted, &resource, prepared.await).await?;
-        let stored = budget.to_wire(tenant, view.costs.settings());
-        let terms = content(
-            "BudgetDefinition",
-            &v1::BudgetDefinition { budget_id: String::new(), ..stored.clone() },
-        )?;
-        let granted = granted.clone().noting(vec![("budget".into(), terms.to_string())]);
-        let change = Arc::new((before, budget, opening));
-        let changed = self.base.governed(
-            &granted,
-            resource.clone(),
-            known(Sort::Budget, &resource, terms),
-            move |tx| {
-                let change = Arc::clone(&change);
-                Box::pin(async move {
-                    let (before, budget, opening) = &*change;
-                    aesp_cost::put_budget(tx, tenant, before.as_deref(), budget, opening).await
-                })
-            },
-        );
-        changed.await?;
-        Ok(stored)
     }
 }
 
@@ -261,37 +184,8 @@ impl EnterpriseCostManagementService for Cost {
         &self,
         request: Request<v1::ListBudgetsRequest>,
     ) -> Result<Response<v1::ListBudgetsResponse>, Status> {
-        let (granted, mut asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
-        let page = asked.page.take().unwrap_or_default();
-        let now = self.base.clock.now();
-        let listed = async {
-            let budget = view
-                .costs
-                .budget(&asked.name)
-                .map(|budget| budget.to_wire(granted.tenant(), view.costs.settings()));
-            match budget {
-                _ if asked.target.is_empty() => {}
-                Ok(budget) if budget.target.is_empty() && budget.scope() == BudgetScope::Principal => {
-                    asked.target = principal(&view, &asked.target)?.to_string()
-                }
-                Ok(budget) if budget.target.is_empty() && budget.scope() != BudgetScope::Tenant => {}
-                _ => {
-                    return Err(Error::invalid(
-                        "a target goes with the name of a budget for each one of a scope",
-                    ));
-                }
-            }
-            self.base
-                .store
-                .run_borrowing(|tx| {
-                    Box::pin(aesp_cost::budgets(tx, &view.costs, &asked, &page.cursor, limit(&page), now))
-                })
-                .await
-        };
-        let mut listed = listed.await;
-        if let Ok(listed) = &mut listed {
-            note_unpriced(&view, &mut listed.budgets, now);
-        }
+        let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
+        let listed = Box::pin(self.budget_page(&granted, &view, asked)).await;
         self.answer(&granted, "budgets", listed).await
     }
 
@@ -439,33 +333,8 @@ impl EnterpriseCostManagementService for Cost {
         request: Request<v1::AssignCostCenterRequest>,
     ) -> Result<Response<v1::CostAssignment>, Status> {
         let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
-        let tenant = granted.tenant();
         let assignment = asked.assignment.unwrap_or_default();
-        let id = self
-            .base
-            .checked(&granted, "principal:unknown", principal(&view, &assignment.principal_id))
-            .await?;
-        let terms = content("CostAssignment", &assignment)?;
-        let granted = granted.noting(vec![("assignment".into(), terms.to_string())]);
-        let now = self.base.clock.now();
-        let before = view.cost_labels(id, None);
-        let noted = before.clone();
-        let assigned = self.base.governed(
-            &granted,
-            format!("principal:{id}"),
-            known(Sort::Budget, "cost-assignment", terms),
-            move |tx| {
-                let assignment = assignment.clone();
-                let noted = noted.clone();
-                Box::pin(async move {
-                    aesp_cost::note_move(tx, tenant, id, noted, now).await?;
-                    aesp_cost::assign(tx, tenant, id, &assignment).await
-                })
-            },
-        );
-        let assigned = assigned.await?;
-        let warnings = assignment_warnings(&view, &before, &assigned);
-        Ok(warning::respond(assigned, &warnings))
+        Ok(Box::pin(self.assign(granted, &view, assignment)).await?)
     }
 
     async fn list_cost_assignments(

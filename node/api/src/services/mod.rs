@@ -18,6 +18,8 @@ mod components;
 mod configuration;
 mod connections;
 mod cost;
+mod cost_assignments;
+mod cost_budgets;
 mod cost_corrections;
 mod cost_reports;
 mod credentials;
