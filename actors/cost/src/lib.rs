@@ -90,7 +90,7 @@ pub use lease::Posting;
 pub use ledger::{caught_up, rebuild};
 pub use money::{Micros, decimal, parse_amount};
 pub use moves::note_move;
-pub use platform::currency_totals;
+pub use platform::{PlatformCaveats, currency_totals};
 pub use quote::{Quote, Used};
 pub use recommend::Inventory;
 pub use report::{dimension, report_bound};

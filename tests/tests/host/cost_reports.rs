@@ -23,7 +23,7 @@ async fn unquoted(mut command: tokio::process::Command) -> String {
 async fn reports_are_filtered_and_only_the_platform_sees_all_tenants() {
     let world = World::new().await.unwrap();
     let officer = Officer::of(&world.host, &world.acme).await;
-    officer.run("cost settings --currency EUR --share platform").await;
+    officer.run("cost settings --currency EUR --time-zone Europe/Berlin --share platform").await;
     officer.write("usage.csv", USAGE);
     officer.run("cost record usage.csv").await;
     let again = officer.command("cost record usage.csv").output().await.unwrap();
@@ -57,6 +57,13 @@ async fn reports_are_filtered_and_only_the_platform_sees_all_tenants() {
     assert_eq!(names, json!(["acme", "globex"]));
     let csv = unquoted(aesp_for(&world, &["cost", "report", "--all-tenants", "--csv"])).await;
     assert_eq!(csv, "tenant,charges,cost,currency\r\nacme,3,6.00,EUR\r\nglobex,1,5.00,USD\r\n");
+
+    other.write("prices.csv", "tool,unit,price,monthly_above\ngpu,hour,2,\ngpu,hour,1,10\n");
+    other.run("cost card add prices.csv --start 2025-01-01").await;
+    let mut dated = aesp_for(&world, &["cost", "report", "--all-tenants", "--start", "2025-01-01"]);
+    let warnings = String::from_utf8(dated.output().await.unwrap().stderr).unwrap();
+    assert!(warnings.contains("other time zones: acme;"), "{warnings}");
+    assert!(warnings.contains("volume discounts of: globex\n"), "{warnings}");
 
     let boss = globex.account("boss", &["tenant-admin", "auditor"]).await.unwrap();
     let refusal = fails(aesp(&world.host, &boss, &across)).await;

@@ -278,3 +278,24 @@ async fn an_earlier_card_counts_no_usage_that_a_later_one_prices() {
     let said = said.unwrap().unwrap();
     assert!(said.contains("2.00 USD in 1 charge;"), "{said}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn dates_across_tenants_cut_the_days_of_other_time_zones() {
+    let mut books = Books::open(NOW).await;
+    let april = at("2026-04-01T00:00Z").0;
+    let until_april = v1::GetPlatformCostsRequest { end_ms: april, ..Default::default() };
+    let from_april = v1::GetPlatformCostsRequest { start_ms: april, ..Default::default() };
+    let march = v1::GetPlatformCostsRequest { month: "2026-03".into(), ..Default::default() };
+    for (zone, is_cut, start) in [
+        ("UTC", false, "2026-03-01T00:00Z"),
+        ("Europe/Berlin", true, "2026-02-28T23:00Z"),
+        ("America/New_York", true, "2026-03-01T05:00Z"),
+    ] {
+        books.configure(&v1::CostSettings { time_zone: zone.into(), ..Default::default() }).await.unwrap();
+        let view = &books.cluster.view;
+        assert_eq!(view.has_day_cut_by(&until_april), is_cut, "{zone}");
+        assert_eq!(view.has_day_cut_by(&from_april), is_cut, "{zone}");
+        assert!(!view.has_day_cut_by(&march), "{zone}");
+        assert_eq!(view.own_request(&until_april).unwrap().start_ms, at(start).0, "{zone}");
+    }
+}

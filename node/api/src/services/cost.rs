@@ -135,7 +135,8 @@ impl EnterpriseCostManagementService for Cost {
         let listing = access.permit_tenant(&entry.caller, "tenant.list", TenantId::PLATFORM).await?;
         let costs = Box::pin(self.platform_costs(&granted, &entry.message)).await;
         access.still(&listing).await?;
-        self.answer(&granted, "platform cost report", costs).await
+        let page = self.answer(&granted, "platform cost report", costs).await?.into_inner();
+        Ok(warning::respond(page.costs, &page.caveats.warnings()))
     }
 
     async fn create_budget(

@@ -93,7 +93,9 @@ impl Cost {
             }
             Ok(budget) if budget.target.is_empty() && budget.scope() != BudgetScope::Tenant => {}
             _ => {
-                return Err(Error::invalid("a target goes with the name of a budget for each one of a scope"));
+                return Err(Error::invalid(
+                    "a target goes with the name of a budget for each one of a scope",
+                ));
             }
         }
         let listed = self

@@ -1,8 +1,8 @@
 //! Filtered cost reports, and the platform's report across tenants.
 
 use aesp_call::{Caller, Granted, View};
-use aesp_cost::Dimension;
-use aesp_proto::{Error, ErrorCode, TenantId, v1};
+use aesp_cost::{Dimension, PlatformCaveats, Span};
+use aesp_proto::{Error, ErrorCode, TenantId, Timestamp, v1};
 use aesp_tenant::{Status, TenantRow};
 use futures::future::join_all;
 
@@ -13,6 +13,50 @@ const MAX_TENANTS: usize = 100;
 const AT_ONCE: usize = 16;
 /// A page ends early once its tenants have this many rows.
 const PAGE_ROWS: usize = 20_000;
+
+/// A page of the report across tenants.
+#[derive(Default)]
+pub(super) struct PlatformPage {
+    pub(super) costs: v1::PlatformCosts,
+    pub(super) caveats: PlatformCaveats,
+}
+
+/// A tenant's report, and why it may differ from the tenant's statements.
+struct TenantPart {
+    report: v1::UsageReport,
+    cuts_days: bool,
+    lacks_discounts: bool,
+}
+
+impl PlatformPage {
+    /// Adds a tenant, unless it has no charges. One tenant's fault doesn't hide the others' costs.
+    fn add(&mut self, tenant: &TenantRow, read: Result<TenantPart, Error>) -> Result<(), Error> {
+        let mut entry = v1::TenantUsageReport {
+            tenant_id: tenant.id.to_string(),
+            tenant: tenant.name.clone(),
+            ..Default::default()
+        };
+        match read {
+            Ok(part) => {
+                // Also without rows: the cut may have taken all its charges.
+                if part.cuts_days {
+                    self.caveats.cut_days.push(tenant.name.clone());
+                }
+                if part.report.rows.is_empty() {
+                    return Ok(());
+                }
+                if part.lacks_discounts {
+                    self.caveats.full_prices.push(tenant.name.clone());
+                }
+                entry.report = Some(part.report);
+            }
+            Err(error) if error.code() == ErrorCode::InvalidRequest => return Err(error),
+            Err(error) => entry.unavailable = error.message().to_owned(),
+        }
+        self.costs.tenants.push(entry);
+        Ok(())
+    }
+}
 
 /// Returns the values of a dimension that a tenant has now, with or without charges.
 pub(super) fn current(view: &View, dimension: Dimension) -> Vec<String> {
@@ -66,7 +110,7 @@ impl Cost {
         &self,
         granted: &Granted,
         asked: &v1::GetPlatformCostsRequest,
-    ) -> Result<v1::PlatformCosts, Error> {
+    ) -> Result<PlatformPage, Error> {
         let page = asked.page.clone().unwrap_or_default();
         let after = cursor::<TenantId>(&page)?;
         let most = limit(&page).min(MAX_TENANTS);
@@ -74,48 +118,27 @@ impl Cost {
             Box::pin(async move { Ok::<_, Error>(aesp_tenant::list(tx, after, most).await?) })
         });
         let listed = listed.await?;
-        let mut answer = v1::PlatformCosts::default();
+        let mut answer = PlatformPage::default();
         let mut done = 0;
-        while done < listed.len() && row_count(&answer.tenants) < PAGE_ROWS {
-            let mut reports = Vec::new();
-            for tenant in listed.iter().skip(done).take(AT_ONCE) {
-                reports.push(Box::pin(self.tenant_report(granted, tenant, asked)));
+        while done < listed.len() && row_count(&answer.costs.tenants) < PAGE_ROWS {
+            let mut tenants = Vec::from_iter(listed.iter().skip(done).take(AT_ONCE));
+            done += tenants.len();
+            // A deleted tenant's sums went with its keys.
+            tenants.retain(|tenant| tenant.status != Status::Deleted);
+            let mut reads = Vec::new();
+            for tenant in &tenants {
+                reads.push(Box::pin(self.read_tenant(granted.caller(), granted.action(), tenant.id, asked)));
             }
-            done += reports.len();
-            for report in join_all(reports).await {
-                answer.tenants.extend(report?);
+            let reads = join_all(reads).await;
+            for (tenant, read) in tenants.into_iter().zip(reads) {
+                answer.add(tenant, read)?;
             }
         }
         if done < listed.len() || done == most {
-            answer.next_cursor = listed[done - 1].id.to_string();
+            answer.costs.next_cursor = listed[done - 1].id.to_string();
         }
-        answer.totals = aesp_cost::currency_totals(&answer.tenants)?;
+        answer.costs.totals = aesp_cost::currency_totals(&answer.costs.tenants)?;
         Ok(answer)
-    }
-
-    /// Returns nothing for a tenant without charges. One tenant's fault doesn't hide the others' costs.
-    async fn tenant_report(
-        &self,
-        granted: &Granted,
-        tenant: &TenantRow,
-        asked: &v1::GetPlatformCostsRequest,
-    ) -> Result<Option<v1::TenantUsageReport>, Error> {
-        // Its sums went with its keys.
-        if tenant.status == Status::Deleted {
-            return Ok(None);
-        }
-        let mut entry = v1::TenantUsageReport {
-            tenant_id: tenant.id.to_string(),
-            tenant: tenant.name.clone(),
-            ..Default::default()
-        };
-        match self.read_tenant(granted.caller(), granted.action(), tenant.id, asked).await {
-            Ok(report) if report.rows.is_empty() => return Ok(None),
-            Ok(report) => entry.report = Some(report),
-            Err(error) if error.code() == ErrorCode::InvalidRequest => return Err(error),
-            Err(error) => entry.unavailable = error.message().to_owned(),
-        }
-        Ok(Some(entry))
     }
 
     /// Reads as a request for this tenant alone does: policies decide for it, and its log has the read.
@@ -125,14 +148,21 @@ impl Cost {
         action: &str,
         tenant: TenantId,
         asked: &v1::GetPlatformCostsRequest,
-    ) -> Result<v1::UsageReport, Error> {
+    ) -> Result<TenantPart, Error> {
         let granted = self.base.access.permit_tenant(caller, action, tenant).await?;
         let view = self.base.views.get(tenant).await?;
         let own = view.costs.own_request(asked)?;
         let report = Box::pin(self.usage_report(&view, own)).await;
         let failure = report.as_ref().err().map(Error::code);
         self.base.was_read(&granted, "cost report".to_owned(), failure).await?;
-        report
+        let report = report?;
+        let range = Span { start: Timestamp(report.start_ms), end: Timestamp(report.end_ms) };
+        let pending = Box::pin(self.costs.pending_discounts(&view.costs, range)).await?;
+        Ok(TenantPart {
+            report,
+            cuts_days: view.costs.has_day_cut_by(asked),
+            lacks_discounts: pending.is_some(),
+        })
     }
 }
 

@@ -24,7 +24,7 @@ pub(crate) struct Report {
     /// Show each cost centre's total after shared costs are split.
     #[arg(long, conflicts_with = "by")]
     chargeback: bool,
-    /// Show every tenant's costs, with a total for each currency. It is for the platform's accounts. Dates are then in UTC.
+    /// Show every tenant's costs, with a total for each currency. It is for the platform's accounts. Dates are then in UTC, and --month is each tenant's own.
     #[arg(long, conflicts_with = "chargeback")]
     all_tenants: bool,
     #[command(flatten)]

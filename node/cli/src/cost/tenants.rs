@@ -1,5 +1,7 @@
 //! The platform's report across tenants.
 
+use std::collections::BTreeMap;
+
 use aesp_cost::{Span, currency_totals, decimal, report_bound};
 use aesp_proto::{Clock, SystemClock, Timestamp, v1};
 
@@ -74,5 +76,44 @@ fn write_rows(
     for total in &costs.totals {
         ctx.console.note(&format!("Total: {} {}", decimal(total.total_micros.into()), total.currency))?;
     }
+    for range in ranges(&costs.tenants) {
+        ctx.console.note(&range)?;
+    }
     Ok(())
+}
+
+/// Describes each range that a report covers, with its tenants if they differ in it.
+fn ranges(tenants: &[v1::TenantUsageReport]) -> Vec<String> {
+    let mut names_by_range = BTreeMap::<String, Vec<&str>>::new();
+    for tenant in tenants {
+        let Some(report) = &tenant.report else { continue };
+        let start = Timestamp(report.start_ms).rfc3339().unwrap_or_default();
+        let end = Timestamp(report.end_ms).rfc3339().unwrap_or_default();
+        names_by_range.entry(format!("From {start} to {end}")).or_default().push(&tenant.tenant);
+    }
+    if names_by_range.len() == 1 {
+        return names_by_range.into_keys().collect();
+    }
+    names_by_range.iter().map(|(range, names)| format!("{range}: {}", names.join(", "))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn tenant(name: &str, start_ms: i64) -> v1::TenantUsageReport {
+        let report = v1::UsageReport { start_ms, end_ms: 7_200_000, ..Default::default() };
+        v1::TenantUsageReport { tenant: name.into(), report: Some(report), ..Default::default() }
+    }
+
+    #[test]
+    fn tenants_are_named_where_their_ranges_differ() {
+        let tenants = [tenant("a", 900_000), tenant("b", 900_000), tenant("c", 3_600_000)];
+        assert_eq!(ranges(&tenants[..2]), ["From 1970-01-01T00:15:00Z to 1970-01-01T02:00:00Z"]);
+        let differing = [
+            "From 1970-01-01T00:15:00Z to 1970-01-01T02:00:00Z: a, b",
+            "From 1970-01-01T01:00:00Z to 1970-01-01T02:00:00Z: c",
+        ];
+        assert_eq!(ranges(&tenants), differing);
+    }
 }
