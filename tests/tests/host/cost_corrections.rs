@@ -114,7 +114,7 @@ async fn corrections_reach_the_next_statement_which_verifies_with_the_log_key_ac
         ["usage", "", 3_000_000],
         ["discount", "", -1_500_000],
         ["adjustment", "twice", -2_500_000],
-        ["credit", "=outage", -4_000_000],
+        ["credit", "=outage:[7]", -4_000_000],
     ]);
     assert_eq!(rows, expected);
 }

@@ -46,7 +46,7 @@ impl Reversal<'_> {
         let charged: Micros = candidates.iter().map(|rate| rate.charged).sum();
         if self.amount >= charged {
             return Some(
-                self.remedy("the reversal has all usage with its names at rates with monthly tiers", kept),
+                self.remedy("this reverses all discounted usage with these names", kept),
             );
         }
         candidates.retain(|rate| rate.charged >= self.amount);
