@@ -45,9 +45,7 @@ impl Reversal<'_> {
         }
         let charged: Micros = candidates.iter().map(|rate| rate.charged).sum();
         if self.amount >= charged {
-            return Some(
-                self.remedy("this reverses all discounted usage with these names", kept),
-            );
+            return Some(self.remedy("this reverses all discounted usage with these names", kept));
         }
         candidates.retain(|rate| rate.charged >= self.amount);
         Some(match candidates.as_slice() {

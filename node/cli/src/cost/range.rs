@@ -14,7 +14,7 @@ const BEGINNING: Timestamp = Timestamp(1);
 
 #[derive(Args, Debug)]
 pub(super) struct Range {
-    /// From this date, time, or duration ago. Dates are in the tenant's time zone [default: the start of this month].
+    /// From this date, time, or duration ago. Dates are in the tenant's time zone [default: the start of the month in which the range ends].
     #[arg(long, value_name = "TIME")]
     start: Option<String>,
     /// The end of the period, which is not included [default: now].
