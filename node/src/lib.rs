@@ -13,6 +13,7 @@ mod host;
 mod jobs;
 mod listen;
 mod metrics;
+mod redaction;
 mod secrets;
 mod serve;
 mod servers;

@@ -154,6 +154,12 @@ impl Views {
         self.0.cells.get(&tenant).filter(|cell| cell.is_fresh()).map(|cell| cell.current.load_full())
     }
 
+    /// Returns the last view that this node has loaded of the tenant, also while it is in doubt. No permission may be decided by it.
+    #[must_use]
+    pub fn latest(&self, tenant: TenantId) -> Option<Arc<View>> {
+        self.0.cells.get(&tenant).map(|cell| cell.current.load_full())
+    }
+
     pub(crate) fn compiler(&self) -> &Compiler {
         &self.0.compiler
     }

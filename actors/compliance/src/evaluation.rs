@@ -25,6 +25,7 @@ pub(crate) struct Evaluation {
     pub(crate) tenant: TenantId,
     /// When it began.
     pub(crate) at: Timestamp,
+    /// With the exceptions' reasons redacted, because the log gets them.
     pub(crate) settings: Settings,
     pub(crate) scope: Scope,
     pub(crate) facts: Facts,
@@ -106,7 +107,9 @@ impl Compliance {
             let recorded = self.recorded(tenant).await?;
             let at = wiring.clock.now();
             let last = recorded.as_ref().map_or(at, Recorded::evaluated_at);
+            let view = wiring.views.get(tenant).await?;
             let settings = wiring.store.run(move |tx| Box::pin(Settings::load(tx, tenant))).await?;
+            let settings = settings.redacted(|reason| wiring.recorder.redact(tenant, reason));
             let all = wiring.store.run(move |tx| Box::pin(frameworks(tx, tenant))).await?;
             let scope = Scope::of(all, &settings);
             let mut evaluation =
@@ -114,7 +117,6 @@ impl Compliance {
 
             // An event is stamped before it can be read.
             let since = Timestamp(last.0.saturating_sub_unsigned(millis(DISORDER)));
-            let view = wiring.views.get(tenant).await?;
             let reader = Reader { wiring, view: &view, now: at, since };
             evaluation.facts = Box::pin(reader.read(&evaluation.settings)).await?;
             if tenant == TenantId::PLATFORM {

@@ -15,7 +15,7 @@ use aesp_supervision::Jobs;
 use prometheus::{IntCounterVec, Registry};
 
 use crate::{
-    Framework, Platform,
+    Framework, Platform, Settings,
     check::{CHECKS, EXCEPTED, FAIL},
     entries,
     evaluation::Evaluation,
@@ -94,9 +94,10 @@ impl Compliance {
         let evaluation = Arc::new(self.evaluate(tenant).await?);
         let stored = self.record(Arc::clone(&evaluation), records, None).await?;
         let view = self.wiring.views.get(tenant).await?;
+        let settings = self.wiring.store.run(move |tx| Box::pin(Settings::load(tx, tenant))).await?;
         Ok(v1::ComplianceStatus {
             checks: shown(&evaluation, &stored.lapsed, framework, &view.identity),
-            settings: Some(evaluation.settings.to_wire(evaluation.at)),
+            settings: Some(settings.to_wire(evaluation.at)),
             recorded_at_ms: stored.recorded_at.0,
             chosen_frameworks: evaluation.scope.chosen.iter().map(|one| one.id.clone()).collect(),
         })

@@ -84,6 +84,14 @@ impl Settings {
         Ok(tx.put(tenant, &(), self).await?)
     }
 
+    /// Returns them with each exception's reason as the audit log may hold it.
+    pub(crate) fn redacted(mut self, redact: impl Fn(&str) -> String) -> Self {
+        for exception in self.exceptions.values_mut() {
+            exception.reason = redact(&exception.reason);
+        }
+        self
+    }
+
     pub(crate) fn applied(&self) -> impl Iterator<Item = &'static Profile> {
         self.profiles.iter().filter_map(|name| Profile::find(name).ok())
     }

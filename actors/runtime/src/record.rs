@@ -9,6 +9,9 @@ use tracing::{error, info, warn};
 
 use crate::{link::Link, servers::Health, shared::Shared, state::Note, terms::Terms};
 
+/// How much of a server's standard error an audit event holds: what an alert can show.
+const LAST_LINES_BYTES: usize = 200;
+
 /// What an audit event says of a connection.
 struct Entry<'a> {
     action: Action,
@@ -17,11 +20,13 @@ struct Entry<'a> {
     server: Option<&'a str>,
     reason: &'a str,
     fields: Vec<(String, String)>,
+    /// The server's standard error, whose end each tenant gets redacted.
+    stderr: Option<&'a str>,
 }
 
 impl Entry<'_> {
     fn success(action: Action) -> Self {
-        Self { action, outcome: Outcome::Success, server: None, reason: "", fields: Vec::new() }
+        Self { action, outcome: Outcome::Success, server: None, reason: "", fields: Vec::new(), stderr: None }
     }
 
     /// Returns its event for each tenant that the connection serves.
@@ -44,6 +49,11 @@ impl Entry<'_> {
             details.correlation_id = link.id.to_string();
             details.fields = about(terms);
             details.fields.extend_from_slice(&self.fields);
+            if let Some(stderr) = self.stderr {
+                // Before it is cut: a part of a value wouldn't be found.
+                let redacted = shared.wiring.recorder.redact(*tenant, stderr);
+                details.fields.push(("last_lines".to_owned(), last_lines(&redacted)));
+            }
             if let Some(server) = self.server {
                 details.resource = format!("server:{server}");
                 details.fields.push(("runtime".to_owned(), runtime_id.clone()));
@@ -65,6 +75,11 @@ impl Entry<'_> {
             });
         }
     }
+}
+
+fn last_lines(stderr: &str) -> String {
+    let all = stderr.replace('\n', " | ");
+    all[all.ceil_char_boundary(all.len().saturating_sub(LAST_LINES_BYTES))..].to_owned()
 }
 
 fn about(terms: &Terms) -> Vec<(String, String)> {
@@ -117,10 +132,8 @@ fn server_health(shared: &Shared, link: &Link, health: &Health) {
     let (Health::Failed(outage) | Health::Recovered(outage) | Health::Gone(outage)) = health;
     let mut entry = Entry::success(actions::SERVER_RECOVERED);
     entry.server = Some(&outage.server);
-    entry.fields = vec![
-        ("cause".to_owned(), outage.cause.clone()),
-        ("last_lines".to_owned(), outage.last_lines.clone()),
-    ];
+    entry.fields = vec![("cause".to_owned(), outage.cause.clone())];
+    entry.stderr = Some(&outage.stderr);
     match health {
         Health::Failed(_) => {
             warn!(

@@ -285,7 +285,10 @@ impl Judge {
     async fn describe(&self, tenant: TenantId, name: &str, cause: &str) -> Outage {
         let statuses = self.runtimes.statuses_of_server(tenant, name).await;
         let written = statuses.iter().find(|status| !status.log_lines.is_empty());
-        let lines = written.map(|status| status.log_lines.join(" | ")).unwrap_or_default();
+        let lines = written.map(|status| status.log_lines.join("\n")).unwrap_or_default();
+        // Before they are cut: a part of a value wouldn't be found.
+        let lines = self.base.recorder.redact(tenant, &lines).replace('\n', " | ");
+        let cause = self.base.recorder.redact(tenant, cause);
         Outage {
             cause: cause[..cause.floor_char_boundary(TEXT_BYTES)].to_owned(),
             last_lines: lines[lines.ceil_char_boundary(lines.len().saturating_sub(TEXT_BYTES))..].to_owned(),

@@ -26,6 +26,7 @@ use super::{Foundation, membership::runtime_options, stored::load_tokens};
 use crate::{
     decision_points,
     directory::{RuntimeQuota, ViewDirectory},
+    redaction::TenantRedaction,
 };
 
 const ANSWERED_CALLS: Schedule = Schedule::new("answered-calls", Duration::from_secs(1)).optional();
@@ -44,6 +45,7 @@ pub(super) async fn start(node: &Foundation, config: &Config, intel: Intel) -> a
     let Foundation { store, recorder, clock, entropy, .. } = node;
     let tokens = load_tokens(store, config, &**clock, entropy).await.context("no signing key")?;
     let views = Views::start(store.clone()).await.context("the platform's permissions can't be loaded")?;
+    recorder.redact_with(Box::new(TenantRedaction(views.clone())));
     let (tenants, sessions) = tenants_and_sessions(node).await?;
     let late = Arc::new(Late::default());
     let lease = node.cluster.lease();

@@ -9,6 +9,7 @@
 //! - **Receipts** need no extra signature. The writer keeps a batch's Merkle tree and encoded proof while that commit's callers respond,
 //!   and gives each the position of its last event. The responding task looks up the path.
 //! - **Erasure.** An event's sensitive part, including captured payloads, is sealed under erasable keys (see the retention crate).
+//! - **Redaction.** Each event's reason and fields of free text pass the node's [`Redaction`] before they are sealed.
 //! - **Event ids** begin with the machine's time, so rows keyed by them are adjacent. Nothing derives an order from them.
 //!
 //! The byte formats are frozen, and described in docs/reference/audit-format.md.
@@ -52,6 +53,7 @@ mod range_check;
 mod reader;
 mod receipt;
 mod recorder;
+mod redaction;
 mod refused;
 mod resume;
 mod retention;
@@ -87,6 +89,7 @@ pub use range_check::{RangeReport, TimeRange, Witness};
 pub use reader::{Opener, Stored, end_of_log, place_before, read_at, read_span};
 pub use receipt::Receipt;
 pub use recorder::{Options, Recorder};
+pub use redaction::Redaction;
 pub use refused::Refused;
 pub use retention::{
     DATA_SUBJECT, RetentionClass, RetentionPolicy, RetentionRule, STANDARD, STANDARD_CLASS, period_in,

@@ -7,12 +7,13 @@ use futures::{TryFutureExt, future::BoxFuture};
 use tokio::sync::watch;
 
 use crate::{
-    Error, Event, Metrics, PublicKey, Receipt, Refused, Statement, Writers,
+    Error, Event, Metrics, PublicKey, Receipt, Redaction, Refused, Statement, Writers,
     draft::Draft,
     flush::Flusher,
     key::NodeKey,
     queue::{Limits, Queue},
     queues::Queues,
+    redaction::Redactor,
     refused::Refusals,
     unit::{Change, Drafts, Events, Known, Unit},
     writer::{ProcessId, Signer, Writer},
@@ -76,6 +77,7 @@ struct Inner {
     clock: Arc<dyn Clock>,
     queues: Arc<Queues>,
     refusals: Arc<Refusals>,
+    redactor: Redactor,
     key: Arc<NodeKey>,
     metrics: Metrics,
     committed: watch::Sender<()>,
@@ -119,8 +121,21 @@ impl Recorder {
             Writer::new(store, queue, queues, clock, entropy, signer, options, committed)
         };
         let writers = Writers::start(queues.iter().map(write).collect(), flusher, &options).await?;
-        let inner = Inner { store, clock, queues, refusals, key, metrics, committed };
+        let redactor = Redactor::default();
+        let inner = Inner { store, clock, queues, refusals, redactor, key, metrics, committed };
         Ok((Self { inner: Arc::new(inner), writers_per_tenant: 1 }, writers))
+    }
+
+    /// Has the free text of all later events redacted, also those of this recorder's clones. Only the first call counts.
+    pub fn redact_with(&self, redaction: Box<dyn Redaction>) {
+        self.inner.redactor.install(redaction);
+    }
+
+    /// Returns a text as the tenant's log may hold it. An event's reason and its usual fields of free text need no call. It is for a text
+    /// that is cut afterwards, or that goes into another field.
+    #[must_use]
+    pub fn redact(&self, tenant: TenantId, text: &str) -> String {
+        self.inner.redactor.text(tenant, text).unwrap_or_else(|| text.to_owned())
     }
 
     /// Returns a recorder for changes that share no row with another, and need no order. On a remote store they don't wait for the commit
@@ -158,7 +173,7 @@ impl Recorder {
         T: Send + 'static,
         E: From<Error> + Send + 'static,
     {
-        let (change, outcome) = Change::new(Box::new(change), None);
+        let (change, outcome) = Change::new(Box::new(change), None, self.inner.redactor.clone());
         self.push(tenant, Arc::new(change))?;
         Ok(outcome.await.unwrap_or_else(|_| Err(Error::Lost.into()))?.0)
     }
@@ -217,6 +232,7 @@ impl Recorder {
         let (change, outcome) = Change::new(
             Box::new(move |tx| Box::pin(change(tx).map_ok(|value| (value, Vec::new())))),
             Some(Known { events: Arc::clone(&drafts), are_due }),
+            self.inner.redactor.clone(),
         );
         self.push(tenant, Arc::new(change))?;
         outcome.await.unwrap_or_else(|_| Err(Error::Lost.into()))
@@ -283,14 +299,15 @@ impl Recorder {
         Statement::sign(&self.inner.key, format, statement)
     }
 
-    /// Seals the events. The caller keeps them until they are written, so that it frees them, too, and not the writer.
+    /// Redacts and seals the events. The caller keeps them until they are written, so that it frees them, too, and not the writer.
     fn drafts(&self, events: Vec<Event>) -> Drafts {
         let now = self.inner.clock.now();
         let seal = |mut draft: Draft| {
             draft.seal_ahead(&self.inner.store, now);
             draft
         };
-        events.into_iter().map(Draft::from).map(seal).collect()
+        let redacted = events.into_iter().map(|event| self.inner.redactor.event(event));
+        redacted.map(Draft::from).map(seal).collect()
     }
 
     fn push(&self, tenant: TenantId, unit: Arc<dyn Unit>) -> Result<(), Error> {

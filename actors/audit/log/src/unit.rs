@@ -8,7 +8,7 @@ use aesp_supervision::panic_text;
 use futures::{FutureExt, future::BoxFuture};
 use tokio::sync::oneshot;
 
-use crate::{Error, Event, Receipt, draft::Draft};
+use crate::{Error, Event, Receipt, draft::Draft, redaction::Redactor};
 
 /// A unit failed by itself; the reason waits inside it for [`Unit::settle`].
 #[derive(Debug)]
@@ -44,6 +44,7 @@ pub(crate) struct Known<T> {
 pub(crate) struct Change<T, E> {
     change: Box<Body<T, E>>,
     known: Option<Known<T>>,
+    redactor: Redactor,
     progress: Mutex<Progress<T, E>>,
 }
 
@@ -60,10 +61,11 @@ impl<T, E> Change<T, E> {
     pub(crate) fn new(
         change: Box<Body<T, E>>,
         known: Option<Known<T>>,
+        redactor: Redactor,
     ) -> (Self, oneshot::Receiver<Settled<T, E>>) {
         let (caller, receiver) = oneshot::channel();
         let progress = Mutex::new(Progress { outcome: None, caller: Some(caller) });
-        (Self { change, known, progress }, receiver)
+        (Self { change, known, redactor, progress }, receiver)
     }
 
     fn with<R>(&self, act: impl FnOnce(&mut Progress<T, E>) -> R) -> R {
@@ -93,7 +95,9 @@ impl<T: Send, E: From<Error> + Send> Unit for Change<T, E> {
                 Ok((value, events)) => {
                     let drafts = match &self.known {
                         Some(known) if (known.are_due)(&value) => Arc::clone(&known.events),
-                        _ => events.into_iter().map(Draft::from).collect(),
+                        _ => {
+                            events.into_iter().map(|event| Draft::from(self.redactor.event(event))).collect()
+                        }
                     };
                     (Ok(value), Ok(drafts))
                 }

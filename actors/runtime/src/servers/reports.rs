@@ -18,8 +18,6 @@ const CAUSE_BYTES: usize = 2 << 10;
 const LOG_BYTES: usize = 16 << 10;
 const LOG_LINES: usize = 200;
 const MAX_LISTINGS: usize = 8;
-/// How much of the log an audit event holds: what an alert can show.
-const LAST_LINES_BYTES: usize = 200;
 const MAX_LIST_BYTES: usize = 32 << 20;
 /// Of the lists that wait to be stored.
 const MAX_WAITING_BYTES: usize = 128 << 20;
@@ -32,7 +30,8 @@ const EVENT_BURST: u32 = 10;
 pub(crate) struct Outage {
     pub(crate) server: String,
     pub(crate) cause: String,
-    pub(crate) last_lines: String,
+    /// The lines of its standard error, with a line feed between them.
+    pub(crate) stderr: String,
 }
 
 /// A change for the audit log.
@@ -148,8 +147,7 @@ impl Reports {
             return Some(Health::Recovered(outage));
         }
         let cause = server.status.cause.clone();
-        let outage =
-            Outage { server: name.to_owned(), cause, last_lines: last_lines(&server.status.log_lines) };
+        let outage = Outage { server: name.to_owned(), cause, stderr: server.status.log_lines.join("\n") };
         server.outage = Some(outage.clone());
         Some(Health::Failed(outage))
     }
@@ -252,9 +250,4 @@ fn bounded_listing(listing: &ServerListing) -> ServerListing {
 
 fn plain(text: &str) -> String {
     text.replace(char::is_control, " ")
-}
-
-fn last_lines(lines: &[String]) -> String {
-    let all = lines.join(" | ");
-    all[all.ceil_char_boundary(all.len().saturating_sub(LAST_LINES_BYTES))..].to_owned()
 }

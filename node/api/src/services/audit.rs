@@ -70,13 +70,22 @@ impl enterprise_audit_service_server::EnterpriseAuditService for Audit {
         if reported.event_type() == EventType::Unspecified || reported.outcome() == Outcome::Unspecified {
             return Err(Error::invalid("event.event_type and event.outcome must be given").into());
         }
+        let redact = |text: &str| self.base.recorder.redact(granted.tenant(), text);
         // Who reports stands in the record, whoever the report is about.
-        let mut event = granted.event(reported.event_type(), reported.outcome(), reported.resource);
+        let mut event = granted.event(reported.event_type(), reported.outcome(), redact(&reported.resource));
         event.external = true;
         event.details.reason = reported.reason;
         event.details.risk_score = reported.risk_score;
-        event.details.policy_violations = reported.policy_violations;
-        event.details.fields = reported.metadata.into_iter().collect();
+        event.details.policy_violations =
+            reported.policy_violations.iter().map(|text| redact(text)).collect();
+        event.details.fields.clear();
+        for (name, value) in reported.metadata {
+            // The name may be all that gives a value away, as `cvv` does.
+            let label = format!("{name}: ");
+            let labelled = redact(&format!("{label}{value}"));
+            let value = labelled.strip_prefix(&label).map_or_else(|| redact(&value), str::to_owned);
+            event.details.fields.push((name, value));
+        }
         event.details.fields.sort();
         event.details.fields.push(("reported_action".into(), reported.action));
         event.details.fields.push(("reported_principal".into(), reported.principal_id));

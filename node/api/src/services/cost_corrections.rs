@@ -28,7 +28,9 @@ impl Cost {
         asked: v1::CreateCostCorrectionRequest,
     ) -> Result<v1::CreateCostCorrectionResponse, Error> {
         let tenant = granted.tenant();
-        let wire = asked.correction.unwrap_or_default();
+        let mut wire = asked.correction.unwrap_or_default();
+        // Also in its row, because statements are verified against the log.
+        wire.reason = self.base.recorder.redact(tenant, &wire.reason);
         let new = read(view, &wire, &asked.idempotency_key, self.base.clock.now());
         let new = Arc::new(self.base.checked(granted, "correction:unknown", new).await?);
         let resource = format!("correction:{}", new.period());

@@ -5,8 +5,8 @@
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
 use aesp_audit::{
-    Details, Error, Event, Export, Filter, Options, Origin, Query, Recorder, Refused, Report, open_origins,
-    query, verify, words,
+    Details, Error, Event, Export, Filter, Options, Origin, Query, Recorder, Redaction, Refused, Report,
+    open_origins, query, verify, words,
 };
 use aesp_proto::{
     Clock, Entropy, ManualClock, TenantId, Timestamp, WriterId,
@@ -113,6 +113,51 @@ async fn what_was_recorded_can_be_read_and_verifies() {
     let export = world.export(tenant).await;
     let report = verify(export.as_slice(), &[recorder.public_key()]).unwrap();
     assert_eq!((report.events, report.chains, report.trusted), (5, 1, true));
+}
+
+/// Replaces a word for one tenant.
+struct Hides(TenantId);
+
+impl Redaction for Hides {
+    fn redact(&self, tenant: TenantId, text: &str) -> Option<String> {
+        (tenant == self.0).then(|| text.replace("4532", "[CARD]"))
+    }
+}
+
+#[tokio::test]
+async fn free_text_is_redacted_on_every_way_into_the_log() {
+    let world = World::new();
+    let masking = world.tenant().await;
+    let other = world.tenant().await;
+    let (recorder, _writers) = world.recorder().await;
+    recorder.redact_with(Box::new(Hides(masking)));
+    let event = |tenant| {
+        let mut event = world.event(tenant, "server.failed");
+        event.details.reason = "bad 4532".into();
+        event.details.fields = vec![("last_lines".into(), "at 4532".into()), ("rows".into(), "4532".into())];
+        event
+    };
+    recorder.append(vec![event(masking)]).await.unwrap();
+    let of_change = event(masking);
+    let changed = recorder.record_for(masking, move |_| {
+        let events = vec![of_change.clone()];
+        Box::pin(async move { Ok::<_, Failure>(((), events)) })
+    });
+    changed.await.unwrap();
+    let mut copy = event(other);
+    copy.details.fields.push(("tenant".into(), masking.to_string()));
+    recorder.append(vec![copy, event(other)]).await.unwrap();
+
+    let texts = async |tenant: TenantId| {
+        let events = query(&world.store, &Query::new(tenant)).await.unwrap().events;
+        let mut texts = Vec::new();
+        for one in events {
+            texts.push(format!("{}; {}; {}", one.reason, one.metadata["last_lines"], one.metadata["rows"]));
+        }
+        texts
+    };
+    assert_eq!(texts(masking).await, ["bad [CARD]; at [CARD]; 4532"; 2]);
+    assert_eq!(texts(other).await, ["bad [CARD]; at [CARD]; 4532", "bad 4532; at 4532; 4532"]);
 }
 
 #[tokio::test]
