@@ -19,7 +19,7 @@ use std::{cmp::Ordering, collections::BTreeMap, sync::LazyLock, time::Duration};
 use aesp_proto::{Error, ErrorCode, TenantId, Timestamp, format_duration, parse_duration};
 use serde::Deserialize;
 
-use crate::facts::administrators_role;
+use crate::{facts::administrators_role, operators};
 
 pub(crate) const PASS: &str = "pass";
 pub(crate) const FAIL: &str = "fail";
@@ -254,6 +254,9 @@ impl Check {
         }
         if !evidence.is_empty() && evidence.iter().all(|line| line.ends_with(CATCHING_UP)) {
             return "wait a few minutes, then: aesp compliance check".into();
+        }
+        if evidence.iter().any(|line| line.starts_with(operators::IN_DOUBT)) {
+            return operators::remedy(self, limit);
         }
         if evidence.iter().any(|line| line.ends_with(UNMEASURED)) {
             return self.remedy_for_unmeasured(limit);

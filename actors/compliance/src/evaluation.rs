@@ -13,7 +13,7 @@ use crate::{
     finding::{Finding, Findings},
     frameworks,
     lapse::{Change, Move, STALE, Version, versions},
-    operators,
+    operators::Operators,
     platform::facts_of_others,
     recorded::Recorded,
     scope::Scope,
@@ -95,6 +95,9 @@ impl Evaluation {
         });
         let mut finding = Finding::of(check, counted, self.settings.limit(check));
         finding.excepted = self.settings.exceptions(self.at).any(|(id, _)| *id == check.id);
+        if let Some(platform) = &self.platform {
+            finding.operators = Operators::of(check, &finding, &self.scope, platform);
+        }
         finding
     }
 }
@@ -128,9 +131,6 @@ impl Compliance {
             }
             for (check, more) in Box::pin(facts_of_others(wiring)).await? {
                 evaluation.facts.entry(check).or_default().extend(more);
-            }
-            if let Some(platform) = &evaluation.platform {
-                operators::add_facts(&mut evaluation.facts, &platform.results);
             }
             evaluation.versions = wiring.store.run(move |tx| Box::pin(versions(tx, tenant, last))).await?;
             for (id, versions) in &evaluation.versions {

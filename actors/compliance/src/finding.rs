@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Fact,
     check::{Check, EXCEPTED, FAIL, GAP, NEVER, NOT_APPLICABLE, NOT_ASSESSED, PASS, UNJUDGED, UNMEASURED},
+    operators::{self, Operators},
     text::cut,
 };
 
@@ -47,6 +48,9 @@ pub(crate) struct Finding {
     /// Of a copy of the platform's result: its status under the limits of the platform's frameworks.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) verdicts: Verdicts,
+    /// Of a tenant's check that depends on the platform's operators: whether they pass it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) operators: Option<Operators>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -169,6 +173,16 @@ impl Finding {
 
     /// Returns its status under a limit, whether or not it has an exception.
     pub(crate) fn bare_status(&self, check: &Check, limit: u64) -> &str {
+        if self.awaits_operators(check, limit) { NOT_ASSESSED } else { self.own_status(check, limit) }
+    }
+
+    /// Returns whether only the platform's operators keep it from passing.
+    fn awaits_operators(&self, check: &Check, limit: u64) -> bool {
+        self.operators.is_some_and(|operators| !operators.pass(check, limit))
+            && matches!(self.own_status(check, limit), PASS | NOT_APPLICABLE)
+    }
+
+    fn own_status(&self, check: &Check, limit: u64) -> &str {
         if !self.verdicts.is_empty() {
             self.implied_status(check, limit)
         } else if self.measures.first().is_some_and(|worst| !check.is_within(worst.value, limit)) {
@@ -200,7 +214,7 @@ impl Finding {
 
     /// Returns the facts that give its status under a limit.
     pub(crate) fn evidence(&self, check: &Check, limit: u64, identity: &Snapshot) -> Vec<String> {
-        let status = self.bare_status(check, limit);
+        let status = self.own_status(check, limit);
         let mut lines = Vec::new();
         let mut further = 0;
         if status == self.status || self.summary {
@@ -213,6 +227,9 @@ impl Finding {
         }
         if status == NOT_ASSESSED && !self.verdicts.is_empty() && !self.verdicts.contains_key(&limit) {
             lines.push(format!("{UNJUDGED} {}", check.show(limit)));
+        }
+        if self.awaits_operators(check, limit) {
+            lines.insert(0, operators::evidence(check, limit));
         }
         if self.undated {
             lines.insert(0, "the next evaluation found this, and nothing shows when it began".into());
@@ -244,6 +261,7 @@ impl Finding {
             undated: self.undated,
             summary: self.summary,
             verdicts: self.verdicts.clone(),
+            operators: self.operators,
         }
     }
 

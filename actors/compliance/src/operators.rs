@@ -1,42 +1,82 @@
-//! The platform's operators can administer every tenant, so a tenant's checks of second factors depend on theirs. Pure.
+//! The platform's operators can administer every tenant, so a tenant's checks of logins, credentials and administrators depend on theirs.
+//! Pure.
+
+use serde::{Deserialize, Serialize};
 
 use crate::{
-    Fact, Facts,
-    check::{NOT_APPLICABLE, PASS},
-    recorded::Results,
+    check::{Check, NOT_APPLICABLE, PASS},
+    finding::Finding,
+    recorded::Recorded,
+    scope::Scope,
 };
 
-const UNPROVEN: &str = "the platform's operators can administer this tenant, and may lack a second factor";
+/// How the evidence of a check begins that only the operators keep from passing.
+pub(crate) const IN_DOUBT: &str = "the platform's operators can administer this tenant";
 
-/// Keeps those checks from passing until the platform's own `admin-mfa` does.
-pub(crate) fn add_facts(facts: &mut Facts, platform: &Results) {
-    let status = platform.get("admin-mfa").map(|(status, _)| status.as_str());
-    if matches!(status, Some(PASS | NOT_APPLICABLE)) {
-        return;
+/// The checks that depend on the platform's check of the same id.
+const SHARED: [&str; 10] = [
+    "account-owners",
+    "admin-access-reviewed",
+    "admin-mfa",
+    "api-key-age",
+    "login-idle-timeout",
+    "role-approval",
+    "single-sign-on",
+    "token-lifetime",
+    "unused-accounts",
+    "unused-accounts-disabled",
+];
+
+/// What a tenant knows of the operators' result. It may not see their measures.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Operators {
+    /// They pass under none of the tenant's limits.
+    Unproven,
+    /// The strictest of the tenant's limits under which they pass; 0 if the check has none.
+    PassUnder(u64),
+}
+
+impl Operators {
+    /// Judges the platform's result by each limit that may judge the tenant's finding. Returns nothing if the check doesn't depend on it.
+    pub(crate) fn of(check: &Check, own: &Finding, scope: &Scope, platform: &Recorded) -> Option<Self> {
+        let counterpart = Check::find(counterpart(check)?).ok()?;
+        let theirs = platform.finding(counterpart);
+        let mut limits = scope.limits(check, own);
+        limits.retain(|limit| matches!(theirs.bare_status(counterpart, *limit), PASS | NOT_APPLICABLE));
+        let strictest = limits.into_iter().reduce(|one, other| check.stricter(one, other));
+        Some(strictest.map_or(Self::Unproven, Self::PassUnder))
     }
-    for check in ["admin-mfa", "mfa-required"] {
-        facts.entry(check).or_default().push(Fact::Unknown(UNPROVEN.into()));
+
+    pub(crate) fn pass(self, check: &Check, limit: u64) -> bool {
+        match self {
+            Self::Unproven => false,
+            Self::PassUnder(met) => check.is_within(met, limit),
+        }
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::{check::Check, finding::Finding};
-
-    #[test]
-    fn a_tenant_passes_only_if_the_operators_do() {
-        for id in ["admin-mfa", "mfa-required"] {
-            let check = Check::find(id).unwrap();
-            for (of_platform, wanted) in
-                [("pass", "pass"), ("fail", "not_assessed"), ("excepted", "not_assessed")]
-            {
-                let mut facts = Facts::from([(id, vec![Fact::Is(true, "enforced".into())])]);
-                let platform = Results::from([("admin-mfa".into(), (of_platform.into(), String::new()))]);
-                add_facts(&mut facts, &platform);
-                assert_eq!(Finding::of(check, &facts[id], 0).status(check, 0), wanted);
-            }
-            assert!(check.remedy_for(&[UNPROVEN.into()], 0).starts_with("ask the platform's operators"));
-        }
+/// Returns the id of the platform's check on which a tenant's depends.
+fn counterpart(check: &Check) -> Option<&str> {
+    match check.id.as_str() {
+        "mfa-required" => Some("admin-mfa"),
+        id => SHARED.contains(&id).then_some(id),
     }
+}
+
+/// Names the platform's check, with the limit if it has one.
+fn wanted(check: &Check, limit: u64) -> String {
+    let id = counterpart(check).unwrap_or(&check.id);
+    if check.default_limit().is_none() {
+        return id.to_owned();
+    }
+    format!("{id} with the limit {}", check.show(limit))
+}
+
+pub(crate) fn evidence(check: &Check, limit: u64) -> String {
+    format!("{IN_DOUBT}, and aren't known to pass {}", wanted(check, limit))
+}
+
+pub(crate) fn remedy(check: &Check, limit: u64) -> String {
+    format!("ask the platform's operators to make the check {} pass in the platform", wanted(check, limit))
 }

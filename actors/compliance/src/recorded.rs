@@ -105,15 +105,16 @@ impl Recorded {
         }
     }
 
-    fn finding(&self, check: &Check) -> Finding {
+    pub(crate) fn finding(&self, check: &Check) -> Finding {
         self.findings.get(&check.id).cloned().unwrap_or_else(|| self.summary(check, ""))
     }
 
-    /// Returns whether the platform has results that this tenant has yet to copy.
+    /// Returns whether the platform has results that this tenant has yet to copy, or new ones on which its own may depend.
     pub(crate) fn lags(&self, platform: &Self) -> bool {
         let mut checks = CHECKS.iter().filter(|check| check.platform);
         let mut verdicts = platform.verdicts.iter();
         platform.last_noted() > self.copied
+            || platform.at > self.evaluated_at()
             || verdicts.any(|(id, theirs)| self.findings.get(id).is_some_and(|own| own.verdicts != *theirs))
             || checks.any(|check| platform.results.get(&check.id) != self.results.get(&check.id))
     }

@@ -713,6 +713,63 @@ fn a_short_failure_of_the_platform_reaches_tenants_without_its_evidence_and_rais
     assert_eq!(Vec::from_iter(alerts.iter().map(|event| event.timestamp_ms)), [13 * MINUTE]);
 }
 
+/// Returns a tenant that is evaluated after the platform.
+fn tenant_under(platform: &Tenant, check: &'static str, facts: Vec<Fact>) -> Tenant {
+    let mut tenant = Tenant::new(ACME);
+    let mut evaluation = tenant.evaluation(0, check, facts);
+    evaluation.platform = platform.recorded.clone();
+    tenant.record(evaluation);
+    tenant
+}
+
+#[test]
+fn the_operators_idle_logins_are_judged_by_the_limit_of_the_tenant_s_framework() {
+    for (of_operators, own, pci, soc2) in [
+        (0, 900, "not_assessed", "not_assessed"),
+        (3_600, 900, "not_assessed", "pass"),
+        (900, 900, "pass", "pass"),
+        (0, 3_600, "fail", "not_assessed"),
+    ] {
+        let mut platform = Tenant::new(TenantId::PLATFORM);
+        platform.finds(0, IDLE, vec![idle(of_operators)]);
+        let tenant = tenant_under(&platform, IDLE, vec![idle(own)]);
+        let history = tenant.history("pci-dss", IDLE, 0..1);
+        assert_eq!(history.status, pci, "{of_operators} {own}");
+        assert_eq!(tenant.history("soc2", IDLE, 0..1).status, soc2, "{of_operators} {own}");
+        let asks_operators =
+            history.remedy.contains("login-idle-timeout with the limit 15m pass in the platform");
+        assert_eq!(asks_operators, pci == "not_assessed", "{}", history.remedy);
+
+        platform.finds(MINUTE, IDLE, vec![idle(600)]);
+        assert!(tenant.recorded.unwrap().lags(&platform.recorded.unwrap()));
+    }
+}
+
+#[test]
+fn a_check_of_who_can_get_in_passes_only_if_the_operators_pass_it() {
+    for (check, of_platform, if_they_fail) in [
+        ("account-owners", "account-owners", "not_assessed"),
+        ("admin-access-reviewed", "admin-access-reviewed", "not_assessed"),
+        ("admin-mfa", "admin-mfa", "not_assessed"),
+        ("api-key-age", "api-key-age", "not_assessed"),
+        ("mfa-required", "admin-mfa", "not_assessed"),
+        ("role-approval", "role-approval", "not_assessed"),
+        ("single-sign-on", "single-sign-on", "not_assessed"),
+        ("token-lifetime", "token-lifetime", "not_assessed"),
+        ("unused-accounts", "unused-accounts", "not_assessed"),
+        ("unused-accounts-disabled", "unused-accounts-disabled", "not_assessed"),
+        ("strict-runtimes", "strict-runtimes", "pass"),
+    ] {
+        for (theirs, wanted) in [(right(), "pass"), (Fact::Is(false, "secret".into()), if_they_fail)] {
+            let mut platform = Tenant::new(TenantId::PLATFORM);
+            platform.finds(0, of_platform, vec![theirs]);
+            let tenant = tenant_under(&platform, check, vec![right()]);
+            assert!(!format!("{:?}", tenant.events).contains("secret"));
+            assert_eq!(tenant.recorded.unwrap().results[check].0, wanted, "{check}");
+        }
+    }
+}
+
 #[test]
 fn a_tenant_judges_the_platform_by_the_limits_of_each_framework() {
     const DRILL: &str = "restore-drill";

@@ -42,6 +42,14 @@ async fn a_profile_sets_what_it_shows_and_then_weakening_it_needs_an_approval() 
         shown["left"][0].as_str().unwrap().starts_with("logins.mfa"),
         "ann has no second factor yet: {shown}"
     );
+    // The operators' logins administer the tenant too, and an hour is only the platform's own limit.
+    let platform = Operator::of(&world.host, "");
+    platform.run("tenant config set accounts.disable_unused_days 90").await;
+    for seconds in [3_600, 900] {
+        assert_eq!(operator.check("login-idle-timeout").await["status"], "not_assessed");
+        platform.run(&format!("tenant config set logins.idle_seconds {seconds}")).await;
+        platform.run("compliance check").await;
+    }
     for id in ["audit-retention", "login-idle-timeout", "masking-enforced", "unused-accounts-disabled"] {
         assert_eq!(operator.check(id).await["status"], "pass", "{id}");
     }

@@ -19,8 +19,6 @@ const CHANGE: &str = "tenant config set budget.state WARNING";
 /// The tests' operator has only a key, so this is the best that a tenant's check of second factors can show.
 async fn only_operators_are_in_doubt(operator: &Operator<'_>, id: &str) {
     operator.showing(id, "not_assessed", "the platform's operators can administer").await;
-    let check = operator.check(id).await;
-    assert_eq!(check["evidence"].as_array().unwrap().len(), 1, "{check}");
 }
 
 #[tokio::test]

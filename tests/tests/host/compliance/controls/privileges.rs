@@ -59,7 +59,8 @@ async fn a_role_with_another_name_escapes_no_count_review_or_separation() {
     let operator = Operator::of(&world.host, "acme");
     // A review of nobody is complete at once.
     operator.run("access review begin --role tenant-admin").await;
-    operator.becomes("admin-access-reviewed", "not_applicable").await;
+    let only_operators = operator.becomes("admin-access-reviewed", "not_assessed").await;
+    assert_eq!(only_operators["evidence"].as_array().unwrap().len(), 1, "{only_operators}");
     let ann = world.acme.account("ann", &["tenant-admin"]).await.unwrap();
     let ann = operator.with_key(&ann.api_key);
     operator.failing("admin-access-reviewed", "last review of tenant-admin: never").await;
