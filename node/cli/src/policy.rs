@@ -253,7 +253,7 @@ async fn diff(ctx: &Context, client: &Client, files: Vec<File>) -> Result<(), Fa
     }
     Err(Failure::local(
         format!("{differ} policies in force are not what the files say"),
-        "aesp policy apply --activate puts the files in force; aesp policy export saves the active ones",
+        "aesp policy apply --activate puts the files in force, or names the stages that the tenant requires first; aesp policy export saves the active ones",
     ))
 }
 

@@ -181,6 +181,7 @@ async fn required_stages_are_passed_in_order_and_each_is_on_record_with_its_vers
     let too_soon = async |arguments: &[&str]| {
         let said = fails(policy(&world, "acme", arguments)).await;
         assert!(said.contains("before it decides"), "{arguments:?}: {said}");
+        said
     };
     too_soon(&["create", "loud", "--file", &file]).await;
     let _worker = world.echo().await.unwrap();
@@ -213,6 +214,16 @@ async fn required_stages_are_passed_in_order_and_each_is_on_record_with_its_vers
     assert_eq!(said("policy.activate", "verb").await, ["roll back"]);
     assert_eq!(said("policy.activate", "policy_name").await, ["loud"; 5]);
     assert!(said("policy.activate", "canary").await[0].contains(r#""shadow":true"#));
+
+    let file = write(folder.path(), "late.cedar", &NO_ECHO.replace("echo", "whisper"));
+    let refusal = too_soon(&["apply", "--activate", &file]).await;
+    let (_, remedy) = refusal.split_once("first: ").unwrap();
+    let remedy = remedy.split(['"', '\n']).next().unwrap();
+    for step in remedy.split(", then ") {
+        let (_, command) = step.split_once("aesp policy ").unwrap();
+        run(&Vec::from_iter(command.split(' '))).await;
+    }
+    assert_eq!(run(&["show", "late"]).await["active_version"], "1.0.0");
 }
 
 #[tokio::test]

@@ -22,7 +22,7 @@ use serde_json::json;
 use tonic::{Request, Response, Status};
 
 use self::{
-    precautions::missing_stage,
+    precautions::missing_stages,
     records::{fields, fields_of, tried_with},
 };
 use super::{Base, aside, enter, governed};
@@ -122,7 +122,7 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let id = TokenId::random(&self.base.entropy);
         let resource = format!("policy:{}", proposal.name);
         let granted = granted.noting(fields(id, version.as_ref(), None));
-        let in_order = self.in_order(&granted, Some("aesp policy apply")).await;
+        let in_order = self.in_order(&granted, Some("aesp policy apply FILE")).await;
         self.base.checked(&granted, &resource, in_order).await?;
         let (tested, review) =
             self.test(&granted, &resource, &proposal.text, &proposal.tests, proposal.guard_rail).await?;
@@ -200,7 +200,8 @@ impl enterprise_policy_service_server::EnterprisePolicyService for Policies {
         let found = self.find_version(&granted, &asked.policy_id, version).await;
         let (policy, chosen) = self.base.checked(&granted, &resource, found).await?;
         let granted = granted.noting(fields_of(&policy, Some(&chosen.version), canary.as_ref()));
-        let in_order = self.in_order(&granted, missing_stage(&policy, &chosen, canary.as_ref())).await;
+        let missing = missing_stages(&policy, &chosen, canary.as_ref());
+        let in_order = self.in_order(&granted, missing.as_deref()).await;
         self.base.checked(&granted, &resource, in_order).await?;
         if !asked.even_if_locked_out && !policy.guard_rail {
             let author = granted.caller().principal_id();

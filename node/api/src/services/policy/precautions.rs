@@ -48,7 +48,7 @@ impl Policies {
         self.keeps_author(granted, policy.id, text).await
     }
 
-    /// Refuses to leave out a stage where the tenant requires them. `missing` is the command that leads to it.
+    /// Refuses to leave out a stage where the tenant requires them. `missing` has the commands that lead through them.
     pub(super) async fn in_order(&self, granted: &Granted, missing: Option<&str>) -> Result<(), Error> {
         let Some(missing) = missing else { return Ok(()) };
         if !self.base.views.get(granted.tenant()).await?.tenant.config().requires_policy_stages() {
@@ -59,20 +59,33 @@ impl Policies {
     }
 }
 
-/// Returns the command for the first stage that this activation would leave out.
-pub(super) fn missing_stage(
+/// Returns the commands that lead to this activation, if it would leave out a stage.
+pub(super) fn missing_stages(
     policy: &Policy,
     version: &PolicyVersion,
     canary: Option<&Canary>,
-) -> Option<&'static str> {
+) -> Option<String> {
     // The way back is never barred.
     if version.steps.iter().any(|step| step.stage == Stage::Active) {
         return None;
     }
+    let named = format!("{} {}", policy.name, version.version);
+    let mut commands = Vec::new();
     if !version.simulated {
-        return Some("aesp policy simulate");
+        commands.push(format!("once a tool call is on record to replay, aesp policy simulate {named}"));
     }
     // A guard-rail has no shadow.
-    let ready = version.shadowed || policy.guard_rail || canary.is_some_and(|canary| canary.shadow);
-    (!ready).then_some("aesp policy activate --shadow")
+    let needs_shadow = !version.shadowed && !policy.guard_rail && !canary.is_some_and(|canary| canary.shadow);
+    if needs_shadow {
+        commands.push(format!("aesp policy activate --shadow {named}"));
+    }
+    if commands.is_empty() {
+        return None;
+    }
+    let last = match canary {
+        Some(_) => "repeat this activation".to_owned(),
+        None => format!("aesp policy activate {named}"),
+    };
+    commands.push(last);
+    Some(commands.join(", then "))
 }
