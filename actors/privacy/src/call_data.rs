@@ -119,6 +119,8 @@ pub struct CallData {
     pub(crate) hidden: Option<Hidden>,
     /// The tokens that were reversed, by their values.
     restored: HashMap<String, Reversed>,
+    /// The plain spellings of those values that the tool got with other characters.
+    plain_spellings: HashMap<String, String>,
     /// The parts of those values, with their types, while an error is masked.
     pub(crate) parts: HashMap<String, Arc<DataType>>,
     unmasked: Unmasked,
@@ -144,6 +146,7 @@ impl CallData {
             unsaved_placeholders: BTreeSet::new(),
             hidden: None,
             restored: HashMap::new(),
+            plain_spellings: HashMap::new(),
             parts: HashMap::new(),
             unmasked: Unmasked::default(),
         }
@@ -154,6 +157,7 @@ impl CallData {
     /// # Errors
     /// `INVALID_REQUEST` if that is no identifier.
     pub fn name_subject(&mut self, identifier: &str, form: Action) -> Result<(), Error> {
+        let identifier = self.plain_spellings.get(identifier).map_or(identifier, String::as_str);
         let subject = crate::pseudonym(&self.keys, identifier)?;
         if !self.named.contains(&subject) {
             self.named.push(subject);
@@ -196,6 +200,9 @@ impl CallData {
     pub fn has_given(&mut self, restored: &Restored) {
         let reversed = Reversed { token: restored.token.clone(), owners: restored.owners.clone() };
         self.note_reversed(&restored.data_type, &restored.value, reversed);
+        if restored.exact_value() != restored.value {
+            self.plain_spellings.insert(restored.exact_value().to_owned(), restored.value.clone());
+        }
         self.note_token(restored);
         let received =
             restored.subjects.iter().map(|subject| (*subject, Direction::Arguments, Action::Record));

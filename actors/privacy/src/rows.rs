@@ -20,6 +20,7 @@ use crate::{
     placeholder::PlaceholderRow,
     recipients::{self, RecipientKey, RecipientRow},
     sealed::{KEYS_AT_ONCE, Sealed, seal},
+    spelling::Spelling,
     subject::{SessionSubject, SubjectSession},
     tokens::{TokenRow, short_digest},
 };
@@ -182,7 +183,7 @@ impl DataRows {
             let key_names = Vec::from_iter(keys.iter().map(|key| key.id()));
             let key = (self.scope.session, id, short_digest(&data.keys, &key_names));
             let place = encode(&key);
-            let spelled_bytes = token.spelling.as_ref().map_or(0, |spelling| spelling.text.len());
+            let spelled_bytes = token.spelling.as_ref().map_or(0, Spelling::bytes);
             let name_bytes = token.whole_name.as_ref().map_or(0, String::len);
             self.has_long_values |= token.value.len() + spelled_bytes + name_bytes > SHORT_VALUE_BYTES;
             let row = TokenRow {

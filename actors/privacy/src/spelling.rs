@@ -3,12 +3,17 @@
 //! A tool returns a JSON file as JSON inside a JSON string, and the detector decodes both levels. `"Ren\u00e9"` and `"René"` are then one
 //! value, but the file must get back what it had. The same holds for `ada%40example.org` in a URL, and `O''Neil` in SQL.
 //! A spelling is put back only into the kind of place that it came from.
+//!
+//! The detector also gives a value plain spaces, hyphens and digits. Those aren't escapes, so every place gets the ones that were read.
+
+mod numbers;
 
 use std::ops::Range;
 
-use aesp_detect::{Finding, Place, Slot, escaped, is_spelling};
+use aesp_detect::{Finding, Place, Slot, escaped, exact_value, is_spelling};
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::numbers::quote_for_number;
 use crate::Restored;
 
 /// How far before a token the name of its member may end.
@@ -25,12 +30,15 @@ pub(crate) struct Spelling {
     /// The name of the slot that it stood in, if that is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     slot: Option<String>,
-    /// Whether it was a JSON number, whose token got quotes.
+    /// Whether it was a number, whose token got quotes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_number: bool,
     /// How far its first line was indented, if it had several in a block.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     indent: Option<usize>,
+    /// The value with the characters that were read, if the token's value is their plain spelling.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) exact: Option<String>,
 }
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -44,13 +52,16 @@ enum Encoding {
 
 impl Spelling {
     fn new(text: String, encoding: Encoding) -> Self {
-        Self { text, encoding, slot: None, is_number: false, indent: None }
+        Self { text, encoding, slot: None, is_number: false, indent: None, exact: None }
     }
 
-    /// Returns the span of a number's token with its quotes, if it is a whole string in a JSON file or in a piece of one.
+    /// Returns the span of a number's token with its quotes, if it is a whole string in JSON, in a piece of it, or in Python's `repr`.
     pub(crate) fn quoted_number(&self, raw: &[u8], token: &Finding) -> Option<Range<usize>> {
         if !self.is_number || token.place != Place::Text {
             return None;
+        }
+        if let Some(span) = numbers::in_single_quotes(raw, token) {
+            return Some(span);
         }
         let quote = escaped("\"", token.depth.saturating_sub(1).max(1));
         let before = raw[..token.span.start].strip_suffix(quote.as_bytes())?;
@@ -64,16 +75,26 @@ impl Spelling {
 
     /// Returns how a finding was written, if that differs from its value or from how its slot would get that.
     pub(crate) fn of(raw: &[u8], finding: &Finding, slot: Option<Slot>) -> Option<Self> {
-        if finding.place == Place::Number {
+        if finding.place == Place::Number || quote_for_number(raw, finding).is_some() {
             return Some(Self { is_number: true, ..Self::new(finding.value.clone(), Encoding::Percent) });
         }
         let spelling =
             Self::with_escapes(raw, finding).or_else(|| Self::without_escapes(raw, finding, slot?))?;
+        let exact = exact_in(raw, finding, slot);
+        // Without escapes, it has one token in all places.
+        let needs_no_slot = exact.as_ref() == Some(&spelling.text)
+            && slot.is_none_or(|slot| slot.write(&spelling.text) == exact);
+        let slot = if needs_no_slot { Some(Slot::Plain) } else { slot };
         let indent = match slot {
             Some(Slot::Block(indent)) if finding.value.contains('\n') => Some(indent),
             _ => None,
         };
-        Some(Self { slot: slot.map(|slot| slot.name().to_owned()), indent, ..spelling })
+        Some(Self { slot: slot.map(|slot| slot.name().to_owned()), indent, exact, ..spelling })
+    }
+
+    /// Returns the length of its texts.
+    pub(crate) fn bytes(&self) -> usize {
+        self.text.len() + self.exact.as_ref().map_or(0, String::len)
     }
 
     /// A file may lack escapes that the Host would add, as a password with `@` in a URL does.
@@ -81,8 +102,7 @@ impl Spelling {
         if slot == Slot::Plain || slot.write(&finding.value).as_ref() == Some(&finding.value) {
             return None;
         }
-        let written = std::str::from_utf8(&raw[finding.span.clone()]).ok()?;
-        let text = (0..finding.depth).try_fold(written.to_owned(), |text, _| unescaped(&text))?;
+        let text = text_of(raw, finding)?;
         (text == finding.value).then_some(Self::new(text, Encoding::Percent))
     }
 
@@ -91,7 +111,7 @@ impl Spelling {
         if written == finding.value {
             return None;
         }
-        let decoded = (0..finding.depth).try_fold(written.to_owned(), |text, _| unescaped(&text))?;
+        let decoded = text_of(raw, finding)?;
         if decoded != finding.value && !is_spelling(finding, &decoded) {
             // It is the part of a value that one chunk of a stream has.
             return None;
@@ -160,18 +180,18 @@ impl Spelling {
 
 /// Returns a token's value without the indentation that its later lines had in their block.
 pub(crate) fn unindented(restored: &Restored, slot: Slot, token: &Finding) -> String {
-    let value = &restored.value;
+    let value = restored.exact_value();
     let known = restored.spelling.as_ref().and_then(|spelling| spelling.indent);
     let indent = match (slot, known) {
         // An edit of the block may begin at the token.
-        (Slot::Plain, _) if token.depth <= 1 => return value.clone(),
+        (Slot::Plain, _) if token.depth <= 1 => return value.to_owned(),
         // A value from a stream has no known place, and most likely returns to its own.
         (_, Some(indent)) | (Slot::Block(indent), None) => indent,
-        _ => return value.clone(),
+        _ => return value.to_owned(),
     };
     let margin = " ".repeat(indent);
     let is_indented = value.lines().skip(1).all(|line| line.trim().is_empty() || line.starts_with(&margin));
-    if is_indented { value.replace(&format!("\n{margin}"), "\n") } else { value.clone() }
+    if is_indented { value.replace(&format!("\n{margin}"), "\n") } else { value.to_owned() }
 }
 
 /// Returns whether the last line of a JSON string's text begins like `ADR;TYPE=home:` or `item1.ADR:`.
@@ -183,6 +203,35 @@ fn is_in_card_line(before: &[u8]) -> bool {
     let grouped = head.split(';').next().unwrap_or_default();
     let property = grouped.rsplit('.').next().unwrap_or_default();
     CARD_PROPERTIES.contains(&property) && !value.starts_with(' ')
+}
+
+/// Returns a finding's value with the characters that were read, if they differ from it.
+fn exact_in(raw: &[u8], finding: &Finding, slot: Option<Slot>) -> Option<String> {
+    let is_data = match slot {
+        Some(Slot::Cell(_)) => true,
+        Some(
+            Slot::Plain
+            | Slot::QuotedCell(_)
+            | Slot::SqlString(_)
+            | Slot::SqlPiece
+            | Slot::SingleQuoted
+            | Slot::DoubleQuoted,
+        ) => fills_quotes(raw, finding),
+        _ => false,
+    };
+    exact_value(finding, &text_of(raw, finding)?, is_data)
+}
+
+fn fills_quotes(raw: &[u8], finding: &Finding) -> bool {
+    let before = raw[..finding.span.start].last();
+    let after = raw[finding.span.end..].iter().find(|byte| **byte != b'\\');
+    matches!(before, Some(b'"' | b'\'')) && before == after
+}
+
+/// Returns a finding's text without the escapes of the JSON strings around it.
+fn text_of(raw: &[u8], finding: &Finding) -> Option<String> {
+    let written = std::str::from_utf8(&raw[finding.span.clone()]).ok()?;
+    (0..finding.depth).try_fold(written.to_owned(), |text, _| unescaped(&text))
 }
 
 fn unescaped(text: &str) -> Option<String> {

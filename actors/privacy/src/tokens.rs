@@ -28,7 +28,7 @@ pub(crate) type TokenKey = (SessionId, TokenId, [u8; 8]);
 pub(crate) struct TokenRow {
     pub(crate) data_type: String,
     pub(crate) value: Sealed,
-    /// Its [`Spelling`], if it was written with escapes.
+    /// Its [`Spelling`], if it was written with escapes or typographic characters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) spelling: Option<Sealed>,
     /// How many of the last subjects that seal it only erase it, and don't own it.
@@ -131,7 +131,7 @@ impl Row for TokenRow {
 pub struct Restored {
     /// The name of its type.
     pub data_type: String,
-    /// The value.
+    /// The value in its plain spelling, which names its subject.
     pub value: String,
     pub(crate) token: String,
     pub(crate) spelling: Option<Spelling>,
@@ -139,6 +139,14 @@ pub struct Restored {
     pub(crate) owners: Vec<PrincipalId>,
     /// Those of them whose value it is.
     pub(crate) subjects: Vec<PrincipalId>,
+}
+
+impl Restored {
+    /// Returns the value with the characters that were read, as a tool gets it.
+    pub(crate) fn exact_value(&self) -> &str {
+        let exact = self.spelling.as_ref().and_then(|spelling| spelling.exact.as_deref());
+        exact.unwrap_or(&self.value)
+    }
 }
 
 /// Returns the first bytes of a keyed hash. No part but the last has a zero byte, or all before it have a fixed length.
@@ -152,11 +160,15 @@ pub(crate) fn token_id(keys: &TenantKeys, session: SessionId, data_type: &str, v
 
 /// Returns the id of a value that was written with escapes. Each spelling has its own, so that each can be put back.
 pub(crate) fn spelled_token_id(keys: &TenantKeys, plain: TokenId, spelling: &Spelling) -> TokenId {
+    let value = match &spelling.exact {
+        Some(exact) => short_digest(keys, &[b"exact", &plain, exact.as_bytes()]),
+        None => plain,
+    };
     match spelling.own_slot() {
         Some(slot) => {
-            short_digest(keys, &[b"spelling in", &plain, slot.as_bytes(), spelling.text.as_bytes()])
+            short_digest(keys, &[b"spelling in", &value, slot.as_bytes(), spelling.text.as_bytes()])
         }
-        None => short_digest(keys, &[b"spelling", &plain, spelling.text.as_bytes()]),
+        None => short_digest(keys, &[b"spelling", &value, spelling.text.as_bytes()]),
     }
 }
 

@@ -79,6 +79,14 @@ impl Folded {
         })
     }
 
+    /// As [`Folded::of_value`], but typographic and invisible characters stay, also those that were escaped.
+    pub fn without_escapes(text: &str) -> Option<Self> {
+        Self::with(text, |text, at| {
+            let fold = escape(text.as_bytes(), at).or_else(|| utf16::fold(text, at));
+            fold.filter(|fold| !fold.plain.is_some_and(char::is_control))
+        })
+    }
+
     /// Returns some lines of a text without their folds. Its map counts from the first line.
     pub fn joined(text: &str, lines: Range<usize>, folds: &[LineFold]) -> Self {
         let mut copy = Self { text: String::new(), edits: Vec::new() };
@@ -147,16 +155,24 @@ pub fn may_fold(text: &[u8]) -> bool {
 
 fn any_fold(text: &str, at: usize) -> Option<Fold> {
     let bytes = text.as_bytes();
-    let rest = &bytes[at..];
-    let decoded = match rest[0] {
-        b'\x1b' => return terminal::sequence(rest),
-        b'\\' => terminal::sequence(rest).or_else(|| escapes::backslash(rest))?,
-        b'%' => escapes::percent(rest)?,
-        b'&' => escapes::repeated_reference(rest)?,
-        b'=' => escapes::quoted_printable(bytes, at)?,
-        _ => return utf16::fold(text, at).or_else(|| characters::fold(text, at)),
-    };
+    if bytes[at] == 0 || !bytes[at].is_ascii() {
+        return utf16::fold(text, at).or_else(|| characters::fold(text, at));
+    }
+    let decoded = escape(bytes, at)?;
     Some(Fold { plain: decoded.plain.and_then(characters::plain), ..decoded })
+}
+
+/// Reads the escape or the terminal's control sequence at an offset.
+fn escape(text: &[u8], at: usize) -> Option<Fold> {
+    let rest = &text[at..];
+    match rest[0] {
+        b'\x1b' => terminal::sequence(rest),
+        b'\\' => terminal::sequence(rest).or_else(|| escapes::backslash(rest)),
+        b'%' => escapes::percent(rest),
+        b'&' => escapes::repeated_reference(rest),
+        b'=' => escapes::quoted_printable(text, at),
+        _ => None,
+    }
 }
 
 /// Returns a text with the character references of XML and the common ones of HTML decoded.

@@ -83,4 +83,4 @@ pub use slots::{Slots, names_third_party};
 pub use splice::splice;
 pub use stream::{Scanned, StreamScanner};
 pub use texts::texts;
-pub use value_spelling::{is_spelling, plain_spelling};
+pub use value_spelling::{exact_value, is_spelling, plain_spelling};

@@ -46,14 +46,35 @@ pub fn plain_spelling<'t>(data_type: &DataType, written: &'t str) -> Cow<'t, str
 /// Returns whether a text is a finding's whole value in some spelling: `O''Neil`, `ada%40example.org`, `4111&nbsp;1111…`.
 #[must_use]
 pub fn is_spelling(finding: &Finding, written: &str) -> bool {
+    reading(finding, written).is_some()
+}
+
+/// Returns a finding's value with the spaces, hyphens, digits and invisible characters that it was written with, if its plain spelling
+/// lost any. If the text `is_data`, as a whole string of JSON is, `&amp;` and `%40` are its own characters and no escapes.
+#[must_use]
+pub fn exact_value(finding: &Finding, written: &str, is_data: bool) -> Option<String> {
+    if finding.data_type.is_secret() {
+        return None;
+    }
+    let read = reading(finding, written)?;
+    let is_literal = is_data && !read.contains(['\\', '\0']);
+    let unescaped = if is_literal { None } else { Folded::without_escapes(&read) };
+    let exact = unescaped.map_or(read, |unescaped| unescaped.text);
+    (exact != finding.value).then_some(exact)
+}
+
+/// Returns a text with as few of its format's escapes decoded as it takes for its plain spelling to be the finding's value.
+fn reading(finding: &Finding, written: &str) -> Option<String> {
     let is_value = |text: &str| plain_spelling(&finding.data_type, text) == finding.value;
     // Only in a name or an address does a plus stand for a space.
-    let is_spaced_value = |text: &str| is_value(text) || is_value(&text.replace('+', " "));
-    let decodings = |text: &str| {
-        ESCAPES.iter().filter_map(|escapes| Some(escapes::decode(text, *escapes)?.text)).collect::<Vec<_>>()
-    };
+    let as_value =
+        |text: &str| [text.to_owned(), text.replace('+', " ")].into_iter().find(|one| is_value(one));
     // A value inside a quoted one has two levels of escapes.
-    let spells =
-        |once: &String| is_spaced_value(once) || decodings(once).iter().any(|twice| is_spaced_value(twice));
-    is_spaced_value(written) || decodings(written).iter().any(spells)
+    let as_inner_value = |text: &str| decodings(text).find_map(|twice| as_value(&twice));
+    as_value(written)
+        .or_else(|| decodings(written).find_map(|once| as_value(&once).or_else(|| as_inner_value(&once))))
+}
+
+fn decodings(text: &str) -> impl Iterator<Item = String> {
+    ESCAPES.into_iter().filter_map(move |escapes| Some(escapes::decode(text, escapes)?.text))
 }

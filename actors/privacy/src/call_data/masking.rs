@@ -18,6 +18,7 @@ use crate::{
     owners::{Owners, Ownership, covers_crowd},
     recipients::Received,
     schema::declared_names,
+    spelling::quote_for_number,
 };
 
 /// How many different values one call, or one part of a stream, may have tokenised.
@@ -63,9 +64,10 @@ impl CallData {
             let action = action_of(finding, &|one: &Finding| self.action_for(one, plan));
             let owners = self.note(&mut document, finding, action)?;
             // No schema describes the JSON in a result's text, and a `0` that is written back would destroy the number.
-            let needs_quotes =
-                finding.place == Place::Number && finding.depth > 0 && plan.direction == Direction::Results;
-            if !needs_quotes && let Some(text) = dictated(finding) {
+            let quote = quote_for_number(scanned, finding).filter(|_| plan.direction == Direction::Results);
+            if quote.is_none()
+                && let Some(text) = dictated(finding)
+            {
                 return Some(text.to_owned());
             }
             let fits_token = finding.value.len() <= MAX_TOKEN_VALUE_BYTES && !covers_crowd(finding);
@@ -76,7 +78,8 @@ impl CallData {
             } else {
                 self.irreversible(finding, action, plan.direction)
             };
-            Some(if needs_quotes { escaped(&format!("\"{text}\""), finding.depth) } else { text })
+            let Some(quote) = quote else { return Some(text) };
+            Some(escaped(&format!("{quote}{text}{quote}"), finding.depth))
         });
         restoring.finish()?;
         for (finding, action) in &layers.others {

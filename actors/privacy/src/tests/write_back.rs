@@ -280,3 +280,83 @@ async fn a_row_of_an_insert_gets_its_own_quotes_back() {
     let python = json!({ "text": format!("name = '{}'", row.split('\'').nth(1).unwrap()) }).to_string();
     assert!(fixture.restored(SESSION, python.as_bytes()).await.is_err());
 }
+
+/// Returns the first token in a text.
+fn first_token(text: &str) -> &str {
+    let end = text.find('>').unwrap();
+    &text[text[..end].rfind('<').unwrap()..=end]
+}
+
+#[tokio::test]
+async fn every_place_gets_the_characters_that_were_read() {
+    for (file, value) in [
+        (r"[{'full_name': '山田\u3000太郎'}]", "山田\u{3000}太郎"),
+        (r"[{'first_name': 'علی\u200cرضا'}]", "علی\u{200c}رضا"),
+        (r"[{'full_name': 'Ann\xa0Trew'}]", "Ann\u{a0}Trew"),
+        ("[{'street_address': '12–14 Fore St'}]", "12–14 Fore St"),
+        ("[{'phone': '０３－１２３４－５６７８'}]", "０３－１２３４－５６７８"),
+        ("[{'street_address': '7 Elm &amp; Oak St'}]", "7 Elm &amp; Oak St"),
+        ("{\"full_name\": \"山田\u{3000}太郎\"}", "山田\u{3000}太郎"),
+        (r#"{"full_name": "山田\u3000太郎"}"#, "山田\u{3000}太郎"),
+    ] {
+        let fixture = Fixture::new().await;
+        let seen = fixture.read(file, Action::Tokenize).await;
+        assert_eq!(fixture.write(&seen).await, file);
+        for place in ["§", "SELECT id FROM p WHERE x = '§'", "Dear §, hello", "id,x\n1,§\n"] {
+            let written = fixture.write(&place.replace('§', first_token(&seen))).await;
+            assert_eq!(written, place.replace('§', value), "{file}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_typeset_value_has_one_token_and_gets_the_escapes_of_its_place() {
+    let fixture = Fixture::new().await;
+    let seen = fixture.read("{\"full_name\": \"Ann\u{a0}O'Neil\"}", Action::Tokenize).await;
+    let token = first_token(&seen);
+    assert_eq!(
+        first_token(&fixture.read("full_name,plan\nAnn\u{a0}O'Neil,a\n", Action::Tokenize).await),
+        token
+    );
+    assert_ne!(first_token(&fixture.read(r#"{"full_name": "Ann O'Neil"}"#, Action::Tokenize).await), token);
+    for (place, value) in
+        [(r#" "full_name": "§","#, "Ann\u{a0}O'Neil"), ("UPDATE p SET x = '§'", "Ann\u{a0}O''Neil")]
+    {
+        assert_eq!(fixture.write(&place.replace('§', token)).await, place.replace('§', value));
+    }
+    let seen = fixture.read("<full_name>Bo&nbsp;Trew</full_name>", Action::Tokenize).await;
+    let token = first_token(seen.trim_start_matches("<full_name>"));
+    assert_eq!(fixture.write(token).await, "Bo\u{a0}Trew");
+}
+
+#[tokio::test]
+async fn a_typeset_number_names_the_subject_of_its_plain_spelling() {
+    let fixture = Fixture::new().await;
+    let typeset = "+44\u{a0}20\u{a0}7946\u{a0}0958";
+    let seen = fixture.tokenized(SESSION, &json!({ "phone": typeset })).await;
+    let token = seen["phone"].as_str().unwrap();
+    let mut data = fixture.call(SESSION).await;
+    let restored = fixture.privacy.restore(&data.scope, &[token]).await.unwrap();
+    data.has_given(&restored[token]);
+    data.name_subject(typeset, Action::Record).unwrap();
+    assert_eq!(data.named, [fixture.subject("+44 20 7946 0958").await]);
+}
+
+#[tokio::test]
+async fn a_number_after_a_quoted_key_is_masked_in_quotes_and_comes_back_without() {
+    let fixture = Fixture::new().await;
+    for (file, expected) in [
+        ("[{'phone': 4155550132}]", "[{'phone': '§'}]"),
+        ("[{'phone': '4155550132'}]", "[{'phone': '§'}]"),
+        ("  \"phone\": 4155550132,\n  \"x\": 1\n},", "  \"phone\": \"§\",\n  \"x\": 1\n},"),
+        ("phone: 4155550132\nplan: a\n", "phone: §\nplan: a\n"),
+    ] {
+        let seen = fixture.read(file, Action::Tokenize).await;
+        assert_eq!(seen, expected.replace('§', first_token(&seen)));
+        assert_eq!(fixture.write(&seen).await, file);
+    }
+    assert_eq!(
+        fixture.read("[{'phone': 4155550132}]", Action::Redact).await,
+        "[{'phone': '[PHONE_NUMBER]'}]"
+    );
+}
