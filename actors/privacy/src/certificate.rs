@@ -6,10 +6,15 @@ use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use crate::{Erasure, Linked, SubjectName, requests::open_exports, subject::normalised, token_in};
+use crate::{
+    Erasure, Linked, SubjectName, erasure::EXPIRY, requests::open_exports, subject::normalised, token_in,
+};
 
 /// The format of an erasure certificate.
 pub const CERTIFICATE: &str = "aesp-erasure-certificate-v1";
+
+/// How many sessions with unlinked tokens a certificate lists.
+const MAX_SESSIONS: usize = 100;
 
 /// What no erasure reaches.
 const REMAINS: [(&str, &str); 15] = [
@@ -137,6 +142,12 @@ pub async fn certificate(
     });
     if erased.has_data {
         statement["also_erased"] = SHARED.into();
+    }
+    let sessions = &erased.linked.unlinked_sessions;
+    if !sessions.is_empty() {
+        let ids = Vec::from_iter(sessions.iter().take(MAX_SESSIONS).map(ToString::to_string));
+        statement["unlinked_tokens"] =
+            json!({ "expire": EXPIRY, "sessions": sessions.len(), "session_ids": ids });
     }
     let exports = open_exports(tx, tenant, subject).await?;
     if !exports.is_empty() {

@@ -1,14 +1,22 @@
 //! What an erasure removes beside the subject's key.
 
 mod copies;
+mod unlinked;
 
 use std::collections::BTreeSet;
 
 use aesp_proto::{Error, PrincipalId, SessionId, TenantId, Timestamp, v1::SubjectRequestKind};
-use aesp_storage::{Store, Transaction, encode};
+use aesp_storage::{Store, TenantKeys, Transaction, encode};
 
-use self::copies::{Copies, Values};
-pub use self::copies::{Reason, Reversible};
+pub(crate) use self::unlinked::{EXPIRY, OMITTED};
+use self::{
+    copies::{Copies, Values},
+    unlinked::Survey,
+};
+pub use self::{
+    copies::{Reason, Reversible},
+    unlinked::Unlinked,
+};
 use crate::{
     Holds,
     capture::{groups_of, with_keys},
@@ -42,6 +50,8 @@ pub struct Linked {
     pub token_copies: usize,
     /// The tokens that stay.
     pub still_reversible: Vec<Reversible>,
+    /// The sessions of those that stay because they are [unlinked](Reason::Unlinked).
+    pub unlinked_sessions: Vec<SessionId>,
 }
 
 impl Erasure {
@@ -52,7 +62,7 @@ impl Erasure {
     /// `INVALID_REQUEST` without a reason; those of [`Holds::check_unchanged`]; the store's.
     pub async fn erase_linked(&self, store: &Store) -> Result<Linked, Error> {
         aesp_retention::check_reason(&self.reason)?;
-        let mut linked = self.remove_token_copies(store).await?;
+        let mut linked = Box::pin(self.remove_token_copies(store)).await?;
         let mut after = None;
         loop {
             let (keys, last) = store.run_borrowing(move |tx| Box::pin(self.erase_groups(tx, after))).await?;
@@ -84,25 +94,27 @@ impl Erasure {
         let tenant = self.holds.tenant;
         let subject = self.holds.subject;
         let keys = store.run(move |tx| Box::pin(tx.tenant_keys(tenant))).await?;
-        let mut values = Values::default();
-        for session in sessions_of(store, tenant, subject).await? {
-            each_token(store, tenant, session, |token| values.add(&keys, subject, &token)).await?;
-        }
-        let mut sessions = BTreeSet::new();
-        for identifier in values.identifiers() {
-            sessions.extend(sessions_of(store, tenant, identifier).await?);
-        }
+        let values = values_of(store, tenant, &keys, subject).await?;
+        let mut survey = Survey::new(&keys, subject, &values);
         let mut copies = Copies::new(&keys, &self.holds, &values);
         let mut token_copies = 0;
-        for session in sessions {
-            each_token(store, tenant, session, |token| copies.add(token)).await?;
+        for session in sessions_with(store, tenant, subject, &values).await? {
+            let visit = |token: OpenToken| {
+                survey.add(&token);
+                copies.add(token);
+            };
+            each_token(store, tenant, session, visit).await?;
+            survey.end_session(session);
             let to_remove = copies.end_session();
             for some in to_remove.chunks(ROWS_AT_ONCE) {
                 store.run_borrowing(move |tx| Box::pin(self.remove_rows(tx, some))).await?;
             }
             token_copies += to_remove.len();
         }
-        Ok(Linked { capture_keys: 0, token_copies, still_reversible: copies.into_reversible() })
+        let unlinked = survey.finish();
+        let mut still_reversible = copies.into_reversible();
+        still_reversible.extend(unlinked.values);
+        Ok(Linked { capture_keys: 0, token_copies, still_reversible, unlinked_sessions: unlinked.sessions })
     }
 
     async fn remove_rows(&self, tx: &Transaction, keys: &[TokenKey]) -> Result<(), Error> {
@@ -113,6 +125,54 @@ impl Erasure {
         }
         Ok(())
     }
+}
+
+/// Returns the values that may be the subject's, but that her export lacks and her erasure leaves.
+///
+/// # Errors
+/// The store's.
+pub async fn unlinked_values(
+    store: &Store,
+    tenant: TenantId,
+    subject: PrincipalId,
+) -> Result<Unlinked, Error> {
+    let keys = store.run(move |tx| Box::pin(tx.tenant_keys(tenant))).await?;
+    let values = values_of(store, tenant, &keys, subject).await?;
+    let mut survey = Survey::new(&keys, subject, &values);
+    for session in sessions_with(store, tenant, subject, &values).await? {
+        each_token(store, tenant, session, |token| survey.add(&token)).await?;
+        survey.end_session(session);
+    }
+    Ok(survey.finish())
+}
+
+async fn values_of(
+    store: &Store,
+    tenant: TenantId,
+    keys: &TenantKeys,
+    subject: PrincipalId,
+) -> Result<Values, Error> {
+    let mut values = Values::default();
+    for session in sessions_of(store, tenant, subject).await? {
+        each_token(store, tenant, session, |token| values.add(keys, subject, &token)).await?;
+    }
+    Ok(values)
+}
+
+/// Returns the sessions that had the subject, or another identifier of her records.
+async fn sessions_with(
+    store: &Store,
+    tenant: TenantId,
+    subject: PrincipalId,
+    values: &Values,
+) -> Result<BTreeSet<SessionId>, Error> {
+    let mut identifiers = values.identifiers();
+    identifiers.insert(subject);
+    let mut sessions = BTreeSet::new();
+    for identifier in identifiers {
+        sessions.extend(sessions_of(store, tenant, identifier).await?);
+    }
+    Ok(sessions)
 }
 
 /// Visits the rows of a session's tokens that weren't erased.

@@ -55,7 +55,7 @@ pub use certificate::{CERTIFICATE, Erased, certificate, is_certificate_of};
 pub use consent::{
     MAX_CONSENTS, check_consent, consents, missing_basis, note_erasure, purpose, put_consents, withdraw,
 };
-pub use erasure::{Erasure, Linked, Reason, Reversible, forget};
+pub use erasure::{Erasure, Linked, Reason, Reversible, Unlinked, forget, unlinked_values};
 pub use export::{
     SubjectPart, SubjectParts, is_about, left_out, parts_of, remove_subjects_content, take_content,
 };

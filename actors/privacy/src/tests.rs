@@ -23,6 +23,7 @@ mod look_up;
 mod people;
 mod preview;
 mod tall_rows;
+mod unlinked;
 mod unmasked;
 mod write_back;
 

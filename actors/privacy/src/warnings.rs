@@ -6,6 +6,7 @@ use aesp_proto::v1::{ExportDataSubjectResponse, SubjectReview};
 use serde_json::Value;
 
 use crate::{
+    erasure::{EXPIRY, OMITTED},
     people::{has_different_names, is_name},
     phone::{other_spelling, split_country_code},
 };
@@ -91,6 +92,12 @@ fn reversible_warning(entry: &Value) -> String {
     let count = entry["values"].as_u64().unwrap_or_default();
     let noun = if count == 1 { "value" } else { "values" };
     let data_type = entry["data_type"].as_str().unwrap_or_default();
+    if entry["reason"] == "unlinked" {
+        return format!(
+            "The tokens of {count} {data_type} {noun} that may be the subject's can still be reversed: the Host couldn't tell whose they are. \
+             They expire {EXPIRY}. The certificate's unlinked_tokens lists the sessions; to end one: aesp session destroy SESSION"
+        );
+    }
     let why = match entry["reason"].as_str() {
         Some("other_record") => "also in a record that seems to be somebody else's",
         Some("legal_hold") => "kept by a legal hold on somebody else (aesp audit hold list)",
@@ -105,6 +112,10 @@ fn reversible_warning(entry: &Value) -> String {
 pub fn export_warnings(named: &str, export: &ExportDataSubjectResponse) -> Vec<String> {
     let review = export.needs_review.as_ref().filter(|part| **part != SubjectReview::default());
     let mut warnings = Vec::from_iter(review.map(|_| REVIEW.to_owned()));
+    for omission in export.left_out.iter().filter(|omission| omission.what.starts_with(OMITTED)) {
+        warnings
+            .push(format!("The export lacks {}. Ask the tools for the subject's records.", omission.what));
+    }
     if export.account.is_some() {
         return warnings;
     }

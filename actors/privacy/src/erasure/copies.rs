@@ -29,9 +29,11 @@ pub enum Reason {
     LegalHold,
     /// The value was only in a record with another of the subject's identifiers.
     OtherIdentifier,
+    /// The value came in one of the subject's sessions, and is linked neither to the subject nor to another person.
+    Unlinked,
 }
 
-/// Values of one type that are linked to an erased subject, and whose tokens can still be reversed.
+/// Values of one type that are or may be an erased subject's, and whose tokens can still be reversed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Reversible {
     /// The name of their type.
@@ -53,6 +55,8 @@ pub(super) struct Values {
     owners: BTreeSet<PrincipalId>,
     /// E-mail addresses that the subject doesn't own. A mail's sender and recipient own its other values together.
     other_addresses: BTreeSet<PrincipalId>,
+    /// The type of the identifier that names the subject, if that has a token.
+    pub(super) subject_type: Option<String>,
 }
 
 impl Values {
@@ -67,9 +71,20 @@ impl Values {
         self.owners.extend(owners);
         self.plain.insert(unspelled(&token.value));
         if let Some(identifier) = identifier_of(keys, token) {
+            if identifier == subject {
+                self.subject_type = Some(token.data_type.clone());
+            }
             self.identifying.insert(identifier);
             let spelling = other_spelling(&token.value);
             self.identifying.extend(spelling.and_then(|spelling| pseudonym(keys, &spelling).ok()));
+        }
+    }
+
+    /// Returns whether a value, without its differences of spelling, is one of the subject's.
+    pub(super) fn has(&self, identifier: Option<PrincipalId>, value: &str) -> bool {
+        match identifier {
+            Some(identifier) => self.identifying.contains(&identifier),
+            None => self.plain.contains(value),
         }
     }
 
@@ -122,10 +137,7 @@ impl<'a> Copies<'a> {
         }
         let value = unspelled(&token.value);
         let identifier = identifier_of(self.keys, &token);
-        let is_subjects = match identifier {
-            Some(identifier) => self.values.identifying.contains(&identifier),
-            None => self.values.plain.contains(&value),
-        };
+        let is_subjects = self.values.has(identifier, &value);
         let OpenToken { key, data_type, ownership, sealers, .. } = token;
         if is_subjects {
             let is_identifier = identifier.is_some();
@@ -184,13 +196,13 @@ impl<'a> Copies<'a> {
 }
 
 /// Returns the pseudonym of a token's value, if that identifies: then it is one of its own owners.
-fn identifier_of(keys: &TenantKeys, token: &OpenToken) -> Option<PrincipalId> {
+pub(super) fn identifier_of(keys: &TenantKeys, token: &OpenToken) -> Option<PrincipalId> {
     let identifier = pseudonym(keys, &token.value).ok()?;
     token.ownership.owners.contains(&identifier).then_some(identifier)
 }
 
 /// Returns a value's letters and digits in lower case. One that has none stays whole.
-fn unspelled(value: &str) -> String {
+pub(super) fn unspelled(value: &str) -> String {
     let value = normalised(value);
     let letters = value.chars().filter(|letter| letter.is_alphanumeric());
     let lower: String = letters.flat_map(char::to_lowercase).collect();

@@ -102,7 +102,8 @@ async fn a_listed_number_that_a_hold_keeps_is_named() {
     fixture.tokenized(SESSION, &json!({ "text": format!("SMS sent to {PHONE} and {HIS_PHONE}") })).await;
     fixture.hold(HIS_PHONE).await;
     let linked = fixture.erase(ADA).await.unwrap();
-    assert_eq!(linked.still_reversible, [one("PHONE_NUMBER", Reason::LegalHold)]);
+    let his_number = one("PHONE_NUMBER", Reason::Unlinked);
+    assert_eq!(linked.still_reversible, [one("PHONE_NUMBER", Reason::LegalHold), his_number]);
     assert!(fixture.reverses(SESSION, &tokens["phone"]).await);
 }
 

@@ -1,0 +1,133 @@
+//! Counts the tokens that may be a subject's, although nothing links them to her. Pure.
+//!
+//! The bounds of a record are a guess. A wrong one leaves her name without an owner, or her phone number in a record of its own. So in a
+//! session that had her, a value counts unless it is linked to her or to somebody who is known to be another person.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+use aesp_proto::{PrincipalId, SessionId, v1::SubjectOmission};
+use aesp_storage::TenantKeys;
+
+use super::copies::{Reason, Reversible, Values, identifier_of, unspelled};
+use crate::tokens::OpenToken;
+
+/// When a token goes that no erasure takes.
+pub(crate) const EXPIRY: &str = "24 hours after their session ends, unless a legal hold keeps them";
+/// How the entry of an export's `left_out` begins.
+pub(crate) const OMITTED: &str =
+    "values that may be the subject's, but that the Host couldn't link to a person";
+
+/// The values in a subject's sessions that are linked neither to her nor to another person.
+#[derive(Debug)]
+pub struct Unlinked {
+    /// How many there are of each type.
+    pub values: Vec<Reversible>,
+    /// The sessions that have any.
+    pub sessions: Vec<SessionId>,
+}
+
+impl Unlinked {
+    /// Returns the entry for an export's `left_out`, if there are any.
+    #[must_use]
+    pub fn omission(&self) -> Option<SubjectOmission> {
+        if self.values.is_empty() {
+            return None;
+        }
+        let counts =
+            Vec::from_iter(self.values.iter().map(|one| format!("{} {}", one.values, one.data_type)));
+        let what = format!("{OMITTED}: {}", counts.join(", "));
+        let why = format!(
+            "they came in a session that had the subject, and may as well be other people's; ask the tools for the subject's records. Their tokens expire {EXPIRY}"
+        );
+        Some(SubjectOmission { what, why })
+    }
+}
+
+/// A row that isn't linked to the subject.
+struct Candidate {
+    data_type: String,
+    /// Without its differences of spelling.
+    value: String,
+    /// The value's pseudonym, if it identifies.
+    identifier: Option<PrincipalId>,
+    /// Whom it is erased with.
+    subjects: Vec<PrincipalId>,
+}
+
+/// Finds the unlinked values of one session after another.
+pub(super) struct Survey<'a> {
+    keys: &'a TenantKeys,
+    subject: PrincipalId,
+    values: &'a Values,
+    identifiers: BTreeSet<PrincipalId>,
+    /// Of the current session.
+    candidates: Vec<Candidate>,
+    /// The current session's other identifiers of the type of the subject's.
+    other_people: HashSet<PrincipalId>,
+    found: BTreeMap<String, BTreeSet<String>>,
+    sessions: Vec<SessionId>,
+}
+
+impl<'a> Survey<'a> {
+    pub(super) fn new(keys: &'a TenantKeys, subject: PrincipalId, values: &'a Values) -> Self {
+        Self {
+            keys,
+            subject,
+            values,
+            identifiers: values.identifiers(),
+            candidates: Vec::new(),
+            other_people: HashSet::new(),
+            found: BTreeMap::new(),
+            sessions: Vec::new(),
+        }
+    }
+
+    pub(super) fn add(&mut self, token: &OpenToken) {
+        let identifier = identifier_of(self.keys, token);
+        if self.values.subject_type.as_ref() == Some(&token.data_type) {
+            self.other_people.extend(identifier.filter(|one| !self.identifiers.contains(one)));
+        }
+        let value = unspelled(&token.value);
+        let owners = &token.ownership.owners;
+        let is_in_her_records = !owners.is_empty() && owners.iter().all(|one| self.identifiers.contains(one));
+        if token.sealers.contains(&self.subject) || is_in_her_records || self.values.has(identifier, &value) {
+            return;
+        }
+        let data_type = token.data_type.clone();
+        let subjects = token.ownership.all();
+        self.candidates.push(Candidate { data_type, value, identifier, subjects });
+    }
+
+    /// Counts the session whose tokens were added.
+    pub(super) fn end_session(&mut self, session: SessionId) {
+        let candidates = std::mem::take(&mut self.candidates);
+        let (linked, mut unlinked): (Vec<_>, Vec<_>) =
+            candidates.into_iter().partition(|candidate| self.is_anothers(candidate));
+        let others_values: HashSet<&str> = linked.iter().map(|candidate| candidate.value.as_str()).collect();
+        unlinked.retain(|candidate| !others_values.contains(candidate.value.as_str()));
+        if !unlinked.is_empty() {
+            self.sessions.push(session);
+        }
+        for candidate in unlinked {
+            self.found.entry(candidate.data_type).or_default().insert(candidate.value);
+        }
+        self.other_people.clear();
+    }
+
+    pub(super) fn finish(self) -> Unlinked {
+        let mut values = Vec::new();
+        for (data_type, found) in self.found {
+            values.push(Reversible { data_type, reason: Reason::Unlinked, values: found.len() });
+        }
+        Unlinked { values, sessions: self.sessions }
+    }
+
+    /// A second address shows a second person, but a phone number beside no address may be hers. If the subject's identifier has no
+    /// token, its type is unknown, and any other identifier has to do.
+    fn is_anothers(&self, candidate: &Candidate) -> bool {
+        if self.values.subject_type.is_some() {
+            return candidate.subjects.iter().any(|one| self.other_people.contains(one));
+        }
+        candidate.subjects.iter().any(|one| Some(*one) != candidate.identifier)
+    }
+}

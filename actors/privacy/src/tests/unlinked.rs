@@ -1,0 +1,82 @@
+//! Whatever the bounds of records are, the certificate and the export count the tokens that may be the subject's.
+
+use aesp_proto::v1::ExportDataSubjectResponse;
+
+use super::*;
+
+const ADA: &str = "ada@example.org";
+const PHONE: &str = "+44 20 7946 0958";
+
+fn unlinked(data_type: &str, values: usize) -> Reversible {
+    Reversible { data_type: data_type.to_owned(), reason: Reason::Unlinked, values }
+}
+
+/// Her record in three pieces, beside his whole one. Each piece is a result, so no reader can join them.
+async fn with_pieces() -> Fixture {
+    let fixture = Fixture::new().await;
+    for piece in [
+        json!({ "email": ADA }),
+        json!({ "full_name": "Ada Byron" }),
+        json!({ "phone": PHONE, "dob": "1984-03-09" }),
+        json!({ "full_name": "Bob Yeo", "email": "bob@example.org", "phone": "+44 20 7946 0959" }),
+    ] {
+        fixture.tokenized(SESSION, &piece).await;
+    }
+    fixture.tokenized(SessionId::from_bytes([3; 16]), &json!({ "full_name": "Cy Trew" })).await;
+    fixture
+}
+
+#[tokio::test]
+async fn the_certificate_counts_the_pieces_of_her_record_and_says_when_they_expire() {
+    let fixture = with_pieces().await;
+    let linked = fixture.erase(ADA).await.unwrap();
+    let expected = [unlinked("DATE_OF_BIRTH", 1), unlinked("PERSON", 1), unlinked("PHONE_NUMBER", 1)];
+    assert_eq!(linked.still_reversible, expected);
+
+    let holds = Holds::check(&fixture.store, TENANT, fixture.subject(ADA).await).await.unwrap();
+    let erasure = &Erasure { holds, reason: "asked".into(), by: AGENT, at: fixture.clock.now() };
+    let name = SubjectName { identifier: ADA.into(), token: None };
+    let erased =
+        &Erased { name, is_account: false, has_data: true, has_other_spelling: false, linked, salt: [0; 16] };
+    let statement =
+        fixture.store.run_borrowing(move |tx| Box::pin(certificate(tx, erasure, erased, 1))).await.unwrap();
+    assert_eq!(statement["unlinked_tokens"]["session_ids"], json!([SESSION.to_string()]));
+    let warnings = erasure_warnings(ADA, &statement);
+    assert!(warnings[1].contains("1 PERSON") && warnings[1].contains("24 hours"), "{warnings:?}");
+}
+
+#[tokio::test]
+async fn the_export_counts_them_and_warns() {
+    let fixture = with_pieces().await;
+    let found = unlinked_values(&fixture.store, TENANT, fixture.subject(ADA).await).await.unwrap();
+    let left_out = Vec::from_iter(found.omission());
+    let export =
+        ExportDataSubjectResponse { left_out, values: vec![Default::default()], ..Default::default() };
+    let warnings = export_warnings(ADA, &export);
+    assert!(warnings[0].contains("1 DATE_OF_BIRTH, 1 PERSON, 1 PHONE_NUMBER"), "{warnings:?}");
+}
+
+#[tokio::test]
+async fn a_subject_named_by_her_number_may_own_an_address() {
+    let fixture = with_pieces().await;
+    let linked = fixture.erase(PHONE).await.unwrap();
+    assert_eq!(linked.still_reversible, [unlinked("EMAIL_ADDRESS", 1), unlinked("PERSON", 1)]);
+}
+
+#[tokio::test]
+async fn the_values_of_a_record_with_too_many_people_are_counted() {
+    let fixture = Fixture::new().await;
+    let emails = Vec::from_iter((0..9).map(|number| format!("p{number}@example.org")));
+    let phones = Vec::from_iter((0..2).map(|number| format!("+44 20 7946 095{number}")));
+    fixture.tokenized(SESSION, &json!({ "emails": emails, "phones": phones })).await;
+    let linked = fixture.erase("p1@example.org").await.unwrap();
+    assert_eq!(linked.still_reversible, [unlinked("PHONE_NUMBER", 2)]);
+}
+
+#[tokio::test]
+async fn whole_records_leave_nothing_to_count() {
+    let fixture = Fixture::new().await;
+    fixture.tokenized(SESSION, &customers()).await;
+    let found = unlinked_values(&fixture.store, TENANT, fixture.subject(ADA).await).await.unwrap();
+    assert!(found.omission().is_none() && found.sessions.is_empty(), "{found:?}");
+}
