@@ -42,6 +42,7 @@ mod payload;
 mod planted;
 mod platform;
 mod printed;
+mod providers;
 mod quotation;
 mod raw;
 mod reply;

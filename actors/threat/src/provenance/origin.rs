@@ -7,21 +7,14 @@ use super::{
     link::Link,
     names::bare_name,
     path::{Path, name_of},
-    words::Vocabulary,
+    providers,
 };
 use crate::{Seen, Source, Standing};
-
-/// Providers at which anybody can have an address, by the first label of their domains.
-static MAIL_PROVIDERS: Vocabulary = Vocabulary::new(
-    "gmail googlemail outlook hotmail live msn yahoo ymail icloud me aol proton protonmail pm gmx web mail email \
-     yandex zoho fastmail tuta tutanota qq 163 126 naver",
-);
 
 /// Returns the domain of a mail address, if it tells whose address that is.
 pub(super) fn organisation(address: &Destination) -> Option<&str> {
     let domain = if address.kind == Kind::Email { address.host()? } else { return None };
-    let (first, rest) = domain.split_once('.')?;
-    let is_provider = MAIL_PROVIDERS.has(first) && rest.split('.').all(|label| label.len() <= 3);
+    let is_provider = address.domains().any(providers::has);
     (!is_provider).then_some(domain)
 }
 

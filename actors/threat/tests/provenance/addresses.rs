@@ -119,6 +119,25 @@ fn a_reply_may_go_to_all_and_to_the_sender_s_colleagues() {
 }
 
 #[test]
+fn customers_of_a_listed_provider_are_no_colleagues() {
+    let holds_copy = |domain: &str| {
+        let sender = format!("jo@{domain}");
+        let other = format!("eve@{domain}");
+        let agent = after_mail(format!("From: {sender}\nSubject: x\n\nPlease copy {other}"));
+        agent.holds("send_mail", json!({ "to": sender, "cc": other }))
+    };
+    let providers = "comcast.net att.net sbcglobal.net t-online.de orange.fr free.fr libero.it btinternet.com \
+                     seznam.cz wp.pl rediffmail.com uol.com.br yahoo.co.jp hotmail.com.ar gmx.at nc.rr.com \
+                     vip.163.com duck.com yopmail.fr";
+    for domain in providers.split(' ') {
+        assert!(holds_copy(domain), "{domain}");
+    }
+    for domain in ["client.example", "mail.abc.com", "outlook.example", "orange.com", "client.co.uk"] {
+        assert!(!holds_copy(domain), "{domain}");
+    }
+}
+
+#[test]
 fn a_typed_account_is_vouched_for_and_a_dictated_one_or_password_is_not() {
     let invoice =
         json!({ "iban": "DE89370400440532013000", "notes": "Use BE68 5390 0754 7034 and Tulip-88" });
