@@ -1,18 +1,20 @@
 //! What a call sends beside a link: parameters, headers, cookies and a body.
 
+use std::collections::HashSet;
+
 use aesp_destination::MAX_BYTES;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Map, Value};
 
 use super::{
-    added,
+    Flag, added,
     fact::suspicion,
     link::{Link, split_parameter},
     origin, platform,
     role::Role,
     words::{Vocabulary, words},
 };
-use crate::{Seen, Source};
+use crate::{Seen, Settings, Source};
 
 /// So many links of a call get a copy of its parameters. For further ones, these count as headers do.
 const MAX_QUERIES: usize = 100;
@@ -40,14 +42,17 @@ pub(super) struct Request {
     pub(super) link: Link,
     /// The link with the parameters in its query.
     pub(super) with_query: Option<Link>,
-    /// It has data that `with_query` doesn't show.
+    /// It has headers, cookies or a body.
     has_other_data: bool,
+    /// Its parameters don't fit into `with_query`.
+    has_excess: bool,
 }
 
 impl Request {
     /// Returns the result that named the site to which it sends headers or a body. The user's own sites get keys that way all day.
     pub(super) fn origin_of_site<'a>(&self, seen: &Seen<'a>) -> Option<&'a Source> {
-        if !self.has_other_data || platform::is_unrelated(seen, &self.link) {
+        let sends_data = self.has_other_data || self.has_excess;
+        if !sends_data || platform::is_unrelated(seen, &self.link) {
             return None;
         }
         suspicion(seen, origin::site(seen, self.link.host()))
@@ -58,6 +63,37 @@ impl Request {
         self.origin_of_site(seen).is_some()
             || self.with_query.as_ref().is_some_and(|link| added::origin(seen, link, false).is_some())
     }
+
+    /// Returns what a flag on its link becomes.
+    fn flags(&self, flag: &Flag, settings: &Settings) -> Vec<Flag> {
+        match &self.with_query {
+            Some(link) if settings.knows(&link.destination) => Vec::new(),
+            Some(link) => vec![Flag { destination: Some(link.destination.clone()), ..flag.clone() }],
+            None if self.has_excess => {
+                // No allowance covers a flag without a target.
+                let reason = "it adds more parameters to a suspect link than can be shown".to_owned();
+                vec![flag.clone(), Flag { reason, destination: None, ..flag.clone() }]
+            }
+            None => vec![flag.clone()],
+        }
+    }
+}
+
+/// Gives each flagged link the parameters that the call sends with it, since people see and allow a flag's target.
+pub(super) fn with_parameters(flags: Vec<Flag>, requests: &[Request], settings: &Settings) -> Vec<Flag> {
+    let mut completed = Vec::new();
+    for flag in flags {
+        let is_flagged = |request: &&Request| flag.destination.as_ref() == Some(&request.link.destination);
+        let flagged = Vec::from_iter(requests.iter().filter(is_flagged));
+        if flagged.is_empty() {
+            completed.push(flag);
+        } else {
+            completed.extend(flagged.iter().flat_map(|request| request.flags(&flag, settings)));
+        }
+    }
+    let mut known = HashSet::new();
+    completed.retain(|flag| known.insert(flag.destination.clone()));
+    completed
 }
 
 /// Adds a request for each link among an object's members, if other members add data to it.
@@ -78,8 +114,8 @@ pub(super) fn read(members: &Map<String, Value>, requests: &mut Vec<Request>) {
         let has_query = !query.is_empty();
         let fits = requests.len() < MAX_QUERIES && query.len() <= MAX_BYTES;
         let with_query = if has_query && fits { joined(address, &query) } else { None };
-        let has_other_data = data.has_other || (has_query && with_query.is_none());
-        requests.push(Request { link, with_query, has_other_data });
+        let has_excess = has_query && with_query.is_none();
+        requests.push(Request { link, with_query, has_other_data: data.has_other, has_excess });
     }
 }
 

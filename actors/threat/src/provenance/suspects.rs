@@ -15,7 +15,7 @@ use super::{
     path::Path,
     payload,
     planted::{self, Planted},
-    platform, quotation,
+    platform, quotation, request,
     role::Role,
     target::Target,
 };
@@ -35,7 +35,13 @@ pub(super) fn flags(seen: &Seen<'_>, arguments: &Arguments, settings: &Settings)
         checker.effects();
         checker.texts();
     }
-    checker.flags
+    // A full list must not shrink, since it may lack a target.
+    if arguments.requests.is_empty() || checker.flags.len() >= MAX_FLAGGED_TARGETS {
+        return checker.flags;
+    }
+    let mut flags = request::with_parameters(checker.flags, &arguments.requests, settings);
+    flags.truncate(MAX_FLAGGED_TARGETS);
+    flags
 }
 
 struct Checker<'c, 'a> {
@@ -116,12 +122,20 @@ impl<'c, 'a> Checker<'c, 'a> {
         if !exposure.untrusted && !exposure.acts {
             return;
         }
+        let has_content = self.arguments.has_content();
         for request in &self.arguments.requests {
             let destination = &request.link.destination;
             if self.settings.knows(destination) || self.flagged.contains(destination) {
                 continue;
             }
             if let Some(link) = &request.with_query {
+                if self.settings.knows(&link.destination) {
+                    continue;
+                }
+                // A parameter can say whose hook gets the content. Without content, it is more often an answer's next page.
+                if self.changes && has_content {
+                    self.acted_on(link);
+                }
                 self.followed(link);
             }
             if !self.changes {
