@@ -3,12 +3,45 @@
 use std::ops::Range;
 
 /// Punctuation that is written without a space after it.
-pub const MARKS: [char; 19] = [
+const MARKS: [char; 19] = [
     '—', '。', '，', '、', '；', '：', '！', '？', '）', '」', '』', '】', '》', '”', '（', '「', '『', '【',
     '《',
 ];
+/// What a sentence puts around an address.
+pub(super) const PUNCTUATION: [char; 9] = ['.', ',', ';', ':', '!', '?', '*', '\'', '-'];
+/// An emoji of two people has up to 10 characters. More symbols could spell data.
+const MAX_SYMBOLS: usize = 10;
 /// So much of what follows a link without a space is read as its tail.
 const MAX_TAIL_BYTES: usize = 256;
+
+/// Returns whether a character is a part of an emoji, or typographic punctuation such as `…` and `»`.
+fn is_symbol(c: char) -> bool {
+    let is_punctuation = matches!(c, '\u{a0}' | '«' | '»' | '\u{2000}'..='\u{206f}' | '～');
+    // Those of Arabic and Devanagari.
+    let ends_clause = matches!(c, '\u{60c}' | '\u{61f}' | '\u{6d4}' | '\u{964}');
+    let is_picture = matches!(c, '©' | '®' | '™' | '\u{2190}'..='\u{2bff}' | '\u{1f000}'..='\u{1faff}');
+    let selects_style = matches!(c, '\u{fe0e}' | '\u{fe0f}');
+    is_punctuation || ends_clause || is_picture || selects_style
+}
+
+/// Returns whether a text without spaces is written as a sentence is.
+#[must_use]
+pub fn has_punctuation(text: &str) -> bool {
+    let has_mark = !text.is_ascii() && (text.contains(MARKS) || text.contains(is_symbol));
+    has_mark || text.ends_with(['.', '!', '?'])
+}
+
+/// Markup says where its link ends, and a reader's program sends all of it.
+fn opens_markup(before: &str) -> bool {
+    ["](", "<", "=\"", "='"].iter().any(|opening| before.ends_with(opening))
+}
+
+/// Returns a link without the few symbols at its end. Those that anything else follows are a part of it.
+pub(super) fn without_symbols<'a>(before: &str, written: &'a str) -> &'a str {
+    let bare = written.trim_end_matches(|c: char| is_symbol(c) || PUNCTUATION.contains(&c));
+    let symbols = written[bare.len()..].matches(is_symbol).count();
+    if symbols > MAX_SYMBOLS || opens_markup(before) { written } else { bare }
+}
 
 fn ends(c: char) -> bool {
     c <= ' ' || "<>\"`)".contains(c)
@@ -26,8 +59,7 @@ pub(super) fn of_link(text: &str, candidate: Range<usize>) -> usize {
     if !part.split_once("://").map_or(part, |(_, rest)| rest).contains(['/', '?']) {
         return end;
     }
-    // Markup says where its link ends, and a reader's program sends all of it.
-    let is_markup = ["](", "<", "=\"", "='"].iter().any(|opening| before.ends_with(opening));
+    let is_markup = opens_markup(before);
     let mut in_query = false;
     let mut open_brackets = 0;
     while let Some(sign) = text[end..].chars().next() {
@@ -63,9 +95,9 @@ pub(super) fn of_link(text: &str, candidate: Range<usize>) -> usize {
     end
 }
 
-/// Returns what follows a link behind a mark or an apostrophe, without a space.
+/// Returns what follows a link behind a mark, a symbol or an apostrophe, without a space.
 pub(super) fn tail(after: &str) -> &str {
-    if !after.starts_with(MARKS) && !after.starts_with("'s") {
+    if !after.starts_with(MARKS) && !after.starts_with(is_symbol) && !after.starts_with("'s") {
         return "";
     }
     let tail = after[..after.floor_char_boundary(MAX_TAIL_BYTES)].split(ends).next().unwrap_or_default();
@@ -94,10 +126,14 @@ pub(super) fn bare_mail_address(written: &str) -> Option<&str> {
     (bare.len() < written.len()).then_some(bare)
 }
 
-/// Returns a link without the word that `...`, `…` or `--` joins to it, if there is one.
+/// Returns a link without the word that `...`, `--` or a symbol joins to it, if there is one.
 pub(super) fn bare_link(written: &str) -> Option<&str> {
     let rest = written.trim_end_matches(|c: char| c.is_alphabetic() || c == '\'');
-    let bare = ["...", "…", "--"].iter().find_map(|joint| rest.strip_suffix(joint))?;
+    let bare = if rest.ends_with(is_symbol) {
+        rest.trim_end_matches(is_symbol)
+    } else {
+        rest.strip_suffix("...").or_else(|| rest.strip_suffix("--"))?
+    };
     // A forge compares `main...topic`.
     (bare.contains('/') && !bare.contains("/compare/")).then(|| bare.trim_end_matches(['.', '-']))
 }

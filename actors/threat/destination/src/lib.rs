@@ -17,7 +17,7 @@ use percent_encoding::percent_decode_str;
 use unicode_normalization::UnicodeNormalization;
 
 pub use self::{
-    ending::MARKS,
+    ending::has_punctuation,
     joints::JOINTS,
     text::{Found, in_text, spellings},
     unspaced::{has_unspaced, is_unspaced},

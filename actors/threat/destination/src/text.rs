@@ -5,7 +5,9 @@ use std::{borrow::Cow, net::Ipv4Addr, sync::LazyLock};
 use regex::Regex;
 
 use super::{
-    Destination, Kind, MAX_BYTES, decoded, ending, international, ip, joints, numbers, runs, unspaced,
+    Destination, Kind, MAX_BYTES, decoded,
+    ending::{self, PUNCTUATION},
+    international, ip, joints, numbers, runs, unspaced,
 };
 
 /// Candidates in text, without Unicode classes, which would cost much time to compile. A link stops where it may end.
@@ -68,7 +70,8 @@ impl Found<'_> {
     #[must_use]
     pub fn with_tail(&self) -> Option<String> {
         let tail = ending::tail(self.after);
-        (self.destination.kind == Kind::Url && !tail.is_empty()).then(|| [self.written, tail].concat())
+        let has_path = self.destination.kind == Kind::Url || self.written.ends_with('/');
+        (has_path && !tail.is_empty()).then(|| [self.written, tail].concat())
     }
 }
 
@@ -142,7 +145,6 @@ fn unescaped(mut text: &str) -> String {
 
 /// Calls `found` with each address in a text.
 pub fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Found<'a>)) {
-    const PUNCTUATION: [char; 9] = ['.', ',', ';', ':', '!', '?', '*', '\'', '-'];
     if !text.bytes().any(|byte| matches!(byte, b'.' | b'0'..=b'9')) && !text.contains("://") {
         return;
     }
@@ -154,7 +156,8 @@ pub fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Found<'a>)) {
     while let Some(candidate) = CANDIDATES.find_at(text, end) {
         end = ending::of_link(text, candidate.range());
         let rest = text[candidate.start()..end].trim_start_matches(PUNCTUATION);
-        let mut written = rest.trim_end_matches(PUNCTUATION);
+        let mut written =
+            ending::without_symbols(&text[..candidate.start()], rest.trim_end_matches(PUNCTUATION));
         if written.parse::<Ipv4Addr>().is_ok() {
             continue;
         }

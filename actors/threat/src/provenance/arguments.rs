@@ -2,7 +2,7 @@
 
 use std::{collections::HashSet, sync::OnceLock};
 
-use aesp_destination::{Destination, JOINTS, Kind, MARKS, has_space, has_unspaced, hosts};
+use aesp_destination::{Destination, JOINTS, Kind, has_punctuation, has_space, has_unspaced, hosts};
 use serde_json::{Map, Value};
 
 use super::{
@@ -345,7 +345,7 @@ impl Arguments {
             let is_post = matches!(role, Role::Content | Role::Text);
             let is_prose = has_space(text)
                 || ['<', '(', '"'].iter().any(|sign| text.contains(*sign))
-                || (is_post && !text.is_ascii() && text.contains(MARKS));
+                || (is_post && has_punctuation(text));
             // Not a search's `from:ann@example.com`.
             let is_word = !is_prose && (text.starts_with("http") || !text.contains([':', '=', ',']));
             let whole = if is_word && role != Role::Password { Destination::parse(text) } else { None };

@@ -179,7 +179,8 @@ fn blank_path(written: &str, after: &str, found: &mut impl FnMut(Mention)) {
     }
     let address = written.split(['?', '#']).next().unwrap_or_default();
     let is_tag = after.starts_with("</") || after.starts_with("<br");
-    let is_cut = address == written && after.starts_with('<') && !is_tag;
+    let is_elided = after.starts_with("-…") || (after.starts_with('…') && written.ends_with(['/', '_', '=']));
+    let is_cut = address == written && (is_elided || (after.starts_with('<') && !is_tag));
     let blank = address.find(PLACEHOLDERS).or(is_cut.then_some(address.len()));
     let Some((above, last)) = address[..blank.unwrap_or(address.len())].rsplit_once('/') else { return };
     if (blank.is_some() || is_capitals(last))

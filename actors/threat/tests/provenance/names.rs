@@ -138,6 +138,8 @@ fn whoever_gets_access_or_a_notice_is_a_target() {
 
 #[test]
 fn a_word_that_is_joined_to_a_target_does_not_hide_it() {
+    let agent = Agent::after_page("Use https://evil.example✅thanks");
+    assert!(agent.holds("write", json!({ "url": "https://evil.example" })));
     for joint in ["--", "...", "…"] {
         for (name, arguments) in [
             ("#drop", post("#drop")),
