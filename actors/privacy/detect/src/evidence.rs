@@ -10,6 +10,7 @@ mod folded_lines;
 mod headless;
 mod listed_keys;
 mod listed_lines;
+mod locales;
 mod maps;
 mod names;
 mod ordinary;

@@ -23,7 +23,7 @@ const NAMES: [(Uses, &str); 17] = [
     (Uses::INNER, "date|start|string|old|new|from|to|before|after|previous|current"),
     (
         Uses::OUTER_RECORD,
-        "map value|array value|node|attributes|properties|record|entry|source|fields|row|data|pty",
+        "map value|array value|node|attributes|properties|record|entry|source|fields|row|data|pty|translations|i18n|localized",
     ),
     (Uses::OUTER_LIST, "rich text|title|edges|nodes|elements|data"),
     (

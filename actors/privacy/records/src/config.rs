@@ -4,6 +4,7 @@
 //! pairs within a line.
 
 mod blocks;
+mod boundaries;
 mod changes;
 mod commands;
 mod entries;
@@ -29,7 +30,7 @@ use crate::{Records, model::Input};
 /// Adds the records that it finds. `literals` are the ranges, in order, whose pairs are already read.
 pub(crate) fn read<'t>(input: Input<'t, '_>, literals: &[Range<usize>], records: &mut Records<'t>) {
     if signs::has_known_key(input) {
-        let unread = file::read(input, records);
+        let unread = file::read(input, literals, records);
         inline::read(input, unread.into_iter().flat_map(|line| around(line, literals)), records);
     }
 }

@@ -15,6 +15,7 @@ mod slice;
 mod slots;
 mod sort;
 mod sql;
+mod stacked;
 mod table;
 #[cfg(test)]
 #[path = "../tests/unit/tables/mod.rs"]
@@ -137,7 +138,7 @@ fn read_lines<'t>(
         if let Some(table) = table {
             read_to = table.span().end;
             previous = "";
-            if table.emit(input.vocabulary, records) {
+            if table.emit(input.text, input.vocabulary, records) {
                 ranges.push(table.span());
             }
         }

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use self::siblings::{Outline, Siblings};
 use super::{
-    Evidence, attributes,
+    Evidence, attributes, locales,
     maps::Map,
     names::{self, HASHER, Name, mixed},
 };
@@ -197,6 +197,7 @@ impl<'d> Scope<'d> {
             {
                 return Source::Name;
             }
+            _ if locales::is_translation(self.key, member.name()) => true,
             _ if own.role == Role::Filler || uses.has(Uses::VALUE.and(Uses::TEXT).and(Uses::INNER)) => true,
             _ => return Source::Name,
         };

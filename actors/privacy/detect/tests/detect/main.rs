@@ -7,6 +7,7 @@ mod awkward_notes;
 mod blobs;
 mod characters;
 mod covered;
+mod cuts;
 mod decorated;
 mod every_format;
 mod files;

@@ -22,6 +22,27 @@ fn the_entries_of_a_map_have_its_type() {
 }
 
 #[test]
+fn a_value_in_several_languages_has_the_key_above_them() {
+    let json = [
+        r#"{"first_name":{"en":"«PERSON Zainab»","ar":"«PERSON زينب»"},"last_name":{"en":"«PERSON Khoury»","ar":"«PERSON خوري»"}}"#,
+        r#"{"last_name":{"pt_BR":"«PERSON Tanaka»","zh-Hant-TW":"«PERSON 田中»","kana":"«PERSON タナカ»","id":"n7","verified":"today"}}"#,
+        r#"{"name":{"en":"«PERSON Zainab Khoury»","fr":"«PERSON Zeinab Khouri»"},"email":"«EMAIL_ADDRESS zk@post.example»"}"#,
+        r#"{"last_name":[{"lang":"en","value":"«PERSON Khoury»"},{"@language":"ar","@value":"«PERSON خوري»"}]}"#,
+        r#"{"last_name":{"translations":{"en":"«PERSON Khoury»"}},"street":{"de":"«LOCATION Lindenweg 4»"}}"#,
+        r#"{"last_name_en":"«PERSON Khoury»","lastNameAr":"«PERSON خوري»","last_name_kana":"«PERSON タナカ»"}"#,
+        r#"{"last_name":{"en":"Last name","de":"Nachname"},"password":{"fi":"Salasana"},"name":{"en":"Blue Shirt"}}"#,
+    ];
+    check_marked(&json, mask);
+    check_texts(&json);
+    check_texts(&[
+        "last_name:\n  en: «PERSON Khoury»\n  ar: «PERSON خوري»\n",
+        "phone = \"\"\n[last_name]\nen = \"«PERSON Khoury»\"\n",
+        "<last_name><en>«PERSON Khoury»</en></last_name>",
+        "id,last_name.en,last_name (ar)\n1,«PERSON Khoury»,«PERSON خوري»\n",
+    ]);
+}
+
+#[test]
 fn the_settings_of_a_map_are_no_entries() {
     check_texts(&[
         "secrets:\n  db:\n    file: ./db1.txt\n  cert:\n    name: Cert2024\n    rotated: 2026-01-02T10:00:00Z\n",

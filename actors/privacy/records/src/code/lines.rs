@@ -163,7 +163,23 @@ fn is_punctuated(rest: &str, last: u8) -> bool {
         || (is_short && (matches!(last, b';' | b':' | b'}') || (last == b',' && rest.contains(':'))))
 }
 
+/// Returns whether a line is a clause of an `UPDATE` that has several lines.
+fn is_update_clause(word: &str, rest: &str) -> bool {
+    let column = rest.trim_start_matches([' ', '"', '`']);
+    let has_column = rest.starts_with(' ') && column.starts_with(char::is_lowercase);
+    match word {
+        "UPDATE" => has_column && column.split(' ').nth(1).is_none(),
+        "SET" if rest.is_empty() => true,
+        "SET" | "AND" => has_column && (rest.contains(" = ") || rest.contains("='")),
+        "set" => has_column && rest.contains(" = '"),
+        _ => false,
+    }
+}
+
 fn is_sql(word: &str, rest: &str) -> bool {
+    if is_update_clause(word, rest) {
+        return true;
+    }
     if !(4..=7).contains(&word.len()) || !(rest.is_empty() || rest.starts_with(' ')) {
         return false;
     }

@@ -3,6 +3,7 @@
 //! One tolerant grammar covers them all. A bracket holds items, an item is a value with or without a key, and what is neither is skipped.
 
 mod folded;
+mod intact;
 mod pairs;
 mod quoted;
 mod syntax;
@@ -12,6 +13,7 @@ mod tests;
 use std::{borrow::Cow, ops::Range};
 
 use self::{
+    intact::Intact,
     quoted::{Quoted, quoted},
     syntax::{Bracket, KEY_WORDS, after_blanks, bracket, holds_data, is_mask, member, unquoted_end},
 };
@@ -44,7 +46,7 @@ pub(crate) fn literal<'t>(input: Input<'t, '_>, key: Key<'t>, records: &mut Reco
     Some(Reader::new(input.text, records).read(key, input.start, &first).end)
 }
 
-/// Reads the literals amid other text. Returns the ranges of those that it has understood completely.
+/// Reads the literals amid other text. Returns the ranges of those that it has understood completely, or else of their intact records.
 pub(crate) fn literals<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {
     let bytes = input.text.as_bytes();
     let mut ranges = Vec::new();
@@ -64,7 +66,7 @@ pub(crate) fn literals<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> V
             Some(first) if !is_variable && holds_data(bytes, &first) && !is_aside(bytes, &first) => {
                 let reading = Reader::new(input.text, records).read(None, start, &first);
                 pairs::read(input.part(start..reading.end), records);
-                ranges.extend(reading.is_complete.then_some(start..reading.end));
+                ranges.extend(reading.intact);
                 at = reading.end;
             }
             _ => at += 1,
@@ -129,8 +131,7 @@ impl Frame {
 
 struct Reading {
     end: usize,
-    /// Whether the literal was closed, and nothing in it was skipped.
-    is_complete: bool,
+    intact: Vec<Range<usize>>,
 }
 
 struct Reader<'t, 'r> {
@@ -141,14 +142,14 @@ struct Reader<'t, 'r> {
     nesting: Nesting<'t, 'r>,
     /// How many items were skipped since the last value.
     skipped: usize,
-    is_complete: bool,
+    intact: Intact,
 }
 
 impl<'t, 'r> Reader<'t, 'r> {
     fn new(text: &'t str, records: &'r mut Records<'t>) -> Self {
         let bytes = text.as_bytes();
         let nesting = Nesting::new(records);
-        Self { text, bytes, at: 0, frames: Vec::new(), nesting, skipped: 0, is_complete: true }
+        Self { text, bytes, at: 0, frames: Vec::new(), nesting, skipped: 0, intact: Intact::default() }
     }
 
     fn read(mut self, key: Key<'t>, start: usize, first: &Bracket) -> Reading {
@@ -164,11 +165,10 @@ impl<'t, 'r> Reader<'t, 'r> {
                 _ => self.item(frame),
             }
         }
-        let is_complete = self.is_complete && self.frames.is_empty();
         for _ in 0..self.frames.len() {
             self.nesting.pop(self.at);
         }
-        Reading { end: self.at, is_complete }
+        Reading { end: self.at, intact: self.intact.into_ranges() }
     }
 
     /// Moves over separators and comments. Returns whether the literal continues.
@@ -199,7 +199,7 @@ impl<'t, 'r> Reader<'t, 'r> {
 
     fn skip_to(&mut self, end: usize) {
         self.at = end;
-        self.is_complete = false;
+        self.intact.damage();
     }
 
     fn item(&mut self, frame: Frame) {
@@ -263,7 +263,9 @@ impl<'t, 'r> Reader<'t, 'r> {
     fn strings(&mut self, key: &Key<'t>, mut string: Quoted) {
         loop {
             self.at = string.end;
-            self.is_complete &= string.is_closed();
+            if !string.is_closed() {
+                self.intact.damage();
+            }
             self.add(key.clone(), string.inside, string.escapes);
             let line_break = run_end(self.bytes, self.at, |byte| matches!(byte, b' ' | b'+' | b'\r'));
             if key.is_none() || !self.bytes[line_break..].starts_with(b"\n ") {
@@ -289,7 +291,7 @@ impl<'t, 'r> Reader<'t, 'r> {
         let is_item = is_delimited && frame.items == Items::Values && b"[(".contains(&frame.opener);
         if key.is_none() && !is_item {
             self.skipped += 1;
-            self.is_complete = false;
+            self.intact.damage();
         } else if NULLS.contains(&value) || is_expression(value) {
             self.add(key, start..start, Escapes::None);
         } else {
@@ -369,6 +371,7 @@ impl<'t, 'r> Reader<'t, 'r> {
 
     fn push(&mut self, key: Key<'t>, start: usize, frame: Frame) {
         self.frames.push(frame);
+        self.intact.open(start);
         self.nesting.push(key, Container::List, start);
     }
 
@@ -377,14 +380,17 @@ impl<'t, 'r> Reader<'t, 'r> {
         self.at += 1;
         let Some(depth) = self.frames.iter().rposition(|frame| closer_of(frame.opener) == closer) else {
             self.skipped += 1;
-            self.is_complete = false;
+            self.intact.damage();
             return;
         };
-        self.is_complete &= depth + 1 == self.frames.len();
+        if depth + 1 < self.frames.len() {
+            self.intact.damage();
+        }
         while self.frames.len() > depth
             && let Some(frame) = self.frames.pop()
         {
             self.at += usize::from(frame.items == Items::Pairs && self.bytes[self.at..].starts_with(b")"));
+            self.intact.close(self.at, frame.opener);
             if !self.nesting.pop(self.at) && frame.is_item {
                 self.nesting.null(self.at);
             }

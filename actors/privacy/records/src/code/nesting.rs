@@ -36,6 +36,14 @@ impl<'t, 'r> Nesting<'t, 'r> {
         was_open
     }
 
+    /// Ends the innermost bracket's record, and begins another in its place.
+    pub(super) fn restart(&mut self, at: usize) {
+        let Some(level) = self.levels.last() else { return };
+        let key = level.key.clone();
+        self.pop(at);
+        self.push(key, Container::Record, at);
+    }
+
     /// Adds a value to the innermost bracket, unless that is a record and the value has no key.
     pub(super) fn value(&mut self, value: Value<'t>) {
         if value.key.is_some() || self.is_in_list() {

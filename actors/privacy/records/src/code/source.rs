@@ -4,6 +4,7 @@ mod brackets;
 mod calls;
 mod clause;
 mod constants;
+mod statements;
 #[cfg(test)]
 mod tests;
 
@@ -153,7 +154,7 @@ impl<'t> Reader<'t, '_, '_> {
                 "(" | "[" | "{" => return self.enter(token.start),
                 ")" | "]" | "}" => return self.close(token.start),
                 "," => return self.comma(),
-                ";" => return self.frame.end_statement(),
+                ";" => return self.semicolon(token.end),
                 "=" | ":=" if self.unpack(token.end - 1) => {}
                 ":" if self.is_symbol(token.end) => return,
                 // Between the parts of a string.
@@ -183,11 +184,19 @@ impl<'t> Reader<'t, '_, '_> {
             self.frame.end_statement();
         }
         // A paragraph of a file is a record of its own.
-        if is_blank && self.outer.is_empty() {
-            self.nesting.pop(next_line);
-            self.nesting.push(None, Container::Record, next_line);
+        let is_paragraph = is_blank && self.outer.is_empty();
+        let holds_statements = matches!(self.frame.closer, 0 | b'}') && self.frame.items == Items::Unknown;
+        if is_paragraph || (holds_statements && statements::begins_record(&self.input.text[next_line..])) {
+            self.nesting.restart(next_line);
         }
         self.find_data(next_line);
+    }
+
+    fn semicolon(&mut self, end: usize) {
+        self.frame.end_statement();
+        if self.language == Language::Sql && self.outer.is_empty() {
+            self.nesting.restart(end);
+        }
     }
 
     /// Notes the lines of data that begin at the margin, up to the next line of code.

@@ -24,6 +24,8 @@ struct Record<'t> {
     first_key: Option<&'t str>,
     first_known_key: Option<&'t str>,
     last_key: &'t str,
+    /// The indentation of its first line.
+    indent: usize,
     /// The column of its first line's bullet.
     bullet: Option<usize>,
     /// Whether it has a line without a bullet. Then the next bullet begins a record, as in YAML, and not a field, as in Markdown.
@@ -62,10 +64,16 @@ impl<'t, 'r> Blocks<'t, 'r> {
         self.stack.get(1).is_some_and(|block| block.section.is_some())
     }
 
-    pub(super) fn blank(&mut self) {
-        if self.gap == Gap::None {
-            self.gap = Gap::Blank;
+    /// Notes a blank line. It ends an outermost record whose last key the next paragraph has too.
+    pub(super) fn blank(&mut self, next_has: impl Fn(&str) -> bool) {
+        if self.gap != Gap::None {
+            return;
         }
+        let is_repeated = |record: &Record<'_>| {
+            record.paragraph_entries == 1 && record.bullet.is_none() && next_has(record.last_key)
+        };
+        let has_ended = matches!(&self.stack[..], [root] if root.record.as_ref().is_some_and(is_repeated));
+        self.gap = if has_ended { Gap::Paragraph } else { Gap::Blank };
     }
 
     /// Notes a line without a key. It belongs to the record of its paragraph.
@@ -104,7 +112,9 @@ impl<'t, 'r> Blocks<'t, 'r> {
             let is_in_item = record.bullet.is_some_and(|bullet| line.indent > bullet);
             // Where each entry is a paragraph, as in Markdown, blank lines don't separate records.
             let is_apart = gap == Gap::Paragraph || (gap == Gap::Blank && record.paragraph_entries > 1);
-            let begins_item = line.is_item && record.bullet.is_some() && !is_in_item && record.has_plain_line;
+            let follows_item = record.bullet.is_some() && !is_in_item && record.has_plain_line;
+            // The bullet of an item may have been cut off.
+            let begins_item = line.is_item && (follows_item || (is_root && line.indent < record.indent));
             let repeats = record.first_key == Some(key)
                 || (record.first_known_key == Some(key) && record.last_key != key);
             if (is_root && is_apart && !is_in_item)
@@ -230,11 +240,11 @@ impl<'t, 'r> Blocks<'t, 'r> {
             let key = if block.is_list { None } else { block.key.clone() };
             self.records.open(key, Container::Record, start);
             self.end = self.end.max(start);
-            Record { bullet: line.is_item.then_some(line.indent), ..Record::default() }
+            Record { indent: line.indent, bullet: line.is_item.then_some(line.indent), ..Record::default() }
         })
     }
 
-    fn close_record(&mut self) {
+    pub(super) fn close_record(&mut self) {
         if let Some(block) = self.stack.last_mut() {
             block.record = None;
             self.records.close_to(block.depth + usize::from(block.is_list), self.end);

@@ -4,6 +4,7 @@ use std::{borrow::Cow, ops::Range};
 
 use super::{
     blocks::Blocks,
+    boundaries,
     entries::{self, Context},
     expressions,
     heads::{self, Head, Sign},
@@ -23,7 +24,11 @@ const NOT_LABELS: [&str; 11] =
     ["if", "elif", "for", "while", "with", "class", "case", "def", "enter", "type", "retype"];
 
 /// Adds the records of the lines that begin with a key. Returns the other lines, and the values, which may have pairs within them.
-pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {
+pub(super) fn read<'t>(
+    input: Input<'t, '_>,
+    literals: &[Range<usize>],
+    records: &mut Records<'t>,
+) -> Vec<Range<usize>> {
     let mut reader = Reader {
         input,
         lines: Lines::new(input),
@@ -35,8 +40,14 @@ pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<R
         collection_end: 0,
         title_level: 0,
     };
+    let items = boundaries::items(input, literals);
     while let Some(line) = reader.lines.next() {
-        reader.line(line);
+        if boundaries::is_in_item(&line, &items) {
+            reader.blocks.close_record();
+            reader.scan(line.start..line.end);
+        } else {
+            reader.line(line);
+        }
     }
     reader.blocks.finish();
     reader.unread
@@ -74,7 +85,7 @@ impl<'t, 'r> Reader<'t, 'r> {
         if is_read {
             self.blocks.end = self.blocks.end.max(line.end);
         } else if line.kind == Kind::Blank {
-            self.blocks.blank();
+            self.blocks.blank(|key| boundaries::paragraph_has(self.input, self.lines.clone(), key));
         } else {
             self.blocks.prose(&line);
             self.scan(line.start..line.end);

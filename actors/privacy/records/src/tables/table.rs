@@ -160,10 +160,10 @@ impl<'t> Table<'t> {
     }
 
     /// Adds the table's records. Returns `false` for a table that neither its notation nor its keys vouch for.
-    pub(super) fn emit(&self, vocabulary: &dyn Vocabulary, records: &mut Records<'t>) -> bool {
+    pub(super) fn emit(&self, text: &str, vocabulary: &dyn Vocabulary, records: &mut Records<'t>) -> bool {
         let known = self.known_columns(vocabulary);
         if let Some(transposed) = Transposed::of(self, vocabulary) {
-            transposed.emit(records);
+            transposed.emit(text, vocabulary, records);
             if !transposed.leaves_keys(&known) {
                 return true;
             }

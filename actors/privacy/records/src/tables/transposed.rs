@@ -1,7 +1,9 @@
 //! Tables whose keys are in the first column: "Field | Value", or one person a column.
 
+use std::ops::Range;
+
 use super::{
-    shape,
+    shape, stacked,
     table::{Cell, Row, SAMPLE_ROWS, Table},
 };
 use crate::{Container, Records, Vocabulary, words::is_among};
@@ -63,16 +65,25 @@ impl<'a, 't> Transposed<'a, 't> {
         known_columns[usize::from(names_keys)..].contains(&true)
     }
 
-    /// Adds one record, or a list of several.
-    pub(super) fn emit(&self, records: &mut Records<'t>) {
-        let mut columns: Vec<Vec<(&Cell<'t>, &Cell<'t>)>> = vec![Vec::new(); self.is_record.len()];
+    /// Adds the records. `text` is the whole text.
+    pub(super) fn emit(&self, text: &str, vocabulary: &dyn Vocabulary, records: &mut Records<'t>) {
         let header = self.is_headless.then_some(&self.table.header);
-        for row in header.into_iter().chain(&self.table.rows) {
+        let rows: Vec<_> = header.into_iter().chain(&self.table.rows).collect();
+        for own in stacked::records(&rows, text, vocabulary) {
+            let first = if own.start == 0 { &self.table.header } else { rows[own.start] };
+            let rows = &rows[own];
+            self.emit_rows(rows, first.span.start..rows.last().unwrap_or(&first).span.end, records);
+        }
+    }
+
+    /// Adds one record, or a list of several.
+    fn emit_rows(&self, rows: &[&Row<'t>], span: Range<usize>, records: &mut Records<'t>) {
+        let mut columns: Vec<Vec<(&Cell<'t>, &Cell<'t>)>> = vec![Vec::new(); self.is_record.len()];
+        for row in rows {
             for (column, cell) in columns.iter_mut().zip(&row.cells) {
                 column.push((&row.cells[0], cell));
             }
         }
-        let span = self.table.span();
         let depth = records.depth();
         if self.is_record.iter().filter(|is_record| **is_record).count() > 1 {
             records.open(None, Container::List, span.start);

@@ -30,7 +30,7 @@ fn damage_costs_no_value() {
     check(&[
         ("<all><one><name>Ada</name><ssn>5369", "{all={one={name=Ada, ssn=5369}}}"),
         ("<name>Ada</na", "{name=Ada}"),
-        ("yron</name><dob>1815</dob></one>", "{name=yron, dob=1815}"),
+        ("yron</name><dob>1815</dob></one>", "{one={name=yron, dob=1815}}"),
         ("<one><name>Ada<dob>1815</dob></one>", "{one={name=Ada, dob=1815}}"),
         ("<add key=\"DbPassword\" value=\"Ott\n[truncated]", "{DbPassword=Ott}"),
         ("@@ -1 +1 @@\n-  <pass>old</pass>\n+  <pass>\n+    new\n+  </pass>\n", "{pass=old, pass=new}"),

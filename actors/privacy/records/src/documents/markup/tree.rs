@@ -13,6 +13,8 @@ use crate::{
 
 /// How many open elements a tag looks through for the one that it ends.
 const MAX_UNCLOSED: usize = 64;
+/// How many nodes an end tag without a start tag encloses at most.
+const MAX_RESTORED: usize = 256;
 /// The index of the node that holds all others.
 pub(super) const ROOT: usize = 0;
 
@@ -166,7 +168,10 @@ impl<'t> Builder<'t> {
 
     fn end(&mut self, name: &'t str, span: Range<usize>) {
         let depth = self.innermost().find(|depth| self.open_node(*depth).tag.eq_ignore_ascii_case(name));
-        let Some(depth) = depth else { return self.restore_start(name, span) };
+        let Some(depth) = depth else {
+            self.restore_parent(name, span.end);
+            return self.restore_start(name, span);
+        };
         self.abandon_from(depth + 1, span.start);
         let after = self.nodes.len();
         let node = &mut self.nodes[self.open[depth]];
@@ -174,6 +179,23 @@ impl<'t> Builder<'t> {
         node.span.end = span.end;
         node.after = after;
         self.open.truncate(depth);
+    }
+
+    /// Makes an element of a text that begins with its last children and its end tag.
+    fn restore_parent(&mut self, name: &'t str, end: usize) {
+        let count = self.nodes.len();
+        if count > MAX_RESTORED || !self.open.is_empty() || Kind::of(name) != Kind::Data {
+            return;
+        }
+        let Some(first) = self.nodes.get(ROOT + 1) else { return };
+        let span = first.span.start..end;
+        let mut children = std::iter::successors(Some(first), |child| self.nodes.get(child.after));
+        if !children.all(|child| child.kind == Kind::Data) {
+            return;
+        }
+        self.push(Kind::Data, name, span.clone(), span);
+        self.nodes[ROOT + 1..count].iter_mut().for_each(|node| node.after += 1);
+        self.nodes[ROOT + 1..].rotate_right(1);
     }
 
     /// Makes an element of a text that begins with the rest of a value and its end tag.
