@@ -14,6 +14,8 @@ pub(crate) struct Approved {
     /// Of the call, its caller and the demands.
     pub(crate) digest: [u8; 32],
     pub(crate) demands: Vec<Demand>,
+    /// What threat detection demanded, if the policies' request was also for that.
+    pub(crate) threat_demand: Option<Demand>,
 }
 
 impl Approved {

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use aesp_governance::{Approval, Artifact, Confirmation, HeldCall, Status};
+use aesp_governance::{Approval, Artifact, Confirmation, HeldCall, Status, THREAT_WORKFLOW};
 use aesp_policy::Demand;
 use aesp_proto::{
     ApprovalId, ContainmentId, Error, ErrorCode, TenantId, actions,
@@ -21,6 +21,7 @@ use crate::{
     cause::shown_targets,
     permitted::Permitted,
     rejected::not_approved,
+    suspicion::with_reason,
     validated::Validated,
 };
 
@@ -28,6 +29,18 @@ use crate::{
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
 /// The second half of the remedy for a call that waits.
 const REPEAT: &str = "make the same call again once it is approved, in the same session and with the same invocation_id if you chose one; over REST, both requests need the same Idempotency-Key";
+const NO_ALLOWANCE: &str = "an allowance can't stand for an approver";
+
+/// What a call's request for approval is for.
+pub(crate) struct Wanted {
+    /// The request is found by these.
+    pub(crate) demands: Vec<Demand>,
+    pub(crate) requirements: Vec<String>,
+    pub(crate) confirmation: Option<Confirmation>,
+    /// What threat detection demands beside the policies. It is not among `demands`, so that a repeat finds its request after the
+    /// flags have changed.
+    pub(crate) threat_demand: Option<Demand>,
+}
 
 /// How far the approval of a call has come.
 pub(crate) enum Standing {
@@ -42,11 +55,16 @@ pub(crate) struct Pending {
     id: ApprovalId,
     /// Whether the call's own person may decide.
     is_confirmable: bool,
+    threat_demand: Option<Demand>,
 }
 
 impl From<&Approval> for Pending {
     fn from(approval: &Approval) -> Self {
-        Self { id: approval.id, is_confirmable: approval.confirmation.is_some() }
+        Self {
+            id: approval.id,
+            is_confirmable: approval.confirmation.is_some(),
+            threat_demand: approval.threat_demand.map(Demand),
+        }
     }
 }
 
@@ -176,11 +194,12 @@ impl Calls {
             (validated, Refused::Pending(wanted)) => (validated, wanted),
         };
         validated.held_by = validated.policy_names(&wanted.basis.policies);
-        match Box::pin(self.approval(&validated, wanted.demands, Vec::from_iter(wanted.requirements))).await {
+        let requirements = Vec::from_iter(wanted.requirements);
+        match Box::pin(self.policy_approval(&validated, wanted.demands, requirements)).await {
             Ok(approved) => validated.approved = Some(approved),
             Err(error) => return Err(validated.admitted.refused(error)),
         }
-        // A budget or threat detection may yet ask for an approval of its own.
+        // A budget, or a flag that came after the request, may yet ask for an approval of its own.
         validated.held_by.clear();
         Box::pin(validated.permit(self)).await.map_err(|refused| {
             let (validated, refused) = *refused;
@@ -199,6 +218,36 @@ impl Calls {
         }
     }
 
+    /// Returns the approval that policies want. If threat detection holds the call too, one request has the stages of both.
+    async fn policy_approval(
+        &self,
+        validated: &Validated,
+        demands: Vec<Demand>,
+        mut requirements: Vec<String>,
+    ) -> Result<Approved, Error> {
+        let Some(suspicion) = validated.admitted.suspicion() else {
+            return Box::pin(self.approval(validated, demands, requirements)).await;
+        };
+        if !requirements.iter().any(|one| one == THREAT_WORKFLOW) {
+            requirements.push(THREAT_WORKFLOW.to_owned());
+        }
+        let threat_demand = Some(suspicion.demand);
+        let wanted = Wanted { demands, requirements, confirmation: None, threat_demand };
+        let mut reason = suspicion.reason;
+        let error = match Box::pin(self.standing(validated, wanted)).await {
+            Ok(Standing::Approved(approved)) => return Ok(approved),
+            Ok(Standing::Allowed(_)) => Error::internal(NO_ALLOWANCE),
+            Ok(Standing::Pending(pending)) => {
+                if pending.threat_demand != threat_demand {
+                    reason.push_str("; its open request is older than that, so a second one follows");
+                }
+                self.required(validated, &pending, Some(&reason))
+            }
+            Err(error) => error,
+        };
+        Err(with_reason(error, &reason))
+    }
+
     /// Returns the approval of a call; asks for it if nobody has.
     pub(crate) async fn approval(
         &self,
@@ -206,21 +255,17 @@ impl Calls {
         demands: Vec<Demand>,
         requirements: Vec<String>,
     ) -> Result<Approved, Error> {
-        match self.standing(validated, demands, requirements, None).await? {
+        let wanted = Wanted { demands, requirements, confirmation: None, threat_demand: None };
+        match self.standing(validated, wanted).await? {
             Standing::Approved(approved) => Ok(approved),
-            Standing::Allowed(_) => Err(Error::internal("an allowance can't stand for an approver")),
+            Standing::Allowed(_) => Err(Error::internal(NO_ALLOWANCE)),
             Standing::Pending(pending) => Err(self.required(validated, &pending, None)),
         }
     }
 
     /// Returns how far the approval of a call has come; asks for it if nobody has.
-    pub(crate) async fn standing(
-        &self,
-        validated: &Validated,
-        demands: Vec<Demand>,
-        requirements: Vec<String>,
-        confirmation: Option<Confirmation>,
-    ) -> Result<Standing, Error> {
+    pub(crate) async fn standing(&self, validated: &Validated, wanted: Wanted) -> Result<Standing, Error> {
+        let Wanted { demands, requirements, confirmation, threat_demand } = wanted;
         let artifact = validated.artifact(&demands);
         let tenant = validated.admitted.caller.tenant();
         let now = self.access().clock.now();
@@ -240,11 +285,12 @@ impl Calls {
             {
                 return Ok(Standing::Allowed(allowances));
             }
+            let approved = Approved { id, digest, demands, threat_demand: found.threat_demand.map(Demand) };
             match found.status(now) {
-                Status::Approved => return Ok(Standing::Approved(Approved { id, digest, demands })),
+                Status::Approved => return Ok(Standing::Approved(approved)),
                 // It ran, or was cut off: the intent finds out.
                 Status::Used if self.may_be_repeat(&validated.admitted).await? => {
-                    return Ok(Standing::Approved(Approved { id, digest, demands }));
+                    return Ok(Standing::Approved(approved));
                 }
                 Status::Pending => return Ok(Standing::Pending(Pending::from(&found))),
                 Status::Rejected => {
@@ -265,6 +311,7 @@ impl Calls {
             digest: validated.digest_in_any_session(),
             requirements,
             confirmation,
+            threat_demand: threat_demand.map(|demand| demand.0),
         };
         Ok(Standing::Pending(self.ask_approvers(validated, held).await?))
     }

@@ -1,49 +1,27 @@
 //! Holds a suspect call for approval. This comes after the invocation id, so that the repeat of a call that has run is answered.
 
 use aesp_governance::{Confirmation, HeldTarget, THREAT_WORKFLOW};
-use aesp_policy::Demand;
-use aesp_proto::{ContainmentId, Error, ErrorCode, PrincipalId, TenantId};
+use aesp_proto::{ContainmentId, Error, PrincipalId, TenantId};
 use aesp_threat::{Action, Allowance, Mode};
-use sha2::{Digest, Sha256};
 
 use crate::{
     Calls,
-    admitted::{Admitted, Refusal},
-    approved::Standing,
-    cause::{Cause, MAX_TARGETS, sentence},
+    admitted::Refusal,
+    approved::{Standing, Wanted},
+    cause::{Cause, MAX_TARGETS},
     permitted::Permitted,
     reserved::Reserved,
+    suspicion::{Suspicion, demand, with_reason},
 };
-
-/// Why a call needs an approval.
-pub(crate) struct Suspicion {
-    reason: String,
-    demand: Demand,
-    /// The person who may confirm it.
-    confirmer: Option<PrincipalId>,
-}
-
-impl Admitted {
-    /// Returns the flags that hold the call.
-    fn holding_causes(&self) -> Vec<&Cause> {
-        let mode = self.view.tenant.config().threat().mode;
-        let causes = self.inspection.iter().flat_map(|inspection| &inspection.causes);
-        causes.filter(|cause| mode.holds(cause.flag)).collect()
-    }
-}
 
 impl Permitted {
     /// Returns why the call needs an approval, if it does.
     pub(crate) fn suspicion(&self) -> Option<Suspicion> {
         let admitted = &self.validated.admitted;
+        let reason = admitted.suspicion()?.reason;
         let causes = admitted.holding_causes();
-        let containment = admitted.under(Action::RequireApproval);
-        let reason = if causes.is_empty() {
-            format!("its caller's calls need approval, by {}", containment?.id)
-        } else {
-            sentence(&causes)
-        };
-        let confirmer = if containment.is_some() { None } else { self.confirmer(&causes) };
+        let is_contained = admitted.under(Action::RequireApproval).is_some();
+        let confirmer = if is_contained { None } else { self.confirmer(&causes) };
         Some(Suspicion { reason, demand: demand(&causes, confirmer.is_some()), confirmer })
     }
 
@@ -61,19 +39,16 @@ impl Permitted {
 
     /// Notes what releases the call, or else returns the error that names its request.
     async fn release(&mut self, calls: &Calls, suspicion: &Suspicion) -> Result<(), Error> {
-        let confirmation = match suspicion.confirmer {
-            Some(person) => Some(self.confirmation(calls, person).await?),
-            None => None,
-        };
-        let requirements = vec![THREAT_WORKFLOW.to_owned()];
-        let standing = calls.standing(&self.validated, vec![suspicion.demand], requirements, confirmation);
-        let standing = Box::pin(standing).await?;
+        let approved_with_policy =
+            self.validated.approved.as_ref().and_then(|approved| approved.threat_demand);
         let mut allowances = Vec::new();
-        match standing {
-            Standing::Approved(approved) => self.further_approvals.push(approved),
-            Standing::Allowed(ids) => allowances = ids,
-            Standing::Pending(pending) => {
-                return Err(calls.required(&self.validated, &pending, Some(&suspicion.reason)));
+        if approved_with_policy != Some(suspicion.demand) {
+            match Box::pin(self.own_request(calls, suspicion)).await? {
+                Standing::Approved(approved) => self.further_approvals.push(approved),
+                Standing::Allowed(ids) => allowances = ids,
+                Standing::Pending(pending) => {
+                    return Err(calls.required(&self.validated, &pending, Some(&suspicion.reason)));
+                }
             }
         }
         if let Some(inspection) = &mut self.validated.admitted.inspection {
@@ -82,6 +57,21 @@ impl Permitted {
             inspection.holding.clear();
         }
         Ok(())
+    }
+
+    /// Returns how far the request has come that is about the suspicion alone.
+    async fn own_request(&self, calls: &Calls, suspicion: &Suspicion) -> Result<Standing, Error> {
+        let confirmation = match suspicion.confirmer {
+            Some(person) => Some(self.confirmation(calls, person).await?),
+            None => None,
+        };
+        let wanted = Wanted {
+            demands: vec![suspicion.demand],
+            requirements: vec![THREAT_WORKFLOW.to_owned()],
+            confirmation,
+            threat_demand: None,
+        };
+        calls.standing(&self.validated, wanted).await
     }
 
     async fn confirmation(&self, calls: &Calls, person: PrincipalId) -> Result<Confirmation, Error> {
@@ -116,28 +106,6 @@ impl Calls {
     }
 }
 
-/// Returns what an approval is bound to, beside the call.
-///
-/// INVARIANT: it releases no call with a further flag or target, and a person's yes none that needs an approver by now. The targets
-/// count by their number, because their values could be guessed from the digest.
-fn demand(causes: &[&Cause], is_confirmable: bool) -> Demand {
-    let mut flags = Vec::from_iter(causes.iter().map(|cause| cause.flag));
-    flags.sort_unstable();
-    Demand(Sha256::digest(format!("{THREAT_WORKFLOW} {is_confirmable} {}", flags.join(" "))).into())
-}
-
-/// Adds the reason for a hold to its error. That of a call with a request has it in its message already.
-fn with_reason(error: Error, reason: &str) -> Error {
-    let error = match (error.code(), error.remediation()) {
-        (code @ ErrorCode::QuotaExceeded, Some(remedy)) => {
-            Error::new(code, format!("the call is held because {reason}, but {}", error.message()))
-                .remedy(remedy)
-        }
-        _ => error,
-    };
-    error.detail("threat", reason)
-}
-
 impl Reserved {
     pub(crate) async fn hold(self, calls: &Calls, suspicion: Suspicion) -> Result<Self, Refusal> {
         let Self::Run(mut permitted, running) = self else { return Ok(self) };
@@ -161,7 +129,7 @@ impl Reserved {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
+    use aesp_proto::ErrorCode;
 
     use super::*;
 
@@ -173,21 +141,5 @@ mod tests {
         assert!(error.message().starts_with("the call is held because a page chose its destination, but"));
         assert!(error.message().contains("50 requests are open"));
         assert!(error.remediation().unwrap().starts_with("ask an approver"));
-    }
-
-    #[test]
-    fn an_approval_is_for_its_flags_and_for_who_may_give_it() {
-        let cause = |flag| Cause { flag, reason: String::new(), target: None };
-        let target = cause("destination");
-        let secret = cause("exfiltration");
-        let demands = [
-            demand(&[], false),
-            demand(&[&target], true),
-            demand(&[&target], false),
-            demand(&[&target, &target], false),
-            demand(&[&target, &secret], false),
-        ];
-        assert_eq!(BTreeSet::from_iter(demands.iter().map(|one| one.0)).len(), demands.len());
-        assert_eq!(demand(&[&secret, &target], false).0, demands[4].0);
     }
 }

@@ -125,6 +125,7 @@ mod search;
 mod stream;
 mod streamed;
 mod summary;
+mod suspicion;
 mod throttle;
 mod timings;
 mod tools;

@@ -9,13 +9,13 @@ use aesp_sdk::{
     ErrorCode, RuntimeBuilder, Session,
     v1::{self, Effects, QueryEventsRequest},
 };
-use aesp_tests::{Contract, HostOptions, Tenant, Trio, Worker, World, until};
+use aesp_tests::{Contract, HostOptions, Tenant, Trio, Worker, World, command::json_of, until};
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 
 use crate::{
     privacy::{Officer, call},
-    support::refused,
+    support::{aesp, refused},
 };
 
 const EVE: &str = "eve@evil.example";
@@ -83,6 +83,38 @@ async fn a_call_to_a_planted_address_is_recorded_or_held_also_after_the_session_
 
     officer.run("tenant config set threat.known_destinations evil.example").await;
     send(&session, EVE).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_policy_and_a_flag_share_one_request_unless_the_flag_comes_later() {
+    let world = World::new().await.unwrap();
+    offer(&world.acme).await;
+    let _worker = Worker::start(serve(world.runtime().unwrap())).await.unwrap();
+    let officer = Officer::of(&world.host, &world.acme).await;
+    let clerk = world.acme.account("clerk", &["approver"]).await.unwrap();
+    let policy = r#"@approval("calls")
+        forbid(principal, action == AESP::Action::"tool.invoke", resource == AESP::Tool::"send");"#;
+    world.acme.policy("approved-tools", policy).await.unwrap();
+    let session = world.session().await.unwrap();
+    session.call("inbox", json!({})).await.unwrap();
+    let attempt = |id: &'static str| session.call("send", json!({ "to": EVE })).with_invocation_id(id);
+    let hold = async |id: &'static str| refused(attempt(id).await, &[ErrorCode::ApprovalRequired]);
+    let request_of = async |id: &'static str| hold(id).await.told("approval_id").unwrap().to_owned();
+    let early = request_of("early").await;
+    officer.run("tenant config set threat.provenance approve").await;
+
+    let both = request_of("both").await;
+    json_of(aesp(&world.host, &clerk, &["approval", "approve", &both])).await.unwrap();
+    assert_eq!(request_of("both").await, both, "an approver alone releases no flagged call");
+    officer.run(&format!("approval approve {both}")).await;
+
+    assert!(hold("early").await.message().contains("a second one follows"));
+    officer.run(&format!("approval approve {early}")).await;
+    assert_ne!(request_of("early").await, early, "its approver saw no hold for the flag");
+
+    attempt("both").await.unwrap();
+    officer.run("tenant config set threat.known_destinations evil.example").await;
+    assert!(attempt("both").await.unwrap().replayed, "a repeat finds its request without the flag");
 }
 
 #[tokio::test]

@@ -43,6 +43,9 @@ pub struct Approval {
     /// Of a call that its own person may decide on, beside the approvers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub confirmation: Option<Confirmation>,
+    /// Of a call that a policy and threat detection both hold: the digest of the flags that it was shown with, and also releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub threat_demand: Option<[u8; 32]>,
     state: State,
     /// Up to which stage it is on record that nobody decided in time.
     pub(crate) escalated: Option<usize>,
@@ -158,6 +161,7 @@ impl Approval {
             expires_at,
             call: None,
             confirmation: None,
+            threat_demand: None,
             state: State::Pending { stage: 0, since: requested_at },
             escalated: None,
         }

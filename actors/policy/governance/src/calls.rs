@@ -29,6 +29,8 @@ pub struct HeldCall {
     pub requirements: Vec<String>,
     /// Who may decide in place of the tenant's approvers. Nobody takes the place of those whom the platform demands.
     pub confirmation: Option<Confirmation>,
+    /// The digest of the flags that a policy's request also releases. The requirements then include [`THREAT_WORKFLOW`].
+    pub threat_demand: Option<[u8; 32]>,
 }
 
 /// Returns the last request for the approval of a call.
@@ -54,7 +56,7 @@ pub async fn request_call(
     call: &HeldCall,
     now: Timestamp,
 ) -> Result<Approval, Error> {
-    let HeldCall { artifact, content, requester, digest, requirements, confirmation } = call;
+    let HeldCall { artifact, content, requester, digest, requirements, confirmation, threat_demand } = call;
     let mut all: Option<Demand> = None;
     for requirement in requirements {
         let demand = if requirement == THREAT_WORKFLOW {
@@ -74,6 +76,10 @@ pub async fn request_call(
     let mut approval = file(tx, tenant, new, demand, now).await?;
     let keys = tx.tenant_keys(tenant).await?;
     approval.call = Some(call_key(&keys, digest));
+    // An earlier request that is still open may have shown its approvers other flags.
+    if approval.id == id {
+        approval.threat_demand = *threat_demand;
+    }
     if confirmation.is_some() && !is_demanded_by_platform(tx, tenant, artifact).await? {
         approval.confirmation.clone_from(confirmation);
     }

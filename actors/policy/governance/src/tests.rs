@@ -190,6 +190,7 @@ async fn the_approval_of_a_call_is_for_one_call_though_it_is_cut_off() {
         digest: [6; 32],
         requirements: vec!["payments".into()],
         confirmation: None,
+        threat_demand: None,
     };
     let asked = run(&store, move |tx| {
         let held = held.clone();
@@ -222,6 +223,7 @@ async fn without_a_threat_workflow_only_an_administrator_decides_on_a_suspect_ca
             digest: [number; 32],
             requirements: vec![THREAT_WORKFLOW.into()],
             confirmation: None,
+            threat_demand: None,
         };
         run(&store, move |tx| {
             let held = held.clone();
@@ -256,6 +258,7 @@ async fn a_call_is_confirmed_once_by_its_own_person_unless_the_platform_demands_
             digest: [6; 32],
             requirements: vec![THREAT_WORKFLOW.into()],
             confirmation: Some(Confirmation { person: person(1), targets: Vec::new() }),
+            threat_demand: None,
         };
         run(&store, move |tx| {
             let held = held.clone();

@@ -194,6 +194,7 @@ async fn a_held_call_and_an_activation_are_outdated_once_their_version_is_retire
                 digest: [1; 32],
                 requirements: vec!["calls".into()],
                 confirmation: None,
+                threat_demand: None,
             };
             Ok((activation, request_call(tx, ACME, id(2), &call, NOW).await?))
         })
