@@ -63,6 +63,6 @@ pub use rows::{Deprecation, Origin, Retirement, Status, StoredContract};
 pub use snapshot::{Rewind, Snapshot, Update};
 pub use traits::{Asking, Kind, Traits};
 pub use transition::Transition;
-pub use upgrade::{Histories, Plan, Proposal, ServerList, Stage, Step, Target};
+pub use upgrade::{Histories, Plan, Proposal, ServerList, Stage, Step, Target, Unoffered};
 pub use uris::has_uri;
 pub use visible::{Declared, default_visible};

@@ -45,8 +45,21 @@ pub struct Plan {
     pub refused: Vec<v1::ImportRefusal>,
     /// The operations of a REST API that have no tool.
     pub skipped: Vec<v1::ImportRefusal>,
+    /// The drafts and versions in service that differ from the tool which the server lists under their name.
+    pub unoffered: Vec<Unoffered>,
     /// How many tools need nothing.
     pub unchanged: usize,
+}
+
+/// A version that no bridge serves while its server lists the tool as it does now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Unoffered {
+    /// The contract's name.
+    pub name: String,
+    /// Its version.
+    pub version: Version,
+    /// Whether it is a draft that the upgrade leaves, because a person has imported or edited it.
+    pub is_kept_draft: bool,
 }
 
 /// What an upgrade does to one tool.
@@ -54,7 +67,7 @@ pub struct Plan {
 pub struct Step {
     /// The contract's name.
     pub name: String,
-    /// The version in service that it takes out of service.
+    /// The version in service that it takes out of service, or the target if it only retires drafts.
     pub from: Option<Version>,
     /// The version that is in service afterwards; none for a removed tool.
     pub target: Option<Target>,
@@ -127,6 +140,7 @@ impl Plan {
                 own: history.of_server(&list.server),
                 former: names.into_iter().map(|name| histories.of(name)).collect(),
             };
+            plan.unoffered.extend(tool.unoffered());
             match tool.step() {
                 Ok(None) => plan.unchanged += 1,
                 Ok(Some(step)) if tool.is_held() => plan.held.push(step),
@@ -138,6 +152,14 @@ impl Plan {
         plan.steps.extend(gone.filter_map(|(name, history)| removal(list, name, history)));
         plan.steps.sort_by(|one, other| one.name.cmp(&other.name));
         plan
+    }
+
+    /// Returns the drafts and versions in service that the server doesn't offer, also those of the tools that it no longer lists.
+    pub fn unserved(&self) -> impl Iterator<Item = (&str, &Version)> {
+        let removals = self.steps.iter().filter(|step| step.target.is_none());
+        let removed =
+            removals.flat_map(|step| step.retires.iter().map(|version| (step.name.as_str(), version)));
+        self.unoffered.iter().map(|one| (one.name.as_str(), &one.version)).chain(removed)
     }
 }
 
@@ -208,18 +230,42 @@ impl Tool<'_> {
         }))
     }
 
-    /// Returns the step that retires the outdated versions in service beside a current one.
+    /// Returns the step that retires what is outdated beside a current version: others in service, and the drafts of earlier upgrades.
     fn leftovers(&self, current: &StoredContract, outdated: &[&StoredContract]) -> Option<Step> {
-        let from = outdated.first()?;
+        let is_stale = |row: &&StoredContract| is_untouched_draft(row) && !self.is_current(row);
+        let drafts: Vec<_> = self.own.iter().copied().filter(is_stale).collect();
+        if outdated.is_empty() && drafts.is_empty() {
+            return None;
+        }
+        let from = outdated.first().copied();
         let contract = current.contract();
-        let stage = if self.history.is_default(from) { Stage::Stored } else { Stage::Activated };
+        let replaces_default = from.is_some_and(|from| self.history.is_default(from));
+        let stage = if replaces_default { Stage::Stored } else { Stage::Activated };
+        let mut found = from.map(|from| differences(from, &contract)).unwrap_or_default();
+        for draft in &drafts {
+            found.push(format!("the server no longer offers the draft {}", version_of(draft)));
+        }
         Some(Step {
             name: current.name().to_owned(),
-            from: Some(version_of(from)),
-            differences: differences(from, &contract),
+            from: Some(version_of(from.unwrap_or(current))),
+            differences: found,
             target: Some(Target { contract, stage }),
-            retires: outdated.iter().copied().map(version_of).collect(),
+            retires: outdated.iter().copied().chain(drafts).map(version_of).collect(),
         })
+    }
+
+    /// Returns the drafts and versions in service that were not made of the tool as it is listed now.
+    fn unoffered(&self) -> Vec<Unoffered> {
+        let differs =
+            |row: &&StoredContract| row.status != Status::Retired && !revise::is_same_tool(row, self.listed);
+        // Otherwise the step retires every other draft.
+        let has_current = || self.own.iter().any(|row| is_active(row) && self.is_current(row));
+        let describe = |row: &StoredContract| Unoffered {
+            name: row.name().to_owned(),
+            version: version_of(row),
+            is_kept_draft: row.status == Status::Draft && !is_untouched_draft(row) && has_current(),
+        };
+        self.own.iter().copied().filter(differs).map(describe).collect()
     }
 
     /// Returns the version whose settings the next one keeps.
@@ -288,6 +334,11 @@ fn differences(before: &StoredContract, next: &Contract) -> Vec<String> {
     found.extend(difference::of_tools(&before, next));
     found.extend(settings::differences(&before, next));
     found
+}
+
+/// Returns whether a draft is as an upgrade made it. One that a person has imported or edited may be meant for the server's next release.
+fn is_untouched_draft(row: &StoredContract) -> bool {
+    row.status == Status::Draft && row.origin == Origin::Mcp && row.proposal.is_some()
 }
 
 fn is_active(row: &StoredContract) -> bool {

@@ -118,6 +118,22 @@ impl ServerTools {
         Ok((Plan { skipped, ..plan }, digest))
     }
 
+    /// Returns the server's drafts and versions in service that its current list lacks, as `NAME@VERSION`. `statuses` are the server's.
+    ///
+    /// # Errors
+    /// `NOT_FOUND`; `STATE_CONFLICT` if there is no current list.
+    pub async fn unserved(
+        &self,
+        tenant: TenantId,
+        name: &str,
+        statuses: &[v1::ServerStatus],
+    ) -> Result<BTreeSet<String>, Error> {
+        let request = v1::UpgradeServerRequest { name: name.to_owned(), ..Default::default() };
+        let Current { server, list, .. } = Box::pin(self.current(tenant, &request, statuses)).await?;
+        let plan = Box::pin(self.plan(tenant, name, server, list)).await?;
+        Ok(plan.unserved().map(|(tool, version)| format!("{tool}@{version}")).collect())
+    }
+
     async fn current(
         &self,
         tenant: TenantId,

@@ -3,6 +3,7 @@ mod batch;
 mod import;
 mod renames;
 mod servers;
+mod unoffered;
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -143,11 +144,13 @@ impl catalog_service_server::CatalogService for Catalog {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let ActivateContractRequest { name, version, expected_digest, share_percent, .. } = entry.message;
         let names = vec![name.clone()];
+        let versions = BTreeSet::from([format!("{name}@{version}")]);
         let before = toolset_warnings::present(&self.base, granted.tenant()).await?;
         let wanted = ContractToActivate { name, version, expected_digest };
         let stored = self.activate(&granted, wanted, share_percent).await?;
         self.base.propagation.apply(granted.tenant()).await?;
-        let warnings = toolset_warnings::of_activation(&self.base, before, names).await;
+        let mut warnings = Box::pin(self.unoffered_warnings(granted.tenant(), &versions)).await;
+        warnings.extend(toolset_warnings::of_activation(&self.base, before, names).await);
         Ok(warning::respond(stored.to_wire(granted.tenant()), &warnings))
     }
 
@@ -160,7 +163,11 @@ impl catalog_service_server::CatalogService for Catalog {
         let before = toolset_warnings::present(&self.base, granted.tenant()).await?;
         let activated = self.activate_all(&granted, entry.message.contracts).await?;
         let names: Vec<String> = activated.results.iter().map(|result| result.name.clone()).collect();
-        let warnings = toolset_warnings::of_activation(&self.base, before, names).await;
+        let succeeded = activated.results.iter().filter(|result| result.error.is_none());
+        let versions: BTreeSet<String> =
+            succeeded.map(|result| format!("{}@{}", result.name, result.version)).collect();
+        let mut warnings = Box::pin(self.unoffered_warnings(granted.tenant(), &versions)).await;
+        warnings.extend(toolset_warnings::of_activation(&self.base, before, names).await);
         Ok(warning::respond(activated, &warnings))
     }
 

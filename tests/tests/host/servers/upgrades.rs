@@ -151,6 +151,35 @@ async fn a_first_list_becomes_drafts_and_later_ones_wait_for_an_upgrade() {
 }
 
 #[tokio::test]
+async fn a_draft_that_the_server_no_longer_offers_is_activated_with_a_warning_or_retired_by_an_upgrade() {
+    let wiki = Wiki::new().await;
+    let bridge = wiki.bridge().await;
+    let all = |description: &str| ["edit", "find", "read"].map(|name| tool(name, description, &[]));
+    let activate = async |name: &str| {
+        let request = v1::ActivateContractRequest {
+            tenant_id: wiki.tenant(),
+            name: name.into(),
+            version: "1.1.0".into(),
+            ..Default::default()
+        };
+        let response = wiki.0.administrator.catalog().activate_contract(request).await.unwrap();
+        aesp_proto::warning::of(&response).collect::<Vec<_>>().join("\n")
+    };
+    wiki.report(&bridge, &all("Old.")).await;
+    wiki.upgrade().await;
+    wiki.report(&bridge, &all("New.")).await;
+    wiki.run("--yes server upgrade wiki --drafts").await;
+    assert_eq!(activate("w_edit").await, "");
+
+    wiki.report(&bridge, &all("Old.")).await;
+    let warning = activate("w_find").await;
+    assert!(warning.starts_with("calls of w_find@1.1.0 fail until the server wiki offers"), "{warning}");
+    assert!(wiki.upgrade().await.changes.iter().all(|change| change.applied));
+    assert_eq!(wiki.versions("active").await, ["w_edit@1.0.0", "w_find@1.0.0", "w_read@1.0.0"]);
+    assert_eq!(wiki.get("wiki").await.unwrap().draft_tools, 0);
+}
+
+#[tokio::test]
 async fn bridges_that_disagree_stop_an_upgrade_until_one_is_left() {
     let wiki = Wiki::new().await;
     let new = wiki.bridge().await;

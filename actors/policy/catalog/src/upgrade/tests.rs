@@ -182,6 +182,44 @@ fn a_pending_draft_is_used_unless_its_number_or_settings_are_outdated() {
     assert_eq!(catalogue.row("t", "2.1.0").content.required_roles, ["editor"]);
 }
 
+/// Returns a catalogue with the drafts of a change, and the server's list after it has taken that change back.
+fn after_a_reverted_change() -> (Catalogue, ServerList) {
+    let mut catalogue = Catalogue::default();
+    let old = wiki(&[tool("t", "Old.", &[])]);
+    catalogue.upgrade(&old);
+    catalogue.draft(&wiki(&[tool("t", "New.", &[]), tool("extra", "New.", &[])]));
+    (catalogue, old)
+}
+
+#[test]
+fn the_drafts_of_a_reverted_change_are_retired_and_made_again_if_it_returns() {
+    let (mut catalogue, old) = after_a_reverted_change();
+    let plan = catalogue.upgrade(&old);
+    let unserved: Vec<_> = plan.unserved().map(|(name, version)| format!("{name}@{version}")).collect();
+    assert_eq!(unserved, ["t@1.1.0", "extra@1.0.0"]);
+    assert_eq!(summary(&plan.steps), ["extra 1.0.0>", "t 1.0.0>1.0.0"]);
+    assert_eq!(plan.steps[1].target.as_ref().unwrap().stage, Stage::Activated);
+    assert_eq!(plan.steps[1].differences, ["the server no longer offers the draft 1.1.0"]);
+    assert_eq!(catalogue.row("t", "1.0.0").status, Status::Active);
+    assert_eq!(catalogue.row("t", "1.1.0").status, Status::Retired);
+    assert_eq!(summary(&catalogue.upgrade(&wiki(&[tool("t", "New.", &[])])).steps), ["t 1.0.0>1.2.0"]);
+}
+
+#[test]
+fn an_edited_or_imported_draft_that_the_server_does_not_offer_is_named_and_stays() {
+    for is_edited in [true, false] {
+        let (mut catalogue, old) = after_a_reverted_change();
+        if is_edited {
+            catalogue.review("t", "1.1.0", |content| content.risk = Risk::High);
+        } else {
+            catalogue.row("t", "1.1.0").proposal = None;
+        }
+        let kept = Unoffered { name: "t".into(), version: Version::new(1, 1, 0), is_kept_draft: true };
+        assert_eq!(catalogue.upgrade(&old).unoffered, [kept]);
+        assert_eq!(catalogue.row("t", "1.1.0").status, Status::Draft);
+    }
+}
+
 #[test]
 fn a_repeat_retires_what_an_interrupted_upgrade_left() {
     let mut catalogue = Catalogue::default();
@@ -264,8 +302,8 @@ proptest! {
             let again = Plan::new(&list, &catalogue.0);
             prop_assert!(again.steps.is_empty() && again.held.is_empty() && again.refused.is_empty());
             let rows = catalogue.0.iter().flat_map(|(_, history)| &history.versions);
-            let active: Vec<_> = rows.filter(|row| is_active(row)).map(StoredContract::name).collect();
-            prop_assert_eq!(active, variants.keys().map(String::as_str).collect::<Vec<_>>());
+            let left: Vec<_> = rows.filter(|row| row.status != Status::Retired).map(StoredContract::name).collect();
+            prop_assert_eq!(left, variants.keys().map(String::as_str).collect::<Vec<_>>());
         }
     }
 }

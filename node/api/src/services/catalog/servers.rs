@@ -15,7 +15,7 @@ use aesp_toolsets::Present;
 use futures::{FutureExt as _, future::join_all};
 use serde_json::json;
 
-use super::{Catalog, batch::MAX_CHANGES};
+use super::{Catalog, batch::MAX_CHANGES, unoffered::kept_draft_warnings};
 use crate::services::{governed, toolset_warnings};
 
 /// The caller's permissions for the parts of an upgrade.
@@ -39,7 +39,8 @@ impl Catalog {
         let planned = self.base.server_tools.plan_upgrade(tenant, &asked, &statuses).boxed().await;
         let (plan, digest) = self.base.checked(granted, &resource, planned).await?;
         let checked = self.check_renames(tenant, &asked, plan).boxed().await;
-        let (plan, warnings) = self.base.checked(granted, &resource, checked).await?;
+        let (plan, mut warnings) = self.base.checked(granted, &resource, checked).await?;
+        warnings.extend(kept_draft_warnings(&plan));
         let mut progress = Progress::new(plan, digest, asked.drafts_only);
         if asked.dry_run {
             self.base.was_read(granted, resource, None).await?;
