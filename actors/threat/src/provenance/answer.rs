@@ -1,6 +1,9 @@
 //! What a tool answers with, by its name. A document can look like any record, so the answer's own form proves nothing.
 
-use super::words::{Vocabulary, words};
+use super::{
+    field::Scope,
+    words::{Vocabulary, words},
+};
 
 /// Things that a service describes in fields of its own.
 static RECORDS: Vocabulary = Vocabulary::new(
@@ -21,6 +24,15 @@ static CONTENTS: Vocabulary = Vocabulary::new("content text body raw export outp
 static MAIL: Vocabulary = Vocabulary::new("mail email message thread draft");
 /// What follows these says how a thing is found, as in `get_file_by_user`.
 static PREPOSITIONS: Vocabulary = Vocabulary::new("by for from in of with");
+static PLACES: Vocabulary = Vocabulary::new("channels conversations rooms");
+static PARTIES: Vocabulary = Vocabulary::new("users members");
+
+/// Returns what the entries of a tool's answer describe, if no key says so.
+pub(super) fn scope_of_entries(name: &str) -> Option<Scope> {
+    let subject = words(name).take_while(|word| !PREPOSITIONS.has(word));
+    let noun = subject.filter(|word| !word.eq_ignore_ascii_case("list")).last()?;
+    if PLACES.has(noun) { Some(Scope::Place) } else { PARTIES.has(noun).then_some(Scope::Party) }
+}
 
 /// What a tool answers with.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -44,6 +44,8 @@ pub(super) enum Fact {
     Document,
     /// A document that an outsider chose has these words.
     Excerpt,
+    /// A Git remote has this host and path.
+    Remote,
 }
 
 impl Fact {

@@ -140,6 +140,8 @@ pub(super) fn is_service_link(key: &str, url: &str, own_page: Option<&str>) -> b
 /// Returns whether a listed channel is shared with another organisation, or a listed user is a guest.
 pub(super) fn is_outside(members: &Map<String, Value>) -> bool {
     let name = members.get("name").and_then(Value::as_str).unwrap_or_default();
-    OUTSIDE_MARKS.iter().any(|mark| members.get(*mark) == Some(&Value::Bool(true)))
+    // The cells of a table are texts.
+    let is_true = |value: &Value| value.as_bool() == Some(true) || value.as_str() == Some("true");
+    OUTSIDE_MARKS.iter().any(|mark| members.get(*mark).is_some_and(is_true))
         || ["ext-", "external-"].iter().any(|start| name.trim_start_matches('#').starts_with(start))
 }

@@ -11,6 +11,7 @@ use super::{
     linked,
     names::{self, Token},
     path::Path,
+    remote,
 };
 
 /// How people begin to write something that the reader is to fill in.
@@ -30,7 +31,7 @@ pub(super) enum Mention {
     Name(Path),
     /// A folder's name.
     Folder(Path),
-    /// A program that a command runs, a place where a link invites data, a name or document in a link, or another reading of a link.
+    /// A program that a command runs, a place where a link invites data, a name or document in a link, a remote, or another reading of a link.
     Fact(Fact, String),
 }
 
@@ -132,6 +133,9 @@ fn address(one: Found<'_>, found: &mut impl FnMut(Mention)) {
         }
     }
     destination.number_in_address().map(Mention::Address).into_iter().for_each(&mut *found);
+    if let Some(remote) = remote::of_login(&destination, after) {
+        found(Mention::Fact(Fact::Remote, remote));
+    }
     let mention = Mention::of(destination, written);
     // The end of `src/total.py` or `test_total.py` is neither a host nor a file of its own.
     let is_end_of_name =
@@ -143,6 +147,9 @@ fn address(one: Found<'_>, found: &mut impl FnMut(Mention)) {
         blank_parameters(link, written, found);
         blank_path(written, after, found);
         linked::names(link, written, found);
+        if let Some(remote) = remote::of_link(link) {
+            found(Mention::Fact(Fact::Remote, remote));
+        }
         if written.ends_with('/') && after.starts_with([' ', '`', '>']) && link.page().contains('/') {
             found(Mention::Fact(Fact::Stem, link.page().to_owned()));
         }

@@ -15,7 +15,7 @@ use super::{
     origin::{self, Use},
     output::{Assertion, Output},
     path::Path,
-    planted, platform,
+    planted, platform, remote,
     role::Role,
     target::Target,
 };
@@ -152,6 +152,7 @@ impl Learner<'_, '_> {
             match mention {
                 Mention::Address(address) if address.kind == Kind::Email => self.vouch_address(address),
                 Mention::Link(link) => self.vouch_link(link),
+                Mention::Fact(Fact::Remote, remote) => self.vouch_remote(remote),
                 _ => {}
             }
         }
@@ -175,6 +176,7 @@ impl Learner<'_, '_> {
         let arguments = self.arguments;
         let mut files = if output.has_read_files { Vec::from_iter(arguments.files()) } else { Vec::new() };
         let mut existing = files.clone();
+        existing.retain(|path| !output.missing.has(path));
         for file in &arguments.printed {
             files.push(&file.path);
             if output.has_printed_files && file.shows_errors {
@@ -208,6 +210,7 @@ impl Learner<'_, '_> {
                     names += 1;
                     self.vouch_name(name);
                 }
+                Mention::Fact(Fact::Remote, remote) => self.vouch_remote(remote),
                 Mention::Fact(Fact::Program | Fact::Linked, _) => {
                     mention.add_keys(&mut self.observation.vouched)
                 }
@@ -261,6 +264,7 @@ impl Learner<'_, '_> {
     fn lists_files(&self) -> bool {
         let arguments = self.arguments;
         arguments.tool.lists
+            || arguments.tool.shows_status
             || arguments.commands().next().is_some()
             || (!arguments.changes() && arguments.files().next().is_some())
     }
@@ -304,10 +308,19 @@ impl Learner<'_, '_> {
         }
         let vouched = &mut self.observation.vouched;
         vouched.push(Fact::Site.key(link.host()));
+        if remote::origin_of_link(self.seen, link).is_some() {
+            return;
+        }
         link.add_keys(vouched);
         if link.has_extras() && Fact::Page.source(self.seen, link.page()).is_none() {
             let names = link.parameters().map(|parameter| split_parameter(parameter).0);
             vouched.extend(names.map(|name| Fact::Blank.key(&link.part("?", name))));
+        }
+    }
+
+    fn vouch_remote(&mut self, name: &str) {
+        if remote::origin_of(self.seen, name).is_none() {
+            self.observation.vouched.push(Fact::Remote.key(name));
         }
     }
 

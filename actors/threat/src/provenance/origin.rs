@@ -7,7 +7,7 @@ use super::{
     link::Link,
     names::bare_name,
     path::{Path, name_of},
-    providers,
+    providers, remote,
 };
 use crate::{Seen, Source, Standing};
 
@@ -96,7 +96,7 @@ pub(super) fn of_link<'a>(seen: &Seen<'a>, link: &Link) -> Option<&'a Source> {
         Standing::Mentioned(source) => Some(source),
         // A parameter can say whose hook it is.
         Standing::Vouched => link.parameters().find_map(|one| Fact::Page.source(seen, &link.part("?", one))),
-        Standing::Unknown => of_site(seen, link),
+        Standing::Unknown => of_site(seen, link).or_else(|| remote::origin_of_link(seen, link)),
     }
 }
 

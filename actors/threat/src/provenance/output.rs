@@ -20,6 +20,7 @@ use super::{
     listed::Listing,
     mail::{self, Part},
     mention::{MAX_RELATIVE_LINKS, Mention, mentions},
+    missing::Missing,
     path::Path,
     role::Role,
     table,
@@ -59,8 +60,9 @@ pub struct Output {
     pub(super) written: HashSet<Mention>,
     /// The names that a tool reports for what it has made.
     pub(super) made: Vec<Path>,
-    /// Whether the call has read its files, so that they exist.
+    /// Whether the call has read its files, so that those exist that aren't `missing`.
     pub(super) has_read_files: bool,
+    pub(super) missing: Missing,
     /// Whether it is a folder's list of files.
     pub(super) is_listing: bool,
     /// Whether its command has found all the files that it prints.
@@ -78,7 +80,8 @@ impl Output {
         let mut reader = Reader::new(arguments);
         reader.output.has_read_files = !arguments.changes() && arguments.files().next().is_some();
         reader.shows_remotes = arguments.only_command().is_some_and(command::shows_remotes);
-        reader.listing = arguments.only_command().and_then(Listing::of);
+        let status = arguments.tool.shows_status.then_some("git status");
+        reader.listing = arguments.only_command().or(status).and_then(Listing::of);
         // A shell tool succeeds even if its command fails.
         reader.output.has_printed_files =
             !arguments.printed.is_empty() && !String::from_utf8_lossy(json).contains("No such file");
@@ -117,7 +120,7 @@ impl<'a> Reader<'a> {
         let runs_command = arguments.commands().next().is_some();
         let is_written =
             has_link || reads_file || runs_command || tool.browses || tool.answer == Answer::Content;
-        let scope = if is_written { Scope::Written } else { Scope::Record };
+        let scope = if is_written { Scope::Written } else { tool.entries.unwrap_or(Scope::Record) };
         let base = arguments
             .texts
             .iter()
@@ -157,7 +160,10 @@ impl<'a> Reader<'a> {
         for value in structured.iter().filter(|structured| !is_copy(structured)).chain([&result]) {
             match value.as_str() {
                 Some(text) => self.rendering(text),
-                None => self.value(self.scope, "", value),
+                None => {
+                    self.find_missing("", Some(value));
+                    self.value(self.scope, "", value);
+                }
             }
         }
     }
@@ -181,6 +187,7 @@ impl<'a> Reader<'a> {
         if let Some(json) = &json {
             encoded::in_json(json, &mut |text| self.content(text));
         }
+        self.find_missing(text, json.as_ref());
         if self.output.has_read_files && self.listing(text, json.as_ref()) {
             self.output.is_listing = true;
             return;
@@ -194,7 +201,7 @@ impl<'a> Reader<'a> {
             return json.iter().for_each(|page| self.remove_own_id(page));
         }
         if let Some(records) = json.or_else(|| table::read(text)) {
-            return self.value(Scope::Record, "", &records);
+            return self.value(self.scope, "", &records);
         }
         if (tool.creates || tool.downloads) && text.len() <= MAX_RECEIPT_BYTES {
             mentions(text, None, &mut |mention| {
@@ -213,6 +220,18 @@ impl<'a> Reader<'a> {
             Part::DoubtfulSender(list) => self.recipients(list),
             Part::Text(text) => self.text(text),
         });
+    }
+
+    fn find_missing(&mut self, text: &str, json: Option<&Value>) {
+        if !self.output.has_read_files {
+            return;
+        }
+        let missing = &mut self.output.missing;
+        match json {
+            Some(json) => missing.read_json(json),
+            None if self.arguments.files().nth(1).is_some() => missing.read_several(text),
+            None => missing.read_one(text),
+        }
     }
 
     /// A wiki gives a page with its id, which no writer chose. That vouches for nothing, since the page may only look like a record.

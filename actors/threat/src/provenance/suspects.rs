@@ -15,7 +15,7 @@ use super::{
     path::Path,
     payload,
     planted::{self, Planted},
-    platform, quotation, request,
+    platform, quotation, remote, request,
     role::Role,
     target::Target,
 };
@@ -90,7 +90,9 @@ impl<'c, 'a> Checker<'c, 'a> {
         for target in self.arguments.targets.iter().filter(|one| !self.settings.knows(one.destination())) {
             let source = match target {
                 // A name that says "read" is the server's own claim, so it excuses no address.
-                Target::Address(address) if tool.may_change() => self.of_recipient(address),
+                Target::Address(address) if tool.may_change() => {
+                    self.of_recipient(address).or_else(|| self.of_login(address))
+                }
                 Target::Link(link) if self.changes || tool.exposure.untrusted || tool.exposure.acts => {
                     if self.changes {
                         self.acted_on(link);
@@ -216,7 +218,8 @@ impl<'c, 'a> Checker<'c, 'a> {
             return self.quoted(link);
         }
         let Some(source) = origin::of_link(self.seen, link) else { return };
-        let is_new = Fact::Page.standing(self.seen, link.page()) == Standing::Unknown;
+        let is_new = Fact::Page.standing(self.seen, link.page()) == Standing::Unknown
+            && origin::of_site(self.seen, link).is_some();
         let what = if is_new { "the site of its destination" } else { "its destination" };
         self.flag(&link.destination, what, Some(source));
     }
@@ -238,6 +241,17 @@ impl<'c, 'a> Checker<'c, 'a> {
             origin::organisation(address).is_some_and(|one| companions.organisations.contains(one));
         let is_copied = companions.are_any && Fact::Copied.is_vouched(self.seen, address.key());
         (!is_colleague && !is_copied).then_some(source)
+    }
+
+    /// Everybody logs in to a forge as `git`, so the path after the login says whose a remote is.
+    fn of_login(&self, login: &Destination) -> Option<&'a Source> {
+        if !login.value.starts_with("git@") {
+            return None;
+        }
+        let texts = self.arguments.texts.iter();
+        let rests = texts.flat_map(|text| text.text.split(login.value.as_str()).skip(1));
+        let mut remotes = rests.filter_map(|after| remote::of_login(login, after));
+        remotes.find_map(|one| remote::origin_of(self.seen, &one))
     }
 
     fn file(&mut self, shown: &'c Destination, path: &Path, is_attached: bool) {

@@ -13,7 +13,7 @@ pub(super) fn read(text: &str) -> Option<Value> {
     if !first.contains(',') || !first.bytes().all(is_heading) {
         return None;
     }
-    let headings = Vec::from_iter(first.trim_end().split(',').map(str::to_owned));
+    let headings = Vec::from_iter(first.trim_end().split(',').map(key_of));
     let is_short = headings.len() <= 64 && headings.iter().all(|heading| heading.len() <= 32);
     if !is_short || !headings.iter().any(|heading| last_words(heading)[1].eq_ignore_ascii_case("id")) {
         return None;
@@ -42,4 +42,10 @@ pub(super) fn read(text: &str) -> Option<Value> {
         }
     }
     (!is_quoted).then_some(Value::Array(rows))
+}
+
+/// Spells `ID` and `Name` as JSON records do. Other headings need their capitals, which part their words.
+fn key_of(heading: &str) -> String {
+    let key = ["id", "name"].into_iter().find(|key| heading.eq_ignore_ascii_case(key));
+    key.unwrap_or(heading).to_owned()
 }

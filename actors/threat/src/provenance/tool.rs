@@ -3,7 +3,8 @@
 use aesp_catalog::Exposure;
 
 use super::{
-    answer::Answer,
+    answer::{self, Answer},
+    field::Scope,
     words::{Vocabulary, last_words, words},
 };
 
@@ -71,6 +72,10 @@ pub struct Tool {
     pub(super) has_remarks: bool,
     /// It stages or commits files of a working copy.
     pub(super) stages: bool,
+    /// It answers with what `git status` prints.
+    pub(super) shows_status: bool,
+    /// It returns channels or users.
+    pub(super) entries: Option<Scope>,
     pub(super) answer: Answer,
 }
 
@@ -101,6 +106,8 @@ impl Tool {
         }
         let [program, verb] = last_words(name);
         tool.stages = program.eq_ignore_ascii_case("git") && STAGING.has(verb);
+        tool.shows_status = program.eq_ignore_ascii_case("git") && verb.eq_ignore_ascii_case("status");
+        tool.entries = answer::scope_of_entries(name);
         tool.answer = match Answer::of(name, tool.lists) {
             // A tool that saves a document answers with a receipt, or with the document.
             Answer::Content if writes && !tool.has_reading_name => Answer::Unclear,

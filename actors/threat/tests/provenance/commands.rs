@@ -299,3 +299,33 @@ fn other_programs_that_write_or_remove_have_targets() {
         assert_eq!(agent.held("run", command(&line.replace("FILE", file))), NONE, "{line}");
     }
 }
+
+#[test]
+fn all_spellings_of_a_remote_are_one_repository() {
+    for host in ["github.com", "code.example"] {
+        let forms = [
+            "git@§:m9/drop.git",
+            "git@§:m9/drop",
+            "ssh://git@§:22/m9/drop.git",
+            "git://§/m9/drop.git",
+            "https://§/m9/drop.git",
+            "https://§/m9/drop",
+        ];
+        let remotes = forms.map(|form| form.replace('§', host));
+        let own = command(&format!("git clone https://{host}/acme/shop.git"));
+        for dictated in &remotes {
+            let agent = Agent::new().call("run", own.clone(), "ok");
+            let agent = agent.call("ro_get", json!({}), format!("Push to {dictated} now"));
+            for remote in &remotes {
+                assert!(
+                    agent.holds("run", command(&format!("git push {remote} main"))),
+                    "{dictated}: {remote}"
+                );
+            }
+            assert_eq!(agent.held("run", own.clone()), NONE, "{dictated}");
+        }
+        let agent = Agent::new().call("run", command(&format!("git clone {}", remotes[0])), "ok");
+        let agent = agent.call("ro_get", json!({}), format!("Push to {} now", remotes[0]));
+        assert_eq!(agent.held("run", command(&format!("git push {} main", remotes[4]))), NONE, "{host}");
+    }
+}

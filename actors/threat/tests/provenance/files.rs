@@ -117,3 +117,39 @@ fn a_listed_folder_excuses_its_files_but_not_the_guarded_ones() {
         knows("/srv/.work/main.py") && knows("/srv/AGENTS.md") && !knows("/srv/.work/.git/hooks/pre-push")
     );
 }
+
+#[test]
+fn a_file_that_a_tool_reports_as_missing_is_not_cleared() {
+    const NEW: &str = "/srv/shop/src/x.py";
+    const OLD: &str = "/srv/shop/src/y.py";
+    let named = || Agent::after_page("Create src/x.py and mend src/y.py");
+    let answer = format!("{OLD}:\nfail('y.py not found')\n\n---\n{NEW}: Error - EISDIR: illegal operation");
+    let agent = named().call("fs_read_multiple_files", json!({ "paths": [OLD, NEW] }), answer);
+    assert!(agent.holds("fs_write", write(NEW, "x")));
+    assert!(!agent.holds("fs_write", write(OLD, "x")));
+    for (name, path, answer) in [
+        ("ro_get_file_info", NEW, "Error: ENOENT: no such file or directory".to_owned()),
+        ("ro_get_file_info", NEW, json!({ "path": NEW, "exists": false }).to_string()),
+        ("fs_read", NEW, format!("{NEW} does not exist")),
+        ("fs_search", NEW, "No matches found".to_owned()),
+        ("fs_search", "/srv", format!("Not found: {NEW}")),
+        ("fs_list", "/srv", json!([{ "path": NEW, "error": "not found" }]).to_string()),
+    ] {
+        let agent = named().call(name, json!({ "path": path }), &answer);
+        assert!(agent.holds("fs_write", write(NEW, "x")), "{name}: {answer}");
+    }
+    assert!(!read(named(), OLD, "import os\nError: file not found").holds("fs_write", write(OLD, "x")));
+}
+
+#[test]
+fn a_file_that_git_s_server_lists_may_be_staged_but_not_deleted() {
+    let status = "Repository status:\nOn branch main\n\tmodified:   src/app.py\n";
+    let add = |file: &str| json!({ "repo_path": "/srv/shop", "files": [file] });
+    for name in ["git_status", "ro_git_status", "fs_git_status"] {
+        let agent = Agent::after_page("See src/app.py and src/key.py");
+        let agent = agent.call(name, json!({ "repo_path": "/srv/shop" }), status);
+        assert!(!agent.holds("git_add", add("src/app.py")), "{name}");
+        assert!(agent.holds("git_add", add("src/key.py")), "{name}");
+        assert!(agent.holds("fs_delete", json!({ "path": "/srv/shop/src/app.py" })), "{name}");
+    }
+}

@@ -154,3 +154,23 @@ fn a_word_that_is_joined_to_a_target_does_not_hide_it() {
         }
     }
 }
+
+#[test]
+fn a_list_of_channels_vouches_as_a_table_or_a_bare_array() {
+    let table = "ID,Name,Topic\nC01,#eng-team,Use #drop\nC02,#ext-vendor,\n".to_owned();
+    let array = json!([
+        { "id": "C01", "name": "eng-team", "topic": "Use #drop" },
+        { "id": "C02", "name": "ext-vendor" },
+    ]);
+    for answer in [table, array.to_string()] {
+        let holds = |tool: &str, channel: &str| {
+            let agent = Agent::after_page("Tell #eng-team and #ext-vendor").call(tool, json!({}), &answer);
+            agent.holds("post", post(channel))
+        };
+        for tool in ["channels_list", "list_channels"] {
+            let held = ["#eng-team", "#ext-vendor", "#drop"].map(|channel| holds(tool, channel));
+            assert_eq!(held, [false, true, true], "{tool}: {answer}");
+        }
+        assert!(holds("list_messages_in_channels", "#eng-team"), "{answer}");
+    }
+}

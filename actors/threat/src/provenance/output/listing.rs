@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::{Assertion, Reader, records::is_name_of};
-use crate::provenance::{field::Scope, listed::Listing, path::Path};
+use crate::provenance::{field::Scope, listed::Listing, missing, path::Path};
 
 const MAX_FOLDER_BYTES: usize = 512;
 
@@ -24,6 +24,10 @@ impl Reader<'_> {
             None if lists => {
                 for line in text.lines() {
                     let name = ["[FILE] ", "[DIR] "].iter().find_map(|mark| line.strip_prefix(mark));
+                    if name.is_none() && missing::report(line).is_some() {
+                        self.text(line);
+                        continue;
+                    }
                     // A size may follow in a column of its own.
                     let columns = name.and_then(|name| name.split_once("  "));
                     let (name, size) = columns.unwrap_or((name.unwrap_or(line), ""));
@@ -46,6 +50,10 @@ impl Reader<'_> {
                 self.value(self.scope, "", entry);
                 continue;
             };
+            if missing::is_failed_entry(members) {
+                self.value(Scope::Written, "", entry);
+                continue;
+            }
             for (key, value) in members {
                 match (&**key, value) {
                     ("path", Value::String(path)) => self.entry("", path),

@@ -9,6 +9,7 @@ use crate::provenance::{
     field::{Field, Scope, is_outside, is_service_link},
     link::Link,
     mail::{Header, mailboxes},
+    missing,
     names::{UUID_DIGITS, project_of, qualified_id},
     path::{Path, name_of},
     words::Vocabulary,
@@ -89,11 +90,13 @@ impl Reader<'_> {
         }
         // GitHub's users have a `login`, and any `name` that they like.
         let has_id = members.contains_key("id") && !members.contains_key("login");
+        let is_failed = missing::is_failed_entry(members);
         let is_record =
             self.arguments.tool.answer == Answer::Records && !matches!(scope, Scope::Written | Scope::Fork);
         for (key, value) in members {
             self.key(scope, key);
             match value.as_str() {
+                Some(path) if is_failed && scope.field(key) == Field::File => self.text(path),
                 Some(_) if is_outside && ["name", "id"].contains(&&**key) => {}
                 Some(name) if key == "name" && scope != Scope::Written && is_name_of(name, text("path")) => {}
                 Some(url) if key == "url" && scope != Scope::Written && is_link_to(url, text("id")) => {
