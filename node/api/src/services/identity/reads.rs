@@ -2,17 +2,31 @@
 
 use aesp_audit::{Filter, Query};
 use aesp_call::{Caller, Granted};
+use aesp_identity::Principal;
 use aesp_proto::{
-    Error, PrincipalId, TenantId, actions,
+    Error, PrincipalId, TenantId, Timestamp, actions,
     v1::{
         self, GetPrincipalAuditTrailRequest, GetPrincipalDetailsRequest, ListPrincipalsResponse,
         PrincipalType, QueryEventsResponse,
     },
 };
+use aesp_storage::Transaction;
 use futures::future::try_join_all;
 
 use super::{Identity, note_suspension, wire};
 use crate::services::{Entry, agent::shows, limit, logins::SESSIONS_SHOWN};
+
+/// Returns a principal with the dates of its keys that are valid at `now`.
+async fn with_keys(
+    tx: &Transaction,
+    tenant: TenantId,
+    principal: &Principal,
+    now: Timestamp,
+) -> Result<v1::Principal, Error> {
+    let mut shown = wire(tx, tenant, principal).await?;
+    shown.api_keys = aesp_identity::api_keys(tx, tenant, principal.id, now).await?;
+    Ok(shown)
+}
 
 impl Identity {
     /// Returns the living sessions of a principal that `ListSessions` would show the caller.
@@ -39,18 +53,19 @@ impl Identity {
         page: v1::Page,
     ) -> Result<ListPrincipalsResponse, Error> {
         let tenant = granted.tenant();
+        let now = self.base.clock.now();
         let read = self.base.read(granted, "principals".into(), move |tx| {
             let page = page.clone();
             Box::pin(async move {
                 let listed = aesp_identity::list(tx, tenant, kind, &page.cursor, limit(&page)).await?;
-                let reads: Vec<_> = listed.principals.iter().map(|one| wire(tx, tenant, one)).collect();
+                let reads: Vec<_> =
+                    listed.principals.iter().map(|one| with_keys(tx, tenant, one, now)).collect();
                 let principals = try_join_all(reads).await?;
                 Ok(ListPrincipalsResponse { principals, next_cursor: listed.next_cursor })
             })
         });
         let mut listed = read.await?;
         let view = self.base.views.get(tenant).await?;
-        let now = self.base.clock.now();
         for shown in &mut listed.principals {
             note_suspension(shown, &view.threats, now);
         }
@@ -69,10 +84,9 @@ impl Identity {
             let named = named.clone();
             Box::pin(async move {
                 let principal = aesp_identity::find(tx, tenant, &named).await?;
-                let mut shown = wire(tx, tenant, &principal).await?;
+                let mut shown = with_keys(tx, tenant, &principal, now).await?;
                 let seen_at = aesp_identity::care_of(tx, tenant, principal.id).await?.seen_at;
                 shown.last_seen_at_ms = seen_at.map_or(0, |at| at.0).max(shown.last_used_at_ms);
-                shown.api_keys = aesp_identity::api_keys(tx, tenant, principal.id, now).await?;
                 Ok((principal.id, shown))
             })
         });
