@@ -82,6 +82,12 @@ export async function* stream(route, request, signal) {
   yield* events(await ask(route, { tenant_id: param("tenant"), ...request }, signal));
 }
 
+/** Returns the names of principals and tenants, by their ids. @param {string[]} ids */
+export async function namesOf(ids) {
+  const { names } = await api("POST /v1/rpc/EnterpriseAuthenticationService/GetNames", { ids });
+  return names;
+}
+
 /**
  * Reads every page of a list.
  * @template {{ next_cursor: string }} T

@@ -44,8 +44,8 @@ export const words = (constant) =>
     .replaceAll("_", " ")
     .toLowerCase();
 
-/** @param {string} text */
-export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+/** An id or a tool's name at the start stays as it is. @param {string} text */
+export const sentence = (text) => (/^\w+_/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1));
 
 /** Controls, what Unicode lets a font ignore, and blanks that are no spaces. */
 const HIDDEN = /(?![\t\n]|\r\n)[\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}\u2028\u2029\u2800\uFFFC\u{1D159}]/u;
@@ -77,3 +77,11 @@ export const items = (text) => text.split(/[\s,;]+/).filter(Boolean);
  * @param {string} noun Its plural ends in "s".
  */
 export const counted = (count, noun) => `${number(count)} ${noun}${count === 1 ? "" : "s"}`;
+
+const MAX_NAMED = 5;
+
+/** @param {string[]} names */
+export function some(names) {
+  const shown = names.slice(0, MAX_NAMED).join(", ");
+  return names.length > MAX_NAMED ? `${shown} and ${number(names.length - MAX_NAMED)} more` : shown;
+}

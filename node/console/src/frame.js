@@ -15,8 +15,6 @@ import { callout } from "./ui/panels.js";
 import { Warnings } from "./ui/warnings.js";
 import { useEffect, useRef } from "./vendor/hooks.js";
 
-/** @typedef {import("./main.js").Tab} Tab */
-
 function suspension() {
   const about = "It keeps its roles, but all its requests are refused. An administrator of this tenant can end the suspension.";
   return callout("danger", `Your account is suspended until ${moment(me.suspendedUntil)}`, about);
@@ -83,7 +81,6 @@ const switchTenant = () =>
     tone: "quiet",
     needs: "tenant.list",
     fields: [{ name: "tenant", label: "Tenant", type: "picker", single: true, open: true, required: true, options: tenantOptions }],
-    run: async () => {},
     next: (value) => to(route.value.path.slice(0, 1), { tenant: value("tenant") === me.tenant ? "" : value("tenant") }),
   });
 

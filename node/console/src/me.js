@@ -63,7 +63,6 @@ const ACTIONS = /** @type {const} */ ([
   "incident.read",
   "incident.undo",
   "incident.update",
-  "review.decide",
   "review.read",
 
   // Access

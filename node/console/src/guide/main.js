@@ -4,8 +4,6 @@ import { render } from "../vendor/preact.js";
 import { blocksOf } from "./blocks.js";
 import { spans } from "./spans.js";
 
-/** @typedef {import("./blocks.js").Block} Block */
-
 const MISSING = "# There is no such guide\n\nBegin with [the console's](console.md).";
 const UNAVAILABLE = "# The guide can't be loaded\n\nThe Host doesn't answer. Reload the page to try again.";
 

@@ -10,14 +10,10 @@ import { card, link, note, problem, save } from "../ui/layout.js";
 import { load, paged } from "../ui/load.js";
 import { useEffect, useState } from "../vendor/hooks.js";
 import { showEvent } from "./event.js";
-import { eventTable, histogram, newestEvents, OUTCOMES, series } from "./events.js";
+import { eventTable, histogram, newestEvents, OUTCOMES, REQUEST_TYPES, series } from "./events.js";
 import { outcomeOf, UNSUCCESSFUL } from "./outcomes.js";
 
 const RANGES = new Map(Object.entries({ "1h": HOUR, "24h": DAY, "7d": 7 * DAY, "30d": 30 * DAY, all: 0 }));
-const TYPES = [
-  ...["TOOL_INVOCATION", "AUTHORIZATION", "AUTHENTICATION", "SECURITY_ALERT", "EVENT_POLICY_VIOLATION"],
-  ...["CONFIGURATION_CHANGE", "DATA_ACCESS", "SESSION_CREATED", "SESSION_DESTROYED", "SYSTEM_EVENT"],
-];
 const LIVE_ROWS = 200;
 
 /** @param {string[]} names */
@@ -27,7 +23,7 @@ const choices = (names) => ({ "": "any", ...Object.fromEntries(names.map((name) 
 const RARE_FIELDS = [
   { name: "principal", label: "Principal" },
   { name: "tool", label: "Tool" },
-  { name: "type", label: "Type", options: choices(TYPES) },
+  { name: "type", label: "Type", options: choices([...REQUEST_TYPES, "SYSTEM_EVENT"]) },
   { name: "action", label: "Action" },
   { name: "session", label: "Session" },
   { name: "correlation", label: "Correlation id" },

@@ -12,12 +12,15 @@ import { titled } from "../ui/heading.js";
 import { badge, block, card, code, columns, empty, facts, inline, link, list, note } from "../ui/layout.js";
 import { load } from "../ui/load.js";
 import { named, who } from "../ui/names.js";
+import { callout } from "../ui/panels.js";
 import { allPolicies } from "./access/choices.js";
 import { toolOf } from "./access/grant.js";
 import { refusalAdvice } from "./access/refusals.js";
 import { resourceOf, verbOf } from "./deeds.js";
 import { eventLink, eventsLink } from "./events.js";
 import { isHeld, outcomeBadge, outcomeOf } from "./outcomes.js";
+
+const FAILED = "Verification failed. Don't trust this event, and tell your security team.";
 
 /** @param {string} id */
 async function find(id) {
@@ -51,7 +54,7 @@ function decision(event, known) {
   return html`
     <p>${summary}</p>
     ${facts([
-      ["Reason", reason],
+      ["Reason", named(reason)],
       ["Permitted by", inline(permits.map(rule))],
       ["Forbidden by", inline(policy_violations.map(rule))],
       ["Obligations", metadata.obligations],
@@ -87,9 +90,7 @@ function verdict({ proof, leaf, path, key }) {
   const step = (/** @type {unknown} */ holds, /** @type {string} */ claim) => html`${badge(holds ? "pass" : "fail")} ${claim}`;
   const holds = leaf && path && key;
   return html`
-    <p class="verdict ${holds ? "good" : "bad"}" role="status">
-      ${holds ? "Verified in this browser" : "Verification failed. Don't trust this event, and tell your security team."}
-    </p>
+    <div role="status">${holds ? callout("good", "Verified in this browser") : callout("danger", FAILED)}</div>
     ${list([
       step(leaf, "The leaf has this event's id, time, action, outcome, principals, session and decision."),
       step(

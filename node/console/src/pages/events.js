@@ -13,6 +13,18 @@ import { resourceOf, verbOf } from "./deeds.js";
 import { DENIED, outcomeBadge, outcomeOf } from "./outcomes.js";
 
 export const OUTCOMES = ["OUTCOME_SUCCESS", "OUTCOME_FAILURE", "OUTCOME_DENIED"];
+/** Without the system's own events: a bridge is denied each tool that is not active yet. @type {Api.EventType[]} */
+export const REQUEST_TYPES = [
+  "TOOL_INVOCATION",
+  "AUTHORIZATION",
+  "AUTHENTICATION",
+  "SECURITY_ALERT",
+  "EVENT_POLICY_VIOLATION",
+  "CONFIGURATION_CHANGE",
+  "DATA_ACCESS",
+  "SESSION_CREATED",
+  "SESSION_DESTROYED",
+];
 /** The most values that one filter takes. */
 const FILTER_ENTRIES = 100;
 /** The most events that one request returns. */
@@ -31,10 +43,16 @@ export const eventLink = (id, label, at) => (may("audit.query") ? link(to(["audi
 
 /**
  * Links to the events that a number counts, for those who may read them.
- * @param {import("../route.js").Params} filter
+ * @param {Params} filter
  * @param {View} label
  */
 export const eventsLink = (filter, label) => (may("audit.query") ? link(to(["audit"], filter), label) : label);
+
+/** @param {string} reason An event's. */
+export const reasonNote = (reason) => note(named(plainReason(reason)));
+
+/** @param {Api.AuditEvent} event */
+export const timeLink = (event) => eventLink(event.event_id, time(event.timestamp_ms), event.timestamp_ms);
 
 /** @param {Api.AuditEvent} event */
 const actor = ({ principal_id, on_behalf_of }) =>
@@ -52,11 +70,11 @@ export const eventTable = (events, advice) =>
   table(
     events,
     [
-      ["Time", (event) => eventLink(event.event_id, time(event.timestamp_ms), event.timestamp_ms)],
+      ["Time", timeLink],
       ["Action", (event) => html`${code(event.action)}${note(verbOf(event))}`, "whole"],
       ["Outcome", outcomeCell],
       ["Principal", actor],
-      ["Resource", (event) => html`${named(resourceOf(event))}${note(plainReason(event.reason))}`, "wide"],
+      ["Resource", (event) => html`${named(resourceOf(event))}${reasonNote(event.reason)}`, "wide"],
     ],
     advice,
     // The filters search the whole log.

@@ -10,7 +10,7 @@ import { load, reload } from "../ui/load.js";
 import { tile } from "../ui/panels.js";
 import { isMyTurn } from "./approvals/lists.js";
 import { budgetState, budgetUse } from "./cost/budgets.js";
-import { count, eventsLink, eventTable, histogram, series } from "./events.js";
+import { count, eventsLink, eventTable, histogram, REQUEST_TYPES, series } from "./events.js";
 import { outcomeOf, UNSUCCESSFUL } from "./outcomes.js";
 import { checklist } from "./servers/checklist.js";
 import { outage } from "./servers/outage.js";
@@ -20,18 +20,6 @@ const CALLS = { "filter.actions": ["tool.invoke"] };
 const LATENCY_CALLS = 200;
 const SEARCHED_FOR_DENIALS = 200;
 const SHOWN_BUDGETS = 5;
-/** Without the system's own events: a bridge is denied each tool that is not active yet. @type {Api.EventType[]} */
-const REQUESTS = [
-  "TOOL_INVOCATION",
-  "AUTHORIZATION",
-  "AUTHENTICATION",
-  "SECURITY_ALERT",
-  "EVENT_POLICY_VIOLATION",
-  "CONFIGURATION_CHANGE",
-  "DATA_ACCESS",
-  "SESSION_CREATED",
-  "SESSION_DESTROYED",
-];
 // Each read is an audit event, so only the calls and what needs a person are kept fresh.
 const TRAFFIC = { every: 30_000 };
 const URGENT = { every: MINUTE };
@@ -55,7 +43,7 @@ function traffic(data) {
   const { counts, range, period } = data;
   const total = sum(counts.map((one) => one.events));
   const denied = sum(counts.map((one) => (one.outcome === "OUTCOME_DENIED" ? one.events : 0)));
-  const search = (/** @type {import("../route.js").Params} */ more) => to(["audit"], { action: "tool.invoke", range, ...more });
+  const search = (/** @type {Params} */ more) => to(["audit"], { action: "tool.invoke", range, ...more });
   const start = may("contract.create") && linkButton(to(["servers"]), "Go to Servers");
   const chart = total
     ? histogram(data, (from, until) => search({ from, until }))
@@ -206,7 +194,7 @@ const denials = () =>
     () =>
       api("GET /v1/audit/events", {
         "filter.outcomes": UNSUCCESSFUL,
-        "filter.event_types": REQUESTS,
+        "filter.event_types": REQUEST_TYPES,
         start_ms: Date.now() - DAY,
         newest_first: true,
         limit: SEARCHED_FOR_DENIALS,

@@ -1,12 +1,12 @@
 // What stops calls that roles and contracts allow: a suspended tenant, a policy that blocks a tool, a response to a threat, or a hard budget that is used up.
-import { allItems, allPages, api } from "../api.js";
+import { allItems, api } from "../api.js";
 import { moment, sentence } from "../format.js";
 import { html } from "../html.js";
 import { isOwnTenant, may } from "../me.js";
 import { to } from "../route.js";
 import { badge, linkButton, list, note } from "../ui/layout.js";
 import { callout } from "../ui/panels.js";
-import { openPolicy, policyName } from "./access/choices.js";
+import { allPolicies, openPolicy, policyName } from "./access/choices.js";
 import { currentRates, isPriced } from "./cost/prices.js";
 
 /** @typedef {Awaited<ReturnType<typeof readRestrictions>>} Restrictions `responses`, `blocked` and `budgets` are missing if the user can't read them. */
@@ -29,10 +29,10 @@ export const BLOCKED = "blocked by a policy";
 async function blockedTools() {
   if (!may("authorization.search")) return undefined;
   const question = { action: "tool.invoke", action_properties: { with_limits: true }, resource: { type: "tool" } };
-  const pages = await allPages((page) => api("POST /v1/access:search", { ...page, question, sought: "ACCESS_SOUGHT_RESOURCE" }));
+  const found = await allItems("found", (page) => api("POST /v1/access:search", { ...page, question, sought: "ACCESS_SOUGHT_RESOURCE" }));
   /** @type {Map<string, { version: string, forbidden_by: string[] }>} */
-  const tools = new Map(pages.flatMap((page) => page.found).map((one) => [one.id, Object(one.properties)]));
-  const policies = tools.size > 0 && may("policy.list") ? await allItems("policies", (page) => api("GET /v1/policies", page)) : [];
+  const tools = new Map(found.map((one) => [one.id, Object(one.properties)]));
+  const policies = tools.size > 0 ? await allPolicies() : [];
   return { tools, policies };
 }
 
@@ -54,8 +54,8 @@ async function responses() {
 
 async function spentBudgets() {
   if (!may("budget.list")) return undefined;
-  const pages = await allPages((page) => api("GET /v1/budgets", page));
-  const hard = pages.flatMap((page) => page.budgets).filter(({ budget, state }) => budget?.auto_shutdown && state);
+  const budgets = await allItems("budgets", (page) => api("GET /v1/budgets", page));
+  const hard = budgets.filter(({ budget, state }) => budget?.auto_shutdown && state);
   return hard.filter((one) => one.state === "EXCEEDED" || one.spent_micros >= (one.budget?.amount ?? 0));
 }
 
@@ -80,7 +80,7 @@ export async function readRestrictions() {
 
 /**
  * @param {Api.BudgetStatus} status
- * @param {{ tool?: string, principal?: string }} call
+ * @param {Call} call
  */
 function covers({ budget }, { tool, principal }) {
   if (budget?.scope === "BUDGET_SCOPE_TOOL") return budget.target === tool;

@@ -1,5 +1,5 @@
 import { api } from "../api.js";
-import { number, time } from "../format.js";
+import { number } from "../format.js";
 import { html } from "../html.js";
 import { to } from "../route.js";
 import { meter } from "../ui/chart.js";
@@ -7,8 +7,7 @@ import { card, link, list, note, table, text } from "../ui/layout.js";
 import { load, paged } from "../ui/load.js";
 import { who } from "../ui/names.js";
 import { callout } from "../ui/panels.js";
-import { plainReason } from "../ui/remedies.js";
-import { eventLink, eventsLink } from "./events.js";
+import { eventsLink, reasonNote, timeLink } from "./events.js";
 import { incidents, showIncident } from "./security/incidents.js";
 import { contain, inForce } from "./security/responses.js";
 import { showSession } from "./security/session.js";
@@ -66,9 +65,9 @@ const flagged = () =>
         table(
           events,
           [
-            ["Time", (event) => eventLink(event.event_id, time(event.timestamp_ms), event.timestamp_ms)],
+            ["Time", timeLink],
             ["Principal", (event) => who(event.principal_id)],
-            ["Call", (event) => html`${text(event.resource.replace(/^tool:/, ""))}${note(plainReason(event.reason))}`, "wide"],
+            ["Call", (event) => html`${text(event.resource.replace(/^tool:/, ""))}${reasonNote(event.reason)}`, "wide"],
             ["Session", (event) => event.session_id && link(to(["security", "session", event.session_id]), "Show its calls")],
           ],
           "The log has no flagged call. Unless the setting threat.provenance is off, one is flagged if its target came from untrusted text or a feed lists it.",

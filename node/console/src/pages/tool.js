@@ -13,17 +13,17 @@ import { badge, block, card, code, columns, empty, facts, inline, link, note, ta
 import { load, paged } from "../ui/load.js";
 import { who } from "../ui/names.js";
 import { callout } from "../ui/panels.js";
-import { caveat, INVOKE, readSources, termsOf } from "./access/callable.js";
+import { callTable, searchCalls } from "./access/callable.js";
 import { allPrincipals } from "./access/choices.js";
 import { grant } from "./access/grant.js";
-import { accountObstacles } from "./access/standing.js";
+import { readLimits } from "./access/standing.js";
 import { eventLink, eventsLink } from "./events.js";
 import { ownTools } from "./mine/lists.js";
 import { DENIED } from "./outcomes.js";
 import { isBarred, obstacles, readRestrictions, restrictionNotice } from "./restrictions.js";
 import { argumentsOf, fieldsOf, parameters, resultText } from "./schema.js";
 import { activate, edit, makeDefault, reject } from "./tools/review.js";
-import { EFFECTS, isFingerprint, isInService, isUnserved, NOT_RUNNING, serverOf, state, unservedWarning } from "./tools/state.js";
+import { EFFECTS, isFingerprint, isInService, isUnserved, serverOf, state, unservedWarning } from "./tools/state.js";
 
 /**
  * Returns all that an administrator answers for in a contract, as text to compare.
@@ -160,33 +160,23 @@ const usage = (tool, restrictions) =>
 /** @param {Awaited<ReturnType<typeof read>>} found */
 function callers({ tool, listed, restrictions }) {
   const get = async (/** @type {Paging} */ page) => {
-    const question = { subject: { type: "principal" }, ...INVOKE, resource: { type: "tool", id: `${tool.name}@${tool.contract_version}` } };
-    const [answer, principals] = await Promise.all([
-      api("POST /v1/access:search", { ...page, question, sought: "ACCESS_SOUGHT_SUBJECT" }),
-      allPrincipals(),
-    ]);
-    const sources = await readSources(answer.found);
-    return { ...answer, sources, accounts: new Map(principals.map((one) => [one.principal_id, one])) };
+    const [answer, principals] = await Promise.all([searchCalls(page, { tool: `${tool.name}@${tool.contract_version}` }), allPrincipals()]);
+    const limits = await readLimits(principals[0]);
+    return { ...answer, limits, accounts: new Map(principals.map((one) => [one.principal_id, one])) };
   };
-  return paged(get, ({ found, accounts, sources, next_cursor }) => {
-    const inTheWay = (/** @type {string} */ principal) => [
-      ...accountObstacles(accounts.get(principal)),
-      ...obstacles(restrictions, { ...callOf(tool), principal }),
-      ...(isUnserved(tool, listed?.unserved) ? [NOT_RUNNING] : []),
-    ];
-    const terms = (/** @type {Api.AccessEntity} */ one) =>
-      termsOf(one, { principal: accounts.get(one.id), inTheWay: inTheWay(one.id), restrictions, sources });
-    const isWhole = !next_cursor && !param("cursor");
+  return paged(get, ({ accounts, limits, ...answer }) => {
+    const isWhole = !answer.next_cursor && !param("cursor");
     const advice = isBarred(obstacles(restrictions, callOf(tool))) ? "" : " Give an agent a role that grants it.";
-    const rows = table(
-      found,
-      [
-        ["Principal", (one) => who(one.id)],
-        ["Terms", terms, "wide"],
-      ],
-      isWhole ? `No role or policy grants this tool to anybody.${advice}` : "Nobody on this page.",
-    );
-    return [rows, found.length > 0 && caveat()];
+    return callTable(answer, limits, {
+      column: ["Principal", (one) => who(one.id)],
+      advice: isWhole ? `No role or policy grants this tool to anybody.${advice}` : "Nobody on this page.",
+      callOf: (principal) => ({
+        ...callOf(tool),
+        principal,
+        account: accounts.get(principal),
+        isUnserved: isUnserved(tool, listed?.unserved),
+      }),
+    });
   });
 }
 

@@ -5,7 +5,7 @@ import { editors, mayDiscard } from "../unsaved.js";
 import { useEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
 import { done, Form, opened } from "./form.js";
 import { problem, text } from "./layout.js";
-import { reload } from "./load.js";
+import { placeholder, reload } from "./load.js";
 
 export function Dialog() {
   const asked = useStore(opened);
@@ -19,7 +19,7 @@ export function Dialog() {
  * @param {Action} asked
  */
 function usePrepared(asked) {
-  const loading = asked.prepare && html`<div class="loading" role="status" aria-label="Loading"></div>`;
+  const loading = asked.prepare && placeholder();
   const [state, setState] = useState(/** @type {{ action: Action, instead?: View }} */ ({ action: asked, instead: loading }));
   useEffect(() => {
     asked.prepare?.().then(
@@ -59,7 +59,7 @@ function Open({ asked }) {
   // A file field reports its own cancelled chooser with the same event.
   const onCancel = (/** @type {Event} */ event) => event.target === dialog.current && cancel(event);
   const run = async (/** @type {Values} */ value) => {
-    const outcome = await action.run(value);
+    const outcome = await action.run?.(value);
     reload();
     if (action.shows && outcome) return setResult(/** @type {View} */ (outcome));
     done.set(`Done: ${title}`);

@@ -34,7 +34,7 @@ import { held, submitted } from "./values.js";
  * @property {Action} [back] The step before, which `proceed` sets.
  * @property {Store<Data>} [entered] What was entered in its dialog, for when the next step goes back.
  */
-/** @typedef {Button & Asking} Action */
+/** @typedef {Omit<Button, "run"> & Partial<Button> & Asking} Action */
 
 /**
  * Keeps what was entered, and has the frame warn while a guarded field differs from what was saved.

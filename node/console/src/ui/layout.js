@@ -97,8 +97,8 @@ export const code = (value) => value && html`<code>${visible(value)}</code>`;
 /** @param {string} value */
 export const block = (value) => html`<pre tabindex="0">${visible(value)}</pre>`;
 
-/** @param {string} value */
-export const note = (value) => value && html`<div class="note">${visible(value)}</div>`;
+/** @param {View} value */
+export const note = (value) => value && html`<div class="note">${text(value)}</div>`;
 
 /** @param {View[]} values */
 export const list = (values) => values.length > 0 && html`<ul>${values.map((value) => html`<li>${text(value)}</li>`)}</ul>`;

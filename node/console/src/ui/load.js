@@ -10,6 +10,8 @@ import { IsPartial } from "./table.js";
 const RETRY_MS = 3000;
 const changes = new Store(0);
 
+export const placeholder = () => html`<div class="loading" role="status" aria-label="Loading"></div>`;
+
 export const reload = () => changes.set(changes.value + 1);
 
 /**
@@ -49,7 +51,7 @@ function Load({ get, show, every, address }) {
       clearTimeout(timer);
     };
   }, [address, version]);
-  if (state.address !== address) return html`<div class="loading" role="status" aria-label="Loading"></div>`;
+  if (state.address !== address) return placeholder();
   // A lost connection has its banner.
   const isLost = state.got && state.error instanceof Problem && !state.error.body.status;
   return html`${state.error && !isLost && problem(state.error)}${state.got && show(state.got[0])}`;
@@ -66,7 +68,7 @@ export const load = (get, show, { every = 0, address = route.value } = {}) =>
 
 /**
  * Loads one page of a list. The cursor is in the address.
- * @template {{ next_cursor: string, keep?: import("../route.js").Params }} T `keep` is what the next page must ask with, too.
+ * @template {{ next_cursor: string, keep?: Params }} T `keep` is what the next page must ask with, too.
  * @param {(page: Paging) => Promise<T>} get
  * @param {(data: T) => View} show
  * @param {{ every?: number, limit?: number }} options

@@ -1,5 +1,5 @@
 // Shows principals by name. The names of one page are asked for together.
-import { api } from "../api.js";
+import { namesOf } from "../api.js";
 import { html, Store, useStore } from "../html.js";
 import { may } from "../me.js";
 import { param, to } from "../route.js";
@@ -16,7 +16,7 @@ async function ask() {
   const ids = wanted.splice(0, 1000);
   if (wanted.length) setTimeout(ask);
   try {
-    const { names } = await api("POST /v1/rpc/EnterpriseAuthenticationService/GetNames", { ids });
+    const names = await namesOf(ids);
     known.set(new Map([...known.value, ...Object.entries(names)]));
   } catch {
     for (const id of ids) known.value.delete(id);
@@ -56,4 +56,4 @@ const nameOf = (part) => (/^ten_\w{26}$/.test(part) ? html`<${Name} id=${part} p
  * Replaces the ids of principals and tenants in a sentence with their names.
  * @param {string} sentence
  */
-export const named = (sentence) => sentence.split(/((?:prn|ten)_\w{26})/).map(nameOf);
+export const named = (sentence) => sentence?.split(/((?:prn|ten)_\w{26})/).map(nameOf);

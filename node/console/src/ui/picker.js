@@ -1,4 +1,5 @@
 // Chooses from a list by searching it: the combobox of the ARIA Authoring Practices, with the choices as chips.
+
 import { number } from "../format.js";
 import { html } from "../html.js";
 import { may } from "../me.js";
@@ -6,6 +7,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "../vendor/hooks.js
 import { icon } from "./icon.js";
 import { note, problem, text } from "./layout.js";
 import { useOptions } from "./options.js";
+import { matching } from "./table.js";
 import { asList } from "./values.js";
 
 const MAX_SHOWN = 50;
@@ -22,13 +24,8 @@ const labelOf = (/** @type {Option} */ option) => option.label || option.value;
  */
 function offered(field, all, typed) {
   const wanted = typed.toLowerCase();
-  const words = wanted.split(/\s+/);
-  const matches = (/** @type {Option} */ option) => {
-    const shown = `${labelOf(option)} ${option.value} ${option.about ?? ""}`.toLowerCase();
-    return words.every((word) => shown.includes(word));
-  };
   const isExact = (/** @type {Option} */ option) => wanted !== "" && (labelOf(option).toLowerCase() === wanted || option.value === typed);
-  const found = field.search ? all : all.filter(matches);
+  const found = field.search ? all : matching(all, typed, (option) => `${labelOf(option)} ${option.value} ${option.about ?? ""}`);
   const exact = found.filter(isExact);
   const others = found.filter((option) => !isExact(option));
   const own = field.free && typed && !exact.length ? [{ value: typed, about: AS_TYPED }] : [];

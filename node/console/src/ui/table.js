@@ -79,16 +79,27 @@ function sorted(lines, columns, { column, sign }) {
 
 /**
  * @template T
- * @param {Line<T>[]} lines
+ * @param {T[]} all
  * @param {string} search Each of its words must occur.
+ * @param {(one: T) => string} textOf
  */
-function matching(lines, search) {
+export function matching(all, search, textOf) {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean);
-  if (!words.length) return lines;
-  return lines.filter((line) => {
-    const shown = textOf(line.cells, false).toLowerCase();
+  if (!words.length) return all;
+  return all.filter((one) => {
+    const shown = textOf(one).toLowerCase();
     return words.every((word) => shown.includes(word));
   });
+}
+
+/**
+ * @param {string} label
+ * @param {string} wanted
+ * @param {(text: string) => void} setWanted
+ */
+export function searchField(label, wanted, setWanted) {
+  const onInput = (/** @type {Edit} */ event) => setWanted(event.currentTarget.value);
+  return html`<div class="search">${icon("search")}<input type="search" aria-label=${label} placeholder="Search" value=${wanted} onInput=${onInput} /></div>`;
 }
 
 /** @param {{ heading: string, style?: string, sign: number, sort?: () => void }} props */
@@ -121,7 +132,11 @@ export function Table({ rows, columns, search = rows.length >= SEARCH_FROM_ROWS,
   const isPartial = useContext(IsPartial) || partial;
   const all = rows.map((row, index) => ({ row, index, cells: columns.map(([, cell]) => cell(row, index)) }));
   const isUsed = columns.map((_, at) => all.some((line) => hasContent(line.cells[at])));
-  const lines = sorted(matching(all, wanted), columns, order);
+  const lines = sorted(
+    matching(all, wanted, (line) => textOf(line.cells, false)),
+    columns,
+    order,
+  );
   const heading = (/** @type {Column<T>} */ [name, , style], /** @type {number} */ column) => {
     const sign = column === order.column ? order.sign : 0;
     const turn = () => setOrder({ column, sign: sign > 0 ? -1 : 1 });
@@ -131,11 +146,9 @@ export function Table({ rows, columns, search = rows.length >= SEARCH_FROM_ROWS,
     columns.map(
       ([name, , style], at) => isUsed[at] && html`<td class=${style} data-label=${name}><div>${cellText(line.cells[at])}</div></td>`,
     );
-  const onInput = (/** @type {Edit} */ event) => setWanted(event.currentTarget.value);
-  const field = html`<input type="search" aria-label="Search this list" placeholder="Search" value=${wanted} onInput=${onInput} />`;
   return html`
     <div class="table-tools">
-      ${(search || wanted) && html`<div class="search">${icon("search")}${field}</div>`}
+      ${(search || wanted) && searchField("Search this list", wanted, setWanted)}
       <span class="note" role="status">
         ${wanted && `${number(lines.length)} of ${number(rows.length)} match. `}
         ${isPartial && (wanted || order.sign !== 0) && "Searching and sorting cover only the rows on this page."}

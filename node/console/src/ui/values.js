@@ -20,7 +20,7 @@ import { decode } from "../json.js";
  * @property {Options | ((value: Values) => Options | Promise<Options>)} [options] A function is called when the field appears.
  * @property {string[]} [dependsOn] The fields after whose change `options` is called again.
  * @property {(text: string) => Promise<Options>} [search] In place of `options`, for a picker whose list is too long to load.
- * @property {import("../me.js").Action} [listedWith] The permission that a picker's whole list takes. It tells those who lack it.
+ * @property {Permission} [listedWith] The permission that a picker's whole list takes. It tells those who lack it.
  * @property {boolean} [single] A picker takes one choice, which `value(name)` returns.
  * @property {boolean} [free] A picker also takes what is typed, such as a pattern.
  * @property {boolean} [open] A picker always shows its list.

@@ -148,6 +148,30 @@ async function findsTheFailedCondition(user, tenant) {
   await user.sees(`The role readers counts only when ${condition}`);
 }
 
+async function seesWhoCannotCall(user, tenant) {
+  const { id } = await tenant.account("roleless", ["readers"]);
+  await tenant.account("keyless", ["agent", "readers"]);
+  const { api_keys } = await tenant.ask("GET /v1/principals/keyless");
+  await tenant.ask(`DELETE /v1/service-accounts/keyless/keys/${api_keys[0].key_id}`);
+  for (const page of ["access/principals", "tools/tool/office_read"]) {
+    await user.openAfresh(page);
+    await user.waitFor(user.within("roleless").getByText("lacks the role agent"));
+    await user.waitFor(user.within("keyless").getByText("no key"));
+    assert.doesNotMatch(await user.within("helper").innerText(), /no key|lacks the role|sessions restricted/);
+  }
+  await user.openAfresh("access/principals");
+  await user.waitFor(user.within("alex").getByText("active"));
+  await user.act("Give access", { "Person or account": "roleless" }, { result: "Bearer YOUR_API_KEY" });
+  await user.waitFor(user.within("roleless").getByText("active"));
+
+  const text = `forbid (principal == AESP::Principal::"${id}", action == AESP::Action::"session.create", resource);`;
+  await tenant.ask("POST /v1/rpc/EnterprisePolicyService/UpdatePolicy", { name: "no-sessions", text });
+  await tenant.ask("POST /v1/rpc/EnterprisePolicyService/ActivatePolicy", { policy_id: "no-sessions" });
+  await user.press("roleless");
+  await user.waitFor(user.within("office_read").getByText("sessions restricted"));
+  await tenant.ask("DELETE /v1/policies/no-sessions");
+}
+
 async function seesTheBlockedTool(user) {
   await user.open("tools/tool/office_mail");
   await user.sees("The policy blocked-tools forbids this tool to everybody");
@@ -319,6 +343,7 @@ export default async function (t, world) {
   const key = await revokesOneKey(user, tenant, first);
   await mendsARefusal(user, tenant, key);
   await findsTheFailedCondition(user, tenant);
+  await seesWhoCannotCall(user, tenant);
   await managesAPolicy(user, tenant, key);
   await everyTemplateHolds(tenant);
   await grantsAToolThatNeedsApproval(user, tenant);

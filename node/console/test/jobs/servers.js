@@ -144,9 +144,31 @@ async function isOfferedAnotherCommand(user, cluster) {
   await user.page.reload();
   await user.waitFor(user.within("wiki").getByRole("button", { name: "Start a bridge" }));
   assert.doesNotMatch(await user.within("wiki").innerText(), /--private-network/);
+  await keepsTheFlags(user);
   bridge.kill("SIGKILL");
   await until("the bridge is gone", async () => !(await wiki()).cause);
   await user.page.reload();
+}
+
+/** The running bridge has a program, which only the Host shows once the browser has forgotten its command. */
+async function keepsTheFlags(user) {
+  const commandWith = async (values) => {
+    await user.press("Start a bridge", "wiki");
+    await user.sees("Private networks");
+    await user.fill(values);
+    await user.press("Show the command");
+    await user.sees("Stop the old bridge first");
+    const command = await user.copy("the command");
+    await user.press("Close");
+    return command;
+  };
+  const forget = () => user.page.evaluate(() => localStorage.clear());
+  await forget();
+  const first = await commandWith({ "Private networks": "127.0.0.0/8", "Host's gRPC address": "https://localhost:1" });
+  assert.match(first, / --allow-programs --private-network 127.0.0.0\/8$/);
+  assert.match(await commandWith({}), /--endpoint https:\/\/localhost:1 .* --allow-programs --private-network 127.0.0.0\/8$/);
+  assert.match(await commandWith({ "Private networks": "127.0.0.1" }), / --allow-programs --private-network 127.0.0.1$/);
+  await forget();
 }
 
 async function mendsAFailingProgram(owner) {

@@ -3,11 +3,11 @@ import { api } from "../../api.js";
 import { moment, sentence } from "../../format.js";
 import { Problem } from "../../http.js";
 import { may } from "../../me.js";
-import { allPrincipals, groupRoles } from "./choices.js";
+import { findPrincipal, groupRoles } from "./choices.js";
 
-/** @typedef {{ role: string, expires_at_ms: number, condition: string }} Assignment */
+/** @typedef {{ role: string, expires_at_ms: number, condition: string, group?: string }} Assignment */
 
-/** @param {Assignment} assignment */
+/** @param {{ expires_at_ms: number }} dated */
 export const hasEnded = ({ expires_at_ms }) => expires_at_ms > 0 && expires_at_ms <= Date.now();
 
 /**
@@ -65,12 +65,6 @@ async function assignEach(held, roles, expires_at_ms, put) {
   return remarks;
 }
 
-/** @param {string} principal_id */
-async function assignmentsOf(principal_id) {
-  if (may("principal.read")) return (await api("GET /v1/principals/{principal_id}", { principal_id })).assignments;
-  return (await allPrincipals()).find((one) => one.principal_id === principal_id)?.assignments ?? [];
-}
-
 /** Whether the user may assign roles, and see what that would replace. */
 export const mayAssign = () => may("role.assign") && may("role.list") && may(["principal.read", "principal.list"]);
 
@@ -81,7 +75,8 @@ export const mayAssign = () => may("role.assign") && may("role.list") && may(["p
  */
 export async function assignToPrincipal(principal_id, roles, expires_at_ms = 0) {
   const put = (/** @type {Assignment} */ one) => api("PUT /v1/principals/{principal_id}/roles/{role}", { principal_id, ...one });
-  return assignEach(await assignmentsOf(principal_id), roles, expires_at_ms, put);
+  const principal = await findPrincipal(principal_id);
+  return assignEach(principal?.assignments ?? [], roles, expires_at_ms, put);
 }
 
 /**

@@ -1,9 +1,10 @@
 // What the pickers offer: roles, principals, groups, actions and resources. A list that the user may not read is empty.
 
-import { allItems, allPages, api } from "../../api.js";
+import { allItems, api } from "../../api.js";
 import { may } from "../../me.js";
 import { to } from "../../route.js";
 import { linkButton } from "../../ui/layout.js";
+import { allContracts } from "../servers/state.js";
 import { CLASSIFICATIONS, isFingerprint, isInService } from "../tools/state.js";
 import { kindOf } from "./standing.js";
 
@@ -16,6 +17,12 @@ export async function allRoles() {
 
 export async function allPrincipals() {
   return may("principal.list") ? allItems("principals", (page) => api("GET /v1/principals", page)) : [];
+}
+
+/** @param {string} principal_id */
+export async function findPrincipal(principal_id) {
+  if (may("principal.read")) return api("GET /v1/principals/{principal_id}", { principal_id });
+  return (await allPrincipals()).find((one) => one.principal_id === principal_id);
 }
 
 export async function allPolicies() {
@@ -31,8 +38,7 @@ export async function groupRoles() {
  * @param {string} [name_prefix]
  */
 export async function toolsInService(name_prefix) {
-  const pages = may("contract.list") ? await allPages((page) => api("GET /v1/contracts", { ...page, name_prefix })) : [];
-  return pages.flatMap((page) => page.contracts).filter(isInService);
+  return may("contract.list") ? (await allContracts({ name_prefix })).filter(isInService) : [];
 }
 
 /**

@@ -1,11 +1,7 @@
-// The roles that a principal has only under a condition, and those of them that bear on a request.
-import { api } from "../../api.js";
-import { may } from "../../me.js";
 import { hasEnded } from "./assign.js";
-import { allPrincipals, allRoles, groupRoles } from "./choices.js";
+import { allRoles, findPrincipal, groupRoles } from "./choices.js";
 import { familyOf } from "./granting.js";
 
-/** @typedef {import("./assign.js").Assignment & { group?: string }} Assignment */
 /** @typedef {Awaited<ReturnType<typeof readRoles>>} Roles */
 
 /** Reads the roles by their names, and those of the groups. */
@@ -15,24 +11,30 @@ export async function readRoles() {
 }
 
 /** Returns nothing if the user may not read it, or if it is gone. @param {string} principal_id */
-export async function readPrincipal(principal_id) {
-  if (may("principal.read")) return api("GET /v1/principals/{principal_id}", { principal_id }).catch(() => undefined);
-  return (await allPrincipals()).find((one) => one.principal_id === principal_id);
+export const readPrincipal = (principal_id) => findPrincipal(principal_id).catch(() => undefined);
+
+/**
+ * Returns its own assignments and its groups', unless they have ended.
+ * @param {Api.Principal} principal
+ * @param {Roles} roles
+ * @returns {Assignment[]}
+ */
+export function assignmentsOf(principal, { ofGroups }) {
+  const groups = principal.persons.flatMap((person) => person.groups);
+  return [...principal.assignments, ...ofGroups.filter((one) => groups.includes(one.group))].filter((one) => !hasEnded(one));
 }
 
 /**
- * Returns the assignments with a condition, its own and its groups', that give a principal one of these roles.
+ * Returns the assignments with a condition that give a principal one of these roles.
  * @param {Api.Principal | undefined} principal
  * @param {string[]} wanted
  * @param {Roles} roles
  * @returns {Assignment[]}
  */
-export function conditional(principal, wanted, { byName, ofGroups }) {
+export function conditional(principal, wanted, roles) {
   if (!principal) return [];
-  const groups = principal.persons.flatMap((person) => person.groups);
-  const all = [...principal.assignments, ...ofGroups.filter((one) => groups.includes(one.group))];
-  const gives = (/** @type {string} */ name) => [...familyOf(name, byName)].some((member) => wanted.includes(member));
-  return all.filter((one) => one.condition && !hasEnded(one) && gives(one.role));
+  const gives = (/** @type {string} */ name) => [...familyOf(name, roles.byName)].some((member) => wanted.includes(member));
+  return assignmentsOf(principal, roles).filter((one) => one.condition && gives(one.role));
 }
 
 /** @param {Assignment} assignment */

@@ -104,7 +104,8 @@ async function toGroup(value) {
 async function toNewAccount(value) {
   const roles = value.list("roles");
   const made = await api("POST /v1/service-accounts", { name: value("name"), roles, expires_at_ms: end(value) });
-  return given(value("name"), { principals: [], roles, remarks: [] }, newKey(made));
+  const principals = made.principal ? [made.principal.principal_id] : [];
+  return given(value("name"), { principals, roles, remarks: [] }, newKey(made));
 }
 
 /** @param {string} kind The recipient that is selected at first. */
@@ -162,7 +163,6 @@ export const giveAccess = (kind) =>
     shows: true,
     wide: true,
     prepare: () => prepare(kind),
-    run: async () => {},
   });
 
 /** @param {Api.Principal} principal */

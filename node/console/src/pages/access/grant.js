@@ -1,6 +1,6 @@
 // The dialog that mends a refusal with a role, and then asks the Host whether that was enough.
 
-import { api } from "../../api.js";
+import { api, namesOf } from "../../api.js";
 import { sentence } from "../../format.js";
 import { may } from "../../me.js";
 import { action } from "../../ui/form.js";
@@ -13,7 +13,6 @@ import { conditional, onlyWhen, readPrincipal, readRoles } from "./conditions.js
 import { granting, grantsOnly } from "./granting.js";
 
 /** @typedef {Pick<Api.AuditEvent, "action" | "resource" | "reason" | "principal_id" | "on_behalf_of"> & { source_ip?: string }} Refusal */
-/** @typedef {import("./granting.js").Wanted} Wanted */
 
 /** No role's name has a space. */
 const NEW_ROLE = "a new role";
@@ -75,7 +74,7 @@ export const accessOf = (event) => ({ principals: partiesOf(event), tools: [tool
 /**
  * Returns the roles that would grant it and that count only under a condition, a sentence for each; nothing if the user can't read them.
  * @param {Refusal} event
- * @param {import("./conditions.js").Roles} roles
+ * @param {Roles} roles
  */
 export async function conditionsAgainst(event, roles) {
   const parties = await Promise.all(partiesOf(event).map(readPrincipal));
@@ -103,7 +102,7 @@ export async function stillRefused(event) {
  * @returns {Promise<Option[]>}
  */
 async function lacking(event) {
-  const { names } = await api("POST /v1/rpc/EnterpriseAuthenticationService/GetNames", { ids: partiesOf(event) });
+  const names = await namesOf(partiesOf(event));
   return (await stillRefused(event)).map((id) => ({ value: id, label: names[id] ?? id }));
 }
 
@@ -200,5 +199,4 @@ export const grant = (event) =>
     needs: mayAssign,
     shows: true,
     prepare: () => prepare(event),
-    run: async () => {},
   });

@@ -43,14 +43,25 @@ export function familyOf(name, byName) {
 
 /**
  * Returns a role's grants with those that it inherits, and without resources that match nothing.
- * @param {Api.Role} role
+ * @param {string} role
  * @param {Map<string, Api.Role>} byName
  */
 function grantsOf(role, byName) {
-  const family = [...familyOf(role.name, byName)].flatMap((name) => byName.get(name) ?? []);
+  const family = [...familyOf(role, byName)].flatMap((name) => byName.get(name) ?? []);
   return family.flatMap(({ grants, inert_resources }) =>
     grants.map(({ actions, resources }) => ({ actions, resources: resources.filter((one) => !inert_resources.includes(one)) })),
   );
+}
+
+/**
+ * Returns whether any of these roles grants the action, on whatever resource.
+ * @param {Assignment[]} assignments
+ * @param {string} action
+ * @param {Map<string, Api.Role>} byName
+ */
+export function hasAction(assignments, action, byName) {
+  const grants = assignments.flatMap(({ role }) => grantsOf(role, byName));
+  return grants.some((grant) => grant.resources.length > 0 && grant.actions.some((pattern) => isLike(pattern, action)));
 }
 
 /**
@@ -72,7 +83,7 @@ export function granting(roles, wanted) {
   const byName = new Map(roles.map((role) => [role.name, role]));
   const allows = (/** @type {Api.Grant} */ grant) =>
     grant.actions.some((action) => isLike(action, wanted.action)) && grant.resources.some((resource) => covers(resource, wanted));
-  const found = roles.map((role) => ({ role, grants: grantsOf(role, byName) })).filter(({ grants }) => grants.some(allows));
+  const found = roles.map((role) => ({ role, grants: grantsOf(role.name, byName) })).filter(({ grants }) => grants.some(allows));
   return found.sort((left, right) => breadth(left.grants) - breadth(right.grants)).map(({ role }) => role);
 }
 

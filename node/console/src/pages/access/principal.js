@@ -1,6 +1,7 @@
 // The list of people and accounts, and the page of one: its standing, roles, keys and tools.
+
 import { api } from "../../api.js";
-import { moment, time } from "../../format.js";
+import { moment, some, time } from "../../format.js";
 import { html } from "../../html.js";
 import { may } from "../../me.js";
 import { to } from "../../route.js";
@@ -12,15 +13,14 @@ import { load, paged } from "../../ui/load.js";
 import { who } from "../../ui/names.js";
 import { callout } from "../../ui/panels.js";
 import { eventsLink } from "../events.js";
-import { obstacleBadges, obstacles, readRestrictions, restrictionNotice } from "../restrictions.js";
+import { restrictionNotice } from "../restrictions.js";
 import { unservedNames } from "../servers/outage.js";
-import { NOT_RUNNING } from "../tools/state.js";
+import { toolLink } from "../tools/state.js";
 import { hasEnded, terms } from "./assign.js";
-import { caveat, INVOKE, readSources, termsOf } from "./callable.js";
-import { groupRoles } from "./choices.js";
+import { callTable, searchCalls } from "./callable.js";
 import { assignRoles, changeEnd, giveAccess } from "./give.js";
 import { keysOf } from "./keys.js";
-import { accountObstacles, keyless, kindOf, standing } from "./standing.js";
+import { kindOf, readLimits, standing } from "./standing.js";
 
 /** @param {Api.Principal} principal */
 function named({ principal_id, name, persons }) {
@@ -32,36 +32,30 @@ function named({ principal_id, name, persons }) {
 function roleNames({ assignments, persons }) {
   const own = assignments.filter((one) => !hasEnded(one)).map((one) => (one.condition ? `${one.role} (conditional)` : one.role));
   const groups = persons.flatMap((person) => person.groups);
-  const more = groups.length > 3 ? ` and ${groups.length - 3} more` : "";
-  return html`${inline(own)}${groups.length > 0 && note(`Member of ${groups.slice(0, 3).join(", ")}${more}`)}`;
+  return html`${inline(own)}${groups.length > 0 && note(`Member of ${some(groups)}`)}`;
 }
 
-/**
- * @param {Api.ListPrincipalsResponse} found
- * @param {Restrictions} restrictions
- */
-const rows = ({ principals }, restrictions) =>
+/** @param {Awaited<ReturnType<typeof readPage>>} found */
+const rows = ({ principals, limits }) =>
   table(
     principals.toSorted((left, right) => left.name.localeCompare(right.name)),
     [
       ["Name", named],
       ["Type", kindOf],
-      ["Status", (one) => standing(one, restrictions)],
+      ["Status", (one) => standing(one, limits)],
       ["Roles", roleNames, "wide"],
       ["Created", (one) => time(one.created_at_ms)],
     ],
     "Nobody yet. Choose Give access to create an account for your first agent.",
   );
 
-/** @param {Restrictions} restrictions */
-const listed = (restrictions) =>
-  paged(
-    (page) => api("GET /v1/principals", page),
-    (found) => rows(found, restrictions),
-    { limit: 200 },
-  );
+/** @param {Paging} page */
+async function readPage(page) {
+  const found = await api("GET /v1/principals", page);
+  return { ...found, limits: await readLimits(found.principals[0]) };
+}
 
-export const principals = () => card("People and accounts", load(readRestrictions, listed), giveAccess("principal"));
+export const principals = () => card("People and accounts", paged(readPage, rows, { limit: 200 }), giveAccess("principal"));
 
 /**
  * @param {Api.Principal} principal
@@ -107,37 +101,22 @@ function rolesOf(principal, ofGroups) {
 }
 
 /**
- * @param {Api.Principal} principal
- * @param {Restrictions} restrictions
+ * @param {Api.Principal} account
+ * @param {Limits} limits
  */
-function callable(principal, restrictions) {
-  const id = principal.principal_id;
-  const question = { subject: { type: "principal", id }, ...INVOKE, resource: { type: "tool" } };
-  const tool = (/** @type {Api.AccessEntity} */ one) => (may("contract.read") ? link(to(["tools", "tool", one.id]), one.id) : one.id);
+function callable(account, limits) {
+  const principal = account.principal_id;
   const get = async (/** @type {Paging} */ page) => {
-    const [answer, unserved] = await Promise.all([
-      api("POST /v1/access:search", { ...page, question, sought: "ACCESS_SOUGHT_RESOURCE" }),
-      unservedNames(),
-    ]);
-    return { ...answer, unserved, sources: await readSources(answer.found) };
+    const [answer, unserved] = await Promise.all([searchCalls(page, { principal }), unservedNames()]);
+    return { ...answer, unserved };
   };
-  return paged(get, ({ found, unserved, sources }) => {
-    const inTheWay = (/** @type {string} */ name) => [
-      ...accountObstacles(principal),
-      ...keyless(principal),
-      ...obstacles(restrictions, { tool: name, principal: id }),
-      ...(unserved.has(name) ? [NOT_RUNNING] : []),
-    ];
-    const rows = table(
-      found,
-      [
-        ["Tool", tool],
-        ["Terms", (one) => termsOf(one, { principal, inTheWay: inTheWay(one.id), restrictions, sources }), "wide"],
-      ],
-      "No role or policy grants it an active tool. Assign a role that does.",
-    );
-    return [rows, found.length > 0 && caveat()];
-  });
+  return paged(get, (answer) =>
+    callTable(answer, limits, {
+      column: ["Tool", (one) => toolLink(one.id)],
+      advice: "No role or policy grants it an active tool. Assign a role that does.",
+      callOf: (name) => ({ tool: name, principal, account, isUnserved: answer.unserved.has(name) }),
+    }),
+  );
 }
 
 /** @param {Api.Principal} principal */
@@ -149,7 +128,7 @@ function suspension({ suspended_until_ms, status }) {
 }
 
 /** @param {Awaited<ReturnType<typeof read>>} found */
-function show({ principal, restrictions, ofGroups }) {
+function show({ principal, limits }) {
   const { principal_id, name, persons } = principal;
   const revoke = action({
     label: "Revoke account",
@@ -160,7 +139,7 @@ function show({ principal, restrictions, ofGroups }) {
     run: () => api("DELETE /v1/service-accounts/{principal_id}", { principal_id }),
   });
   const about = facts([
-    ["Status", obstacleBadges(accountObstacles(principal).length ? [] : keyless(principal)) ?? standing(principal, restrictions)],
+    ["Status", standing(principal, limits)],
     ["Type", kindOf(principal)],
     ["Known as", list(persons.map((person) => `${person.display_name || person.name} at ${person.source}`))],
     ["Groups", inline(persons.flatMap((person) => person.groups))],
@@ -173,18 +152,17 @@ function show({ principal, restrictions, ofGroups }) {
   const isRevocable = principal.type === "SERVICE_ACCOUNT" && principal.status !== "PRINCIPAL_REVOKED";
   return html`
     ${titled(name)}
-    ${suspension(principal) ?? restrictionNotice(restrictions, { principal: principal_id })}
+    ${suspension(principal) ?? restrictionNotice(limits.restrictions, { principal: principal_id })}
     ${card("Details", about, isRevocable && [changeEnd(principal), revoke])}
-    ${rolesOf(principal, ofGroups)}
+    ${rolesOf(principal, limits.roles?.ofGroups ?? [])}
     ${keysOf(principal)}
-    ${may("authorization.search") && card("What it can call", callable(principal, restrictions))}`;
+    ${may("authorization.search") && card("What it can call", callable(principal, limits))}`;
 }
 
 /** @param {string} principal_id */
 async function read(principal_id) {
-  const [principal, restrictions] = await Promise.all([api("GET /v1/principals/{principal_id}", { principal_id }), readRestrictions()]);
-  const ofGroups = principal.persons.length ? await groupRoles() : [];
-  return { principal, restrictions, ofGroups };
+  const principal = await api("GET /v1/principals/{principal_id}", { principal_id });
+  return { principal, limits: await readLimits(principal) };
 }
 
 /** @param {string} principal_id */

@@ -1,17 +1,17 @@
 // Refused requests, each with the way to what would change the answer: a grant, a policy or a response to a threat.
 
 import { api } from "../../api.js";
-import { sentence, time } from "../../format.js";
+import { sentence } from "../../format.js";
 import { html } from "../../html.js";
 import { may } from "../../me.js";
 import { param, to } from "../../route.js";
 import { isAboutMasking } from "../../ui/causes.js";
 import { badge, card, code, linkButton, note, table, text } from "../../ui/layout.js";
 import { load, paged } from "../../ui/load.js";
-import { who } from "../../ui/names.js";
+import { named, who } from "../../ui/names.js";
 import { callout } from "../../ui/panels.js";
 import { plainReason } from "../../ui/remedies.js";
-import { eventLink } from "../events.js";
+import { timeLink } from "../events.js";
 import { isHeld, outcomeBadge, outcomeOf, UNSUCCESSFUL } from "../outcomes.js";
 import { giveRealValues } from "../policies/gallery.js";
 import { verdict } from "./callable.js";
@@ -43,7 +43,7 @@ function forbidding({ policy_violations }, policies) {
 /**
  * Finds out whether a refusal for want of a role still stands, and on which conditions.
  * @param {Api.AuditEvent} event
- * @param {import("./conditions.js").Roles} roles
+ * @param {Roles} roles
  * @returns {Promise<Finding>}
  */
 async function examine(event, roles) {
@@ -95,7 +95,7 @@ function why(event, { mended, conditions }) {
     const origin = event.source_ip && `This request came from ${event.source_ip}.`;
     return html`A role's condition was not met${[...conditions, origin].map(note)}`;
   }
-  if (!event.reason.startsWith("INSUFFICIENT_PERMISSIONS: nothing grants")) return reasonOf(event);
+  if (!event.reason.startsWith("INSUFFICIENT_PERMISSIONS: nothing grants")) return named(reasonOf(event));
   return conditions && !conditions.length ? "No role granted it" : "No role granted it, or a role's condition was not met";
 }
 
@@ -175,7 +175,7 @@ const rows = ({ groups, policies }) =>
   table(
     groups,
     [
-      ["Last", ({ event }) => eventLink(event.event_id, time(event.timestamp_ms), event.timestamp_ms)],
+      ["Last", ({ event }) => timeLink(event)],
       ["Who", ({ event }) => html`${who(event.principal_id)}${event.on_behalf_of && html` for ${who(event.on_behalf_of)}`}`],
       ["Tried", ({ event }) => toolOf(event) || code(event.action)],
       ["Outcome", ({ event }) => outcomeBadge(event)],

@@ -1,5 +1,5 @@
 // A person's access requests, and the list of what they can request.
-import { allItems, allPages, host } from "../../api.js";
+import { allItems, host } from "../../api.js";
 import { time } from "../../format.js";
 import { html } from "../../html.js";
 import { may, me } from "../../me.js";
@@ -9,21 +9,18 @@ import { badge, card, code, note, table } from "../../ui/layout.js";
 import { load } from "../../ui/load.js";
 import { whyOutdated } from "../approvals/describe.js";
 
-/** @typedef {import("../../ui/layout.js").Tone} Tone */
-
 // An administrator lists tools and roles for everybody to request, by naming their owners.
 
 async function unlisted() {
-  const pages = await allPages((page) => host("GET /v1/owners", { ...page, orphaned: true }));
-  const all = pages.flatMap((page) => page.resources);
+  const all = await allItems("resources", (page) => host("GET /v1/owners", { ...page, orphaned: true }));
   // A request for a tool makes such a role.
   const named = all.filter(({ kind, name }) => kind === "tool" || !name.startsWith("use."));
   return named.map(({ kind, name }) => ({ value: `${kind}:${name}`, label: name, about: kind }));
 }
 
 async function deciders() {
-  const pages = await allPages((page) => host("GET /v1/roles", page));
-  return pages.flatMap((page) => page.roles).map(({ name }) => ({ value: `role:${name}`, label: name }));
+  const roles = await allItems("roles", (page) => host("GET /v1/roles", page));
+  return roles.map(({ name }) => ({ value: `role:${name}`, label: name }));
 }
 
 /** @param {Values} value */

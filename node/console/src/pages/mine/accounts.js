@@ -25,7 +25,7 @@ const openLink = async (/** @type {string} */ server) => {
   location.assign(url);
 };
 
-/** Without the permission to list them, an account that is not listed may still exist. @param {import("../../me.js").Action} listing */
+/** Without the permission to list them, an account that is not listed may still exist. @param {Permission} listing */
 const absent = (listing) => (may(listing) ? "not connected" : "unknown");
 
 /** @param {Account} account */

@@ -13,8 +13,6 @@ import { UNSERVED } from "../tools/state.js";
 import { accountBadge, accountsFor, isLacking } from "./accounts.js";
 import { heldCalls, ownTools } from "./lists.js";
 
-/** @typedef {import("./accounts.js").Account} Account */
-
 export const noRole = () =>
   empty(
     html`You have no role that uses tools. Ask an administrator of this tenant for the role ${code("agent")}: with it you can see your tools here, and request more.`,
@@ -33,7 +31,7 @@ function servedBadge(offered) {
  * @param {string} server
  * @param {Api.OwnTool[]} all
  * @param {Account[]} accounts
- * @returns {import("../../ui/panels.js").Exhibit}
+ * @returns {Exhibit}
  */
 function serverCard(server, all, accounts) {
   const offered = all.filter((tool) => tool.server === server);

@@ -10,8 +10,6 @@ import { maySimulate, simulateNew } from "./checks.js";
 import { policyLink, saveNew } from "./editor.js";
 import { REAL_VALUES, TEMPLATES, written } from "./templates.js";
 
-/** @typedef {import("./templates.js").Template} Template */
-
 /** @type {Record<string, Partial<Field>>} */
 const INPUTS = {
   tools: { type: "picker", listedWith: "contract.list", options: async () => toolOptions(await toolsInService()) },

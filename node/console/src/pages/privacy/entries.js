@@ -8,8 +8,6 @@ import { lastUsefulPosition, overlaps } from "./overlap.js";
 import { ACTIONS, KINDS, previewButton, SAMPLE_FIELDS } from "./preview.js";
 import { edited, saveRules, strings, usual } from "./settings.js";
 
-/** @typedef {import("./settings.js").Entry} Entry */
-/** @typedef {import("./settings.js").Settings} Settings */
 /**
  * @typedef {object} List
  * @property {"rules" | "allow" | "types"} key

@@ -14,9 +14,6 @@ import { listCards } from "./entries.js";
 import { EXAMPLE, exempt, previewButton, SAMPLE_FIELDS } from "./preview.js";
 import { edited, loadSettings, masksAnything, saveMode, saveRules, strings, usual } from "./settings.js";
 
-/** @typedef {import("./settings.js").Settings} Settings */
-/** @typedef {import("./settings.js").Rules} Rules */
-
 /** @type {Record<string, string>} */
 const PRESETS = { gdpr: "Personal data (GDPR)", hipaa: "Personal and health data (HIPAA)", pci: "Payment cards (PCI DSS)" };
 

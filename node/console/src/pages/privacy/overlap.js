@@ -2,7 +2,6 @@
 import { matchesTool } from "../../ui/tool-search.js";
 import { strings, usual } from "./settings.js";
 
-/** @typedef {import("./settings.js").Entry} Entry */
 /** @typedef {{ types: string[], directions: string[], tools: string[] }} Reach */
 
 /**

@@ -7,8 +7,6 @@ import { who } from "../../ui/names.js";
 import { callout } from "../../ui/panels.js";
 import { searchTools } from "../../ui/tool-search.js";
 
-/** @typedef {import("./settings.js").Rules} Rules */
-
 export const EXAMPLE = "last_name,email,card_number,plan\nByron,ada@example.org,4111 1111 1111 1111,gold";
 
 /** @type {Record<string, string>} */

@@ -1,16 +1,15 @@
 // The calls of one session, with their findings.
 
-import { api } from "../../api.js";
+import { api, namesOf } from "../../api.js";
 import { time } from "../../format.js";
 import { html } from "../../html.js";
 import { may } from "../../me.js";
 import { param, to } from "../../route.js";
 import { titled } from "../../ui/heading.js";
-import { badge, card, code, empty, facts, inline, link, note, text } from "../../ui/layout.js";
+import { badge, card, code, empty, facts, inline, link, text } from "../../ui/layout.js";
 import { paged } from "../../ui/load.js";
 import { who } from "../../ui/names.js";
-import { plainReason } from "../../ui/remedies.js";
-import { eventLink, eventsLink } from "../events.js";
+import { eventLink, eventsLink, reasonNote } from "../events.js";
 import { outcomeBadge } from "../outcomes.js";
 import { contain } from "./responses.js";
 
@@ -31,7 +30,7 @@ function step(event) {
     <li class=${(isFinding || threat_flags) && "flagged"}>
       <div class="note">${time(timestamp_ms)}${metadata.duration_ms && ` · ${metadata.duration_ms} ms`}</div>
       <div>${eventLink(event_id, resource.replace(/^tool:/, "") || kind, timestamp_ms)} ${isFinding ? badge("flagged") : outcomeBadge(event)} ${flags && html`<span class="note">Flagged for: ${text(flags)}</span>`}</div>
-      ${origin}${note(plainReason(reason))}${held}
+      ${origin}${reasonNote(reason)}${held}
     </li>`;
 }
 
@@ -42,7 +41,7 @@ function step(event) {
 async function read(session_id, page) {
   const found = await api("GET /v1/audit/events", { ...page, session_id, "filter.actions": ACTIONS });
   const ids = [...new Set(found.events.map((event) => event.principal_id))];
-  const { names } = await api("POST /v1/rpc/EnterpriseAuthenticationService/GetNames", { ids });
+  const names = await namesOf(ids);
   return { ...found, ids, owner: names[ids[0] ?? ""] };
 }
 

@@ -9,8 +9,6 @@ import { callout } from "../../ui/panels.js";
 import { selectionWarnings, withOwnNames } from "./selection.js";
 import { grantOf, settingsFields, settingsOf, unfilled } from "./settings.js";
 
-/** @typedef {Api.Server} Server */
-/** @typedef {import("./state.js").Definition} Definition */
 /** @typedef {import("./settings.js").Settings} Settings */
 
 /** The names of a program's secrets that the Host takes for credentials, and not for options. */

@@ -13,9 +13,6 @@ import { review } from "./review.js";
 import { allServers, awaitsReview, isServing, pace } from "./state.js";
 import { createTenant, isAtPlatform, otherTenants } from "./tenant.js";
 
-/** @typedef {Api.Server} Server */
-/** @typedef {import("../../ui/panels.js").Step} Step */
-
 /** How far a server has come. @param {Server} server */
 const progress = (server) => (isServing(server) ? 1 + Math.min(server.active_tools, 1) : 0);
 

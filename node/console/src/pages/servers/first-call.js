@@ -105,7 +105,7 @@ function calling(server, tools, tool) {
 const effort = (tool) => (tool.effects === "READ_ONLY" ? 0 : 100) + parameters(tool.parameters).filter((one) => one.required).length;
 
 /**
- * @param {Api.Server} server
+ * @param {Server} server
  * @param {"primary"} [tone]
  */
 export function firstCall({ name }, tone) {
@@ -120,5 +120,5 @@ export function firstCall({ name }, tone) {
     if (!tools[0]) throw new Error(`no tool of ${name} can be called now. ${inTheWay(active[0])[0]?.about}`);
     return calling(name, tools, tools[0]);
   };
-  return action({ label: "Make a first call", icon: "play", needs: mayMakeCall, tone, prepare, run: async () => {} });
+  return action({ label: "Make a first call", icon: "play", needs: mayMakeCall, tone, prepare });
 }

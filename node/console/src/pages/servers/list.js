@@ -1,4 +1,5 @@
 // All servers of the tenant at a glance, those that need somebody first.
+
 import { counted, MINUTE, number, sum } from "../../format.js";
 import { html } from "../../html.js";
 import { may } from "../../me.js";
@@ -7,6 +8,7 @@ import { icon } from "../../ui/icon.js";
 import { badge, card, cut, empty, link, note, table, text } from "../../ui/layout.js";
 import { load } from "../../ui/load.js";
 import { gallery, tile } from "../../ui/panels.js";
+import { matching, searchField } from "../../ui/table.js";
 import { useState } from "../../vendor/hooks.js";
 import { readRestrictions, restrictionNotice } from "../restrictions.js";
 import { addRestApi, addServer } from "./add.js";
@@ -17,7 +19,7 @@ import { allServers, isServing, kindOf, pace, shortTargetOf, stateBadge, targetO
 import { createTenant, isAtPlatform, otherTenants } from "./tenant.js";
 import { serverUsage } from "./usage.js";
 
-/** @typedef {{ server: Api.Server, need?: import("./next.js").Need, isCutOff: boolean, use?: import("./usage.js").Use }} Row */
+/** @typedef {{ server: Server, need?: Need, isCutOff: boolean, use?: Use }} Row */
 
 const MAX_SHOWN = 120;
 const URGENCY = { danger: 3, warning: 2, info: 1 };
@@ -32,7 +34,7 @@ const ORDERS = {
 
 /**
  * @param {Row[]} rows
- * @param {Map<string, import("./usage.js").Use>} usage
+ * @param {Map<string, Use>} usage
  */
 function callsTile(rows, usage) {
   const calls = sum([...usage.values()].map((use) => use.calls));
@@ -44,7 +46,7 @@ function callsTile(rows, usage) {
 
 /**
  * @param {Row[]} rows
- * @param {Map<string, import("./usage.js").Use>} [usage]
+ * @param {Map<string, Use>} [usage]
  */
 function tiles(rows, usage) {
   const total = (/** @type {(row: Row) => number} */ figure) => sum(rows.map(figure));
@@ -65,7 +67,7 @@ function tiles(rows, usage) {
 
 /**
  * @param {Row} row
- * @returns {import("../../ui/panels.js").Exhibit}
+ * @returns {Exhibit}
  */
 function exhibit({ server, need, isCutOff, use }) {
   const kind = kindOf(server.definition);
@@ -85,19 +87,15 @@ function exhibit({ server, need, isCutOff, use }) {
 function Servers({ rows }) {
   const [wanted, setWanted] = useState("");
   const [order, setOrder] = useState("need");
-  const words = wanted.toLowerCase().split(/\s+/);
-  const matches = (/** @type {Row} */ { server, need }) => {
-    const shown = [server.name, server.state, kindOf(server.definition).label, targetOf(server.definition), need?.title].join(" ");
-    return words.every((word) => shown.toLowerCase().includes(word));
-  };
+  const textOf = (/** @type {Row} */ { server, need }) =>
+    [server.name, server.state, kindOf(server.definition).label, targetOf(server.definition), need?.title].join(" ");
   const key = ORDERS[order]?.key ?? (() => 0);
-  const found = rows.filter(matches).sort((left, right) => key(right) - key(left));
-  const onInput = (/** @type {Edit} */ event) => setWanted(event.currentTarget.value);
+  const found = matching(rows, wanted, textOf).toSorted((left, right) => key(right) - key(left));
   const onChange = (/** @type {{ currentTarget: HTMLSelectElement }} */ event) => setOrder(event.currentTarget.value);
   const options = Object.entries(ORDERS).map(([value, { label }]) => html`<option value=${value}>${label}</option>`);
   return html`
     <div class="toolbar">
-      <div class="search">${icon("search")}<input type="search" aria-label="Search the servers" placeholder="Search" value=${wanted} onInput=${onInput} /></div>
+      ${searchField("Search the servers", wanted, setWanted)}
       <select aria-label="Order" value=${order} onChange=${onChange}>${options}</select>
       <div class="actions">${addRestApi()}${addServer("primary")}</div>
     </div>
@@ -129,7 +127,7 @@ function noServers() {
  */
 function show({ servers, unserved, isChecked }, { usage, isStarting, restrictions }) {
   if (!servers.length) return noServers();
-  const useOf = (/** @type {Api.Server} */ server) => usage && (usage.get(server.name) ?? { calls: 0, failed: 0 });
+  const useOf = (/** @type {Server} */ server) => usage && (usage.get(server.name) ?? { calls: 0, failed: 0 });
   const rows = servers.map((server) => {
     const barred = cutOff(server, restrictions);
     return { server, need: barred ?? needOf(server, undefined, unserved), isCutOff: Boolean(barred), use: useOf(server) };

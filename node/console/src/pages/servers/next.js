@@ -9,7 +9,7 @@ import { awaitsReview, isOutOfReach, isServing, lacksBridge, needsOtherCommand, 
 /** @typedef {{ tone: "info" | "warning" | "danger", title: string, about: string, button?: View }} Need */
 
 /**
- * @param {Api.Server} server
+ * @param {Server} server
  * @param {"primary"} [tone] Of the button.
  * @param {Contract[]} [unserved] Active tools that nothing runs.
  * @returns {Need | undefined}

@@ -1,6 +1,6 @@
 // Which servers are down, and which tools a running server doesn't offer.
 import { allPages, api } from "../../api.js";
-import { MINUTE, number } from "../../format.js";
+import { MINUTE, number, some } from "../../format.js";
 import { html } from "../../html.js";
 import { may } from "../../me.js";
 import { to } from "../../route.js";
@@ -12,15 +12,7 @@ import { isUnserved, serverOf } from "../tools/state.js";
 import { draftAgain } from "./review.js";
 import { bridgeName, isServing } from "./state.js";
 
-const MAX_NAMED = 5;
-
-/** @param {string[]} names */
-function some(names) {
-  const shown = names.slice(0, MAX_NAMED).join(", ");
-  return names.length > MAX_NAMED ? `${shown} and ${number(names.length - MAX_NAMED)} more` : shown;
-}
-
-/** @param {Api.Server[]} servers */
+/** @param {Server[]} servers */
 function serversDown(servers) {
   const inUse = servers.filter((server) => server.active_tools > 0);
   const down = inUse.filter((server) => !isServing(server) && server.state !== "SERVER_STATE_STARTING");
@@ -37,7 +29,7 @@ function serversDown(servers) {
 const goTo = (names, label) =>
   linkButton(to(names.length === 1 && may("server.read") ? ["servers", "server", ...names] : ["servers"]), label);
 
-/** @param {Api.Server[]} servers */
+/** @param {Server[]} servers */
 function toolsChanged(servers) {
   const changed = servers.filter((server) => isServing(server) && server.changed_tools > 0);
   if (!changed.length) return undefined;
@@ -49,7 +41,7 @@ function toolsChanged(servers) {
 }
 
 /**
- * @param {Api.Server[]} servers
+ * @param {Server[]} servers
  * @param {Contract[]} unserved
  */
 function toolsMissing(servers, unserved) {
@@ -60,7 +52,7 @@ function toolsMissing(servers, unserved) {
 
 /**
  * Says which servers' tools can't be called. The catalogue is read seldom, because each read is an audit event.
- * @param {Api.Server[]} servers
+ * @param {Server[]} servers
  */
 export function outage(servers) {
   const states = JSON.stringify(servers.map((server) => [server.name, server.state, server.active_tools, server.changed_tools]));
@@ -75,7 +67,7 @@ export function outage(servers) {
 /**
  * Returns the active tools that nothing runs, and whether all were checked. Only a server that serves needs them to explain itself.
  * Live pages repeat this, so of several servers' tools only the catalogue's first page is read.
- * @param {Api.Server[]} servers
+ * @param {Server[]} servers
  */
 export async function unservedTools(servers) {
   const serving = servers.filter((server) => isServing(server) && server.active_tools > 0);
@@ -109,9 +101,9 @@ export async function unservedNames() {
 
 /**
  * Says why a server that serves gets no calls.
- * @param {Api.Server} server
+ * @param {Server} server
  * @param {Restrictions} restrictions
- * @returns {import("./next.js").Need | undefined}
+ * @returns {Need | undefined}
  */
 export function cutOff(server, restrictions) {
   if (!isServing(server)) return undefined;
@@ -124,9 +116,9 @@ export function cutOff(server, restrictions) {
 }
 
 /**
- * @param {Api.Server} server
+ * @param {Server} server
  * @param {Contract[]} unserved
- * @returns {import("./next.js").Need | undefined}
+ * @returns {Need | undefined}
  */
 export function missingTools(server, unserved) {
   const own = unserved.filter((tool) => serverOf(tool) === server.name);

@@ -16,13 +16,12 @@ import { EFFECTS } from "../tools/state.js";
 import { choiceFields, choiceOf, packed } from "./document.js";
 import { toolsOf } from "./state.js";
 
-/** @typedef {Api.Server} Server */
 /** @typedef {Pick<Api.Routes["PUT /v1/servers/{name}"][0], "definition" | "openapi_document">} Revision */
 
 const UPGRADE = "POST /v1/servers/{name}:upgrade";
 const INTRODUCTION = ["the risk is ", "its effect is ", "its description is: "];
 
-/** @type {Record<string, [string, import("../../ui/layout.js").Tone]>} */
+/** @type {Record<string, [string, Tone]>} */
 const KINDS = { TOOL_CHANGE_KIND_ADDED: ["new", "info"], TOOL_CHANGE_KIND_REMOVED: ["removed", "bad"] };
 
 /** @param {Api.ToolChange} change */
@@ -161,7 +160,7 @@ async function planned(server, revision) {
     ${note(plan.retired.length ? `Retired, and staying so: ${plan.retired.join(", ")}.` : "")}
     ${plan.retired.length > 0 && draftAgain(server)}
     ${note(plan.unseen.length ? `Your account doesn't see these, so they stay: ${plan.unseen.map(({ name }) => name).join(", ")}.` : "")}`;
-  if (!plan.changes.length && !revision) return { about, confirm: "OK", run: async () => {} };
+  if (!plan.changes.length && !revision) return { about, confirm: "OK" };
   const confirm = plan.changes.every(isNew) ? "Activate these tools" : "Apply these changes";
   return { about, confirm, run: () => apply(server, plan, revision) };
 }
@@ -211,7 +210,6 @@ export const draftAgain = ({ name }) =>
         run: () => api(UPGRADE, { name, drafts_only: true, tools_digest }),
       };
     },
-    run: async () => {},
     next: () => to(["tools", "drafts"], { tag: `server:${name}` }),
   });
 

@@ -5,8 +5,6 @@ import { Problem } from "../../http.js";
 import { may } from "../../me.js";
 import { toolsOf } from "./state.js";
 
-/** @typedef {import("./state.js").Definition} Definition */
-
 const LIST_RETRIES = 12;
 const LIST_POLL_MS = 400;
 const UNCHECKED = "The tools' names could not be compared with the server's list. “Check for changes” does that once it serves.";
@@ -48,7 +46,7 @@ async function preview(name) {
 
 /**
  * Returns a sentence for each name that matches no tool, and says what becomes of active tools that are left out.
- * @param {Api.Server} stored
+ * @param {Server} stored
  */
 export async function selectionWarnings({ name, definition }) {
   if (!definition || !selects(definition)) return [];

@@ -18,8 +18,6 @@ import { GRANTS, grantOf, ISOLATIONS } from "./settings.js";
 import { bridgeName, isManaged, kindOf, pace, plainCause, stateBadge, targetOf, toolsOf } from "./state.js";
 import { callsByUser, toolsTable, toolUsage, usersTable } from "./usage.js";
 
-/** @typedef {Api.Server} Server */
-
 /** @param {Record<string, string>} [map] */
 const pairs = (map = {}) => inline(Object.entries(map).map(([name, value]) => code(`${name}=${value}`)));
 

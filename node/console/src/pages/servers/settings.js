@@ -1,7 +1,6 @@
 // The fields for a server's definition, when it is added and when it is changed.
 import { items } from "../../format.js";
 
-/** @typedef {import("./state.js").Definition} Definition */
 /** @typedef {{ definition: Api.Routes["POST /v1/servers"][0]["definition"], secrets: Record<string, string> }} Settings */
 
 export const ISOLATIONS = {
@@ -164,7 +163,7 @@ function withMore(definition, value) {
 
 /**
  * Returns a sentence for each placeholder in a program's arguments that no secret fills. The Host accepts those: they may be for a shell.
- * @param {Api.Server} server
+ * @param {Server} server
  */
 export function unfilled({ definition, secret_names }) {
   const filled = [...secret_names, ...Object.keys(definition?.secret_references ?? {})];

@@ -4,10 +4,9 @@ import { MINUTE, sentence } from "../../format.js";
 import { badge } from "../../ui/layout.js";
 import { plainly } from "../../ui/remedies.js";
 
-/** @typedef {Api.Server} Server */
 /** @typedef {Partial<Api.ServerDefinition>} Definition */
 
-/** @type {Record<string, [string, import("../../ui/layout.js").Tone]>} */
+/** @type {Record<string, [string, Tone]>} */
 const STATES = {
   SERVER_STATE_SERVING: ["serving", "good"],
   SERVER_STATE_STARTING: ["starting", "info"],
@@ -106,13 +105,14 @@ export async function allServers() {
   return allItems("servers", (page) => api("GET /v1/servers", page));
 }
 
+/** @param {Api.Routes["GET /v1/contracts"][0]} filter */
+export const allContracts = (filter) => allItems("contracts", (page) => api("GET /v1/contracts", { ...page, ...filter }));
+
 /**
  * @param {string} name A server's.
  * @param {Api.ContractStatus} [status] Without one, all versions.
  */
-export async function toolsOf(name, status) {
-  return allItems("contracts", (page) => api("GET /v1/contracts", { ...page, status, tag: `server:${name}` }));
-}
+export const toolsOf = (name, status) => allContracts({ status, tag: `server:${name}` });
 
 /** @param {string} runtime_id */
 export const bridgeName = (runtime_id) => runtime_id.replace(/^node:(.+)\/.*/, "Built-in bridge of $1");

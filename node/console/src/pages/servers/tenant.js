@@ -1,5 +1,5 @@
 // Tenants, for the platform's administrators. Servers belong into one, and not into the platform's own.
-import { allPages, host } from "../../api.js";
+import { allItems, host } from "../../api.js";
 import { isOwnTenant, may, me } from "../../me.js";
 import { route, to } from "../../route.js";
 import { action } from "../../ui/form.js";
@@ -8,8 +8,8 @@ import { action } from "../../ui/form.js";
 export const isAtPlatform = () => may("tenant.create") && isOwnTenant();
 
 export async function otherTenants() {
-  const listed = await allPages((page) => host("GET /v1/tenants", page));
-  return listed.flatMap((page) => page.tenants).filter((tenant) => tenant.status !== "TENANT_DELETED" && tenant.name !== me.tenant);
+  const listed = await allItems("tenants", (page) => host("GET /v1/tenants", page));
+  return listed.filter((tenant) => tenant.status !== "TENANT_DELETED" && tenant.name !== me.tenant);
 }
 
 /** @param {"primary"} [tone] */

@@ -1,15 +1,15 @@
 // How much servers and their tools are used, and by whom.
 
-import { allPages, api } from "../../api.js";
+import { api } from "../../api.js";
 import { DAY, number, sum } from "../../format.js";
 import { may } from "../../me.js";
-import { to } from "../../route.js";
-import { link, table } from "../../ui/layout.js";
+import { table } from "../../ui/layout.js";
 import { who } from "../../ui/names.js";
 import { count, withStoppedAsDenied } from "../events.js";
 import { DENIED } from "../outcomes.js";
-import { obstacleBadges, obstacles } from "../restrictions.js";
-import { EFFECTS, NOT_RUNNING, serverOf } from "../tools/state.js";
+import { obstacleBadges } from "../restrictions.js";
+import { callObstacles, EFFECTS, serverOf, toolLink } from "../tools/state.js";
+import { allContracts } from "./state.js";
 
 /** @typedef {{ calls: number, failed: number }} Use */
 
@@ -44,9 +44,8 @@ export async function serverUsage() {
 
 /** Returns the retired and the deprecated versions. */
 async function formerTools() {
-  const read = (/** @type {Api.ContractStatus} */ status) => allPages((page) => api("GET /v1/contracts", { ...page, status }));
-  const pages = await Promise.all([read("RETIRED"), read("DEPRECATED")]);
-  return pages.flat().flatMap((page) => page.contracts);
+  const lists = await Promise.all([allContracts({ status: "RETIRED" }), allContracts({ status: "DEPRECATED" })]);
+  return lists.flat();
 }
 
 /** Keeps one version of each tool. @param {Contract[]} contracts */
@@ -63,14 +62,12 @@ export function toolsTable(tools, usage, isDown, restrictions) {
   const figure = (heading, field) => [heading, (tool) => usage?.get(tool.name)?.[field] ?? 0, "number"];
   const figures = [figure("Succeeded", "succeeded"), figure("Failed", "failed"), figure(DENIED, "denied"), figure("Callers", "callers")];
   const isUnserved = (/** @type {Contract} */ tool) => isDown || usage?.get(tool.name)?.available === false;
-  const name = (/** @type {Contract} */ tool) => (may("contract.read") ? link(to(["tools", "tool", tool.name]), tool.name) : tool.name);
-  const problems = (/** @type {Contract} */ tool) =>
-    obstacleBadges([...obstacles(restrictions, { tool: tool.name }), ...(isUnserved(tool) ? [NOT_RUNNING] : [])]);
+  const problems = (/** @type {Contract} */ tool) => obstacleBadges(callObstacles(restrictions, { tool: tool.name }, isUnserved(tool)));
   const versions = (/** @type {Contract} */ tool) => tools.filter((one) => one.name === tool.name).map((one) => one.contract_version);
   return table(
     byName(tools),
     [
-      ["Tool", (tool) => [name(tool), " ", problems(tool)], "wide"],
+      ["Tool", (tool) => [toolLink(tool.name), " ", problems(tool)], "wide"],
       ["Version", (tool) => versions(tool).join(", ")],
       ["Effects", (tool) => EFFECTS[tool.effects]],
       ...(usage ? figures : []),

@@ -4,14 +4,12 @@ import { html } from "../../html.js";
 import { may } from "../../me.js";
 import { here, param, to } from "../../route.js";
 import { filters } from "../../ui/form.js";
-import { badge, card, empty, link, linkButton, note, table, text } from "../../ui/layout.js";
+import { badge, card, empty, link, linkButton, note, table } from "../../ui/layout.js";
 import { load, paged } from "../../ui/load.js";
 import { useState } from "../../vendor/hooks.js";
 import { readRestrictions, restrictionNotice } from "../restrictions.js";
 import { activateSelected, edit, rejectSelected } from "./review.js";
-import { EFFECTS, serverOf, state, withoutDefault } from "./state.js";
-
-/** @typedef {Column<Contract>} ToolColumn */
+import { EFFECTS, serverOf, state, toolLink, withoutDefault } from "./state.js";
 
 /** Most catalogues fit one page, so that sorting covers all of them. */
 const PAGE = 500;
@@ -28,9 +26,8 @@ const SEARCH = [
 
 /** @param {Contract} tool */
 function title({ name, contract_version: version, description }) {
-  const page = to(["tools", "tool", name], { version });
   const summary = description.length > SUMMARY_LENGTH ? `${description.slice(0, SUMMARY_LENGTH)}…` : description;
-  return html`${may("contract.read") ? link(page, name) : text(name)}${note(summary)}`;
+  return html`${toolLink(name, version)}${note(summary)}`;
 }
 
 /** @param {Contract} tool */
@@ -39,7 +36,7 @@ function serverFilter(tool) {
   return server && link(here({ tag: `server:${server}` }), server);
 }
 
-/** @type {ToolColumn[]} */
+/** @type {Column<Contract>[]} */
 const COLUMNS = [
   ["Tool", title, "wide", (tool) => tool.name],
   ["Server", serverFilter],

@@ -3,7 +3,7 @@ import { api } from "../../api.js";
 import { html } from "../../html.js";
 import { isOwnTenant, may, me } from "../../me.js";
 import { to } from "../../route.js";
-import { badge, linkButton, note, text } from "../../ui/layout.js";
+import { badge, link, linkButton, note, text } from "../../ui/layout.js";
 import { callout } from "../../ui/panels.js";
 import { obstacleBadges, obstacles } from "../restrictions.js";
 import { isServing, plainCause } from "../servers/state.js";
@@ -26,7 +26,20 @@ export const serverOf = (tool) => tool.compliance_tags.find((tag) => tag.startsW
 export const isUnserved = (tool, unserved) => Boolean(unserved?.includes(`${tool.name}@${tool.contract_version}`));
 
 /** @type {Obstacle} */
-export const NOT_RUNNING = { label: UNSERVED, tone: "bad", about: `${UNSERVED}.` };
+const NOT_RUNNING = { label: UNSERVED, tone: "bad", about: `${UNSERVED}.` };
+
+/**
+ * @param {string} name
+ * @param {string} [version]
+ */
+export const toolLink = (name, version) => (may("contract.read") ? link(to(["tools", "tool", name], { version }), name) : text(name));
+
+/**
+ * @param {Restrictions} restrictions
+ * @param {Call} call
+ * @param {boolean} isDown
+ */
+export const callObstacles = (restrictions, call, isDown) => [...obstacles(restrictions, call), ...(isDown ? [NOT_RUNNING] : [])];
 
 /**
  * Returns the names of those that have no default version. A toolset of all tools leaves them out.
@@ -68,7 +81,7 @@ export function state(tool, restrictions, unserved, lacksDefault) {
  * Says why nothing runs a tool, as far as its versions and its server's state show.
  * @param {Contract} tool
  * @param {Contract[]} listed
- * @param {Api.Server} [server]
+ * @param {Server} [server]
  */
 function causeOf(tool, listed, server) {
   if (server?.state === "SERVER_STATE_FAILING") return `Its server is failing: ${plainCause(server.cause)}`;
@@ -85,7 +98,7 @@ function causeOf(tool, listed, server) {
 /**
  * @param {Contract} tool
  * @param {Contract[]} listed Has its other versions.
- * @param {Api.Server} [status] Of its server, for those who may read it.
+ * @param {Server} [status] Of its server, for those who may read it.
  */
 export function unservedWarning(tool, listed, status) {
   const server = serverOf(tool);

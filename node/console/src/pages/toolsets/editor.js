@@ -143,7 +143,7 @@ function fieldsOf(before) {
 
 /**
  * The pickers and the preview read these lists.
- * @param {import("../../me.js").Action} change
+ * @param {Permission} change
  */
 const mayCompose = (change) => may(change) && may("contract.list") && may("toolset.list");
 
@@ -214,6 +214,6 @@ export async function tags() {
 }
 
 /** @param {string} text */
-export async function toolsOrPattern(text) {
+async function toolsOrPattern(text) {
   return text.endsWith("*") ? [{ value: text, about: "Every tool whose name begins so, later ones too" }] : searchTools(text);
 }

@@ -2,16 +2,14 @@
 import { api } from "../../api.js";
 import { counted, sentence } from "../../format.js";
 import { html } from "../../html.js";
-import { may } from "../../me.js";
-import { to } from "../../route.js";
-import { empty, link, list, note, table } from "../../ui/layout.js";
+import { empty, list, note, table } from "../../ui/layout.js";
 import { load } from "../../ui/load.js";
 import { callout } from "../../ui/panels.js";
 import { plainly } from "../../ui/remedies.js";
 import { matchesTool } from "../../ui/tool-search.js";
 import { useEffect, useState } from "../../vendor/hooks.js";
-import { obstacleBadges, obstacles } from "../restrictions.js";
-import { NOT_RUNNING } from "../tools/state.js";
+import { obstacleBadges } from "../restrictions.js";
+import { callObstacles, toolLink } from "../tools/state.js";
 
 /** Each preview is an audit event, so it waits for a pause in the typing. */
 const TYPING_MS = 400;
@@ -40,17 +38,10 @@ export const offered = ({ contracts, next_cursor }, restrictions, unserved) =>
     listed(contracts),
     [
       ["Clients see", (one) => one.name, "wide"],
-      [
-        "In the catalogue",
-        (one) => (may("contract.read") ? link(to(["tools", "tool", one.contract]), one.contract) : one.contract),
-        "wide",
-      ],
+      ["In the catalogue", (one) => toolLink(one.contract), "wide"],
       ["Version", (one) => one.version],
       ["Kind", (one) => one.kind],
-      [
-        "Problems",
-        ({ contract: tool }) => obstacleBadges([...obstacles(restrictions, { tool }), ...(unserved.has(tool) ? [NOT_RUNNING] : [])]),
-      ],
+      ["Problems", ({ contract: tool }) => obstacleBadges(callObstacles(restrictions, { tool }, unserved.has(tool)))],
     ],
     "It offers nothing now.",
     { partial: Boolean(next_cursor) },
