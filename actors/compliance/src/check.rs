@@ -112,6 +112,13 @@ pub(crate) struct Check {
     pub(crate) events: Vec<String>,
 }
 
+/// A check's result now, or at the end of a report's period.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Present<'a> {
+    pub(crate) status: &'a str,
+    pub(crate) evidence: &'a [String],
+}
+
 /// A cause of a failure, and its remedy. The first that the evidence shows counts.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -291,8 +298,28 @@ impl Check {
         self.remedy_for(evidence, limit).replace("tenant-admin", administrators_role(tenant))
     }
 
+    /// Returns the remedy of a failure with this evidence, given the check's present result.
+    pub(crate) fn remedy_of_failure(
+        &self,
+        tenant: TenantId,
+        evidence: &[String],
+        present: Present<'_>,
+        limit: u64,
+    ) -> String {
+        let for_present = self.remedy_in(tenant, present.evidence, limit);
+        // The tenant's own part of the check passes then.
+        let awaits_operators = present.evidence.iter().any(|line| line.starts_with(operators::IN_DOUBT));
+        match present.status {
+            FAIL => self.remedy_in(tenant, evidence, limit),
+            PASS | NOT_APPLICABLE => self.remedy_afterwards(tenant, evidence, limit),
+            NOT_ASSESSED if awaits_operators => self.remedy_afterwards(tenant, evidence, limit),
+            EXCEPTED => format!("{OVER} only by an exception; to mend its cause: {for_present}"),
+            _ => format!("{OVER}; the check is not assessed now: {for_present}"),
+        }
+    }
+
     /// Returns the remedy of a failure that is over. A component of the platform works again, but what a principal did may happen again.
-    pub(crate) fn remedy_afterwards(&self, tenant: TenantId, evidence: &[String], limit: u64) -> String {
+    fn remedy_afterwards(&self, tenant: TenantId, evidence: &[String], limit: u64) -> String {
         if self.platform {
             return format!("{OVER}, and there is nothing to mend");
         }

@@ -10,10 +10,10 @@ use aesp_proto::{
 };
 
 use crate::{
-    check::{CHECKS, Check, EXCEPTED, FAIL, GAP},
+    check::{CHECKS, Check, EXCEPTED, FAIL, GAP, Present},
     evaluation::Evaluation,
-    exceptions::HAS_ENDS,
-    finding::{Finding, is_worse},
+    exceptions::{self, HAS_ENDS},
+    finding::Finding,
     lapse::Lapse,
     recorded::Step,
 };
@@ -77,11 +77,8 @@ pub(crate) fn events(step: &Step, evaluation: &Evaluation, entropy: &Entropy) ->
             let limit = evaluation.scope.strictest(check, finding);
             let evidence = finding.evidence(check, finding.limit, &Snapshot::empty(evaluation.tenant));
             event.details.reason = check.title.clone();
-            let remedy = if is_worse(EXCEPTED, finding.bare_status(check, finding.limit)) {
-                check.remedy_afterwards(evaluation.tenant, &evidence, limit)
-            } else {
-                check.remedy_in(evaluation.tenant, &evidence, limit)
-            };
+            let present = Present { status: finding.bare_status(check, finding.limit), evidence: &evidence };
+            let remedy = check.remedy_of_failure(evaluation.tenant, &evidence, present, limit);
             event.details.fields.push(("remedy".into(), remedy));
             events.push(event);
         }
@@ -113,6 +110,9 @@ fn result_fields(step: &Step, evaluation: &Evaluation) -> Vec<Field> {
     for one in evaluation.settings.to_wire(evaluation.at).exceptions {
         let value = format!("{} {} {}", one.until_ms, one.owner_id, one.reason);
         fields.push((format!("{EXCEPTION}{}", one.check), value));
+    }
+    for (check, until) in exceptions::of_platform(evaluation) {
+        fields.push((format!("{EXCEPTION}{check}"), exceptions::platform_value(until)));
     }
     fields
 }

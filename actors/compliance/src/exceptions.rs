@@ -7,10 +7,12 @@ use aesp_proto::{Timestamp, v1};
 
 use crate::{
     Settings,
-    check::CHECKS,
+    check::{CHECKS, Check},
     entries::{self, Field},
+    evaluation::Evaluation,
     finding::named,
     history::{Run, Timeline},
+    lapse::Lapse,
     render::time,
 };
 
@@ -41,6 +43,44 @@ pub(crate) fn end_fields(
         {
             let value = format!("{} {} {} {}", last.start.0, ended.until_ms, ended.owner_id, ended.reason);
             fields.push((format!("{ENDED}{}", check.id), value));
+        }
+    }
+    fields
+}
+
+/// Returns the ends of the exceptions to the checks whose results a tenant copies from the platform.
+pub(crate) fn of_platform(evaluation: &Evaluation) -> BTreeMap<String, Timestamp> {
+    let Some(platform) = &evaluation.platform else { return BTreeMap::new() };
+    let mut ends = platform.exceptions.clone();
+    ends.retain(|id, until| evaluation.at < *until && Check::find(id).is_ok_and(|check| check.platform));
+    ends
+}
+
+/// Returns the end, owner and reason of a platform's exception as a tenant records it. The real owner and reason stay in the platform.
+pub(crate) fn platform_value(until: Timestamp) -> String {
+    format!("{} platform accepted by the platform's operators", until.0)
+}
+
+/// Returns the fields for the platform's exceptions that ended since a tenant's last evaluation, which knew the `planned` ends.
+/// They count until this evaluation, as the results that the tenant copied do.
+pub(crate) fn platform_end_fields(
+    planned: &BTreeMap<String, Timestamp>,
+    lapses: &[Lapse],
+    evaluation: &Evaluation,
+) -> Vec<Field> {
+    let now = evaluation.at;
+    let running = of_platform(evaluation);
+    let mut fields = Vec::new();
+    for check in CHECKS.iter().filter(|check| evaluation.copies(check)) {
+        let id = &check.id;
+        if let Some(planned) = planned.get(id) {
+            if now < *planned && running.get(id) != Some(planned) {
+                fields.push((format!("{SHORTENED}{id}"), format!("{} {}", planned.0, now.0)));
+            }
+        } else if !running.contains_key(id)
+            && let Some(lapse) = lapses.iter().find(|lapse| lapse.check.id == *id && lapse.finding.excepted)
+        {
+            fields.push((format!("{ENDED}{id}"), format!("{} {}", lapse.from.0, platform_value(now))));
         }
     }
     fields

@@ -3,10 +3,10 @@
 use std::{collections::HashMap, ops::Range};
 
 use aesp_identity::Snapshot;
-use aesp_proto::v1;
+use aesp_proto::{TenantId, v1};
 
 use crate::{
-    check::{Check, EXCEPTED, FAIL, GAP, PASS},
+    check::{Check, EXCEPTED, FAIL, GAP, PASS, Present},
     entries::{self, Evidence},
     finding::{Finding, is_worse, worst},
     render::time,
@@ -132,6 +132,7 @@ impl Timeline {
     /// Judges a check over the period, by the limit that a framework states for it.
     pub(crate) fn history(
         &self,
+        tenant: TenantId,
         check: &Check,
         stated: Option<u64>,
         identity: &Snapshot,
@@ -190,7 +191,9 @@ impl Timeline {
             append(&mut states, period);
         }
         let merged = states.chunk_by(is_continued_by).filter_map(merge).collect();
-        self.summarise(check, stated, merged)
+        let history = self.summarise(check, stated, merged);
+        let remedy = remedy(tenant, check, &history, states.last());
+        v1::ComplianceHistory { remedy, ..history }
     }
 
     /// Says so if a status was last found before the period, and the next evaluation found a better one. It may have ended in between.
@@ -232,6 +235,23 @@ impl Timeline {
             limit,
             remedy: String::new(),
         }
+    }
+}
+
+/// Returns the remedy of a history. That of a failure depends on the `last` state.
+fn remedy(
+    tenant: TenantId,
+    check: &Check,
+    history: &v1::ComplianceHistory,
+    last: Option<&v1::CompliancePeriod>,
+) -> String {
+    let limit = check.read(&history.limit).unwrap_or_default();
+    match last {
+        Some(last) if history.status == FAIL && last.status != GAP => {
+            let present = Present { status: &last.status, evidence: &last.evidence };
+            check.remedy_of_failure(tenant, &history.evidence, present, limit)
+        }
+        _ => check.remedy_in(tenant, &history.evidence, limit),
     }
 }
 

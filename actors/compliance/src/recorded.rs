@@ -43,8 +43,8 @@ pub(crate) struct Recorded {
     /// When the last evaluation began.
     evaluated: Timestamp,
     findings: Findings,
-    /// When each exception ends.
-    exceptions: BTreeMap<String, Timestamp>,
+    /// When each exception ends, also those that a tenant has copied from the platform.
+    pub(crate) exceptions: BTreeMap<String, Timestamp>,
     /// The time of the last lapse that the facts of each check have reported.
     pub(crate) lapsed: BTreeMap<String, Timestamp>,
     /// Since when those checks of the platform fail that have raised no alert yet.
@@ -191,10 +191,14 @@ impl Step {
         if !is_overtaken {
             let ends =
                 evaluation.settings.exceptions(now).map(|(id, exception)| (id.clone(), exception.until));
-            let ends = BTreeMap::from_iter(ends);
+            let mut ends = BTreeMap::from_iter(ends);
+            ends.extend(exceptions::of_platform(evaluation));
             let between = since..now;
             step.exception_ends =
                 exceptions::end_fields(&step.next.exceptions, &evaluation.settings, &between);
+            let copied_ends =
+                exceptions::platform_end_fields(&step.next.exceptions, &step.lapses, evaluation);
+            step.exception_ends.extend(copied_ends);
             has_changed |= ends != step.next.exceptions || !step.exception_ends.is_empty();
             step.next.exceptions = ends;
             let is_due = step.next.findings.is_empty() || now.since(step.next.at) >= DAY;

@@ -9,7 +9,7 @@ use aesp_proto::{Error, TenantId, Timestamp, actions, v1};
 
 use crate::{
     Compliance, Framework,
-    check::{CHECKS, DAY_MS, FAIL, NEVER, PASS, blind_spot},
+    check::{CHECKS, DAY_MS, NEVER, PASS, blind_spot},
     exceptions, facts,
     finding::{named, worst},
     framework::BUILT_IN,
@@ -93,19 +93,11 @@ pub(crate) fn assess(
 ) -> v1::ComplianceReport {
     let used = CHECKS.iter().filter(|check| framework.uses(&check.id));
     let checks = Vec::from_iter(used.map(|check| {
-        let mut history = timeline.history(check, framework.limit(check), identity);
-        let limit = check.read(&history.limit).unwrap_or_default();
-        let ends_well =
-            history.further_periods == 0 && history.periods.last().is_some_and(|last| last.status == PASS);
-        let remedy = if history.status == FAIL && ends_well {
-            check.remedy_afterwards(tenant, &history.evidence, limit)
-        } else {
-            check.remedy_in(tenant, &history.evidence, limit)
-        };
+        let mut history = timeline.history(tenant, check, framework.limit(check), identity);
         if history.status == PASS {
             history.evidence.extend(blind_spot(&check.id));
         }
-        v1::ComplianceHistory { remedy, ..history }
+        history
     }));
     let is_built_in = BUILT_IN.contains(framework);
     let controls = framework.controls.iter().map(|control| {

@@ -16,10 +16,9 @@ use prometheus::{IntCounterVec, Registry};
 
 use crate::{
     Framework, Platform, Settings,
-    check::{CHECKS, EXCEPTED, FAIL},
+    check::{CHECKS, FAIL, Present},
     entries,
     evaluation::Evaluation,
-    finding::is_worse,
     job::{Job, SCHEDULE},
     platform::start_reporting,
     recorded::{Recorded, Step},
@@ -178,10 +177,11 @@ pub(crate) fn shown(
         // Without a framework, the remedy is one that no framework's report will fail.
         let wanted = if framework.is_some() { limit } else { scope.strictest(check, &finding) };
         let evidence = finding.evidence(check, limit, identity);
-        let is_over = finding.bare_status(check, limit) == FAIL
-            && is_worse(EXCEPTED, evaluation.find(check, None).bare_status(check, limit));
-        let remedy = if is_over {
-            check.remedy_afterwards(evaluation.tenant, &evidence, wanted)
+        let remedy = if finding.bare_status(check, limit) == FAIL {
+            let now = evaluation.find(check, None);
+            let facts = now.evidence(check, limit, identity);
+            let present = Present { status: now.bare_status(check, limit), evidence: &facts };
+            check.remedy_of_failure(evaluation.tenant, &evidence, present, wanted)
         } else {
             check.remedy_in(evaluation.tenant, &evidence, wanted)
         };

@@ -713,6 +713,56 @@ fn a_short_failure_of_the_platform_reaches_tenants_without_its_evidence_and_rais
     assert_eq!(Vec::from_iter(alerts.iter().map(|event| event.timestamp_ms)), [13 * MINUTE]);
 }
 
+#[test]
+fn a_failure_that_ends_unassessed_has_the_remedy_of_the_present() {
+    const CARDS: &str = "card-data-masked";
+    let export = || Fact::Unknown("a data subject's export can show such data in clear to adm".into());
+    let leak = || vec![export(), Fact::Lapse(Timestamp(MINUTE), "pci reached ag unmasked".into())];
+    let expected = "the failure is over; the check is not assessed now: forbid privacy.export";
+    let mut tenant = Tenant::new(ACME);
+    tenant.finds(0, CARDS, vec![export()]);
+    tenant.finds(2 * MINUTE, CARDS, leak());
+    let history = tenant.history("pci-dss", CARDS, 0..3 * MINUTE);
+    assert_eq!(history.status, "fail");
+    assert!(history.remedy.starts_with(expected), "{}", history.remedy);
+
+    let evaluation = tenant.evaluation(2 * MINUTE, CARDS, leak());
+    let checks = shown(&evaluation, &BTreeMap::new(), None, &Snapshot::empty(ACME));
+    let remedy = checks.into_iter().find(|one| one.id == CARDS).unwrap().remedy;
+    assert!(remedy.starts_with(expected), "{remedy}");
+}
+
+#[test]
+fn a_tenant_lists_the_platform_s_exception_with_its_end_and_without_its_owner_and_reason() {
+    const NODES: &str = "redundancy";
+    let owner = PrincipalId::from_bytes([2; 16]);
+    let mut platform = Tenant::new(TenantId::PLATFORM);
+    let mut evaluation = platform.evaluation(0, NODES, vec![Fact::Measures("secret nodes".into(), 1)]);
+    let asked = v1::AddComplianceExceptionRequest {
+        check: NODES.into(),
+        reason: "secret plans".into(),
+        until_ms: 60 * MINUTE,
+        ..Default::default()
+    };
+    evaluation.settings.add_exception(TenantId::PLATFORM, owner, &asked, Timestamp(0)).unwrap();
+    platform.record(evaluation);
+    let mut tenant = tenant_under(&platform, IDLE, vec![idle(900)]);
+    let ends = |tenant: &Tenant| {
+        let listed = tenant.report("soc2", 0..5 * MINUTE).exceptions;
+        Vec::from_iter(listed.iter().map(|one| (one.check.clone(), one.until_ms)))
+    };
+    assert_eq!(tenant.history("soc2", NODES, 0..1).status, "excepted");
+    assert_eq!(ends(&tenant), [(NODES.to_owned(), 60 * MINUTE)]);
+
+    platform.finds(MINUTE, NODES, vec![Fact::Measures("secret nodes".into(), 2)]);
+    let mut evaluation = tenant.evaluation(2 * MINUTE, IDLE, vec![idle(900)]);
+    evaluation.platform = platform.recorded.clone();
+    tenant.record(evaluation);
+    assert_eq!(ends(&tenant), [(NODES.to_owned(), 2 * MINUTE)]);
+    let logged = format!("{:?}", tenant.events);
+    assert!(!logged.contains("secret") && !logged.contains(&owner.to_string()));
+}
+
 /// Returns a tenant that is evaluated after the platform.
 fn tenant_under(platform: &Tenant, check: &'static str, facts: Vec<Fact>) -> Tenant {
     let mut tenant = Tenant::new(ACME);
