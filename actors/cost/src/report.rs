@@ -228,7 +228,11 @@ impl Costs {
         })
     }
 
-    pub(crate) async fn unerased(
+    /// Returns the names, by id, of those principals that the tenant has not erased.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn unerased(
         &self,
         tenant: TenantId,
         names: &[(PrincipalId, String)],

@@ -25,6 +25,8 @@ pub struct Covered {
     pub state: Option<&'static str>,
     /// For usage from outside: what to do if a period that has ended refuses it.
     pub(crate) late_remedy: Option<String>,
+    /// Whether this is usage from outside that names no principal, and so is charged to the one who records it.
+    pub(crate) lacks_principal: bool,
 }
 
 impl Covered {
@@ -76,8 +78,13 @@ impl Costs {
     /// # Errors
     /// The store's.
     pub async fn cover(&self, costs: &Snapshot, to: &Attribution, at: Timestamp) -> Result<Covered, Error> {
-        let mut covered =
-            Covered { tenant: costs.tenant, budgets: Vec::new(), state: None, late_remedy: None };
+        let mut covered = Covered {
+            tenant: costs.tenant,
+            budgets: Vec::new(),
+            state: None,
+            late_remedy: None,
+            lacks_principal: false,
+        };
         for applied in costs.applying(to, at) {
             let account = self.account(costs.tenant, applied.key);
             let is_stale = {
@@ -240,12 +247,18 @@ impl Costs {
         let mut local = account.local();
         local.changed = Some(applied.clone());
         local.has_refused = true;
-        let lack = format!(
+        let mut lack = format!(
             "the budget {name:?} has {} of {} {currency} left, and this can cost {}",
             decimal(*left.max(&0)),
             decimal(budget.amount.into()),
             decimal(*need),
         );
+        let mut next = exhausted_remedy(name, applied.session());
+        if covered.lacks_principal && budget.scope == Scope::Principal {
+            lack.push_str(", which is charged to you because the usage names no principal");
+            let reach = if budget.target.is_empty() { " (this raises every principal's limit)" } else { "" };
+            next = format!("if the refused usage is another's, give it a principal; else {next}{reach}");
+        }
         if let Some(remedy) = &covered.late_remedy
             && applied.span.end <= self.0.clock.now()
         {
@@ -258,9 +271,7 @@ impl Costs {
         let renews =
             applied.renews_at().map(|at| budget.zone().format("it renews at %Y-%m-%dT%H:%M:%S%:z", at));
         let message = format!("{lack}; {}", renews.as_deref().unwrap_or("it does not renew"));
-        let mut error = Error::new(ErrorCode::QuotaExceeded, message)
-            .detail("budget", name)
-            .remedy(exhausted_remedy(name, applied.session()));
+        let mut error = Error::new(ErrorCode::QuotaExceeded, message).detail("budget", name).remedy(next);
         if let Some(at) = applied.renews_at() {
             error = error.detail("renews_at_ms", at.0);
         }

@@ -252,6 +252,7 @@ impl Costs {
         if now.0 - at.0 >= BUDGETED_DAYS * DAY_MS {
             covered.drop_ended(now);
         }
+        covered.lacks_principal = usage.principal_id.is_empty();
         covered.late_remedy = Some(late_remedy(zone, at, priced.cost.ceil()));
         let quote = Quote {
             at,

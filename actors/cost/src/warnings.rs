@@ -51,6 +51,21 @@ impl Costs {
         Ok(names.iter().enumerate().map(warning).collect())
     }
 
+    /// Returns those of the `names` that no charge has. A tool's may be a `prefix*`.
+    ///
+    /// # Errors
+    /// Those of [`caught_up`].
+    pub async fn uncharged(
+        &self,
+        tenant: TenantId,
+        dimension: Dimension,
+        mut names: BTreeSet<String>,
+    ) -> Result<BTreeSet<String>, Error> {
+        let mut met = BTreeSet::new();
+        self.search_charges(tenant, dimension, &mut names, &mut met).await?;
+        Ok(names)
+    }
+
     /// Warns of a correction for a past month without charges.
     ///
     /// # Errors

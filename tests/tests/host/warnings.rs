@@ -299,6 +299,33 @@ async fn apply_does_not_warn_of_a_workflow_that_its_policy_names() {
 }
 
 #[tokio::test]
+async fn usage_from_outside_says_who_is_charged_and_its_names_are_known() {
+    let world = World::new().await.unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let head = "key,resource,quantity,unit,cost,cost_center";
+    let usage = write(folder.path(), "usage.csv", &format!("{head}\na,gpu,1,hour,3,labs\n"));
+    let mut record = world.host.command();
+    record.env("AESP_API_KEY", world.host.administrator_key());
+    record.args(["--output", "table", "--tenant", world.acme.name(), "cost", "record", &usage]);
+    let output = record.output().await.unwrap();
+    assert!(String::from_utf8_lossy(&output.stderr).contains("charged to your account"), "{output:?}");
+    expect(&world, "cost budget set gpu --amount 50 --for tool:gpu", "").await;
+    let card = write(folder.path(), "card.csv", "tool,unit,price\ngpu,hour,2\n*,call,1\n");
+    expect(&world, &format!("cost card add {card}"), "").await;
+    expect(&world, "cost budget set labs --amount 50 --for cost-center:labs", "").await;
+
+    let report = ["cost", "report", "--by", "principal", "--principal", "admin", "--csv"];
+    let output = aesp_for(&world, &report).output().await.unwrap();
+    assert!(String::from_utf8_lossy(&output.stdout).contains("platform/admin"), "{output:?}");
+
+    warnings(&world, "cost budget set each --amount 5 --for principal").await;
+    let dear = write(folder.path(), "dear.csv", &format!("{head}\nb,gpu,1,hour,9,labs\n"));
+    let output = aesp_for(&world, &["cost", "record", &dear]).output().await.unwrap();
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(said.contains("charged to you because") && said.contains("give it a principal"), "{said}");
+}
+
+#[tokio::test]
 async fn a_budget_warns_of_a_cost_center_or_project_that_no_account_has() {
     let world = World::new().await.unwrap();
     let folder = tempfile::tempdir().unwrap();

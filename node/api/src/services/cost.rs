@@ -101,7 +101,7 @@ impl EnterpriseCostManagementService for Cost {
     ) -> Result<Response<v1::UsageReport>, Status> {
         let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
         let as_billed = asked.as_billed;
-        let report = Box::pin(self.usage_report(&view, asked)).await;
+        let report = Box::pin(self.usage_report(granted.caller(), &view, asked)).await;
         let report = self.answer(&granted, "cost report", report).await?.into_inner();
         let mut warnings = Vec::new();
         if as_billed {
@@ -146,7 +146,8 @@ impl EnterpriseCostManagementService for Cost {
         let (granted, asked, view) = self.enter(request, |asked| &asked.tenant_id).await?;
         let wanted = asked.budget.unwrap_or_default();
         let budget = Box::pin(self.put_budget(&granted, &view, wanted, asked.replace)).await?;
-        let warnings = budget_warnings(&self.base, granted.tenant(), &view, &budget).await;
+        let warnings =
+            Box::pin(budget_warnings(&self.base, &self.costs, granted.tenant(), &view, &budget)).await;
         Ok(warning::respond(budget, &warnings))
     }
 
@@ -266,7 +267,7 @@ impl EnterpriseCostManagementService for Cost {
         let recorded = Box::pin(self.costs.recorded_under(&view.costs, &added, now)).await;
         let mut warnings = checked(recorded.map(Vec::from_iter));
         warnings.extend(checked(view.costs.schedule_warnings(&added, now)));
-        warnings.extend(card_warnings(&self.base, tenant, &view, &added).await);
+        warnings.extend(Box::pin(card_warnings(&self.base, &self.costs, tenant, &view, &added)).await);
         Ok(warning::respond(added, &warnings))
     }
 

@@ -1,8 +1,10 @@
 //! Filtered cost reports, and the platform's report across tenants.
 
+use std::collections::BTreeMap;
+
 use aesp_call::{Caller, Granted, View};
 use aesp_cost::{Dimension, PlatformCaveats, Span};
-use aesp_proto::{Error, ErrorCode, TenantId, Timestamp, v1};
+use aesp_proto::{Error, ErrorCode, PrincipalId, TenantId, Timestamp, v1};
 use aesp_tenant::{Status, TenantRow};
 use futures::future::join_all;
 
@@ -13,6 +15,9 @@ const MAX_TENANTS: usize = 100;
 const AT_ONCE: usize = 16;
 /// A page ends early once its tenants have this many rows.
 const PAGE_ROWS: usize = 20_000;
+/// Tells a platform's account from a tenant's of the same name.
+const OPERATOR_PREFIX: &str = "platform/";
+const UNNAMED_OPERATOR: &str = "platform operator";
 
 /// A page of the report across tenants.
 #[derive(Default)]
@@ -74,8 +79,18 @@ pub(super) fn current(view: &View, dimension: Dimension) -> Vec<String> {
 }
 
 impl Cost {
-    async fn resolved(&self, view: &View, filter: v1::CostFilter) -> Result<v1::CostFilter, Error> {
-        let id_of = |name: &str| view.identity.by_name(name).map(|principal| principal.id);
+    /// `operators` is the platform's view, if the reader may know its accounts. The tenant's own names come first.
+    async fn resolved(
+        &self,
+        view: &View,
+        operators: Option<&View>,
+        filter: v1::CostFilter,
+    ) -> Result<v1::CostFilter, Error> {
+        let id_of = |name: &str| {
+            let bare = name.strip_prefix(OPERATOR_PREFIX).unwrap_or(name);
+            let operator = operators.and_then(|platform| platform.identity.by_name(bare));
+            view.identity.by_name(name).or(operator).map(|principal| principal.id)
+        };
         let resolving =
             self.costs.resolve_filter(&view.costs, filter, id_of, |dimension| current(view, dimension));
         Box::pin(resolving).await
@@ -83,15 +98,48 @@ impl Cost {
 
     pub(super) async fn usage_report(
         &self,
+        reader: &Caller,
         view: &View,
         mut asked: v1::GetUsageReportRequest,
     ) -> Result<v1::UsageReport, Error> {
+        let platform = self.base.views.get(TenantId::PLATFORM).await?;
+        let is_operator = reader.tenant() == TenantId::PLATFORM;
         if let Some(filter) = asked.filter.take() {
-            asked.filter = Some(self.resolved(view, filter).await?);
+            let operators = is_operator.then_some(&*platform);
+            asked.filter = Some(self.resolved(view, operators, filter).await?);
         }
         let name_of = |id| view.identity.principal(id).map(|principal| principal.name.to_string());
-        let report = self.costs.report(&view.costs, &asked, name_of).await?;
+        let mut report = self.costs.report(&view.costs, &asked, name_of).await?;
+        Box::pin(self.name_operators(&platform, is_operator, &mut report.rows)).await?;
         Ok(v1::UsageReport { filter: asked.filter, ..report })
+    }
+
+    /// Names the rows that are charged to the platform's accounts. A tenant's reader learns only that they are operators.
+    async fn name_operators(
+        &self,
+        platform: &View,
+        shows_names: bool,
+        rows: &mut [v1::UsageRow],
+    ) -> Result<(), Error> {
+        let mut names = BTreeMap::new();
+        for row in rows.iter().filter(|row| row.principal.is_empty()) {
+            let Ok(id) = row.principal_id.parse::<PrincipalId>() else { continue };
+            let Some(operator) = platform.identity.principal(id) else { continue };
+            let name = if shows_names {
+                format!("{OPERATOR_PREFIX}{}", operator.name)
+            } else {
+                UNNAMED_OPERATOR.to_owned()
+            };
+            names.insert(id, name);
+        }
+        let names = Vec::from_iter(names);
+        let names = self.costs.unerased(TenantId::PLATFORM, &names).await?;
+        for row in rows {
+            if let Some(name) = names.get(&row.principal_id) {
+                row.principal.clone_from(name);
+            }
+        }
+        Ok(())
     }
 
     pub(super) async fn chargeback(
@@ -100,7 +148,7 @@ impl Cost {
         asked: v1::GetTenantCostsRequest,
     ) -> Result<v1::TenantCosts, Error> {
         let filter = v1::CostFilter { cost_centers: asked.cost_centers, ..Default::default() };
-        let filter = self.resolved(view, filter).await?;
+        let filter = self.resolved(view, None, filter).await?;
         let whole = self.costs.chargeback(&view.costs, asked.start_ms, asked.end_ms).await?;
         aesp_cost::only_cost_centers(whole, &filter.cost_centers)
     }
@@ -152,7 +200,7 @@ impl Cost {
         let granted = self.base.access.permit_tenant(caller, action, tenant).await?;
         let view = self.base.views.get(tenant).await?;
         let own = view.costs.own_request(asked)?;
-        let report = Box::pin(self.usage_report(&view, own)).await;
+        let report = Box::pin(self.usage_report(caller, &view, own)).await;
         let failure = report.as_ref().err().map(Error::code);
         self.base.was_read(&granted, "cost report".to_owned(), failure).await?;
         let report = report?;

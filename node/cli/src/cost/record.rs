@@ -19,11 +19,13 @@ use super::{Locale, known};
 use crate::{console::Format, context::Context, failure::Failure, file, progress, when};
 
 const AT_ONCE: usize = 16;
+const CHARGED_TO_YOU: &str = "The file names no principal, so its usage is charged to your account and counts in your budgets. To charge another, give new rows the column principal.";
 const UNDATED_REPEAT: &str = "rows without a time have keys that were recorded before, and are not charged again; if they are a new period's usage, give them new keys";
 
 #[derive(Args, Debug)]
 pub(crate) struct Record {
     /// CSV with the columns key, resource, quantity and unit, and optionally time, cost, unit_cost, principal, cost_center and project.
+    /// A row without a principal is charged to you.
     /// A key is charged once, so the file can be recorded again. `-` for standard input.
     file: PathBuf,
 }
@@ -37,6 +39,7 @@ impl Record {
         let names = Box::pin(known::names(&client, &ctx.tenant(), &usage)).await;
         warnings.extend(names.near_misses(&usage));
         let is_undated = usage.iter().all(|(_, event)| event.timestamp_ms == 0);
+        let lacks_principals = usage.iter().all(|(_, event)| event.principal_id.is_empty());
         let held = Arc::new(Mutex::new(BTreeSet::<String>::new()));
         let holder = Arc::clone(&held);
         let client = client.on_warning(move |text| {
@@ -71,6 +74,9 @@ impl Record {
             bar.inc(1);
         }
         bar.finish_and_clear();
+        if lacks_principals && tally.recorded > 0 {
+            ctx.console.note(CHARGED_TO_YOU)?;
+        }
         if is_undated && tally.replayed > 0 {
             warnings.push(UNDATED_REPEAT.to_owned());
         }

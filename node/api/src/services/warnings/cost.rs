@@ -21,6 +21,7 @@ const NAMED_UNPRICED: usize = 3;
 
 pub(in crate::services) async fn budget_warnings(
     base: &Base,
+    costs: &Costs,
     tenant: TenantId,
     view: &View,
     budget: &BudgetDefinition,
@@ -34,9 +35,18 @@ pub(in crate::services) async fn budget_warnings(
     // A tool that doesn't exist needs no second warning.
     if warnings.is_empty() {
         warnings.extend(unpriced(view, budget, base.clock.now()));
+    } else if is_charged(costs, tenant, Dimension::Tool, &budget.target).await {
+        // It is a resource from outside, whose usage may have its own cost.
+        warnings.clear();
     }
     warnings.extend(starts_now(view, budget));
-    warnings.extend(unknown_label(view, budget));
+    if let Some(warning) = unknown_label(view, budget) {
+        let dimension =
+            if budget.scope() == BudgetScope::Project { Dimension::Project } else { Dimension::CostCenter };
+        if !is_charged(costs, tenant, dimension, &budget.target).await {
+            warnings.push(warning);
+        }
+    }
     warnings.extend(view.costs.uncounted(budget, base.clock.now()));
     if !budget.approval_workflow.is_empty() {
         let references = BTreeSet::from([Reference::new(NameKind::Workflow, &budget.approval_workflow)]);
@@ -53,15 +63,31 @@ pub(in crate::services) async fn budget_warnings(
 /// `card` is as it was stored.
 pub(in crate::services) async fn card_warnings(
     base: &Base,
+    costs: &Costs,
     tenant: TenantId,
     view: &View,
     card: &RateCard,
 ) -> Vec<String> {
-    let tools: BTreeSet<Reference> =
+    let mut tools: BTreeSet<Reference> =
         card.rates.iter().map(|rate| Reference::new(NameKind::Tool, &rate.tool)).collect();
     let mut warnings = base.unknown_names(tenant, "the rate card", &tools).await;
+    // Usage from outside names resources that the catalogue lacks.
+    if !warnings.is_empty() {
+        let mut names: BTreeSet<String> = card.rates.iter().map(|rate| rate.tool.clone()).collect();
+        names.retain(|name| view.catalog.find(name, None).is_none());
+        if let Ok(uncharged) = Box::pin(costs.uncharged(tenant, Dimension::Tool, names)).await {
+            tools = uncharged.iter().map(|name| Reference::new(NameKind::Tool, name)).collect();
+            warnings = base.unknown_names(tenant, "the rate card", &tools).await;
+        }
+    }
     warnings.extend(aesp_cost::idle_rates(card, &view.catalog));
     warnings
+}
+
+/// Returns whether a charge has this name; false if the charges can't be read.
+async fn is_charged(costs: &Costs, tenant: TenantId, dimension: Dimension, name: &str) -> bool {
+    let names = BTreeSet::from([name.to_owned()]);
+    Box::pin(costs.uncharged(tenant, dimension, names)).await.is_ok_and(|uncharged| uncharged.is_empty())
 }
 
 /// A change that was made isn't reported as failed for want of its warnings.
