@@ -3,9 +3,11 @@
 mod accounts;
 mod attributes;
 mod captions;
+mod cells;
 mod certainty;
 pub(crate) mod colours;
 mod doubts;
+mod enclosing;
 mod folded_lines;
 mod headless;
 mod listed_keys;

@@ -1,5 +1,6 @@
 //! Determines what a member's name, a key in text or a column's heading says about its value.
 
+mod counts;
 pub(crate) mod damaged;
 mod normalised;
 #[cfg(test)]
@@ -77,6 +78,8 @@ pub(crate) struct Key<'d> {
     pub(crate) is_third_party: bool,
     /// Its value counts in any form.
     pub(crate) is_certain: bool,
+    /// Its value may be how many records have the field: `with_phone`.
+    pub(crate) may_count: bool,
 }
 
 impl Key<'_> {
@@ -266,7 +269,8 @@ impl Keys {
         let Some(reading) = reading else { return Key::default() };
         let is_personal = reading.field.has_type() || reading.field.role == Role::Person;
         let is_third_party = reading.field.is_third_party || (is_personal && self.has_third_party(key));
-        Key { is_third_party, ..reading.key() }
+        let may_count = reading.field.has_type() && counts::has_counting_word(key);
+        Key { is_third_party, may_count, ..reading.key() }
     }
 
     /// Reads a key from its end, past the numbers and words that add nothing. Each call takes a shorter key.

@@ -22,6 +22,7 @@ mod error;
 mod evidence;
 mod finding;
 mod fingerprint;
+mod forms;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod headers;

@@ -241,7 +241,7 @@ pub(crate) fn password(value: &str) -> bool {
 }
 
 /// Returns whether a value is what a manifest asks of a package such as `generate-password`: `^1.7.1`, `>=2.0 <3`, `workspace:*`.
-fn is_version_range(value: &str) -> bool {
+pub(crate) fn is_version_range(value: &str) -> bool {
     let most_digits = if value.starts_with(['^', '~', '<', '>']) { 3 } else { 2 };
     let is_number = |part: &str| {
         matches!(part, "x" | "*")

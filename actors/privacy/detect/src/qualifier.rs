@@ -90,6 +90,11 @@ fn role_of(word: &str) -> Option<usize> {
     role
 }
 
+/// Returns the words of a key in snake, kebab or camel case.
+pub(crate) fn words(key: &str) -> impl Iterator<Item = &str> {
+    std::iter::successors(next_word(key), |(_, rest)| next_word(rest)).map(|(word, _)| word)
+}
+
 /// Returns the first word, and what follows it.
 pub(crate) fn next_word(text: &str) -> Option<(&str, &str)> {
     let text = text.trim_start_matches(|letter: char| !letter.is_alphabetic());

@@ -1,5 +1,6 @@
 //! Scans one text: a pass for literals (prefixes of credentials, context words), and one for digits and signs.
 
+mod context;
 mod lists;
 
 use std::{convert::Infallible, ops::Range, sync::Arc};
@@ -30,8 +31,6 @@ use crate::{
 const MIN_BYTES: usize = 6;
 /// How long an identifier is at most.
 const IDENTIFIER_BYTES: usize = 96;
-/// How far after its context word a value begins at most.
-const CONTEXT_BYTES: usize = 40;
 /// How far a field's shape is sought past the beginning of its value, and past each finding in it.
 const FIELD_BYTES: usize = 256;
 const BY_CONTEXT: f32 = 0.65;
@@ -231,38 +230,6 @@ impl<'d, 't> Scan<'d, 't> {
         }
     }
 
-    /// Looks for a rule's shape as the first number after a context word, or right before it: `555 0132 (mobile)`.
-    fn near(&mut self, rule: &'d Rule, start: usize, end: usize) {
-        let bytes = self.bytes;
-        // In a file's name the number follows an underscore: `passport_C01X0047.jpg`.
-        let is_joined =
-            matches!(bytes[end..], [b'_', b'0'..=b'9' | b'+', ..] | [b'_', b'A'..=b'Z', b'0'..=b'9', ..]);
-        let end = end + usize::from(is_joined);
-        let after = &bytes[end..bytes.len().min(end + CONTEXT_BYTES)];
-        let digit = after.iter().position(u8::is_ascii_digit);
-        if let Some(gap) = digit.map(|digit| &after[..digit]).filter(|gap| !leaves_phrase(gap)) {
-            let window = &bytes[end..bytes.len().min(end + gap.len() + IDENTIFIER_BYTES)];
-            let window = &window[..run_end(window, 0, |byte| !is_joined || byte != b'_')];
-            let found = rule.shape().find_iter(window).find(|found| found.end() > gap.len());
-            if let Some(found) = found.filter(|found| found.start() <= gap.len())
-                && let Some(to) = self.checked(rule, rule.shape(), end + found.start(), end + found.end())
-            {
-                return self.push(end + found.start(), to, rule, BY_CONTEXT, Basis::Surroundings);
-            }
-        }
-        let to = run_start(bytes, start, 2, |byte| matches!(byte, b' ' | b'(' | b'-'));
-        let is_label =
-            matches!(after.first(), None | Some(b')' | b',' | b'.' | b';' | b'\n' | b'\r' | b'\\'));
-        if is_label && bytes[..to].last().is_some_and(u8::is_ascii_digit) {
-            let from = to.saturating_sub(CONTEXT_BYTES);
-            if let Some(found) = rule.shape().find_iter(&bytes[from..to]).last()
-                && self.checked(rule, rule.shape(), from + found.start(), from + found.end()) == Some(to)
-            {
-                self.push(from + found.start(), to, rule, BY_CONTEXT, Basis::Surroundings);
-            }
-        }
-    }
-
     /// Looks at the value of a field that has these rules.
     #[inline]
     pub(crate) fn field(&mut self, rules: &'d [Arc<Rule>], start: usize, end: usize) {
@@ -442,13 +409,4 @@ fn may_identify(rest: &[u8], word: usize) -> bool {
         [b' ' | b'-' | b'.' | b'/' | b'+', b'0'..=b'9' | b'A'..=b'Z' | b'(', ..] | [b')' | b'(', ..] => true,
         _ => false,
     }
-}
-
-/// Returns whether the text between a context word and a number ends the word's phrase: `'phone': None, 'order': `.
-fn leaves_phrase(gap: &[u8]) -> bool {
-    let has = |bytes: &[u8], signs: &[u8]| bytes.iter().any(|byte| signs.contains(byte));
-    let last_sign = gap.iter().rposition(|byte| b":=\n".contains(byte));
-    let before_sign = gap[..last_sign.unwrap_or(0)].trim_ascii_end();
-    let before_sign = before_sign.strip_suffix(b":").unwrap_or(before_sign);
-    has(before_sign, b":=,;&\n") || has(gap, b"|/{}[]<>$_\t") || gap.ends_with(b",")
 }

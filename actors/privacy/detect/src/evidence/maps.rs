@@ -10,7 +10,7 @@ use crate::{
     hit::Basis,
     keys::{Key, Keys},
     plausible,
-    qualifier::next_word,
+    qualifier::words,
     rule::{Rule, is_among},
     rule_names, source_code,
     text::Scan,
@@ -73,8 +73,7 @@ impl<'d> Map<'d> {
 
     fn has_entry(self, name: &str, value: &str) -> bool {
         let Some(rule) = self.rules.first() else { return false };
-        let words = std::iter::successors(next_word(name), |(_, rest)| next_word(rest));
-        let last = words.last().map_or("", |(word, _)| word);
+        let last = words(name).last().unwrap_or_default();
         let is_direct = self.depth == 1;
         match rule.row.name {
             _ if is_among(&SETTINGS, last) => false,

@@ -59,6 +59,7 @@ impl<'d> Evidence<'d> {
             && record.schemas.is_empty()
             && matches!(record.declared, Declared::Nothing)
             && !record.map.is_some()
+            && !record.enclosing.is_some()
             && !record.lends_key()
     }
 

@@ -95,9 +95,20 @@ fn date(text: &str) -> &str {
         end += word.len();
         digits += word.bytes().filter(u8::is_ascii_digit).count();
         if digits >= 4 {
+            end += if digits == 4 && end == word.len() { month_and_day(&text[end..]) } else { 0 };
             return text[..end].trim_end_matches([',', '.', ')', '\'']);
         }
         end += 1;
     }
     ""
+}
+
+/// Returns the length of the month and day that follow a year, or 0: the rest of `(1981, 12, 24)`.
+fn month_and_day(rest: &str) -> usize {
+    let mut words = rest.split(' ').skip(1);
+    let month = words.next().unwrap_or_default();
+    let day = words.next().unwrap_or_default();
+    let number = |word: &str| word.trim_end_matches([',', '.', ')']).parse::<u8>();
+    let is_date = matches!(number(month), Ok(1..=12)) && matches!(number(day), Ok(1..=31));
+    if is_date { month.len() + day.len() + 2 } else { 0 }
 }

@@ -8,7 +8,9 @@ use serde_json::Value;
 
 use self::siblings::{Outline, Siblings};
 use super::{
-    Evidence, attributes, locales,
+    Evidence, attributes,
+    enclosing::Enclosing,
+    locales,
     maps::Map,
     names::{self, HASHER, Name, mixed},
 };
@@ -87,6 +89,7 @@ pub(crate) struct Scope<'d> {
     /// The key of the enclosing record.
     pub(super) parent: Key<'d>,
     pub(super) map: Map<'d>,
+    pub(super) enclosing: Enclosing<'d>,
     source: Source,
     /// The number of the label that gave the key.
     pub(super) label: Option<usize>,
@@ -286,6 +289,7 @@ impl<'d> Evidence<'d> {
         if let Some(map) = map {
             scope.map = map;
         }
+        scope.enclosing = self.enclosing(scope, outer, *member, self.marks > outer.marks_before);
         scope.is_place =
             scope.attribute & HOLDS_PLACES != 0 || (outer.is_place && scope.source == Source::Container);
         scope.holds_names =

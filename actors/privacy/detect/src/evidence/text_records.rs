@@ -13,7 +13,9 @@ use aesp_decode::{
 use aesp_records::{Escapes, Event, Form, Vocabulary, has_identifier};
 
 use super::{
-    Evidence, colours, headless,
+    Evidence, colours,
+    enclosing::Enclosing,
+    headless,
     maps::Map,
     prose,
     scope::{NAMES_PERSON, PERSONAL, Scope},
@@ -58,6 +60,7 @@ impl Vocabulary for KnownKeys<'_> {
         key.is_field()
             || key.role == Role::Signer
             || Map::of_variable(self.keys, name).is_some()
+            || Enclosing::of_path(self.keys, name).is_some()
             || (self.has_hits && key.is_serial())
             || name.eq_ignore_ascii_case("columns")
             || (name == "kind" && *self.has_secret.get_or_init(|| self.text.contains("Secret")))
@@ -68,8 +71,17 @@ impl Vocabulary for KnownKeys<'_> {
 #[derive(Default)]
 pub(super) struct Patterns<'d> {
     hits: Vec<Hit<'d>>,
-    /// For each, whether it is all of a value, which has then kept or dropped it.
-    is_taken: Vec<bool>,
+    /// One for each hit.
+    states: Vec<State>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    Free,
+    /// It is all of a value, which has then kept or dropped it.
+    Taken,
+    /// Its context belongs to another column.
+    Disproved,
 }
 
 impl<'d> Patterns<'d> {
@@ -82,8 +94,28 @@ impl<'d> Patterns<'d> {
     fn take(&mut self, span: &Range<usize>) -> Option<Hit<'d>> {
         let index = self.overlapping(span).start;
         let hit = *self.hits.get(index).filter(|hit| (hit.start..hit.end) == *span)?;
-        self.is_taken[index] = true;
+        if self.states[index] == State::Disproved {
+            return None;
+        }
+        self.states[index] = State::Taken;
         Some(hit)
+    }
+
+    /// Returns whether a hit that overlaps a span passes a test, and isn't disproved.
+    pub(super) fn has(&self, span: &Range<usize>, test: impl Fn(&Hit<'d>) -> bool) -> bool {
+        self.overlapping(span).any(|index| self.states[index] != State::Disproved && test(&self.hits[index]))
+    }
+
+    /// Disproves the hits that overlap a span and pass a test. Returns whether there were any.
+    pub(super) fn disprove(&mut self, span: &Range<usize>, test: impl Fn(&Hit<'d>) -> bool) -> bool {
+        let mut has_disproved = false;
+        for index in self.overlapping(span) {
+            if test(&self.hits[index]) {
+                self.states[index] = State::Disproved;
+                has_disproved = true;
+            }
+        }
+        has_disproved
     }
 
     /// Returns whether personal data stands near a span, in the same paragraph.
@@ -106,7 +138,10 @@ impl<'d> Patterns<'d> {
     }
 
     fn into_rest(self) -> impl Iterator<Item = Hit<'d>> {
-        self.hits.into_iter().zip(self.is_taken).filter_map(|(hit, is_taken)| (!is_taken).then_some(hit))
+        self.hits
+            .into_iter()
+            .zip(self.states)
+            .filter_map(|(hit, state)| (state == State::Free).then_some(hit))
     }
 }
 
@@ -128,7 +163,7 @@ impl<'d> Evidence<'d> {
         let identifiers: Vec<_> = self.scratch.iter().filter(is_in_row).copied().collect();
         if !events.is_empty() {
             let hits = take(&mut self.scratch);
-            self.patterns = Patterns { is_taken: vec![false; hits.len()], hits };
+            self.patterns = Patterns { states: vec![State::Free; hits.len()], hits };
             self.judge_events(scope, events, string)?;
             self.scratch.extend(take(&mut self.patterns).into_rest());
         }
@@ -185,10 +220,17 @@ impl<'d> Evidence<'d> {
         let string = value.string().text;
         let is_decoded = value.text != &string[span.clone()];
         let overlapping = self.patterns.overlapping(&span);
+        let had_foreign_context =
+            !overlapping.is_empty() && self.drop_foreign_context(scope, &value, &span)?;
+        let has_patterns = !overlapping.is_empty() && self.patterns.has(&span, |_| true);
         let whole = self.patterns.take(&span).map(|hit| Hit { start: 0, end: value.text.len(), ..hit });
         self.scan_by_key(scope, key, &value)?;
         self.scratch.retain(|hit| hit.basis == Basis::Surroundings);
-        if is_decoded || (whole.is_none() && !overlapping.is_empty() && may_be_address(&value)) {
+        if had_foreign_context {
+            // The dropped hits may have displaced others.
+            let forms = self.forms(key, value.text)?;
+            self.scratch.extend(forms);
+        } else if is_decoded || (whole.is_none() && has_patterns && may_be_address(&value)) {
             let seen = &self.patterns.hits[overlapping.clone()];
             let is_new = |hit: &Hit<'_>| {
                 let found = &value.text[hit.start..hit.end];
@@ -203,11 +245,11 @@ impl<'d> Evidence<'d> {
         {
             self.scratch.push(whole);
         }
-        if !overlapping.is_empty() || !self.scratch.is_empty() {
+        if has_patterns || !self.scratch.is_empty() {
             self.text_remainder(scope, key, &value)?;
         }
-        self.marks += usize::from(!overlapping.is_empty());
-        self.weigh(scope, key, &value, !overlapping.is_empty());
+        self.marks += usize::from(has_patterns);
+        self.weigh(scope, key, &value, has_patterns);
         if is_prose && key.weak.is_some() && self.patterns.has_personal_neighbour(string, &span) {
             scope.shows |= PERSONAL;
         }

@@ -18,6 +18,7 @@ use crate::{
     Error, Place,
     addresses::linked_address,
     blobs::Content,
+    forms::is_date_call,
     hit::{Basis, Hit, resolve},
     keys::{Key, Role},
     labels::Labels,
@@ -47,8 +48,8 @@ impl<'d> Evidence<'d> {
             return self.keep_all(leaf);
         }
         let key = self.key_for(scope, leaf);
-        let is_harmless =
-            !key.is_field() && !scope.map.is_some() && matches!(scope.declared, Declared::Nothing);
+        let is_in_field = scope.map.is_some() || scope.enclosing.is_some();
+        let is_harmless = !key.is_field() && !is_in_field && matches!(scope.declared, Declared::Nothing);
         if leaf.place == Place::Number && is_harmless && self.detector.tenant.is_none() {
             return Ok(());
         }
@@ -99,6 +100,7 @@ impl<'d> Evidence<'d> {
         let is_code = match leaf.written.map(|written| written.form) {
             None => false,
             Some(_) if is_qualified_name(name, leaf) => true,
+            Some(Form::Data | Form::Prose) if is_birth_date(key) && is_date_call(leaf.text) => false,
             Some(Form::Data) if leaf.text.ends_with("<br>") => false,
             Some(Form::Data) if is_quoted(leaf) || (is_person(key) && is_keyword_name(leaf.text)) => false,
             Some(Form::Literal)
@@ -112,6 +114,7 @@ impl<'d> Evidence<'d> {
         let is_about_field = is_code
             || is_echo(name, leaf.text)
             || is_count(name)
+            || key.is_count(leaf.text)
             || captions::is_caption(&self.detector.keys, key, name, leaf.text, leaf.form());
         if is_about_field { Key { rules: &[], weak: None, ..key } } else { key }
     }
@@ -148,7 +151,9 @@ impl<'d> Evidence<'d> {
         if scope.map.is_some() && self.scratch.is_empty() && !has_patterns {
             self.map_entry(scope, leaf);
         }
-        if self.scratch.is_empty() && !has_patterns {
+        let is_open = self.scratch.is_empty() && !has_patterns;
+        let is_enclosed = is_open && scope.enclosing.is_some() && self.enclosed_value(scope, leaf);
+        if is_open && !is_enclosed {
             let name = || Self::key_text(&self.labels, scope, leaf);
             match (key.weak, key.rules.first()) {
                 (Some(rule), _) => self.weak(scope, rule, leaf),
@@ -280,7 +285,7 @@ impl<'d> Evidence<'d> {
         }
     }
 
-    fn doubt_whole(&mut self, scope: &Scope<'d>, rule: &'d Rule, kind: Kind, leaf: &Leaf<'_>) {
+    pub(super) fn doubt_whole(&mut self, scope: &Scope<'d>, rule: &'d Rule, kind: Kind, leaf: &Leaf<'_>) {
         let start = leaf.text.len() - leaf.text.trim_ascii_start().len();
         let end = leaf.text.trim_ascii_end().len();
         self.doubt(scope, Hit::new(start, end, &rule.data_type, ODD, Basis::Surroundings), kind, leaf);
@@ -368,6 +373,10 @@ fn is_qualified_name(key: &str, value: &Leaf<'_>) -> bool {
     opening.is_some_and(|before| before.ends_with(['"', '\'']))
         && text[span.end..].starts_with(['"', '\''])
         && value.text.bytes().all(|byte| byte.is_ascii_lowercase())
+}
+
+fn is_birth_date(key: Key<'_>) -> bool {
+    key.rules.first().is_some_and(|rule| rule.row.name == "DATE_OF_BIRTH")
 }
 
 fn is_person(key: Key<'_>) -> bool {

@@ -6,7 +6,7 @@ mod national;
 mod personal;
 mod words;
 
-pub(crate) use self::words::add_words;
+pub(crate) use self::{personal::WRITTEN_DATE, words::add_words};
 use crate::{
     BINARY,
     Classification::{Confidential, Internal, Public, Restricted},

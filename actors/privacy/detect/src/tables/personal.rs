@@ -16,6 +16,9 @@ const CRYPTO: Row = row("CRYPTO", "the address of a cryptocurrency wallet", PERS
 pub(super) const ANY_NUMBER: &str =
     r"\b(?:[A-Z]{1,4}[ -]?)?[A-Z]*\d[A-Z0-9]*(?:[-.][A-Z0-9]+)*(?: \d{2,}[A-Z]?\b)*";
 
+/// A date with its year, in digits or with an English month.
+pub(crate) const WRITTEN_DATE: &str = r"(?i)\b(?:\d{4}[-/.]\d\d?[-/.]\d\d?|\d\d?[-/.]\d\d?[-/.](?:\d{4}|\d\d)|\d\d?(?:st|nd|rd|th|\.)?(?: of)?[ -](?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[.,]?[ -]\d{4}|(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.? \d\d?(?:st|nd|rd|th)?,? \d{4})";
+
 pub(super) fn is_long(value: &str) -> bool {
     value.len() <= 32 && checksums::digits(value).len() >= 3 && value.len() >= 5 && !plausible::is_date(value)
 }
@@ -65,9 +68,12 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["phone: 555 0132\narea_code: «415»\n", "area_code: 415"]),
     // The code postal and the codice di avviamento postale, or else a code page and a limit.
     LOCATION.check(|value| value.len() == 5 && checksums::digits(value).len() == 5).fields("cp").weak_fields("cap").examples(&["CP: «75011»", "cp: 1252"]),
-    BIRTH.shape(r"(?i)\b(?:\d{4}[-/.]\d\d?[-/.]\d\d?|\d\d?[-/.]\d\d?[-/.](?:\d{4}|\d\d)|\d\d?(?:st|nd|rd|th|\.)?(?: of)?[ -](?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[.,]?[ -]\d{4}|(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.? \d\d?(?:st|nd|rd|th)?,? \d{4})")
+    BIRTH.shape(WRITTEN_DATE)
         .context("born|dob|d.o.b|date of birth|birth date|birthdate|birthday|geboren")
         .examples(&["born on «10 December 1815», died 1852-11-27", "Her birthday is «March 3rd, 1990»", "paid on 1990-04-05"]),
+    // The readers of settings and logs take a call for code.
+    BIRTH.shape(r"\b(?:19|20)\d\d, ?(?:1[0-2]|0?\d), ?[0-3]?\d").context("dob|birthdate|birthday|birth_date|date_of_birth|dateofbirth")
+        .examples(&["saved birth_date=datetime.date(«1981, 12, 24») for 7", "paid=date(1981, 12, 24)"]),
     BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|birth dt|dob date|date birth|born|born on")
         .examples(&["dateOfBirth=«19900405»", "dob: unknown"]),
     BIRTH.check(plausible::date_part)

@@ -1,0 +1,54 @@
+//! Keeps a table's columns apart. The scan of a text takes any word near a number as its context, also another column's heading or cell.
+
+use std::ops::Range;
+
+use aesp_decode::json::Leaf;
+use aesp_records::Form;
+
+use super::{Evidence, scope::Scope};
+use crate::{Error, hit::Hit, keys::Key, rule_names};
+
+/// How far before its value a key ends at most.
+const GAP_BYTES: usize = 128;
+
+impl<'d> Evidence<'d> {
+    /// Drops the hits in a cell whose context is neither in it nor in its heading. Returns whether there were any.
+    pub(super) fn drop_foreign_context(
+        &mut self,
+        scope: &Scope<'d>,
+        value: &Leaf<'_>,
+        span: &Range<usize>,
+    ) -> Result<bool, Error> {
+        let is_by_context = |hit: &Hit<'_>| {
+            let is_inside = span.start <= hit.start && hit.end <= span.end;
+            is_inside && hit.rule == rule_names::CONTEXT && !hit.data_type.is_secret()
+        };
+        if !self.patterns.has(span, is_by_context) {
+            return Ok(false);
+        }
+        let heading = Self::key_text(&self.labels, scope, value);
+        if !is_cell(heading, value, span.start) {
+            return Ok(false);
+        }
+        let heading = &heading[heading.ceil_char_boundary(heading.len().saturating_sub(GAP_BYTES))..];
+        let own = self.forms(Key::default(), &format!("{heading}\n{}", value.text))?;
+        let mut types: Vec<_> = own.iter().map(|hit| hit.data_type.name.as_str()).collect();
+        types.sort_unstable();
+        types.dedup();
+        let is_foreign = |hit: &Hit<'_>| is_by_context(hit) && !types.contains(&hit.data_type.name.as_str());
+        Ok(self.patterns.disprove(span, is_foreign))
+    }
+}
+
+/// Returns whether a value has a key that doesn't stand right before it.
+fn is_cell(heading: &str, value: &Leaf<'_>, start: usize) -> bool {
+    let is_sign = |sign: char| !sign.is_alphanumeric();
+    let before = &value.string().text[..start];
+    let before = &before[before.ceil_char_boundary(start.saturating_sub(GAP_BYTES))..];
+    let line = before.rsplit('\n').next().unwrap_or_default().trim_end_matches(is_sign);
+    let follows = |key: &str| {
+        let last_word = key.trim_end_matches(is_sign).rsplit(is_sign).next().unwrap_or_default();
+        !last_word.is_empty() && line.ends_with(last_word)
+    };
+    value.form() == Form::Data && !heading.is_empty() && !follows(heading) && !follows(value.name())
+}

@@ -1,0 +1,185 @@
+//! Judges the values some levels below a field's key, whatever their own keys are called: `"dob": {"iso": …}`, `"dob": [1981, 12, 24]`.
+
+use std::sync::Arc;
+
+use aesp_decode::json::{Leaf, Member};
+use aesp_records::Form;
+
+use super::{Evidence, doubts::Kind, scope::Scope};
+use crate::{
+    checksums::digits,
+    forms::{has_form, is_digits},
+    hit::{BY_KEY, Basis, Hit},
+    keys::{Key, Keys, MAX_KEY_BYTES, Role},
+    masks::is_masked,
+    plausible,
+    qualifier::words,
+    rule::{Rule, is_among},
+    rule_names,
+};
+
+const MAX_DEPTH: u8 = 4;
+/// Under a key such as `mobile` or `cell`, a shorter number may be anything.
+const MIN_UNCERTAIN_PHONE_DIGITS: usize = 9;
+
+/// A key with one of these words names something else than the field around it.
+#[rustfmt::skip]
+const OTHER: [&str; 89] = [
+    "at", "on", "by", "since", "until", "last", "created", "updated", "modified", "changed", "deleted", "added", "verified", "confirmed",
+    "checked", "validated", "recorded", "synced", "issued", "issue", "expires", "expiry", "expiration", "verification", "creation", "update",
+    "meta", "metadata", "audit", "id", "ids", "uid", "uuid", "ref", "reference", "version", "revision", "etag", "hash", "fingerprint", "otp",
+    "count", "total", "sum", "mean", "min", "max", "minimum", "maximum", "length", "size", "nulls", "missing", "distinct", "unique", "rows",
+    "score", "confidence", "age", "duration", "ttl", "timeout", "offset", "zone", "timezone", "nanos", "nanoseconds", "price", "cost", "fee",
+    "amount", "balance", "balances", "available", "limit", "population", "model", "sku", "status", "error", "errors", "default", "example",
+    "examples", "placeholder", "pattern", "description", "title", "extension",
+];
+/// A date may be written under these, and a number isn't.
+const TIMES: [&str; 8] = ["time", "timestamp", "ts", "date", "seconds", "millis", "ms", "epoch"];
+#[rustfmt::skip]
+const DATE_PARTS: [&str; 14] =
+    ["year", "month", "day", "y", "m", "d", "yyyy", "yy", "mm", "dd", "part", "parts", "days", "seconds"];
+#[rustfmt::skip]
+const NUMBER_PARTS: [&str; 13] =
+    ["area", "exchange", "prefix", "line", "subscriber", "local", "suffix", "npa", "nxx", "group", "serial", "part", "parts"];
+
+/// The field around a member.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Enclosing<'d> {
+    /// Empty outside a field that has a form.
+    rules: &'d [Arc<Rule>],
+    is_certain: bool,
+    /// How many names lie between the field's key and the member's value.
+    depth: u8,
+    /// Whether the member may be, or list, a part of the field's value.
+    is_part: bool,
+    /// Whether its container already has a finding.
+    follows_finding: bool,
+}
+
+impl<'d> Enclosing<'d> {
+    /// Returns the field that a container is, if its type has a form.
+    fn of(key: Key<'d>) -> Self {
+        let has_form = |rule: &Arc<Rule>| match rule.row.name {
+            "DATE_OF_BIRTH" => true,
+            // Only a postcode's key is certain.
+            "LOCATION" => key.is_certain,
+            _ => !rule.row.shape.is_empty() && !rule.data_type.is_secret(),
+        };
+        if key.may_count || !key.rules.iter().any(has_form) {
+            return Self::default();
+        }
+        Self { rules: key.rules, is_certain: key.is_certain, is_part: true, ..Self::default() }
+    }
+
+    /// Returns the field around a container's member. `name` is empty for an item.
+    #[inline]
+    fn within(container: &Scope<'d>, name: &str, follows_finding: bool) -> Self {
+        let field =
+            if container.key.rules.is_empty() { container.enclosing } else { Self::of(container.key) };
+        if field.is_some() { Self { follows_finding, ..field.below(name) } } else { field }
+    }
+
+    /// Returns the field that a flattened key lies in: `dob._seconds`.
+    pub(super) fn of_path(keys: &'d Keys, path: &str) -> Option<Self> {
+        if path.len() > MAX_KEY_BYTES {
+            return None;
+        }
+        let mut dots = path.rmatch_indices('.').take(MAX_DEPTH.into());
+        let field = dots.find_map(|(dot, _)| {
+            let key = keys.read(&path.as_bytes()[..dot]);
+            key.is_field().then(|| path[dot + 1..].split('.').fold(Self::of(key), Self::below))
+        });
+        field.filter(|field| field.is_some())
+    }
+
+    #[inline]
+    pub(super) fn is_some(self) -> bool {
+        !self.rules.is_empty()
+    }
+
+    fn is_date(self) -> bool {
+        self.rules.first().is_some_and(|rule| rule.row.name == "DATE_OF_BIRTH")
+    }
+
+    fn below(self, name: &str) -> Self {
+        if name.is_empty() {
+            return self;
+        }
+        let has_word = |listed: &[&str]| words(name).any(|word| is_among(listed, word));
+        let is_other =
+            name.len() > MAX_KEY_BYTES || has_word(&OTHER) || (!self.is_date() && has_word(&TIMES));
+        if is_other || self.depth == MAX_DEPTH {
+            return Self::default();
+        }
+        // An `area_code` is a place.
+        let is_part =
+            has_word(if self.is_date() { &DATE_PARTS } else { &NUMBER_PARTS }) && !has_word(&["code"]);
+        Self { depth: self.depth + 1, is_part, ..self }
+    }
+
+    /// Returns the rule whose form a value has.
+    fn rule_of(self, value: &str) -> Option<&'d Rule> {
+        let rule = self.rules.iter().find(|rule| has_form(rule, value))?;
+        let needs_length = rule.row.name == "PHONE_NUMBER" && !self.is_certain;
+        (!needs_length || digits(value).len() >= MIN_UNCERTAIN_PHONE_DIGITS).then_some(rule)
+    }
+
+    fn has_part(self, value: &str) -> bool {
+        let is_number = is_digits(value.trim_start_matches(['+', '-']));
+        if !self.is_part {
+            false
+        } else if self.is_date() {
+            plausible::date_part(value) || (is_number && plausible::date(value))
+        } else {
+            // A single digit at the beginning is a flag or a country's code.
+            self.is_certain && is_number && (value.len() > 1 || self.follows_finding)
+        }
+    }
+}
+
+impl<'d> Evidence<'d> {
+    /// Returns the field around a member whose scope has its key.
+    #[inline]
+    pub(super) fn enclosing(
+        &self,
+        scope: &Scope<'d>,
+        outer: &Scope<'d>,
+        member: Member<'_>,
+        follows_finding: bool,
+    ) -> Enclosing<'d> {
+        let name = scope.label.map_or(member.name(), |number| &self.labels.label(number).text);
+        let is_plain = scope.has_plain_name && scope.label.is_none();
+        if !is_plain && let Some(field) = Enclosing::of_path(&self.detector.keys, name) {
+            return field;
+        }
+        // The items of a cell have its label.
+        let name = if scope.label == outer.label { member.name() } else { name };
+        Enclosing::within(outer, name, follows_finding)
+    }
+
+    /// Judges a value by the field around it. Returns whether it is a finding.
+    pub(super) fn enclosed_value(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) -> bool {
+        let field = scope.enclosing;
+        let value = leaf.text.trim_ascii();
+        let has_own_type = !scope.key.rules.is_empty()
+            && scope.key.role != Role::Person
+            && !std::ptr::eq(scope.key.rules, field.rules);
+        // Programs keep all kinds of numbers under such names.
+        let is_code = leaf.form() == Form::Literal && !field.is_certain;
+        if has_own_type || is_code || is_masked(value) {
+            return false;
+        }
+        if let Some(rule) = field.rule_of(value) {
+            let start = leaf.text.len() - leaf.text.trim_ascii_start().len();
+            let hit =
+                Hit::new(start, start + value.len(), &rule.data_type, BY_KEY - 0.05, Basis::Surroundings);
+            self.scratch.push(hit.by(rule_names::KEY));
+            return true;
+        }
+        let is_part = leaf.form() == Form::Data && field.has_part(value);
+        if is_part {
+            self.doubt_whole(scope, &field.rules[0], Kind::Unusual, leaf);
+        }
+        is_part
+    }
+}
