@@ -23,6 +23,7 @@ mod scope;
 mod text_records;
 mod unlisted;
 mod unusual;
+mod validation;
 mod values;
 
 use std::{

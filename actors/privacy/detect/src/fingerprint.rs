@@ -43,6 +43,16 @@ pub struct Fingerprint {
     /// Set if its plain spelling has other parts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) plain: Option<Plain>,
+    /// Set if it has commas between its parts: its plain spelling without them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) without_commas: Option<Plain>,
+}
+
+impl Fingerprint {
+    /// Returns the spellings whose parts differ from its own.
+    pub(crate) fn other_spellings(&self) -> impl Iterator<Item = Plain> {
+        self.plain.into_iter().chain(self.without_commas)
+    }
 }
 
 /// The parts of a value's plain spelling, which `Großmann` shares with `GROSSMANN`.
@@ -120,23 +130,34 @@ impl HashKey {
         let trail = u8::try_from(value.len() - part.end).ok()?;
         let digits = whole_number(value)
             .map(|number| Digits { hash: self.step(0, number.digits()), count: number.count() as u8 });
-        let plain = self.plain(value).filter(|plain| plain.loose != loose);
-        Some(Fingerprint { exact: self.exact(value), loose, first, parts, lead, trail, digits, plain })
+        let may_differ = !value.is_ascii() || value.contains('\'');
+        let plain = if may_differ { self.plain(value, None) } else { None };
+        let plain = plain.filter(|plain| plain.loose != loose);
+        let without_commas = self.without_commas(value);
+        let exact = self.exact(value);
+        Some(Fingerprint { exact, loose, first, parts, lead, trail, digits, plain, without_commas })
     }
 
-    /// The value has at most [`MAX_PARTS`].
-    fn plain(self, value: &str) -> Option<Plain> {
-        if value.is_ascii() && !value.contains('\'') {
+    /// One word, or a list of numbers, means something else without its commas.
+    fn without_commas(self, value: &str) -> Option<Plain> {
+        if !value.contains(',') || !value.contains(char::is_alphabetic) {
             return None;
         }
+        self.plain(value, Some(",")).filter(|plain| plain.parts > 1)
+    }
+
+    /// The value has at most [`MAX_PARTS`]. Its first part is never skipped.
+    fn plain(self, value: &str, skipped: Option<&str>) -> Option<Plain> {
         let (part, mut end) = plain_part(value, next_part(value, 0)?);
         let first = self.step(0, &part);
         let mut plain = Plain { loose: first, first, parts: 1 };
         while let Some(next) = next_part(value, end) {
             let (part, part_end) = plain_part(value, next);
-            plain.loose = self.step(plain.loose, &part);
-            plain.parts += 1;
             end = part_end;
+            if skipped != Some(&*part) {
+                plain.loose = self.step(plain.loose, &part);
+                plain.parts += 1;
+            }
         }
         Some(plain)
     }

@@ -80,6 +80,8 @@ pub(crate) struct Key<'d> {
     pub(crate) is_certain: bool,
     /// Its value may be how many records have the field: `with_phone`.
     pub(crate) may_count: bool,
+    /// It ends with a field's plural: `phones`.
+    pub(crate) is_plural: bool,
 }
 
 impl Key<'_> {
@@ -270,7 +272,10 @@ impl Keys {
         let is_personal = reading.field.has_type() || reading.field.role == Role::Person;
         let is_third_party = reading.field.is_third_party || (is_personal && self.has_third_party(key));
         let may_count = reading.field.has_type() && counts::has_counting_word(key);
-        Key { is_third_party, may_count, ..reading.key() }
+        let is_plural = reading.field.has_type()
+            && matches!(trimmed(key), [.., b's' | b'S'])
+            && self.longest(trimmed(key)).is_none();
+        Key { is_third_party, may_count, is_plural, ..reading.key() }
     }
 
     /// Reads a key from its end, past the numbers and words that add nothing. Each call takes a shorter key.

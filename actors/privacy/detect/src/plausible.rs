@@ -259,6 +259,23 @@ pub(crate) fn is_version_range(value: &str) -> bool {
     is_range || value == "latest" || value.starts_with("workspace:")
 }
 
+/// Returns whether a value is a version or a range whose numbers are too few for a phone number or an identifier: `0.3.5`, `v12.4.2`.
+pub(crate) fn is_package_version(value: &str) -> bool {
+    const MAX_DIGITS: usize = 5;
+    let value = value.strip_prefix(['v', '!']).unwrap_or(value);
+    let bounds = value.trim_start_matches(['^', '~', '<', '>', '=', ' ']);
+    if !bounds.starts_with(|first: char| first.is_ascii_digit()) {
+        return false;
+    }
+    let has_operator = bounds.len() < value.len();
+    let first = bounds.split([' ', ',', '|', '-']).next().unwrap_or_default();
+    let is_number = |part: &str| part == "0" || !(part.is_empty() || part.starts_with('0'));
+    let is_short = first.bytes().filter(u8::is_ascii_digit).count() <= MAX_DIGITS + usize::from(has_operator);
+    let is_whole =
+        has_operator || !value.contains([' ', ',']) || value.contains("||") || value.contains(" - ");
+    is_short && is_whole && first.split('.').all(is_number) && is_version_range(value)
+}
+
 /// Returns whether words in lower case name a secret: `dbpassword`, `api key`.
 fn is_secret_name(words: &str) -> bool {
     let is_words = words.bytes().all(|byte| byte.is_ascii_lowercase() || b"_- ".contains(&byte));

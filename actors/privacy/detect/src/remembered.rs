@@ -94,7 +94,7 @@ impl Index {
         if known.original != value.original {
             *known = value;
         }
-        if let Some(plain) = fingerprint.plain {
+        for plain in fingerprint.other_spellings() {
             self.add_length(plain.first, plain.parts);
             self.values.entry(plain.loose).or_insert(value);
         }
@@ -173,7 +173,8 @@ impl Remembered {
         let own = fingerprint.loose;
         let index = self.read();
         let original = |hash: u64| index.values.get(&hash).map(|value| value.original);
-        if let Some(known) = original(own).or_else(|| original(fingerprint.plain?.loose)) {
+        let respelled = || fingerprint.other_spellings().find_map(|plain| original(plain.loose));
+        if let Some(known) = original(own).or_else(respelled) {
             return Some(known);
         }
         let number = fingerprint.digits.and_then(|digits| index.numbers.get(&digits.hash).copied());

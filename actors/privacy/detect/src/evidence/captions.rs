@@ -2,6 +2,7 @@
 
 use aesp_records::{Form, decorations};
 
+use super::validation;
 use crate::{
     keys::{Field, Key, Keys, Role},
     plausible,
@@ -59,7 +60,13 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         return false;
     }
     let value = decorations::in_angle_brackets(value).unwrap_or(value);
-    if is_column_type(value) {
+    // An environment variable holds the secret itself, however it reads.
+    let is_variable = name.contains(char::is_uppercase) && !name.contains(char::is_lowercase);
+    let holds_secret = is_variable && rule.data_type.is_secret();
+    if is_column_type(value)
+        || is_version(rule, value)
+        || (!holds_secret && validation::is_message(name, value))
+    {
         return true;
     }
     // A value in prose may run on into the next label.
@@ -76,8 +83,6 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
             || is_complaint(value)
             || is_numbered_column(keys, rule, value);
     }
-    // An environment variable holds the secret itself, however it reads.
-    let is_variable = name.contains(char::is_uppercase) && !name.contains(char::is_lowercase);
     if !rule.data_type.is_secret() || rule.row.parts.is_some() || is_variable {
         return false;
     }
@@ -87,6 +92,22 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         || (is_capitalised_once && is_label(keys, rule, value.trim_end_matches(':')))
         || is_message()
         || (form != Form::Prose && is_hint(name, value))
+}
+
+/// Returns whether a value is the version of a package that is named like a field, and can't be a date or a flat's number.
+fn is_version(rule: &Rule, value: &str) -> bool {
+    if !plausible::is_package_version(value) {
+        return false;
+    }
+    let has_three_numbers = value.split('.').count() > 2;
+    match rule.row.name {
+        _ if value.starts_with('^') => true,
+        "DATE_OF_BIRTH" => {
+            has_three_numbers && value.split(|sign: char| !sign.is_ascii_digit()).any(|part| part == "0")
+        }
+        "LOCATION" => has_three_numbers || !value.starts_with(char::is_numeric),
+        _ => true,
+    }
 }
 
 fn is_column_type(value: &str) -> bool {

@@ -74,8 +74,12 @@ impl<'d> Enclosing<'d> {
     /// Returns the field around a container's member. `name` is empty for an item.
     #[inline]
     fn within(container: &Scope<'d>, name: &str, follows_finding: bool) -> Self {
-        let field =
+        let mut field =
             if container.key.rules.is_empty() { container.enclosing } else { Self::of(container.key) };
+        // The items of `phones` are whole numbers or ids. Only a list among them has parts.
+        if container.key.is_plural && !container.enclosing.is_some() && !field.is_date() {
+            field.is_part = false;
+        }
         if field.is_some() { Self { follows_finding, ..field.below(name) } } else { field }
     }
 

@@ -15,7 +15,7 @@ const COUNTING: [&str; 33] = [
     "count", "total", "sum", "distinct", "unique", "duplicate", "dup", "valid", "invalid", "bad", "pct", "percent", "share", "avg", "len",
     "anzahl",
 ];
-/// A number of so many digits is a count also if it could be a year, a postcode or a security code.
+/// A number of so many digits is a count also if it could be a postcode or a security code.
 const SHORT_DIGITS: usize = 4;
 /// A number of so many digits is more likely an identifier with a wrong checksum.
 const LONG_DIGITS: usize = 9;
@@ -48,6 +48,10 @@ impl Key<'_> {
         }
         if self.rules.iter().any(|rule| rule.data_type.is_secret()) {
             return whole.len() <= SHORT_SECRET_DIGITS;
+        }
+        let is_year = matches!(value.parse::<u16>(), Ok(1900..=2099));
+        if is_year && self.rules.iter().any(|rule| rule.row.name == "DATE_OF_BIRTH") {
+            return false;
         }
         let is_mistyped =
             self.rules.iter().any(|rule| rule.data_type.identifies) && whole.len() >= LONG_DIGITS;

@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, ops::Range};
 
-use super::{Index, Remembered, Value, unescaped};
+use super::{Index, PERSON, Remembered, Value, unescaped};
 use crate::{
     Error,
     error::Budget,
@@ -18,6 +18,8 @@ type Found = Option<(Range<usize>, Value)>;
 enum Spelling {
     Plain,
     Written,
+    /// Plain, and without the commas that a space follows. Other commas divide cells.
+    WithoutCommas,
     /// Without escapes, which have at most so many backslashes.
     Unescaped(usize),
 }
@@ -29,6 +31,7 @@ struct Reading<'t> {
     /// Whether a part so far is written in another way than it was read.
     has_respelled: bool,
     has_escapes: bool,
+    has_commas: bool,
 }
 
 impl<'t> Reading<'t> {
@@ -36,13 +39,16 @@ impl<'t> Reading<'t> {
     #[inline]
     fn read(&mut self, part: Range<usize>) -> (Cow<'t, str>, usize) {
         let written = (self.text[part.clone()].into(), part.end);
+        let is_comma = self.text.as_bytes()[part.start..].starts_with(b", ");
         match self.spelling {
             Spelling::Written => return written,
             Spelling::Unescaped(most) => {
                 return unescaped::part(self.text, part.start, most).unwrap_or(written);
             }
-            Spelling::Plain => {}
+            Spelling::WithoutCommas if is_comma => return ("".into(), part.end),
+            Spelling::Plain | Spelling::WithoutCommas => {}
         }
+        self.has_commas |= is_comma;
         self.has_escapes |= unescaped::part(self.text, part.start, 1).is_some();
         let (plain, end) = plain_part(self.text, part);
         self.has_respelled |= matches!(plain, Cow::Owned(_));
@@ -52,7 +58,7 @@ impl<'t> Reading<'t> {
 
 impl Remembered {
     /// Reads the text in its plain spelling. If that differs, also as it is written, since older fingerprints have no plain spelling.
-    /// If it has escapes, also without them.
+    /// If it has escapes, also without them. A name or an address is also read without its commas.
     pub(super) fn longest(
         &self,
         index: &Index,
@@ -60,9 +66,22 @@ impl Remembered {
         first: Range<usize>,
         budget: &Budget,
     ) -> Result<Found, Error> {
-        let mut reading =
-            Reading { text, spelling: Spelling::Plain, has_respelled: false, has_escapes: false };
+        let mut reading = Reading {
+            text,
+            spelling: Spelling::Plain,
+            has_respelled: false,
+            has_escapes: false,
+            has_commas: false,
+        };
         let mut longest = self.follow(index, &mut reading, first.clone(), budget)?;
+        // A comma that is the first part begins no value.
+        if reading.has_commas && !text[first.start..].starts_with(',') {
+            reading.spelling = Spelling::WithoutCommas;
+            let found = self.follow(index, &mut reading, first.clone(), budget)?;
+            let found =
+                found.filter(|(_, value)| matches!(&*index.type_names[value.data_type], PERSON | "LOCATION"));
+            longest = found.into_iter().chain(longest).max_by_key(|(range, _)| range.end);
+        }
         if !reading.has_respelled && !reading.has_escapes {
             return Ok(longest);
         }

@@ -20,7 +20,11 @@ pub(super) const ANY_NUMBER: &str =
 pub(crate) const WRITTEN_DATE: &str = r"(?i)\b(?:\d{4}[-/.]\d\d?[-/.]\d\d?|\d\d?[-/.]\d\d?[-/.](?:\d{4}|\d\d)|\d\d?(?:st|nd|rd|th|\.)?(?: of)?[ -](?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[.,]?[ -]\d{4}|(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.? \d\d?(?:st|nd|rd|th)?,? \d{4})";
 
 pub(super) fn is_long(value: &str) -> bool {
-    value.len() <= 32 && checksums::digits(value).len() >= 3 && value.len() >= 5 && !plausible::is_date(value)
+    value.len() <= 32
+        && checksums::digits(value).len() >= 3
+        && value.len() >= 5
+        && !plausible::is_date(value)
+        && !plausible::is_package_version(value)
 }
 
 #[rustfmt::skip]

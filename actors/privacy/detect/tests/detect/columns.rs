@@ -64,7 +64,8 @@ fn a_count_of_a_field_is_not_the_field() {
     check_marked(
         &[
             r#"[{"count(phone)":250,"with_phone":250,"missing_phone":250000,"missing_dob":500,"sum(dob is null)":500}]"#,
-            r#"{"numDob":2000,"has_ssn":1250,"customers_without_zip":250,"pct_phone":12.75,"Number of phones":731}"#,
+            r#"{"numDob":2500,"has_ssn":1250,"customers_without_zip":250,"pct_phone":12.75,"Number of phones":731}"#,
+            r#"{"valid_birth_year":«0 1981»,"valid_dob":"«DATE_OF_BIRTH 1975»","missing_birth_year":12}"#,
             r#"{"with_phone":[250,12],"missing_password":125}"#,
             r#"{"num_telephone":"«PHONE_NUMBER 0639981234»","invalid_ssn":"«US_SSN 666904399»","with_dob":"«DATE_OF_BIRTH 1981-01-02»"}"#,
             r#"{"with_phone":«0 4155550132»,"valid_pin":"«PASSWORD 4821»","home_phone":«0 250»}"#,
@@ -72,7 +73,8 @@ fn a_count_of_a_field_is_not_the_field() {
         mask,
     );
     check_texts(&[
-        "region,with_phone,missing_dob\nnorth,250,500\nsouth,1250,1981\n",
+        "region,with_phone,missing_dob\nnorth,250,500\nsouth,1981,1250\n",
+        "valid_birth_year: «DATE_OF_BIRTH 1981»\n",
         "[{'with_phone': 250, 'missing_dob': 500}]",
     ]);
 }

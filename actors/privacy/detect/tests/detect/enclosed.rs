@@ -71,3 +71,17 @@ fn all_parts_of_a_value_count() {
         "{Id:7 Dob:{Time:«DATE_OF_BIRTH 1981-01-02 00:00:00 +0000 UTC» Valid:true} Phone:{Int64:«PHONE_NUMBER 4155550132» Valid:true}}",
     ]);
 }
+
+#[test]
+fn the_items_under_a_plural_are_no_parts() {
+    check_marked(
+        &[
+            r#"{"phones":[12,13],"phone_numbers":[14,15],"passports":[21,22]}"#,
+            r#"{"phones":[«0 4155550132»,12]}"#,
+            r#"{"phones":[[«0 33»,«0 6»,«0 39»,«0 98»,«0 12»,«0 34»]]}"#,
+            r#"{"phones":[{"area":«0 30»,"line":«0 12»}]}"#,
+        ],
+        mask,
+    );
+    check_texts(&["phones:\n  - 12\n  - 13\n", "{'id': 1, 'phones': [12, 13]}"]);
+}

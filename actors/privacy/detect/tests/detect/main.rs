@@ -1,6 +1,7 @@
 //! The detector, from outside its crate.
 #![cfg(test)]
 
+mod about_fields;
 mod allowed;
 mod ambiguous;
 mod awkward_notes;

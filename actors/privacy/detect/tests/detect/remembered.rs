@@ -130,6 +130,33 @@ fn a_name_is_found_as_file_names_and_forms_write_it() {
 }
 
 #[test]
+fn a_comma_separates_the_words_of_a_name() {
+    for name in ["Oldenkamp, Marit", "Oldenkamp,Marit", "Oldenkamp Marit"] {
+        let record = json!({ "full_name": name });
+        for (text, expected) in [
+            ("see Oldenkamp Marit today", "see [PERSON] today"),
+            ("see OLDENKAMP, MARIT, today", "see [PERSON], today"),
+            ("hr/Oldenkamp_Marit.pdf", "hr/[PERSON].pdf"),
+            ("hr/Marit Oldenkamp.pdf", "hr/[PERSON].pdf"),
+        ] {
+            let later = mask_with(&after(&record), &json!(text).to_string(), &Hints::default());
+            assert_eq!(later, json!(expected).to_string(), "{name}");
+            let first =
+                mask_with(&Detector::builtin(), &json!([text, record]).to_string(), &Hints::default());
+            assert_eq!(serde_json::from_str::<Value>(&first).unwrap()[0], expected, "{name}");
+        }
+        let remembered = memory(&record);
+        for spelling in ["Oldenkamp_Marit", "Oldenkamp, Marit", "Marit Oldenkamp"] {
+            assert_eq!(remembered.original(spelling), remembered.fingerprint(name).map(|own| own.loose));
+        }
+    }
+    let detector = after(&json!({ "full_name": "Oldenkamp Marit", "phone": "39 98 12" }));
+    for text in ["7,Oldenkamp,Marit", "sizes 39, 98, 12"] {
+        assert!(detector.scan_text(text, &Hints::default()).unwrap().is_empty(), "{text}");
+    }
+}
+
+#[test]
 fn the_first_result_hides_the_spellings_that_later_ones_do() {
     let people = json!([
         { "first_name": "Marit", "last_name": "Oldenkamp", "dob": "1981-01-02", "phone": "020 7946 0001" },

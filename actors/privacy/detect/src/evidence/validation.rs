@@ -1,0 +1,50 @@
+//! Recognises what validators write under a field's key: `can't be blank`, `This field is required.`
+//!
+//! Every word must be a known one, so a message that quotes a value isn't recognised.
+
+use crate::{forms::is_digits, qualifier::words, rule::is_among};
+
+/// A message has one of these, or one of [`VERBS`].
+const VERDICTS: [&str; 7] = ["required", "invalid", "missing", "mandatory", "expected", "please", "cannot"];
+/// These count only in lower case, because `Must` and `Too` are surnames.
+const VERBS: [&str; 10] = ["is", "are", "be", "not", "must", "should", "has", "too", "match", "valid"];
+/// A small number after one of these is a limit.
+const BOUNDS: [&str; 11] =
+    ["is", "be", "least", "most", "than", "of", "to", "between", "and", "exceed", "exactly"];
+#[rustfmt::skip]
+const OTHER_WORDS: &[&str] = &[
+    "a", "an", "the", "this", "for", "in", "or", "at", "no", "with", "can", "may", "does", "doesn", "isn", "t", "s", "have", "been", "already",
+    "only", "more", "less", "fewer", "greater", "longer", "shorter", "equal", "long", "short", "small", "big", "weak", "common", "wrong",
+    "incorrect", "blank", "empty", "null", "none", "undefined", "present", "taken", "unique", "exists", "use", "allowed", "included", "reserved",
+    "provided", "received", "filled", "contain", "contains", "enter", "provide", "ensure", "fill", "out", "minimum", "maximum", "length", "size",
+    "format", "type", "pattern", "character", "characters", "letter", "letters", "digit", "digits", "field", "value", "input", "data", "property",
+    "list", "string", "number", "integer", "date", "past", "future", "confirmation", "first", "last", "full", "name", "address", "phone", "code",
+];
+const MAX_LIMIT_DIGITS: usize = 3;
+
+/// Returns whether a value says what is wrong with the field that `key` names.
+pub(super) fn is_message(key: &str, value: &str) -> bool {
+    let is_known = |word: &str| {
+        [&VERDICTS[..], &VERBS, &BOUNDS, OTHER_WORDS].iter().any(|list| is_among(list, word))
+            || words(key).any(|own| own.eq_ignore_ascii_case(word))
+    };
+    if !value.contains(' ') {
+        return false;
+    }
+    let mut has_verdict = false;
+    let mut previous = "";
+    for word in value.split(|sign: char| !sign.is_alphanumeric()).filter(|word| !word.is_empty()) {
+        let fits = if word.contains(char::is_numeric) {
+            let is_limit = is_digits(word) && word.len() <= MAX_LIMIT_DIGITS && is_among(&BOUNDS, previous);
+            is_limit || word == key
+        } else {
+            words(word).all(is_known)
+        };
+        if !fits {
+            return false;
+        }
+        has_verdict |= is_among(&VERDICTS, word) || VERBS.contains(&word);
+        previous = word;
+    }
+    has_verdict
+}

@@ -1,0 +1,97 @@
+//! Validation messages and versions under the key of a field.
+
+use serde_json::json;
+
+use crate::marked::{check_marked, check_texts, mask};
+
+#[test]
+fn a_validation_message_is_no_value() {
+    let messages = [
+        "can't be blank",
+        "is invalid",
+        "has already been taken",
+        "is too long (maximum is 50 characters)",
+        "This field is required.",
+        "This field may not be blank.",
+        "Ensure this field has no more than 30 characters.",
+        "The last name field is required.",
+        "must not be blank",
+        "size must be between 2 and 30",
+        "Field required",
+        "Input should be a valid string",
+        "String must contain at least 1 character(s)",
+    ];
+    let mut documents = Vec::new();
+    for key in ["last_name", "fullName", "street", "phone", "dob", "password"] {
+        for message in messages {
+            let errors = json!({ "errors": { key: [message] }, "title": message });
+            documents.push(json!(errors.to_string()).to_string());
+            documents.push(errors.to_string());
+            documents.push(json!({ key: message }).to_string());
+        }
+    }
+    check_marked(&documents.iter().map(String::as_str).collect::<Vec<_>>(), mask);
+    check_texts(&["errors:\n  last_name:\n    - is invalid\n", "{'last_name': ['This field is required.']}"]);
+}
+
+#[test]
+fn a_value_among_errors_is_one() {
+    check_marked(
+        &[
+            r#"{"errors":{"last_name":["«PERSON Oldenkamp»"],"full_name":["«PERSON May Blank»","«PERSON Can Too»"]}}"#,
+            r#"{"errors":{"last_name":["«PERSON Oldenkamp is invalid»"],"full_name":"«PERSON may long»"}}"#,
+            r#"{"errors":{"phone":["«PHONE_NUMBER 4155550132» is invalid"],"cvv":"«CARD_SECURITY_CODE 123» is invalid"}}"#,
+            r#"{"DB_PASSWORD":"«PASSWORD this is not it»","ROOT_PASSWORD":"«PASSWORD this is too short»"}"#,
+        ],
+        mask,
+    );
+}
+
+#[test]
+fn a_version_is_no_value() {
+    let versions = [
+        "^0.7.0",
+        "~1.10.0",
+        "0.3.5",
+        "8.13.0",
+        "v12.4.0",
+        "^12.0",
+        "^10.0 || ^11.0",
+        ">=0.4.1 <1.0.0",
+        "~> 0.6.0",
+        "1.0.0-beta.2",
+    ];
+    let mut documents = Vec::new();
+    for key in
+        ["passport", "passport-local", "laravel/passport", "phonenumber", "phone", "iban", "birthday", "zip"]
+    {
+        for version in versions {
+            let manifest = json!({ "dependencies": { key: version } });
+            documents.push(json!(format!("{manifest:#}")).to_string());
+            documents.push(manifest.to_string());
+        }
+    }
+    check_marked(&documents.iter().map(String::as_str).collect::<Vec<_>>(), mask);
+    check_texts(&[
+        "[dependencies]\nphonenumber = \"0.3.5\"\nserde = \"1\"\n",
+        "[dependencies]\nphonenumber = { version = \"0.3.5\" }\n",
+        "phonenumbers==8.13.27\nphonenumbers>=8.13.27\n",
+        "dependencies:\n  passport: ^0.7.0\n  phone: 3.1.42\n",
+        "passport@^0.7.0:\n  version \"0.7.0\"\n",
+        "Bump passport from 0.6.0 to 0.7.0",
+    ]);
+}
+
+#[test]
+fn dotted_dates_and_numbers_are_no_versions() {
+    check_marked(
+        &[
+            r#"{"dob":"«DATE_OF_BIRTH 2.1.81»","birthday":"«DATE_OF_BIRTH 12.5.»","born":"«DATE_OF_BIRTH 1981.1.2»"}"#,
+            r#"{"dob":"«DATE_OF_BIRTH 02.01.1981»","birthday":"«DATE_OF_BIRTH 5.12»"}"#,
+            r#"{"phone":"«PHONE_NUMBER 415.555.0132»","home_phone":"«PHONE_NUMBER 06.39.98.12.34»"}"#,
+            r#"{"phone":"«PHONE_NUMBER 39.98.12»","home_phone":"«PHONE_NUMBER 6.39 98.12»"}"#,
+            r#"{"passport":"«PASSPORT_NUMBER 12.345.678»","address":{"apartment":"«LOCATION 3.12»"}}"#,
+        ],
+        mask,
+    );
+}
