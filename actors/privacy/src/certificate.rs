@@ -17,7 +17,7 @@ pub const CERTIFICATE: &str = "aesp-erasure-certificate-v1";
 const MAX_SESSIONS: usize = 100;
 
 /// What no erasure reaches.
-const REMAINS: [(&str, &str); 15] = [
+const REMAINS: [(&str, &str); 16] = [
     ("tools", "the data that tools and agents hold"),
     ("sinks", "events that sinks and exports have received"),
     ("backups", "the destroyed keys in earlier backups, until these expire"),
@@ -49,6 +49,11 @@ const REMAINS: [(&str, &str); 15] = [
          audit events keep; retire such a contract",
     ),
     ("cost_corrections", "what somebody wrote as the reason of a credit or an adjustment"),
+    (
+        "typed_texts",
+        "texts that people typed and that are stored outside the audit log, such as the reasons of legal holds, erasures, approvals and access \
+         requests, the notes of incidents, and what was written about a consent",
+    ),
     ("approvals", "values that an agent wrote in clear into a call that needed approval"),
     (
         "other_identifiers",

@@ -40,6 +40,7 @@ mod policy;
 mod privacy;
 mod proofs;
 mod providers;
+mod reasons;
 mod refresh;
 mod retention;
 mod reviews;

@@ -18,7 +18,7 @@ use aesp_search::Index;
 use aesp_session::Sessions;
 use tonic::{Request, Response, Status};
 
-use super::{Base, enter, limit, parse};
+use super::{Base, enter, limit, parse, reasons};
 
 /// Consent, and what data subjects ask for.
 pub struct Privacy {
@@ -251,7 +251,7 @@ impl PrivacyService for Privacy {
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
         let now = self.base.clock.now();
-        let reason = entry.message.reason;
+        let reason = reasons::stored(&self.base, tenant, &entry.message.reason);
         let id = parse::<SubjectRequestId>(&entry.message.request_id);
         let id = self.base.checked(&granted, "subject-request:unknown", id).await?;
         let closed = self.base.commit(&granted, format!("subject-request:{id}"), move |tx| {
@@ -301,7 +301,8 @@ impl PrivacyService for Privacy {
         let subject = self.base.checked(&granted, "subject:unknown", subject).await?;
         // Not `data-subject:…`: the record of an erasure must not be erased with the subject.
         let resource = format!("subject:{subject}");
-        let begun = Box::pin(self.begin_erasure(&granted, subject, name, entry.message.reason)).await;
+        let reason = reasons::stored(&self.base, tenant, &entry.message.reason);
+        let begun = Box::pin(self.begin_erasure(&granted, subject, name, reason)).await;
         let (erasure, erased) = self.base.checked(&granted, &resource, begun).await?;
         let capture_keys = erased.linked.capture_keys;
         let asked = Arc::new((erasure, erased));

@@ -22,7 +22,7 @@ use data_encoding::HEXLOWER;
 use serde_json::json;
 use tonic::{Request, Response, Status};
 
-use super::{Base, enter, governed, parse};
+use super::{Base, enter, governed, parse, reasons};
 
 const PLATFORM: TenantId = TenantId::PLATFORM;
 /// How long one request moves old events.
@@ -122,7 +122,7 @@ impl retention_service_server::RetentionService for Retention {
         let principal = self.base.checked(&granted, &resource, principal.await).await?;
         let new = NewHold {
             scope: HoldScope { principal, from: moment(asked.from_ms), to: moment(asked.to_ms) },
-            reason: asked.reason,
+            reason: reasons::stored(&self.base, tenant, &asked.reason),
             at: self.base.clock.now(),
             by: granted.caller().principal_id(),
             of_platform: granted.caller().tenant() == PLATFORM,
@@ -150,7 +150,7 @@ impl retention_service_server::RetentionService for Retention {
         let released = Released {
             at: self.base.clock.now(),
             by: granted.caller().principal_id(),
-            reason: entry.message.reason,
+            reason: reasons::stored(&self.base, tenant, &entry.message.reason),
         };
         let of_platform = granted.caller().tenant() == PLATFORM;
         let ended = self.base.change(&granted, format!("legal-hold:{id}"), move |tx| {
@@ -198,7 +198,7 @@ impl retention_service_server::RetentionService for Retention {
             .await?;
         let holds = Box::pin(aesp_session::check_holds(&self.base.store, tenant, subject)).await;
         let holds = self.base.checked(&granted, &format!("subject:{subject}"), holds).await?;
-        let reason = entry.message.reason;
+        let reason = reasons::stored(&self.base, tenant, &entry.message.reason);
         // Not `principal:…`: the record of an erasure is about who did it, and must not be erased with the subject.
         let erased = self.base.commit(&granted, format!("subject:{subject}"), move |tx| {
             let reason = reason.clone();

@@ -68,13 +68,17 @@ async fn a_record_is_exported_and_erased_with_its_captured_content() {
     assert!(log.lines().any(is_her_call), "{log}");
 
     let erase = format!("privacy erase --subject {ada}");
-    let hold = officer.run("audit hold place --subject charles@example.org --reason lawsuit").await;
+    let hold = officer.run("audit hold place --subject charles@example.org --reason ada@example.org").await;
+    assert_eq!(hold["reason"], "[EMAIL_ADDRESS]");
     let hold = hold["hold_id"].as_str().unwrap();
     assert!(fails(officer.command(&erase)).await.contains(hold));
-    officer.run(&format!("audit hold release {hold} --reason settled")).await;
+    officer.run(&format!("audit hold release {hold} --reason ada@example.org")).await;
+    let holds = officer.run("audit hold list").await.to_string();
+    assert!(holds.contains(hold) && !holds.contains("ada@example.org"), "{holds}");
     let certificate = officer.run(&erase).await;
     assert_eq!(certificate["statement"]["result"], "erased");
     assert!(certificate["statement"]["remains"]["sinks"].is_string(), "{certificate:#}");
+    assert!(certificate["statement"]["remains"]["typed_texts"].is_string(), "{certificate:#}");
     assert!(certificate["statement"]["also_erased"].is_string(), "{certificate:#}");
     officer.write("erased.json", &certificate.to_string());
     for subject in [ada, "ada@example.org"] {
