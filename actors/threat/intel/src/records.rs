@@ -7,6 +7,7 @@ use super::{
     json::{self, Object},
     reading::Reading,
     row,
+    set::ALWAYS,
     text::{self, compact, quote},
 };
 
@@ -29,6 +30,14 @@ const LISTS: [&str; 13] = [
     "urls",
 ];
 const ERROR_KEYS: [&str; 4] = ["detail", "error", "errors", "message"];
+/// With one of these, an object that holds records is a record too, and no mere envelope.
+const IDENTITIES: [&str; 4] = ["id", "uuid", "name", "title"];
+
+struct Record<'a> {
+    json: &'a str,
+    /// When the first of the objects around it ends.
+    end: u32,
+}
 
 /// Returns whether a document that starts with this line is JSON. `[Adblock Plus]` and `[2001:db8::1]:80` are not.
 pub(super) fn is_json(line: &str) -> bool {
@@ -47,7 +56,7 @@ pub(super) fn read(text: &str, column: Option<&Column>, reading: &mut Reading) -
     };
     let mut records = Vec::new();
     for value in &values {
-        collect(value, 0, column, &mut records)?;
+        collect(value, 0, ALWAYS.end, column, &mut records)?;
     }
     // An error may link to the provider's documentation.
     if let [only] = values[..]
@@ -55,42 +64,47 @@ pub(super) fn read(text: &str, column: Option<&Column>, reading: &mut Reading) -
     {
         return Err(format!("it is an error message: {}", quote(only)));
     }
-    let sample =
-        Vec::from_iter(records.iter().copied().take(SAMPLE_ROWS).map(|record| fields(record, column)));
+    let sample = Vec::from_iter(records.iter().take(SAMPLE_ROWS).map(|record| fields(record.json, column)));
     let columns = Columns::new(&sample, column)?;
-    records.into_iter().try_for_each(|record| row::read(&fields(record, column), &record, &columns, reading))
+    for Record { json, end } in records {
+        row::read(&fields(json, column), &json, ALWAYS.start..end, &columns, reading)?;
+    }
+    Ok(())
 }
 
 /// Returns whether a document is an error itself, or has no records but its errors.
-fn is_error(document: &str, records: &[&str]) -> bool {
+fn is_error(document: &str, records: &[Record<'_>]) -> bool {
     let Some(object) = Object::parse(document) else { return false };
-    if records == [document] {
+    if matches!(records, [only] if only.json == document) {
         return ERROR_KEYS.iter().any(|key| object.get(key).is_some());
     }
     let Some(member) = object.get("errors").or_else(|| object.get("error")) else { return false };
     let mut errors = Vec::new();
-    collect(member, 1, None, &mut errors).is_ok() && !errors.is_empty() && errors == records
+    collect(member, 1, ALWAYS.end, None, &mut errors).is_ok()
+        && !errors.is_empty()
+        && errors.iter().map(|error| error.json).eq(records.iter().map(|record| record.json))
 }
 
 /// Adds the records in a value.
 fn collect<'a>(
     value: &'a str,
     depth: usize,
+    end: u32,
     column: Option<&Column>,
-    records: &mut Vec<&'a str>,
+    records: &mut Vec<Record<'a>>,
 ) -> Result<(), String> {
     if value.starts_with('[') {
         for item in json::items(value) {
             if item.starts_with('{') {
-                collect(item, depth + 1, column, records)?;
+                collect(item, depth + 1, end, column, records)?;
             } else {
-                records.push(item);
+                records.push(Record { json: item, end });
             }
         }
         return Ok(());
     }
     let Some(object) = Object::parse(value) else {
-        records.push(value);
+        records.push(Record { json: value, end });
         return Ok(());
     };
     let kind = object.text("type");
@@ -107,13 +121,29 @@ fn collect<'a>(
     }
     match wrapped(&object, column) {
         Some(inner) if depth < DEPTH => {
-            inner.into_iter().try_for_each(|value| collect(value, depth + 1, column, records))
+            let end = end.min(end_of_parent(&object));
+            inner.into_iter().try_for_each(|value| collect(value, depth + 1, end, column, records))
         }
         _ => {
-            records.push(value);
+            records.push(Record { json: value, end });
             Ok(())
         }
     }
+}
+
+/// Returns when an object withdraws the records in it.
+fn end_of_parent(object: &Object<'_>) -> u32 {
+    let is_record = IDENTITIES.iter().any(|key| object.get(key).is_some());
+    let mut end = ALWAYS.end;
+    for (key, value) in &object.0 {
+        let content = json::scalar(value);
+        let content = content.trim();
+        // An envelope's numbers are counts, and its times are about the download.
+        if is_record || !content.starts_with(|c: char| c.is_ascii_digit()) {
+            end = end.min(row::end(Role::of(key), content));
+        }
+    }
+    end
 }
 
 /// Returns the members that hold records, or nothing if the object is a record itself.

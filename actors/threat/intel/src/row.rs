@@ -8,7 +8,7 @@ use super::{
     headings::{Role, is_withdrawn},
     indicator::Indicator,
     reading::Reading,
-    set::{ALWAYS, NEVER},
+    set::{ALWAYS, NEVER, Validity},
     text,
 };
 
@@ -35,33 +35,25 @@ enum Shape {
     Unreadable,
 }
 
-/// Adds a row as one entry. `whole` is the row as the feed has it.
+/// Adds a row as one entry. `whole` is the row as the feed has it, and `valid` the validity of the records around it.
 pub(super) fn read(
     row: &[Field<'_>],
     whole: &dyn Display,
+    mut valid: Validity,
     columns: &Columns,
     reading: &mut Reading,
 ) -> Result<(), String> {
     let mut value = None;
     let mut kind = "";
     let mut cells = Vec::new();
-    let mut valid = ALWAYS;
     for (position, field) in row.iter().enumerate() {
         let content = field.text.trim();
-        match columns.role(&field.name) {
+        let role = columns.role(&field.name);
+        valid.end = valid.end.min(end(role, content));
+        match role {
             Role::Value => value = value.or(Some(content)),
-            Role::Status | Role::Type | Role::Active | Role::Revoked if is_withdrawn(content) => {
-                valid = NEVER;
-            }
-            Role::Type => kind = content,
-            role @ (Role::Typed | Role::Unknown) => cells.extend(Cell::new(position, role, content)),
-            Role::Active if text::flag(content) == Some(false) => valid = NEVER,
-            Role::Revoked if text::flag(content) == Some(true) => valid = NEVER,
-            // Some programs write the year 1 or 1970 for "never".
-            Role::Expiry | Role::Revoked => {
-                let end = text::time(content).filter(|end| *end > 0);
-                valid.end = valid.end.min(end.unwrap_or(ALWAYS.end));
-            }
+            Role::Type if !is_withdrawn(content) => kind = content,
+            Role::Typed | Role::Unknown => cells.extend(Cell::new(position, role, content)),
             _ => {}
         }
     }
@@ -71,6 +63,18 @@ pub(super) fn read(
         (None, None) => choose(cells),
     };
     reading.add(entry, &valid, whole)
+}
+
+/// Returns when a field ends the validity of its record.
+pub(super) fn end(role: Role, content: &str) -> u32 {
+    match role {
+        Role::Status | Role::Type | Role::Active | Role::Revoked if is_withdrawn(content) => NEVER.end,
+        Role::Active if text::flag(content) == Some(false) => NEVER.end,
+        Role::Revoked if text::flag(content) == Some(true) => NEVER.end,
+        // Some programs write the year 1 or 1970 for "never".
+        Role::Expiry | Role::Revoked => text::time(content).filter(|end| *end > 0).unwrap_or(ALWAYS.end),
+        _ => ALWAYS.end,
+    }
 }
 
 impl Cell {

@@ -148,7 +148,8 @@ impl Table {
         for line in &self.csv.hidden {
             reading.add(HIDDEN, &ALWAYS, line)?;
         }
-        self.rows().try_for_each(|cells| row::read(&self.fields(&cells), &Whole(&cells), columns, reading))
+        self.rows()
+            .try_for_each(|cells| row::read(&self.fields(&cells), &Whole(&cells), ALWAYS, columns, reading))
     }
 
     fn rows(&self) -> impl Iterator<Item = StringRecord> {

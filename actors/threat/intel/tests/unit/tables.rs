@@ -344,3 +344,13 @@ fn a_url_ends_at_the_separator_of_a_table() {
         assert_reads(&rows(head, &format!("https://badN.example/a{rest}")), &["bad2.example/a"], &[]);
     }
 }
+
+#[test]
+fn a_withdrawn_record_withdraws_the_indicators_in_it() {
+    for state in [r#""revoked":true"#, r#""status":"allowed""#, r#""expiration":"2001-01-01T00:00:00Z""#] {
+        let pulses = r#"{"removed":1,"results":[
+            {"id":"a","revoked":false,"indicators":[{"indicator":"bad.example","type":"domain"}]},
+            {"id":"b",STATE,"indicators":[{"indicator":"old.example","type":"domain","is_active":1}]}]}"#;
+        assert_reads(&pulses.replace("STATE", state), &["bad.example"], &["old.example"]);
+    }
+}
