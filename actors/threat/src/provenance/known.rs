@@ -10,6 +10,8 @@ use super::{path::Path, target::Target};
 #[derive(Debug, Default)]
 pub(crate) struct Known {
     addresses: BTreeSet<Destination>,
+    /// The hosts of URLs without a path. Unlike a domain, they cover no subdomain and no mail address.
+    sites: BTreeSet<String>,
     /// Of channels, users, spaces and repositories. `owner/*` stands for all of an owner's repositories.
     names: BTreeSet<String>,
     folders: Vec<Path>,
@@ -46,6 +48,10 @@ impl Known {
             return !folder.contains('*');
         }
         let address = Destination::parse(entry.trim_start_matches(['*', '.', '@']));
+        if let Some(site) = address.as_ref().filter(|one| one.kind == Kind::Host && entry.contains("://")) {
+            self.sites.insert(site.value.clone());
+            return true;
+        }
         let is_repository =
             address.is_none() && entry.split('/').filter(|part| !part.is_empty()).count() == 2;
         let marked =
@@ -71,6 +77,9 @@ impl Known {
                 };
                 let all = name.as_str().split_once('/').map(|(owner, _)| [owner, "/*"].concat());
                 self.names.contains(name.as_str()) || all.is_some_and(|all| self.names.contains(&all))
+            }
+            Kind::Url | Kind::Host if destination.host().is_some_and(|host| self.sites.contains(host)) => {
+                true
             }
             _ if self.addresses.is_empty() => false,
             Kind::Phone => self.addresses.iter().any(|listed| listed.is_same_number(destination)),

@@ -38,3 +38,13 @@ fn a_known_domain_covers_its_subdomains_and_addresses_and_no_look_alike() {
     }
     assert!(Settings::check(KNOWN_DESTINATIONS, "a.example b.example").unwrap_err().contains("entry 1"));
 }
+
+#[test]
+fn a_known_url_covers_only_its_host() {
+    let settings = Settings::new(|key| (key == KNOWN_DESTINATIONS).then_some("https://forms.saas.example/"));
+    let knows = |text| settings.knows(&Destination::parse(text).unwrap());
+    assert!(knows("https://forms.saas.example"));
+    assert!(knows("https://forms.saas.example/in?a=1"));
+    assert!(!knows("https://eve.forms.saas.example/in"));
+    assert!(!knows("eve@forms.saas.example"));
+}
