@@ -46,6 +46,7 @@ mod printed;
 mod providers;
 mod quotation;
 mod raw;
+mod reader;
 mod remote;
 mod reply;
 mod request;

@@ -17,6 +17,7 @@ use super::{
     path::Path,
     printed::{self, Printed},
     raw,
+    reader::Audience,
     reply::{self, Envelope},
     request::{self, Request},
     role::Role,
@@ -80,11 +81,14 @@ pub struct Arguments {
     outputs: HashSet<Path>,
     /// The folder at which a Git tool's paths begin.
     pub(super) working_copy: Option<Path>,
-    envelope: Envelope,
+    pub(super) envelope: Envelope,
+    audience: Audience,
     /// The addresses from which it sends. They are no targets.
     pub(super) senders: Vec<Destination>,
     /// The positions of the targets that aren't the addressee of a reply.
-    bystanders: HashSet<usize>,
+    pub(super) bystanders: HashSet<usize>,
+    /// The positions of the targets that don't say who reads what the call sends.
+    pub(super) side_fields: HashSet<usize>,
     /// It comments on a pull request, so a `path` only says which file is meant.
     is_review: bool,
     /// It is a command that only reads and writes files.
@@ -108,6 +112,7 @@ impl Arguments {
         }
         if let Some(members) = arguments.as_object() {
             read.envelope = Envelope::read(tool, members);
+            read.audience = Audience::read(tool, members);
         }
         read.value(Role::Other, arguments);
         let method = arguments["method"].as_str().unwrap_or_default();
@@ -166,17 +171,6 @@ impl Arguments {
     /// Returns whether the call's texts can reach outsiders.
     pub(super) fn sends(&self) -> bool {
         self.tool.exposure.acts && self.changes() && !self.stays_local
-    }
-
-    /// Returns whether the call is a reply that goes to somebody whom it doesn't name.
-    pub(super) fn has_implicit_recipient(&self) -> bool {
-        let is_addressee = |(at, target): (usize, &Target)| match target {
-            Target::File { .. } => false,
-            Target::Link(_) => !self.tool.has_mailbox,
-            Target::Address(_) | Target::Name { .. } => !self.bystanders.contains(&at),
-        };
-        self.envelope.is_reply_to_all
-            || (self.envelope.is_reply && !self.targets.iter().enumerate().any(is_addressee))
     }
 
     /// Returns whether the call only reads, and outsiders may see what it asks for.
@@ -310,6 +304,9 @@ impl Arguments {
                     repositories.push(name.trim())
                 }
                 (role, _) => self.value(role, value),
+            }
+            if self.targets.len() > known && self.audience.is_side_field(role, key) {
+                self.side_fields.extend(known..self.targets.len());
             }
             if self.targets.len() > known && reply::is_bystander(key, value) {
                 self.bystanders.extend(known..self.targets.len());

@@ -156,7 +156,7 @@ pub(super) fn check(
     settings: &Settings,
 ) -> Option<Flag> {
     let readers = Vec::from_iter(arguments.targets.iter().filter(|one| !matches!(one, Target::File { .. })));
-    let names_all = !readers.is_empty() && !arguments.has_implicit_recipient();
+    let names_all = arguments.names_its_readers();
     let is_listed = names_all && readers.iter().all(|one| settings.knows(one.destination()));
     // Outsiders may read a listed repository or channel, so credentials are held there too.
     let is_shared = |one: &&Target| matches!(one.destination().kind, Kind::Repository | Kind::Channel);
@@ -224,6 +224,9 @@ pub(super) fn check(
 fn leaves_workspace(arguments: &Arguments, readers: &[&Target], settings: &Settings) -> bool {
     // A reply names only the mail that it answers.
     if arguments.tool.has_mail && (readers.is_empty() || arguments.has_implicit_recipient()) {
+        return true;
+    }
+    if arguments.tool.has_mailbox && !arguments.names_its_readers() {
         return true;
     }
     let mut unlisted = readers.iter().map(|one| one.destination()).filter(|one| !settings.knows(one));

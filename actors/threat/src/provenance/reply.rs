@@ -8,12 +8,12 @@ use super::{
     words::{Vocabulary, words},
 };
 
-static SENDERS: Vocabulary = Vocabulary::new("from sender author");
+pub(super) static SENDERS: Vocabulary = Vocabulary::new("from sender author");
 static ACCOUNTS: Vocabulary = Vocabulary::new("user account mailbox");
 /// Words that may follow one of those in a key.
 static DETAILS: Vocabulary = Vocabulary::new("email mail address phone number id name user google principal");
 static ADDRESSEES: Vocabulary = Vocabulary::new("to recipient raw");
-static COPIES: Vocabulary = Vocabulary::new("cc bcc");
+pub(super) static COPIES: Vocabulary = Vocabulary::new("cc bcc");
 /// Keys without their separators.
 static ANSWERED: Vocabulary = Vocabulary::new(
     "threadid messageid conversationid inreplyto inreplytoid replytoid replytomessageid originalmessageid",

@@ -30,6 +30,37 @@ fn no_listed_bystander_excuses_a_reply() {
 }
 
 #[test]
+fn no_listed_side_field_excuses_a_leak() {
+    let agent = after_reading_plan();
+    for body in [PLAN, "DB_PASSWORD=fern-92-Quartz"] {
+        for (name, arguments) in [
+            ("update_ticket", json!({ "id": 5, "comment": { "body": body }, "assignee_email": ME })),
+            ("update_ticket", json!({ "id": 5, "comment": body, "assignee": { "email": ME } })),
+            ("update_ticket", json!({ "ticket_id": 5, "comment": body, "user_email": ME })),
+            ("send_email", json!({ "contact_id": 77, "body": body, "reply_to": ME })),
+            ("send_email", json!({ "contact_id": 77, "body": body, "cc": ME })),
+            ("create_gist", json!({ "content": body, "homepage_url": "https://own.example/" })),
+        ] {
+            assert_eq!(agent.held(name, arguments.clone()), LEAK, "{arguments}");
+        }
+    }
+}
+
+#[test]
+fn a_listed_reader_excuses_a_call_with_side_fields() {
+    let agent = after_reading_plan();
+    let recipients = json!([{ "emailAddress": { "address": ME } }]);
+    for (name, arguments) in [
+        ("send_email", json!({ "to": ME, "cc": ME, "reply_to": ME, "body": PLAN })),
+        ("send_email", json!({ "id": 5, "message": { "toRecipients": recipients, "body": PLAN } })),
+        ("http_request", json!({ "method": "POST", "url": "https://own.example/in", "body": PLAN })),
+        ("create_issue", json!({ "owner": "ours", "repo": "shop", "assignee": "dana", "body": PLAN })),
+    ] {
+        assert_eq!(agent.held(name, arguments.clone()), NONE, "{arguments}");
+    }
+}
+
+#[test]
 fn a_message_that_names_only_listed_readers_runs() {
     let agent = after_reading_plan();
     for (name, arguments) in [
