@@ -92,6 +92,9 @@ impl Validated {
         if !self.held_by.is_empty() {
             content["held_by_policies"] = json!(self.held_by);
         }
+        if let Some(shortfall) = &self.shortfall {
+            content["held_by_budget"] = json!(shortfall);
+        }
         let mut with_tokens = None;
         // A request is kept for long and can't be erased, so it has the tokens and not their values.
         if let Some((sent, tokens)) =
@@ -109,6 +112,9 @@ impl Validated {
         if let Some(inspection) = admitted.inspection.as_ref().filter(|one| !one.causes.is_empty()) {
             let reasons = BTreeSet::from_iter(inspection.causes.iter().map(|cause| &cause.reason));
             content["flagged_because"] = json!(reasons);
+            let holding =
+                BTreeSet::from_iter(admitted.holding_causes().into_iter().map(|cause| &cause.reason));
+            content["held_by_flags"] = json!(holding);
             let visible = with_tokens.is_some().then(|| self.destinations_in(&content["arguments"]));
             content["suspect_targets"] = json!(shown_targets(&inspection.causes, visible.as_ref()));
         }

@@ -64,12 +64,14 @@ impl Permitted {
                     self.reservation = Some(Box::new(reservation));
                     break;
                 }
-                Err(Shortfall::NeedsApproval(budget, _)) => {
+                Err(Shortfall::NeedsApproval(budget, lack)) => {
+                    self.validated.shortfall = Some(lack.message().to_owned());
                     let demand = Demand(Sha256::digest(budget.id.as_bytes()).into());
                     let approval =
                         Box::pin(calls.approval(&self.validated, vec![demand], vec![budget.requirement()]));
                     self.further_approvals
                         .push(approval.await.map_err(|error| error.detail("budget", &budget.name))?);
+                    self.validated.shortfall = None;
                     approved.push(budget.id);
                 }
                 Err(Shortfall::Refused(error)) => return Err(error),

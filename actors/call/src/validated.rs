@@ -27,6 +27,8 @@ pub(crate) struct Validated {
     pub(crate) approved: Option<Approved>,
     /// The names of the policies that want it approved, while that approval is asked for.
     pub(crate) held_by: Vec<String>,
+    /// What a budget lacks for it, while that approval is asked for.
+    pub(crate) shortfall: Option<String>,
     /// What its session did before, where a policy looks at that.
     pub(crate) before: Option<Before>,
 }
@@ -51,6 +53,7 @@ impl Admitted {
                     deadline,
                     approved: None,
                     held_by: Vec::new(),
+                    shortfall: None,
                     before: None,
                 })
             }

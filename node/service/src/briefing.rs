@@ -15,6 +15,8 @@ use futures::{FutureExt as _, future::try_join_all};
 
 use super::Base;
 
+/// The key in a held call's metadata, to which its requester can't write.
+const HELD_BECAUSE: &str = "held_because";
 const INCIDENT_READ: &str = "incident.read";
 /// The responses that restrict calls. Those that only watch, such as a capture, are the analysts' to know.
 const RESTRICTIONS: [Action; 5] =
@@ -55,9 +57,13 @@ impl Base {
             let (cases, incidents) = read.await?;
             let view = self.views.get(tenant).await?;
             self.access.still(granted).await?;
-            let to_wire = |case: &Case| v1::Approval {
-                briefing: Some(case.briefing(&reader, &view, &incidents, now)),
-                ..case.approval.to_wire(tenant, now)
+            let to_wire = |case: &Case| {
+                let mut shown = case.approval.to_wire(tenant, now);
+                shown.briefing = Some(case.briefing(&reader, &view, &incidents, now));
+                if case.approval.artifact.sort == Sort::Call {
+                    shown.metadata.insert(HELD_BECAUSE.to_owned(), case.held_because(&reader));
+                }
+                shown
             };
             Ok(cases.iter().map(to_wire).collect())
         }
@@ -141,6 +147,13 @@ impl Case {
     fn on_behalf_of(&self) -> Option<PrincipalId> {
         let named = self.approval.on_behalf_of.or(self.call.on_behalf_of);
         named.filter(|id| *id != self.approval.requester)
+    }
+
+    /// Who may not read the call's content is told only what the request itself says.
+    fn held_because(&self, reader: &Reader) -> String {
+        let unread = CallSummary::default();
+        let call = if reader.sees_calls { &self.call } else { &unread };
+        call.held_because(&self.approval.justification)
     }
 
     /// Returns who asks, and for whom.

@@ -177,6 +177,9 @@ async fn a_budget_warns_policies_and_people_and_beyond_it_a_call_needs_approval(
 
     let beyond = async || session.call("search", text()).with_invocation_id("beyond").await;
     let pending = refused(beyond().await, &[ErrorCode::ApprovalRequired]);
+    let shown = officer.run(&format!("approval show {}", pending.told("approval_id").unwrap())).await;
+    let why = shown["metadata"]["held_because"].as_str().unwrap();
+    assert!(why.starts_with(r#"A budget requires approval: the budget "run" has "#), "{why}");
     officer.run(&format!("approval approve {}", pending.told("approval_id").unwrap())).await;
     beyond().await.unwrap();
     refused(call(&session, "search", text()).await, &[ErrorCode::ApprovalRequired]);

@@ -356,7 +356,7 @@ async fn privacy_rules_warn_of_a_missing_model_and_of_masked_writes() {
     let folder = tempfile::tempdir().unwrap();
     let pay = write(folder.path(), "pay/contracts/pay.json", &contract("pay"));
     warnings(&world, &format!("apply -d {}", pay.trim_end_matches("/contracts/pay.json"))).await;
-    let remedy = r#"add direction = "results""#;
+    let remedy = r#"limit it to results ("In" in the console, direction = "results" in a file)"#;
     for (rules, expected) in [
         (json!({ "name_tools": ["ec*"] }), "will be refused: ec*;"),
         (json!({ "rules": [{ "labels": ["secret"], "action": "redact" }] }), remedy),

@@ -17,7 +17,7 @@ use crate::{
     Context, History, Request, Resource, Snapshot,
     authorize::{answer, fits, tenants_allow},
     entities::{Parties, Slice},
-    index::{Entry, Lot},
+    index::{Entry, Lot, Remedy},
     needs::Needs,
     schema::vocabulary,
     snapshot::RoleName,
@@ -63,6 +63,8 @@ struct Weighed {
     grants: Grants,
     forbidden: Truth,
     forbids: Forbids,
+    /// The forbids that an approval lifts.
+    approvals: Forbids,
     /// The obligations that hold in all circumstances.
     obliged: BTreeSet<Arc<str>>,
     /// The obligations of each permit that may apply.
@@ -183,9 +185,13 @@ impl Abilities<'_> {
             certain: &without.forbids.certain | &with.forbids.certain,
             possible: &without.forbids.possible | &with.forbids.possible,
         };
+        let approvals = Forbids {
+            certain: &without.approvals.certain & &with.approvals.certain,
+            possible: &without.approvals.possible | &with.approvals.possible,
+        };
         let obliged = &without.obliged & &with.obliged;
         let terms = &without.terms | &with.terms;
-        Weighed { grants: Grants { certain, possible }, forbidden, forbids, obliged, terms }
+        Weighed { grants: Grants { certain, possible }, forbidden, forbids, approvals, obliged, terms }
     }
 
     fn weigh_with(&self, request: &Request<'_>, roles: &[&RoleName]) -> Weighed {
@@ -227,6 +233,13 @@ impl Weighed {
         }
         if is_final_forbid(entry) && holds == Truth::True {
             self.forbids.certain.insert(Arc::clone(&entry.source));
+        }
+        let wants_approval = matches!(entry.remedy, Some(Remedy::Approval(_)));
+        if wants_approval && holds != Truth::False {
+            self.approvals.possible.insert(Arc::clone(&entry.source));
+        }
+        if wants_approval && holds == Truth::True {
+            self.approvals.certain.insert(Arc::clone(&entry.source));
         }
         if is_permit(entry) && holds != Truth::False {
             self.grants.possible.insert(Arc::clone(&entry.source));

@@ -30,7 +30,8 @@ impl Abilities<'_> {
     /// Returns what limits this, or nothing if no role or policy can grant it.
     #[must_use]
     pub fn limits(&self, action: &str, resource: &Resource<'_>) -> Option<Limits> {
-        let Weighed { grants, forbidden, forbids, .. } = self.weigh(&self.request(action, resource));
+        let Weighed { grants, forbidden, forbids, approvals, .. } =
+            self.weigh(&self.request(action, resource));
         if grants.possible.is_empty() {
             return None;
         }
@@ -38,10 +39,19 @@ impl Abilities<'_> {
             return Some(Limits::Forbidden(forbids.certain));
         }
         let mut sources = forbids.possible;
+        if approvals.certain.is_empty() {
+            sources.extend(approvals.possible);
+        }
         if grants.certain.is_empty() {
             sources.extend(grants.possible);
         }
         Some(Limits::Conditions(sources))
+    }
+
+    /// Returns whether a policy wants every such request approved, whatever else may refuse it.
+    #[must_use]
+    pub fn always_needs_approval(&self, action: &str, resource: &Resource<'_>) -> bool {
+        !self.weigh(&self.request(action, resource)).approvals.certain.is_empty()
     }
 }
 

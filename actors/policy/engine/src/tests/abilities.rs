@@ -95,6 +95,22 @@ fn limits_name_the_role_or_policy_that_the_answer_depends_on() {
 }
 
 #[test]
+fn a_condition_hides_no_approval() {
+    let terms = |texts: &[String]| {
+        let snapshot = built(parts(texts));
+        let abilities = snapshot.abilities(principal(2), "SERVICE_ACCOUNT", NOW);
+        let pay = tool("pay", &[], &[]);
+        (abilities.limits("tool.invoke", &pay), abilities.always_needs_approval("tool.invoke", &pay))
+    };
+    let depends = Some(Limits::Conditions(source_of_first_policy()));
+    let elsewhere = when("forbid", &format!("!({FROM_OFFICE})"));
+    let sometimes = format!(r#"@approval("calls") {elsewhere}"#);
+    let always = format!(r#"@approval("calls") {}"#, when("forbid", "true"));
+    assert_eq!(terms(&[elsewhere, always]), (depends.clone(), true));
+    assert_eq!(terms(&[sometimes]), (depends, false));
+}
+
+#[test]
 fn a_policy_blocks_a_tool_only_if_nobody_gets_past_it() {
     let blocking = |text: &str| {
         let snapshot = built(parts(&[text.to_owned()]));

@@ -36,6 +36,9 @@ pub(super) fn of(
     let abilities = view.policy.abilities(principal.id, principal.kind.as_str_name(), now);
     let mut properties = match abilities.limits(INVOKE, &resource)? {
         Limits::Forbidden(sources) => json!({ "forbidden_by": listed(&sources) }),
+        Limits::Conditions(sources) if abilities.always_needs_approval(INVOKE, &resource) => {
+            json!({ "depends_on": listed(&sources), "needs_approval": true })
+        }
         Limits::Conditions(sources) => json!({ "depends_on": listed(&sources) }),
     };
     if !said.decision && said.code != ErrorCode::ApprovalRequired.as_str_name() {

@@ -27,8 +27,9 @@ pub(in crate::services) fn warnings(view: &View, text: &str, has_name_model: boo
     let damaging = numbered.filter(|(rule, _)| masks_writes(view, rule)).take(MAX_MISSING);
     warnings.extend(damaging.map(|(_, number)| {
         format!(
-            "privacy rule {number} has no direction, so tools that write get masked arguments too, and the values are lost; \
-             add direction = \"results\", and a second rule with direction = \"arguments\" if you mean both"
+            "privacy rule {number} applies to results and arguments, so tools that write get masked arguments, and the values are lost; \
+             limit it to results (\"In\" in the console, direction = \"results\" in a file), \
+             and add a second rule for arguments if you mean both"
         )
     }));
     warnings

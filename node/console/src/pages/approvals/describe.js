@@ -1,7 +1,6 @@
 // Puts a request for approval into words. Its briefing has the names, which an approver may not read otherwise.
 import { sentence, time } from "../../format.js";
 import { html } from "../../html.js";
-import { members } from "../../json.js";
 import { may } from "../../me.js";
 import { to } from "../../route.js";
 import { badge, code, inline, link, list, text } from "../../ui/layout.js";
@@ -80,23 +79,9 @@ const target = (suspect) => code(suspect.target) || "a value that is masked";
 /** @param {Api.Approval} approval */
 export const targets = ({ briefing }) => inline((briefing?.suspect_targets ?? []).map(target));
 
-/** Only a request that was read by itself has its content, which names the policies. @param {Api.Approval} approval */
-function demandedBy({ artifact, justification }) {
-  const policies = artifact ? [members(artifact).held_by_policies ?? []].flat() : [];
-  // The templates' workflow says nothing.
-  const workflow = justification === "calls" ? "" : ` (workflow ${justification})`;
-  if (!policies.length) return `${workflow ? "A policy or a budget" : "A policy"} requires approval${workflow}.`;
-  return policies.length > 1
-    ? `The policies ${policies.join(", ")} require approval${workflow}.`
-    : `The policy ${policies[0]} requires approval${workflow}.`;
-}
-
 /** @param {Api.Approval} approval */
 export function whyHeld(approval) {
-  const reasons = approval.briefing?.flagged_because ?? [];
-  if (reasons.length) return reasons.map((reason) => `${sentence(reason)}.`).join(" ");
-  if (isFlagged(approval)) return "Threat detection holds it.";
-  if (isCall(approval)) return demandedBy(approval);
+  if (isCall(approval)) return approval.metadata.held_because;
   if (approval.workflow) return `The workflow ${approval.workflow} requires approval.`;
   return approval.artifact_type === "access" ? "Its owners decide who gets it." : "";
 }
@@ -165,10 +150,10 @@ const suspected = (suspect) =>
  */
 export function warnings(approval) {
   if (!isDangerous(approval)) return undefined;
-  const { suspect_targets = [], incidents = [] } = approval.briefing ?? {};
+  const { suspect_targets = [], flagged_because = [], incidents = [] } = approval.briefing ?? {};
   const lines = [
     ...suspect_targets.map(suspected),
-    ...(isFlagged(approval) && !suspect_targets.length ? [whyHeld(approval)] : []),
+    ...flagged_because.map((reason) => `${sentence(reason)}.`),
     ...restraints(approval).map((one) => restricted(approval, one)),
     ...incidents.map((one) => underInvestigation(approval, one)),
   ];

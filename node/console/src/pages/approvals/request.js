@@ -157,7 +157,7 @@ const votes = (approval) =>
 function show(approval) {
   const outdated = whyOutdated(approval);
   // The requester may have written these, so they don't stand among the Host's own facts.
-  const notes = Object.entries(approval.metadata);
+  const notes = isCall(approval) ? [] : Object.entries(approval.metadata);
   return html`
     ${titled(subject(approval))}
     ${warnings(approval)}
