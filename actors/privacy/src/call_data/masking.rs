@@ -64,7 +64,8 @@ impl CallData {
             let action = action_of(finding, &|one: &Finding| self.action_for(one, plan));
             let owners = self.note(&mut document, finding, action)?;
             // No schema describes the JSON in a result's text, and a `0` that is written back would destroy the number.
-            let quote = quote_for_number(scanned, finding).filter(|_| plan.direction == Direction::Results);
+            let is_result = plan.direction == Direction::Results;
+            let quote = if is_result { quote_for_number(scanned, finding) } else { None };
             if quote.is_none()
                 && let Some(text) = dictated(finding)
             {
