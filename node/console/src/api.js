@@ -1,5 +1,6 @@
 // The REST API. Routes are written as in the OpenAPI document, and their types are generated from it.
-import { events, json, Problem, send, warningsOf } from "./http.js";
+import { events, isRead, json, Problem, send, warningsOf } from "./http.js";
+import { checkLogin } from "./me.js";
 import { param } from "./route.js";
 import { ended, renew } from "./session.js";
 
@@ -23,8 +24,10 @@ async function ask(route, request, signal) {
   });
   const query = new URLSearchParams([...fields].flatMap(([name, value]) => [value].flat().map((one) => [name, String(one)])));
   const hasBody = method === "POST" || method === "PUT";
-  const once = () =>
-    hasBody ? send(method, path, Object.fromEntries(fields), signal) : send(method, `${path}?${query}`, undefined, signal);
+  const once = async () => {
+    if (!isRead(method, path)) await checkLogin();
+    return hasBody ? send(method, path, Object.fromEntries(fields), signal) : send(method, `${path}?${query}`, undefined, signal);
+  };
   const unknown = (/** @type {unknown} */ error) =>
     error instanceof Problem && error.body.status === 401 && error.body.code !== "MFA_REQUIRED";
   try {

@@ -18,16 +18,12 @@ export function warningsOf(response) {
 }
 
 /**
- * Returns whether a request puts something into effect. The warnings of a dry run or of drafts are about what would follow.
  * @param {string} method
  * @param {string} url
- * @param {unknown} body
  */
-function isChange(method, url, body) {
-  const { dry_run, drafts_only } = Object(body);
-  const isRead = /^\/v1\/rpc\/\w+\/(List|Get)|[:/](validate|simulate|evaluate|preview|parse|search|report)$/.test(url);
-  return method !== "GET" && !(isRead && method === "POST") && !dry_run && !drafts_only;
-}
+export const isRead = (method, url) =>
+  method === "GET" ||
+  (method === "POST" && /^\/v1\/rpc\/\w+\/(List|Get|WhoAmI)|[:/](validate|simulate|evaluate|preview|parse|search|report)$/.test(url));
 
 /** A refusal, with the Host's problem document. */
 export class Problem extends Error {
@@ -66,7 +62,9 @@ export async function send(method, url, body, signal, key) {
   }
   // Any other failure comes from the network or a load balancer.
   connected.set(response?.ok ?? false);
-  const warnings = response?.ok && isChange(method, url, body) ? warningsOf(response) : [];
+  // The warnings of a dry run or of drafts are about what would follow.
+  const { dry_run, drafts_only } = Object(body);
+  const warnings = response?.ok && !isRead(method, url) && !dry_run && !drafts_only ? warningsOf(response) : [];
   if (warnings.length) warned.set([...new Set([...warned.value, ...warnings])]);
   if (response?.ok) return response;
   const next = method === "GET" ? "the page tries again by itself" : "check whether it was done before you repeat it";

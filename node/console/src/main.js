@@ -1,10 +1,9 @@
 // Starts the console: the login or the frame, the dialog, and the state of the connection.
 
-import { host } from "./api.js";
 import { Frame } from "./frame.js";
 import { html, useStore } from "./html.js";
 import { connected } from "./http.js";
-import { loadMe, me } from "./me.js";
+import { loadMe, me, whoAmI } from "./me.js";
 import { LoginPage, linked, ReplaceLogin } from "./pages/login.js";
 import { param, replace, route, to, waitingPage } from "./route.js";
 import { isShown, logIn, login, RETRY_MS, renew } from "./session.js";
@@ -76,7 +75,7 @@ function hidePage() {
 async function followLogin() {
   const now = login.value;
   if (now.state !== "in") return hidePage();
-  const answer = owner ? await host("POST /v1/rpc/EnterpriseAuthenticationService/WhoAmI").catch(() => {}) : { principal: undefined };
+  const answer = owner ? await whoAmI().catch(() => {}) : { principal: undefined };
   if (now !== login.value) return;
   if (!answer) return void setTimeout(followLogin, RETRY_MS);
   if (answer.principal?.principal_id !== owner) render(null, page);

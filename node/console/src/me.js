@@ -125,10 +125,18 @@ async function tenantName(id) {
   return names[id] ?? id;
 }
 
+export const whoAmI = () => host("POST /v1/rpc/EnterpriseAuthenticationService/WhoAmI");
+
+/** Throws if another tab has replaced the login. */
+export async function checkLogin() {
+  const { principal } = await whoAmI();
+  if (principal?.principal_id !== me.id) throw new Error(`not sent: ${principal?.name} has logged in in another tab; reload the page`);
+}
+
 export async function loadMe() {
   const tenant = param("tenant");
   const [{ principal }, { actions }] = await Promise.all([
-    host("POST /v1/rpc/EnterpriseAuthenticationService/WhoAmI"),
+    whoAmI(),
     api("POST /v1/rpc/EnterpriseAuthenticationService/GetPermittedActions", { actions: [...ACTIONS] }),
   ]);
   const { principal_id: id = "", name = "", tenant_id = "", suspended_until_ms: suspendedUntil = 0 } = principal ?? {};

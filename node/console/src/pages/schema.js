@@ -1,5 +1,7 @@
 // Makes documentation and a form of a tool's JSON Schema. The Host validates what the form sends.
+import { html } from "../html.js";
 import { members, pretty, typed } from "../json.js";
+import { block, list } from "../ui/layout.js";
 
 /** @type {Record<string, string>} */
 const HINTS = { string: "", integer: "A whole number.", number: "A number, with a decimal point." };
@@ -22,6 +24,12 @@ export function parameters(schema) {
       choices: /** @type {unknown[] | undefined} */ (Array.isArray(listed) ? listed : type === "boolean" ? [true, false] : undefined),
     };
   });
+}
+
+/** Models read the descriptions of parameters too, so a poisoned one must not pass unseen. @param {Contract} draft */
+export function parameterList(draft) {
+  const lines = parameters(draft.parameters).map((one) => `Parameter ${one.name}${one.description && `: ${one.description}`}`);
+  return html`${list(lines)}<details><summary>The whole schema</summary>${block(pretty(draft.parameters))}</details>`;
 }
 
 /** @typedef {ReturnType<typeof parameters>} Parameters */

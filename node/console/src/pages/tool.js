@@ -7,7 +7,7 @@ import { pretty } from "../json.js";
 import { isOwnTenant, may, me } from "../me.js";
 import { param, to } from "../route.js";
 import { diff } from "../ui/diff.js";
-import { action, form } from "../ui/form.js";
+import { form } from "../ui/form.js";
 import { titled } from "../ui/heading.js";
 import { badge, block, card, code, columns, empty, facts, inline, link, note, table, text } from "../ui/layout.js";
 import { load, paged } from "../ui/load.js";
@@ -22,7 +22,7 @@ import { ownTools } from "./mine/lists.js";
 import { DENIED } from "./outcomes.js";
 import { isBarred, obstacles, readRestrictions, restrictionNotice } from "./restrictions.js";
 import { argumentsOf, fieldsOf, parameters, resultText } from "./schema.js";
-import { activate, edit, makeDefault, reject } from "./tools/review.js";
+import { activate, edit, makeDefault, reject, retire } from "./tools/review.js";
 import { EFFECTS, isFingerprint, isInService, isUnserved, serverOf, state, unservedWarning } from "./tools/state.js";
 
 /**
@@ -54,33 +54,19 @@ const defaultOf = (name) =>
     throw error;
   });
 
-/** @param {Contract} draft */
-const changes = (draft) =>
+/**
+ * @param {Contract} draft
+ * @param {Contract[]} [listed]
+ */
+const changes = (draft, listed) =>
   load(
-    () => defaultOf(draft.name),
+    // Reading a new tool's default version would be audited as a failure.
+    async () => (listed?.every((one) => one.name !== draft.name || !isInService(one)) ? undefined : defaultOf(draft.name)),
     (active) => {
       if (active) return card(`Changes from ${active.contract_version}`, diff(written(active), written(draft)));
       return card("A new tool", html`<details><summary>The whole definition</summary>${block(written(draft))}</details>`);
     },
   );
-
-const LOSES_DEFAULT =
-  " It is the default version, and no other takes its place: agents lose the tool. To keep it, first make another version the default.";
-
-/**
- * @param {Contract} tool
- * @param {string} [defaultVersion]
- */
-const retire = ({ name, contract_version: version }, defaultVersion) =>
-  action({
-    label: "Retire",
-    title: `Retire ${name} ${version}`,
-    needs: "contract.retire",
-    tone: "danger",
-    about: `Nobody can call this version afterwards, and its running calls are cancelled.${version === defaultVersion ? LOSES_DEFAULT : ""}`,
-    fields: [{ name: "reason", label: "Reason", required: true }],
-    run: (value) => api("POST /v1/contracts/{name}/versions/{version}:retire", { name, version, reason: value("reason") }),
-  });
 
 /**
  * @param {Contract} tool
@@ -257,7 +243,7 @@ function show(found) {
     ${inService && !defaultVersion && callout("danger", "This tool has no default version", "Agents don't get it until a version is made the default.")}
     ${inService && restrictionNotice(restrictions, callOf(tool))}
     ${card(text(`Version ${tool.contract_version}`), about, actions(tool, defaultVersion))}
-    ${tool.approval_status === "DRAFT" && changes(tool)}
+    ${tool.approval_status === "DRAFT" && changes(tool, listed?.contracts)}
     ${columns(card("Parameters", takes), isTriable && card("Try it", trial(tool)))}
     ${inService && may("contract.usage") && card("Usage and quality, last 7 days", usage(tool.name, restrictions))}
     ${columns(listed && card("Versions", versions(tool.name, listed, restrictions)), inService && may("authorization.search") && card("Who can call this", callers(found)))}`;

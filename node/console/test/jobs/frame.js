@@ -1,6 +1,7 @@
 // The frame: where people land, the way between tenants, and the parts that the pages share.
 import assert from "node:assert/strict";
 import { HOSTILE } from "../tenant.js";
+import { User } from "../user.js";
 
 /** Runs in the page. Opens a dialog with each kind of field, which answers with what was entered. */
 async function openSampler(hostile) {
@@ -59,6 +60,25 @@ async function usesTheSharedParts(user) {
   assert.deepEqual(JSON.parse(await user.copy("the order")), { fruit: ["pear", "plum"], speed: "fast", boxes: ["Bo"] });
 }
 
+/** Tabs share the login's cookie. */
+async function changesNothingAsAnother(t, tenant) {
+  const bea = await tenant.account("bea", ["tenant-admin"]);
+  const ann = await tenant.logInAs(t, "ann", ["tenant-admin"]);
+  await ann.open("security/risks");
+  await ann.press("Contain");
+  await ann.fill({ Principal: "dana" });
+
+  const other = Object.assign(new User(), { url: ann.url, page: await ann.page.context().newPage() });
+  await other.open("");
+  await other.act("Log out");
+  await other.logIn(bea.key);
+  await other.page.close();
+
+  await ann.press("Contain");
+  await ann.sees("bea has logged in in another tab");
+  assert.deepEqual((await tenant.ask("GET /v1/threats")).actions, []);
+}
+
 export default async function (t, world) {
   const tenant = await world.tenant("frame");
   const erin = await tenant.person("erin");
@@ -67,6 +87,7 @@ export default async function (t, world) {
   await employee.sees("erin");
   assert.equal(await employee.page.evaluate(focusOnArrival, "#/nowhere"), "H1 Not found");
   await usesTheSharedParts(employee);
+  await changesNothingAsAnother(t, tenant);
 
   const admin = await world.visit(t, world.cluster.key);
   await admin.act("Switch tenant", { Tenant: "frame" });

@@ -215,14 +215,18 @@ async function rotatesAndUpgrades(owner, cluster, wiki) {
 /** With a retired tool the review makes no drafts, because they would bring that tool back. */
 async function seesANewToolWithoutADraft(owner, cluster, wiki) {
   await cluster.request(`POST /v1/contracts/wiki_${"purge_".repeat(9)}/versions/1.0.0:retire`, { tenant_id: "acme", reason: "unused" });
-  wiki.tools = [search({ space: SPACE, page: { type: "string" } }), wiki.tools[1], tool("erase", {})];
+  wiki.tools = [search({ space: SPACE, page: { type: "string" } }), wiki.tools[1], tool("erase", { space: SPACE })];
   await cluster.request("POST /v1/servers/wiki:restart", { tenant_id: "acme" });
   await until("the tools have changed", async () => (await cluster.request("GET /v1/servers/wiki?tenant_id=acme")).changed_tools);
   await owner.openAfresh("servers/server/wiki");
   await owner.press("Review the changes");
   await owner.sees("Retired, and staying so");
-  await owner.waitFor(owner.within("wiki_erase").filter({ hasText: HOSTILE }).getByText("high", { exact: true }));
-  await owner.press("Cancel");
+  await owner.waitFor(owner.within("wiki_erase").filter({ hasText: HOSTILE }).getByText("the risk is high"));
+  await owner.sees("New tools need drafts");
+  assert.deepEqual(await owner.scope.locator("form button").allInnerTexts(), ["OK", "Cancel"]);
+  await owner.press("OK");
+  await owner.waitFor(owner.page.getByRole("dialog"), "detached");
+  await assert.rejects(cluster.request("GET /v1/contracts/wiki_erase?tenant_id=acme"), { status: 404 });
 
   await owner.open("audit?action=server.upgrade&reads=on");
   await owner.waitFor(owner.within("server:wiki").getByText("preview").first());
@@ -238,6 +242,11 @@ async function seesANewToolWithoutADraft(owner, cluster, wiki) {
   await owner.sees("This makes drafts of wiki_purge_");
   await owner.press("Draft again");
   await owner.waitFor(owner.page.getByRole("checkbox", { name: "Select wiki_purge_" }));
+  await owner.press("Select all");
+  await owner.press("Activate selected");
+  await owner.sees("wiki_erase", `Parameter space: ${SPACE.description}`);
+  await owner.press("Cancel");
+  await owner.waitFor(owner.page.getByRole("dialog"), "detached");
 }
 
 async function excludesAnActiveTool(owner, cluster) {

@@ -13,13 +13,16 @@ const COARSE =
 const ENDS_LOGINS = "If it ends now, so do all logins of the account.";
 const OVERLAPS = { 0: "now", 3600: "in an hour", 86400: "in a day", 604800: "in a week" };
 
+/**
+ * @param {string} key
+ * @param {string} next
+ * @param {View} [more]
+ */
+export const keyView = (key, next, more) =>
+  html`<div class="stack">${callout("warning", "Copy the API key now", `It is never shown again. ${next}`)}${copyable(key, "the key")}${more}</div>`;
+
 /** @param {{ api_key: string }} made */
-export const newKey = ({ api_key }) => html`
-  <div class="stack">
-    ${callout("warning", "Copy the API key now", "It is never shown again. The configuration below holds it too.")}
-    ${copyable(api_key, "the key")}
-    ${clientConfig("", api_key)}
-  </div>`;
+export const newKey = ({ api_key }) => keyView(api_key, "The configuration below holds it too.", clientConfig("", api_key));
 
 /** @param {Api.Principal} principal */
 function issue({ principal_id, name, api_keys }) {

@@ -4,11 +4,11 @@ import { time } from "../../format.js";
 import { html } from "../../html.js";
 import { isOwnTenant, may, me } from "../../me.js";
 import { to } from "../../route.js";
-import { copyable } from "../../ui/copy.js";
 import { action } from "../../ui/form.js";
 import { badge, card, link, note, table, text } from "../../ui/layout.js";
 import { paged } from "../../ui/load.js";
 import { callout } from "../../ui/panels.js";
+import { keyView } from "../access/keys.js";
 import { isCall, nameOf, subject, targets, waitsFor, warningBadges, whyHeld, whyOutdated } from "./describe.js";
 
 /** An outdated request still waits to be rejected. @param {Api.Approval} approval */
@@ -88,8 +88,7 @@ export const history = () => [
 /** @param {Values} value */
 async function create(value) {
   const { api_key } = await api("POST /v1/service-accounts", { name: value("name"), roles: ["tenant-admin"] });
-  const next = "It is never shown again. Log out, or open a private window, and log in with it under API key. Then open Approvals.";
-  return html`<div class="stack">${callout("warning", "Copy the API key now", next)}${copyable(api_key, "the key")}</div>`;
+  return keyView(api_key, "Log out, or open a private window, and log in with it under API key. Then open Approvals.");
 }
 
 const createDecider = () =>

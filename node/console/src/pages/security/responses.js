@@ -3,6 +3,7 @@
 import { api } from "../../api.js";
 import { time, words } from "../../format.js";
 import { html } from "../../html.js";
+import { may } from "../../me.js";
 import { action } from "../../ui/form.js";
 import { table } from "../../ui/layout.js";
 import { who } from "../../ui/names.js";
@@ -37,20 +38,20 @@ export async function principalOptions() {
   return principals.map(({ name }) => ({ value: name }));
 }
 
+async function runtimeOptions() {
+  if (!may("runtime.list")) return [];
+  const { runtimes } = await api("GET /v1/runtimes");
+  return [...new Set(runtimes.map((one) => one.runtime_id))].map((value) => ({ value }));
+}
+
+const PICKER = /** @type {const} */ ({ type: "picker", single: true, free: true });
+
 /** @type {Field[]} */
 const TARGETS = [
-  {
-    name: "principal",
-    label: "Principal",
-    type: "picker",
-    single: true,
-    free: true,
-    options: principalOptions,
-    listedWith: "principal.list",
-  },
+  { ...PICKER, name: "principal", label: "Principal", options: principalOptions, listedWith: "principal.list" },
   { name: "session", label: "Session", hint: "Its id. A session's own page has this button too." },
-  { name: "tool", label: "Tool", type: "picker", single: true, free: true, search: searchTools, listedWith: "contract.list" },
-  { name: "runtime", label: "Runtime", hint: "Its identity." },
+  { ...PICKER, name: "tool", label: "Tool", search: searchTools, listedWith: "contract.list" },
+  { ...PICKER, name: "runtime", label: "Runtime", options: runtimeOptions, listedWith: "runtime.list" },
   { name: "address", label: "Address or network", placeholder: "192.0.2.0/24" },
 ];
 

@@ -10,7 +10,7 @@ import { callout } from "../../ui/panels.js";
 import { targetsOf } from "../restrictions.js";
 import { isUnserved, serverOf } from "../tools/state.js";
 import { draftAgain } from "./review.js";
-import { bridgeName, isServing } from "./state.js";
+import { bridgeName, isServing, lacksBridge } from "./state.js";
 
 /** @param {Server[]} servers */
 function serversDown(servers) {
@@ -100,18 +100,27 @@ export async function unservedNames() {
 }
 
 /**
- * Says why a server that serves gets no calls.
+ * Says why a server gets no calls.
  * @param {Server} server
  * @param {Restrictions} restrictions
  * @returns {Need | undefined}
  */
 export function cutOff(server, restrictions) {
+  const quarantined = targetsOf(restrictions, "quarantine_runtime");
+  const button = linkButton(to(["security", "risks"]), "Go to the responses");
+  // The Host doesn't say which bridge ran it.
+  if (lacksBridge(server) && server.active_tools > 0 && quarantined.length > 0) {
+    return {
+      tone: "danger",
+      title: "It gets no calls",
+      about: `Its bridge is in quarantine or gone. In quarantine: ${some(quarantined)}.`,
+      button,
+    };
+  }
   if (!isServing(server)) return undefined;
   if (restrictions.isSuspended) return { tone: "danger", title: "It gets no calls", about: "The tenant is suspended." };
-  const quarantined = targetsOf(restrictions, "quarantine_runtime");
   const bridges = server.statuses.filter((status) => status.state === "SERVER_STATE_SERVING").map((status) => status.runtime_id);
   if (!bridges.length || !bridges.every((bridge) => quarantined.includes(bridge))) return undefined;
-  const button = linkButton(to(["security", "risks"]), "Go to the responses");
   return { tone: "danger", title: "It gets no calls", about: `Its bridge is in quarantine: ${some(bridges.map(bridgeName))}.`, button };
 }
 

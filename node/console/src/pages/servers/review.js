@@ -4,14 +4,13 @@ import { api, dryRun } from "../../api.js";
 import { number } from "../../format.js";
 import { html } from "../../html.js";
 import { Problem } from "../../http.js";
-import { pretty } from "../../json.js";
 import { may } from "../../me.js";
 import { to } from "../../route.js";
 import { action, opened, proceed } from "../../ui/form.js";
-import { badge, block, link, list, note, table, text } from "../../ui/layout.js";
+import { badge, link, list, note, table, text } from "../../ui/layout.js";
 import { callout } from "../../ui/panels.js";
 import { warning } from "../../ui/warnings.js";
-import { parameters } from "../schema.js";
+import { parameterList } from "../schema.js";
 import { EFFECTS } from "../tools/state.js";
 import { choiceFields, choiceOf, packed } from "./document.js";
 import { toolsOf } from "./state.js";
@@ -19,7 +18,8 @@ import { toolsOf } from "./state.js";
 /** @typedef {Pick<Api.Routes["PUT /v1/servers/{name}"][0], "definition" | "openapi_document">} Revision */
 
 const UPGRADE = "POST /v1/servers/{name}:upgrade";
-const INTRODUCTION = ["the risk is ", "its effect is ", "its description is: "];
+/** What a preview says of a new tool, and its draft shows too. */
+const INTRODUCTION = /^(the risk is|its effect is|its description is:) /;
 
 /** @type {Record<string, [string, Tone]>} */
 const KINDS = { TOOL_CHANGE_KIND_ADDED: ["new", "info"], TOOL_CHANGE_KIND_REMOVED: ["removed", "bad"] };
@@ -46,44 +46,20 @@ function finder(drafts) {
   return (/** @type {Api.ToolChange} */ change) => byVersion.get(`${change.name}@${change.to_version}`);
 }
 
-/**
- * Returns what is known of the version that a change activates. A preview begins a new tool's differences with three sentences about
- * it, since not every new tool can have a draft.
- * @param {Api.ToolChange} change
- * @param {Contract} [draft]
- */
-function described(change, draft) {
-  const isIntroduced = isNew(change) && INTRODUCTION.every((start, index) => change.differences[index]?.startsWith(start));
-  const [risk, effects, description] = isIntroduced
-    ? INTRODUCTION.map((start, index) => change.differences[index]?.slice(start.length))
-    : [];
-  return {
-    change,
-    draft,
-    risk: draft?.risk_assessment ?? risk ?? "",
-    effects: draft?.effects ?? effects ?? "",
-    description: draft?.description ?? description,
-    differences: change.differences.slice(isIntroduced ? INTRODUCTION.length : 0),
-  };
-}
+/** @typedef {{ change: Api.ToolChange, draft?: Contract }} Row */
 
-/** @param {ReturnType<typeof described>} row */
+/** @param {Row} row */
 function toolCell({ change, draft }) {
   const version = draft ? change.to_version : change.from_version;
   const page = version && may("contract.read") && to(["tools", "tool", change.name], { version });
   return html`${page ? link(page, change.name) : text(change.name)}${note([change.from_version, change.to_version].filter(Boolean).join(" → "))}`;
 }
 
-/**
- * Models read the descriptions of parameters too, so a poisoned one must not pass unseen.
- * @param {ReturnType<typeof described>} row
- */
-function textCell({ change, draft, description, differences }) {
-  const shown = html`${text(description)}${list(differences)}`;
-  if (!isNew(change)) return shown;
-  if (!draft) return html`${shown}${note("It has no draft, so its parameters can't be shown.")}`;
-  const lines = parameters(draft.parameters).map((one) => `Parameter ${one.name}${one.description && `: ${one.description}`}`);
-  return html`${shown}${list(lines)}<details><summary>The whole schema</summary>${block(pretty(draft.parameters))}</details>`;
+/** @param {Row} row */
+function textCell({ change, draft }) {
+  if (!draft || !isNew(change)) return html`${text(draft?.description)}${list(change.differences)}`;
+  const differences = change.differences.filter((one) => !INTRODUCTION.test(one));
+  return html`${text(draft.description)}${list(differences)}${parameterList(draft)}`;
 }
 
 /**
@@ -92,8 +68,7 @@ function textCell({ change, draft, description, differences }) {
  */
 function changesTable(changes, drafts) {
   const draftOf = finder(drafts);
-  const rows = changes.map((change) => described(change, draftOf(change)));
-  const unknown = rows.filter((row) => isNew(row.change) && !row.risk).length;
+  const rows = changes.map((change) => ({ change, draft: draftOf(change) }));
   const isUnexplained = (/** @type {Api.ToolChange} */ one) => one.from_version && one.to_version && !one.differences.length;
   const unexplained = changes.filter(isUnexplained).map((one) => one.name);
   const shown = table(
@@ -101,17 +76,26 @@ function changesTable(changes, drafts) {
     [
       ["Tool", toolCell, "wide"],
       ["Change", ({ change }) => badge(...(KINDS[change.kind] ?? ["changed", "warn"]))],
-      ["Risk", (row) => badge(row.risk)],
+      ["Risk", ({ draft }) => draft && badge(draft.risk_assessment)],
       ["Description and changes", textCell, "wide"],
-      ["Effects", (row) => EFFECTS[row.effects]],
+      ["Effects", ({ draft }) => draft && EFFECTS[draft.effects]],
     ],
     "The server's last list of tools is as you have accepted it. That list can be 30 seconds old.",
   );
   return html`
-    ${unknown > 0 && callout("warning", `New tools that can't be described here: ${number(unknown)}`, "Applying activates them unseen.")}
     ${unexplained.length > 0 && callout("warning", "The changes of these tools can't be shown", unexplained.join(", "))}
     ${shown}
     ${note(changes.some(isNew) ? "Agents whose roles grant this server's tools can call the new ones at once." : "")}`;
+}
+
+/**
+ * Only a draft shows a new tool's parameters.
+ * @param {Api.ToolChange[]} changes
+ * @param {Contract[]} drafts
+ */
+function lacksDraft(changes, drafts) {
+  const draftOf = finder(drafts);
+  return changes.some((change) => isNew(change) && !draftOf(change));
 }
 
 /**
@@ -123,21 +107,17 @@ function changesTable(changes, drafts) {
 async function draftsFor(name, plan, isStored) {
   if (!may("contract.list") || !isStored) return [];
   const drafts = await toolsOf(name, "DRAFT");
-  const draftOf = finder(drafts);
-  const lacksSome = plan.changes.some((change) => isNew(change) && !draftOf(change));
   // Making drafts would also bring back the tools that an administrator has retired.
-  if (!lacksSome || plan.retired.length || !may("contract.create")) return drafts;
+  if (!lacksDraft(plan.changes, drafts) || plan.retired.length || !may("contract.create")) return drafts;
   await api(UPGRADE, { name, drafts_only: true, tools_digest: plan.tools_digest });
   return toolsOf(name, "DRAFT");
 }
 
 /**
- * @param {Server} server
+ * @param {string} name
  * @param {Api.UpgradeServerResponse} plan
- * @param {Revision} [revision]
  */
-async function apply({ name, revision: expected_revision }, { tools_digest }, revision) {
-  if (revision) await api("PUT /v1/servers/{name}", { name, expected_revision, ...revision });
+async function apply(name, { tools_digest }) {
   const { changes } = await api(UPGRADE, { name, tools_digest });
   const waiting = changes.filter((change) => !change.applied);
   return refusalsView(`${number(waiting.length)} of ${number(changes.length)} are not in effect yet`, waiting);
@@ -151,7 +131,10 @@ async function apply({ name, revision: expected_revision }, { tools_digest }, re
 async function planned(server, revision) {
   const { plan, warnings } = await dryRun(UPGRADE, { name: server.name, ...revision });
   const drafts = await draftsFor(server.name, plan, !revision);
+  const isUnseen = lacksDraft(plan.changes, drafts);
+  const advice = plan.retired.length ? "Choose Draft again, then activate their drafts." : "That takes contract.list and contract.create.";
   const about = html`
+    ${isUnseen && !revision && callout("warning", "New tools need drafts, which show their parameters", advice)}
     ${refusalsView("The Host refuses these tools", plan.refused)}
     ${refusalsView("These operations can't be served", plan.skipped)}
     ${warnings.length > 0 && callout("warning", "If you apply this", list(warnings.map(warning)))}
@@ -160,9 +143,15 @@ async function planned(server, revision) {
     ${note(plan.retired.length ? `Retired, and staying so: ${plan.retired.join(", ")}.` : "")}
     ${plan.retired.length > 0 && draftAgain(server)}
     ${note(plan.unseen.length ? `Your account doesn't see these, so they stay: ${plan.unseen.map(({ name }) => name).join(", ")}.` : "")}`;
-  if (!plan.changes.length && !revision) return { about, confirm: "OK" };
+  if (!revision && (isUnseen || !plan.changes.length)) return { about, confirm: "OK", run: undefined };
+  const run = async () => {
+    if (revision) await api("PUT /v1/servers/{name}", { name: server.name, expected_revision: server.revision, ...revision });
+    if (!isUnseen) return apply(server.name, plan);
+    opened.set(reviewing(server));
+    return true;
+  };
   const confirm = plan.changes.every(isNew) ? "Activate these tools" : "Apply these changes";
-  return { about, confirm, run: () => apply(server, plan, revision) };
+  return { about, confirm: isUnseen ? "Save and review" : confirm, run };
 }
 
 /**

@@ -6,8 +6,10 @@ import { Problem } from "../../http.js";
 import { may } from "../../me.js";
 import { action } from "../../ui/form.js";
 import { inline, problem } from "../../ui/layout.js";
+import { parameterList } from "../schema.js";
 import { CLASSIFICATIONS, EFFECTS, isPin, KNOWN_TAGS } from "./state.js";
 
+const REASON = { name: "reason", label: "Reason", required: true };
 const RISKS = { LOW: "Low", MEDIUM: "Medium", HIGH: "High" };
 
 /**
@@ -107,18 +109,43 @@ export const edit = (draft) =>
   });
 
 /**
+ * @param {Contract} tool
+ * @param {string} reason
+ */
+const retireVersion = ({ name, contract_version: version }, reason) =>
+  api("POST /v1/contracts/{name}/versions/{version}:retire", { name, version, reason });
+
+const LOSES_DEFAULT =
+  " It is the default version, and no other takes its place: agents lose the tool. To keep it, first make another version the default.";
+
+/**
+ * @param {Contract} tool
+ * @param {string} [defaultVersion]
+ */
+export const retire = (tool, defaultVersion) =>
+  action({
+    label: "Retire",
+    title: `Retire ${tool.name} ${tool.contract_version}`,
+    needs: "contract.retire",
+    tone: "danger",
+    about: `Nobody can call this version afterwards, and its running calls are cancelled.${tool.contract_version === defaultVersion ? LOSES_DEFAULT : ""}`,
+    fields: [REASON],
+    run: (value) => retireVersion(tool, value("reason")),
+  });
+
+/**
  * @param {Contract} draft
  * @param {string} reason
  */
 async function retireDraft(draft, reason) {
   // The same request takes an active version out of service.
   await checkUnchanged(draft);
-  await api("POST /v1/contracts/{name}/versions/{version}:retire", { name: draft.name, version: draft.contract_version, reason });
+  await retireVersion(draft, reason);
 }
 
 const REJECTING = {
   needs: () => may("contract.retire") && may("contract.read"),
-  fields: [{ name: "reason", label: "Reason", required: true }],
+  fields: [REASON],
 };
 const FINAL =
   "A rejected version can never be activated, and the server's upgrades leave the tool out until you choose Draft again on its page.";
@@ -179,7 +206,9 @@ export const activateSelected = (chosen) =>
     title: `Activate ${chosen.length} selected`,
     needs: "contract.activate",
     tone: "primary",
-    about: "Each is activated exactly as it was listed. One that needs an approval gets a request; activate it again after that.",
+    about: html`
+      <p>Each is activated exactly as it is shown here. One that needs an approval gets a request; activate it again after that.</p>
+      ${chosen.map((draft) => html`<p>${inline([draft.name, draft.description])}</p>${parameterList(draft)}`)}`,
     shows: true,
     run: async () => {
       const wanted = chosen.map((one) => ({ name: one.name, version: one.contract_version, expected_digest: one.digest }));
