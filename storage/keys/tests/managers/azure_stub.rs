@@ -22,6 +22,9 @@ use data_encoding::BASE64URL_NOPAD;
 use serde_json::{Value, json};
 use tokio::{net::TcpListener, task::JoinHandle};
 
+/// The most versions that its key gets.
+const VERSIONS: usize = 2;
+
 pub(crate) struct Stub {
     pub(crate) address: SocketAddr,
     pub(crate) vault: Arc<Mutex<Vault>>,
@@ -32,6 +35,8 @@ pub(crate) struct Stub {
 pub(crate) struct Vault {
     /// The versions of the key `aesp`, the newest last.
     versions: Vec<(String, PrivateDecryptingKey)>,
+    /// The keys of later versions. They are made ahead, because that can take longer than a client waits for an answer.
+    spare_keys: Vec<PrivateDecryptingKey>,
     pub(crate) disabled: Vec<String>,
     pub(crate) secrets: HashMap<String, String>,
     /// Tokens that are good; each is taken back by removing it.
@@ -50,7 +55,7 @@ type Answer = (StatusCode, Json<Value>);
 impl Vault {
     pub(crate) fn add_version(&mut self) -> String {
         let version = format!("{:032x}", 0xA0 + self.versions.len());
-        self.versions.push((version.clone(), PrivateDecryptingKey::generate(KeySize::Rsa2048).unwrap()));
+        self.versions.push((version.clone(), self.spare_keys.pop().unwrap()));
         version
     }
 
@@ -224,6 +229,8 @@ async fn client_credentials(
 impl Stub {
     pub(crate) async fn start() -> Self {
         let vault = Shared::default();
+        let keys = (0..VERSIONS).map(|_| PrivateDecryptingKey::generate(KeySize::Rsa2048).unwrap());
+        vault.lock().unwrap().spare_keys = keys.collect();
         vault.lock().unwrap().add_version();
         let routes = Router::new()
             .route("/keys/{name}", get(key))
