@@ -135,6 +135,7 @@ async fn people_are_told_apart_by_their_id_or_their_column() {
         "[{'user_id': 1, 'meta_key': 'last_name', 'meta_value': 'Byron'}, {'user_id': 1, 'meta_key': 'email', 'meta_value': 'ada@example.org'}, \
          {'user_id': 2, 'meta_key': 'last_name', 'meta_value': 'Yeo'}, {'user_id': 2, 'meta_key': 'email', 'meta_value': 'yeo@example.org'}]",
         "Field,A,B\nLast name,Byron,Yeo\nEmail,ada@example.org,yeo@example.org\n",
+        "field,value\nlast_name,Byron\nemail,ada@example.org\nlast_name,Yeo\nemail,yeo@example.org\n",
     ] {
         let fixture = Fixture::new().await;
         let mut values = fixture.adas_values(file).await.concat();
@@ -156,8 +157,7 @@ async fn people_are_told_apart_by_their_id_or_their_column() {
 async fn a_record_with_two_surnames_or_birth_dates_is_not_one_persons() {
     let fixture = Fixture::new().await;
     for (field, hers, his) in [("last_name", "Byron", "Yeo"), ("dob", "1984-03-09", "1979-11-02")] {
-        let file =
-            format!("field,value\n{field},{hers}\nemail,{ADA}\n{field},{his}\nemail,yeo@example.org\n");
+        let file = format!("field,value\nemail,{ADA}\n{field},{hers}\n{field},{his}\n");
         let [certain, doubtful] = fixture.adas_values(&file).await;
         assert_eq!(certain, [ADA], "{file}");
         assert_eq!(doubtful, [hers, his], "{file}");
