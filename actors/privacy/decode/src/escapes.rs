@@ -2,7 +2,7 @@
 
 mod hl7;
 
-use aesp_records::Escapes;
+use aesp_records::{Escapes, shell_apostrophe};
 
 use crate::{
     folding::{decode_references, is_utf16},
@@ -21,6 +21,7 @@ pub fn decode(written: &str, escapes: Escapes) -> Option<Decoded> {
         Escapes::Doubled(quote) => with(written, quote, |rest| {
             (rest.as_bytes().get(1) == Some(&quote)).then_some((char::from(quote), 2))
         }),
+        Escapes::Shell => with(written, b'\'', |rest| Some(('\'', shell_apostrophe(rest.as_bytes())?))),
         Escapes::References => with(written, b'&', reference),
         Escapes::Percent => with(written, b'%', percent),
         Escapes::Hl7 => hl7::decode(written).map(|text| Decoded { text, shifts: Vec::new() }),

@@ -2,7 +2,7 @@
 //!
 //! [`json`] shows a visitor each string, number and name of a document, and [`replay`] does the same for the records that `aesp_records` reads
 //! from a text, whose values [`escapes`] decodes. [`folding`] gives any text its plain spelling, and [`line_folds`] finds the breaks in long
-//! values. [`classes`] and [`words`] say what kinds of bytes a text has, and where its words end.
+//! values. [`classes`] and [`words`] say what kinds of bytes a text has, and where its words end. [`shell`] splits a command into words.
 
 pub mod classes;
 pub mod escapes;
@@ -10,4 +10,5 @@ pub mod folding;
 pub mod json;
 pub mod line_folds;
 pub mod replay;
+pub mod shell;
 pub mod words;

@@ -3,6 +3,7 @@
 use std::net::Ipv6Addr;
 
 use aesp_decode::words::{begins_word, is_letter_at, run_end, run_start};
+use aesp_records::Escapes;
 
 use crate::{
     hit::{Basis, Hit},
@@ -101,7 +102,8 @@ impl Scan<'_, '_> {
             is_among(&PASSWORD_NAMES, password) || (password == "secret" && user.starts_with("user"));
         if plausible::password(password) && !is_masked(password) && !is_example {
             let data_type = &self.detector.builtin.password;
-            self.hits.push(Hit::new(sign - password.len(), sign, data_type, 0.9, Basis::Surroundings));
+            let hit = Hit::new(sign - password.len(), sign, data_type, 0.9, Basis::Surroundings);
+            self.hits.push(Hit { escapes: Escapes::Percent, ..hit });
         }
         sign + 1
     }

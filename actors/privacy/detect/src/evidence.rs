@@ -33,6 +33,7 @@ use std::{
 };
 
 use aesp_decode::json::{Extent, Leaf, Member, Scalar, Shift, Step, Visitor, walk};
+use aesp_records::Escapes;
 use serde_json::Value;
 
 use self::{
@@ -230,10 +231,13 @@ impl<'d> Evidence<'d> {
 
     /// Moves a hit from a text's value to the string that holds the text.
     fn placed(&mut self, leaf: &Leaf<'_>, hit: Hit<'d>) -> Hit<'d> {
-        let Some(written) = leaf.written else { return hit };
+        if leaf.written.is_none() && hit.escapes == Escapes::None {
+            return hit;
+        }
+        let is_opaque = leaf.written.is_some_and(|written| written.is_opaque);
         let Range { start, end } = leaf.in_string(hit.start..hit.end);
-        let value = if written.is_opaque { leaf.text } else { &leaf.text[hit.start..hit.end] };
-        if value != &leaf.string().text[start..end] {
+        let value = if is_opaque { leaf.text.into() } else { hit.value(leaf.text) };
+        if value != leaf.string().text[start..end] {
             self.decoded.insert([self.leaves, start, end], value.into());
         }
         Hit { start, end, ..hit }
@@ -264,10 +268,10 @@ impl<'d> Evidence<'d> {
     /// Keeps the hits in `scratch`, which are a leaf's.
     fn keep_all(&mut self, leaf: &Leaf<'_>) -> Result<(), Error> {
         while let Some(mut hit) = self.scratch.pop() {
-            let value = &leaf.text[hit.start..hit.end];
-            hit.is_certain = certainty::is_certain(&hit, value, certainty::form_of(&hit, leaf));
+            let value = hit.value(leaf.text);
+            hit.is_certain = certainty::is_certain(&hit, &value, certainty::form_of(&hit, leaf));
             let hit = self.placed(leaf, hit);
-            self.keep(self.leaves, hit, value);
+            self.keep(self.leaves, hit, &value);
             self.marks += 1;
         }
         let count = self.hits.len().max(self.displaced.len());

@@ -1,6 +1,9 @@
 //! Candidates for findings in one text, and which of two that overlap is kept.
 
-use std::sync::Arc;
+use std::{borrow::Cow, sync::Arc};
+
+use aesp_decode::escapes;
+use aesp_records::Escapes;
 
 use crate::{BINARY, DataType, REMEMBERED, REPEATED, rule_names};
 
@@ -33,6 +36,8 @@ pub(crate) struct Hit<'d> {
     /// One of [`rule_names`].
     pub(crate) rule: &'static str,
     pub(crate) is_certain: bool,
+    /// Those that its place has, beyond those of the value that it lies in: a password in a URL is percent-encoded.
+    pub(crate) escapes: Escapes,
 }
 
 impl<'d> Hit<'d> {
@@ -52,7 +57,13 @@ impl<'d> Hit<'d> {
             Basis::Token | Basis::Mask => rule_names::TOKEN,
         };
         let is_certain = matches!(basis, Basis::Repeated | Basis::Remembered);
-        Self { start, end, data_type, confidence, basis, rule, is_certain }
+        Self { start, end, data_type, confidence, basis, rule, is_certain, escapes: Escapes::None }
+    }
+
+    /// Returns what it says in its text.
+    pub(crate) fn value<'t>(&self, text: &'t str) -> Cow<'t, str> {
+        let written = &text[self.start..self.end];
+        escapes::decode(written, self.escapes).map_or(written.into(), |decoded| decoded.text.into())
     }
 
     /// Returns the hit as made by another rule.
@@ -138,6 +149,9 @@ fn resolve_several<'d>(text: &str, hits: &mut Vec<Hit<'d>>, displaced: &mut Vec<
             *last = Hit { start: last.start, end: hit.end, is_certain: false, ..surer };
         } else if (hit.start, hit.end) == (last.start, last.end) {
             last.is_certain |= hit.is_certain;
+            if last.escapes == Escapes::None {
+                last.escapes = hit.escapes;
+            }
             if (last.basis, hit.basis) == (Basis::Form, Basis::Surroundings) {
                 last.basis = hit.basis;
             }

@@ -1,7 +1,7 @@
 //! Finds the passwords that only their position gives away: in a line of `.pgpass`, and in a data source name of Go's MySQL driver.
 
 use aesp_decode::words::{run_end, run_start};
-use aesp_records::without_margin;
+use aesp_records::{Escapes, without_margin};
 
 use crate::{
     hit::{Basis, Hit},
@@ -60,7 +60,8 @@ impl Scan<'_, '_> {
     }
 
     pub(crate) fn add_password(&mut self, start: usize, end: usize) {
-        self.hits.push(Hit::new(start, end, &self.detector.builtin.password, 0.85, Basis::Surroundings));
+        let hit = Hit::new(start, end, &self.detector.builtin.password, 0.85, Basis::Surroundings);
+        self.hits.push(Hit { escapes: Escapes::Shell, ..hit });
     }
 }
 

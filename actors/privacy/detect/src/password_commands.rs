@@ -2,8 +2,10 @@
 //!
 //! Such a command may stand in any format, so it is found by its name. Only a bounded part of the text around that is read.
 
-use aesp_decode::words::{run_end, run_start};
-use aesp_records::shell::{Command, Word, command};
+use aesp_decode::{
+    shell::{Command, Word, command},
+    words::{run_end, run_start},
+};
 
 use crate::{defaults, plausible, text::Scan};
 

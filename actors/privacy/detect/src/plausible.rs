@@ -220,7 +220,9 @@ pub(crate) fn password(value: &str) -> bool {
             | [b'{', .., b'}']
             | [b'$', b'{' | b'(', ..]
             | [b'#', b'{', .., b'}']
-            | [b'%', .., b'%' | b's']
+            | [b'%', .., b'%']
+            | [b'%', b'(', .., b's']
+            | [b'%', .., b'0'..=b'9' | b'$' | b'%', b's']
     ) || value.strip_prefix('$').is_some_and(is_variable);
     let is_escaped_reference =
         value.starts_with("&lt;") && value.ends_with("&gt;") && !value.contains("&lt;/");

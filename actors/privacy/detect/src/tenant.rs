@@ -40,6 +40,11 @@ const CONFIDENCE: f32 = 0.92;
 
 static FIELD: Row = row("", "", (&[], Classification::Public, false)).check(plausible::present);
 
+/// Returns whether a rule is that of a tenant's `fields`.
+pub(crate) fn is_field(rule: &Rule) -> bool {
+    std::ptr::eq(rule.row, &raw const FIELD)
+}
+
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Definition {

@@ -10,12 +10,13 @@ use aesp_records::{Encoding, Escapes};
 
 use crate::{DataType, Finding};
 
-const ESCAPES: [Escapes; 11] = [
+const ESCAPES: [Escapes; 12] = [
     Escapes::Backslash,
     Escapes::Properties,
     Escapes::Doubled(b'"'),
     Escapes::Doubled(b'\''),
     Escapes::Doubled(b'`'),
+    Escapes::Shell,
     Escapes::References,
     Escapes::Percent,
     Escapes::Hl7,

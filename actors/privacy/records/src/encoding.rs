@@ -1,4 +1,13 @@
-//! The encodings in which mail, contacts and calendars carry a value.
+//! The encodings in which mail, contacts, calendars and shells carry a value.
+
+/// How an apostrophe is written in a shell's single quotes.
+pub(crate) const SHELL_APOSTROPHES: [&str; 2] = [r"'\''", r#"'"'"'"#];
+
+/// Returns the length of the apostrophe that a text in a shell's single quotes begins with.
+#[must_use]
+pub fn shell_apostrophe(text: &[u8]) -> Option<usize> {
+    SHELL_APOSTROPHES.into_iter().find(|escape| text.starts_with(escape.as_bytes())).map(str::len)
+}
 
 /// How a value was made fit for mail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

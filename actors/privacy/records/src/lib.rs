@@ -22,14 +22,13 @@ mod multipart;
 #[cfg(test)]
 mod outline;
 mod read;
-pub mod shell;
 mod slots;
 mod tables;
 mod titles;
 mod words;
 
 pub use config::{option_key, password_option};
-pub use encoding::Encoding;
+pub use encoding::{Encoding, shell_apostrophe};
 pub use headings::columns_in;
 pub use margin::without_margin;
 pub use model::{Container, Escapes, Event, Form, Key, MAX_NESTING, Records, Value, Vocabulary};

@@ -14,6 +14,16 @@ pub type Key<'t> = Option<Cow<'t, str>>;
 pub trait Vocabulary {
     /// Returns whether a key says, or may say, that its value is sensitive.
     fn knows(&self, key: &str) -> bool;
+
+    /// Returns whether a key's value is a secret, which may have any signs.
+    fn is_secret(&self, _key: &str) -> bool {
+        false
+    }
+
+    /// Returns whether a key's value is sensitive whatever it says, also as a sentence.
+    fn is_free_text(&self, _key: &str) -> bool {
+        false
+    }
 }
 
 /// What holds values.
@@ -47,6 +57,8 @@ pub enum Escapes {
     Properties,
     /// This quote is doubled, as in CSV and SQL.
     Doubled(u8),
+    /// In a shell's single quotes, which are closed around each apostrophe.
+    Shell,
     /// With character references, as in XML and HTML.
     References,
     /// Percent-encoded, as in a query string.

@@ -74,7 +74,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
     if matches!(rule.row.name, "PERSON" | "LOCATION") {
         let label = value.trim_end_matches([':', '*', ' ']);
         // `Ada Quill (nickname Addy)`
-        let has_note = || value.contains([',', '(']);
+        let has_note = || value.contains([',', '(']) || has_remark(keys, rule, value);
         return is_among(&TOTALS, label)
             || is_label(keys, rule, label)
             || (is_message() && !has_note())
@@ -92,6 +92,13 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         || (is_capitalised_once && is_label(keys, rule, value.trim_end_matches(':')))
         || is_message()
         || (form != Form::Prose && is_hint(name, value))
+}
+
+/// Returns whether a value mentions its field only in a remark: `Lee [maiden name Byron]`.
+fn has_remark(keys: &Keys, rule: &Rule, value: &str) -> bool {
+    let Some(end) = value.find(['[', '{', '<', ';', '/', '–']).or(value.find(" - ")) else { return false };
+    let said = value[..end].trim_end();
+    !is_label(keys, rule, said) && !is_message(keys, rule, said)
 }
 
 /// Returns whether a value is the version of a package that is named like a field, and can't be a date or a flat's number.

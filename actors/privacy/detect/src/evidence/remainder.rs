@@ -5,7 +5,7 @@ use std::ops::Range;
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
 
-use super::{Evidence, doubts::Kind, scope::Scope, unusual};
+use super::{Evidence, doubts::Kind, scope::Scope, unusual, values::ODD};
 use crate::{
     Error,
     hit::{BY_KEY, Basis, Hit},
@@ -62,12 +62,18 @@ impl<'d> Evidence<'d> {
         hits.extend(&self.scratch);
         hits.sort_by_key(|hit| hit.start);
         let is_own = |hit: &Hit<'_>| *hit.data_type == rule.data_type;
+        let is_person = rule.row.name == "PERSON";
         if hits.iter().all(is_own) {
+            if is_person && let Some(remark) = hits.last().and_then(|name| remark(leaf, name.end)) {
+                let hit = Hit::new(remark.start, remark.end, &rule.data_type, ODD, Basis::Surroundings);
+                self.doubt(scope, hit, Kind::Unusual, leaf);
+            }
             return;
         }
-        let is_person = rule.row.name == "PERSON";
-        // Beside the key's own value, a mask or markup, the rest is more likely a remark or a tag.
-        let needs_full_name = hits.iter().any(|hit| is_own(hit) || hit.is_shield()) || has_other_syntax(text);
+        let has_own = hits.iter().any(is_own);
+        // Beside the key's own number, a mask or markup, the rest is more likely a remark or a tag.
+        let needs_full_name =
+            (has_own && !is_person) || hits.iter().any(Hit::is_shield) || has_other_syntax(text);
         let name = Self::key_text(&self.labels, scope, leaf);
         let mut values = Vec::new();
         for gap in gaps(text, &hits) {
@@ -82,7 +88,7 @@ impl<'d> Evidence<'d> {
             };
             if is_value && !JOINERS.contains(&value) {
                 // A word after the identifier may be a remark such as `Work`, which must not be sought elsewhere.
-                let is_sure = is_full_name || (is_usual && values.is_empty());
+                let is_sure = is_full_name || (is_usual && !has_own && values.is_empty());
                 values.push((part, is_sure));
             }
         }
@@ -91,10 +97,21 @@ impl<'d> Evidence<'d> {
             if is_sure {
                 self.scratch.push(hit.by(rule_names::KEY));
             } else {
-                self.doubt(scope, Hit { confidence: super::values::ODD, ..hit }, Kind::Unusual, leaf);
+                self.doubt(scope, Hit { confidence: ODD, ..hit }, Kind::Unusual, leaf);
             }
         }
     }
+}
+
+/// Returns what follows a name and its closing marks, which may be another name: `Lee [née Byron]`.
+fn remark(leaf: &Leaf<'_>, name_end: usize) -> Option<Range<usize>> {
+    let text = leaf.text.trim_ascii_end();
+    // In a text, a later line may not belong to the value.
+    let sets_off = |sign: char| sign == ' ' || (sign.is_whitespace() && leaf.written.is_none());
+    let (marks, rest) = text.get(name_end..)?.split_once(sets_off)?;
+    let rest = rest.trim_ascii_start();
+    let is_remark = rest.contains(char::is_alphabetic) && !rest.starts_with("</") && !marks.contains('\n');
+    (is_remark && !is_masked(rest)).then_some(text.len() - rest.len()..text.len())
 }
 
 fn has_other_syntax(value: &str) -> bool {

@@ -29,6 +29,7 @@ use crate::{
     parts::Part,
     rule_names,
     schema::Declared,
+    tenant,
     text::Scan,
 };
 
@@ -64,6 +65,15 @@ impl Vocabulary for KnownKeys<'_> {
             || (self.has_hits && key.is_serial())
             || name.eq_ignore_ascii_case("columns")
             || (name == "kind" && *self.has_secret.get_or_init(|| self.text.contains("Secret")))
+    }
+
+    fn is_secret(&self, name: &str) -> bool {
+        let rule = self.keys.read(name.as_bytes()).rules.first();
+        rule.is_some_and(|rule| rule.data_type.is_secret() && rule.row.parts.is_none())
+    }
+
+    fn is_free_text(&self, name: &str) -> bool {
+        self.keys.read(name.as_bytes()).rules.first().is_some_and(|rule| tenant::is_field(rule))
     }
 }
 

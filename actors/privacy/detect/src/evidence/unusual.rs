@@ -25,6 +25,9 @@ pub(super) fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool
         value.contains(['{', '<', '\\', '=']) || value.starts_with('$') || value.contains("://");
     let is_code = value.starts_with(char::is_alphabetic) && plausible::is_code(value);
     let is_message = has_space && source_code::is_name("", value, Form::Literal);
+    if rule.row.name == "PERSON" && form == Form::Data && !is_message && is_name_with_signs(value) {
+        return true;
+    }
     // What stands in place of a password stands in place of other values too.
     if is_template || is_code || is_message || !plausible::password(value) {
         return false;
@@ -34,6 +37,24 @@ pub(super) fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool
         return value.contains(char::is_alphabetic) && !is_path;
     }
     value.contains(|sign: char| sign.is_numeric() && sign != '0')
+}
+
+/// Returns whether a value begins with a name, though its signs are those of code or a template: `Lee {Byron}`, `Lee[Byron]`.
+fn is_name_with_signs(value: &str) -> bool {
+    let value = value.trim_start_matches(['[', '(', '*', '_']);
+    let Some(end) = value
+        .find(['{', '<', '\\', '=', '[', ']', '(', '*', '…'])
+        .or(value.find("..."))
+        .or(value.find(" http"))
+    else {
+        return false;
+    };
+    let name = value[..end].trim_end();
+    let is_capitalised = name.starts_with(|first: char| first.is_alphabetic() && !first.is_lowercase());
+    let has_name = is_capitalised && name.len() > 1 && plausible::name(name);
+    // `[REDACTED]` and `[First Name]` have nothing after their bracket.
+    let goes_on = value[end..].contains(char::is_alphabetic);
+    has_name && goes_on && !value.contains("{{") && !name.starts_with("Your")
 }
 
 /// Returns whether a value is a date without a year, which else reads as a version: `12.5.`, `3. 7.`, `5.12`.

@@ -103,8 +103,11 @@ impl<'d> Evidence<'d> {
             Some(Form::Data | Form::Prose) if is_birth_date(key) && is_date_call(leaf.text) => false,
             Some(Form::Data) if leaf.text.ends_with("<br>") => false,
             Some(Form::Data) if is_quoted(leaf) || (is_person(key) && is_keyword_name(leaf.text)) => false,
+            // One word in lower case may be a surname, but under `fullname` it is a module.
             Some(Form::Literal)
-                if key.is_certain && leaf.text.bytes().all(|byte| byte.is_ascii_lowercase()) =>
+                if key.is_certain
+                    && !is_echo(name, "full name")
+                    && leaf.text.bytes().all(|byte| byte.is_ascii_lowercase()) =>
             {
                 source_code::is_name(name, leaf.text, Form::Literal)
             }

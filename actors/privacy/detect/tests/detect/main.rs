@@ -38,7 +38,9 @@ mod rules;
 mod structures;
 mod tenants;
 mod unlisted;
+mod unquoted_rows;
 mod unusual;
+mod whole_values;
 mod wrappers;
 
 use aesp_detect::{Detector, Finding, Hints, Place, splice};

@@ -8,7 +8,7 @@ use super::{
     Language,
     bytes::{after_spaces, is_word_byte, line_end, run_end, window},
 };
-use crate::Escapes;
+use crate::{Escapes, shell_apostrophe};
 
 /// How far after a division its bracket is sought.
 const DIVISOR_BYTES: usize = 120;
@@ -181,7 +181,7 @@ impl<'t> Tokens<'t> {
         let is_formatted = prefix.iter().any(|byte| b"fF$".contains(byte));
         let is_doubled = (self.language == Language::Sql && quote == b'\'') || prefix == b"@";
         let escapes = if is_doubled { Escapes::Doubled(quote) } else { Escapes::Backslash };
-        let kind = Kind::Text { escapes, is_formatted };
+        let mut kind = Kind::Text { escapes, is_formatted };
         if !is_doubled && self.bytes[open..].starts_with(&[quote; 3]) {
             return self.until(&[quote; 3], open + 3, kind);
         }
@@ -189,6 +189,14 @@ impl<'t> Tokens<'t> {
         let mut substitutions = 0_usize;
         let mut at = open + 1;
         let length = loop {
+            if quote == b'\''
+                && self.language == Language::Shell
+                && let Some(length) = shell_apostrophe(&self.bytes[at..])
+            {
+                kind = Kind::Text { escapes: Escapes::Shell, is_formatted };
+                at += length;
+                continue;
+            }
             match self.bytes[at..] {
                 [] => break 0,
                 [b'\n', ..] if !spans_lines => break 0,

@@ -61,11 +61,13 @@ pub(super) fn head<'t>(statement: Input<'t, '_>) -> Option<Head<'t>> {
 }
 
 /// Returns whether further pairs stand beside the first of a line, rather than in its value.
-pub(super) fn has_siblings<'t>(statement: Input<'t, '_>, head: &Head<'t>) -> bool {
+pub(super) fn has_siblings<'t>(statement: Input<'t, '_>, head: &Head<'t>, context: Context) -> bool {
     let text = statement.text;
     let pair = Pair::read(statement, head);
     let Some(next) = pair.next else { return false };
-    if comment_start(&text[pair.inside.start.min(next.start)..next.start]).is_some() {
+    if comment_start(&text[pair.inside.start.min(next.start)..next.start]).is_some()
+        || is_in_value(statement, head, &next, context)
+    {
         return false;
     }
     let first_value = &text[pair.inside];
@@ -76,6 +78,26 @@ pub(super) fn has_siblings<'t>(statement: Input<'t, '_>, head: &Head<'t>) -> boo
         return !is_one_setting || next.is_known(statement);
     }
     !first_value.contains('=') && (next.sign == head.sign || next.is_known(statement))
+}
+
+/// Returns whether what reads as the next pair is a part of a secret or of free text: `password: a;pw=b`.
+fn is_in_value(statement: Input<'_, '_>, head: &Head<'_>, next: &Head<'_>, context: Context) -> bool {
+    let rest = &statement.text[head.value..];
+    let vocabulary = statement.vocabulary;
+    if rest.starts_with(['"', '\'']) || !(vocabulary.is_secret(head.key) || vocabulary.is_free_text(head.key))
+    {
+        return false;
+    }
+    let is_one_word = !rest[..comment_start(rest).unwrap_or(rest.len())].trim_end().contains([' ', '\t']);
+    let is_in_file = context != Context::Alone;
+    match head.sign {
+        Sign::Colon | Sign::Equals => {
+            is_one_word || (is_in_file && !head.is_label() && next.sign != head.sign)
+        }
+        _ if head.is_setting() => is_one_word && (is_in_file || !next.is_setting()),
+        // More pairs are a query or a connection string.
+        _ => is_one_word && is_in_file && rest.matches('=').count() < 2,
+    }
 }
 
 /// Returns the offset of the comment after a value. The `#4` of a flat is none.
@@ -124,6 +146,9 @@ pub(super) enum Context {
 pub(super) fn value(statement: Input<'_, '_>, head: &Head<'_>, context: Context) -> Option<Value<'static>> {
     let text = statement.text;
     let rest = &text[head.value..];
+    if rest.contains(' ') && !rest.ends_with(',') && statement.vocabulary.is_free_text(head.key) {
+        return free_text(rest, head);
+    }
     let written = rest[..comment_start(rest).unwrap_or(rest.len())].trim_end();
     let written = written.strip_suffix(" \\").unwrap_or(written).trim_end();
     let span = head.value..head.value + written.len();
@@ -137,6 +162,14 @@ pub(super) fn value(statement: Input<'_, '_>, head: &Head<'_>, context: Context)
     let is_code = is_alias || expressions::is_code(line, head, span.clone(), is_setting);
     (!is_code && !is_description && !written.is_empty())
         .then(|| Value { escapes: scalars::escapes_of(head, written), ..scalars::data(span) })
+}
+
+/// Returns the rest of a line, however it reads. Only `# ` begins a comment there.
+fn free_text(rest: &str, head: &Head<'_>) -> Option<Value<'static>> {
+    let written = rest.split(" # ").next().unwrap_or_default().trim_end();
+    let value = scalars::data(head.value..head.value + written.len());
+    let is_value = !expressions::is_reference(written) && !written.starts_with("# ");
+    is_value.then(|| Value { escapes: scalars::escapes_of(head, written), ..value })
 }
 
 /// Returns whether all the rest of a line is the value.

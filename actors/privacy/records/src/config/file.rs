@@ -168,7 +168,7 @@ impl<'t, 'r> Reader<'t, 'r> {
         let statement = self.statement(line);
         let Some(head) = entries::head(statement) else { return line.is_item && self.item(line) };
         let context = self.context();
-        if is_collection(&statement.text[head.value..]) || !entries::has_siblings(statement, &head) {
+        if is_collection(&statement.text[head.value..]) || !entries::has_siblings(statement, &head, context) {
             self.entry(line, statement, head, context);
             return true;
         }
@@ -389,7 +389,8 @@ impl<'t, 'r> Reader<'t, 'r> {
     /// Returns whether a line continues a value as in YAML, and isn't a remark or code below a label.
     fn continues_plain_scalar(&self, head: &Head<'t>, first: &Line, next: &Line) -> bool {
         let is_yaml = head.key.starts_with(char::is_lowercase) || next.indent == first.column() + 2;
-        let is_text = !self.input.text[next.content..next.end].contains(['(', '{', '}', ';', '=', '<']);
+        let is_text = self.input.vocabulary.is_free_text(head.key)
+            || !self.input.text[next.content..next.end].contains(['(', '{', '}', ';', '=', '<']);
         head.sign == Sign::Colon && is_yaml && is_text && !head.key.contains(' ') && head.is_known(self.input)
     }
 }

@@ -3,7 +3,10 @@
 use std::ops::Range;
 
 use super::expressions;
-use crate::{Escapes, Form, Value};
+use crate::{
+    Escapes, Form, Value,
+    encoding::{SHELL_APOSTROPHES, shell_apostrophe},
+};
 
 /// A value in quotes.
 #[derive(Clone, Debug)]
@@ -72,6 +75,7 @@ impl Quoted {
     pub(super) fn value(&self, text: &str) -> Option<Value<'static>> {
         let inside = &text[self.inside.clone()];
         let escapes = match self.quote {
+            "'" if SHELL_APOSTROPHES.iter().any(|escape| inside.contains(escape)) => Escapes::Shell,
             "'" if inside.contains("''") => Escapes::Doubled(b'\''),
             "'" if inside.contains("\\'") => Escapes::Backslash,
             "\"" | "\"\"\"" | "\\\"" if inside.contains('\\') => Escapes::Backslash,
@@ -87,6 +91,12 @@ fn closing(text: &str, mut at: usize, quote: &str, has_apostrophes: bool) -> Opt
     let bytes = text.as_bytes();
     loop {
         at += memchr::memchr2(quote.as_bytes()[0], b'\\', bytes.get(at..)?)?;
+        if quote == "'"
+            && let Some(length) = shell_apostrophe(&bytes[at..])
+        {
+            at += length;
+            continue;
+        }
         at += match bytes[at..] {
             [b'\'', b'\'', ..] if quote == "'" => 2,
             [b'\'', next, ..] if quote == "'" && has_apostrophes && next.is_ascii_alphabetic() => 1,

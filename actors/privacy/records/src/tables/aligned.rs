@@ -218,7 +218,10 @@ impl<'t> Body<'t, '_> {
 
     fn is_next_header(&self, row: &Row<'_>, rest: &Lines<'_>) -> bool {
         let is_heading = |text: &str| shape::is_label(text) && !has_digit(text);
-        let is_upper = |text: &str| !text.contains(char::is_lowercase);
+        // Where headings are underlined, capitals alone show none.
+        let is_upper = |text: &str| {
+            !self.table.is_drawn && text.contains(char::is_uppercase) && !text.contains(char::is_lowercase)
+        };
         row.filled().all(is_heading)
             && (row.texts().skip(1).any(|text| shape::is_key(text, self.vocabulary))
                 || row.filled().all(is_upper)

@@ -66,8 +66,22 @@ impl<'t> Columns<'t> {
         Row { span: line.trim().span(), cells }
     }
 
+    /// Returns a line's cells. The first rows may not have shown how wide characters count, so both measures are tried.
     pub(super) fn place(&self, line: Slice<'t>) -> Placed<'t> {
-        let words = self.measure.words(line);
+        let placed = self.place_by(self.measure, line);
+        if placed.is_aligned || line.text.is_ascii() {
+            return placed;
+        }
+        let measure = match self.measure {
+            Measure::Screen => Measure::Characters,
+            Measure::Characters => Measure::Screen,
+        };
+        let other = self.place_by(measure, line);
+        if other.is_aligned { other } else { placed }
+    }
+
+    fn place_by(&self, measure: Measure, line: Slice<'t>) -> Placed<'t> {
+        let words = measure.words(line);
         let phrases = words::join(&words, Word::touches);
         let is_complete = phrases.len() == self.headings.len();
         let placed =

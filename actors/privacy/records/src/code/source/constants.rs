@@ -12,6 +12,10 @@ const CONVERSIONS: [&str; 16] = [
     "freeze", "strip", "trim", "toString",
 ];
 const PATTERN_MARKS: [&str; 9] = ["\\d", "\\w", "\\s", "\\S", "[a-z", "[A-Z", "[0-9", "[^", "(?"];
+/// From this [`randomness`] on, a string has the marks of a template by chance.
+const RANDOM_TEMPLATE: usize = 3;
+/// The same for those of a regular expression, which has many signs itself.
+const RANDOM_PATTERN: usize = 6;
 
 /// What follows a literal.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -63,14 +67,20 @@ pub(super) fn next(bytes: &[u8], end: usize) -> Next {
 pub(super) fn is_constant(text: &str, is_formatted: bool, quote: u8, language: Language) -> bool {
     let bytes = text.as_bytes();
     let has_variables = quote == b'"' && matches!(language, Language::Php | Language::Shell);
+    let last_brace = text.rfind('}').unwrap_or(0);
+    let last_bracket = text.rfind(')').unwrap_or(0);
+    let randomness = randomness(text);
     let is_replaced = |at: usize| match bytes[at..] {
         [b'{', ..] if is_formatted => true,
-        [b'$' | b'#' | b'{', b'{', ..] | [b'$' | b'%' | b'\\', b'(', ..] => true,
+        [b'$', b'a'..=b'z' | b'A'..=b'Z' | b'_' | b'{' | b'(', ..] if has_variables => true,
+        [b'$' | b'#', b'{', ..] if quote != b'\'' => at < last_brace,
+        _ if randomness >= RANDOM_TEMPLATE => false,
+        [b'$' | b'#' | b'{', b'{', ..] => at < last_brace,
+        [b'$' | b'%' | b'\\', b'(', ..] => at < last_bracket,
         [b'{', ..] => {
             let end = run_end(bytes, at + 1, |byte| is_word_byte(byte) || b":?.!#".contains(&byte));
             bytes.get(end) == Some(&b'}')
         }
-        [b'$', b'a'..=b'z' | b'A'..=b'Z' | b'_', ..] if has_variables => true,
         [b'$', b'0'..=b'9'] => has_variables || at == 0,
         [b'$', ..] => at == 0 && bytes[1..].iter().all(|byte| byte.is_ascii_alphabetic() || *byte == b'_'),
         [b'%', b's' | b'd' | b'r' | b'v' | b'q', ..] => {
@@ -80,7 +90,18 @@ pub(super) fn is_constant(text: &str, is_formatted: bool, quote: u8, language: L
     };
     let is_pattern = (text.starts_with('^') && text.ends_with('$'))
         || (text.contains(['\\', '[', '(']) && PATTERN_MARKS.iter().any(|mark| text.contains(mark)));
-    !is_pattern && !(0..bytes.len()).any(is_replaced)
+    (!is_pattern || randomness >= RANDOM_PATTERN) && !(0..bytes.len()).any(is_replaced)
+}
+
+/// Counts the signs of a random word: each digit beside a letter, and each kind of sign that templates seldom have.
+fn randomness(text: &str) -> usize {
+    if text.contains([' ', '\n']) || text.contains("://") || text.contains("0-9]") {
+        return 0;
+    }
+    let is_change =
+        |pair: &&[u8]| pair.iter().any(u8::is_ascii_digit) && pair.iter().any(u8::is_ascii_alphabetic);
+    let signs = "!@^&*".chars().filter(|sign| text.contains(*sign)).count();
+    text.as_bytes().windows(2).filter(is_change).count() + signs
 }
 
 /// Returns whether a number can be a PIN, a postcode or an identifier.

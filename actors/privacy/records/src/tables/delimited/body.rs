@@ -120,7 +120,9 @@ impl<'t, 'v> Body<'t, 'v> {
                 }
             }
             let has_breaks = row.span.end > line.end() && row.cells.len() > 1;
-            match if has_breaks || (is_odd && model.fits(&row)) {
+            match if has_breaks
+                || (is_odd && (model.fits(&row) || (gap == Gap::Text && model.begins_alike(&row))))
+            {
                 Kind::Row
             } else {
                 self.kind(&row, gap, &lines)
@@ -170,7 +172,11 @@ impl<'t, 'v> Body<'t, 'v> {
         } else if gap == Gap::Text {
             let is_long = !self.dialect.is_spaced
                 && self.dialect.count_delimiters(&rest.text[row.span.clone()]) >= self.table.width();
-            (is_full || is_long) && shape::has_balanced_brackets(first) && (is_tight || !has_prose())
+            // Sentences have no bars or tabs, so this is the first line of a row.
+            let is_cut = is_tight && row.cells.len() > 2 && matches!(self.dialect.delimiter, b'|' | b'\t');
+            (is_full || is_long || is_cut)
+                && shape::has_balanced_brackets(first)
+                && (is_tight || !has_prose())
         } else {
             is_tight
                 || row.texts().skip(1).any(shape::is_data)

@@ -55,12 +55,15 @@ impl Model {
 
     /// Returns whether a row is complete and like the model, and has a number or an address, as no header has.
     pub(super) fn fits(&self, row: &Row<'_>) -> bool {
+        row.cells.len() >= self.sorts.len() && self.begins_alike(row)
+    }
+
+    /// Returns the same for a row that a line break may have cut.
+    pub(super) fn begins_alike(&self, row: &Row<'_>) -> bool {
         let is_telling = |(text, sort): (&str, &Sort)| {
             !matches!(sort, Sort::Empty | Sort::Words) && Sort::of(text) == *sort
         };
-        row.cells.len() >= self.sorts.len()
-            && self.misfits(&row.cells) == 0
-            && row.texts().zip(&self.sorts).any(is_telling)
+        row.cells.len() > 1 && self.misfits(&row.cells) == 0 && row.texts().zip(&self.sorts).any(is_telling)
     }
 
     /// Joins the excess cells of a row in a free column, if the others then fit better.
@@ -90,7 +93,7 @@ impl Model {
     /// Returns the first and the last line too, where they may as well be rows of their own.
     pub(super) fn join_lines<'t>(&self, row: &mut Row<'t>, lines: &mut Lines<'t>) -> Option<Vec<Row<'t>>> {
         let width = self.sorts.len();
-        if row.cells.len() > width || !self.free.iter().take(row.cells.len()).any(|is_free| *is_free) {
+        if row.cells.len() > width {
             return None;
         }
         let mut ahead = lines.clone();
@@ -113,7 +116,13 @@ impl Model {
             let apart = self.misfits(&row.cells) + self.misfits(&tail.cells);
             let is_in_free_text =
                 whole.texts().zip(&self.free).all(|(text, is_free)| *is_free || !text.contains('\n'));
-            if whole.cells.len() == width && is_in_free_text && (joined == 0 || joined == 1 && apart > 1) {
+            // An address has lines too, but under a known key the tail must be no row of its own.
+            let is_better = if is_in_free_text {
+                joined == 0 || joined == 1 && apart > 1
+            } else {
+                joined == 0 && row.cells.len() < width && self.misfits(&tail.cells) > 0
+            };
+            if whole.cells.len() == width && is_better {
                 let head = std::mem::replace(row, whole);
                 let mut others = Vec::new();
                 others.extend((head.cells.len() == width).then_some(head));

@@ -1,5 +1,7 @@
 //! Splits a shell's command into words. The command may stand in a string of another language, whose closing quote then ends it.
 
+use aesp_records::shell_apostrophe;
+
 /// A part of the text that knows its offset.
 #[derive(Clone, Copy, Debug)]
 pub struct Word<'t> {
@@ -93,7 +95,7 @@ fn word_length(text: &str) -> usize {
         at += match (quote, &bytes[at..]) {
             (Some(quote), _) => {
                 let may_open = matches!(bytes[..at], [] | [.., b':' | b'$' | b'=']);
-                match text[at + quote.len()..].find(quote) {
+                match quoted_length(&text[at + quote.len()..], quote) {
                     Some(length) if may_open => length + 2 * quote.len(),
                     _ => break,
                 }
@@ -105,4 +107,14 @@ fn word_length(text: &str) -> usize {
         };
     }
     at
+}
+
+/// Returns the offset of the quote that closes a text.
+fn quoted_length(text: &str, quote: &str) -> Option<usize> {
+    let mut at = 0;
+    loop {
+        at += text[at..].find(quote)?;
+        let Some(length) = shell_apostrophe(&text.as_bytes()[at..]) else { return Some(at) };
+        at += length;
+    }
 }

@@ -1,0 +1,50 @@
+//! Rows of several lines, as `sqlite3` prints them.
+
+use serde_json::json;
+
+use crate::unusual::assert_hidden;
+
+#[test]
+fn a_row_after_a_tall_one_is_read_in_any_script() {
+    let rows = [
+        ["太郎", "山田", "東京都港区1-2-3"],
+        ["太郎", "山田", "東京都港区"],
+        ["ANN", "TREW", "THE OLD MILL"],
+    ];
+    for [first, last, address] in rows {
+        let line = |cells: [&str; 3]| format!("{:12}  {:12}  {:12}\n", cells[0], cells[1], cells[2]);
+        let text = [
+            line(["first_name", "last_name", "address"]),
+            line(["------------"; 3]),
+            line(["Tobias", "Wrenfield", "9 Mill Lane"]),
+            line(["", "", "Truro"]),
+            "\n".into(),
+            line([first, last, address]),
+        ];
+        assert_hidden([first, last, address].map(|value| (json!(text.concat()).to_string(), value)));
+    }
+}
+
+#[test]
+fn tall_rows_may_follow_each_other() {
+    let people = [
+        ["Oldenkamp", "1981-01-02", "12 Fore St"],
+        ["Wrenfield", "1975-01-02", "9 Mill Lane"],
+        ["Kowalke", "1965-01-02", "3 Quay Rd"],
+    ];
+    let endings = ["|ok", "|called\nleft", "\nTruro|ok", "\nTruro\nCornwall|called\nleft"];
+    for delimiter in ["|", "\t"] {
+        for choice in 0..endings.len().pow(3) {
+            let mut text = String::from("id|last_name|dob|address|notes\n");
+            let mut rest = choice;
+            for (id, person) in people.iter().enumerate() {
+                text += &format!("{id}|{}{}\n", person.join("|"), endings[rest % endings.len()]);
+                rest /= endings.len();
+            }
+            let document = json!(text.replace('|', delimiter)).to_string();
+            let has_intact_row = text.lines().skip(1).any(|line| line.split('|').count() == 5);
+            let values = people.into_iter().flatten().chain(has_intact_row.then_some("Truro"));
+            assert_hidden(values.map(|value| (document.clone(), value)));
+        }
+    }
+}
