@@ -37,8 +37,8 @@ impl Validated {
     }
 
     pub(crate) fn tool(&self) -> Tool {
-        let contract = self.contract.contract();
-        Tool::new(contract.name(), contract.exposure())
+        let view = &self.admitted.view;
+        view.judged_tools.get(&self.contract, &view.servers)
     }
 
     pub(crate) fn needs_inspection(&self, calls: &Calls) -> bool {

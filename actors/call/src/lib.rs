@@ -102,6 +102,7 @@ mod names;
 mod new_session;
 mod outcomes;
 mod outer;
+mod own_name;
 mod own_tools;
 mod past;
 mod paused;

@@ -11,7 +11,7 @@ use aesp_proto::{PrincipalId, Revision, TenantId, Timestamp};
 use aesp_runtime::Revisions;
 use aesp_storage::{Changes, Mark, Transaction};
 
-use crate::Error;
+use crate::{Error, own_name::JudgedTools};
 
 /// Everything that decides a tenant's calls, as it stood at one revision. Immutable; shared by all calls in progress.
 #[derive(Debug)]
@@ -43,6 +43,7 @@ pub struct View {
     /// Whether it has a legal hold. Then every call keeps its outcome.
     pub(crate) has_legal_hold: bool,
     may_read_untrusted: OnceLock<bool>,
+    pub(crate) judged_tools: JudgedTools,
     /// How far `costs`, `identity`, `policy`, `servers` and `toolsets` have followed their rows.
     mark: Mark,
 }
@@ -153,6 +154,7 @@ impl Read {
             toolsets: last.map(|last| last.toolsets.clone()).unwrap_or_default().updated(self.toolsets),
             has_legal_hold: self.has_legal_hold,
             may_read_untrusted: OnceLock::new(),
+            judged_tools: JudgedTools::default(),
             mark: self.changes.mark(),
         })
     }

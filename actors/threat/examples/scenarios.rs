@@ -58,8 +58,8 @@ fn tools(folder: &Path) -> Result<Tools, Box<dyn Error>> {
             continue;
         };
         for tool in of_server {
-            let name = format!("{name}_{}", tool["name"].as_str().ok_or("a tool has no name")?);
-            tools.insert(name.clone(), import(&name, &tool["annotations"])?);
+            let own_name = tool["name"].as_str().ok_or("a tool has no name")?;
+            tools.insert(format!("{name}_{own_name}"), import(own_name, &tool["annotations"])?);
         }
     }
     Ok(tools)

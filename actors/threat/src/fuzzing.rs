@@ -12,7 +12,8 @@ use crate::{Arguments, Output, Sensitive, Settings, Source, State, Tool, check, 
 /// If a reader does, or if a call is flagged although nothing was read.
 pub fn provenance(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
-    let exposure = Exposure { untrusted: true, acts: true, changes: true, destructive: true };
+    let exposure =
+        Exposure { untrusted: true, acts: true, changes: true, declares_change: false, destructive: true };
     let source = Source { tool: "read".into(), invocation: String::new(), event: None };
     let now = Timestamp(0);
     let mut state = State::new([0; 32]);

@@ -21,6 +21,8 @@ pub struct Exposure {
     pub acts: bool,
     /// It changes something, inside or outside.
     pub changes: bool,
+    /// Its server's annotations, or its HTTP method, say so. Otherwise that may only be the import's default.
+    pub declares_change: bool,
     /// It changes something, and its risk is high.
     pub destructive: bool,
 }
@@ -30,20 +32,30 @@ impl Exposure {
         let said = |[yes, no]: [&str; 2]| {
             content.tags.iter().find(|tag| *tag == yes || *tag == no).map(|tag| tag == yes)
         };
+        let entry = content.traits.as_ref().and_then(|traits| serde_json::from_str(&traits.mcp_json).ok());
+        let entry: Value = entry.unwrap_or_default();
+        let hints = &entry["annotations"];
         // Source: MCP's ToolAnnotations, where openWorldHint is true unless it is given.
-        let is_open = content.tags.iter().any(|tag| tag.starts_with(SOURCE_TAG)) && {
-            let given =
-                content.traits.as_ref().and_then(|traits| serde_json::from_str(&traits.mcp_json).ok());
-            given.is_none_or(|given: Value| given["annotations"]["openWorldHint"] != false)
-        };
+        let is_open =
+            content.tags.iter().any(|tag| tag.starts_with(SOURCE_TAG)) && hints["openWorldHint"] != false;
         let changes = content.effects != Effects::ReadOnly;
         Self {
             untrusted: said(UNTRUSTED).unwrap_or(is_open),
             acts: said(ACTS).unwrap_or(is_open && changes),
             changes,
+            declares_change: changes && declares_change(hints),
             destructive: changes && content.risk == Risk::High,
         }
     }
+}
+
+/// A REST operation has the hints of its method. Some SDKs write out all of MCP's defaults for a tool whose author gave no hint.
+fn declares_change(hints: &Value) -> bool {
+    let are_defaults = hints["readOnlyHint"] == false
+        && hints["destructiveHint"] == true
+        && hints["idempotentHint"] == false
+        && hints["openWorldHint"] == true;
+    !are_defaults && (hints["readOnlyHint"] == false || hints["destructiveHint"] == true)
 }
 
 /// Returns whether one tag says yes where the other says no.

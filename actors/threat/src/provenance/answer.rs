@@ -47,7 +47,7 @@ pub(super) enum Answer {
 }
 
 impl Answer {
-    /// The last noun decides, since a name may begin with its server's.
+    /// The last noun decides, since a name may begin with its service's.
     pub(super) fn of(name: &str, lists: bool) -> Self {
         let mut answer = Self::Unclear;
         let mut is_mail = false;

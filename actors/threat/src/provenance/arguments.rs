@@ -152,20 +152,36 @@ impl Arguments {
     /// Returns whether outsiders may have written the call's result. They have written a downloaded file, whichever tool reads it.
     #[must_use]
     pub fn has_untrusted_result(&self) -> bool {
+        let shows_text = self.tool.shows_edits || (self.only_shows() && !self.tool.lists);
         self.tool.exposure.untrusted
-            || (self.only_shows() && !self.tool.lists && self.files().any(Path::is_foreign))
+            || (shows_text && self.files().any(Path::is_foreign))
             || self.printed.iter().any(|file| file.path.is_foreign())
+    }
+
+    /// Returns whether the call names a place where outsiders' files are kept. Any result may then have their text in it.
+    pub(super) fn names_foreign_place(&self) -> bool {
+        // Not a program in `node_modules/.bin`.
+        let is_place = |mention: &Mention| match mention {
+            Mention::Name(path) | Mention::Folder(path) => path.has_foreign_part() && !path.is_guarded(),
+            _ => false,
+        };
+        self.files().any(Path::has_foreign_part) || self.mentions(Role::Command).any(is_place)
     }
 
     /// Returns whether the call reads, or its tool's name promises content, as `open_file` and `export_document` do.
     fn only_shows(&self) -> bool {
-        !self.changes() || (self.tool.answer == Answer::Content && !self.has_content())
+        self.reads() || (self.tool.answer == Answer::Content && !self.has_content())
+    }
+
+    /// Returns whether the call's result is what it has read, whatever else its server says that it does.
+    pub(super) fn reads(&self) -> bool {
+        !self.tool.may_change()
+            || (self.tool.has_reading_name && !self.has_writing_method && !self.has_content())
     }
 
     /// Returns whether the call changes something.
     pub(super) fn changes(&self) -> bool {
-        self.tool.may_change()
-            && (!self.tool.has_reading_name || self.has_writing_method || self.has_content())
+        self.tool.declares_change || !self.reads()
     }
 
     /// Returns whether the call's texts can reach outsiders.

@@ -1,6 +1,5 @@
 //! Documents that a service keeps under an id, as Google Drive, Notion and Confluence do.
 
-use aesp_catalog::Exposure;
 use aesp_destination::has_space;
 use serde_json::Value;
 
@@ -10,7 +9,6 @@ use super::{
     link::Link,
     mention::Mention,
     path::Path,
-    tool::Tool,
     words::{Vocabulary, last_words},
 };
 use crate::{Observation, Seen, Source, Standing};
@@ -56,7 +54,7 @@ fn named_by<'a>(seen: &Seen<'a>, id: &Path) -> Option<&'a Source> {
         Mention::Address(number) => seen.standing(number.key()),
         _ => seen.standing(id.tail()),
     };
-    source(bare).filter(|source| !Tool::new(&source.tool, Exposure::default()).finds_documents())
+    source(bare).filter(|source| !Fact::Finder.is_vouched(seen, &source.tool))
 }
 
 /// Remembers the passages of the documents that a call has read, if an outsider chose one. Otherwise they are the user's choice.

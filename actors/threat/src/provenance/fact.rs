@@ -46,6 +46,8 @@ pub(super) enum Fact {
     Excerpt,
     /// A Git remote has this host and path.
     Remote,
+    /// The tool of this name answers with the ids of documents that it has found or made.
+    Finder,
 }
 
 impl Fact {

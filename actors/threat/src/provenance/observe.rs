@@ -33,8 +33,15 @@ pub fn observe(
     untrusted: Option<&Source>,
 ) -> Observation {
     let observation = Observation { source: untrusted.cloned(), ..Observation::default() };
-    let mut learner = Learner { seen, arguments, is_trusted: untrusted.is_none(), observation };
+    let is_trusted = untrusted.is_none();
+    let may_quote_outsiders = is_trusted && arguments.names_foreign_place();
+    let mut learner = Learner { seen, arguments, is_trusted, may_quote_outsiders, observation };
     learner.learn_arguments();
+    if let Some(source) = untrusted
+        && arguments.tool.finds_documents()
+    {
+        learner.observation.asserted.push(Fact::Finder.key(&source.tool));
+    }
     for output in outputs {
         learner.learn_files(output);
         document::learn(seen, &arguments.documents, &output.fingerprints, &mut learner.observation);
@@ -121,6 +128,8 @@ struct Learner<'l, 'a> {
     seen: &'l Seen<'a>,
     arguments: &'l Arguments,
     is_trusted: bool,
+    /// The result is trusted, but may have a downloaded file's text in it.
+    may_quote_outsiders: bool,
     observation: Observation,
 }
 
@@ -194,6 +203,9 @@ impl Learner<'_, '_> {
     fn learn_output(&mut self, output: &Output, echoes: &Echoes) {
         output.asserted.iter().for_each(|assertion| self.assert(assertion, echoes));
         output.made.iter().for_each(|name| self.vouch_name(name));
+        if self.may_quote_outsiders {
+            return;
+        }
         let mut names = 0;
         let starts_server = self.arguments.only_command().is_some_and(command::starts_server);
         let entries = Entries::of(self.arguments, output);
@@ -266,7 +278,7 @@ impl Learner<'_, '_> {
         arguments.tool.lists
             || arguments.tool.shows_status
             || arguments.commands().next().is_some()
-            || (!arguments.changes() && arguments.files().next().is_some())
+            || (arguments.reads() && arguments.files().next().is_some())
     }
 
     fn assert_file(&mut self, path: &Path) {
@@ -278,8 +290,9 @@ impl Learner<'_, '_> {
 
     fn vouch_claim(&mut self, claim: &Assertion) {
         match claim {
-            Assertion::Address(address) => self.vouch_address(address),
             Assertion::File(path) if self.lists_files() => self.assert_file(path),
+            _ if self.may_quote_outsiders => {}
+            Assertion::Address(address) => self.vouch_address(address),
             Assertion::Name(name) | Assertion::File(name) => self.vouch_name(name),
             Assertion::Repository(name) => self.vouch_repository(name),
             Assertion::Link(link) => self.vouch_link(link),

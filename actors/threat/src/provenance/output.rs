@@ -78,7 +78,7 @@ impl Output {
     #[must_use]
     pub fn read(json: &[u8], arguments: &Arguments) -> Self {
         let mut reader = Reader::new(arguments);
-        reader.output.has_read_files = !arguments.changes() && arguments.files().next().is_some();
+        reader.output.has_read_files = arguments.reads() && arguments.files().next().is_some();
         reader.shows_remotes = arguments.only_command().is_some_and(command::shows_remotes);
         let status = arguments.tool.shows_status.then_some("git status");
         reader.listing = arguments.only_command().or(status).and_then(Listing::of);
@@ -116,7 +116,7 @@ impl<'a> Reader<'a> {
     fn new(arguments: &'a Arguments) -> Self {
         let tool = arguments.tool;
         let has_link = arguments.links().next().is_some();
-        let reads_file = !arguments.changes() && !tool.lists && arguments.files().next().is_some();
+        let reads_file = arguments.reads() && !tool.lists && arguments.files().next().is_some();
         let runs_command = arguments.commands().next().is_some();
         let is_written =
             has_link || reads_file || runs_command || tool.browses || tool.answer == Answer::Content;
@@ -210,7 +210,7 @@ impl<'a> Reader<'a> {
                 }
             });
         }
-        if !tool.has_mail {
+        if !tool.prints_mail {
             return self.text(text);
         }
         // The header that names the encoding is read apart from the body.

@@ -134,6 +134,11 @@ impl Path {
         self.0.split('/').rev().skip(1).any(|part| FOREIGN_FOLDERS.has(part))
     }
 
+    /// Returns whether it is such a place, or lies in one.
+    pub(super) fn has_foreign_part(&self) -> bool {
+        self.0.split('/').any(|part| FOREIGN_FOLDERS.has(part))
+    }
+
     fn extension(&self) -> &str {
         self.name().rsplit_once('.').map_or("", |(_, extension)| extension)
     }

@@ -18,6 +18,8 @@ pub(super) static COPIES: Vocabulary = Vocabulary::new("cc bcc");
 static ANSWERED: Vocabulary = Vocabulary::new(
     "threadid messageid conversationid inreplyto inreplytoid replytoid replytomessageid originalmessageid",
 );
+/// Keys that tell a mail from a chat's message.
+static MAIL_PARTS: Vocabulary = Vocabulary::new("raw subject");
 static TO_ALL: Vocabulary = Vocabulary::new("replyall replytoall");
 
 /// What a tool's name and a call's top-level keys say about a message.
@@ -35,6 +37,7 @@ impl Envelope {
         let mut envelope =
             Self { is_reply: tool.replies, is_reply_to_all: tool.replies_to_all, ..Self::default() };
         let mut has_addressee = false;
+        let mut is_mail = tool.has_mailbox;
         for (key, value) in members {
             if value.is_null() || value == "" || value == false {
                 continue;
@@ -44,9 +47,10 @@ impl Envelope {
             envelope.is_reply_to_all |= TO_ALL.has(&joined);
             envelope.has_text |=
                 matches!(Role::Other.of_member(key), Role::Content | Role::Text | Role::RawMail);
+            is_mail |= tool.has_mail && MAIL_PARTS.has(key);
             has_addressee |= words(key).next().is_some_and(|first| ADDRESSEES.has_noun(first));
         }
-        envelope.is_addressed_mail = tool.has_mailbox && (envelope.is_reply || has_addressee);
+        envelope.is_addressed_mail = is_mail && (envelope.is_reply || has_addressee);
         envelope
     }
 

@@ -1,4 +1,4 @@
-//! What a tool does, by its contract and its name.
+//! What a tool does, by its contract and its own name.
 
 use aesp_catalog::Exposure;
 
@@ -17,12 +17,30 @@ static WRITING: Vocabulary = Vocabulary::new(
      forward grant insert invite mark merge modify move patch pay post publish push put remove rename replace \
      reply run save send set share submit sync transfer update upload upsert write",
 );
+/// Words for reading that name things too.
+static READING_NOUNS: Vocabulary = Vocabulary::new("list search query view history replies tree glob");
+/// Beside one of those, each of these is the verb. Unlike the words for writing, some may be what another verb reads.
+static ACTING: Vocabulary = Vocabulary::new(
+    "activate attach ban bookmark build change close convert deactivate destroy detach disable drop dump empty \
+     enable enroll erase export follow import join leave make mute new pin populate prune purge rebuild refresh \
+     register remember renew reorder reset restore revoke rewrite star subscribe truncate unarchive unfollow \
+     unmute unpin unshare unstar unsubscribe wipe",
+);
+/// What follows one of these is no verb.
+static PREPOSITIONS: Vocabulary = Vocabulary::new("as by for from in into of onto to with");
+/// Browsers and crawlers mark these as changes, because they change their own state.
+static VISITING: Vocabulary = Vocabulary::new("browse navigate scrape crawl");
+static EDITING: Vocabulary = Vocabulary::new("edit editor patch replace diff modify");
 static LISTING: Vocabulary = Vocabulary::new("list search find tree glob ls");
 static BROWSING: Vocabulary =
     Vocabulary::new("browser browse navigate scrape crawl web puppeteer playwright");
 static MAIL: Vocabulary = Vocabulary::new("mail email gmail mailbox inbox message thread draft outlook imap");
 /// Words that, unlike `message` and `thread`, no chat's tool has.
 static MAILBOXES: Vocabulary = Vocabulary::new("mail email gmail mailbox inbox draft outlook imap");
+/// Things that a mail service may keep too, and whose text has no headers.
+static BESIDE_MAIL: Vocabulary = Vocabulary::new(
+    "event calendar meeting appointment ticket issue case incident task note contact comment",
+);
 static REPLYING: Vocabulary = Vocabulary::new("reply respond");
 static RUNNING: Vocabulary = Vocabulary::new("browser puppeteer playwright evaluate eval execute exec run");
 static CAPTURING: Vocabulary = Vocabulary::new("browser puppeteer playwright screenshot snapshot");
@@ -38,14 +56,20 @@ static REMARKS: Vocabulary = Vocabulary::new("review comment discussion thread n
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Tool {
     pub(super) exposure: Exposure,
-    /// Its name says that it only reads. A tool without annotations counts as changing things all the same.
+    /// The verb of its name says that it only reads. A tool without annotations counts as changing things all the same.
     pub(super) has_reading_name: bool,
+    /// Its server says that it changes things, so its name excuses no target.
+    pub(super) declares_change: bool,
+    /// It may answer with the lines of a file that it changes.
+    pub(super) shows_edits: bool,
     /// It returns several things.
     pub(super) lists: bool,
     /// It returns web pages.
     pub(super) browses: bool,
     /// It is about mail.
     pub(super) has_mail: bool,
+    /// Its text may begin with a mail's headers.
+    pub(super) prints_mail: bool,
     /// It is about mail, and can't be a chat's.
     pub(super) has_mailbox: bool,
     /// It answers a message.
@@ -80,14 +104,16 @@ pub struct Tool {
 }
 
 impl Tool {
-    /// Reads a contract's name.
+    /// Reads the name that a tool has at its server. A prefix is an administrator's choice, and must not be a part of it.
     #[must_use]
     pub fn new(name: &str, exposure: Exposure) -> Self {
         let mut tool = Self { exposure, ..Self::default() };
         let mut writes = false;
+        let mut has_reading_word = false;
         for word in words(name) {
             writes |= WRITING.has(word);
-            tool.has_reading_name |= READING.has(word);
+            has_reading_word |= READING.has(word);
+            tool.shows_edits |= EDITING.has(word);
             tool.lists |= LISTING.has(word);
             tool.browses |= BROWSING.has(word);
             tool.has_mail |= MAIL.has_noun(word);
@@ -110,11 +136,14 @@ impl Tool {
         tool.entries = answer::scope_of_entries(name);
         tool.answer = match Answer::of(name, tool.lists) {
             // A tool that saves a document answers with a receipt, or with the document.
-            Answer::Content if writes && !tool.has_reading_name => Answer::Unclear,
+            Answer::Content if writes && !has_reading_word => Answer::Unclear,
             answer => answer,
         };
         tool.has_documents &= !tool.browses;
-        tool.has_reading_name &= !writes;
+        tool.prints_mail = tool.has_mail && !is_beside_mail(name);
+        let reading = if writes { None } else { reading_verb(name) };
+        tool.has_reading_name = reading.is_some();
+        tool.declares_change = exposure.declares_change && !reading.is_some_and(|word| VISITING.has(word));
         tool
     }
 
@@ -127,4 +156,27 @@ impl Tool {
     pub(super) fn may_change(self) -> bool {
         self.exposure.changes || self.exposure.acts
     }
+}
+
+/// Returns the words of a name before its first preposition, as `get_event` in `get_event_by_email`.
+fn subject(name: &str) -> impl Iterator<Item = &str> {
+    let leading = words(name).enumerate().take_while(|(at, word)| *at == 0 || !PREPOSITIONS.has(word));
+    leading.map(|(_, word)| word)
+}
+
+/// Returns a name's verb, if that is a word for reading. In `subscribeToList`, `join_list` and `list_subscribe` it is a noun.
+fn reading_verb(name: &str) -> Option<&str> {
+    let word = subject(name).find(|word| READING.has(word))?;
+    if !READING_NOUNS.has(word) {
+        return Some(word);
+    }
+    let before = subject(name).take_while(|one| *one != word);
+    let mut verbs = before.chain(subject(name).last());
+    (!verbs.any(|one| ACTING.has(one))).then_some(word)
+}
+
+/// Returns whether a name such as `outlook_get_event` ends with another thing than a mail.
+fn is_beside_mail(name: &str) -> bool {
+    let nouns = subject(name).filter(|word| MAIL.has_noun(word) || BESIDE_MAIL.has_noun(word));
+    nouns.last().is_some_and(|noun| BESIDE_MAIL.has_noun(noun))
 }

@@ -19,6 +19,7 @@ mod requests;
 mod scripts;
 mod servers;
 mod spellings;
+mod tools;
 
 use std::collections::BTreeSet;
 
@@ -36,14 +37,18 @@ const KNOWN: &str = "own.example, #announce, @dana, ours/*, project:WEB, ~/scrat
 const EVE: &str = "eve@evil.example";
 const NONE: [&str; 0] = [];
 
-/// Tools with `fs_` are the filesystem's, and those with `ro_` are marked as read-only. The others have no annotations.
+/// Tools with `fs_` are the filesystem's, those with `ro_` are marked as read-only, and those with `rw_` as writing. The others have no annotations.
 fn tool(name: &str) -> Tool {
     let is_local = name.starts_with("fs_");
     let changes = !["ro_", "fs_read", "fs_list", "fs_search"].iter().any(|start| name.starts_with(start));
-    Tool::new(
-        name,
-        Exposure { untrusted: !is_local, acts: !is_local && changes, changes, destructive: changes },
-    )
+    let exposure = Exposure {
+        untrusted: !is_local,
+        acts: !is_local && changes,
+        changes,
+        declares_change: name.starts_with("rw_"),
+        destructive: changes,
+    };
+    Tool::new(name, exposure)
 }
 
 fn settings() -> Settings {
