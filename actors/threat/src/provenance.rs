@@ -19,6 +19,7 @@ mod fact;
 mod field;
 mod filenames;
 mod fingerprint;
+mod foreign;
 mod forge;
 mod harmless;
 mod html;
