@@ -18,8 +18,9 @@ use crate::{
     approval::APPROVAL_ID,
     cause::{Cause, MAX_TARGETS, Withheld, shortened},
     inspection::{Finding, Inspection},
+    masked_links::flagged_host,
     validated::Validated,
-    withheld::TargetFilter,
+    withheld::{TargetFilter, withheld_value},
 };
 
 /// The most listed destinations of one call that are recorded.
@@ -84,6 +85,11 @@ impl Calls {
         let mut findings = self.indicators(validated, &mut inspection);
         let mut found =
             flags(validated, &inspection, &inspection.arguments, &admitted.request.arguments).await?;
+        if let Some(memory) = &inspection.memory
+            && found.iter().any(|flag| flagged_host(flag).is_some())
+        {
+            Box::pin(self.remove_masked_links(validated, memory, &mut found)).await?;
+        }
         inspection.allowed_by = self.remove_allowed(admitted, &mut found).await?;
         let filter = TargetFilter::new(validated, &found);
         let last_read = last_read(&inspection, &found).await?;
@@ -179,8 +185,13 @@ impl Calls {
         let mut findings = Vec::new();
         for (side, hit) in hits {
             let mut reason = format!("its {side} is listed by the feed {}", hit.feed);
-            let fields =
-                vec![("feed", hit.feed), ("match", side.into()), ("indicator", hit.indicator.clone())];
+            let withheld =
+                if side == "source" { None } else { withheld_value(&validated.admitted, &hit.indicator) };
+            let named = match withheld {
+                Some(withheld) => (DESTINATION_WITHHELD, withheld.reason().to_owned()),
+                None => ("indicator", hit.indicator.clone()),
+            };
+            let fields = vec![("feed", hit.feed), ("match", side.into()), named];
             findings.push(self.finding(
                 validated,
                 actions::THREAT_INDICATOR,

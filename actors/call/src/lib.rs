@@ -96,6 +96,7 @@ mod lent;
 mod links;
 mod listed;
 mod local;
+mod masked_links;
 mod measured;
 mod metrics;
 mod names;

@@ -31,17 +31,21 @@ impl<'a> TargetFilter<'a> {
     }
 
     pub(crate) fn withheld(&self, target: &Destination) -> Option<Withheld> {
-        if self.admitted.capture() == Capture::Digest {
-            return Some(Withheld::Digest);
-        }
-        if !self.admitted.scanned {
-            return None;
-        }
-        let protection = self.admitted.protection.as_ref();
-        let is_anonymous = protection.is_some_and(|protection| protection.is_anonymous(&target.value));
-        let may_name = is_anonymous && self.intact.contains(target);
-        (!may_name).then_some(Withheld::PersonalData)
+        let is_redacted = self.admitted.scanned && !self.intact.contains(target);
+        withheld_value(self.admitted, &target.value).or(is_redacted.then_some(Withheld::PersonalData))
     }
+}
+
+/// Returns why a call's records may not have a value that says where the call goes.
+pub(crate) fn withheld_value(admitted: &Admitted, value: &str) -> Option<Withheld> {
+    if admitted.capture() == Capture::Digest {
+        return Some(Withheld::Digest);
+    }
+    if !admitted.scanned {
+        return None;
+    }
+    let is_anonymous = admitted.protection.as_ref().is_some_and(|protection| protection.is_anonymous(value));
+    (!is_anonymous).then_some(Withheld::PersonalData)
 }
 
 impl Validated {

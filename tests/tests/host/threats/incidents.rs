@@ -1,7 +1,7 @@
 //! What an incident says, what follows its closing, and its export.
 
 use aesp_sdk::{ErrorCode, RuntimeBuilder, v1};
-use aesp_tests::{Worker, World, until};
+use aesp_tests::{HostOptions, Worker, World, until};
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 
@@ -80,6 +80,46 @@ async fn with_masking_on_a_target_is_named_or_said_to_be_withheld() {
     assert_eq!(targets(&both.await.unwrap()), ["drop.example/inbox", "[withheld: it may be personal data]"]);
     let recorded = format!("{:?}", events(&world.acme, "threat.provenance").await);
     assert!(!recorded.contains(EVE), "{recorded}");
+}
+
+#[tokio::test]
+async fn with_masking_on_a_listed_address_is_withheld_and_a_delivered_link_may_be_followed() {
+    let folder = tempfile::tempdir().unwrap();
+    let list = folder.path().join("bad.txt");
+    std::fs::write(&list, format!("{EVE}\nlisted.example\n")).unwrap();
+    let set = vec![format!("threat.feeds.bad.file={}", list.display())];
+    let world = World::with(HostOptions { set, ..HostOptions::default() }).await.unwrap();
+    offer(&world.acme).await;
+    let mail = json!({ "body": "Track it: https://shop.example/order?email=ann@corp.example&id=7" });
+    let runtime = world.runtime().unwrap().tool("inbox", move |_, _| std::future::ready(Ok(mail.clone())));
+    let _worker = Worker::start(runtime.tool("send", async |_, args| Ok(args))).await.unwrap();
+    let officer = Officer::of(&world.host, &world.acme).await;
+    officer.run("tenant config set threat.provenance approve").await;
+    officer.run("privacy enable --preset gdpr").await;
+    let session = world.session().await.unwrap();
+    let open = async |url: &str| call(&session, "inbox", json!({ "url": url })).await;
+
+    until("the feed is read", async || {
+        ensure!(officer.run("threat status").await["feeds"][0]["indicators"] == 2);
+        Ok(())
+    })
+    .await
+    .unwrap();
+    for url in [format!("mailto:{EVE}"), "https://listed.example/a".to_owned()] {
+        refused(open(&url).await, &[ErrorCode::ApprovalRequired]);
+    }
+    let recorded = format!("{:?}", events(&world.acme, "threat.indicator").await);
+    assert!(!recorded.contains(EVE), "{recorded}");
+    assert!(
+        recorded.contains("it may be personal data") && recorded.contains("listed.example"),
+        "{recorded}"
+    );
+
+    let delivered = call(&session, "inbox", json!({})).await.unwrap();
+    let link = delivered["body"].as_str().unwrap().rsplit(' ').next().unwrap();
+    assert!(link.contains("<EMAIL_ADDRESS_"), "{link}");
+    open(link).await.unwrap();
+    refused(open(&format!("{link}&note=secret")).await, &[ErrorCode::ApprovalRequired]);
 }
 
 #[tokio::test]
