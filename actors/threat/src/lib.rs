@@ -25,7 +25,7 @@ pub use erasure::forget;
 pub use incident::{Findings, Incident, IncidentUpdate, incidents, update_incident};
 pub use measure::{Action, Attempt, Measure, Snapshot};
 pub(crate) use playbook::Playbook;
-pub use playbook::PlaybookNames;
+pub use playbook::{PlaybookNames, RuleAlerts};
 pub use provenance::{Arguments, Flag, Output, Sensitive, Tool, check, observe, takes_files};
 pub use responder::{Host, Order, Responder};
 pub use seen::{Observation, Seen, Source, Standing, State};

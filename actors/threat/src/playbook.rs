@@ -38,6 +38,17 @@ pub struct PlaybookNames<'a> {
     pub receivers: Vec<&'a str>,
 }
 
+/// The alerts that a rule can fire.
+#[derive(Debug)]
+pub struct RuleAlerts {
+    /// The rule's name.
+    pub rule: String,
+    /// Their labels. Those of their groups may be empty.
+    pub labels: BTreeMap<String, String>,
+    /// Their severity.
+    pub severity: Severity,
+}
+
 fn ten() -> u32 {
     10
 }
@@ -99,6 +110,38 @@ impl Playbook {
         PlaybookNames { playbook: &self.name, rules: &self.rules, receivers }
     }
 
+    /// Returns a warning for each rule that it names and never answers, and for each step that gets no target.
+    pub(crate) fn warnings(&self, rules: &[RuleAlerts]) -> Vec<String> {
+        let subject = format!("the playbook {:?}", self.name);
+        let mut warnings = Vec::new();
+        let mut answered = Vec::new();
+        for one in rules {
+            if self.answers(&one.labels, one.severity) {
+                answered.push(one);
+            } else if self.rules.contains(&one.rule) {
+                warnings.push(format!(
+                    "{subject} never answers {}, whose severity is below its min_severity",
+                    one.rule
+                ));
+            }
+        }
+        for step in &self.actions {
+            let Some(label) = step.action.target_label() else { continue };
+            let lacking = answered.iter().filter(|one| !one.labels.contains_key(label));
+            let lacking = Vec::from_iter(lacking.map(|one| one.rule.as_str()));
+            // A playbook for all threats is expected to meet some alerts without its target.
+            if lacking.is_empty() || (self.rules.is_empty() && lacking.len() < answered.len()) {
+                continue;
+            }
+            warnings.push(format!(
+                "{subject} can never take {} for {}: that needs a rule that groups by {label}",
+                step.action.name(),
+                lacking.join(", ")
+            ));
+        }
+        warnings
+    }
+
     pub(crate) fn answers(&self, labels: &BTreeMap<String, String>, severity: Severity) -> bool {
         let by_rule = match labels.get("alertname") {
             Some(rule) if !self.rules.is_empty() => self.rules.contains(rule),
@@ -111,6 +154,28 @@ impl Playbook {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_step_without_a_target_and_a_rule_that_is_never_answered_get_warnings() {
+        let rule = |name: &str, group: &str| {
+            let labels = [("alertname", name), ("threat", "true"), (group, "")];
+            let labels = BTreeMap::from(labels.map(|(label, value)| (label.to_owned(), value.to_owned())));
+            RuleAlerts { rule: name.into(), labels, severity: Severity::High }
+        };
+        let rules = [rule("planted", "principal"), rule("poisoned", "tool")];
+        for (choice, action, expected) in [
+            (r#""rules": ["planted", "poisoned"]"#, "quarantine_tool", "quarantine_tool for planted: "),
+            (r#""rules": ["poisoned"]"#, "quarantine_tool", ""),
+            (r#""min_severity": "high""#, "quarantine_tool", ""),
+            (r#""min_severity": "high""#, "block_address", "groups by source_ip"),
+            (r#""rules": ["planted"], "min_severity": "critical""#, "suspend", "never answers planted"),
+        ] {
+            let text = format!(r#"[{{"name": "a", {choice}, "actions": [{{"action": "{action}"}}]}}]"#);
+            let warnings = Playbook::read(&text).unwrap()[0].warnings(&rules);
+            assert_eq!(warnings.len(), usize::from(!expected.is_empty()), "{text}: {warnings:?}");
+            assert!(warnings.concat().contains(expected), "{text}: {warnings:?}");
+        }
+    }
 
     #[test]
     fn a_playbook_that_would_do_nothing_or_something_else_is_refused() {

@@ -188,6 +188,18 @@ impl Responder {
             allowance.describe(event);
             return Ok(allowance.to_measure());
         }
+        self.end(tx, id, "undo", why, event).await
+    }
+
+    /// Ends an action, with an entry of this `kind` on its incident's timeline.
+    async fn end(
+        &self,
+        tx: &Transaction,
+        id: ContainmentId,
+        kind: &str,
+        why: &str,
+        event: &mut Event,
+    ) -> Result<Measure, Error> {
         let mut restrictions = Restrictions::load(tx, event.tenant).await?;
         let at = restrictions.measures.iter().position(|one| one.id == id).ok_or_else(|| {
             Error::new(ErrorCode::NotFound, "no such action is in force")
@@ -195,7 +207,7 @@ impl Responder {
         })?;
         let measure = restrictions.measures.remove(at);
         let by = event.principal.map(|id| id.to_string()).unwrap_or_default();
-        self.note(tx, &measure, "undo", why, &by, event).await?;
+        self.note(tx, &measure, kind, why, &by, event).await?;
         // The effect stays while another action has it too.
         if !restrictions
             .measures
@@ -280,13 +292,15 @@ impl Responder {
                 _ if measure.holds(now) => continue,
                 _ => "expired: ",
             };
+            // A delivery completes a webhook, and undoes nothing.
+            let kind = if measure.action == Action::Webhook { "action" } else { "undo" };
             let responder = self.clone();
             let ended = self.recorder.record(move |tx| {
                 let responder = responder.clone();
                 Box::pin(async move {
                     fence.check(tx).await?;
                     let mut event = responder.event(tenant, actions::INCIDENT_UNDO);
-                    responder.undo(tx, id, why, &mut event).await?;
+                    responder.end(tx, id, kind, why, &mut event).await?;
                     Ok::<_, Error>(((), vec![event]))
                 })
             });

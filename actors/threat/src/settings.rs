@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use aesp_audit_formats::Severity;
 use aesp_destination::Destination;
 
-use crate::{Playbook, PlaybookNames, playbook::Step, provenance::Known};
+use crate::{Playbook, PlaybookNames, RuleAlerts, playbook::Step, provenance::Known};
 
 /// The key of whether baselines are kept.
 pub const BEHAVIOUR: &str = "threat.behaviour";
@@ -85,6 +85,12 @@ impl Settings {
     /// Returns what each playbook names.
     pub fn playbook_names(&self) -> impl Iterator<Item = PlaybookNames<'_>> {
         self.playbooks.iter().map(Playbook::names)
+    }
+
+    /// Returns warnings of what the playbooks can never do with the alerts of these rules.
+    #[must_use]
+    pub fn playbook_warnings(&self, rules: &[RuleAlerts]) -> Vec<String> {
+        self.playbooks.iter().flat_map(|playbook| playbook.warnings(rules)).collect()
     }
 
     /// Returns a playbook that acts on an alert with these labels: it is no dry run, and one of its steps has a target.

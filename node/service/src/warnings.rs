@@ -9,6 +9,7 @@ use aesp_catalog::Filter;
 use aesp_governance::{Approver, Sort, Workflow};
 use aesp_policy::{NameKind, Reference, Role};
 use aesp_proto::{Error, PrincipalId, TenantId, nearest, v1::ContractStatus};
+use aesp_threat::RuleAlerts;
 use tracing::warn;
 
 use super::Base;
@@ -208,7 +209,22 @@ impl Base {
                 }
             }
         }
+        let rules = Box::pin(self.rule_alerts(tenant)).await;
+        warnings.extend(best_effort(rules.map(|rules| config.threat().playbook_warnings(&rules))));
         warnings
+    }
+
+    async fn rule_alerts(&self, tenant: TenantId) -> Result<Vec<RuleAlerts>, Error> {
+        let listed = self
+            .store
+            .run(move |tx| Box::pin(async move { Ok::<_, Error>(aesp_alerts::rules(tx, tenant).await?.1) }));
+        let forms = listed.await?.into_iter().map(|rule| rule.form);
+        let alerts = forms.map(|form| RuleAlerts {
+            labels: form.alert_labels(),
+            severity: form.severity.unwrap_or_default(),
+            rule: form.name,
+        });
+        Ok(alerts.collect())
     }
 }
 

@@ -203,7 +203,7 @@ async fn a_policy_warns_of_unknown_names_and_values_and_of_new_sessions() {
 async fn settings_and_workflows_warn_of_unknown_names() {
     let world = World::new().await.unwrap();
     let folder = tempfile::tempdir().unwrap();
-    let rules = "[[rules]]\nname = \"refusals\"\nseverity = \"high\"\nevents = { outcomes = [\"denied\"] }\ncount = 5\nwindow = \"10m\"\n";
+    let rules = "[[rules]]\nname = \"refusals\"\nseverity = \"high\"\nevents = { outcomes = [\"denied\"] }\ncount = 5\nwindow = \"10m\"\ngroup_by = [\"principal\"]\n";
     let rules = write(folder.path(), "rules.toml", rules);
     json_of(aesp_for(&world, &["alert", "rules", "apply", "-f", &rules])).await.unwrap();
     let playbook = |rule: &str, step| json!([{ "name": "stop", "rules": [rule], "actions": [step] }]);
@@ -220,6 +220,7 @@ async fn settings_and_workflows_warn_of_unknown_names() {
             r#"the receiver "soc""#,
         ),
         ("threat.playbooks", playbook("refusals", json!({ "action": "suspend" })), ""),
+        ("threat.playbooks", playbook("refusals", json!({ "action": "quarantine_tool" })), "groups by tool"),
         ("privacy.rules", privacy("Echo"), r#"did you mean "echo"?"#),
         ("privacy.rules", privacy("ec*"), ""),
         ("audit.capture", json!({ "*": "DIGEST", "ecko": "CONTENT" }), r#"did you mean "echo"?"#),

@@ -115,6 +115,17 @@ pub(crate) fn is_name(name: &str) -> bool {
 }
 
 impl RuleForm {
+    /// Returns the labels that its alerts have. Those of its groups are empty.
+    #[must_use]
+    pub fn alert_labels(&self) -> BTreeMap<String, String> {
+        let mut labels = self.labels.clone();
+        labels.insert("alertname".into(), self.name.clone());
+        for name in &self.group_by {
+            labels.insert(name.trim_start_matches("field:").into(), String::new());
+        }
+        labels
+    }
+
     /// Returns how many regular expressions its filters have.
     pub(crate) fn regexes(&self) -> usize {
         let steps = self.steps.iter().map(|step| &step.events);

@@ -1,6 +1,6 @@
 //! Whether playbooks can act on the threat alerts that name a principal, and whether they did.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::time::Duration;
 
 use aesp_alerts::{RuleForm, Severity};
 use aesp_audit::{Filter, incidents::THREAT_LABEL, words};
@@ -24,16 +24,6 @@ fn needs_playbook(rule: &RuleForm) -> bool {
         && rule.severity.is_some_and(|severity| severity >= Severity::High)
         && rule.group_by.iter().any(|name| name == "principal")
         && !is_about_logins
-}
-
-/// Returns the labels that the rule's alerts have. Those of its groups are empty.
-pub(super) fn labels_of(rule: &RuleForm) -> BTreeMap<String, String> {
-    let mut labels = rule.labels.clone();
-    labels.insert("alertname".into(), rule.name.clone());
-    for name in &rule.group_by {
-        labels.insert(name.trim_start_matches("field:").into(), String::new());
-    }
-    labels
 }
 
 impl Reader<'_> {
@@ -61,7 +51,7 @@ impl Reader<'_> {
         let is_webhook =
             |name: &str| receivers.iter().any(|one| one.name == name && one.is_webhook_of(tenant));
         let settings = self.view.tenant.config().threat();
-        match settings.acting_playbook(&labels_of(rule), rule.severity.unwrap_or_default(), is_webhook) {
+        match settings.acting_playbook(&rule.alert_labels(), rule.severity.unwrap_or_default(), is_webhook) {
             Some(playbook) => Is(true, format!("{}: playbook {playbook}", rule.name)),
             None => Is(false, format!("{}: no playbook acts on it", rule.name)),
         }

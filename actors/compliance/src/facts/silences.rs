@@ -5,7 +5,7 @@ use std::{cmp::Reverse, time::Duration};
 use aesp_alerts::{RuleForm, Silence};
 use aesp_proto::{Error, TenantId, Timestamp};
 
-use super::{Reader, playbooks::labels_of, routes::severity_of};
+use super::{Reader, routes::severity_of};
 use crate::Fact::{self, Is};
 
 /// A silence up to this long is maintenance.
@@ -15,7 +15,7 @@ const RENEWAL: Duration = Duration::from_secs(900);
 
 /// Returns whether the silence fits the rule's alerts about any principal, session or tool that it doesn't name.
 fn covers(silence: &Silence, rule: &RuleForm, tenant: TenantId) -> bool {
-    let mut labels = labels_of(rule);
+    let mut labels = rule.alert_labels();
     for name in &rule.group_by {
         labels.insert(name.trim_start_matches("field:").into(), "any value".into());
     }
