@@ -65,6 +65,8 @@ struct Weighed {
     forbids: Forbids,
     /// The forbids that an approval lifts.
     approvals: Forbids,
+    /// What the forbids that a step-up lifts may ask for.
+    step_ups: BTreeSet<Arc<str>>,
     /// The obligations that hold in all circumstances.
     obliged: BTreeSet<Arc<str>>,
     /// The obligations of each permit that may apply.
@@ -191,7 +193,9 @@ impl Abilities<'_> {
         };
         let obliged = &without.obliged & &with.obliged;
         let terms = &without.terms | &with.terms;
-        Weighed { grants: Grants { certain, possible }, forbidden, forbids, approvals, obliged, terms }
+        let step_ups = &without.step_ups | &with.step_ups;
+        let grants = Grants { certain, possible };
+        Weighed { grants, forbidden, forbids, approvals, step_ups, obliged, terms }
     }
 
     fn weigh_with(&self, request: &Request<'_>, roles: &[&RoleName]) -> Weighed {
@@ -240,6 +244,11 @@ impl Weighed {
         }
         if wants_approval && holds == Truth::True {
             self.approvals.certain.insert(Arc::clone(&entry.source));
+        }
+        if let Some(Remedy::StepUp(requirement)) = &entry.remedy
+            && holds != Truth::False
+        {
+            self.step_ups.insert(Arc::clone(requirement));
         }
         if is_permit(entry) && holds != Truth::False {
             self.grants.possible.insert(Arc::clone(&entry.source));

@@ -53,6 +53,12 @@ impl Abilities<'_> {
     pub fn always_needs_approval(&self, action: &str, resource: &Resource<'_>) -> bool {
         !self.weigh(&self.request(action, resource)).approvals.certain.is_empty()
     }
+
+    /// Returns the texts of the `@step_up` annotations that may apply to such a request, whatever else may refuse it.
+    #[must_use]
+    pub fn step_ups(&self, action: &str, resource: &Resource<'_>) -> BTreeSet<Arc<str>> {
+        self.weigh(&self.request(action, resource)).step_ups
+    }
 }
 
 impl Snapshot {

@@ -111,6 +111,18 @@ fn a_condition_hides_no_approval() {
 }
 
 #[test]
+fn a_roles_condition_hides_no_step_up() {
+    let step_ups = |condition: &str| {
+        let text = format!(r#"@step_up("enter a code") {}"#, when("forbid", condition));
+        let snapshot = built(parts(&[text]));
+        let abilities = snapshot.abilities(principal(3), "SERVICE_ACCOUNT", NOW);
+        abilities.step_ups("tool.invoke", &tool("pay", &[], &[]))
+    };
+    assert_eq!(step_ups("!(context has authentication)"), BTreeSet::from(["enter a code".into()]));
+    assert!(step_ups(r#"principal in AESP::Group::"okta:it""#).is_empty());
+}
+
+#[test]
 fn a_policy_blocks_a_tool_only_if_nobody_gets_past_it() {
     let blocking = |text: &str| {
         let snapshot = built(parts(&[text.to_owned()]));

@@ -41,6 +41,10 @@ pub(super) fn of(
         }
         Limits::Conditions(sources) => json!({ "depends_on": listed(&sources) }),
     };
+    let step_ups = abilities.step_ups(INVOKE, &resource);
+    if !step_ups.is_empty() {
+        properties["step_ups"] = json!(listed(&step_ups));
+    }
     if !said.decision && said.code != ErrorCode::ApprovalRequired.as_str_name() {
         properties["refusal"] = json!(said.reason);
     }
