@@ -11,6 +11,7 @@ import { action } from "./ui/form.js";
 import { itemName } from "./ui/heading.js";
 import { icon } from "./ui/icon.js";
 import { brand, cut, empty, guide, linkButton } from "./ui/layout.js";
+import { namesHint } from "./ui/names.js";
 import { callout } from "./ui/panels.js";
 import { Warnings } from "./ui/warnings.js";
 import { useEffect, useRef } from "./vendor/hooks.js";
@@ -64,6 +65,7 @@ function Content({ name }) {
       </header>
       ${tabs.length > 1 && !isItem && html`<nav class="tabs" aria-label="Views">${tabs.map(tab)}</nav>`}
       <${Warnings} />
+      ${namesHint()}
       <div class="stack" key="${name}/${current}/${id}">${body(view, id)}</div>
     </main>`;
 }

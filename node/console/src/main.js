@@ -16,23 +16,6 @@ import { kept } from "./ui/values.js";
 import { useEffect } from "./vendor/hooks.js";
 import { render } from "./vendor/preact.js";
 
-/**
- * One view of a page, at `#/PAGE/VIEW/ID`. With a label it is a tab; without, it shows one item, which `titled` names.
- * @typedef {object} Tab
- * @property {string} [label]
- * @property {Needs} [needs]
- * @property {string} [parent] The tab that an item's link back leads to.
- * @property {string} [guide] In place of the page's.
- * @property {(id: string) => View} show
- */
-/**
- * @typedef {object} Page
- * @property {string} title
- * @property {string} about
- * @property {string} [guide] The name of the guide that the heading links to, if not the console's own.
- * @property {Record<string, Tab>} views
- */
-
 /** Holds all that needs a login. When a login ends by itself, it is taken out of the document and keeps its edits. */
 const page = document.createElement("div");
 /** Whose page is kept out of the document. */

@@ -1,5 +1,5 @@
 // Who is logged in, and what they may do in the tenant that is shown. The console hides the rest; the Host would refuse it anyway.
-import { api, host } from "./api.js";
+import { api, host, namesOf } from "./api.js";
 import { param } from "./route.js";
 
 /** The actions that the pages ask about, one a line. */
@@ -121,7 +121,7 @@ export function may(needs) {
 
 /** @param {string} id */
 async function tenantName(id) {
-  const { names } = await host("POST /v1/rpc/EnterpriseAuthenticationService/GetNames", { ids: [id] });
+  const names = await namesOf([id]);
   return names[id] ?? id;
 }
 

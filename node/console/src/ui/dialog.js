@@ -6,6 +6,7 @@ import { useEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
 import { done, Form, opened } from "./form.js";
 import { problem, text } from "./layout.js";
 import { placeholder, reload } from "./load.js";
+import { namesHint } from "./names.js";
 
 export function Dialog() {
   const asked = useStore(opened);
@@ -80,6 +81,7 @@ function Open({ asked }) {
   return html`
     <dialog ref=${dialog} class=${action.wide ? "wide" : ""} aria-labelledby="dialog-title" onCancel=${onCancel} onClose=${onClose} onClick=${onClick}>
       <h2 id="dialog-title">${text(title)}</h2>
+      ${namesHint()}
       ${shown ? html`<div>${shown}</div><div class="actions">${back}<button type="button" onClick=${close}>Close</button></div>` : form}
     </dialog>`;
 }

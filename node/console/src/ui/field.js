@@ -1,4 +1,4 @@
-// Shows a form's fields. `values.js` says what a field can be.
+// Shows a form's fields. `types.d.ts` says what a field can be.
 import { sentence } from "../format.js";
 import { html } from "../html.js";
 import { useEffect, useId, useRef } from "../vendor/hooks.js";

@@ -1,4 +1,4 @@
-// Forms, filters, and actions that ask in a dialog before they run. `values.js` says what a field can be.
+// Forms, filters, and actions that ask in a dialog before they run. `types.d.ts` says what a field can be.
 import { html, Store, useStore } from "../html.js";
 import { warned } from "../http.js";
 import { may } from "../me.js";

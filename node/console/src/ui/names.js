@@ -1,7 +1,7 @@
 // Shows principals by name. The names of one page are asked for together.
 import { namesOf } from "../api.js";
 import { html, Store, useStore } from "../html.js";
-import { may } from "../me.js";
+import { may, me } from "../me.js";
 import { param, to } from "../route.js";
 import { code, link, text } from "./layout.js";
 
@@ -30,12 +30,18 @@ function Name({ id, plain }) {
   const given = names.get(id) ?? "";
   // No name has a space. The Host labels the platform's principals, and several can have one label.
   const isLabel = given.includes(" ");
-  const name = isLabel ? html`<span title=${id}>${text(given)}</span>` : given || code(id);
+  const bare = id.startsWith("prn_") && id !== me.id ? html`<code class="nameless">${id}</code>` : code(id);
+  const name = isLabel ? html`<span title=${id}>${text(given)}</span>` : given || bare;
   // In another tenant, the principal may be one of the platform's.
   const hasPage = may("principal.read") && !param("tenant") && !isLabel;
   const page = hasPage ? to(["access", "principal", id]) : may("audit.query") && to(["audit"], { principal: id });
   return page && !plain ? link(page, name) : text(name);
 }
+
+/** The style sheet shows this only beside a principal that has no name. */
+export const namesHint = () =>
+  !may("principal.read") &&
+  html`<p class="note names-hint">Accounts show as ids, because their names need the permission principal.read.</p>`;
 
 /** What a table sorts and searches. */
 Name.text = (/** @type {{ id: string }} */ { id }) => known.value.get(id) || id;

@@ -16,6 +16,13 @@ const AS_TYPED = "As typed";
 const labelOf = (/** @type {Option} */ option) => option.label || option.value;
 
 /**
+ * Returns where an option's label has the typed text, or -1.
+ * @param {Option} option
+ * @param {string} typed
+ */
+const position = (option, typed) => labelOf(option).toLowerCase().indexOf(typed.toLowerCase());
+
+/**
  * Returns the options that have every typed word, an exact match first. In a search for what exists, such as tools, a part of a name
  * means that name. Elsewhere the text may be a new value that only resembles an option, so it comes first.
  * @param {Field} field
@@ -29,9 +36,9 @@ function offered(field, all, typed) {
   const exact = found.filter(isExact);
   const others = found.filter((option) => !isExact(option));
   const own = field.free && typed && !exact.length ? [{ value: typed, about: AS_TYPED }] : [];
-  const position = (/** @type {Option} */ option) => labelOf(option).toLowerCase().indexOf(wanted);
-  const meant = field.search ? others.filter((option) => position(option) >= 0).sort((a, b) => position(a) - position(b)) : [];
-  return [...exact, ...meant, ...own, ...others.filter((option) => !meant.includes(option))];
+  const named = others.filter((option) => position(option, typed) >= 0).sort((a, b) => position(a, typed) - position(b, typed));
+  const likely = field.search ? [...named, ...own] : [...own, ...named];
+  return [...exact, ...likely, ...others.filter((option) => position(option, typed) < 0)];
 }
 
 /**
@@ -75,7 +82,7 @@ function List({ id, found, active, chosen, label, pick }) {
 /** @param {import("./field.js").Control} props */
 export function Picker({ field, datum, values, set, common }) {
   const [typed, setTyped] = useState("");
-  const [active, setActive] = useState(0);
+  const [moved, setMoved] = useState(/** @type {number | undefined} */ (undefined));
   const [isOpen, setOpen] = useState(false);
   const labels = useRef(/** @type {Map<string, string>} */ (new Map())).current;
   const input = useRef(/** @type {HTMLInputElement | null} */ (null));
@@ -89,6 +96,9 @@ export function Picker({ field, datum, values, set, common }) {
   const isExpanded = isShown && found.length > 0;
   const list = `${common.id}-list`;
   const meant = certain(matches, typed.trim());
+  // Enter must not take an option that only shares a word with the text, or has it in its description.
+  const isLikely = meant || (found[0] && position(found[0], typed.trim()) >= 0);
+  const active = moved ?? (isLikely ? 0 : -1);
   const isUnclear = typed.trim() !== "" && !meant;
   // Text that was typed and not picked would be dropped in silence.
   useLayoutEffect(() => input.current?.setCustomValidity(isUnclear ? "Choose from the list, or clear the search." : ""));
@@ -96,7 +106,7 @@ export function Picker({ field, datum, values, set, common }) {
   const without = (/** @type {string} */ value) => chosen.filter((one) => one !== value);
   const search = (/** @type {string} */ words, /** @type {boolean} */ opens) => {
     setTyped(words);
-    setActive(0);
+    setMoved(undefined);
     setOpen(opens);
   };
   const pick = (/** @type {Option} */ { value }) => {
@@ -110,7 +120,7 @@ export function Picker({ field, datum, values, set, common }) {
   const onKeyDown = (/** @type {KeyboardEvent} */ event) => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     const option = found[active];
-    if (step && isOpen && isExpanded) setActive((active + step + found.length) % found.length);
+    if (step && isOpen && isExpanded) setMoved((Math.max(active + step, -1) + found.length) % found.length);
     else if (step) setOpen(true);
     else if (event.key === "Enter" && (isOpen || typed) && option) pick(option);
     else if (event.key === "Escape" && isOpen && !field.open) search("", false);
@@ -136,7 +146,7 @@ export function Picker({ field, datum, values, set, common }) {
         ${icon("search")}
         <input ...${common} ref=${input} role="combobox" required=${field.required && !chosen.length} value=${typed} spellcheck=${false}
           placeholder=${placeholder} aria-autocomplete="list" aria-expanded=${isExpanded}
-          aria-controls=${isExpanded ? list : undefined} aria-activedescendant=${isOpen && isExpanded ? `${list}-${active}` : undefined}
+          aria-controls=${isExpanded ? list : undefined} aria-activedescendant=${isOpen && found[active] ? `${list}-${active}` : undefined}
           onInput=${(/** @type {Edit} */ event) => search(event.currentTarget.value, true)}
           onKeyDown=${onKeyDown} onClick=${() => setOpen(!isOpen || typed !== "")} onFocus=${() => typed && setOpen(true)} onBlur=${() => setOpen(false)} />
       </div>

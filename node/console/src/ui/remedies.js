@@ -14,6 +14,7 @@ import { FAILURES } from "./causes.js";
 const REMEDIES = [
   // Servers
   { commands: ["aesp server bridge"], say: "Start a bridge for the server.", path: ["servers"], label: "Go to Servers", needs: "server.list" },
+  { when: /and then run aesp server upgrade/, say: "Review the server's tools again to see what to change first.", path: ["servers"], label: "Go to Servers" },
   { commands: ["aesp server upgrade"], say: "Review the server's tools.", path: ["servers", "server", "$1"], label: "Go to the server", needs: "server.read" },
   { commands: ["aesp server set", "aesp server show", "aesp server logs", "aesp server restart"], say: "Check the server's state and settings.", path: ["servers", "server", "$1"], label: "Go to the server", needs: "server.read" },
   { commands: ["aesp server add", "aesp setup"], say: "Add the server first.", path: ["servers"], label: "Go to Servers" },
@@ -22,6 +23,7 @@ const REMEDIES = [
   // Tools
   { when: /start a Runtime that fulfils/, say: "Start its server, or see why it is down.", path: ["servers"], label: "Go to Servers", needs: "contract.create" },
   { commands: ["aesp tool activate"], say: "Activate the tool first.", path: ["tools"], label: "Go to Tools", needs: "contract.list" },
+  { commands: ["aesp toolset update"], when: /^after the upgrade/, say: "Then put the new names into the toolset.", path: ["tools", "toolsets"], label: "Go to Toolsets", needs: "toolset.list" },
   { commands: ["aesp toolset update"], say: "Choose another name, or edit that toolset.", path: ["tools", "toolsets"], label: "Go to Toolsets", needs: "toolset.list" },
   { commands: ["aesp toolset list", "aesp toolset show", "aesp toolset delete"], say: "Check the toolsets as they are now.", path: ["tools", "toolsets"], label: "Go to Toolsets", needs: "toolset.list" },
   { commands: ["aesp tool list", "aesp tool show"], say: "Check the name and version.", path: ["tools"], label: "Go to Tools", needs: "contract.list" },
@@ -71,6 +73,9 @@ const WORDINGS = [
   [/start the bridge with (--\S+ [^\s;,]+)/, 'add $1 to the command from "Start a bridge"'],
   [/ \(--token KEY\)/, ""],
   [/repeat the request, and ask to replace it/, "choose another name, or cancel and press Edit in that budget's row"],
+  [/(?<=--exclude '\S*),/g, ", "],
+  [/run: aesp toolset update \S+ --exclude '(.*)' /, 'put $1 under "Leave out the tools", and tick '],
+  [/, and then run aesp server upgrade/, ""],
   [/--allow-unmatched/, '"Keep entries that match no tool yet"'],
   [/(must be approved first|needed an approval, and the request [a-z ]+): apr_\w{26}/, "$1."],
   [/this needs approval first: apr_\w{26}(?:, apr_\w{26})*/g, "this needs approval first"],

@@ -1,41 +1,5 @@
-// What a form's fields are, and how their values are read.
+// How the values of a form's fields are read.
 import { decode } from "../json.js";
-
-/** @typedef {{ value: string, label?: string, about?: string }} Option */
-/** @typedef {Record<string, string> | Option[]} Options Labels by value, or a list. */
-/** @typedef {{ [name: string]: Datum | undefined }} Data */
-/** @typedef {string | boolean | File | string[] | Data[]} Datum */
-/**
- * `value(name)` is a field's text, `value.on(name)` a checkbox, `value.list(name)` a picker's choices, and `value.rows(name)` has
- * such a `value` for each row. `value.fileName(name)` is the name of a chosen file. A field that `when` hides is empty.
- * @typedef {((name: string) => string) & { on: (name: string) => boolean, list: (name: string) => string[], rows: (name: string) => Values[], fileName: (name: string) => string }} Values
- */
-/**
- * @typedef {object} Field
- * @property {string} name
- * @property {string} label
- * @property {"text" | "search" | "password" | "date" | "number" | "url" | "area" | "file" | "checkbox" | "picker" | "rows" | "view"} [type]
- *   With `options` and no type, it is a select.
- * @property {Datum} [value] At first: text, a checkbox's boolean, a picker's list, or the rows as objects.
- * @property {Options | ((value: Values) => Options | Promise<Options>)} [options] A function is called when the field appears.
- * @property {string[]} [dependsOn] The fields after whose change `options` is called again.
- * @property {(text: string) => Promise<Options>} [search] In place of `options`, for a picker whose list is too long to load.
- * @property {Permission} [listedWith] The permission that a picker's whole list takes. It tells those who lack it.
- * @property {boolean} [single] A picker takes one choice, which `value(name)` returns.
- * @property {boolean} [free] A picker also takes what is typed, such as a pattern.
- * @property {boolean} [open] A picker always shows its list.
- * @property {Field[]} [fields] Of each row. Their `when` and `options` get the row's values.
- * @property {string} [item] What a row is, for the buttons "Add ITEM" and "Remove ITEM 1".
- * @property {(value: Values) => View} [show] What a "view" shows. It follows the typing.
- * @property {(value: Values) => boolean} [when] Whether the field is there.
- * @property {boolean} [guard] Warns before its edits are lost. In a dialog, all but checkboxes and selects do so by themselves.
- * @property {boolean} [keep] What is entered comes back in every such field of its name.
- * @property {View} [hint]
- * @property {string} [placeholder]
- * @property {string} [autocomplete]
- * @property {boolean} [required]
- * @property {boolean} [verbatim] Spaces around the value are part of it.
- */
 
 /**
  * @param {Options} options

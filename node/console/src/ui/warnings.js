@@ -2,12 +2,24 @@
 import { sentence, visible } from "../format.js";
 import { html, useStore } from "../html.js";
 import { warned } from "../http.js";
-import { param } from "../route.js";
+import { may } from "../me.js";
+import { param, to } from "../route.js";
 import { useEffect, useRef } from "../vendor/hooks.js";
-import { advice, list } from "./layout.js";
+import { advice, link, list } from "./layout.js";
 import { named } from "./names.js";
 import { callout } from "./panels.js";
 import { plainly } from "./remedies.js";
+
+/**
+ * Returns links to the toolset and the policies that a message names.
+ * @param {string} text
+ */
+export function linksFrom(text) {
+  const toolsets = may("toolset.read") ? [...text.matchAll(/^(?:the )?toolset ([\w-]+)/g)] : [];
+  const policies = may("policy.read") ? [...text.matchAll(/the policy "([^"]+)"/g)] : [];
+  const open = (/** @type {string[]} */ view, name = "") => html`<div>${link(to([...view, name]), `Open ${name}`)}</div>`;
+  return [toolsets.map(([, name]) => open(["tools", "toolset"], name)), policies.map(([, name]) => open(["access", "policy"], name))];
+}
 
 /**
  * A warning's remedy begins with the first clause that names a command.
@@ -17,7 +29,7 @@ export function warning(text) {
   const clauses = text.split("; ");
   const first = clauses.findIndex((clause, index) => index > 0 && clause.includes("aesp "));
   const remedy = first > 0 ? clauses.splice(first) : [];
-  return html`${named(visible(sentence(plainly(clauses.join("; ")))))}${advice(remedy.join("; "))}`;
+  return html`${named(visible(sentence(plainly(clauses.join("; ")))))}${advice(remedy.join("; "))}${linksFrom(text)}`;
 }
 
 export function Warnings() {

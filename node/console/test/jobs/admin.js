@@ -326,6 +326,18 @@ async function grantsNoRetiredTool(user, tenant) {
   assert.equal(await user.within("office_mail").getByRole("button", { name: "Grant" }).count(), 0);
 }
 
+/** The role's condition is not met here, so the Host's refusal says nothing of the second factor. */
+async function seesASecondFactorBesideACondition(user, tenant) {
+  const text = `@step_up("enter a one-time code")
+    forbid (principal, action == AESP::Action::"tool.invoke", resource == AESP::Tool::"office_read")
+    unless { context has authentication && context.authentication.amr.contains("otp") };`;
+  await tenant.ask("POST /v1/rpc/EnterprisePolicyService/UpdatePolicy", { name: "second-factor", text });
+  await tenant.ask("POST /v1/rpc/EnterprisePolicyService/ActivatePolicy", { policy_id: "second-factor" });
+  await user.openAfresh("access/principal/remote");
+  const row = user.within("office_read").filter({ hasText: "The role readers counts only when" });
+  await user.waitFor(row.getByText("It can need a stronger login: enter a one-time code"));
+}
+
 export default async function (t, world) {
   const tenant = await world.tenant("admin");
   await addTools(tenant);
@@ -349,4 +361,5 @@ export default async function (t, world) {
   await grantsAToolThatNeedsApproval(user, tenant);
   await asksForRoles(t, user, tenant);
   await grantsNoRetiredTool(user, tenant);
+  await seesASecondFactorBesideACondition(user, tenant);
 }

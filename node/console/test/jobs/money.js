@@ -1,6 +1,7 @@
 // A privacy officer turns masking on and edits its rules. Finance sets prices, edits budgets and corrects a month.
 import assert from "node:assert/strict";
 import { money } from "../../src/format.js";
+import { until } from "../cluster.js";
 import { HOSTILE } from "../tenant.js";
 
 const SAMPLE = `email,note\nzoe.sample@example.org,${HOSTILE}\nhelp@example.org,none`;
@@ -95,6 +96,19 @@ async function mendsAMaskedReply(t, tenant) {
   assert.equal((await reply()).result.status, "SUCCESS");
 }
 
+async function learnsWhyCallersHaveNoNames(t, tenant) {
+  await until("the inventory has a flow", async () => (await tenant.ask("GET /v1/privacy/inventory")).flows.length);
+  const user = await tenant.logInAs(t, "ines", [await tenant.role("inventory", ["privacy.*", "audit.query"])]);
+  const hint = "their names need the permission principal.read";
+  for (const page of ["privacy/inventory", "audit?action=tool.invoke"]) {
+    await user.openAfresh(page);
+    await user.looksAt(tenant.agent.id, hint);
+  }
+  await user.openAfresh("privacy/requests");
+  await user.sees("No requests");
+  assert(await user.page.getByText(hint).isHidden());
+}
+
 async function picksWithTheLeastRole(t, tenant) {
   const user = await tenant.logInAs(t, "fay", [await tenant.role("least-finance", ["cost.*", "budget.*"])]);
   await user.press("Budgets");
@@ -176,6 +190,10 @@ async function finances(t, tenant) {
   const actions = ["cost.read", "cost.configure", "cost.correct", "cost.close", "budget.list", "budget.write", "contract.list"];
   const user = await tenant.logInAs(t, "finn", [await tenant.role("finance", [...actions, "principal.read"])]);
   await user.looksAt("office_echo", "Usage, in the tenant's time zone", "Next 30 days");
+  await user.open("access/principal/clerk");
+  await user.press("Its spend");
+  await user.looksAt("office_echo");
+  assert.equal(await user.within("tokens").count(), 0, "nobody's usage is not the account's");
   await setsPricesAndBudgets(user, tenant);
   await keepsTheBooks(user, tenant);
 }
@@ -186,5 +204,6 @@ export default async function (t, world) {
   await masks(t, tenant);
   await finances(t, tenant);
   await picksWithTheLeastRole(t, tenant);
+  await learnsWhyCallersHaveNoNames(t, tenant);
   await mendsAMaskedReply(t, tenant);
 }

@@ -268,6 +268,43 @@ async function seesAFailedDryRunAsAPreview(admin) {
   await admin.waitFor(admin.page.locator("tbody tr", { hasText: "serch" }).getByText("preview", { exact: true }).first());
 }
 
+async function clearsWhatBlocksARename(admin, cluster, wiki) {
+  const ask = (route, body) => cluster.request(route, { tenant_id: "acme", ...body });
+  await until("the tools are upgraded", () => ask("POST /v1/servers/wiki:upgrade"));
+  await ask("POST /v1/toolsets", { name: "team", definition: { servers: ["wiki"], exclude: ["wiki_erase"] } });
+  const text = 'forbid (principal, action == AESP::Action::"tool.invoke", resource == AESP::Tool::"wiki_erase");';
+  await ask("POST /v1/rpc/EnterprisePolicyService/UpdatePolicy", { name: "no-erasing", text });
+  await ask("POST /v1/rpc/EnterprisePolicyService/ActivatePolicy", { policy_id: "no-erasing" });
+  // Without the retired tool, the review would make drafts, which the Host refuses too.
+  const [kept, , erase] = wiki.tools;
+  wiki.tools = [kept, { ...erase, name: "wipe" }];
+  await ask("POST /v1/servers/wiki:restart");
+  await until("the tool has its new name", async () => (await ask("POST /v1/servers/wiki:upgrade", { dry_run: true })).refused.length);
+  const review = async () => {
+    await admin.openAfresh("servers/server/wiki?tenant=acme");
+    await admin.press(/^(Review the changes|Check for changes)$/);
+    await admin.waitFor(admin.within("wiki_wipe").getByText("new", { exact: true }));
+    await admin.waitFor(admin.within("wiki_erase").getByText("removed", { exact: true }));
+  };
+
+  await review();
+  await admin.looksAt('put wiki_erase, wiki_wipe under "Leave out the tools"', "its new name wiki_wipe", "Open no-erasing");
+  assert.doesNotMatch(await admin.scope.innerText(), /aesp |--allow/);
+  assert.deepEqual(await admin.scope.locator("form button").allInnerTexts(), ["OK", "Cancel"]);
+  await admin.press("Open team");
+  await admin.act("Edit", { "Leave out the tools": "wiki_wipe", "Keep entries that match no tool yet": true }, { confirm: "Save" });
+
+  await review();
+  assert.equal(await admin.scope.getByText("it would gain excluded tools").count(), 0);
+  await admin.press("Open no-erasing");
+  await admin.waitFor(admin.page.getByRole("heading", { level: 1, name: "no-erasing" }));
+  await cluster.request("DELETE /v1/policies/no-erasing?tenant_id=acme");
+
+  await review();
+  await admin.press("Apply these changes");
+  await until("the new name is in service", () => cluster.request("GET /v1/contracts/wiki_wipe?tenant_id=acme"));
+}
+
 async function seesAnOutage(owner, cluster, wiki) {
   wiki.key = "a key that the Host lacks";
   await cluster.request("POST /v1/servers/wiki:restart", { tenant_id: "acme" });
@@ -316,5 +353,6 @@ export default async function (t, world) {
   await excludesAnActiveTool(owner, cluster);
   await seesAFailedDryRunAsAPreview(admin);
   await seesANewToolWithoutADraft(owner, cluster, wiki);
+  await clearsWhatBlocksARename(admin, cluster, wiki);
   await seesAnOutage(owner, cluster, wiki);
 }

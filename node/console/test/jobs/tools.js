@@ -120,6 +120,34 @@ async function composesAToolset(user, tenant) {
   await assert.rejects(tenant.ask("GET /v1/toolsets/desk"), { status: 404 });
 }
 
+async function namesToolsThatDoNotExistYet(user, tenant) {
+  await user.press("Create a toolset");
+  // Existing tools share a word with the first name, and begin with the second.
+  await user.fill({ Name: "later", Servers: "post", Tools: "office_forward", "Leave out the tools": "office_mai" });
+  await user.fill({ "Names and descriptions": [{ Tool: "office_forward", "New name": "forward" }] });
+  await user.fill({ "Keep entries that match no tool yet": true });
+  await user.press("Create");
+  await user.sees("office_forward as forward");
+  const { servers, tools, exclude } = (await tenant.ask("GET /v1/toolsets/later")).definition;
+  assert.deepEqual({ servers, tools, exclude }, { servers: ["post"], tools: ["office_forward"], exclude: ["office_mai"] });
+  await tenant.ask("DELETE /v1/toolsets/later");
+}
+
+/** This picker takes only what it offers. */
+async function picksNoToolByASharedWord(user) {
+  await user.open("access/templates");
+  await user.press("Use", "Give tools the real values");
+  const picker = user.scope.locator(".picker");
+  await user.tabTo(picker.getByRole("combobox"));
+  await user.page.keyboard.insertText("office_forward");
+  await user.waitFor(picker.getByRole("option").first());
+  await user.page.keyboard.press("Enter");
+  assert.equal(await picker.locator(".chips, .active").count(), 0);
+  await user.page.keyboard.press("ArrowUp");
+  await user.waitFor(picker.locator(".active:last-child"));
+  await user.press("Cancel");
+}
+
 async function seesWhatStopsCalls(t, tenant) {
   const contain = (action, target) => tenant.ask("POST /v1/threats/actions", { action, target });
   await contain("quarantine_tool", "office_mail");
@@ -233,7 +261,9 @@ export default async function (t, world) {
   await reviewsDrafts(owner, tenant);
   await readsTheCatalogue(owner, tenant);
   await composesAToolset(owner, tenant);
+  await namesToolsThatDoNotExistYet(owner, tenant);
   const admin = await seesWhatStopsCalls(t, tenant);
+  await picksNoToolByASharedWord(admin);
   await retiresTheDefault(owner, tenant);
   await marksOnlyPricedTools(admin, tenant);
   await approvesNoOutdatedRequest(admin, tenant);

@@ -12,7 +12,7 @@ import { allPolicies, policyName } from "./choices.js";
 import { conditional, onlyWhen, readPrincipal, readRoles } from "./conditions.js";
 import { accountObstacles, allObstacles, readLimits } from "./standing.js";
 
-/** @typedef {{ needs_approval?: boolean, forbidden_by?: string[], depends_on?: string[], refusal?: string }} Terms */
+/** @typedef {{ needs_approval?: boolean, forbidden_by?: string[], depends_on?: string[], step_ups?: string[], refusal?: string }} Terms */
 /** @typedef {Call & { account?: Api.Principal, isUnserved: boolean }} Row */
 /** @typedef {Awaited<ReturnType<typeof readSources>>} Sources */
 
@@ -51,9 +51,10 @@ function conditionsOf(source, principal, { policies, roles }) {
  * @param {Api.Principal | undefined} principal
  * @param {Sources} sources
  */
-function reasons({ forbidden_by = [], depends_on = [], refusal }, principal, sources) {
+function reasons({ forbidden_by = [], depends_on = [], step_ups = [], refusal }, principal, sources) {
   const forbids = forbidden_by.map((source) => `${policyName(source, sources.policies)} forbids it`);
-  const lines = [...forbids, ...depends_on.flatMap((source) => conditionsOf(source, principal, sources))];
+  const logins = step_ups.map((requirement) => `it can need a stronger login: ${requirement}`);
+  const lines = [...forbids, ...logins, ...depends_on.flatMap((source) => conditionsOf(source, principal, sources))];
   if (!lines.length && refusal) lines.push(plainly(refusal));
   return [...new Set(lines)].map(sentence);
 }

@@ -147,6 +147,7 @@ function show({ principal, limits }) {
     ["Ends", principal.expires_at_ms > 0 && time(principal.expires_at_ms)],
     ["Last login, to the hour", time(principal.last_seen_at_ms)],
     ["Activity", may("audit.query") && eventsLink({ text: principal_id }, "Its audit events")],
+    ["Cost", may("cost.read") && link(to(["cost", "spend"], { only: "principals", named: principal_id }), "Its spend")],
     ["Id", html`${code(principal_id)} ${copyButton(principal_id, "the id")}`],
   ]);
   const isRevocable = principal.type === "SERVICE_ACCOUNT" && principal.status !== "PRINCIPAL_REVOKED";

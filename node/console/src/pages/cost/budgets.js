@@ -196,10 +196,9 @@ async function payerNames() {
  * @param {Map<string, string>} names
  */
 function payer({ scope = "BUDGET_SCOPE_TENANT", target = "" }, names) {
-  const isNameless = scope === "BUDGET_SCOPE_PRINCIPAL" && target && !may("principal.read") && !names.has(target);
   const name = names.get(target) ?? target;
   const isLinked = may("principal.read") && !name.endsWith(REVOKED);
-  return html`${scopeName(scope)} ${who(isLinked ? target : name)}${isNameless && note("Its name needs the permission principal.read")}`;
+  return html`${scopeName(scope)} ${who(isLinked ? target : name)}`;
 }
 
 /**

@@ -9,7 +9,8 @@ import { to } from "../../route.js";
 import { action, opened, proceed } from "../../ui/form.js";
 import { badge, link, list, note, table, text } from "../../ui/layout.js";
 import { callout } from "../../ui/panels.js";
-import { warning } from "../../ui/warnings.js";
+import { plainly } from "../../ui/remedies.js";
+import { linksFrom, warning } from "../../ui/warnings.js";
 import { parameterList } from "../schema.js";
 import { EFFECTS } from "../tools/state.js";
 import { choiceFields, choiceOf, packed } from "./document.js";
@@ -33,12 +34,20 @@ export function loginLink(error) {
   return url?.startsWith("https://") && html`<a class="button" href=${url} target="_blank" rel="noopener">Connect the account</a>`;
 }
 
+/** A toolset or a policy for which the Host refuses the whole upgrade, and its drafts. @param {Api.ImportRefusal} refusal */
+const isBlocker = ({ reason }) => /^(it would gain excluded tools|a forbid of the policy)/.test(reason);
+
 /**
  * @param {string} title
  * @param {Api.ImportRefusal[]} refusals
  */
-const refusalsView = (title, refusals) =>
-  refusals.length > 0 && callout("warning", title, list(refusals.map(({ name, reason }) => `${name}: ${reason}`)));
+function refusalsView(title, refusals) {
+  const lines = refusals.map(({ name, reason }) => `${name}: ${plainly(reason)}`);
+  return refusals.length > 0 && callout("warning", title, list(lines.map((line) => [text(line), linksFrom(line)])));
+}
+
+/** @param {Api.UpgradeServerResponse} plan */
+const blockersView = (plan) => refusalsView("Change these first, then review the tools again", plan.refused.filter(isBlocker));
 
 /** @param {Contract[]} drafts */
 function finder(drafts) {
@@ -107,8 +116,9 @@ function lacksDraft(changes, drafts) {
 async function draftsFor(name, plan, isStored) {
   if (!may("contract.list") || !isStored) return [];
   const drafts = await toolsOf(name, "DRAFT");
+  if (!lacksDraft(plan.changes, drafts) || plan.refused.some(isBlocker)) return drafts;
   // Making drafts would also bring back the tools that an administrator has retired.
-  if (!lacksDraft(plan.changes, drafts) || plan.retired.length || !may("contract.create")) return drafts;
+  if (plan.retired.length || !may("contract.create")) return drafts;
   await api(UPGRADE, { name, drafts_only: true, tools_digest: plan.tools_digest });
   return toolsOf(name, "DRAFT");
 }
@@ -132,10 +142,12 @@ async function planned(server, revision) {
   const { plan, warnings } = await dryRun(UPGRADE, { name: server.name, ...revision });
   const drafts = await draftsFor(server.name, plan, !revision);
   const isUnseen = lacksDraft(plan.changes, drafts);
+  const blockers = blockersView(plan);
+  const refused = plan.refused.filter((one) => !isBlocker(one));
   const advice = plan.retired.length ? "Choose Draft again, then activate their drafts." : "That takes contract.list and contract.create.";
   const about = html`
-    ${isUnseen && !revision && callout("warning", "New tools need drafts, which show their parameters", advice)}
-    ${refusalsView("The Host refuses these tools", plan.refused)}
+    ${blockers || (isUnseen && !revision && callout("warning", "New tools need drafts, which show their parameters", advice))}
+    ${refusalsView("The Host refuses these tools", refused)}
     ${refusalsView("These operations can't be served", plan.skipped)}
     ${warnings.length > 0 && callout("warning", "If you apply this", list(warnings.map(warning)))}
     ${changesTable(plan.changes, drafts)}
@@ -143,7 +155,7 @@ async function planned(server, revision) {
     ${note(plan.retired.length ? `Retired, and staying so: ${plan.retired.join(", ")}.` : "")}
     ${plan.retired.length > 0 && draftAgain(server)}
     ${note(plan.unseen.length ? `Your account doesn't see these, so they stay: ${plan.unseen.map(({ name }) => name).join(", ")}.` : "")}`;
-  if (!revision && (isUnseen || !plan.changes.length)) return { about, confirm: "OK", run: undefined };
+  if (blockers || (!revision && (isUnseen || !plan.changes.length))) return { about, confirm: "OK", run: undefined };
   const run = async () => {
     if (revision) await api("PUT /v1/servers/{name}", { name: server.name, expected_revision: server.revision, ...revision });
     if (!isUnseen) return apply(server.name, plan);
@@ -192,7 +204,10 @@ export const draftAgain = ({ name }) =>
     label: "Draft again",
     needs: () => may("server.upgrade") && may("contract.create"),
     prepare: async () => {
-      const { retired, tools_digest } = (await dryRun(UPGRADE, { name })).plan;
+      const { plan } = await dryRun(UPGRADE, { name });
+      const { retired, tools_digest } = plan;
+      const blockers = blockersView(plan);
+      if (blockers) return { about: blockers, confirm: "OK", run: undefined };
       if (!retired.length) throw new Error(`${name} offers no tool that was rejected or retired`);
       return {
         about: `This makes drafts of ${retired.join(", ")}, and of any other changes. Agents get none until you activate it.`,

@@ -73,21 +73,14 @@ function definitionOf(before, value) {
  * @returns {Field[]}
  */
 function selectionFields(before) {
-  const picker = /** @type {const} */ ({ type: "picker", guard: true });
+  const picker = /** @type {const} */ ({ type: "picker", guard: true, free: true });
   const patterns = "A name that ends in * stands for all that begin so.";
   return [
     { ...picker, name: "servers", label: "Servers", options: servers, value: before.servers, hint: "All their tools, later ones too." },
-    { ...picker, name: "tools", label: "Tools", search: toolsOrPattern, listedWith: "contract.list", value: before.tools, hint: patterns },
-    { ...picker, name: "tags", label: "Tools with the tags", options: tags, free: true, value: before.tags },
-    {
-      ...picker,
-      name: "exclude",
-      label: "Leave out the tools",
-      search: toolsOrPattern,
-      listedWith: "contract.list",
-      value: before.exclude,
-    },
-    { ...picker, name: "exclude_tags", label: "Leave out the tags", options: tags, free: true, value: before.exclude_tags },
+    { ...picker, name: "tools", label: "Tools", search: toolsOrTyped, value: before.tools, hint: patterns },
+    { ...picker, name: "tags", label: "Tools with the tags", options: tags, value: before.tags },
+    { ...picker, name: "exclude", label: "Leave out the tools", search: toolsOrTyped, value: before.exclude },
+    { ...picker, name: "exclude_tags", label: "Leave out the tags", options: tags, value: before.exclude_tags },
     {
       name: "strip_prefixes",
       label: "List tools without their server's prefix",
@@ -112,7 +105,7 @@ function overridesField(before) {
     value: rows,
     hint: "What clients see in place of a tool's own.",
     fields: [
-      { name: "tool", label: "Tool", type: "picker", single: true, required: true, search: searchTools, listedWith: "contract.list" },
+      { name: "tool", label: "Tool", type: "picker", single: true, required: true, search: toolsOrTyped },
       { name: "short", label: "New name" },
       { name: "text", label: "New description", type: typeFor(rows.map((row) => row.text)), verbatim: true },
     ],
@@ -202,18 +195,19 @@ export async function allToolsets() {
 }
 
 /** Every server is chosen by its own toolset, or by the one that has replaced it. */
-export async function servers() {
+async function servers() {
   const all = await allToolsets();
   return asOptions(all.flatMap((toolset) => toolset.definition?.servers ?? []));
 }
 
 /** Returns the tags on the catalogue's first page. The picker takes others as they are typed. */
-export async function tags() {
+async function tags() {
   const { contracts } = await api("GET /v1/contracts", { status: "ACTIVE", limit: 1000 });
   return asOptions(contracts.flatMap((tool) => tool.compliance_tags).filter((tag) => !isPin(tag)));
 }
 
-/** @param {string} text */
-async function toolsOrPattern(text) {
-  return text.endsWith("*") ? [{ value: text, about: "Every tool whose name begins so, later ones too" }] : searchTools(text);
+/** A toolset can name tools that don't exist yet, so the text comes before names that contain it. @param {string} text */
+async function toolsOrTyped(text) {
+  const found = await searchTools(text);
+  return !text || found.some(({ value }) => value === text) ? found : [{ value: text, about: "As typed" }, ...found];
 }
