@@ -14,7 +14,7 @@ import { FAILURES } from "./causes.js";
 const REMEDIES = [
   // Servers
   { commands: ["aesp server bridge"], say: "Start a bridge for the server.", path: ["servers"], label: "Go to Servers", needs: "server.list" },
-  { when: /and then run aesp server upgrade/, say: "Review the server's tools again to see what to change first.", path: ["servers"], label: "Go to Servers" },
+  { when: /and then run (aesp server upgrade)/, say: "Review the server's tools again to see what to change first.", path: ["servers"], label: "Go to Servers" },
   { commands: ["aesp server upgrade"], say: "Review the server's tools.", path: ["servers", "server", "$1"], label: "Go to the server", needs: "server.read" },
   { commands: ["aesp server set", "aesp server show", "aesp server logs", "aesp server restart"], say: "Check the server's state and settings.", path: ["servers", "server", "$1"], label: "Go to the server", needs: "server.read" },
   { commands: ["aesp server add", "aesp setup"], say: "Add the server first.", path: ["servers"], label: "Go to Servers" },
@@ -75,7 +75,7 @@ const WORDINGS = [
   [/repeat the request, and ask to replace it/, "choose another name, or cancel and press Edit in that budget's row"],
   [/(?<=--exclude '\S*),/g, ", "],
   [/run: aesp toolset update \S+ --exclude '(.*)' /, 'put $1 under "Leave out the tools", and tick '],
-  [/, and then run aesp server upgrade/, ""],
+  [/, and then run (aesp server upgrade)/, ""],
   [/--allow-unmatched/, '"Keep entries that match no tool yet"'],
   [/(must be approved first|needed an approval, and the request [a-z ]+): apr_\w{26}/, "$1."],
   [/this needs approval first: apr_\w{26}(?:, apr_\w{26})*/g, "this needs approval first"],
