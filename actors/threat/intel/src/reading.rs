@@ -12,6 +12,8 @@ use super::{
 
 /// A smaller feed may lose any share of its indicators, if nothing is skipped.
 const SMALL_FEED: usize = 20;
+/// A notice has at most so many links or addresses for each line of text.
+const LINKS_PER_LINE: usize = 3;
 
 /// The entries of one document.
 pub(super) struct Reading {
@@ -29,6 +31,8 @@ pub(super) struct Reading {
     pub(super) ignored: Unused,
     /// The indicators of the current set that withdrawn entries name.
     withdrawn: usize,
+    /// Whether the current set has one of the first indicators.
+    repeats_current: bool,
     /// Whether the document is a list of nothing but comments.
     pub(super) is_only_comments: bool,
 }
@@ -64,6 +68,7 @@ impl Reading {
             ignored: Unused::default(),
             listed: 0,
             withdrawn: 0,
+            repeats_current: false,
             is_only_comments: false,
         }
     }
@@ -78,6 +83,8 @@ impl Reading {
                 self.used += 1;
                 for indicator in indicators {
                     self.listed += 1;
+                    self.repeats_current |=
+                        self.listed < SMALL_FEED && self.current.contains(&indicator, self.now);
                     self.next.add(indicator, valid)?;
                 }
             }
@@ -117,14 +124,28 @@ impl Reading {
         let before = self.current.len();
         let listed = self.listed;
         let accounted = listed + self.withdrawn;
+        let remedy = format!("if that is right, set the feed's `min_indicators` to {listed}");
         let is_collapse = match min_indicators {
             Some(least) => listed < least,
             None if self.skipped.count > 0 => accounted * 2 < before,
             None => before >= SMALL_FEED && accounted * 10 < before,
         };
-        let remedy = format!("if that is right, set the feed's `min_indicators` to {listed}");
-        (is_collapse && listed > 0)
-            .then(|| format!("it has too few indicators: {listed}, after {before}; {remedy}"))
+        if listed == 0 {
+            None
+        } else if is_collapse {
+            Some(format!("it has too few indicators: {listed}, after {before}; {remedy}"))
+        } else if min_indicators.is_none() && self.is_notice() {
+            Some(format!("it looks like an error message: {}; {remedy}", self.skipped.example))
+        } else {
+            None
+        }
+    }
+
+    /// Returns whether the document is short, has much that is skipped, and shares nothing with the current set. Its links may be as many
+    /// as a small feed's indicators.
+    fn is_notice(&self) -> bool {
+        let is_unrelated = self.current.len() > 0 && !self.repeats_current && self.withdrawn == 0;
+        is_unrelated && self.listed < SMALL_FEED && self.skipped.count * LINKS_PER_LINE >= self.used
     }
 
     /// Returns whether nothing is left because the provider has withdrawn current indicators. They must stop matching, although the

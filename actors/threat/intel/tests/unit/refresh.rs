@@ -245,3 +245,23 @@ fn a_partly_skipped_feed_says_why() {
     );
     assert_eq!(list("a.example").unwrap().status()[0].to_wire(TenantId::PLATFORM).cause, "");
 }
+
+#[tokio::test]
+async fn an_error_message_with_links_does_not_replace_a_small_feed() {
+    let world = World::new().await;
+    let notice = "Rate limit exceeded.\nhttps://provider.example/pricing\n";
+    let longer = format!("{notice}https://provider.example/status\n");
+    let mut node = world.node(&world.list("")).await;
+    for good in ["192.0.2.60", "192.0.2.60\n192.0.2.61", "192.0.2.60\nnot one\n192.0.2.62"] {
+        world.list(good);
+        refresh(&mut node).await.unwrap();
+        for text in [notice, longer.as_str()] {
+            world.list(text);
+            assert!(refresh(&mut node).await.unwrap_err().contains("Rate limit exceeded"), "{text}");
+            assert_matches(&node.intel(), &["192.0.2.60"], &["https://provider.example/pricing"], text);
+        }
+    }
+    world.list("a.example\nb.example\nc.example\nd.example\nnot one");
+    refresh(&mut node).await.unwrap();
+    assert_matches(&node.intel(), &["a.example"], &["192.0.2.60"], "a new list");
+}
