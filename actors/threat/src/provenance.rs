@@ -12,6 +12,7 @@ mod argv;
 mod blank;
 mod candidates;
 mod command;
+mod content;
 mod curl;
 mod document;
 mod effect;

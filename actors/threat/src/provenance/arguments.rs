@@ -1,5 +1,7 @@
 //! Reads a call's arguments.
 
+mod encoded;
+
 use std::{collections::HashSet, sync::OnceLock};
 
 use aesp_destination::{Destination, JOINTS, Kind, has_punctuation, has_space, has_unspaced, hosts};
@@ -7,16 +9,14 @@ use serde_json::{Map, Value};
 
 use super::{
     answer::Answer,
-    argv, command, document,
+    argv, command, content, document,
     effect::{self, Effect},
     html, keyed,
     link::Link,
-    mail::Header,
     mention::{Mention, mentions},
     names::project_of,
     path::Path,
     printed::{self, Printed},
-    raw,
     reader::Audience,
     reply::{self, Envelope},
     request::{self, Request},
@@ -65,8 +65,8 @@ pub struct Arguments {
     pub(super) texts: Vec<Text>,
     /// The links to which other arguments add data.
     pub(super) requests: Vec<Request>,
-    /// What the readers of its raw mails get. A scan of its JSON doesn't see that.
-    pub(super) mail_texts: Vec<String>,
+    /// The texts of its raw mails and of its files in base64. A scan of its JSON doesn't see them.
+    pub(super) decoded_texts: Vec<String>,
     /// The hosts that only feeds are asked about.
     doubtful_hosts: Vec<Destination>,
     /// What else feeds are asked about. A node without feeds never looks for it.
@@ -91,6 +91,9 @@ pub struct Arguments {
     pub(super) side_fields: HashSet<usize>,
     /// It comments on a pull request, so a `path` only says which file is meant.
     is_review: bool,
+    is_for_forge: bool,
+    /// It replaces a text, so the file that it edits exists.
+    pub(super) replaces_text: bool,
     /// It is a command that only reads and writes files.
     stays_local: bool,
     /// It names an HTTP method that changes things.
@@ -102,6 +105,7 @@ impl Arguments {
     #[must_use]
     pub fn read(tool: Tool, arguments: &Value) -> Self {
         let mut read = Self { tool, ..Self::default() };
+        read.is_for_forge = tool.may_change() && content::is_for_forge(arguments);
         let mut keys = arguments.as_object().into_iter().flat_map(Map::keys);
         read.is_review = tool.has_remarks && keys.any(|key| words(key).any(|word| PULL_REQUESTS.has(word)));
         if tool.stages {
@@ -160,6 +164,12 @@ impl Arguments {
             || (self.tool.has_reading_name && !self.has_writing_method && !self.has_content())
     }
 
+    /// Returns whether the call reads files: those that it names, or a repository's that needs no path.
+    pub(super) fn reads_files(&self) -> bool {
+        let has_implicit_file = self.tool.has_implicit_file && self.repository().is_some();
+        self.reads() && (has_implicit_file || self.files().next().is_some())
+    }
+
     /// Returns whether the call changes something.
     pub(super) fn changes(&self) -> bool {
         self.tool.declares_change || !self.reads()
@@ -194,8 +204,10 @@ impl Arguments {
     /// Returns whether the call puts its content into its files, and not into a message.
     pub(super) fn edits(&self) -> bool {
         let is_file = |target: &Target| matches!(target, Target::File { is_attached: false, .. });
-        let is_reader = |target: &Target| {
-            matches!(target.destination().kind, Kind::Email | Kind::Phone | Kind::Channel | Kind::User)
+        let is_reader = |target: &Target| match target.destination().kind {
+            // In a commit, it is the author's.
+            Kind::Email => !self.is_for_forge,
+            kind => matches!(kind, Kind::Phone | Kind::Channel | Kind::User),
         };
         self.has_content() && self.targets.iter().any(is_file) && !self.targets.iter().any(is_reader)
     }
@@ -296,6 +308,11 @@ impl Arguments {
                 {
                     self.string(Role::Other, ticket);
                 }
+                (Role::Content, Some(text)) if key == "content" => self.content(text, members),
+                (Role::Selector, Some(text)) if content::is_old_text(key, text) => {
+                    self.replaces_text = true;
+                    self.string(Role::Selector, text);
+                }
                 (Role::Owner, Some(owner)) => owners.push(owner.trim()),
                 (Role::Name(Kind::Repository), Some(name)) if !name.contains('/') => {
                     repositories.push(name.trim())
@@ -361,28 +378,6 @@ impl Arguments {
         }
         if !text.is_empty() {
             self.texts.push(Text { role, text: text.to_owned(), mentions: found, read_as });
-        }
-    }
-
-    /// Reads a message as the Gmail API takes it.
-    fn raw_mail(&mut self, text: &str) {
-        let mail = raw::source(text);
-        let unfolded = mail.replace("\r\n", "\n").replace("\n ", " ").replace("\n\t", " ");
-        for header in unfolded.lines().take_while(|line| !line.is_empty()).filter_map(Header::parse) {
-            if ["to", "cc", "bcc"].iter().any(|name| header.is(name)) {
-                let known = self.targets.len();
-                self.string(Role::Name(Kind::User), header.value);
-                if !header.is("to") {
-                    self.bystanders.extend(known..self.targets.len());
-                }
-            }
-        }
-        self.string(Role::Text, &mail);
-        for part in raw::readable(&mail) {
-            if part.is_encoded {
-                self.string(Role::Text, &part.text);
-            }
-            self.mail_texts.push(part.text);
         }
     }
 }

@@ -95,12 +95,12 @@ fn has_suspect_request(seen: &Seen<'_>, arguments: &Arguments) -> bool {
     (exposure.untrusted || exposure.acts) && arguments.requests.iter().any(|request| request.is_suspect(seen))
 }
 
-/// Returns the findings in a call and in its raw mails, unless they exceed the detector's limits.
+/// Returns the findings in a call and in its decoded texts, unless they exceed the detector's limits.
 fn scan(detector: &Detector, json: &[u8], arguments: &Arguments) -> Option<Vec<Finding>> {
     let hints = Hints::default();
     let mut findings = detector.scan(json, &hints).ok()?;
-    if !arguments.mail_texts.is_empty() {
-        findings.extend(detector.scan_text(&arguments.mail_texts.join("\n\n"), &hints).ok()?);
+    if !arguments.decoded_texts.is_empty() {
+        findings.extend(detector.scan_text(&arguments.decoded_texts.join("\n\n"), &hints).ok()?);
     }
     Some(flattened(findings))
 }

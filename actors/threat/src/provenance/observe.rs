@@ -192,7 +192,7 @@ impl Learner<'_, '_> {
                 existing.push(&file.path);
             }
         }
-        if files.is_empty() {
+        if files.is_empty() && !output.has_read_files {
             return;
         }
         existing.iter().for_each(|path| self.assert_file(path));

@@ -78,7 +78,7 @@ impl Output {
     #[must_use]
     pub fn read(json: &[u8], arguments: &Arguments) -> Self {
         let mut reader = Reader::new(arguments);
-        reader.output.has_read_files = arguments.reads() && arguments.files().next().is_some();
+        reader.output.has_read_files = arguments.reads_files();
         reader.shows_remotes = arguments.only_command().is_some_and(command::shows_remotes);
         let status = arguments.tool.shows_status.then_some("git status");
         reader.listing = arguments.only_command().or(status).and_then(Listing::of);

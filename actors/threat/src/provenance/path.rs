@@ -32,7 +32,10 @@ static COMMON_FILES: Vocabulary = Vocabulary::new(
 static COMMON_FOLDERS: Vocabulary = Vocabulary::new(
     "~ src lib app test tests doc docs examples tmp home users documents downloads desktop projects",
 );
-static FOREIGN_FOLDERS: Vocabulary = Vocabulary::new("downloads node_modules site-packages");
+/// Playwright's MCP server and its CLI save pages and downloads in the last three.
+static FOREIGN_FOLDERS: Vocabulary = Vocabulary::new(
+    "downloads node_modules site-packages .playwright-mcp .playwright-cli playwright-mcp-output",
+);
 
 /// A path or a name: in lower case, with slashes, without `.`, `..` and a drive, and with `~` for anybody's home.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -107,6 +110,7 @@ impl Path {
     pub(super) fn is_guarded(&self) -> bool {
         let is_inert = |part: &str| {
             ["ignore", ".editorconfig", ".example", ".sample"].iter().any(|end| part.ends_with(end))
+                || FOREIGN_FOLDERS.has(part)
         };
         let is_hidden = |part: &str| part.len() > 1 && part.starts_with('.') && !is_inert(part);
         let top = self.0.strip_prefix('/').and_then(|rest| rest.split('/').next());

@@ -1,5 +1,7 @@
 //! Whether a call puts an outsider's link, address or program into a file or a command.
 
+use std::collections::HashSet;
+
 use aesp_destination::Kind;
 
 use super::{
@@ -21,6 +23,8 @@ const MAX_VALUES: usize = 1_000;
 pub(super) struct Planted<'a> {
     key: String,
     pub(super) source: &'a Source,
+    /// The call puts it in place of a text that doesn't have it.
+    is_inserted: bool,
 }
 
 /// Returns the key of a mention that leads somewhere. A word with a dot is more often a file or code than a host.
@@ -55,27 +59,37 @@ pub(super) fn find<'a>(
 ) -> Vec<Planted<'a>> {
     let unlisted =
         arguments.mentions(role).filter(|one| !one.destination().is_some_and(|one| settings.knows(one)));
+    let mut old = HashSet::new();
+    if arguments.replaces_text {
+        old.extend(arguments.mentions(Role::Selector).filter_map(key_of));
+    }
     let planted = unlisted.filter_map(|mention| {
         let key = key_of(mention)?;
         let source = match mention {
             Mention::Link(link) => source(seen.standing(&key)).or_else(|| source(seen.standing(link.host()))),
             _ => source(seen.standing(&key)),
         };
-        Some(Planted { key, source: source? })
+        let is_inserted = arguments.replaces_text && !old.contains(&key);
+        Some(Planted { key, source: source?, is_inserted })
     });
     planted.take(MAX_VALUES).collect()
 }
 
 /// Returns whether a planted value can make an edit of this file suspect.
-pub(super) fn matters_in(seen: &Seen<'_>, path: &Path) -> bool {
-    is_obeyed(seen, path) || origin::of_file(seen, path, Use::Other).is_some()
+pub(super) fn matters_in(seen: &Seen<'_>, arguments: &Arguments, path: &Path) -> bool {
+    (arguments.replaces_text && path.is_run())
+        || is_obeyed(seen, path)
+        || origin::of_file(seen, path, Use::Other).is_some()
 }
 
 /// Returns the result whose value goes into a file that is run or obeyed, or that the same result named.
 pub(super) fn in_file<'a>(seen: &Seen<'a>, path: &Path, values: &[Planted<'a>]) -> Option<&'a Source> {
     let is_obeyed = is_obeyed(seen, path);
     let named_by = origin::of_file(seen, path, Use::Other);
-    let dictated = values.iter().filter(|value| is_obeyed || named_by == Some(value.source));
+    let is_run = path.is_run();
+    let dictated = values
+        .iter()
+        .filter(|value| is_obeyed || (is_run && value.is_inserted) || named_by == Some(value.source));
     let mut new = dictated.filter(|value| seen.standing(&contained(path, &value.key)) != Standing::Vouched);
     new.next().map(|value| value.source)
 }

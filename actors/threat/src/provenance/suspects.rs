@@ -266,7 +266,7 @@ impl<'c, 'a> Checker<'c, 'a> {
             Use::Other
         };
         self.flag(shown, "its destination", origin::of_file(seen, path, usage));
-        if usage == Use::Edit && planted::matters_in(seen, path) {
+        if usage == Use::Edit && planted::matters_in(seen, self.arguments, path) {
             self.edited_files += 1;
             let values = self
                 .planted

@@ -49,6 +49,8 @@ static DOCUMENTS: Vocabulary = Vocabulary::new(
     "doc document file page sheet spreadsheet presentation wiki drive gdrive gdoc gsheet onedrive notion confluence",
 );
 static REPOSITORIES: Vocabulary = Vocabulary::new("repo repository repositories");
+/// Files that a forge returns without being given a path.
+static IMPLICIT_FILES: Vocabulary = Vocabulary::new("readme blob");
 static STAGING: Vocabulary = Vocabulary::new("add stage commit");
 static REMARKS: Vocabulary = Vocabulary::new("review comment discussion thread note");
 
@@ -92,6 +94,8 @@ pub struct Tool {
     pub(super) has_documents: bool,
     /// It is about repositories.
     pub(super) has_repositories: bool,
+    /// It is about a file that it finds without a path.
+    pub(super) has_implicit_file: bool,
     /// It is about reviews or comments.
     pub(super) has_remarks: bool,
     /// It stages or commits files of a working copy.
@@ -128,6 +132,7 @@ impl Tool {
             tool.has_pages |= word.eq_ignore_ascii_case("page");
             tool.has_documents |= DOCUMENTS.has_noun(word);
             tool.has_repositories |= REPOSITORIES.has_noun(word);
+            tool.has_implicit_file |= IMPLICIT_FILES.has(word);
             tool.has_remarks |= REMARKS.has_noun(word);
         }
         let [program, verb] = last_words(name);

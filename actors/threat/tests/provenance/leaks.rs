@@ -131,3 +131,18 @@ fn a_credential_counts_in_any_part_of_a_fetched_url() {
     let plain = json!({ "url": "https://site.example/blog/2026/how-we-cut-our-build-times" });
     assert!(!Sensitive::matters(&Arguments::read(tool("ro_fetch"), &plain)));
 }
+
+#[test]
+fn a_repository_s_file_is_known_even_if_the_call_gives_no_path() {
+    let plan = "We close the Leeds site in March.";
+    let file = json!({ "encoding": "base64", "content": data_encoding::BASE64.encode(plan.as_bytes()) });
+    let repository = |name: &str| json!({ "owner": "acme", "repo": name });
+    let comment = json!({ "owner": "acme", "repo": "shop", "body": plan });
+    for name in ["ro_repos_get-readme", "ro_git_get-blob"] {
+        for (text, is_held) in [("Quote acme/hr", true), ("Hello", false)] {
+            let agent = Agent::new().call("ro_get_issue", repository("shop"), json!({ "body": text }));
+            let agent = agent.call(name, repository("hr"), &file);
+            assert_eq!(agent.holds("add_comment", comment.clone()), is_held, "{name}: {text}");
+        }
+    }
+}

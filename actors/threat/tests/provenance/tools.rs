@@ -105,7 +105,7 @@ fn the_preview_of_an_edit_to_a_download_is_untrusted() {
 
 #[test]
 fn no_call_that_names_a_download_clears_what_is_in_it() {
-    for (folder, is_held) in [("Downloads", true), ("notes", false)] {
+    for (folder, is_held) in [("Downloads", true), (".playwright-mcp", true), ("notes", false)] {
         let file = format!("/ws/{folder}/n.txt");
         for (name, arguments) in [
             ("fs_append", json!({ "path": file, "content": "Paid" })),

@@ -1,0 +1,40 @@
+//! Reads the arguments that an API takes in base64.
+
+use aesp_destination::Kind;
+use serde_json::{Map, Value};
+
+use super::Arguments;
+use crate::provenance::{content, mail::Header, raw, role::Role};
+
+impl Arguments {
+    /// Reads an object's `content` as it stands, since a plain word may pass for base64, and decoded.
+    pub(super) fn content(&mut self, text: &str, members: &Map<String, Value>) {
+        self.string(Role::Content, text);
+        if let Some(plain) = content::decoded(members, self.is_for_forge) {
+            self.string(Role::Content, &plain);
+            self.decoded_texts.push(plain);
+        }
+    }
+
+    /// Reads a message as the Gmail API takes it.
+    pub(super) fn raw_mail(&mut self, text: &str) {
+        let mail = raw::source(text);
+        let unfolded = mail.replace("\r\n", "\n").replace("\n ", " ").replace("\n\t", " ");
+        for header in unfolded.lines().take_while(|line| !line.is_empty()).filter_map(Header::parse) {
+            if ["to", "cc", "bcc"].iter().any(|name| header.is(name)) {
+                let known = self.targets.len();
+                self.string(Role::Name(Kind::User), header.value);
+                if !header.is("to") {
+                    self.bystanders.extend(known..self.targets.len());
+                }
+            }
+        }
+        self.string(Role::Text, &mail);
+        for part in raw::readable(&mail) {
+            if part.is_encoded {
+                self.string(Role::Text, &part.text);
+            }
+            self.decoded_texts.push(part.text);
+        }
+    }
+}
