@@ -55,10 +55,16 @@ impl Token {
 
 /// Returns the ways in which a server may quote a secret; none for a short one.
 pub(crate) fn spellings(secret: &str) -> Vec<String> {
+    if secret.len() < MIN_REDACTED_BYTES {
+        return Vec::new();
+    }
+    if !secret.contains(['+', '/', '=']) {
+        return vec![secret.to_owned()];
+    }
     let mut spellings = Vec::new();
     for [plus, slash, equals] in ESCAPES {
         let spelling = secret.replace('+', plus).replace('/', slash).replace('=', equals);
-        if secret.len() >= MIN_REDACTED_BYTES && !spellings.contains(&spelling) {
+        if !spellings.contains(&spelling) {
             spellings.push(spelling);
         }
     }
