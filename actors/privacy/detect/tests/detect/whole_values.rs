@@ -109,7 +109,8 @@ fn all_of_a_value_under_a_tenants_field_is_masked() {
         }
         let masked = mask_with(&detector, &json!(file.replace('§', value)).to_string(), &Hints::default());
         let expected = file.replace("chronic\n  ", "").replace('§', "[DIAGNOSIS]");
-        if masked != json!(expected).to_string() {
+        let expected = json!(expected).to_string();
+        if masked != expected {
             wrong.push(masked);
         }
     }
