@@ -1,6 +1,7 @@
 //! Decodes a value of a text's records, keeping the way back to the text's bytes.
 
 mod hl7;
+mod mail;
 
 use aesp_records::{Escapes, shell_apostrophe};
 
@@ -26,7 +27,7 @@ pub fn decode(written: &str, escapes: Escapes) -> Option<Decoded> {
         Escapes::Percent => with(written, b'%', percent),
         Escapes::Hl7 => hl7::decode(written).map(|text| Decoded { text, shifts: Vec::new() }),
         Escapes::Encoded(encoding) => {
-            let text = encoding.decode(written);
+            let text = mail::decode(encoding, written);
             (text != written).then_some(Decoded { text, shifts: Vec::new() })
         }
     }

@@ -3,9 +3,12 @@
 //! [`json`] shows a visitor each string, number and name of a document, and [`replay`] does the same for the records that `aesp_records` reads
 //! from a text, whose values [`escapes`] decodes. [`folding`] gives any text its plain spelling, and [`line_folds`] finds the breaks in long
 //! values. [`classes`] and [`words`] say what kinds of bytes a text has, and where its words end. [`shell`] splits a command into words.
+//! [`decorations`] finds a value amid its markup, and [`expressions`] the columns in a heading of SQL.
 
 pub mod classes;
+pub mod decorations;
 pub mod escapes;
+pub mod expressions;
 pub mod folding;
 pub mod json;
 pub mod line_folds;

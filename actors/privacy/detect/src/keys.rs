@@ -9,7 +9,7 @@ pub(crate) mod trie;
 
 use std::sync::Arc;
 
-use aesp_decode::{folding::may_fold, words::run_start};
+use aesp_decode::{expressions::columns_in, folding::may_fold, words::run_start};
 
 use self::{
     normalised::Normalised,
@@ -220,7 +220,7 @@ impl Keys {
     }
 
     pub(crate) fn read(&self, key: &[u8]) -> Key<'_> {
-        let columns = aesp_records::columns_in(key);
+        let columns = columns_in(key);
         let field = columns.iter().map(|column| self.read_name(column.as_bytes())).find(Key::is_field);
         field.unwrap_or_else(|| self.read_name(key))
     }

@@ -7,11 +7,12 @@ use std::{convert::Infallible, ops::Range, sync::Arc};
 
 use aesp_decode::{
     classes::Classes,
+    decorations,
     folding::Folded,
     line_folds::indented_breaks,
     words::{begins_word, is_letter_at, run_end, run_start, stands_apart, without_zero_fraction},
 };
-use aesp_records::decorations;
+use aesp_records::in_angle_brackets;
 
 use crate::{
     Detector, Error,
@@ -326,7 +327,7 @@ impl<'d, 't> Scan<'d, 't> {
             && !bare.text.contains(|sign: char| sign.is_ascii_digit());
         // Words in angle brackets say which secret belongs there.
         if rule.data_type.is_secret()
-            && decorations::in_angle_brackets(value).is_some_and(|inside| !inside.contains(char::is_numeric))
+            && in_angle_brackets(value).is_some_and(|inside| !inside.contains(char::is_numeric))
         {
             return;
         }

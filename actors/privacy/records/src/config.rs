@@ -18,6 +18,7 @@ mod quotes;
 mod scalars;
 mod sentences;
 mod signs;
+mod tags;
 #[cfg(test)]
 mod tests;
 

@@ -5,11 +5,11 @@
 //!
 //! [`slots()`] goes the other way: it says how a value has to be written at a place of a text.
 
+mod angle_brackets;
 mod blame;
 mod code;
 mod config;
 mod database_logs;
-pub mod decorations;
 mod documents;
 mod encoding;
 mod forms;
@@ -27,12 +27,14 @@ mod tables;
 mod titles;
 mod words;
 
+pub use angle_brackets::in_angle_brackets;
 pub use config::{option_key, password_option};
 pub use encoding::{Encoding, shell_apostrophe};
-pub use headings::columns_in;
+pub use headings::{SQL_TYPES, is_cast};
 pub use margin::without_margin;
 pub use model::{Container, Escapes, Event, Form, Key, MAX_NESTING, Records, Value, Vocabulary};
 pub use read::{is_program, read};
 pub use slots::{Slot, slots};
 pub use tables::{HeadlessTable, table_around};
 pub use titles::has_identifier;
+pub use words::is_among;

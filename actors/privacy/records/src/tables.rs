@@ -6,6 +6,7 @@ mod columns;
 mod delimited;
 mod dialect;
 mod expanded;
+mod grid;
 mod headless;
 mod lines;
 mod realign;
@@ -32,6 +33,7 @@ pub(crate) use self::slots::assign_cells;
 use self::{
     lines::{Lines, Margin},
     slice::Slice,
+    table::Table,
 };
 use crate::{Records, Vocabulary, model::Input};
 
@@ -47,7 +49,12 @@ struct Candidate<'t, 'v> {
     vocabulary: &'v dyn Vocabulary,
 }
 
-impl Candidate<'_, '_> {
+impl<'t> Candidate<'t, '_> {
+    /// Returns the table of several columns that begins here.
+    fn wide_table(&self) -> Option<Table<'t>> {
+        boxed::read(self).or_else(|| delimited::read(self)).or_else(|| aligned::read(self))
+    }
+
     /// Returns whether the line before leaves a list or a statement of source code open.
     fn continues_code(&self) -> bool {
         self.previous.ends_with(['(', '[', '{', ',', '\\'])
@@ -108,7 +115,7 @@ fn read_lines<'t>(
     let mut is_in_diff = false;
     let mut read_to = input.start;
     while let Some(whole) = lines.next()
-        && !lines.is_at_end()
+        && (!lines.is_at_end() || grid::has_label(whole.text))
     {
         is_in_diff = whole.text.starts_with("@@ ") || (is_in_diff && Margin::Diff.strip(whole).is_some());
         if whole.start < read_to {
@@ -131,10 +138,7 @@ fn read_lines<'t>(
             ranges.push(range);
             continue;
         }
-        let table = boxed::read(&candidate)
-            .or_else(|| delimited::read(&candidate))
-            .or_else(|| aligned::read(&candidate))
-            .or_else(|| single::read(&candidate));
+        let table = candidate.wide_table().or_else(|| single::read(&candidate));
         if let Some(table) = table {
             read_to = table.span().end;
             previous = "";

@@ -1,6 +1,6 @@
 //! Recognises data that is about its field: a translation's label or message, the field's name in another system, a table's total.
 
-use aesp_records::{Form, decorations};
+use aesp_records::{Form, in_angle_brackets};
 
 use super::validation;
 use crate::{
@@ -59,7 +59,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
     if value.len() > MAX_CAPTION_BYTES {
         return false;
     }
-    let value = decorations::in_angle_brackets(value).unwrap_or(value);
+    let value = in_angle_brackets(value).unwrap_or(value);
     // An environment variable holds the secret itself, however it reads.
     let is_variable = name.contains(char::is_uppercase) && !name.contains(char::is_lowercase);
     let holds_secret = is_variable && rule.data_type.is_secret();

@@ -2,10 +2,11 @@
 
 use aesp_decode::{
     classes::Classes,
+    decorations,
     json::Leaf,
     words::{is_base64, without_zero_fraction},
 };
-use aesp_records::{Form, decorations};
+use aesp_records::Form;
 
 use super::{
     Evidence, attributes, captions,

@@ -17,6 +17,7 @@ mod files;
 mod folded_lines;
 mod formats;
 mod free_text;
+mod headers;
 mod headless;
 mod irregular;
 mod layouts;

@@ -7,7 +7,7 @@ use super::{
     markup, scalars,
 };
 use crate::{
-    decorations::in_angle_brackets,
+    in_angle_brackets,
     model::Input,
     words::{has_digit, is_among},
 };

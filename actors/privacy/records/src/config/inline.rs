@@ -7,7 +7,7 @@ use super::{
     heads::{self, Head, Sign},
     markup,
     quotes::Quoted,
-    scalars, signs,
+    scalars, signs, tags,
 };
 use crate::{Container, Records, Value, model::Input};
 
@@ -33,6 +33,7 @@ pub(super) fn read<'t>(
             records.open(None, Container::List, line.start);
         }
         end = end.max(line.end);
+        tags::label_values(input, &mut values);
         add_records(&values, line, records);
     }
     records.close_to(depth, end);

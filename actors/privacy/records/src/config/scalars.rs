@@ -7,7 +7,7 @@ use super::{
     heads::{Head, Sign},
     markup, sentences,
 };
-use crate::{Escapes, Form, Value, decorations::in_angle_brackets, model::Input, words::is_particle};
+use crate::{Escapes, Form, Value, in_angle_brackets, model::Input, words::is_particle};
 
 const BRACKET_BYTES: usize = 256;
 

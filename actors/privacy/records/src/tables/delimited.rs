@@ -9,7 +9,7 @@ use self::body::Body;
 use super::{
     Candidate,
     dialect::Dialect,
-    shape,
+    grid, shape,
     table::{Cell, Row, SAMPLE_ROWS, Table},
 };
 use crate::words::{begins_with, has_digit};
@@ -93,6 +93,12 @@ fn read_in<'t>(dialect: Dialect, candidate: &Candidate<'t, '_>) -> Option<Table<
     }
     let mut lines = candidate.rest.clone();
     let header = dialect.row(candidate.line, &mut lines);
+    if grid::has_pairs(&header)
+        && header.count_keys(candidate.vocabulary) > 0
+        && let Some(form) = grid::read(&header, dialect, lines.clone())
+    {
+        return Some(form);
+    }
     if !is_header(&header) {
         return None;
     }

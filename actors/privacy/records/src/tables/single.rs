@@ -35,8 +35,10 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
 
     let mut table = Table::new(Row { span: line.span(), cells: vec![Cell::plain(heading)] });
     let is_confirmed = |table: &Table<'_>| table.holds_data(candidate.vocabulary);
-    while let Some(line) = lines.next().map(|line| line.trim())
+    while let Some(whole) = lines.next()
+        && let line = whole.trim()
         && !ends_table(line.text)
+        && !begins_wider_table(&Candidate { line: whole, rest: lines.clone(), ..*candidate })
     {
         table.rows.push(DIALECT.row(line, &mut lines));
         if table.rows.len() == SAMPLE_ROWS && !is_confirmed(&table) {
@@ -47,6 +49,19 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let is_alone = candidate.line.start <= '\u{feff}'.len_utf8() && lines.is_at_end();
     let is_long_enough = table.rows.len() > 1 || is_alone || is_ruled || heading.text.contains('_');
     (table.rows.len() >= SAMPLE_ROWS || (is_long_enough && is_confirmed(&table))).then_some(table)
+}
+
+/// Returns whether a line is the header of several columns, so that the word above it is a title: `Customers`.
+fn begins_wider_table(candidate: &Candidate<'_, '_>) -> bool {
+    let line = candidate.line.text.trim_ascii();
+    let cells = line.split([',', ';', '\t', '|', '│']).flat_map(|cell| cell.split("  "));
+    let cells = cells.map(|cell| cell.trim_matches([' ', '"', '\'', '*']));
+    let is_key = |cell: &&str| shape::is_key(cell, candidate.vocabulary) || shape::is_value_heading(cell);
+    // `Main Street, Leeds` is one value.
+    let least = if line.contains(", ") { 2 } else { 1 };
+    cells.clone().nth(1).is_some()
+        && cells.filter(is_key).count() >= least
+        && candidate.wide_table().is_some()
 }
 
 fn is_heading(text: &str) -> bool {

@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, ops::Range};
 
-use super::{shape, slice::Slice, transposed::Transposed};
+use super::{grid::Grid, shape, slice::Slice, transposed::Transposed};
 use crate::{Container, Escapes, Form, Records, Value, Vocabulary, headings::undecorated};
 
 /// How many rows a reader looks at before it accepts a header.
@@ -51,6 +51,7 @@ impl<'t> Cell<'t> {
     }
 }
 
+#[derive(Clone)]
 pub(super) struct Row<'t> {
     pub(super) span: Range<usize>,
     /// By column.
@@ -162,7 +163,12 @@ impl<'t> Table<'t> {
     /// Adds the table's records. Returns `false` for a table that neither its notation nor its keys vouch for.
     pub(super) fn emit(&self, text: &str, vocabulary: &dyn Vocabulary, records: &mut Records<'t>) -> bool {
         let known = self.known_columns(vocabulary);
-        if let Some(transposed) = Transposed::of(self, vocabulary) {
+        if let Some(grid) = Grid::of(self, vocabulary) {
+            grid.emit(vocabulary, records);
+            if !grid.leaves_keys(self, &known) {
+                return true;
+            }
+        } else if let Some(transposed) = Transposed::of(self, vocabulary) {
             transposed.emit(text, vocabulary, records);
             if !transposed.leaves_keys(&known) {
                 return true;

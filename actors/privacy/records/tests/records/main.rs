@@ -1,7 +1,6 @@
 //! The readers, from outside their crate.
 #![cfg(test)]
 
-mod encoding;
 mod read;
 mod slots;
 mod vocabulary;

@@ -1,6 +1,6 @@
 //! Tells the rows of a delimited table from comments, prose and the next table.
 
-use std::cell::LazyCell;
+use std::{cell::LazyCell, collections::HashSet};
 
 use super::unquoted::Model;
 use crate::{
@@ -43,6 +43,7 @@ pub(super) struct Body<'t, 'v> {
     /// How many headings the vocabulary knows.
     known: usize,
     known_columns: Vec<bool>,
+    headings: HashSet<&'t str>,
     /// Whether a heading such as `Field` or `Value` shows that the first column has keys.
     has_pairs: bool,
     vocabulary: &'v dyn Vocabulary,
@@ -59,6 +60,7 @@ impl<'t, 'v> Body<'t, 'v> {
             named: table.header.filled().count(),
             known,
             known_columns,
+            headings: table.header.filled().collect(),
             has_pairs: is_transposed || table.keys.iter().any(|key| shape::is_value_heading(key)),
             table,
             vocabulary,
@@ -108,6 +110,9 @@ impl<'t, 'v> Body<'t, 'v> {
                 gap = Gap::None;
                 continue;
             }
+            if self.heads_other_columns(&row, &lines) {
+                break;
+            }
             let is_odd = may_mend
                 && (row.cells.len() != self.table.width()
                     || gap > Gap::None
@@ -147,6 +152,26 @@ impl<'t, 'v> Body<'t, 'v> {
                 Kind::NextHeader => break,
             }
         }
+    }
+
+    /// Returns whether a row is the header of an appended file, also if it is as wide as the table and has unknown headings.
+    fn heads_other_columns(&self, row: &Row<'t>, rest: &Lines<'t>) -> bool {
+        let is_heading =
+            |text: &str| !text.starts_with(|c: char| c.is_ascii_digit()) && shape::is_label(text);
+        if self.known == 0 || self.has_pairs || self.table.rows.is_empty() || !row.filled().all(is_heading) {
+            return false;
+        }
+        let shared: HashSet<_> = row.filled().filter(|text| self.headings.contains(text)).collect();
+        let is_key = |text: &str| shape::is_key(text, self.vocabulary);
+        if shared.len() > 1 && shared.len() * 2 > row.filled().count() {
+            return row.texts().any(is_key);
+        }
+        // A street may end like a key, but it has no underscore and no e-mail address below it.
+        let mut columns = row.texts().zip(&self.known_columns);
+        let has_field_name = columns.any(|(text, is_known)| *is_known && text.contains('_') && is_key(text));
+        let below = rest.peek().map_or("", |line| line.text).split(char::from(self.dialect.delimiter));
+        let heads_address = row.texts().zip(below).any(|(text, cell)| cell.contains('@') && is_key(text));
+        (has_field_name || heads_address) && row.count_keys(self.vocabulary) > 1
     }
 
     fn is_before_short_line(&self, rest: &Lines<'_>) -> bool {
