@@ -6,6 +6,7 @@
 //!
 //! All this is a guess, which is good enough to erase by. An export relies only on [`Link::Certain`].
 
+mod asked;
 mod conflicts;
 mod covers;
 mod lists;
@@ -123,6 +124,10 @@ impl Owners {
         if !look_up.is_streamed {
             sole::link(&mut owners.values, raw, &parties);
         }
+        asked::link(&mut owners.values, &parties, &look_up.subjects, |finding| {
+            look_up.types.contains(&finding.data_type.name)
+        });
+        asked::link(&mut owners.values, &parties, named.as_slice(), is_address);
         owners
     }
 

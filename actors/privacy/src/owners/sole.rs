@@ -62,6 +62,6 @@ fn is_one_person(parties: &[Party<'_>]) -> bool {
 }
 
 /// A token or a hidden value has its owners from an earlier result.
-fn is_new(member: &Member<'_>) -> bool {
+pub(super) fn is_new(member: &Member<'_>) -> bool {
     member.finding.rule != REMEMBERED && member.finding.data_type.name != TOKEN
 }

@@ -61,6 +61,23 @@ async fn an_answer_without_her_identifier_is_reviewed_and_erased_with_her() {
 }
 
 #[tokio::test]
+async fn an_answer_is_reviewed_and_erased_whichever_party_its_keys_name() {
+    for key in ["ship_name", "shipping_name", "recipient_name", "billing_name", "manager_name"] {
+        for (other_key, other) in [("phone", PHONE), ("iban", "DE89370400440532013000")] {
+            let fixture = Fixture::new().await;
+            let result = json!({ key: "Ilse Varnhagen", other_key: other });
+            let answer = look_up(&fixture, &json!({ "email": ADA }), &result).await;
+            let values = values_to_review(&fixture).await;
+            assert_eq!(values.len(), 2, "{result}: {values:?}");
+
+            fixture.erase(ADA).await.unwrap();
+            assert!(!fixture.reverses(SESSION, &answer.tokens[key]).await, "{result}");
+            assert!(!fixture.reverses(SESSION, &answer.tokens[other_key]).await, "{result}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_token_links_the_answer_to_every_identifier_of_its_record() {
     let fixture = Fixture::new().await;
     let hers = fixture.tokenized(SESSION, &json!({ "email": ADA, "phone": PHONE })).await;
