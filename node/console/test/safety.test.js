@@ -225,8 +225,11 @@ test("a proof fails if any part of it, or the event, was changed on the way", as
 test("a login lasts while its user is active, also in two tabs, and ends when they are idle", async (t) => {
   await cluster.request("PUT /v1/config/logins.idle_seconds", { tenant_id: "globex", value: "12" });
   const user = await visit(t, (await acme.account("dozer", ["auditor"], "globex")).key);
-  await (await user.page.context().newPage()).goto(user.page.url());
-  for (let second = 0; second < 15; second++) await user.page.keyboard.press("Shift").then(() => sleep(1000));
+  const work = () => user.page.keyboard.press("Shift").then(() => sleep(1000));
+  // On a busy machine, the second tab can load for longer than the login may idle.
+  const loaded = (await user.page.context().newPage()).goto(user.page.url()).then(() => true);
+  while (!(await Promise.race([loaded, work()])));
+  for (let second = 0; second < 15; second++) await work();
   assert.equal(await user.page.getByRole("button", { name: "Log out" }).count(), 1);
   const cookie = await cookieOf(user);
   await user.sees("Single sign-on");

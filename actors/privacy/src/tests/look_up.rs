@@ -64,6 +64,8 @@ async fn an_answer_without_her_identifier_is_reviewed_and_erased_with_her() {
 async fn an_answer_is_reviewed_and_erased_whichever_party_its_keys_name() {
     for key in ["ship_name", "shipping_name", "recipient_name", "billing_name", "manager_name"] {
         for (other_key, other) in [("phone", PHONE), ("iban", "DE89370400440532013000")] {
+            // A new store must not find the task's budget of polls spent.
+            tokio::task::yield_now().await;
             let fixture = Fixture::new().await;
             let result = json!({ key: "Ilse Varnhagen", other_key: other });
             let answer = look_up(&fixture, &json!({ "email": ADA }), &result).await;
