@@ -1,5 +1,7 @@
 //! Decides whether a string or number is a whole value, and not a template, a pattern or a part of an expression.
 
+use std::cell::LazyCell;
+
 use crate::code::{
     Language,
     bytes::{after_spaces, is_word_byte, run_end, window},
@@ -67,16 +69,16 @@ pub(super) fn next(bytes: &[u8], end: usize) -> Next {
 pub(super) fn is_constant(text: &str, is_formatted: bool, quote: u8, language: Language) -> bool {
     let bytes = text.as_bytes();
     let has_variables = quote == b'"' && matches!(language, Language::Php | Language::Shell);
-    let last_brace = text.rfind('}').unwrap_or(0);
-    let last_bracket = text.rfind(')').unwrap_or(0);
-    let randomness = randomness(text);
+    let last_brace = LazyCell::new(|| text.rfind('}').unwrap_or(0));
+    let last_bracket = LazyCell::new(|| text.rfind(')').unwrap_or(0));
+    let randomness = LazyCell::new(|| randomness(text));
     let is_replaced = |at: usize| match bytes[at..] {
         [b'{', ..] if is_formatted => true,
         [b'$', b'a'..=b'z' | b'A'..=b'Z' | b'_' | b'{' | b'(', ..] if has_variables => true,
-        [b'$' | b'#', b'{', ..] if quote != b'\'' => at < last_brace,
-        _ if randomness >= RANDOM_TEMPLATE => false,
-        [b'$' | b'#' | b'{', b'{', ..] => at < last_brace,
-        [b'$' | b'%' | b'\\', b'(', ..] => at < last_bracket,
+        [b'$' | b'#', b'{', ..] if quote != b'\'' => at < *last_brace,
+        [b'$' | b'#' | b'{' | b'%' | b'\\', ..] if *randomness >= RANDOM_TEMPLATE => false,
+        [b'$' | b'#' | b'{', b'{', ..] => at < *last_brace,
+        [b'$' | b'%' | b'\\', b'(', ..] => at < *last_bracket,
         [b'{', ..] => {
             let end = run_end(bytes, at + 1, |byte| is_word_byte(byte) || b":?.!#".contains(&byte));
             bytes.get(end) == Some(&b'}')
@@ -90,7 +92,7 @@ pub(super) fn is_constant(text: &str, is_formatted: bool, quote: u8, language: L
     };
     let is_pattern = (text.starts_with('^') && text.ends_with('$'))
         || (text.contains(['\\', '[', '(']) && PATTERN_MARKS.iter().any(|mark| text.contains(mark)));
-    (!is_pattern || randomness >= RANDOM_PATTERN) && !(0..bytes.len()).any(is_replaced)
+    (!is_pattern || *randomness >= RANDOM_PATTERN) && !(0..bytes.len()).any(is_replaced)
 }
 
 /// Counts the signs of a random word: each digit beside a letter, and each kind of sign that templates seldom have.
