@@ -67,13 +67,22 @@ pub fn exact_value(finding: &Finding, written: &str, is_data: bool) -> Option<St
 /// Returns a text with as few of its format's escapes decoded as it takes for its plain spelling to be the finding's value.
 fn reading(finding: &Finding, written: &str) -> Option<String> {
     let is_value = |text: &str| plain_spelling(&finding.data_type, text) == finding.value;
-    // Only in a name or an address does a plus stand for a space.
     let as_value =
-        |text: &str| [text.to_owned(), text.replace('+', " ")].into_iter().find(|one| is_value(one));
+        |text: &str| [text.to_owned(), pluses_as_spaces(text)].into_iter().find(|one| is_value(one));
     // A value inside a quoted one has two levels of escapes.
     let as_inner_value = |text: &str| decodings(text).find_map(|twice| as_value(&twice));
     as_value(written)
         .or_else(|| decodings(written).find_map(|once| as_value(&once).or_else(|| as_inner_value(&once))))
+}
+
+/// Reads each plus as a space, as a form encodes it, but for the one that begins a phone number.
+pub(crate) fn pluses_as_spaces(text: &str) -> String {
+    let start = match text.as_bytes() {
+        [b'+', b'1'..=b'9', ..] => 1,
+        [b'(', b'+', ..] => 2,
+        _ => 0,
+    };
+    [&text[..start], &text[start..].replace('+', " ")].concat()
 }
 
 fn decodings(text: &str) -> impl Iterator<Item = String> {

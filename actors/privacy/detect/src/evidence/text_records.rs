@@ -19,6 +19,7 @@ use super::{
     maps::Map,
     prose,
     scope::{NAMES_PERSON, PERSONAL, Scope},
+    values::is_long_number,
 };
 use crate::{
     Error,
@@ -31,6 +32,7 @@ use crate::{
     schema::Declared,
     tenant,
     text::Scan,
+    value_spelling::pluses_as_spaces,
 };
 
 /// No shorter text has a key and a value: `pw=abc`.
@@ -318,12 +320,20 @@ fn may_be_address(value: &Leaf<'_>) -> bool {
     value.form() != Form::Prose && value.text.split_once('@').is_some_and(|(local, _)| is_local_part(local))
 }
 
-/// Returns a name or an address of a query string with its spaces. In other values a plus is more likely itself.
+/// Returns a value of a query string or a form with its spaces. In a secret or an e-mail address a plus is more likely itself.
 fn with_spaces(key: Key<'_>, value: &Leaf<'_>) -> Option<String> {
-    let rule = key.rules.first().map(|rule| &**rule).or(key.weak)?;
-    let is_query = value.written?.escapes == Escapes::Percent;
-    let has_spaces = is_query && matches!(rule.row.name, "PERSON" | "LOCATION") && !value.text.contains('@');
-    has_spaces.then(|| value.text.replace('+', " "))
+    if !value.text.contains('+') || value.text.contains('@') {
+        return None;
+    }
+    let follows_equals = value.string().text[..value.in_string(0..0).start].ends_with('=');
+    let is_encoded =
+        value.written?.escapes == Escapes::Percent || (follows_equals && !value.text.contains(' '));
+    let has_spaces = match key.rules.first().map(|rule| &**rule).or(key.weak) {
+        // A Swedish number has a plus once its holder is 100.
+        Some(rule) => !rule.data_type.is_secret() && rule.row.name != "SE_PERSONNUMMER",
+        None => is_long_number(value.text),
+    };
+    (is_encoded && has_spaces).then(|| pluses_as_spaces(value.text))
 }
 
 /// Returns the spans of the containers that hold values themselves or are named by an identifier, by their starts.

@@ -163,3 +163,24 @@ fn a_modules_full_name_is_nobodys() {
         "import sys\n\nfullname = \"«PERSON Ann Trew»\"\nlast_name = \"«PERSON polglase»\"\n",
     ]);
 }
+
+#[test]
+fn a_number_of_a_form_is_found_across_its_pluses() {
+    for (text, written, value) in [
+        ("phone=§", "07700+900123", "07700 900123"),
+        ("GET /join?plan=gold&phone=§&page=2 HTTP/1.1", "07700+900123", "07700 900123"),
+        ("phone=§&plan=gold", "%2B44+7700+900123", "+44 7700 900123"),
+        ("plan=gold&phone=§", "%28415%29+555-0132", "(415) 555-0132"),
+        ("plan=gold&phone=§", "+447700900123", "+447700900123"),
+        ("plan=gold&card_number=§", "4111+1111+1111+1111", "4111 1111 1111 1111"),
+        ("plan=gold&iban=§", "DE89+3704+0044+0532+0130+00", "DE89 3704 0044 0532 0130 00"),
+        ("plan=gold&dob=§", "2+Jan+1981", "2 Jan 1981"),
+        ("plan=gold&password=§", "Tr0ub+4dor", "Tr0ub+4dor"),
+    ] {
+        let document = json!(text.replace('§', written)).to_string();
+        let findings = Detector::builtin().scan(document.as_bytes(), &Hints::default()).unwrap();
+        let found = findings.iter().map(|finding| (&document[finding.span.clone()], finding.value.as_str()));
+        assert_eq!(Vec::from_iter(found), [(written, value)], "{text}");
+        assert!(is_spelling(&findings[0], written), "{text}");
+    }
+}

@@ -96,7 +96,7 @@ impl Slot {
             Self::MarkdownCell => !value.contains(LINE_BREAKS),
             // MySQL reads a backslash as an escape, and the standard doesn't.
             Self::SqlString(_) => !value.contains('\\'),
-            Self::SqlCode => value.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.'),
+            Self::SqlCode => is_exact_integer(value),
             Self::SingleQuoted | Self::SqlPiece => !value.contains(['\'', '\\', '\n', '\r']),
             Self::Nested => !value.contains(['\'', '"', '\\', '\n', '\r']),
             // A properties file reads a backslash as an escape, and an INI file doesn't.
@@ -159,6 +159,11 @@ impl Slot {
             Self::UrlLogin => "a URL's login",
         }
     }
+}
+
+/// Returns whether a database keeps every character of a bare number. It drops a leading zero, and rounds fractions and large numbers.
+fn is_exact_integer(value: &str) -> bool {
+    value.parse::<i64>().is_ok_and(|number| number >= 0 && number.to_string() == value)
 }
 
 /// Returns whether a setting's value can do without quotes.

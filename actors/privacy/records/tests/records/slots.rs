@@ -1,6 +1,6 @@
 //! How a value is written at a place of a text.
 
-use aesp_records::slots;
+use aesp_records::{Slot, slots};
 
 use crate::Common;
 
@@ -187,4 +187,12 @@ fn a_raw_string_gets_no_escapes() {
         assert_eq!(filled(template, "17"), Some(template.replace('§', "17")), "{template}");
     }
     check("a\\nb", "a\\\\nb", &["f(r\"C:\\\", \"§\")", "f(r\"a\", b\"§\")", "curl -d @\"§\""]);
+}
+
+#[test]
+fn sql_takes_a_bare_number_only_if_it_keeps_its_digits() {
+    assert_eq!(Slot::SqlCode.write("4155550132").as_deref(), Some("4155550132"));
+    for value in ["02134", "+14155550132", "555.0130", "415.555.0132", "94111111111111111111", "-1"] {
+        assert_eq!(Slot::SqlCode.write(value), None, "{value}");
+    }
 }
