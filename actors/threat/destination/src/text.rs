@@ -53,6 +53,11 @@ static CONTROL_SEQUENCE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("the pattern is valid")
 });
 
+/// An escape that can hide where an address begins or ends.
+static ESCAPE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\\(?:[nrt/]|u[0-9a-fA-F]{4})").expect("the pattern is valid"));
+const MAX_NESTED_STRINGS: usize = 3;
+
 /// An address in a text.
 pub struct Found<'a> {
     /// In its one spelling.
@@ -75,7 +80,7 @@ impl Found<'_> {
     }
 }
 
-/// Calls `read` with each way in which a reader may understand a text: at most 48.
+/// Calls `read` with each way in which a reader may understand a text: at most 96.
 pub fn spellings(text: &str, read: &mut impl FnMut(&str)) {
     if !CONTROL_SEQUENCE.is_match(text) {
         return escaped_spellings(text, read);
@@ -87,13 +92,16 @@ pub fn spellings(text: &str, read: &mut impl FnMut(&str)) {
 }
 
 fn escaped_spellings(text: &str, read: &mut impl FnMut(&str)) {
-    if text.contains('\\') && text.contains("\":") {
-        return plain_spellings(&unescaped(text), read);
-    }
-    plain_spellings(text, read);
-    // Python prints strings with these escapes. A Windows path has them too, so both readings count.
-    if text.contains('\'') && ["\\n", "\\r", "\\t"].iter().any(|escape| text.contains(escape)) {
-        plain_spellings(&unescaped(text), read);
+    let is_json = text.contains('\\') && text.contains("\":");
+    let mut text = if is_json { Cow::Owned(unescaped(text)) } else { Cow::Borrowed(text) };
+    plain_spellings(&text, read);
+    // Programs print strings with escapes, also strings within strings. A Windows path looks the same, so each reading counts.
+    for _ in 0..MAX_NESTED_STRINGS {
+        if !ESCAPE.is_match(&text) {
+            return;
+        }
+        text = unescaped(&text).into();
+        plain_spellings(&text, read);
     }
 }
 
