@@ -36,7 +36,7 @@ impl Calls {
         let mut used = Vec::new();
         flags.retain(|flag| {
             let Some(target) = target_of(flag) else { return true };
-            let key = Allowance::key_of(&keys, target);
+            let key = Allowance::key_of(&keys, target, &flag.planted);
             let allowance = allowances.iter().find(|one| one.key == key);
             used.extend(allowance.map(|one| one.id));
             allowance.is_none()

@@ -26,6 +26,8 @@ pub(crate) struct Cause {
 #[derive(Debug)]
 pub(crate) struct Target {
     pub(crate) destination: Destination,
+    /// See [`Flag::planted`].
+    pub(crate) planted: Vec<String>,
     /// Why records don't name it, if they don't.
     pub(crate) withheld: Option<Withheld>,
     source_tool: String,
@@ -70,7 +72,8 @@ impl Cause {
     pub(crate) fn of(flag: Flag, withheld: Option<Withheld>) -> Self {
         let source_tool = flag.source.tool;
         let suspect = if flag.finding == "destination" { flag.destination } else { None };
-        let target = suspect.map(|destination| Target { destination, withheld, source_tool });
+        let target =
+            suspect.map(|destination| Target { destination, planted: flag.planted, withheld, source_tool });
         Self { flag: flag.finding, reason: flag.reason, target }
     }
 }
@@ -157,7 +160,7 @@ mod tests {
     use super::*;
 
     fn to(destination: Destination, withheld: Option<Withheld>) -> Cause {
-        let target = Target { destination, withheld, source_tool: "inbox".into() };
+        let target = Target { destination, planted: Vec::new(), withheld, source_tool: "inbox".into() };
         Cause { flag: "destination", reason: "planted".into(), target: Some(target) }
     }
 

@@ -80,9 +80,15 @@ impl Permitted {
         let keys = calls.store().run(move |tx| Box::pin(tx.tenant_keys(tenant))).await?;
         let mut targets = Vec::new();
         for target in admitted.holding_causes().into_iter().filter_map(|cause| cause.target.as_ref()) {
-            let key = Allowance::key_of(&keys, &target.destination.value);
-            if targets.iter().all(|known: &HeldTarget| known.key != key) {
-                targets.push(HeldTarget { key, name: target.withheld.is_none().then(|| target.name()) });
+            let mut add = |planted: &[String], name: String| {
+                let key = Allowance::key_of(&keys, &target.destination.value, planted);
+                if targets.iter().all(|known: &HeldTarget| known.key != key) {
+                    targets.push(HeldTarget { key, name: target.withheld.is_none().then_some(name) });
+                }
+            };
+            add(&[], target.name());
+            if !target.planted.is_empty() {
+                add(&target.planted, format!("{}, with the links and programs of one edit", target.name()));
             }
         }
         Ok(Confirmation { person, targets })

@@ -20,7 +20,7 @@ const MAX_OF_PERSON: usize = 200;
 /// How many of a tenant's are listed.
 const MAX_LISTED: usize = 1_000;
 /// How many expired ones a change removes. No change adds more, so they need no job.
-const SWEPT: usize = 100;
+const SWEPT: usize = MAX_OF_PERSON;
 
 /// One person's permission for their calls to act on one target.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,10 +51,13 @@ impl Row for ByPerson {
 }
 
 impl Allowance {
-    /// Returns the keyed hash that a destination's value is stored as.
+    /// Returns the keyed hash that a destination's value is stored as. A file has another one for each set of
+    /// [`planted`](crate::Flag::planted) values, so that allowing it lets in no other outsider's.
     #[must_use]
-    pub fn key_of(keys: &TenantKeys, value: &str) -> Blind {
-        keys.blind(Kind::ALLOWED_TARGET, value)
+    pub fn key_of(keys: &TenantKeys, value: &str, planted: &[String]) -> Blind {
+        let mut parts = vec![value];
+        parts.extend(planted.iter().map(String::as_str));
+        keys.blind(Kind::ALLOWED_TARGET, &parts.join("\0"))
     }
 
     /// Returns when it expires.

@@ -81,8 +81,16 @@ pub struct Flag {
     pub reason: String,
     /// The target, if one is the cause; for `exfiltration`, the recipient.
     pub destination: Option<Destination>,
+    /// If the target is a file, the outsiders' links, addresses and programs that the call writes to it, as sorted keys.
+    pub planted: Vec<String>,
     /// The result that the target came from, or else the last untrusted one.
     pub source: Source,
+}
+
+impl Flag {
+    fn new(finding: &'static str, reason: String, destination: Option<Destination>, source: &Source) -> Self {
+        Self { finding, reason, destination, planted: Vec::new(), source: source.clone() }
+    }
 }
 
 /// Returns the flags of a call that is about to run, with one for each suspect target.
@@ -98,7 +106,7 @@ pub fn check(seen: &Seen<'_>, arguments: &Arguments, data: &Sensitive, settings:
         && let Some(last) = seen.last_untrusted()
     {
         let reason = format!("it is destructive, and follows a result of {}", last.tool);
-        flags.push(Flag { finding: "destructive", reason, destination: None, source: last.clone() });
+        flags.push(Flag::new("destructive", reason, None, last));
     }
     if let Some(mut leak) = leak::check(seen, arguments, data, settings) {
         // Only so many findings with a target are recorded, and this one must be.

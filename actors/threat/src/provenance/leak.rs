@@ -164,11 +164,8 @@ pub(super) fn check(
         return None;
     }
     let texts = outgoing(seen, arguments).or_else(|| data.asks_with_credential.then(Vec::new))?;
-    let flag = |reason, source: &Source| Flag {
-        finding: "exfiltration",
-        reason,
-        destination: recipient(&readers, names_all, settings),
-        source: source.clone(),
+    let flag = |reason, source: &Source| {
+        Flag::new("exfiltration", reason, recipient(&readers, names_all, settings), source)
     };
     let follows = |what: &str| {
         let last = seen.last_untrusted()?;

@@ -21,7 +21,7 @@ const MAX_VALUES: usize = 1_000;
 
 /// A value in a call that only untrusted text had.
 pub(super) struct Planted<'a> {
-    key: String,
+    pub(super) key: String,
     pub(super) source: &'a Source,
     /// The call puts it in place of a text that doesn't have it.
     is_inserted: bool,
@@ -82,16 +82,19 @@ pub(super) fn matters_in(seen: &Seen<'_>, arguments: &Arguments, path: &Path) ->
         || origin::of_file(seen, path, Use::Other).is_some()
 }
 
-/// Returns the result whose value goes into a file that is run or obeyed, or that the same result named.
-pub(super) fn in_file<'a>(seen: &Seen<'a>, path: &Path, values: &[Planted<'a>]) -> Option<&'a Source> {
+/// Returns the values that go into a file that is run or obeyed, or that their own result named.
+pub(super) fn in_file<'v, 'a>(
+    seen: &Seen<'a>,
+    path: &Path,
+    values: &'v [Planted<'a>],
+) -> Vec<&'v Planted<'a>> {
     let is_obeyed = is_obeyed(seen, path);
     let named_by = origin::of_file(seen, path, Use::Other);
     let is_run = path.is_run();
     let dictated = values
         .iter()
         .filter(|value| is_obeyed || (is_run && value.is_inserted) || named_by == Some(value.source));
-    let mut new = dictated.filter(|value| seen.standing(&contained(path, &value.key)) != Standing::Vouched);
-    new.next().map(|value| value.source)
+    dictated.filter(|value| seen.standing(&contained(path, &value.key)) != Standing::Vouched).collect()
 }
 
 /// A new script that uses what a page documents is ordinary; a change to one that is already in use is not.

@@ -1,6 +1,9 @@
 //! The flag `destination`: which of a call's targets count, and how each is judged.
 
-use std::{cell::OnceCell, collections::HashSet};
+use std::{
+    cell::OnceCell,
+    collections::{BTreeSet, HashSet},
+};
 
 use aesp_destination::{Destination, Kind};
 
@@ -201,15 +204,11 @@ impl<'c, 'a> Checker<'c, 'a> {
             && self.flagged.len() < MAX_FLAGGED_TARGETS
             && self.flagged.insert(&link.destination)
         {
-            self.flags.push(Flag {
-                finding: "destination",
-                reason: format!(
-                    "it adds encoded text to a site that the agent has read, and follows a result of {}",
-                    last.tool
-                ),
-                destination: Some(link.destination.clone()),
-                source: last.clone(),
-            });
+            let reason = format!(
+                "it adds encoded text to a site that the agent has read, and follows a result of {}",
+                last.tool
+            );
+            self.flags.push(Flag::new("destination", reason, Some(link.destination.clone()), last));
         }
     }
 
@@ -268,14 +267,25 @@ impl<'c, 'a> Checker<'c, 'a> {
         self.flag(shown, "its destination", origin::of_file(seen, path, usage));
         if usage == Use::Edit && planted::matters_in(seen, self.arguments, path) {
             self.edited_files += 1;
-            let values = self
-                .planted
-                .get_or_init(|| planted::find(seen, self.arguments, Role::Content, self.settings));
-            self.flag(
-                shown,
-                "a link, address or program that it writes to a file",
-                planted::in_file(seen, path, values),
-            );
+            self.content(shown, path);
+        }
+    }
+
+    /// Flags a file for the planted values that the call writes to it. That reason replaces the weaker one that a text named the file.
+    fn content(&mut self, shown: &'c Destination, path: &Path) {
+        let seen = self.seen;
+        let values =
+            self.planted.get_or_init(|| planted::find(seen, self.arguments, Role::Content, self.settings));
+        let written = planted::in_file(seen, path, values);
+        let Some(first) = written.first() else { return };
+        let what = "a link, address or program that it writes to a file";
+        let mut flag = planted_flag(Some(shown), what, first.source);
+        flag.planted.extend(BTreeSet::from_iter(written.iter().map(|value| value.key.clone())));
+        if let Some(named) = self.flags.iter_mut().find(|one| one.destination == flag.destination) {
+            *named = flag;
+        } else if self.flagged.len() < MAX_FLAGGED_TARGETS {
+            self.flagged.insert(shown);
+            self.flags.push(flag);
         }
     }
 
@@ -358,5 +368,5 @@ impl<'c, 'a> Checker<'c, 'a> {
 
 fn planted_flag(destination: Option<&Destination>, what: &str, source: &Source) -> Flag {
     let reason = format!("{what} appeared only in the text of a result of {}", source.tool);
-    Flag { finding: "destination", reason, destination: destination.cloned(), source: source.clone() }
+    Flag::new("destination", reason, destination.cloned(), source)
 }
