@@ -1,6 +1,6 @@
 //! A data subject's part of a session's outcomes, for the subject's export.
 
-use std::sync::Arc;
+use std::{collections::HashSet, sync::Arc};
 
 use aesp_privacy::{Hints, SubjectPart, parts_of};
 use aesp_proto::{
@@ -74,7 +74,10 @@ fn add(
     values: &mut Vec<SubjectValue>,
     results: &mut Vec<SubjectResult>,
 ) {
-    values.extend(part.values.into_iter().map(|finding| SubjectValue {
+    let mut listed = HashSet::new();
+    let distinct =
+        part.values.into_iter().filter(|finding| listed.insert((&finding.data_type.name, &finding.value)));
+    values.extend(distinct.map(|finding| SubjectValue {
         data_type: finding.data_type.name.clone(),
         value: finding.value.clone(),
         session_id: origin.session_id.clone(),

@@ -214,7 +214,12 @@ fn outermost(mut excerpts: Vec<Excerpt>) -> Vec<Excerpt> {
 /// Returns a list of the excerpts with their cuts; nothing if there is none.
 fn listed(json: &[u8], excerpts: &[Excerpt], cuts: &[Cut]) -> Option<Vec<u8>> {
     let content = |excerpt: &Excerpt| decoded(&with_cuts(json, excerpt.span.clone(), cuts), excerpt.depth);
-    let records: Vec<Value> = excerpts.iter().map(content).collect();
+    let mut records: Vec<Value> = excerpts.iter().map(content).collect();
+    // An MCP result may have them all twice, as text and as structured content.
+    let (first, second) = records.split_at(records.len() / 2);
+    if first == second && String::from_utf8_lossy(json).contains("\"structuredContent\"") {
+        records.truncate(first.len());
+    }
     (!records.is_empty()).then(|| Value::Array(records).to_string().into_bytes())
 }
 

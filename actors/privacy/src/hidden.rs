@@ -123,6 +123,19 @@ impl Hidden {
         self.has_unsaved() && self.memory.remembered.count() + self.unsaved.len() > MAX_HIDDEN
     }
 
+    /// Notes a value such as a city. Many people share it, so it has no owners.
+    fn add_cell(&mut self, fingerprint: Fingerprint, data_type: &str) {
+        if !self.has(&fingerprint, false) {
+            let value = HiddenValue {
+                fingerprint,
+                data_type: data_type.into(),
+                owners: Vec::new(),
+                erasers: Vec::new(),
+            };
+            self.unsaved.insert(fingerprint.exact, value);
+        }
+    }
+
     /// Returns whether the value is known, and with owners if it now has some.
     fn has(&self, fingerprint: &Fingerprint, has_owners: bool) -> bool {
         if let Some(unsaved) = self.unsaved.get(&fingerprint.exact) {
@@ -161,7 +174,13 @@ impl CallData {
     /// Notes a value that a result has masked, if later results need that to find it.
     pub(crate) fn remember(&mut self, finding: &Finding, ownership: &Ownership) {
         let Some(hidden) = &mut self.hidden else { return };
-        if !finding.is_certain || finding.place == Place::Continuation {
+        if finding.place == Place::Continuation {
+            return;
+        }
+        if let Some(fingerprint) = hidden.memory.remembered.cell_fingerprint(finding) {
+            return hidden.add_cell(fingerprint, &finding.data_type.name);
+        }
+        if !finding.is_certain {
             return;
         }
         let Some(fingerprint) = hidden.memory.remembered.fingerprint(&finding.value) else { return };

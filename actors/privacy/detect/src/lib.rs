@@ -45,6 +45,7 @@ mod one_record;
 mod parts;
 mod password_commands;
 mod plausible;
+mod postal;
 mod qualifier;
 mod remembered;
 mod rule;

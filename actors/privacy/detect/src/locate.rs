@@ -155,6 +155,13 @@ impl<'d> Locate<'d> {
             }
         }
         resolve(leaf.text, &mut self.scratch, &mut self.displaced);
+        if let Some(earlier) = &self.detector.remembered
+            && !self.scratch.is_empty()
+            && earlier.count() > 0
+        {
+            self.scratch.extend(earlier.find_columns(self.detector, leaf.text, &self.scratch));
+            self.scratch.sort_by_key(|hit| hit.start);
+        }
         Ok(())
     }
 

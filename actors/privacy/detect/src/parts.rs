@@ -79,10 +79,26 @@ impl<'f> Person<'f> {
     fn differs_from(self, other: Self, is_sole: bool) -> bool {
         match (self.mail.zip(other.mail), self.name.zip(other.name)) {
             (Some((own, theirs)), _) => !own.eq_ignore_ascii_case(theirs),
-            (None, Some((own, theirs))) => !own.contains(theirs) && !theirs.contains(own),
+            (None, Some((own, theirs))) => !is_form_of(own, theirs) && !is_form_of(theirs, own),
             (None, None) => !is_sole && self.mail.or(self.name).is_some(),
         }
     }
+}
+
+/// Returns whether a name has only words or initials of a fuller one, in any order and letter case: `REYES, A.` of `Alma Reyes`.
+fn is_form_of(name: &str, fuller: &str) -> bool {
+    if fuller.contains(name) {
+        return true;
+    }
+    let words = |name: &str| {
+        Vec::from_iter(name.split([' ', ',', '.']).filter(|word| !word.is_empty()).map(str::to_lowercase))
+    };
+    let own = words(name);
+    let known = words(fuller);
+    let is_initial =
+        |word: &str| word.chars().count() == 1 && known.iter().any(|other| other.starts_with(word));
+    own.iter().any(|word| known.contains(word))
+        && own.iter().all(|word| known.contains(word) || is_initial(word))
 }
 
 /// A part that has findings.

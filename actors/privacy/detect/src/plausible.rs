@@ -233,7 +233,9 @@ pub(crate) fn password(value: &str) -> bool {
         || PLACEHOLDER_ENDINGS.iter().any(|ending| lower.ends_with(ending))
         || (lower.starts_with("your") && is_secret_name(&lower))
         || matches!(lower.as_str(), "password" | "todo" | "fixme");
+    let is_link = lower.starts_with("https://") || lower.starts_with("http://");
     let is_other = is_reference
+        || is_link
         || is_escaped_reference
         || is_bracketed
         || is_crossed_out

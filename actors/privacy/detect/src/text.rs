@@ -235,7 +235,11 @@ impl<'d, 't> Scan<'d, 't> {
     #[inline]
     pub(crate) fn field(&mut self, rules: &'d [Arc<Rule>], start: usize, end: usize) {
         for rule in rules {
+            let found = self.hits.len();
             self.value(rule, start, end, Basis::Surroundings);
+            if self.hits.len() == found {
+                self.joined(rule, start..end);
+            }
         }
     }
 

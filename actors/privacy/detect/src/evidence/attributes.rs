@@ -13,6 +13,7 @@ use crate::{
 /// These count at the end of any name: `annual_salary`.
 const PERSONAL_ENDINGS: &str = "salary|job title|hire date|hired at|hired on|date of hire|date hired|gender|employee id|employee no|\
     employee number|emp id|emp no|staff id|staff number|student id|marital status|nationality|occupation|hourly rate|hourly wage|\
+    patient id|patient no|patient number|diagnosis|blood type|\
     gross pay|net pay|gehalt|personalnummer|eintrittsdatum|geschlecht|familienstand|salaire|salario|salário|sueldo|stipendio|salaris";
 /// These count as whole names: a `max_age` is a cache's.
 const PERSONAL_NAMES: &str =
@@ -36,6 +37,12 @@ const NOUNS: [&str; 44] = [
     "desk", "chair", "table", "lamp", "shirt", "shoes", "jacket", "kit", "pack", "project", "report", "policy", "plan", "office", "room",
     "resources", "operations", "marketing", "engineering", "finance", "engineer", "developer", "manager", "analyst", "director",
     "assistant", "specialist", "officer", "designer", "senior", "intern",
+];
+/// These begin the names of tasks and of a pipeline's steps.
+#[rustfmt::skip]
+const VERBS: [&str; 26] = [
+    "add", "build", "check", "checkout", "configure", "copy", "create", "delete", "deploy", "disable", "download", "enable", "ensure",
+    "generate", "install", "notify", "publish", "reload", "remove", "restart", "send", "setup", "start", "stop", "update", "upload",
 ];
 /// A department whose name begins with one of these sells goods.
 #[rustfmt::skip]
@@ -83,6 +90,11 @@ pub(super) fn shown_by(name: &str) -> u16 {
 /// Returns whether capitalised words are rather a thing's name: `Mail Server`.
 pub(super) fn names_thing(value: &str) -> bool {
     value.split(' ').any(|word| is_among(&NOUNS, word))
+}
+
+/// Returns whether words say what to do: `Restart Nginx`.
+pub(super) fn names_task(value: &str) -> bool {
+    value.split_once(' ').is_some_and(|(first, _)| is_among(&VERBS, first))
 }
 
 /// Returns whether a department's name is that of a shop's: `Home & Garden`.

@@ -35,6 +35,8 @@ pub(super) enum Kind {
     Unusual,
     /// A long number without a key. It takes the type of its column.
     Number,
+    /// A month under a key such as `expiry`. It counts in a document that has a card.
+    Expiry,
     /// Base64, in a record that has to show this.
     Binary(u16),
     /// Capitalised words under a key without a type.
@@ -78,7 +80,7 @@ impl Kind {
             Self::Word => has(PERSONAL) && !has(PAIR | THING),
             Self::Login => !is_account(shows),
             Self::Binary(needed) => has(needed),
-            Self::Odd | Self::Unusual | Self::Number => false,
+            Self::Odd | Self::Unusual | Self::Number | Self::Expiry => false,
         }
     }
 }
@@ -118,6 +120,8 @@ struct Column<'d> {
     described: usize,
     /// The cells that may be an addressee, and read as a full name.
     addressees: usize,
+    /// Those of them that are data and have a common given name.
+    given_names: usize,
     /// Whether one of those stands beside a postal address.
     has_address: bool,
     /// Whether a person's record has a member such as `price`, as in a table of orders.
@@ -152,7 +156,8 @@ impl Column<'_> {
             Kind::FullName => 2 * self.addressees >= self.cells,
             _ => doubt.form != Form::Prose && 3 * self.addressees >= 2 * self.cells,
         };
-        self.has_address && doubt.may_be_addressee && is_of_people
+        let has_given_names = 3 * self.given_names >= self.cells;
+        (self.has_address || has_given_names) && doubt.may_be_addressee && is_of_people
     }
 }
 
@@ -220,6 +225,8 @@ impl<'d> Doubts<'d> {
         column.described += usize::from(is_described);
         if doubt.may_be_addressee && doubt.kind == Kind::FullName {
             column.addressees += 1;
+            let name = &self.values[doubt.value.clone()];
+            column.given_names += usize::from(doubt.form == Form::Data && unlisted::has_given_name(name));
             column.has_address |= doubt.shows & ADDRESS != 0;
         }
         column.plausible += usize::from(doubt.kind.is_plausible());
@@ -294,7 +301,12 @@ impl<'d> Evidence<'d> {
     }
 
     pub(super) fn settle_columns(&mut self) {
+        let has_card = self.hits.iter().any(|(_, hit)| hit.data_type.name == "CREDIT_CARD");
         for mut doubt in take(&mut self.doubts.unsettled) {
+            if doubt.kind == Kind::Expiry && has_card {
+                self.accept(&doubt, rule_names::RECORD);
+                continue;
+            }
             if let Kind::Unlisted(candidate) = doubt.kind {
                 let is_personal = doubt.kind.counts_in(doubt.shows);
                 if self

@@ -10,7 +10,7 @@ use ahash::AHashSet;
 use unicode_normalization::UnicodeNormalization;
 
 use super::{attributes, certainty::WELL_FORMED};
-use crate::{hit::Hit, plausible, rule::is_among};
+use crate::{hit::Hit, plausible, postal, rule::is_among};
 
 pub(super) const CONFIDENCE: f32 = 0.85;
 /// A shorter word begins or ends an address by chance.
@@ -29,25 +29,25 @@ pub(super) fn is_identifier(hit: &Hit<'_>) -> bool {
     hit.data_type.identifies && hit.confidence >= WELL_FORMED
 }
 
-/// Returns the names in the tables around the identifiers that have no key among a text's records. `identifiers` are in order.
-pub(super) fn names(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -> Vec<Range<usize>> {
+/// Returns the names and postal addresses in the tables around the identifiers that have no key among a text's records. `identifiers` are in order.
+pub(super) fn personal_cells(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -> Vec<Range<usize>> {
     let keyed_end = |event: &Event<'_>| match event {
-        Event::Value(value) if value.key.is_some() => Some(value.span.end),
+        Event::Value(value) if value.key.as_ref().is_some_and(|key| !key.is_empty()) => Some(value.span.end),
         _ => None,
     };
     let mut keyed_ends: Vec<_> = events.iter().filter_map(keyed_end).collect();
     keyed_ends.sort_unstable();
-    let mut names = Vec::new();
+    let mut cells = Vec::new();
     let mut floor = 0;
     for hit in identifiers.iter().filter(|hit| keyed_ends.binary_search(&hit.end).is_err()) {
         if hit.start >= floor
             && let Some(found) = table_around(text, hit.start..hit.end, floor)
         {
             floor = found.end;
-            names.extend(Table::new(text, found, identifiers).names());
+            cells.extend(Table::new(text, found, identifiers).personal_cells());
         }
     }
-    names
+    cells
 }
 
 /// A mail address, in lower case.
@@ -146,14 +146,19 @@ impl<'t> Table<'t> {
         self.rows.iter().map(move |row| self.cell(row, column)).filter(|value| !value.is_empty())
     }
 
-    fn names(&self) -> Vec<Range<usize>> {
+    fn personal_cells(&self) -> Vec<Range<usize>> {
         let identified = self.rows.iter().filter(|row| row.identifier.is_some()).count();
         if identified == 0 || 2 * identified < self.rows.len() {
             return Vec::new();
         }
         let columns = self.name_columns();
+        if columns.is_empty() {
+            return Vec::new();
+        }
         let cells = self.rows.iter().flat_map(|row| columns.iter().map(|column| row.cells[*column].clone()));
-        cells.filter(|cell| is_name(&self.text[cell.clone()])).collect()
+        let names = cells.filter(|cell| is_name(&self.text[cell.clone()]));
+        let all = self.rows.iter().flat_map(|row| row.cells.iter().cloned());
+        names.chain(all.filter(|cell| postal::is_address(&self.text[cell.clone()]))).collect()
     }
 
     fn name_columns(&self) -> Vec<usize> {

@@ -10,7 +10,7 @@ use aesp_decode::{
 };
 
 use super::{
-    Evidence,
+    Evidence, details,
     names::{self, Name},
     scope::{IN_DEPARTMENT, Scope, THING},
     unlisted, values,
@@ -101,6 +101,7 @@ impl<'d> Evidence<'d> {
         let key = Key { role: ordinary.role, ..Key::default() };
         let needs_judging = (classes.may_have_records() && !is_padded_word(bytes))
             || (classes.has(Classes::DIGIT) && !key.is_serial() && values::is_long_number(text))
+            || details::is_expiry(name, text)
             || (unlisted::may_be_name(text) && unlisted::says_name(name));
         if needs_judging {
             return false;

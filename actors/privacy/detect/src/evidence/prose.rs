@@ -3,7 +3,12 @@
 use aesp_decode::words::run_start;
 
 use super::colours;
-use crate::{couples, keys::Key, plausible, rule::Rule};
+use crate::{
+    couples,
+    keys::{Key, Role},
+    plausible, postal,
+    rule::Rule,
+};
 
 /// How much of a text is searched for colours.
 const COLOURED_BYTES: usize = 512;
@@ -24,6 +29,7 @@ pub(super) fn leading_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
 fn plain_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
     match key.rules.first().map(|rule| &**rule).or(key.weak) {
         None if key.is_serial() => first_word(text),
+        _ if key.role == Role::Person && postal::is_address(text) && full_name(text).is_none() => text,
         None => full_name(text).unwrap_or_else(|| first_word(text)),
         Some(rule) if rule.row.parts.is_some() => text,
         Some(rule) if rule.data_type.is_secret() => secret(text),

@@ -138,6 +138,12 @@ fn is_part_of_birth_date(outer: Key<'_>, name: &str) -> bool {
         && is_among(&["day", "month", "year", "dd", "mm", "yyyy"], name)
 }
 
+#[inline]
+fn is_part_of_address(outer: Key<'_>, name: &str) -> bool {
+    outer.rules.first().is_some_and(|rule| rule.row.name == "LOCATION")
+        && is_among(&["suite", "unit", "apt", "flat", "building"], name)
+}
+
 /// Returns whether a record under this key is one value, as an `address` is and a `customer` is not.
 fn is_attribute(key: Key<'_>) -> bool {
     key.is_field() && key.role != Role::Person
@@ -332,6 +338,8 @@ impl<'d> Evidence<'d> {
         scope.key = name.key;
         if is_part_of_birth_date(outer.key, member.name()) {
             scope.key = self.detector.keys.read(b"birth_year");
+        } else if is_part_of_address(outer.key, member.name()) {
+            scope.key = self.detector.keys.read(b"apartment");
         } else if outer.key.role == Role::Signer && member.name().eq_ignore_ascii_case("key") {
             scope.key = self.detector.keys.read(b"jwt_key");
         }

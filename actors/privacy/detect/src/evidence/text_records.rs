@@ -28,7 +28,7 @@ use crate::{
     keys::{Key, Keys, Role},
     labels::Labels,
     parts::Part,
-    rule_names,
+    postal, rule_names,
     schema::Declared,
     tenant,
     text::Scan,
@@ -176,11 +176,13 @@ impl<'d> Evidence<'d> {
         if !events.is_empty() {
             let hits = take(&mut self.scratch);
             self.patterns = Patterns { states: vec![State::Free; hits.len()], hits };
+            let first_part = self.parts.len();
             self.judge_events(scope, events, string)?;
+            self.add_titles(string, &identifiers, first_part);
             self.scratch.extend(take(&mut self.patterns).into_rest());
         }
         if !identifiers.is_empty() {
-            self.add_headless_names(string.text, events, &identifiers);
+            self.add_headless_cells(string.text, events, &identifiers);
         }
         if !self.scratch.is_empty() && string.text.contains('\n') {
             self.add_lines(events, string);
@@ -188,11 +190,13 @@ impl<'d> Evidence<'d> {
         Ok(())
     }
 
-    /// Adds the names in rows without a header to `scratch`, which stays in order.
-    fn add_headless_names(&mut self, text: &str, events: &[Event<'_>], identifiers: &[Hit<'d>]) {
-        let person = &self.detector.builtin.person;
-        for name in headless::names(text, events, identifiers) {
-            let hit = Hit::new(name.start, name.end, person, headless::CONFIDENCE, Basis::Surroundings);
+    /// Adds the names and postal addresses in rows without a header to `scratch`, which stays in order.
+    fn add_headless_cells(&mut self, text: &str, events: &[Event<'_>], identifiers: &[Hit<'d>]) {
+        let builtin = self.detector.builtin;
+        for cell in headless::personal_cells(text, events, identifiers) {
+            let is_address = postal::is_address(&text[cell.clone()]);
+            let data_type = if is_address { &builtin.location } else { &builtin.person };
+            let hit = Hit::new(cell.start, cell.end, data_type, headless::CONFIDENCE, Basis::Surroundings);
             self.scratch.push(hit.by(rule_names::COLUMN));
         }
         self.scratch.sort_by_key(|hit| hit.start);
@@ -269,6 +273,7 @@ impl<'d> Evidence<'d> {
             scope.shows |= if key.names_third_party() { NAMES_PERSON } else { PERSONAL };
         }
         self.keep_all(&value)?;
+        self.address_block(key, &value);
         if is_decoded { self.read_quoted(scope, &value) } else { Ok(()) }
     }
 

@@ -90,6 +90,11 @@ pub(super) fn says_name(key: &str) -> bool {
     key.as_bytes().windows(4).any(|word| word.eq_ignore_ascii_case(b"name"))
 }
 
+pub(super) fn has_given_name(value: &str) -> bool {
+    let given = value.split_once(", ").map_or(value, |(_, given)| given);
+    given.split([' ', '-']).take(2).any(|word| GIVEN.contains(letters(word).as_str()))
+}
+
 impl Candidate {
     /// Returns nothing if the value hasn't a name's form, or the key names a thing.
     pub(super) fn of(keys: &Keys, key: &str, value: &str) -> Option<Self> {
@@ -106,12 +111,10 @@ impl Candidate {
         if is_thing || !plausible::name(value) || value.split(' ').count() > MAX_WORDS {
             return None;
         }
-        let given = value.split_once(", ").map_or(value, |(_, given)| given);
-        let is_confirmed = given.split([' ', '-']).take(2).any(|word| GIVEN.contains(letters(word).as_str()));
         let is_role = ROLES.contains(word.as_str()) || ROLES.contains(singular);
         Some(Self {
             is_asked_for: is_full && (says_name || is_role),
-            is_confirmed,
+            is_confirmed: has_given_name(value),
             is_alike: !places::names_place(value),
         })
     }

@@ -157,7 +157,7 @@ impl<'d> Evidence<'d> {
         }
         let is_open = self.scratch.is_empty() && !has_patterns;
         let is_enclosed = is_open && scope.enclosing.is_some() && self.enclosed_value(scope, leaf);
-        if is_open && !is_enclosed {
+        if is_open && !is_enclosed && !self.detail(scope, key, leaf) {
             let name = || Self::key_text(&self.labels, scope, leaf);
             match (key.weak, key.rules.first()) {
                 (Some(rule), _) => self.weak(scope, rule, leaf),
@@ -206,7 +206,7 @@ impl<'d> Evidence<'d> {
 
     fn weak(&mut self, scope: &Scope<'d>, rule: &'d Rule, leaf: &Leaf<'_>) {
         let settled = scope.parent.settles(&rule.data_type);
-        if settled == Some(false) {
+        if settled == Some(false) || (rule.row.name == "PERSON" && attributes::names_task(leaf.text)) {
             return;
         }
         Scan::new(self.detector, leaf.text, &mut self.scratch).value(

@@ -5,9 +5,13 @@ use std::ops::Range;
 use super::{FIELD_BYTES, MIN_BYTES, MISTYPED, Scan};
 use crate::{
     hit::{BY_KEY, Basis},
+    masks::is_masked,
     plausible,
     rule::Rule,
 };
+
+/// Two items may be a surname and a given name.
+const MIN_JOINED: usize = 3;
 
 impl<'d> Scan<'d, '_> {
     /// Adds the values of a rule's shape in a field's value.
@@ -32,6 +36,33 @@ impl<'d> Scan<'d, '_> {
         // That shape takes almost any digits, so it matches only at the beginning.
         if rule.row.name == "PHONE_NUMBER" && rule.row.shape.starts_with('^') {
             self.further_phones(rule, field.start + last_end..field.end, last_end > 0, basis);
+        }
+    }
+
+    /// Adds the values of a type without a shape that a query has joined, as `group_concat` does.
+    pub(super) fn joined(&mut self, rule: &'d Rule, field: Range<usize>) {
+        let value = &self.text[field.clone()];
+        if !rule.row.shape.is_empty() || rule.data_type.is_secret() {
+            return;
+        }
+        let Some(separator) = [';', '|', ','].into_iter().find(|sign| value.contains(*sign)) else { return };
+        let mut items = Vec::new();
+        let mut at = field.start;
+        for item in value.split(separator) {
+            let text = item.trim_ascii();
+            if !text.starts_with(char::is_lowercase) && !is_masked(text) && (rule.row.check)(text) {
+                let start = at + item.len() - item.trim_ascii_start().len();
+                items.push(start..start + text.len());
+            }
+            at += item.len() + 1;
+        }
+        // A shorter value is masked whole if any item is odd.
+        let count = value.split(separator).count();
+        let needed = if value.len() > 2 * FIELD_BYTES { count * 3 / 4 } else { count };
+        if items.len() >= needed.max(MIN_JOINED) {
+            items
+                .into_iter()
+                .for_each(|item| self.push(item.start, item.end, rule, BY_KEY, Basis::Surroundings));
         }
     }
 

@@ -11,6 +11,7 @@ mod columns;
 mod covered;
 mod cuts;
 mod decorated;
+mod details;
 mod enclosed;
 mod every_format;
 mod files;

@@ -211,6 +211,21 @@ impl<'t, 'v> Body<'t, 'v> {
         if is_row { Kind::Row } else { Kind::Other }
     }
 
+    /// Returns whether a row of labels is the real header, below a title or a summary that only looks like a table of pairs.
+    fn ends_preamble(&self, row: &Row<'_>, gap: Gap, rest: &Lines<'_>) -> bool {
+        let above = &self.table.rows;
+        let Some(next) = rest.peek() else { return false };
+        if self.known > 0 || above.len() > 2 * SAMPLE_ROWS {
+            return false;
+        }
+        let below = next.text.split(char::from(self.dialect.delimiter)).next().unwrap_or_default();
+        let mut first_column = above.iter().map(Row::first).chain([below.trim_matches('"')]);
+        let is_set_off = gap > Gap::None || !self.table.header.first().is_empty();
+        let is_wider = is_set_off && row.filled().count() > self.named;
+        (is_wider || row.count_keys(self.vocabulary) > 1)
+            && !first_column.any(|text| shape::is_key(text, self.vocabulary))
+    }
+
     /// Returns whether a row is the header of another table. In doubt it isn't, since the rows after it would lose their keys.
     fn is_next_header(&self, row: &Row<'_>, gap: Gap, rest: &Lines<'_>) -> bool {
         let is_heading =
@@ -223,7 +238,7 @@ impl<'t, 'v> Body<'t, 'v> {
         let is_as_wide = row.cells.len() == self.table.width();
         let begins_with_key = known > 0 && shape::is_key(row.first(), self.vocabulary);
         if is_as_wide && begins_with_key && self.has_pairs {
-            return false;
+            return self.ends_preamble(row, gap, rest);
         }
         let width_of = |line: &str| memchr::memchr_iter(self.dialect.delimiter, line.as_bytes()).count() + 1;
         let sets_width =

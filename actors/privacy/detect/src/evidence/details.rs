@@ -1,0 +1,68 @@
+//! Finds a postal address beside a person, and an expiry beside a card, where no key gives their type.
+
+use aesp_decode::json::Leaf;
+
+use super::{Evidence, doubts::Kind, scope::Scope, unlisted::CONFIDENCE};
+use crate::{
+    hit::{Basis, Hit},
+    keys::{Key, Role},
+    plausible, postal,
+    qualifier::words,
+    rule::is_among,
+    rule_names,
+};
+
+const EXPIRY_WORDS: [&str; 7] = ["exp", "expiry", "expiration", "expires", "expdate", "valid", "ablaufdatum"];
+
+/// Returns whether a member gives the month in which something expires: `exp: 12/29`.
+#[inline]
+pub(super) fn is_expiry(name: &str, value: &str) -> bool {
+    if !matches!(value.as_bytes(), [b'0'..=b'9', b'/', _, _, ..] | [b'0' | b'1', _, b'/', _, _, ..]) {
+        return false;
+    }
+    let Some((month, year)) = value.split_once('/') else { return false };
+    matches!(month.parse::<u8>(), Ok(1..=12))
+        && matches!(year.parse::<u16>(), Ok(10..=99 | 2000..=2099))
+        && words(name).any(|word| is_among(&EXPIRY_WORDS, word))
+}
+
+impl<'d> Evidence<'d> {
+    /// Judges a value in which nothing was found. Returns whether it has the form of an address or an expiry.
+    pub(super) fn detail(&mut self, scope: &Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) -> bool {
+        let builtin = self.detector.builtin;
+        let whole = |data_type| Hit::new(0, leaf.text.len(), data_type, CONFIDENCE, Basis::Surroundings);
+        if is_expiry(Self::key_text(&self.labels, scope, leaf), leaf.text) {
+            self.doubt(scope, whole(&builtin.card_expiry), Kind::Expiry, leaf);
+            return true;
+        }
+        let is_untyped = !key.matters() && key.role != Role::Thing && scope.parent.role != Role::Thing;
+        if !(is_untyped || key.role == Role::Person) || !postal::is_address(leaf.text) {
+            return false;
+        }
+        if key.role == Role::Person {
+            self.scratch.push(whole(&builtin.location).by(rule_names::KEY));
+        } else {
+            self.doubt(scope, whole(&builtin.location), Kind::Place, leaf);
+        }
+        true
+    }
+
+    /// Adds the further lines of an address whose first line, often a name, follows a label.
+    pub(super) fn address_block(&mut self, key: Key<'d>, value: &Leaf<'_>) {
+        let text = value.string().text;
+        let span = value.in_string(0..value.text.len());
+        let names_addressee = key.role == Role::Person
+            || key.rules.iter().any(|rule| matches!(rule.row.name, "LOCATION" | "PERSON"));
+        if !names_addressee || !text[..span.start].trim_ascii_end().trim_end_matches('*').ends_with(':') {
+            return;
+        }
+        let builtin = self.detector.builtin;
+        for line in postal::block_below(text, span.end) {
+            let written = &text[line.clone()];
+            let mut hit = Hit::new(line.start, line.end, &builtin.location, CONFIDENCE, Basis::Surroundings);
+            hit.is_certain = plausible::has_digit(written) && written.contains(' ');
+            self.keep(self.leaves, hit.by(rule_names::KEY), written);
+            self.marks += 1;
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! Finds the name that heads a person's labelled lines: `## John Smith`, and below it `- Email: …`.
+
+use std::ops::Range;
+
+use aesp_decode::json::Leaf;
+
+use super::{Evidence, places, unlisted};
+use crate::{
+    hit::{Basis, Hit},
+    plausible, rule_names,
+};
+
+/// How far above an identifier its heading begins at most.
+const MAX_DISTANCE_BYTES: usize = 512;
+
+struct Title {
+    name: Range<usize>,
+    /// Where the first labelled line below it has its colon.
+    first_label: usize,
+}
+
+impl<'d> Evidence<'d> {
+    /// Adds the names above a text's identifiers as findings of their records, which are among the parts from `first_part` on.
+    pub(super) fn add_titles(&mut self, string: &Leaf<'_>, identifiers: &[Hit<'d>], first_part: usize) {
+        let mut titles: Vec<_> = identifiers.iter().filter_map(|hit| title_above(string.text, hit)).collect();
+        titles.dedup_by_key(|title| title.name.start);
+        let mut heads = Vec::new();
+        for Title { name, first_label } in titles {
+            let person = &self.detector.builtin.person;
+            let hit = Hit::new(name.start, name.end, person, unlisted::CONFIDENCE, Basis::Surroundings);
+            let hit = Hit { is_certain: true, ..hit.by(rule_names::RECORD) };
+            heads.push(string.in_input(name.start)..string.in_input(first_label));
+            self.keep(self.leaves, hit, &string.text[name]);
+        }
+        for part in &mut self.parts[first_part..] {
+            let next = heads.partition_point(|head| head.end <= part.span.start);
+            if let Some(head) = heads.get(next).filter(|head| head.contains(&part.span.start)) {
+                part.first = part.first.min(head.start);
+                part.span.start = head.start;
+            }
+        }
+    }
+}
+
+/// Returns the line above the labelled ones that an identifier stands in, if that line is a person's name.
+fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
+    let floor = text.ceil_char_boundary(identifier.start.saturating_sub(MAX_DISTANCE_BYTES));
+    let mut start = identifier.start;
+    let mut first_label = None;
+    for line in text[floor..identifier.start].split_inclusive('\n').rev() {
+        start -= line.len();
+        if let Some(colon) = line.find(':') {
+            first_label = Some(start + colon);
+        } else if line.contains(char::is_alphanumeric) {
+            let first_label = first_label?;
+            let name = name_in(line, &text[identifier.start..identifier.end])?;
+            return Some(Title { name: start + name.start..start + name.end, first_label });
+        }
+    }
+    None
+}
+
+fn name_in(line: &str, identifier: &str) -> Option<Range<usize>> {
+    let rest = line.trim_start_matches(|sign: char| sign.is_ascii_digit() || "#*_-. ".contains(sign));
+    let name = rest.split(['*', '_', '(', ',', '—', '–']).next()?.split(" - ").next()?.trim_end();
+    let is_person = plausible::full_name(name)
+        && !places::names_place(name)
+        && (unlisted::has_given_name(name) || unlisted::spells(identifier, name));
+    let start = line.len() - rest.len();
+    is_person.then_some(start..start + name.len())
+}

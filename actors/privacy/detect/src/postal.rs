@@ -1,0 +1,79 @@
+//! Recognises a postal address by its form. A business has one too, so the form counts only beside a person.
+
+use std::{ops::Range, sync::LazyLock};
+
+use regex::bytes::Regex;
+
+use crate::{plausible, rule::ascii};
+
+const MAX_BYTES: usize = 160;
+/// How many lines or parts, such as a name and a flat, may stand before a street.
+const MAX_LEADING_PARTS: usize = 2;
+const MAX_BLOCK_LINES: usize = 6;
+const MAX_LINE_WORDS: usize = 9;
+
+/// A street with its number, as English, Germanic and Romance languages write it.
+static STREET: LazyLock<Regex> = LazyLock::new(|| {
+    ascii(
+        r"(?x)^(?:
+        \d{1,5}[A-Za-z]?(?:-\d{1,4})?\ (?:[A-Z0-9][^\ ]*\ ){1,4}
+            (?i:street|st|road|rd|avenue|ave|lane|ln|boulevard|blvd|drive|dr|court|ct|place|pl|square|sq|terrace|crescent|close|way
+                |parkway|pkwy|highway|hwy|gardens|mews)\.?(?:$|\ [A-Z0-9\#])
+      | (?:[^\ \d]+\ ){0,2}[^\ \d]*
+            (?i:stra\xC3\x9Fe|strasse|str\.|weg|gasse|allee|platz|straat|laan|gracht|plein|gata|gatan|veien|vej|gade|katu)\ ?\d{1,4}\ ?[a-zA-Z]?$
+      | \d{1,4}(?:\ bis)?\ (?i:rue|avenue|boulevard|chemin|impasse|quai)\ \S
+      | (?:Via|Viale|Piazza|Corso|Calle|Avenida|Rua|ul\.)\ \D{3,40}\d{1,4}[a-zA-Z]?$
+      | (?i:p\.?\ ?o\.?\ box|postfach)\ \d)",
+    )
+});
+/// A town with its postcode, as in North America and Australia, Britain, and most of Europe.
+static TOWN: LazyLock<Regex> = LazyLock::new(|| {
+    ascii(
+        r"(?x) [a-z],?\ [A-Z]{2,3},?\ +(?:\d{4,5}(?:-\d{4})?|[A-Z]\d[A-Z]\ ?\d[A-Z]\d)$
+      | \b[A-Z]{1,2}\d[A-Z\d]?\ \d[A-Z]{2}$
+      | ^(?:[A-Z]{1,2}-)?\d{4,5}(?:\ ?[A-Z]{2})?\ [A-Z\xC3-\xC5][^\ \d]+(?:\ [^\ \d]+){0,2}$",
+    )
+});
+
+/// Returns whether all of a value is an address that has a street.
+pub(crate) fn is_address(value: &str) -> bool {
+    if value.len() > MAX_BYTES || !value.contains(' ') || !plausible::has_digit(value) {
+        return false;
+    }
+    let parts = value.split([',', '\n']).map(str::trim_ascii);
+    parts.clone().all(may_be_line)
+        && parts.take(MAX_LEADING_PARTS + 1).any(|part| STREET.is_match(part.as_bytes()))
+}
+
+fn may_be_line(line: &str) -> bool {
+    !line.is_empty()
+        && !line.contains([':', '=', '|', '\t', '@', '<', '{', '"'])
+        && line.split(' ').count() <= MAX_LINE_WORDS
+}
+
+/// Returns the lines of the address below a value that ends its line at `end`, up to the last with a street or a postcode.
+pub(crate) fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
+    let rest = &text[end..text.floor_char_boundary(end + MAX_BLOCK_LINES * MAX_BYTES)];
+    let mut lines = rest.split_inclusive('\n');
+    let Some(own) = lines.next().filter(|own| !own.contains(char::is_alphanumeric)) else {
+        return Vec::new();
+    };
+    let mut block = Vec::new();
+    let mut confirmed = 0;
+    let mut at = end + own.len();
+    for line in lines.take(MAX_BLOCK_LINES) {
+        let content = line.trim_start_matches([' ', '\t', '>']);
+        let start = at + line.len() - content.len();
+        let content = content.trim_ascii_end().trim_end_matches([',', '\\']);
+        if !may_be_line(content) || !content.starts_with(char::is_alphanumeric) {
+            break;
+        }
+        block.push(start..start + content.len());
+        if is_address(content) || TOWN.is_match(content.as_bytes()) {
+            confirmed = block.len();
+        }
+        at += line.len();
+    }
+    block.truncate(confirmed);
+    block
+}

@@ -1,0 +1,103 @@
+//! Finds the hidden columns of rows that come back without their header, as from an edit's diff, `grep` or `tail`.
+//!
+//! A city or a card's security code means too little to be sought everywhere. It is remembered as a cell, and counts only by its column.
+
+use std::{ops::Range, sync::Arc};
+
+use aesp_records::{HeadlessTable, table_around};
+
+use super::{CONFIDENCE, Remembered, is_distinctive};
+use crate::{
+    DataType, Detector, Finding, Fingerprint,
+    hit::{Basis, Hit},
+    masks::is_masked,
+    plausible, rule_names,
+};
+
+/// Precedes a cell in its fingerprint, so that no other search finds it. Stored fingerprints depend on it.
+const MARK: &str = "aespcell ";
+const MAX_BYTES: usize = 128;
+/// So many cells show a column's type, as the lines of context in a diff do.
+const ENOUGH_CELLS: usize = 3;
+const BY_HEADING: [&str; 4] = [rule_names::KEY, rule_names::PARENT, rule_names::RECORD, rule_names::COLUMN];
+
+impl Remembered {
+    /// Returns the fingerprint of a value in a text that only its key gave away, and that is too common to be sought everywhere.
+    #[must_use]
+    pub fn cell_fingerprint(&self, finding: &Finding) -> Option<Fingerprint> {
+        let is_common = !finding.is_certain || !is_distinctive(&finding.value);
+        let is_cell = finding.start > 0 && BY_HEADING.contains(&finding.rule);
+        if is_cell && is_common { self.marked(&finding.value) } else { None }
+    }
+
+    fn marked(&self, cell: &str) -> Option<Fingerprint> {
+        if cell.len() > MAX_BYTES { None } else { self.fingerprint(&[MARK, cell].concat()) }
+    }
+
+    fn type_of_cell<'d>(&self, detector: &'d Detector, cell: &str) -> Option<&'d Arc<DataType>> {
+        let hashes = [self.marked(cell)?.loose, self.fingerprint(cell)?.loose];
+        let index = self.read();
+        let value = hashes.iter().find_map(|hash| index.values.get(hash))?;
+        detector.data_type(&index.type_names[value.data_type])
+    }
+
+    /// Returns the cells of the hidden columns in the rows around a text's hits, which are in order.
+    pub(crate) fn find_columns<'d>(
+        &self,
+        detector: &'d Detector,
+        text: &str,
+        hits: &[Hit<'d>],
+    ) -> Vec<Hit<'d>> {
+        let mut found = Vec::new();
+        let mut floor = 0;
+        for hit in hits.iter().filter(|hit| hit.basis == Basis::Remembered || hit.data_type.identifies) {
+            if hit.start >= floor
+                && let Some(table) = table_around(text, hit.start..hit.end, floor)
+            {
+                floor = table.end;
+                if is_headless(text, &table, hits) {
+                    self.add_columns(detector, text, &table.rows, &mut found);
+                }
+            }
+        }
+        found.retain(|cell| !overlaps(hits, &(cell.start..cell.end)));
+        found
+    }
+
+    fn add_columns<'d>(
+        &self,
+        detector: &'d Detector,
+        text: &str,
+        rows: &[Vec<Range<usize>>],
+        found: &mut Vec<Hit<'d>>,
+    ) {
+        let type_of = |cell: &Range<usize>| self.type_of_cell(detector, &text[cell.clone()]);
+        let types: Vec<Vec<_>> = rows.iter().map(|row| row.iter().map(type_of).collect()).collect();
+        let is_value = |cell: &str| plausible::present(cell) && !is_masked(cell);
+        for column in 0..rows[0].len() {
+            let filled: Vec<_> =
+                (0..rows.len()).filter(|row| is_value(&text[rows[*row][column].clone()])).collect();
+            let known: Vec<_> = filled.iter().filter_map(|row| types[*row][column]).collect();
+            if known.is_empty() || known.len() < ENOUGH_CELLS.min(filled.len().div_ceil(2)) {
+                continue;
+            }
+            for row in filled {
+                let cell = &rows[row][column];
+                let data_type = types[row][column].unwrap_or(known[0]);
+                let hit = Hit::new(cell.start, cell.end, data_type, CONFIDENCE, Basis::Remembered);
+                found.push(Hit { is_certain: false, ..hit });
+            }
+        }
+    }
+}
+
+fn is_headless(text: &str, table: &HeadlessTable, hits: &[Hit<'_>]) -> bool {
+    let is_data = |cell: &Range<usize>| {
+        overlaps(hits, cell) || text[cell.clone()].starts_with(|first: char| first.is_ascii_digit())
+    };
+    !table.may_be_prose && table.rows[0].iter().any(is_data)
+}
+
+fn overlaps(hits: &[Hit<'_>], span: &Range<usize>) -> bool {
+    hits.get(hits.partition_point(|hit| hit.end <= span.start)).is_some_and(|hit| hit.start < span.end)
+}

@@ -1,0 +1,119 @@
+//! Values that their neighbours give away, where their keys don't.
+
+use std::sync::Arc;
+
+use aesp_detect::{Detector, Hints, Remembered};
+use serde_json::json;
+
+use crate::{
+    marked::{check_marked, check_texts, mask},
+    masked,
+};
+
+#[test]
+fn an_address_is_masked_with_all_its_lines() {
+    check_texts(&[
+        "Billing address:\n«LOCATION John Smith»\n«LOCATION 123 Main Street»\n«LOCATION Boston, MA 02134»\nThank you\n",
+        "Bill To:\n«PERSON John Smith»\n«LOCATION Flat 2»\n«LOCATION 12 Fore St»\n«LOCATION Truro TR1 2AB»\n\nTotal: 5\n",
+        "Lieferadresse: «LOCATION Jana Renner»\r\n«LOCATION Hauptstraße 5»\r\n«LOCATION 10115 Berlin»\r\n",
+        "Customer: «PERSON John Smith»\nWants 2 more chairs\nby Friday\n",
+    ]);
+}
+
+#[test]
+fn a_street_counts_beside_a_person_under_any_heading() {
+    check_texts(&[
+        "Order,Ship To\n7,\"«LOCATION 12 Fore St, Truro TR1 2AB»\"\n",
+        "Email,Lives at,Item\n«EMAIL_ADDRESS a@x.example»,«LOCATION Keizersgracht 12»,2 USB Cables\n",
+        "7,«PERSON Alma Reyes»,«EMAIL_ADDRESS areyes@x.example»,«LOCATION 9 Ash Road»\n",
+        "Name,Where\nCorner Bakery,9 Ash Road\n",
+    ]);
+    check_marked(&[r#"{"address":{"suite":"«LOCATION Apt. 556»"},"suite":"Smoke"}"#], mask);
+}
+
+#[test]
+fn an_expiry_counts_beside_a_card() {
+    check_texts(&[
+        "card_number,Expiration Date\n«CREDIT_CARD 4111111111111111»,«CARD_EXPIRY 12/29»\n",
+        "Card: «CREDIT_CARD 4111111111111111»\nExpiry: «CARD_EXPIRY 03/2029»\n",
+        "email,expiry\n«EMAIL_ADDRESS a@x.example»,12/29\n",
+    ]);
+    check_marked(&[r#"{"exp":"«CARD_EXPIRY 12/29»","pan":"«CREDIT_CARD 4111111111111111»"}"#; 2], mask);
+}
+
+#[test]
+fn a_name_needs_no_identifier_if_it_reads_as_a_persons() {
+    check_texts(&[
+        "patient_id,name,diagnosis\n1,«PERSON Marit Oldenkamp»,asthma\n",
+        "[{'name': '«PERSON John Smith»'}, {'name': '«PERSON Marit Oldenkamp»'}]",
+        "customer_id,name\n1,Website Redesign\n2,Spring Campaign\n",
+        "- name: Send Report\n  mail:\n    to: «EMAIL_ADDRESS a@x.example»\n- name: Restart Nginx\n  service: {name: nginx}\n",
+    ]);
+}
+
+#[test]
+fn a_header_is_found_below_what_looks_like_pairs() {
+    for above in ["Details,,Values\n", "Metric,Value,\nTotal,5,\n,,\n"] {
+        check_texts(&[
+            &format!("{above}last_name,dob,total\n«PERSON Oldenkamp»,«DATE_OF_BIRTH 1981-01-02»,5\n"),
+            &format!("{above}last_name,plan,total\n«PERSON Oldenkamp»,gold,5\n"),
+        ]);
+    }
+}
+
+#[test]
+fn all_values_that_a_query_has_joined_are_masked() {
+    for (key, value) in [("dob", "1982-05-06"), ("last_name", "Oldenkamp"), ("zip_code", "02134")] {
+        for count in [2, 4, 20, 200] {
+            let text = format!("[{{'group_concat({key})': '{}'}}]", vec![value; count].join(","));
+            assert!(!mask(&json!(text).to_string()).contains(value), "{count} of {key}");
+        }
+    }
+    check_texts(&[
+        "[{'dob': '«DATE_OF_BIRTH 1982-05-06»,«DATE_OF_BIRTH 1970-11-12»,«DATE_OF_BIRTH 1990-01-30»,«DATE_OF_BIRTH 1991-02-03»'}]",
+    ]);
+}
+
+/// Returns for each finding whether it is in the first one's record.
+fn in_first_record(document: &serde_json::Value) -> Vec<bool> {
+    let findings = Detector::builtin().scan(document.to_string().as_bytes(), &Hints::default()).unwrap();
+    findings.iter().map(|finding| finding.record == findings[0].record).collect()
+}
+
+#[test]
+fn a_name_that_heads_a_record_belongs_to_it() {
+    let text = "# Team\n\n## John Smith\n- Email: js@x.example\n\n## Marit Renner\n\n- Plan: gold\n- Email: mrenner@x.example\n";
+    assert_eq!(in_first_record(&json!(text)), [true, true, false, false]);
+    check_texts(&["## Getting Help\n- Email: «EMAIL_ADDRESS help@x.example»\n"]);
+}
+
+#[test]
+fn another_spelling_of_her_name_stays_in_her_record() {
+    for name in ["ALMA REYES", "A. Reyes", "Alma M. Reyes", "Reyes, Alma", "Boris Reyes"] {
+        let orders = json!([{ "shipping": { "name": name, "address": "9 Ash St" } }]);
+        let customer = json!({ "email": "a@x.example", "name": "Alma Reyes", "orders": orders });
+        let is_hers = name != "Boris Reyes";
+        assert_eq!(in_first_record(&customer), [true, true, is_hers, is_hers], "{name}");
+    }
+}
+
+#[test]
+fn rows_that_come_back_without_their_header_keep_their_masks() {
+    let row = "Quist,Truro,90210,737,sunshine";
+    let remembered = Arc::new(Remembered::new([7; 16]));
+    let detector = Detector::builtin().remembering(Arc::clone(&remembered));
+    let scan = |text: &str| detector.scan_text(text, &Hints::default()).unwrap();
+    for finding in scan(&format!("last_name,city,zip,cvv,password,plan\n{row},gold\n")) {
+        let fingerprint = remembered.cell_fingerprint(&finding).or(remembered.fingerprint(&finding.value));
+        remembered.insert(&fingerprint.unwrap(), &finding.data_type.name);
+    }
+    let masks = "[PERSON],[LOCATION],[LOCATION],[CARD_SECURITY_CODE],[PASSWORD]";
+    let new_row = "Novak,Bath,10001,111,rainbow";
+    for text in [
+        format!("@@ -7 +7,2 @@\n-{row},gold\n+{row},free\n+{new_row},free\n"),
+        format!("people.csv:7:{row},gold\n"),
+        "The 737 to Truro leaves in sunshine".to_owned(),
+    ] {
+        assert_eq!(masked(text.as_bytes(), &scan(&text)), text.replace(row, masks).replace(new_row, masks));
+    }
+}
