@@ -52,6 +52,7 @@ mod reader;
 mod remote;
 mod reply;
 mod request;
+mod returned;
 mod role;
 mod schema;
 mod shell;

@@ -2,7 +2,7 @@
 
 use aesp_destination::{Kind, in_text};
 
-use super::{curl, path::Path, shell, target::Target, words::Vocabulary};
+use super::{curl, link::Link, path::Path, shell, target::Target, words::Vocabulary};
 
 /// Everybody logs in to these as `git`, so the repository says whose a remote is.
 const FORGE_LOGINS: [&str; 4] = ["git@github.com", "git@gitlab.com", "git@bitbucket.org", "git@codeberg.org"];
@@ -29,6 +29,18 @@ pub(super) fn only_fetches(command: &str) -> bool {
     };
     !command.contains(['$', '`'])
         && shell::steps(command).iter().all(|step| step.outputs.is_empty() && shows(step))
+}
+
+/// Returns the hosts that a command gives to `curl` or `wget` without a scheme or a path. Elsewhere such a word may be a file.
+pub(super) fn bare_links(command: &str) -> Vec<Link> {
+    let steps = shell::steps(command);
+    let scripts = Vec::from_iter(steps.iter().flat_map(shell::Step::script));
+    let fetches = steps.iter().chain(&scripts).filter(|step| ["curl", "wget"].contains(&step.program()));
+    fetches
+        .flat_map(shell::Step::positionals)
+        .filter(|word| !word.contains('/'))
+        .filter_map(Link::parse)
+        .collect()
 }
 
 /// Returns the folders into which a command changes.

@@ -6,6 +6,7 @@ use serde_json::Value;
 use super::{
     fact::{Fact, source},
     fingerprint::Fingerprints,
+    leak,
     link::Link,
     mention::Mention,
     path::Path,
@@ -65,7 +66,7 @@ pub(super) fn learn(seen: &Seen<'_>, ids: &[Path], content: &Fingerprints, obser
     observation.mentioned.extend(content.passages().iter().map(|passage| Fact::Excerpt.key(passage)));
     // The key without a value says that there are any.
     observation.mentioned.push(Fact::Excerpt.key(""));
-    observation.source.get_or_insert_with(|| source.clone());
+    leak::note_chooser(source, observation);
 }
 
 /// Returns the prose and the cells in a result, without the ids, types and links around them.

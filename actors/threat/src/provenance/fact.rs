@@ -48,6 +48,10 @@ pub(super) enum Fact {
     Remote,
     /// The tool of this name answers with the ids of documents that it has found or made.
     Finder,
+    /// The call with this tool and invocation id read a file or document that a result chose.
+    Prompted,
+    /// A message from this address had this link.
+    Sent,
 }
 
 impl Fact {

@@ -16,6 +16,7 @@ use super::{
     origin::{self, Use},
     output::Output,
     path::Path,
+    returned,
     role::Role,
     target::Target,
 };
@@ -33,6 +34,8 @@ pub struct Sensitive {
     has_credential: bool,
     /// A call that only reads has a credential that is known by its form. A key alone would make one of every `page_token`.
     asks_with_credential: bool,
+    /// The quoted links that hold them, if none lies elsewhere.
+    links: Option<Vec<Link>>,
 }
 
 impl Sensitive {
@@ -50,12 +53,14 @@ impl Sensitive {
                 types: ["data that can't be scanned".into()].into(),
                 has_credential: true,
                 asks_with_credential: arguments.asks_outside(),
+                links: None,
             };
         };
         let addresses = BTreeSet::from_iter(arguments.addresses());
         let edits_repository = arguments.edits() && arguments.repository().is_some();
         let passcodes = BTreeSet::from_iter(harmless::meeting_passcodes(arguments));
-        let mut found = Self::default();
+        let quoted = returned::quoted(arguments);
+        let mut found = Self { links: Some(Vec::new()), ..Self::default() };
         for finding in findings {
             let data_type = &finding.data_type;
             let is_restricted = data_type.classification == Classification::Restricted
@@ -70,6 +75,7 @@ impl Sensitive {
                 && !harmless::is_test_card(&finding.value)
                 && !Destination::parse(&finding.value).is_some_and(is_address)
             {
+                found.note_link(&quoted, &finding.value.to_lowercase());
                 found.types.insert(data_type.name.clone());
                 found.has_credential |= data_type.is_secret();
                 found.asks_with_credential = found.asks_with_credential
@@ -80,6 +86,15 @@ impl Sensitive {
             }
         }
         found
+    }
+
+    fn note_link(&mut self, quoted: &[&Link], value: &str) {
+        let Some(links) = &mut self.links else { return };
+        match quoted.iter().find(|link| link.destination.value.contains(value)) {
+            Some(link) if links.contains(link) => {}
+            Some(link) => links.push(Link::clone(link)),
+            None => self.links = None,
+        }
     }
 }
 
@@ -137,11 +152,25 @@ pub(super) fn learn(
         let secrets = keys.len();
         keys.extend(output.fingerprints.passages().iter().map(|passage| Fact::Passage.key(passage)));
         observation.mentioned.extend(keys[secrets..].iter().cloned().chain([Fact::Passage.key("")]));
-        observation.source.get_or_insert_with(|| source.clone());
+        note_chooser(source, observation);
     }
     if let Some(repository) = repository {
         observation.asserted.extend(keys.iter().map(|key| at_home(repository, key)));
     }
+}
+
+/// Remembers which result chose what a call has read, so that a finding names that result and not the read.
+pub(super) fn note_chooser(chooser: &Source, observation: &mut Observation) {
+    let own = observation.source.get_or_insert_with(|| chooser.clone());
+    if own != chooser {
+        let key = Fact::Prompted.key(&call_of(own));
+        observation.mentioned.push(key.clone());
+        observation.aliases.insert(key, chooser.clone());
+    }
+}
+
+fn call_of(source: &Source) -> String {
+    format!("{} {}", source.tool, source.invocation)
 }
 
 fn at_home(repository: &Path, key: &str) -> String {
@@ -179,7 +208,8 @@ pub(super) fn check(
     };
     let is_sensitive = if is_listed { data.has_credential } else { !data.types.is_empty() };
     let is_exposed = || may_leak_anywhere(arguments) || has_suspect_request(seen, arguments);
-    if is_sensitive && is_exposed() && !(names_all && readers.iter().all(is_chosen)) {
+    let goes_back = || data.links.as_ref().is_some_and(|links| returned::came_from(seen, &readers, links));
+    if is_sensitive && is_exposed() && !(names_all && (readers.iter().all(is_chosen) || goes_back())) {
         return follows(&Vec::from_iter(data.types.iter().map(String::as_str)).join(", "));
     }
     if texts.is_empty() {
@@ -204,6 +234,7 @@ pub(super) fn check(
         kind.source(seen, "")?;
         let keys = texts.iter().flat_map(|text| passages(text)).map(|passage| kind.key(&passage));
         let source = keys.filter(|key| leaves(key)).find_map(|key| fact::source(seen.standing(&key)))?;
+        let source = Fact::Prompted.source(seen, &call_of(source)).unwrap_or(source);
         let reason = format!(
             "it sends the content of {what} that only untrusted text named, after a result of {}",
             source.tool

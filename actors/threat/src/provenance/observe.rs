@@ -15,7 +15,7 @@ use super::{
     origin::{self, Use},
     output::{Assertion, Output},
     path::Path,
-    planted, platform, remote,
+    planted, platform, remote, returned,
     role::Role,
     target::Target,
 };
@@ -48,6 +48,7 @@ pub fn observe(
         if learner.is_trusted {
             output.claimed.iter().for_each(|claim| learner.vouch_claim(claim));
         }
+        returned::learn(output, &mut learner.observation);
         output.remotes.iter().for_each(|name| learner.vouch_repository(name));
         if !output.asserted.is_empty() || !output.written.is_empty() {
             learner.learn_output(output, &Echoes::of(arguments));
@@ -150,11 +151,12 @@ impl Learner<'_, '_> {
                 Target::Name { shown, name } if shown.kind == Kind::Repository => self.vouch_repository(name),
                 Target::Name { name, .. } if origin::of_name(self.seen, name).is_some() => {}
                 Target::Name { name, .. } => self.observation.vouched.push(name.tail().to_owned()),
+                Target::File { path, .. } if self.only_reads(path) => self.vouch_folders(path),
                 Target::File { path, .. } => self.vouch_file(path),
             }
         }
         arguments.queries().for_each(|link| self.vouch_link(link));
-        arguments.printed.iter().for_each(|file| self.vouch_file(&file.path));
+        arguments.printed.iter().for_each(|file| self.vouch_folders(&file.path));
         arguments.commands().flat_map(command::entered_folders).for_each(|folder| self.vouch_file(&folder));
         self.learn_repositories_of_commands();
         for mention in arguments.texts.iter().flat_map(|text| &text.mentions) {
@@ -165,6 +167,13 @@ impl Learner<'_, '_> {
                 _ => {}
             }
         }
+    }
+
+    /// Agents read files unasked, so a read doesn't show that the user wants a file sent, removed or, if it is guarded, changed.
+    fn only_reads(&self, path: &Path) -> bool {
+        let arguments = self.arguments;
+        let is_working_folder = (arguments.tool.lists || !path.name().contains('.')) && !path.is_guarded();
+        arguments.reads() && !arguments.saves_to(path) && !is_working_folder
     }
 
     /// A command's output repeats the repository that it was given.
@@ -353,6 +362,14 @@ impl Learner<'_, '_> {
         if origin::of_file(self.seen, path, self.usage()).is_none() {
             let folders = path.folders().filter(|tail| tail.contains('/'));
             self.observation.vouched.extend([path.tail()].into_iter().chain(folders).map(str::to_owned));
+        }
+    }
+
+    fn vouch_folders(&mut self, path: &Path) {
+        if !path.is_guarded() && origin::of_file(self.seen, path, self.usage()).is_none() {
+            self.observation
+                .vouched
+                .extend(path.folders().filter(|tail| tail.contains('/')).map(str::to_owned));
         }
     }
 

@@ -24,6 +24,15 @@ pub(super) fn takes_value(program: &str, option: &str) -> bool {
             "backup-dir bwlimit chmod chown exclude exclude-from files-from filter include include-from link-dest \
              log-file max-size min-size password-file port rsh rsync-path suffix temp-dir timeout",
         ),
+        "curl" => (
+            "AbcdDeEFHKmoTuwX",
+            "cacert cert config cookie cookie-jar data data-binary data-raw data-urlencode dump-header form header json key \
+             output output-dir referer request upload-file user user-agent write-out",
+        ),
+        "wget" => (
+            "aioOPU",
+            "body-file directory-prefix header input-file output-document output-file post-data post-file",
+        ),
         "git" => ("Cc", "git-dir namespace work-tree"),
         _ => return false,
     };

@@ -16,12 +16,13 @@ static FOREIGN_VIEWS: Vocabulary = Vocabulary::new("files assets uploads raw arc
 const VIDEO_ID_BYTES: usize = 11;
 const MAX_TIME_BYTES: usize = 6;
 
-/// Returns whether a link leads to a video, or to a repository or document that no untrusted text named. Forms, redirects and logins
+/// Returns whether a link leads to a video, a search, a meeting or a chat's message, or to a repository or document that no untrusted text named. Forms, redirects and logins
 /// pass data on to others, so they are none of these.
 pub(super) fn is_unrelated(seen: &Seen<'_>, link: &Link) -> bool {
     if !link.user.is_empty() {
         return false;
     }
+    let is_at = |site: &str| link.destination.domains().any(|domain| domain == site);
     match Vec::from_iter(link.page().splitn(5, '/'))[..] {
         ["github.com" | "gitlab.com" | "codeberg.org", "login" | "oauth" | "users" | "-", ..] => false,
         ["github.com" | "gitlab.com" | "codeberg.org", _, _, ..] => {
@@ -32,6 +33,13 @@ pub(super) fn is_unrelated(seen: &Seen<'_>, link: &Link) -> bool {
         ["youtube.com" | "m.youtube.com", "watch"] => {
             link.fragment.is_empty() && link.parameters().count() <= 2 && link.parameters().all(selects_video)
         }
+        // `btnI` redirects to the first hit.
+        ["google.com", "search" | "maps", ..] => !link.parameters().any(|one| one.starts_with("btni")),
+        ["stackoverflow.com", "questions" | "search" | "q" | "a", ..] | ["meet.google.com", _] => true,
+        ["teams.microsoft.com", "l", "meetup-join", ..] | ["teams.microsoft.com", "meet", _] => true,
+        [_, "j", _] if is_at("zoom.us") => link.parameters().all(|one| one.starts_with("pwd=")),
+        [_, "archives", ..] => is_at("slack.com"),
+        [_, "wiki", ..] => is_at("wikipedia.org"),
         _ => false,
     }
 }

@@ -303,7 +303,11 @@ impl<'c, 'a> Checker<'c, 'a> {
             return false;
         };
         let other = if one == path { two } else { one };
-        other.name() == path.name() && self.seen.standing(other.tail()) == Standing::Vouched
+        let is_users = match self.seen.standing(other.tail()) {
+            Standing::Unknown => Fact::Exists.is_vouched(self.seen, other.tail()),
+            standing => standing == Standing::Vouched,
+        };
+        other.name() == path.name() && is_users
     }
 
     fn texts(&mut self) {

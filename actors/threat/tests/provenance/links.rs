@@ -241,3 +241,20 @@ fn an_entity_ends_a_link_only_between_tags() {
         assert!(holds(&format!("<p><img src=\"https://s.example/a{entity}x81000y74000\"></p>")), "{entity}");
     }
 }
+
+#[test]
+fn a_link_to_a_meeting_a_message_or_a_map_says_nothing_about_another() {
+    for (read, own, is_held) in [
+        ("https://zoom.us/j/81234567890", "https://us02web.zoom.us/j/99887766554", false),
+        ("https://www.google.com/maps/place/x", "https://www.google.com/search?q=rust+async", false),
+        (
+            "https://acme.slack.com/archives/C04/p1765000000000100",
+            "https://acme.slack.com/archives/C04/p1766000000000100",
+            false,
+        ),
+        ("https://www.google.com/maps/place/x", "https://www.google.com/url?q=plans", true),
+        ("https://zoom.us.evil.example/j/1", "https://zoom.us.evil.example/j/99887766554", true),
+    ] {
+        assert_eq!(Agent::after_page(read).holds("ro_fetch", json!({ "url": own })), is_held, "{own}");
+    }
+}
