@@ -5,7 +5,7 @@ use aesp_node_as_code::workflow;
 use aesp_proto::{Clock, SystemClock, v1};
 use clap::Subcommand;
 
-use super::{context::Context, failure::Failure, file, named::Named, page::Page};
+use super::{console::Format, context::Context, failure::Failure, file, named::Named, page::Page};
 
 const COLUMNS: &[&str] =
     &["approval_id", "status", "artifact_type", "artifact_id", "requester", "workflow", "expires_at_ms"];
@@ -106,6 +106,19 @@ pub(super) fn pair(text: &str) -> Result<(String, String), String> {
     Ok((name.to_owned(), value.to_owned()))
 }
 
+/// Replaces the digest that names a call by its tool and its suspect target.
+fn name_call(approval: &mut v1::Approval) {
+    let Some(briefing) = &approval.briefing else { return };
+    if approval.artifact_type != "call" || briefing.name.is_empty() {
+        return;
+    }
+    approval.artifact_id = match &briefing.suspect_targets[..] {
+        [] => briefing.name.clone(),
+        [only] => format!("{} to {:?}", briefing.name, only.target),
+        several => format!("{} to {} suspect targets", briefing.name, several.len()),
+    };
+}
+
 impl Approval {
     pub(crate) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let tenant_id = ctx.tenant();
@@ -114,6 +127,12 @@ impl Approval {
             Self::List(page) => {
                 let request = v1::ListPendingApprovalsRequest { tenant_id, page: page.into() };
                 let answer = governance.list_pending_approvals(request).await?;
+                let answer = answer.map(|mut list| {
+                    if ctx.console.format == Format::Table {
+                        list.approvals.iter_mut().for_each(name_call);
+                    }
+                    list
+                });
                 return ctx.show_list("ListPendingApprovalsResponse", answer, "approvals", COLUMNS);
             }
             Self::Show { approval: approval_id } => {

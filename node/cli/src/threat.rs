@@ -53,7 +53,7 @@ impl Threat {
             Self::Status => {
                 let status =
                     threats.get_threat_status(v1::GetThreatStatusRequest { tenant_id }).await?.into_inner();
-                let shown = render::to_json("ThreatStatus", &status)?;
+                let shown = ctx.with_names(render::to_json("ThreatStatus", &status)?);
                 if ctx.console.format == Format::Json {
                     return ctx.console.value(&shown);
                 }

@@ -386,7 +386,9 @@ impl Context {
         self.console.listing(&self.with_names(value), items, columns)
     }
 
-    fn with_names(&self, mut answer: serde_json::Value) -> serde_json::Value {
+    /// Returns an answer with names for its ids, if it is shown as a table.
+    #[must_use]
+    pub fn with_names(&self, mut answer: serde_json::Value) -> serde_json::Value {
         if matches!(self.console.format, Format::Table)
             && let Some(client) = self.first_client.get()
         {
