@@ -67,9 +67,12 @@ pub(crate) fn capitalised_name(value: &str) -> bool {
 
 /// For keys such as `author`, whose value may as well be a login or a role.
 pub(crate) fn full_name(value: &str) -> bool {
+    // In a value, unlike in a line, two spaces end nothing.
+    let is_capitalised =
+        |part: &str| leading_name(part) == part && !part.bytes().all(|byte| byte.is_ascii_lowercase());
     value.contains(' ')
         && name(value)
-        && leading_name(value) == value
+        && value.split("  ").map(str::trim_start).filter(|part| !part.is_empty()).all(is_capitalised)
         && value.starts_with(char::is_uppercase)
 }
 
@@ -78,7 +81,9 @@ pub(crate) fn leading_name(text: &str) -> &str {
     let mut at = 0;
     let mut end = 0;
     for word in text.split(' ').take(8) {
-        if word.starts_with(|first: char| first.is_alphabetic() && !first.is_lowercase()) {
+        if word.starts_with(|first: char| first.is_alphabetic() && !first.is_lowercase())
+            || has_joined_particle(word)
+        {
             end = at + word.len();
             if word.len() > 5 && word.ends_with('.') {
                 break;
@@ -89,6 +94,16 @@ pub(crate) fn leading_name(text: &str) -> &str {
         at += word.len() + 1;
     }
     if end == 0 && !text.trim_end().contains(' ') { text } else { &text[..end] }
+}
+
+/// Returns whether a word is a surname such as `al-Rashid`, `d'Angelo` or `deVries`.
+pub(crate) fn has_joined_particle(word: &str) -> bool {
+    let rest = word.trim_start_matches(|letter: char| letter.is_ascii_lowercase());
+    let particle = &word[..word.len() - rest.len()];
+    match rest.strip_prefix(['-', '\'', '’']) {
+        Some(name) => (1..=4).contains(&particle.len()) && name.starts_with(char::is_uppercase),
+        None => rest.starts_with(char::is_uppercase) && (particle == "du" || PARTICLES.contains(&particle)),
+    }
 }
 
 pub(crate) fn place(value: &str) -> bool {

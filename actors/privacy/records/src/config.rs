@@ -20,6 +20,7 @@ mod sentences;
 mod signs;
 mod tags;
 #[cfg(test)]
+#[path = "../tests/unit/config.rs"]
 mod tests;
 
 use std::ops::Range;

@@ -23,6 +23,7 @@ mod multipart;
 mod outline;
 mod read;
 mod slots;
+mod snapshot;
 mod tables;
 mod titles;
 mod words;

@@ -24,7 +24,7 @@ use crate::{
     code::{self, Language, Passage, Role, Syntax},
     config, database_logs, documents, forms,
     model::Input,
-    multipart, tables,
+    multipart, snapshot, tables,
     words::begins_with,
 };
 
@@ -45,6 +45,7 @@ pub fn read<'t>(text: &'t str, vocabulary: &dyn Vocabulary) -> Records<'t> {
     read_text(Input { start: at, ..input }, None, 0, &mut records);
     blame::authors(input, &mut records);
     forms::answers(input, &mut records);
+    snapshot::read(input, &mut records);
     records.include_titles(text);
     records
 }

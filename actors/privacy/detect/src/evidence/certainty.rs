@@ -80,8 +80,8 @@ fn is_plain_word(value: &str) -> bool {
 }
 
 fn is_name(value: &str, form: Form) -> bool {
-    value.contains(' ')
-        || !(value.starts_with(char::is_lowercase) || (form == Form::Literal && value.is_ascii()))
+    let is_lower = value.starts_with(char::is_lowercase) && !plausible::has_joined_particle(value);
+    value.contains(' ') || !(is_lower || (form == Form::Literal && value.is_ascii()))
 }
 
 fn is_secret(value: &str, form: Form) -> bool {

@@ -1,8 +1,14 @@
-//! Finds a postal address beside a person, and an expiry beside a card, where no key gives their type.
+//! Finds a postal address beside a person, an expiry beside a card, and a hidden name, where no key gives their type.
 
 use aesp_decode::json::Leaf;
+use aesp_records::Form;
 
-use super::{Evidence, doubts::Kind, scope::Scope, unlisted::CONFIDENCE};
+use super::{
+    Evidence,
+    doubts::Kind,
+    scope::Scope,
+    unlisted::{self, CONFIDENCE},
+};
 use crate::{
     hit::{Basis, Hit},
     keys::{Key, Role},
@@ -36,6 +42,12 @@ impl<'d> Evidence<'d> {
             return true;
         }
         let is_untyped = !key.matters() && key.role != Role::Thing && scope.parent.role != Role::Thing;
+        let may_name_person = is_untyped
+            || (key.weak.is_some_and(|rule| rule.row.name == "PERSON") && scope.parent.role != Role::Thing);
+        if may_name_person && self.is_remembered_name(Self::key_text(&self.labels, scope, leaf), leaf) {
+            self.doubt(scope, whole(&builtin.person), Kind::Remembered, leaf);
+            return false;
+        }
         if !(is_untyped || key.role == Role::Person) || !postal::is_address(leaf.text) {
             return false;
         }
@@ -45,6 +57,15 @@ impl<'d> Evidence<'d> {
             self.doubt(scope, whole(&builtin.location), Kind::Place, leaf);
         }
         true
+    }
+
+    /// Returns whether a value was masked as a name in the session, and its key, such as a column's alias, doesn't say otherwise.
+    fn is_remembered_name(&self, key: &str, leaf: &Leaf<'_>) -> bool {
+        let Some(remembered) = &self.detector.remembered else { return false };
+        leaf.form() == Form::Data
+            && (unlisted::may_be_name(leaf.text) || plausible::has_joined_particle(leaf.text))
+            && remembered.type_of_cell(self.detector, leaf.text) == Some(&self.detector.builtin.person)
+            && !unlisted::is_about_thing(key)
     }
 
     /// Adds the further lines of an address whose first line, often a name, follows a label.

@@ -13,7 +13,11 @@ use super::{
     },
     unlisted::{self, Candidate, Tally},
 };
-use crate::{DataType, hit::Hit, plausible, rule_names};
+use crate::{
+    DataType,
+    hit::{Basis, Hit},
+    plausible, remembered, rule_names,
+};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -37,6 +41,8 @@ pub(super) enum Kind {
     Number,
     /// A month under a key such as `expiry`. It counts in a document that has a card.
     Expiry,
+    /// A name that the session has hidden, under a key without a type. `Brown` counts in a person's record, or among other such names.
+    Remembered,
     /// Base64, in a record that has to show this.
     Binary(u16),
     /// Capitalised words under a key without a type.
@@ -62,7 +68,10 @@ impl Kind {
 
     /// Returns whether it is so unlikely to be a finding that it leaves the shape of its record alone.
     fn is_remote(self) -> bool {
-        matches!(self, Self::Unlisted(Candidate { is_asked_for: false, is_confirmed: false, .. }))
+        matches!(
+            self,
+            Self::Remembered | Self::Unlisted(Candidate { is_asked_for: false, is_confirmed: false, .. })
+        )
     }
 
     fn is_weak(self) -> bool {
@@ -73,7 +82,7 @@ impl Kind {
     fn counts_in(self, shows: u16) -> bool {
         let has = |any: u16| shows & any != 0;
         match self {
-            Self::FullName | Self::Unlisted(_) => has(PERSONAL | NAMES_PERSON),
+            Self::FullName | Self::Unlisted(_) | Self::Remembered => has(PERSONAL | NAMES_PERSON),
             Self::Place => has(PERSONAL | NAMES_PERSON | ADDRESS),
             // The `name` beside a `value` is a setting's, and that beside a `version` a package's.
             Self::Name | Self::WeakOdd => has(PERSONAL) && !has(PAIR),
@@ -120,9 +129,11 @@ struct Column<'d> {
     described: usize,
     /// The cells that may be an addressee, and read as a full name.
     addressees: usize,
-    /// Those of them that are data and have a common given name.
+    /// The cells of the kind [`Kind::Remembered`].
+    remembered: usize,
+    /// The addressees that are data and have a common given name.
     given_names: usize,
-    /// Whether one of those stands beside a postal address.
+    /// Whether an addressee stands beside a postal address.
     has_address: bool,
     /// Whether a person's record has a member such as `price`, as in a table of orders.
     has_things: bool,
@@ -221,6 +232,10 @@ impl<'d> Doubts<'d> {
             && attributes::describes_person(doubt.shows)
             && !attributes::names_thing(&self.values[doubt.value.clone()]);
         let column = self.columns.entry(doubt.column).or_default();
+        if doubt.kind == Kind::Remembered {
+            column.remembered += 1;
+            return;
+        }
         column.cells += 1;
         column.described += usize::from(is_described);
         if doubt.may_be_addressee && doubt.kind == Kind::FullName {
@@ -303,6 +318,10 @@ impl<'d> Evidence<'d> {
     pub(super) fn settle_columns(&mut self) {
         let has_card = self.hits.iter().any(|(_, hit)| hit.data_type.name == "CREDIT_CARD");
         for mut doubt in take(&mut self.doubts.unsettled) {
+            if doubt.kind == Kind::Remembered {
+                self.settle_remembered(&doubt);
+                continue;
+            }
             if doubt.kind == Kind::Expiry && has_card {
                 self.accept(&doubt, rule_names::RECORD);
                 continue;
@@ -333,6 +352,15 @@ impl<'d> Evidence<'d> {
                 doubt.hit.data_type = data_type;
             }
             self.accept(&doubt, rule_names::COLUMN);
+        }
+    }
+
+    fn settle_remembered(&mut self, doubt: &Doubt<'d>) {
+        let column = self.doubts.columns.get(&doubt.column);
+        if doubt.kind.counts_in(doubt.shows) || column.is_some_and(|column| column.remembered > 1) {
+            let Hit { start, end, data_type, .. } = doubt.hit;
+            let hit = Hit::new(start, end, data_type, remembered::CONFIDENCE, Basis::Remembered);
+            self.hits.push((doubt.leaf, Hit { is_certain: false, ..hit }));
         }
     }
 

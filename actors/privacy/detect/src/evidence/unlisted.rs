@@ -120,6 +120,10 @@ impl Candidate {
     }
 }
 
+pub(super) fn is_about_thing(key: &str) -> bool {
+    key.len() > MAX_KEY_BYTES || telling_word(key).is_some_and(|word| THINGS.contains(word.as_str()))
+}
+
 /// Returns the word of a key that says what it is about, in lower case: the `witness` of `Witness's Full Name` and `Name of witness`.
 fn telling_word(key: &str) -> Option<String> {
     let words = std::iter::successors(next_word(key), |(_, rest)| next_word(rest)).map(|(word, _)| word);

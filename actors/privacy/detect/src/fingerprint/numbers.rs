@@ -31,7 +31,11 @@ impl<'t> Groups<'t> {
         let group = &rest[gap..];
         let length = run_end(&group[..group.len().min(DIGITS.end() + 1)], 0, |byte| byte.is_ascii_digit());
         // Two spaces divide the cells of an aligned table.
-        if length == 0 || self.count + length > *DIGITS.end() || rest.starts_with(b"  ") {
+        if length == 0
+            || self.count + length > *DIGITS.end()
+            || rest.starts_with(b"  ")
+            || self.is_before_time()
+        {
             return false;
         }
         self.digits[self.count..self.count + length].copy_from_slice(&group[..length]);
@@ -49,7 +53,12 @@ impl<'t> Groups<'t> {
     }
 
     fn is_before_time(&self) -> bool {
-        matches!(self.text[self.end..], [b'T', b'0'..=b'2', b'0'..=b'9', ..])
+        matches!(
+            self.text[self.end..],
+            [b'T', b'0'..=b'2', b'0'..=b'9', ..]
+                | [b' ', b'0'..=b'2', b'0'..=b'9', b':', b'0'..=b'5', ..]
+                | [b' ', b'0'..=b'9', b':', b'0'..=b'5', ..]
+        )
     }
 
     /// Returns their bytes, unless they are a part of a longer word or number.

@@ -6,7 +6,7 @@ use std::{ops::Range, sync::Arc};
 
 use aesp_records::{HeadlessTable, table_around};
 
-use super::{CONFIDENCE, Remembered, is_distinctive};
+use super::{CONFIDENCE, PERSON, Remembered, is_distinctive};
 use crate::{
     DataType, Detector, Finding, Fingerprint,
     hit::{Basis, Hit},
@@ -22,11 +22,12 @@ const ENOUGH_CELLS: usize = 3;
 const BY_HEADING: [&str; 4] = [rule_names::KEY, rule_names::PARENT, rule_names::RECORD, rule_names::COLUMN];
 
 impl Remembered {
-    /// Returns the fingerprint of a value in a text that only its key gave away, and that is too common to be sought everywhere.
+    /// Returns the fingerprint of a name, or a value in a text, that only its key gave away, and that is too common to be sought everywhere.
     #[must_use]
     pub fn cell_fingerprint(&self, finding: &Finding) -> Option<Fingerprint> {
         let is_common = !finding.is_certain || !is_distinctive(&finding.value);
-        let is_cell = finding.start > 0 && BY_HEADING.contains(&finding.rule);
+        let is_cell =
+            (finding.start > 0 || finding.data_type.name == PERSON) && BY_HEADING.contains(&finding.rule);
         if is_cell && is_common { self.marked(&finding.value) } else { None }
     }
 
@@ -34,7 +35,7 @@ impl Remembered {
         if cell.len() > MAX_BYTES { None } else { self.fingerprint(&[MARK, cell].concat()) }
     }
 
-    fn type_of_cell<'d>(&self, detector: &'d Detector, cell: &str) -> Option<&'d Arc<DataType>> {
+    pub(crate) fn type_of_cell<'d>(&self, detector: &'d Detector, cell: &str) -> Option<&'d Arc<DataType>> {
         let hashes = [self.marked(cell)?.loose, self.fingerprint(cell)?.loose];
         let index = self.read();
         let value = hashes.iter().find_map(|hash| index.values.get(hash))?;

@@ -97,16 +97,21 @@ fn another_spelling_of_her_name_stays_in_her_record() {
     }
 }
 
-#[test]
-fn rows_that_come_back_without_their_header_keep_their_masks() {
-    let row = "Quist,Truro,90210,737,sunshine";
+/// Returns what masks the texts of a session that has read this one.
+fn after(first: &str) -> impl Fn(&str) -> String + use<> {
     let remembered = Arc::new(Remembered::new([7; 16]));
     let detector = Detector::builtin().remembering(Arc::clone(&remembered));
-    let scan = |text: &str| detector.scan_text(text, &Hints::default()).unwrap();
-    for finding in scan(&format!("last_name,city,zip,cvv,password,plan\n{row},gold\n")) {
+    for finding in detector.scan_text(first, &Hints::default()).unwrap() {
         let fingerprint = remembered.cell_fingerprint(&finding).or(remembered.fingerprint(&finding.value));
         remembered.insert(&fingerprint.unwrap(), &finding.data_type.name);
     }
+    move |text| masked(text.as_bytes(), &detector.scan_text(text, &Hints::default()).unwrap())
+}
+
+#[test]
+fn rows_that_come_back_without_their_header_keep_their_masks() {
+    let row = "Quist,Truro,90210,737,sunshine";
+    let later = after(&format!("last_name,city,zip,cvv,password,plan\n{row},gold\n"));
     let masks = "[PERSON],[LOCATION],[LOCATION],[CARD_SECURITY_CODE],[PASSWORD]";
     let new_row = "Novak,Bath,10001,111,rainbow";
     for text in [
@@ -114,6 +119,67 @@ fn rows_that_come_back_without_their_header_keep_their_masks() {
         format!("people.csv:7:{row},gold\n"),
         "The 737 to Truro leaves in sunshine".to_owned(),
     ] {
-        assert_eq!(masked(text.as_bytes(), &scan(&text)), text.replace(row, masks).replace(new_row, masks));
+        assert_eq!(later(&text), text.replace(row, masks).replace(new_row, masks));
     }
+}
+
+#[test]
+fn a_hidden_value_is_known_under_an_alias() {
+    let later = after("last_name,dob\nBrown,1975-04-05 00:00:00\nal-Rashid,\nd'Angelo,\ndeVries,\n");
+    assert_eq!(later("[{'n': 'Brown'}, {'n': 'deVries'}]"), "[{'n': '[PERSON]'}, {'n': '[PERSON]'}]");
+    assert_eq!(
+        later("[{'colour': 'Brown'}, {'colour': 'Brown'}]"),
+        "[{'colour': 'Brown'}, {'colour': 'Brown'}]"
+    );
+    assert_eq!(later("al-Rashid met d'Angelo on 1975-04-05"), "[PERSON] met [PERSON] on [DATE_OF_BIRTH]");
+}
+
+#[test]
+fn a_cell_is_judged_without_its_quotes_and_double_spaces() {
+    check_texts(&[
+        "┌─────────┬────────────┐\n│ (index) │ last_name  │\n├─────────┼────────────┤\n│ 0       │ '«PERSON Polglase»' │\n│ 1       │ \"«PERSON O'Renner»\" │\n└─────────┴────────────┘\n",
+        "Name,Department,Salary\n\"«PERSON SMITH,  JOHN A»\",FIRE,110\n«PERSON Ann   Trew»,FIRE,90\n",
+    ]);
+}
+
+#[test]
+fn a_browsers_snapshot_has_keys() {
+    check_texts(&[
+        r#"- generic [ref=e3]:
+  - text: "Last name:"
+  - textbox "Last name:" [ref=e4]: «PERSON O'Neil»
+  - text: Password
+  - textbox "Password" [ref=e6]:
+    - /placeholder: pw
+    - text: "«PASSWORD Kq7:v #x»"
+  - textbox "Zip" [ref=e8]: "«LOCATION 02134»"
+  - textbox "First name" [ref=e9]
+  - button "Save" [ref=e10]
+- term [ref=e34]: Date of birth
+- definition [ref=e35]: «DATE_OF_BIRTH 1970-01-01»
+- generic [ref=e37]: Last name
+- generic [ref=e38]: «PERSON Quist»
+"#,
+        r#"- table:
+  - rowgroup:
+    - row "Last name Plan Date of birth":
+      - columnheader "Last name"
+      - columnheader "Plan"
+      - columnheader "Date of birth"
+  - rowgroup:
+    - row "«PERSON Li» «DATE_OF_BIRTH 1981-02-03»":
+      - cell "«PERSON Li»":
+        - link "«PERSON Li»":
+          - /url: /1
+      - cell
+      - cell "«DATE_OF_BIRTH 1981-02-03»"
+- table:
+  - row "Last name «PERSON Renner»":
+    - rowheader "Last name"
+    - cell "«PERSON Renner»"
+  - row "Plan Gold":
+    - rowheader "Plan"
+    - cell "Gold"
+"#,
+    ]);
 }

@@ -86,7 +86,7 @@ fn the_exports_of_other_programs_are_read() {
         "Surname   : «PERSON Oldenkamp»\nGivenName : «PERSON Marit»\n",
         "     id = 1\nsurname = «PERSON Oldenkamp»\n\n     id = 2\nsurname = «PERSON Akinyele»\n",
         "Row 1:\n──────\nid:      1\nsurname: «PERSON Oldenkamp»\n",
-        "┌─────────┬─────────────┐\n│ (index) │ surname     │\n├─────────┼─────────────┤\n│ 0       │ «PERSON 'Oldenkamp'» │\n└─────────┴─────────────┘\n",
+        "┌─────────┬─────────────┐\n│ (index) │ surname     │\n├─────────┼─────────────┤\n│ 0       │ '«PERSON Oldenkamp»' │\n└─────────┴─────────────┘\n",
         "====  =========\n  id  surname\n====  =========\n   1  «PERSON Oldenkamp»\n====  =========\n",
         "| id | surname   |\n|----+-----------|\n|  1 | «PERSON Oldenkamp» |\n",
         "|    | surname   |\n|---:|:----------|\n|  0 | «PERSON Oldenkamp» |\n",

@@ -35,9 +35,12 @@ impl<'t> Cell<'t> {
         if key.len() > shape::MAX_HEADING_BYTES { Cow::Borrowed("") } else { key }
     }
 
-    /// Returns the content without what makes a spreadsheet keep it as text: `'02134`, `="02134"`.
+    /// Returns the content without what marks it as text: a spreadsheet's `'02134` and `="02134"`, or the quotes that a program prints.
     fn without_text_mark(&self) -> Slice<'t> {
         match self.text().as_bytes() {
+            [quote @ (b'\'' | b'"'), inside @ .., last] if quote == last && !inside.contains(quote) => {
+                self.content.skip(1).take(inside.len())
+            }
             [b'\'', b'0'..=b'9' | b'+' | b'(', rest @ ..] if !rest.contains(&b'\'') => self.content.skip(1),
             _ => self.content.between("=\"", "\"").unwrap_or(self.content),
         }
