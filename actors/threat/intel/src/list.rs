@@ -30,6 +30,10 @@ pub(super) fn read(document: &[u8], column: Option<&Column>, reading: &mut Readi
     if records::is_json(first) {
         return records::read(&text, column, reading);
     }
+    if column.is_none() && is_joined(&sample) && !text::lines(&text).any(table::is_heading_line) {
+        let mut values = text::entries(&text).flat_map(words);
+        return values.try_for_each(|value| reading.add(Entry::of(Indicator::parse(value)), &ALWAYS, &value));
+    }
     let is_in_urls = |delimiter: char| {
         column.is_none()
             && urls::contain(&sample, delimiter)
@@ -44,7 +48,11 @@ pub(super) fn read(document: &[u8], column: Option<&Column>, reading: &mut Readi
         let starts_with_value = holds_for_most(&sample, |line| first_indicator(line, delimiter).is_some())
             && !columns.as_ref().is_ok_and(|columns| columns.starts_with_others);
         if column.is_some() || table.has_headings() || !starts_with_value {
-            return table.read(&columns?, reading);
+            let columns = columns?;
+            if column.is_none() && !table.has_headings() && columns.span.is_none() {
+                reading.further_values += text::entries(&text).map(further_addresses).sum::<usize>();
+            }
+            return table.read(&columns, reading);
         }
     }
     for line in text::entries(&text) {
@@ -58,6 +66,25 @@ pub(super) fn read(document: &[u8], column: Option<&Column>, reading: &mut Readi
         }
     }
     Ok(())
+}
+
+/// Returns whether the values follow each other on one line, or on long lines, with nothing else between them.
+fn is_joined(sample: &[&str]) -> bool {
+    let first = Vec::from_iter(words(sample[0]).take(SAMPLE_LINES).map(Indicator::parse));
+    let values = Vec::from_iter(first.iter().flatten());
+    let is_one_kind = values.windows(2).all(|pair| discriminant(pair[0]) == discriminant(pair[1]));
+    // Two addresses may bound a range, and a short row may name a reporter or a victim.
+    let least = if sample.len() == 1 && is_one_kind { 3 } else { 6 };
+    values.len() >= least && values.len() * 10 >= first.len() * 9 && host_names(sample[0]).is_none()
+}
+
+fn words(line: &str) -> impl Iterator<Item = &str> {
+    line.split(is_separator).map(|word| word.trim_matches('"')).filter(|word| !word.is_empty())
+}
+
+/// Counts the addresses that directly follow a row's first.
+fn further_addresses(line: &str) -> usize {
+    words(line).take_while(|word| word.parse::<IpAddr>().is_ok()).skip(1).count()
 }
 
 fn holds_for_most(sample: &[&str], condition: impl Fn(&str) -> bool) -> bool {
@@ -92,8 +119,7 @@ fn further_values(line: &str, delimiter: Option<char>) -> usize {
     let Some(first) = Indicator::parse(value) else { return 0 };
     // A table's other cells describe the first, and a file's name follows its digest.
     let has_details = delimiter.is_some() || value.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let words = rest.split(is_separator).map(|word| word.trim_matches('"')).filter(|word| !word.is_empty());
-    let values = words.map_while(Indicator::parse);
+    let values = words(rest).map_while(Indicator::parse);
     values.take_while(|next| !has_details || discriminant(next) == discriminant(&first)).count()
 }
 

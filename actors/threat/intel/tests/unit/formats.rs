@@ -258,3 +258,17 @@ fn a_listed_mail_address_matches_with_any_tag() {
     let hits = ["eve+x@mail.example", "bo+a@mail.example"];
     assert_matches(&intel, &hits, &["ann+eve@mail.example", "bo+b@mail.example"], "tags");
 }
+
+#[test]
+fn values_that_are_joined_on_a_line_are_all_used() {
+    let addresses = Vec::from_iter((1..=50).map(|last| format!("198.51.100.{last}")));
+    let wrapped = Vec::from_iter(addresses.chunks(8).map(|line| line.join(" ")));
+    for (feed, expected) in [
+        (addresses.join(","), (50, 0)),
+        (wrapped.join("\n"), (50, 0)),
+        ("a.example, b.example, c.example".into(), (3, 0)),
+        (addresses[..2].join(","), (1, 1)),
+    ] {
+        assert_eq!(counts(&list(&feed).unwrap()), expected, "{feed}");
+    }
+}
