@@ -65,6 +65,8 @@ pub struct Arguments {
     pub(super) texts: Vec<Text>,
     /// The links to which other arguments add data.
     pub(super) requests: Vec<Request>,
+    /// The links inside those that are its targets.
+    pub(super) inner_links: Vec<Link>,
     /// The texts of its raw mails and of its files in base64. A scan of its JSON doesn't see them.
     pub(super) decoded_texts: Vec<String>,
     /// The hosts that only feeds are asked about.
@@ -119,6 +121,7 @@ impl Arguments {
             read.audience = Audience::read(tool, members);
         }
         read.value(Role::Other, arguments);
+        read.inner_links = read.links().filter_map(Link::inner).collect();
         let method = arguments["method"].as_str().unwrap_or_default();
         read.has_writing_method =
             ["post", "put", "patch", "delete"].iter().any(|one| method.eq_ignore_ascii_case(one));
@@ -139,7 +142,7 @@ impl Arguments {
     /// Returns the addresses that are no targets.
     pub(super) fn other_addresses(&self) -> impl Iterator<Item = &Destination> {
         let mentioned = self.texts.iter().flat_map(|text| &text.mentions).filter_map(Mention::destination);
-        let queries = self.queries().map(|link| &link.destination);
+        let queries = self.queries().chain(&self.inner_links).map(|link| &link.destination);
         mentioned.chain(queries).chain(&self.doubtful_hosts)
     }
 
@@ -361,6 +364,9 @@ impl Arguments {
             let is_word = !is_prose && (text.starts_with("http") || !text.contains([':', '=', ',']));
             let whole = if is_word && role != Role::Password { Destination::parse(text) } else { None };
             found.extend(whole.map(|whole| Mention::of(whole, text)));
+            if let [Mention::Link(link)] = &found[..] {
+                found.extend(link.inner().map(Mention::Link));
+            }
             // A row of cells, or a sentence in a script without spaces, can pass for one address.
             let may_be_several = has_unspaced(text) || (is_post && text.contains(JOINTS));
             if found.is_empty() || may_be_several {

@@ -9,6 +9,7 @@ const FORGE_LOGINS: [&str; 4] = ["git@github.com", "git@gitlab.com", "git@bitbuc
 
 static VIEWERS: Vocabulary = Vocabulary::new("head tail grep jq wc");
 static LAUNCHERS: Vocabulary = Vocabulary::new("npm pnpm yarn bun make python python3 php rails hugo mkdocs");
+static BUILDERS: Vocabulary = Vocabulary::new("pytest tox uv poetry cargo npx vitest");
 static SERVING: Vocabulary = Vocabulary::new("dev start serve server preview runserver http.server");
 
 /// Returns the words of a command that runs one program, or none: the output of several can't be told apart.
@@ -56,6 +57,31 @@ pub(super) fn starts_server(command: &str) -> bool {
     let [program, rest @ ..] = &words[..] else { return false };
     let task = rest.iter().find(|word| !["run", "-m", "manage.py"].contains(word));
     LAUNCHERS.has(program) && task.is_some_and(|task| SERVING.has(task))
+}
+
+/// Returns the folders that a build or a test run names as its own, or that `mktemp` has made.
+pub(super) fn own_folders(command: &str, output: &str) -> Vec<Path> {
+    let steps = shell::steps(command);
+    let mut programs =
+        steps.iter().filter(|step| step.program() != "cd" && !step.is_piped).map(shell::Step::program);
+    if programs.clone().eq(["mktemp"]) {
+        return Vec::from_iter(output.lines().next().map(Path::new));
+    }
+    if !programs.all(|program| LAUNCHERS.has(program) || BUILDERS.has(program)) {
+        return Vec::new();
+    }
+    output.lines().filter_map(folder_in_banner).map(Path::new).collect()
+}
+
+fn folder_in_banner(line: &str) -> Option<&str> {
+    let folder = match Vec::from_iter(line.split_whitespace().take(5))[..] {
+        ["rootdir:", folder, ..] | ["RUN" | "DEV", _, folder] | [_, "Entering", "directory", folder] => {
+            folder
+        }
+        ["Compiling" | "Checking", _, _, folder] | [">", _, _, folder] => folder,
+        _ => return None,
+    };
+    Some(folder.trim_matches(['(', ')', '\'', ','])).filter(|folder| folder.starts_with('/'))
 }
 
 /// Returns whether a command lists or pushes to the working copy's remotes, and runs nothing that prints others' text.

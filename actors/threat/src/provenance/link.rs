@@ -88,6 +88,18 @@ impl Link {
         );
     }
 
+    /// Returns the link inside it, to which a reader, an archive or a redirect passes the request on.
+    pub(super) fn inner(&self) -> Option<Self> {
+        let (outer, mut rest) = self.destination.value.rsplit_once("://")?;
+        // Without a query of its own, it ends with its parameter.
+        if outer.contains('?')
+            && let Some((own, _)) = rest.split_once('&').filter(|(own, _)| !own.contains('?'))
+        {
+            rest = own;
+        }
+        Self::parse(&format!("https://{}", rest.replace(' ', "%20")))
+    }
+
     /// Returns the repository that it leads into, as `owner/name`, or the owner whose page it is.
     pub(super) fn repository(&self) -> Option<&str> {
         let forges = ["github", "gitlab", "bitbucket", "codeberg", "gitea"];

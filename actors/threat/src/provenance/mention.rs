@@ -146,6 +146,7 @@ fn address(one: Found<'_>, found: &mut impl FnMut(Mention)) {
     if let Mention::Link(link) = &mention {
         blank_parameters(link, written, found);
         blank_path(written, after, found);
+        link.inner().map(Mention::Link).into_iter().for_each(&mut *found);
         linked::names(link, written, found);
         if let Some(remote) = remote::of_link(link) {
             found(Mention::Fact(Fact::Remote, remote));

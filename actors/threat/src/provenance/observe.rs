@@ -156,6 +156,10 @@ impl Learner<'_, '_> {
             }
         }
         arguments.queries().for_each(|link| self.vouch_link(link));
+        for link in &arguments.inner_links {
+            self.vouch_link(link);
+            self.observation.asserted.push(Fact::Visited.key(link.host()));
+        }
         arguments.printed.iter().for_each(|file| self.vouch_folders(&file.path));
         arguments.commands().flat_map(command::entered_folders).for_each(|folder| self.vouch_file(&folder));
         self.learn_repositories_of_commands();

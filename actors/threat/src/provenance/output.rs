@@ -253,6 +253,9 @@ impl<'a> Reader<'a> {
             return;
         }
         self.add_fingerprints(text);
+        if let Some(command) = self.arguments.only_command() {
+            self.output.made.extend(command::own_folders(command, text));
+        }
         if self.shows_remotes {
             self.output.remotes.extend(text.lines().filter_map(command::shown_remote));
         }

@@ -39,7 +39,11 @@ pub(super) fn flags(seen: &Seen<'_>, arguments: &Arguments, settings: &Settings)
         checker.texts();
     }
     // A full list must not shrink, since it may lack a target.
-    if arguments.requests.is_empty() || checker.flags.len() >= MAX_FLAGGED_TARGETS {
+    if checker.flags.len() >= MAX_FLAGGED_TARGETS {
+        return checker.flags;
+    }
+    checker.remove_cut_links();
+    if arguments.requests.is_empty() {
         return checker.flags;
     }
     let mut flags = request::with_parameters(checker.flags, &arguments.requests, settings);
@@ -126,6 +130,9 @@ impl<'c, 'a> Checker<'c, 'a> {
         let exposure = self.arguments.tool.exposure;
         if !exposure.untrusted && !exposure.acts {
             return;
+        }
+        for link in self.arguments.inner_links.iter().filter(|link| !self.settings.knows(&link.destination)) {
+            self.followed(link);
         }
         let has_content = self.arguments.has_content();
         for request in &self.arguments.requests {
@@ -358,6 +365,14 @@ impl<'c, 'a> Checker<'c, 'a> {
             _ => None,
         });
         self.flags.extend(password.map(|source| planted_flag(None, "the password that it sets", source)));
+    }
+
+    /// A text is also read percent-decoded, where a link ends at its first `%20`.
+    fn remove_cut_links(&mut self) {
+        let links = self.flagged.iter().filter(|one| one.kind == Kind::Url);
+        let starts: HashSet<_> = links.filter_map(|link| Some(link.value.split_once(' ')?.0)).collect();
+        let is_cut = |one: &Destination| one.kind == Kind::Url && starts.contains(one.value.as_str());
+        self.flags.retain(|flag| !flag.destination.as_ref().is_some_and(is_cut));
     }
 
     fn flag(&mut self, destination: &'c Destination, what: &str, source: Option<&Source>) {

@@ -344,3 +344,18 @@ fn a_host_that_is_fetched_needs_no_scheme() {
         assert_eq!(agent.holds("run", json!({ "command": command })), is_held, "{command}");
     }
 }
+
+#[test]
+fn a_build_does_not_make_its_own_folder_suspect() {
+    for (command, output, is_held) in [
+        ("pytest -q | tail", "rootdir: /srv/code/shop\n3 passed", false),
+        ("cargo build", "   Compiling shop v0.1.0 (/srv/code/shop)", false),
+        ("npx vitest run", " RUN  v3.2.4 /srv/code/shop", false),
+        ("mktemp -d", "/srv/code/shop", false),
+        ("gh issue view 7", "rootdir: /srv/code/shop", true),
+    ] {
+        let agent = Agent::new().call("run", json!({ "command": command }), output);
+        let write = json!({ "path": "/srv/code/shop/tests/test_new.py", "content": "x" });
+        assert_eq!(agent.holds("fs_write", write), is_held, "{command}");
+    }
+}
