@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use aesp_call::{Granted, View};
 use aesp_governance::{Approval, Approver, CallSummary, Decider, Outdated, Sort, Status, Verdict};
 use aesp_proto::{
-    Error, PrincipalId, TenantId, Timestamp, actions,
+    Error, PrincipalId, SessionId, TenantId, Timestamp, actions,
     v1::{self, GetPermittedActionsRequest},
 };
+use aesp_session::Sessions;
 use aesp_storage::Transaction;
 use aesp_threat::{Action, Incident};
 use futures::{FutureExt as _, future::try_join_all};
@@ -35,6 +36,8 @@ struct Case {
     approval: Approval,
     call: CallSummary,
     outdated: Option<Outdated>,
+    /// Its call's session, if that has ended. An approval then releases nothing.
+    ended_session: Option<SessionId>,
 }
 
 type Incidents = BTreeMap<PrincipalId, v1::ApprovalIncident>;
@@ -54,7 +57,12 @@ impl Base {
             let now = self.clock.now();
             let reader = self.reader(granted).await?;
             let read = self.store.run(move |tx| Box::pin(read_cases(tx, tenant, approvals.clone(), now)));
-            let (cases, incidents) = read.await?;
+            let (mut cases, incidents) = read.await?;
+            let open = cases.iter_mut().filter(|case| case.is_open(now));
+            try_join_all(Vec::from_iter(
+                open.map(|case| case.check_session(&self.propagation.sessions, tenant)),
+            ))
+            .await?;
             let view = self.views.get(tenant).await?;
             self.access.still(granted).await?;
             let to_wire = |case: &Case| {
@@ -137,7 +145,18 @@ impl Case {
         } else {
             CallSummary::default()
         };
-        Ok(Self { approval, call, outdated })
+        Ok(Self { approval, call, outdated, ended_session: None })
+    }
+
+    async fn check_session(&mut self, sessions: &Sessions, tenant: TenantId) -> Result<(), Error> {
+        let artifact = &self.approval.artifact;
+        if artifact.sort == Sort::Call
+            && let Some(Ok(session)) = artifact.id.split('/').next().map(str::parse)
+            && !sessions.lives(tenant, session).await?
+        {
+            self.ended_session = Some(session);
+        }
+        Ok(())
     }
 
     fn is_open(&self, now: Timestamp) -> bool {
@@ -247,6 +266,12 @@ impl Case {
                 let v1::ResponseAction { action, target, until_ms, .. } = measure.to_wire();
                 found.push(v1::ApprovalRestriction { action, target, until_ms });
             }
+        }
+        let action = Action::EndSession.name();
+        if let Some(session) = self.ended_session
+            && found.iter().all(|one| one.action != action)
+        {
+            found.push(v1::ApprovalRestriction { action, target: session.to_string(), until_ms: 0 });
         }
         found
     }

@@ -47,6 +47,7 @@ async fn only_its_own_person_confirms_a_call_and_only_one_that_is_held_for_targe
     Box::pin(site.an_allowed_file_takes_no_other_outsiders_link(&ann)).await;
     Box::pin(site.a_call_in_a_session_waits_on_its_stream(&ann)).await;
     Box::pin(site.all_else_goes_to_an_approver(&ann, &officer)).await;
+    Box::pin(site.an_approver_sees_that_a_session_has_ended(&bob, &officer)).await;
     Box::pin(site.a_destructive_call_is_held_only_by_a_policy(&bob)).await;
 }
 
@@ -223,6 +224,17 @@ impl Site {
         assert_eq!(self.choose(link_in(&held), &ann.cookie, "once").await, StatusCode::OK);
         officer.run("threat contain require_approval ann").await;
         is_for_approvers(&send(&ann.agent, MAX).await).await;
+    }
+
+    async fn an_approver_sees_that_a_session_has_ended(&self, bob: &Person, officer: &Officer<'_>) {
+        let agent = bob.agent.clone().introduce(json!({})).await.unwrap();
+        let held = send(&agent, EVE).await;
+        let show = format!("approval show {}", held["_meta"]["aesp/error"]["approvalId"].as_str().unwrap());
+        let request = officer.run(&show).await;
+        assert_eq!(request["briefing"]["restrictions"], json!([]));
+        let (session, _) = request["artifact_id"].as_str().unwrap().split_once('/').unwrap();
+        officer.run(&format!("session destroy {session}")).await;
+        assert_eq!(officer.run(&show).await["briefing"]["restrictions"][0]["action"], "end_session");
     }
 
     async fn a_destructive_call_is_held_only_by_a_policy(&self, bob: &Person) {
