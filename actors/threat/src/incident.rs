@@ -12,7 +12,7 @@ use aesp_audit::{
     incidents::{ALERT_RULES, CLOSED_SUBJECT},
 };
 use aesp_audit_formats::Severity;
-use aesp_proto::{Error, ErrorCode, IncidentId, PrincipalId, TenantId, Timestamp, v1};
+use aesp_proto::{Error, ErrorCode, EventId, IncidentId, PrincipalId, TenantId, Timestamp, v1};
 use aesp_storage::{Blind, Kind, Row, Scan, Transaction, encode};
 use serde::{Deserialize, Serialize};
 
@@ -63,6 +63,15 @@ pub(crate) struct Entry {
     pub(crate) events: Vec<String>,
 }
 
+impl Entry {
+    /// Returns when the earliest of its events happened. After an outage that is long before the entry.
+    fn first_event_at(&self) -> Timestamp {
+        let time_of = |id: EventId| id.time_bytes().iter().fold(0, |time, byte| time << 8 | i64::from(*byte));
+        let ids = self.events.iter().filter_map(|id| id.parse().ok());
+        Timestamp(ids.map(time_of).fold(self.at.0, i64::min))
+    }
+}
+
 impl Row for Incident {
     const KIND: Kind = Kind::INCIDENT;
     type Key = IncidentId;
@@ -94,7 +103,7 @@ impl Incident {
             state: STATES[0].into(),
             subject,
             owner: None,
-            opened_at: alert.at,
+            opened_at: alert.first_event_at(),
             alerts: 0,
             timeline: Vec::new(),
             rules: BTreeSet::new(),

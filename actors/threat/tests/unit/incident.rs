@@ -124,3 +124,11 @@ async fn closed_incidents_take_no_room_on_a_page_of_open_ones() {
         assert_eq!(page.next_cursor, cursor.map(shown).unwrap_or_default());
     }
 }
+
+#[test]
+fn an_alert_that_fires_after_an_outage_opens_it_at_the_time_of_its_cause() {
+    let cause = EventId::timed(Timestamp(1_700_000_000_000), &aesp_proto::Entropy::from_seed(1));
+    let alert = Entry { at: Timestamp(1_700_014_400_000), ..entry("alert", &cause.to_string()) };
+    let incident = Incident::open(IncidentId::from_bytes([1; 16]), "principal:ada".into(), &alert, None);
+    assert_eq!(incident.to_wire().opened_at_ms, 1_700_000_000_000);
+}
