@@ -42,6 +42,8 @@ pub struct FeedStatus {
     pub skipped: usize,
     /// Why the first of them is skipped. It follows the entry in a sentence.
     pub why_skipped: &'static str,
+    /// That entry with the same words, if it is a whole one.
+    pub first_skipped: String,
     /// The entries of that set that are withdrawn, or of a type that no call carries.
     pub ignored: usize,
     /// When it was last read successfully.
@@ -58,6 +60,9 @@ impl FeedStatus {
         let summary = error.split_once(": ").map_or(error, |(summary, _)| summary);
         let cause = match self.error {
             Some(_) if caller == TenantId::PLATFORM => error.to_owned(),
+            None if caller == TenantId::PLATFORM && !self.first_skipped.is_empty() => {
+                format!("the first skipped entry {}", self.first_skipped)
+            }
             None if self.skipped > 0 => format!("the first skipped entry {}", self.why_skipped),
             _ => summary.to_owned(),
         };
@@ -115,6 +120,7 @@ impl Feed {
             }
             _ => reading.skipped.why,
         };
+        status.first_skipped = reading.skipped.example;
         status.ignored = reading.ignored.count;
         self.set.store(Arc::new(set));
         self.generation.fetch_add(1, Ordering::Release);

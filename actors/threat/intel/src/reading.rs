@@ -41,7 +41,7 @@ pub(super) struct Reading {
 pub(super) struct Unused {
     pub(super) count: usize,
     /// The first of them, and why it isn't used.
-    example: String,
+    pub(super) example: String,
     /// Only the why, which has nothing from the feed.
     pub(super) why: &'static str,
 }
