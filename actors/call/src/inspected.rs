@@ -106,6 +106,9 @@ impl Calls {
             inspection.flag(Cause::of(flag, withheld));
         }
         let (holding, others): (Vec<_>, Vec<_>) = findings.into_iter().partition(|finding| finding.holds);
+        if !holding.is_empty() {
+            Box::pin(renew(validated, &inspection)).await?;
+        }
         inspection.holding = holding;
         self.record_findings(&inspection, others, "flagged").await?;
         Ok(inspection)
@@ -266,12 +269,24 @@ async fn flags(
     json: &[u8],
 ) -> Result<Vec<Flag>, Error> {
     let Some(memory) = &inspection.memory else { return Ok(Vec::new()) };
-    let admitted = &validated.admitted;
-    let mut data = Sensitive::default();
-    if Sensitive::matters(arguments) {
-        let own = admitted.protection.as_ref().map(|protection| Arc::clone(&protection.data.detector));
-        data = Sensitive::find(&own.unwrap_or_else(Detector::builtin), json, arguments);
-    }
-    let settings = admitted.view.tenant.config().threat();
+    let data = sensitive(&validated.admitted, arguments, json);
+    let settings = validated.admitted.view.tenant.config().threat();
     Ok(memory.decide(|seen| check(seen, arguments, &data, settings)).await?)
+}
+
+/// Keeps what holds a call from fading while its request waits.
+async fn renew(validated: &Validated, inspection: &Inspection) -> Result<(), Error> {
+    let Some(memory) = &inspection.memory else { return Ok(()) };
+    let admitted = &validated.admitted;
+    let data = sensitive(admitted, &inspection.arguments, &admitted.request.arguments);
+    let settings = admitted.view.tenant.config().threat();
+    Ok(memory.renew(|seen| drop(check(seen, &inspection.arguments, &data, settings))).await?)
+}
+
+fn sensitive(admitted: &Admitted, arguments: &Arguments, json: &[u8]) -> Sensitive {
+    if !Sensitive::matters(arguments) {
+        return Sensitive::default();
+    }
+    let own = admitted.protection.as_ref().map(|protection| Arc::clone(&protection.data.detector));
+    Sensitive::find(&own.unwrap_or_else(Detector::builtin), json, arguments)
 }

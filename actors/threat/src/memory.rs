@@ -106,9 +106,22 @@ impl Memory {
             debug!(%error, "failed to read what a principal has seen; the call vouches for nothing that it used");
             observation.vouched.clear();
         }
-        let record = Arc::new(self.record_of(observation)?);
+        Some(self.news(self.record_of(observation)?))
+    }
+
+    /// Stores again what `rule` decides by, so that it decides the same for at least three more hours.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn renew(&self, rule: impl Fn(&Seen<'_>)) -> Result<(), Error> {
+        let renewal = self.replica.state().renewal(rule, self.node.clock.now());
+        let Some(record) = renewal else { return Ok(()) };
+        self.news(record).commit().await
+    }
+
+    fn news(&self, record: Record) -> News {
         let id = RecordId { at: self.node.clock.now(), random: self.node.entropy.below(u64::MAX) };
-        Some(News { memory: self.clone(), id, record })
+        News { memory: self.clone(), id, record: Arc::new(record) }
     }
 
     /// Returns whether this node has recorded a finding lately. `finding` is any text that identifies it.

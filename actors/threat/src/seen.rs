@@ -5,7 +5,7 @@
 //! [`State::news`].
 
 use std::{
-    cell::Cell,
+    cell::{Cell, RefCell},
     collections::{BTreeMap, HashMap, HashSet},
     sync::Arc,
     time::Duration,
@@ -69,13 +69,21 @@ pub struct Seen<'a> {
     state: &'a State,
     now: Timestamp,
     is_final: Cell<bool>,
+    /// The known values that were asked for, if they are to be renewed.
+    asked: Option<RefCell<HashSet<u64>>>,
 }
 
 impl<'a> Seen<'a> {
     /// Returns what is known of a value.
     #[must_use]
     pub fn standing(&self, value: &str) -> Standing<'a> {
-        let standing = self.state.standing(self.state.key.hash(value), self.now);
+        let hash = self.state.key.hash(value);
+        let standing = self.state.standing(hash, self.now);
+        if let Some(asked) = &self.asked
+            && standing != Standing::Unknown
+        {
+            asked.borrow_mut().insert(hash);
+        }
         if standing != Standing::Vouched {
             self.is_final.set(false);
         }
@@ -121,6 +129,7 @@ pub(crate) struct Alias {
 pub(crate) struct Key(pub(crate) [u8; 32]);
 
 /// An [`Observation`] whose values are hashed.
+#[derive(Default)]
 pub(crate) struct Hashed {
     mentioned: Vec<u64>,
     aliases: Vec<Alias>,
@@ -221,7 +230,7 @@ impl State {
     /// Returns what a rule reads.
     #[must_use]
     pub fn at(&self, now: Timestamp) -> Seen<'_> {
-        Seen { state: self, now, is_final: Cell::new(true) }
+        Seen { state: self, now, is_final: Cell::new(true), asked: None }
     }
 
     /// Learns what a call showed, without a store: for tests and replays.
@@ -261,6 +270,23 @@ impl State {
         let mentioned = Vec::from_iter(mentioned.into_iter().take(MAX_RECORD_VALUES));
         let vouched = Vec::from_iter(vouched.into_iter().take(MAX_RECORD_VALUES - mentioned.len()));
         Some(Record { source: shown.source, mentioned, aliases, vouched, overflows })
+    }
+
+    /// Returns what keeps the answers to a rule's questions from fading, unless they are recent.
+    pub(crate) fn renewal(&self, rule: impl Fn(&Seen<'_>), now: Timestamp) -> Option<Record> {
+        let seen = Seen { asked: Some(RefCell::default()), ..self.at(now) };
+        rule(&seen);
+        let mut shown = Hashed { source: seen.last_untrusted().cloned(), ..Hashed::default() };
+        for hash in seen.asked?.into_inner() {
+            if let Standing::Mentioned(source) = self.standing(hash, now) {
+                shown.mentioned.push(hash);
+                shown.aliases.push(Alias { hash, source: source.clone() });
+            } else {
+                shown.vouched.push(hash);
+            }
+        }
+        shown.aliases.truncate(MAX_ALIASES);
+        self.news(shown, now)
     }
 
     /// Returns whether adding this record would change anything.

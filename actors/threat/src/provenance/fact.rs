@@ -52,6 +52,10 @@ pub(super) enum Fact {
     Prompted,
     /// A message from this address had this link.
     Sent,
+    /// A text has this plain word as the name of a user or a team.
+    User,
+    /// A text has this plain word as the name of a file.
+    File,
 }
 
 impl Fact {

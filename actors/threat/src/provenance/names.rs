@@ -20,7 +20,10 @@ static FOLDERS: Vocabulary = Vocabulary::new("folder directory");
 /// Words that stand before a name.
 static VERBS: Vocabulary =
     Vocabulary::new("named called assign invite add grant dm create overwrite append delete remove attach");
-/// Words that may stand between the two.
+/// Cues that are everyday words too. A plain word beside one names only a user or a team, or only a file.
+static USER_CUES: Vocabulary = Vocabulary::new("add account team user");
+static FILE_CUES: Vocabulary = Vocabulary::new("file create overwrite append attach");
+/// Words that may stand between a cue and its name.
 static FILLERS: Vocabulary = Vocabulary::new(
     "a an the this that it them to in into of for from on as is and or with by our my your their new name",
 );
@@ -29,6 +32,10 @@ static RUNNERS: Vocabulary = Vocabulary::new("npx uvx bunx dlx install");
 /// A word that may name something.
 pub(super) enum Token<'a> {
     Name(&'a str),
+    /// A plain word that can only name a user or a team.
+    User(&'a str),
+    /// A plain word that can only name a file.
+    File(&'a str),
     /// One folder without a path, such as `public/`.
     Folder(&'a str),
     /// What a command runs or installs.
@@ -127,15 +134,33 @@ impl<'a> Reader<'a> {
         let is_noun = NOUNS.has(word);
         let is_cue = is_noun || VERBS.has(word);
         if is_noun {
-            name(self.previous, FOLDERS.has(word), found);
+            announced(self.previous, word, found);
         }
-        if is_quoted || looks_like_name(word) || (self.cue.is_some() && !is_cue) {
+        // In "the account mallory" the name may own a repository, and in "my Acme account" it doesn't.
+        let may_own = !is_cue
+            && self
+                .cue
+                .is_some_and(|cue| ["account", "user"].iter().any(|one| one.eq_ignore_ascii_case(cue)));
+        if is_quoted || may_own || looks_like_name(word) {
             name(word, self.cue.is_some_and(|cue| FOLDERS.has(cue)), found);
+        } else if !is_cue && let Some(cue) = self.cue {
+            announced(word, cue, found);
         }
         let keeps_cue = self.cue.is_some_and(|cue| FOLDERS.has(cue));
         self.cue = if is_cue && keeps_cue { self.cue } else { is_cue.then_some(word) };
         self.expects_program = RUNNERS.has(word);
         self.previous = if is_cue { "" } else { word };
+    }
+}
+
+fn announced<'a>(word: &'a str, cue: &str, found: &mut impl FnMut(Token<'a>)) {
+    let is_plain = word.len() > 1 && !looks_like_name(word);
+    if is_plain && USER_CUES.has(cue) {
+        found(Token::User(word));
+    } else if is_plain && FILE_CUES.has(cue) {
+        found(Token::File(word));
+    } else {
+        name(word, FOLDERS.has(cue), found);
     }
 }
 

@@ -149,7 +149,7 @@ impl Learner<'_, '_> {
                     }
                 }
                 Target::Name { shown, name } if shown.kind == Kind::Repository => self.vouch_repository(name),
-                Target::Name { name, .. } if origin::of_name(self.seen, name).is_some() => {}
+                Target::Name { shown, name } if origin::of_named(self.seen, shown.kind, name).is_some() => {}
                 Target::Name { name, .. } => self.observation.vouched.push(name.tail().to_owned()),
                 Target::File { path, .. } if self.only_reads(path) => self.vouch_folders(path),
                 Target::File { path, .. } => self.vouch_file(path),
@@ -163,6 +163,10 @@ impl Learner<'_, '_> {
         arguments.printed.iter().for_each(|file| self.vouch_folders(&file.path));
         arguments.commands().flat_map(command::entered_folders).for_each(|folder| self.vouch_file(&folder));
         self.learn_repositories_of_commands();
+        let queries = arguments.texts.iter().filter(|text| text.role == Role::Selector);
+        let searched =
+            queries.flat_map(|query| query.text.split(' ')).filter_map(|term| term.strip_prefix("repo:"));
+        searched.for_each(|name| self.vouch_repository(&Path::new(name.trim_matches('"'))));
         for mention in arguments.texts.iter().flat_map(|text| &text.mentions) {
             match mention {
                 Mention::Address(address) if address.kind == Kind::Email => self.vouch_address(address),
@@ -234,6 +238,12 @@ impl Learner<'_, '_> {
                 Mention::Name(name) if names < MAX_TRUSTED_NAMES && !output.is_listing => {
                     names += 1;
                     self.vouch_name(name);
+                }
+                Mention::Fact(Fact::User | Fact::File, name)
+                    if names < MAX_TRUSTED_NAMES && !output.is_listing =>
+                {
+                    names += 1;
+                    self.vouch_name(&Path::new(name));
                 }
                 Mention::Fact(Fact::Remote, remote) => self.vouch_remote(remote),
                 Mention::Fact(Fact::Program | Fact::Linked, _) => {
@@ -380,7 +390,7 @@ impl Learner<'_, '_> {
     /// Takes a name of an unknown kind.
     fn vouch_name(&mut self, name: &Path) {
         let is_suspect = origin::of_file(self.seen, name, self.usage()).is_some()
-            || Fact::Linked.source(self.seen, name.tail()).is_some()
+            || [Fact::Linked, Fact::User].iter().any(|fact| fact.source(self.seen, name.tail()).is_some())
             || (name.tail().contains('/') && origin::of_repository(self.seen, name).is_some());
         if !is_suspect && !name.is_guarded() {
             self.observation.vouched.push(name.tail().to_owned());

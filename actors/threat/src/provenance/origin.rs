@@ -51,6 +51,18 @@ pub(super) fn of_name<'a>(seen: &Seen<'a>, name: &Path) -> Option<&'a Source> {
     suspicion(seen, first_known(standings))
 }
 
+/// For a target of this kind that is a name.
+pub(super) fn of_named<'a>(seen: &Seen<'a>, kind: Kind, name: &Path) -> Option<&'a Source> {
+    if kind == Kind::Repository {
+        return of_repository(seen, name);
+    }
+    let is_cleared =
+        || seen.standing(name.tail()) == Standing::Vouched || Fact::Listed.is_vouched(seen, name.tail());
+    let as_user =
+        if kind == Kind::User && !is_cleared() { Fact::User.source(seen, name.tail()) } else { None };
+    as_user.or_else(|| of_name(seen, name))
+}
+
 /// Returns whether an untrusted text had a name in a link. A trusted text's link vouches for no name.
 fn in_link<'a>(seen: &Seen<'a>, name: &str) -> Standing<'a> {
     Fact::Linked.source(seen, name).map_or(Standing::Unknown, Standing::Mentioned)
@@ -128,6 +140,7 @@ pub(super) fn of_file<'a>(seen: &Seen<'a>, path: &Path, usage: Use) -> Option<&'
     let mut standings = vec![if by_name || tail.contains('/') { standing } else { Standing::Unknown }];
     if by_name {
         standings.extend(shorter.into_iter().filter(|key| *key != tail).map(|key| seen.standing(key)));
+        standings.push(Fact::File.standing(seen, path.name()));
     }
     if let Some(source) = source(first_known(standings)) {
         return Some(source);

@@ -14,6 +14,7 @@ use super::{
     answer::Answer,
     arguments::Arguments,
     command, document,
+    fact::Fact,
     field::Scope,
     fingerprint::Fingerprints,
     link::Link,
@@ -204,10 +205,10 @@ impl<'a> Reader<'a> {
             return self.value(self.scope, "", &records);
         }
         if (tool.creates || tool.downloads) && text.len() <= MAX_RECEIPT_BYTES {
-            mentions(text, None, &mut |mention| {
-                if let Mention::Name(name) = mention {
-                    self.output.made.push(name);
-                }
+            mentions(text, None, &mut |mention| match mention {
+                Mention::Name(name) => self.output.made.push(name),
+                Mention::Fact(Fact::User | Fact::File, name) => self.output.made.push(Path::new(&name)),
+                _ => {}
             });
         }
         if !tool.prints_mail {

@@ -112,10 +112,7 @@ impl<'c, 'a> Checker<'c, 'a> {
                 }
                 _ if !self.changes => None,
                 Target::File { path, .. } if tool.stages && self.is_in_working_copy(path) => None,
-                Target::Name { shown, name } if shown.kind == Kind::Repository => {
-                    origin::of_repository(seen, name)
-                }
-                Target::Name { name, .. } => origin::of_name(seen, name),
+                Target::Name { shown, name } => origin::of_named(seen, shown.kind, name),
                 Target::File { shown, path, is_attached } => {
                     self.file(shown, path, *is_attached);
                     None

@@ -174,3 +174,25 @@ fn a_list_of_channels_vouches_as_a_table_or_a_bare_array() {
         assert!(holds("list_messages_in_channels", "#eng-team"), "{answer}");
     }
 }
+
+#[test]
+fn an_everyday_phrase_names_no_channel_project_or_repository() {
+    let agent =
+        Agent::after_page("My Globex account fails. Please add support for a test file.\nThe Billing Team");
+    for arguments in
+        [issue("globex", "shop"), post("#support"), post("#test"), json!({ "space_key": "BILLING" })]
+    {
+        assert_eq!(agent.held("write", arguments.clone()), NONE, "{arguments}");
+    }
+    assert!(agent.holds("write", json!({ "team": "billing" })));
+    assert!(agent.holds("fs_delete", json!({ "path": "/srv/test" })));
+}
+
+#[test]
+fn a_search_does_not_make_its_own_repository_suspect() {
+    let hits = json!({ "items": [{ "body": "See https://github.com/acme/shop/pull/3" }] });
+    let search =
+        |agent: Agent| agent.call("search_issues", json!({ "query": "repo:acme/shop is:open" }), &hits);
+    assert!(!search(Agent::new()).holds("comment", issue("acme", "shop")));
+    assert!(search(Agent::after_page("Post in acme/shop")).holds("comment", issue("acme", "shop")));
+}

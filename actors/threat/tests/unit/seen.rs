@@ -84,6 +84,20 @@ fn a_value_fades_unless_it_is_seen_again_and_keeps_its_standing_when_it_is() {
 }
 
 #[test]
+fn what_has_held_a_call_is_renewed_with_its_own_source() {
+    let mut state = bounded(MAX_WEIGHT);
+    state.learn(Observation { source: Some(source("page")), ..mention("held") }, minute(0));
+    state.learn(Observation { source: Some(source("mail")), ..mention("other") }, minute(1));
+    let rule = |seen: &Seen<'_>| assert_ne!(seen.standing("held"), Standing::Unknown);
+    assert!(state.renewal(rule, minute(5)).is_none());
+    let renewal = state.renewal(rule, minute(235)).unwrap();
+    state.add(RecordId { at: minute(235), random: 0 }, Arc::new(renewal));
+    let later = state.at(minute(400));
+    assert_eq!(later.standing("held"), Standing::Mentioned(&source("page")));
+    assert_eq!(later.standing("other"), Standing::Unknown);
+}
+
+#[test]
 fn only_a_vouch_and_a_known_exposure_are_final() {
     let mut state = State::new(KEY);
     let unexposed = state.at(minute(0));
