@@ -17,8 +17,12 @@ pub const CERTIFICATE: &str = "aesp-erasure-certificate-v1";
 const MAX_SESSIONS: usize = 100;
 
 /// What no erasure reaches.
-const REMAINS: [(&str, &str); 16] = [
+const REMAINS: [(&str, &str); 17] = [
     ("tools", "the data that tools and agents hold"),
+    (
+        "server_logs",
+        "what MCP servers wrote to their standard error, in their bridges' logs and in the last lines that aesp server logs shows",
+    ),
     ("sinks", "events that sinks and exports have received"),
     ("backups", "the destroyed keys in earlier backups, until these expire"),
     (

@@ -137,7 +137,8 @@ impl Privacy {
         if wanted.len() > MAX_RESTORED {
             return Err(Error::invalid(format!(
                 "the arguments have more than {MAX_RESTORED} different tokens"
-            )));
+            ))
+            .remedy("send only the part that changes, as an edit does, or split the call"));
         }
         let tenant = scope.tenant;
         let session = scope.session;
