@@ -10,6 +10,7 @@ mod details;
 mod doubts;
 mod enclosing;
 mod folded_lines;
+mod goods;
 mod headless;
 mod listed_keys;
 mod listed_lines;
@@ -314,6 +315,11 @@ impl<'d> Evidence<'d> {
         scan.run(Key::default(), "", &self.budget)?;
         let displaced = scan.displaced;
         self.keep_displaced(name, Key::default(), displaced);
+        if self.scratch.is_empty() && titles::is_person(name.text, "") {
+            let person = &self.detector.builtin.person;
+            let hit = Hit::new(0, name.text.len(), person, unlisted::CONFIDENCE, Basis::Surroundings);
+            self.scratch.push(hit.by(rule_names::RECORD));
+        }
         self.keep_all(name)
     }
 }

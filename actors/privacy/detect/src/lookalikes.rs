@@ -35,7 +35,11 @@ impl Scan<'_, '_> {
             "IP_ADDRESS" => is_version(&self.detector.keys, self.text, start, end),
             _ if self.is_in_identifier(rule, &number) => true,
             "CREDIT_CARD" => number.is_constant() || number.is_in_dump(),
-            "PHONE_NUMBER" => number.is_operand() || (rule.row.confidence < DISTINCT && number.is_in_dump()),
+            "PHONE_NUMBER" => {
+                number.is_operand()
+                    || number.is_in_series()
+                    || (rule.row.confidence < DISTINCT && number.is_in_dump())
+            }
             _ => false,
         }
     }
@@ -115,6 +119,16 @@ impl Surrounded<'_> {
         let has_operator = matches!(self.after, [b' ', b'*' | b'%' | b'^', b' ', b'0'..=b'9' | b'a'..=b'z' | b'(', ..] | [b' ', b'<', b'<', ..] | [b' ', b'>', b'>', ..])
             || matches!(self.before, [.., b'0'..=b'9' | b'a'..=b'z' | b')', b' ', b'*' | b'%' | b'^', b' '] | [.., b'(' | b'[' | b'=', b'-'] | [.., b'=' | b',', b' ', b'-']);
         has_operator && self.value[1..].iter().all(u8::is_ascii_digit)
+    }
+
+    /// Returns whether groups stand amid ascending numbers: `256 384 512 768 1024 2048`.
+    fn is_in_series(&self) -> bool {
+        let number = |word: &[u8]| str::from_utf8(word).ok()?.parse::<u32>().ok();
+        let earlier = self.before.trim_ascii_end().rsplit(u8::is_ascii_whitespace).take(2);
+        let descending = self.value.rsplit(|byte| *byte == b' ').chain(earlier);
+        let next = self.after.trim_ascii_start().split(u8::is_ascii_whitespace).take(1);
+        let series: Option<Vec<_>> = next.chain(descending).map(number).collect();
+        series.is_some_and(|series| series.len() >= 6 && series.is_sorted_by(|a, b| a > b))
     }
 
     /// Returns whether digits that pass a card's checksum are a constant, as one in ten of any table does.

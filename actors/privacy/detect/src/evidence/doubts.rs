@@ -6,7 +6,9 @@ use aesp_decode::json::Leaf;
 use aesp_records::Form;
 
 use super::{
-    Evidence, attributes, certainty, places,
+    Evidence, attributes, certainty,
+    goods::Orders,
+    places,
     scope::{
         ADDRESS, HOLDS_NAMES, NAMES_PERSON, OF_ACCOUNT, OF_OBJECT, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY,
         Scope, THING,
@@ -185,6 +187,11 @@ pub(super) struct Doubts<'d> {
     unlisted: BTreeMap<u64, Tally>,
     /// The latest mail address that was all of a value.
     address: String,
+    /// Whether no order has had that address yet.
+    is_address_new: bool,
+    orders: BTreeMap<u64, Orders>,
+    /// The names in orders, which count unless their column turns out to list goods.
+    in_orders: Vec<Doubt<'d>>,
 }
 
 impl<'d> Doubts<'d> {
@@ -194,6 +201,23 @@ impl<'d> Doubts<'d> {
 
     pub(super) fn note_address(&mut self, address: &str) {
         address.clone_into(&mut self.address);
+        self.is_address_new = true;
+    }
+
+    fn add_order(&mut self, doubt: Doubt<'d>) {
+        if take(&mut self.is_address_new) {
+            self.orders
+                .entry(doubt.column)
+                .or_default()
+                .add(&self.address, &self.values[doubt.value.clone()]);
+        }
+        self.in_orders.push(doubt);
+    }
+
+    fn remove_goods(&mut self) {
+        let is_kept = |doubt: &Doubt<'_>| !self.orders.get(&doubt.column).is_some_and(Orders::are_goods);
+        self.in_orders.retain(is_kept);
+        self.unsettled.retain(is_kept);
     }
 
     fn add_unlisted(&mut self, mut doubt: Doubt<'d>, mut candidate: Candidate, is_personal: bool) {
@@ -307,6 +331,9 @@ impl<'d> Evidence<'d> {
             self.doubts.count(&doubt, counts);
             if counts && doubt.kind == Kind::Login {
                 self.accept(&doubt, rule_names::PARENT);
+            } else if counts && record.shows & THING != 0 && matches!(doubt.kind, Kind::FullName | Kind::Name)
+            {
+                self.doubts.add_order(doubt);
             } else if counts && doubt.kind.is_plausible() {
                 self.accept(&doubt, rule_names::RECORD);
             } else {
@@ -316,6 +343,8 @@ impl<'d> Evidence<'d> {
     }
 
     pub(super) fn settle_columns(&mut self) {
+        self.doubts.remove_goods();
+        take(&mut self.doubts.in_orders).iter().for_each(|doubt| self.accept(doubt, rule_names::RECORD));
         let has_card = self.hits.iter().any(|(_, hit)| hit.data_type.name == "CREDIT_CARD");
         for mut doubt in take(&mut self.doubts.unsettled) {
             if doubt.kind == Kind::Remembered {

@@ -1,15 +1,16 @@
 //! Finds the names in rows without a header, by the identifiers beside them.
 //!
-//! Products and places are capitalised too. So a column counts only if the rows' mail addresses spell it, or if it has full names where a
-//! list of contacts has them.
+//! Products and places are capitalised too. So a column counts only if the rows' mail addresses spell it, if it has full names where a
+//! list of contacts has them, or if it has common given names.
 
 use std::ops::Range;
 
+use aesp_decode::words::run_start;
 use aesp_records::{Event, HeadlessTable, table_around};
 use ahash::AHashSet;
 use unicode_normalization::UnicodeNormalization;
 
-use super::{attributes, certainty::WELL_FORMED};
+use super::{attributes, certainty::WELL_FORMED, unlisted};
 use crate::{hit::Hit, plausible, postal, rule::is_among};
 
 pub(super) const CONFIDENCE: f32 = 0.85;
@@ -17,6 +18,9 @@ pub(super) const CONFIDENCE: f32 = 0.85;
 const MIN_LETTERS: usize = 3;
 /// In fewer rows, the values of any column may all differ.
 const MIN_DISTINCT_ROWS: usize = 3;
+const MAX_NAME_BYTES: usize = 48;
+/// A later date is more likely that of an order or a contract.
+const BIRTH_YEARS: Range<u16> = 1900..2010;
 /// The addresses of a function, which stand beside companies, offices and products.
 #[rustfmt::skip]
 const ROLES: [&str; 22] = [
@@ -29,7 +33,7 @@ pub(super) fn is_identifier(hit: &Hit<'_>) -> bool {
     hit.data_type.identifies && hit.confidence >= WELL_FORMED
 }
 
-/// Returns the names and postal addresses in the tables around the identifiers that have no key among a text's records. `identifiers` are in order.
+/// Returns the names, dates of birth and postal addresses in the rows that have no key among a text's records. `identifiers` are in order.
 pub(super) fn personal_cells(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -> Vec<Range<usize>> {
     let keyed_end = |event: &Event<'_>| match event {
         Event::Value(value) if value.key.as_ref().is_some_and(|key| !key.is_empty()) => Some(value.span.end),
@@ -39,15 +43,41 @@ pub(super) fn personal_cells(text: &str, events: &[Event<'_>], identifiers: &[Hi
     keyed_ends.sort_unstable();
     let mut cells = Vec::new();
     let mut floor = 0;
-    for hit in identifiers.iter().filter(|hit| keyed_ends.binary_search(&hit.end).is_err()) {
-        if hit.start >= floor
-            && let Some(found) = table_around(text, hit.start..hit.end, floor)
+    let mut anchors: Vec<_> = identifiers.iter().map(|hit| hit.start..hit.end).collect();
+    if anchors.is_empty() {
+        anchors = given_names(text);
+    }
+    for anchor in anchors.into_iter().filter(|anchor| keyed_ends.binary_search(&anchor.end).is_err()) {
+        if anchor.start >= floor
+            && let Some(found) = table_around(text, anchor, floor)
         {
             floor = found.end;
             cells.extend(Table::new(text, found, identifiers).personal_cells());
         }
     }
     cells
+}
+
+/// Returns the cells that end at a delimiter and have a common given name.
+fn given_names(text: &str) -> Vec<Range<usize>> {
+    let bytes = text.as_bytes();
+    let is_in_name = |byte: u8| byte.is_ascii_alphabetic() || byte == b' ' || !byte.is_ascii();
+    let cell_before = |delimiter: usize| {
+        let end = delimiter - usize::from(bytes[..delimiter].ends_with(b"\""));
+        let cell = text.get(run_start(bytes, end, MAX_NAME_BYTES, is_in_name)..end)?.trim_start();
+        is_given(cell).then_some(end - cell.len()..end)
+    };
+    let is_tight = |at: &usize| bytes.get(at + 1).is_some_and(|next| !next.is_ascii_whitespace());
+    memchr::memchr3_iter(b',', b';', b'\t', bytes).filter(is_tight).filter_map(cell_before).collect()
+}
+
+fn is_given(value: &str) -> bool {
+    unlisted::may_be_name(value) && unlisted::has_given_name(value)
+}
+
+fn may_be_birth_date(value: &str) -> bool {
+    let is_year = |part: &str| part.parse().is_ok_and(|year| BIRTH_YEARS.contains(&year));
+    plausible::is_date(value) && value.split(['-', '.', '/']).any(is_year)
 }
 
 /// A mail address, in lower case.
@@ -148,17 +178,22 @@ impl<'t> Table<'t> {
 
     fn personal_cells(&self) -> Vec<Range<usize>> {
         let identified = self.rows.iter().filter(|row| row.identifier.is_some()).count();
-        if identified == 0 || 2 * identified < self.rows.len() {
-            return Vec::new();
+        let has_identifiers = identified > 0 && 2 * identified >= self.rows.len();
+        let mut columns = if has_identifiers { self.name_columns() } else { Vec::new() };
+        if columns.is_empty() && self.is_order_evidence {
+            columns = self.columns_by_given_names();
         }
-        let columns = self.name_columns();
         if columns.is_empty() {
             return Vec::new();
         }
         let cells = self.rows.iter().flat_map(|row| columns.iter().map(|column| row.cells[*column].clone()));
         let names = cells.filter(|cell| is_name(&self.text[cell.clone()]));
         let all = self.rows.iter().flat_map(|row| row.cells.iter().cloned());
-        names.chain(all.filter(|cell| postal::is_address(&self.text[cell.clone()]))).collect()
+        let births = (0..self.rows[0].cells.len())
+            .find(|column| self.is_order_evidence && self.has_mostly(*column, may_be_birth_date));
+        let dates = self.rows.iter().filter_map(|row| Some(row.cells[births?].clone()));
+        let dates = dates.filter(|cell| plausible::is_date(&self.text[cell.clone()]));
+        names.chain(dates).chain(all.filter(|cell| postal::is_address(&self.text[cell.clone()]))).collect()
     }
 
     fn name_columns(&self) -> Vec<usize> {
@@ -190,6 +225,28 @@ impl<'t> Table<'t> {
         passed > 0 && 2 * passed >= self.rows.iter().filter(|row| row.mailbox.is_some()).count()
     }
 
+    /// Returns whether a third of a column's values, and at least so many, have a common given name.
+    fn has_given_names(&self, column: usize, least: usize) -> bool {
+        let count = self.values(column).filter(|value| is_given(value)).count();
+        count >= least && 3 * count >= self.values(column).count()
+    }
+
+    /// Returns the first column of common given names, with that of their surnames.
+    fn columns_by_given_names(&self) -> Vec<usize> {
+        let width = self.rows[0].cells.len();
+        let is_shaped = |column: usize| column < width && self.has_mostly(column, is_name);
+        let Some(given) = (0..width).find(|column| is_shaped(*column) && self.has_given_names(*column, 2))
+        else {
+            return Vec::new();
+        };
+        if self.has_mostly(given, plausible::full_name) {
+            return vec![given];
+        }
+        let surnames =
+            [Some(given + 1), given.checked_sub(1)].into_iter().flatten().find(|column| is_shaped(*column));
+        surnames.map(|surnames| vec![given, surnames]).unwrap_or_default()
+    }
+
     fn all_differ(&self, column: usize) -> bool {
         let mut seen = AHashSet::new();
         self.values(column).all(|value| seen.insert(value))
@@ -207,8 +264,9 @@ impl<'t> Table<'t> {
 
     /// Returns whether a column has the other halves of the names in the `spelled` one.
     fn completes(&self, spelled: usize, other: usize) -> bool {
-        let may_be_surname =
-            other > spelled && self.rows.len() >= MIN_DISTINCT_ROWS && self.all_differ(other);
+        let may_be_surname = other > spelled
+            && (self.has_given_names(spelled, 1)
+                || (self.rows.len() >= MIN_DISTINCT_ROWS && self.all_differ(other)));
         self.half_of_addresses(|row, mailbox| {
             let name = self.cell(row, spelled);
             let Some(rest) = mailbox.beside(name) else { return false };

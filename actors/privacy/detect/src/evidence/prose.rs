@@ -87,10 +87,13 @@ fn phrase<'t>(rule: &Rule, text: &'t str) -> &'t str {
     value.trim_end_matches([' ', ',', '.', ')', '\''])
 }
 
-/// A short word before a full stop may be an abbreviation: `St. John`.
+/// A short word before a full stop may be an abbreviation, and so may one before a number: `St. John`, `Hauptstr. 9`.
 fn first_sentence(text: &str) -> &str {
     let is_long_word = |end: usize| run_start(text.as_bytes(), end, 5, |byte| byte != b' ') + 5 == end;
-    text.match_indices(". ").find(|(at, _)| is_long_word(*at)).map_or(text, |(at, _)| &text[..at])
+    let is_before_number = |end: usize| text.as_bytes().get(end + 2).is_some_and(u8::is_ascii_digit);
+    text.match_indices(". ")
+        .find(|(at, _)| is_long_word(*at) && !is_before_number(*at))
+        .map_or(text, |(at, _)| &text[..at])
 }
 
 /// Returns the words up to the one that completes a date, if the text begins with one.

@@ -28,7 +28,7 @@ use crate::{
     keys::{Key, Keys, Role},
     labels::Labels,
     parts::Part,
-    postal, rule_names,
+    plausible, postal, rule_names,
     schema::Declared,
     tenant,
     text::Scan,
@@ -181,7 +181,7 @@ impl<'d> Evidence<'d> {
             self.add_titles(string, &identifiers, first_part);
             self.scratch.extend(take(&mut self.patterns).into_rest());
         }
-        if !identifiers.is_empty() {
+        if !identifiers.is_empty() || string.text.contains('\n') {
             self.add_headless_cells(string.text, events, &identifiers);
         }
         if !self.scratch.is_empty() && string.text.contains('\n') {
@@ -190,12 +190,15 @@ impl<'d> Evidence<'d> {
         Ok(())
     }
 
-    /// Adds the names and postal addresses in rows without a header to `scratch`, which stays in order.
+    /// Adds the personal values in rows without a header to `scratch`, which stays in order.
     fn add_headless_cells(&mut self, text: &str, events: &[Event<'_>], identifiers: &[Hit<'d>]) {
         let builtin = self.detector.builtin;
         for cell in headless::personal_cells(text, events, identifiers) {
-            let is_address = postal::is_address(&text[cell.clone()]);
-            let data_type = if is_address { &builtin.location } else { &builtin.person };
+            let data_type = match &text[cell.clone()] {
+                value if postal::is_address(value) => &builtin.location,
+                value if plausible::is_date(value) => &builtin.birth_date,
+                _ => &builtin.person,
+            };
             let hit = Hit::new(cell.start, cell.end, data_type, headless::CONFIDENCE, Basis::Surroundings);
             self.scratch.push(hit.by(rule_names::COLUMN));
         }

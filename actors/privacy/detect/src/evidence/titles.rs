@@ -49,23 +49,35 @@ fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
     let mut first_label = None;
     for line in text[floor..identifier.start].split_inclusive('\n').rev() {
         start -= line.len();
-        if let Some(colon) = line.find(':') {
+        let name = name_in(line, &text[identifier.start..identifier.end]);
+        if let Some(name) = name
+            && let Some(first_label) = first_label
+        {
+            return Some(Title { name: start + name.start..start + name.end, first_label });
+        }
+        if let Some(colon) = line.find([':', '=']) {
             first_label = Some(start + colon);
         } else if line.contains(char::is_alphanumeric) {
-            let first_label = first_label?;
-            let name = name_in(line, &text[identifier.start..identifier.end])?;
-            return Some(Title { name: start + name.start..start + name.end, first_label });
+            return None;
         }
     }
     None
 }
 
 fn name_in(line: &str, identifier: &str) -> Option<Range<usize>> {
-    let rest = line.trim_start_matches(|sign: char| sign.is_ascii_digit() || "#*_-. ".contains(sign));
-    let name = rest.split(['*', '_', '(', ',', '—', '–']).next()?.split(" - ").next()?.trim_end();
-    let is_person = plausible::full_name(name)
-        && !places::names_place(name)
-        && (unlisted::has_given_name(name) || unlisted::spells(identifier, name));
+    let rest = line.trim_start_matches(|sign: char| sign.is_ascii_digit() || "#*_-. [\"".contains(sign));
     let start = line.len() - rest.len();
-    is_person.then_some(start..start + name.len())
+    let rest = rest.trim_ascii_end().trim_end_matches([':', ']', '"']);
+    if rest.contains([':', '=']) {
+        return None;
+    }
+    let name = rest.split(['*', '_', '(', ',', '—', '–']).next()?.split(" - ").next()?.trim_end();
+    is_person(name, identifier).then_some(start..start + name.len())
+}
+
+/// Returns whether words without a key are a person's name. The identifier may be empty.
+pub(super) fn is_person(name: &str, identifier: &str) -> bool {
+    plausible::full_name(name)
+        && !places::names_place(name)
+        && (unlisted::has_given_name(name) || unlisted::spells(identifier, name))
 }

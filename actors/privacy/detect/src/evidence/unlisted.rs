@@ -43,6 +43,8 @@ const THING_WORDS: &str = "host|server|machine|computer|device|node|cluster|doma
     conference|survey|goods|article|asset|vehicle|car|vessel|pet|dog|cat|breed|species|drug|medication|medicine|diagnosis|procedure|\
     treatment|browser|os|platform|system|software|agent|bot|source|medium|environment|resource|instance|container|object|entity|\
     description|summary|message|comment|note|reason|brand|trading|trade|street|road|card|calendar|connection|integration|skill|award";
+/// Those of them that may stand for a person, if the values show it.
+const AMBIGUOUS_WORDS: [&str; 5] = ["agent", "provider", "account", "supplier", "courier"];
 /// Frequent given names of many languages, without those that are also words or well-known places.
 const GIVEN_NAMES: &str = "aaron|abdul|adam|adrian|agnieszka|ahmad|ahmed|aisha|alan|albert|alberto|alejandro|alessandro|alex|alexander|\
     alexandra|ali|alice|alicia|alison|amanda|amelia|amir|amit|amy|ana|andrea|andreas|andrew|andrzej|angela|anil|anita|anja|ann|anna|anne|\
@@ -108,12 +110,13 @@ impl Candidate {
         let is_thing = THINGS.contains(word.as_str())
             || THINGS.contains(singular)
             || keys.read(word.as_bytes()).role == Role::Thing;
-        if is_thing || !plausible::name(value) || value.split(' ').count() > MAX_WORDS {
+        let may_be_person = !is_thing || (is_full && AMBIGUOUS_WORDS.contains(&singular));
+        if !may_be_person || !plausible::name(value) || value.split(' ').count() > MAX_WORDS {
             return None;
         }
         let is_role = ROLES.contains(word.as_str()) || ROLES.contains(singular);
         Some(Self {
-            is_asked_for: is_full && (says_name || is_role),
+            is_asked_for: is_full && !is_thing && (says_name || is_role),
             is_confirmed: has_given_name(value),
             is_alike: !places::names_place(value),
         })

@@ -183,3 +183,33 @@ fn a_browsers_snapshot_has_keys() {
 "#,
     ]);
 }
+
+#[test]
+fn rows_without_a_header_are_known_by_their_given_names() {
+    check_texts(&[
+        "1,«PERSON Marit»,«PERSON Oldenkamp»,«EMAIL_ADDRESS marit@x.example»\n2,«PERSON John»,«PERSON Smith»,«EMAIL_ADDRESS john@x.example»",
+        "@@ -3,3 +3,3 @@ «PERSON Ann»,«PERSON Trew»,«DATE_OF_BIRTH 1980-01-02»,2024-05-06\n «PERSON Phil»,«PERSON Hughes»,«DATE_OF_BIRTH 1982-01-02»,2024-05-06\n-«PERSON John»,«PERSON Smith»,«DATE_OF_BIRTH 1984-01-02»,2024-05-06\n",
+        "1,Oak,Table,1999-01-02\n2,Pine,Shelf,1998-01-02\n",
+    ]);
+}
+
+#[test]
+fn people_are_found_under_ambiguous_keys_and_as_keys() {
+    check_texts(&[
+        "Name: «PERSON Anna Weber»\nAddress: «LOCATION Hauptstr. 9, 50667 Köln»\nEmail: «EMAIL_ADDRESS a@x.example»",
+        "email,agent_name\n«EMAIL_ADDRESS a@x.example»,«PERSON John Smith»\n«EMAIL_ADDRESS b@x.example»,«PERSON Marit Renner»\n",
+        "employees:\n  «PERSON John Smith»:\n    email: «EMAIL_ADDRESS js@x.example»\n",
+        "[«PERSON John Smith»]\nemail = «EMAIL_ADDRESS js@x.example»\n",
+    ]);
+    check_marked(&[r#"{"«PERSON John Smith»":{"plan":"gold"},"Order Total":5}"#], mask);
+}
+
+#[test]
+fn one_buyers_goods_and_a_series_of_sizes_are_nobodys() {
+    check_texts(&[
+        "email,name,price\n«EMAIL_ADDRESS o@x.example»,Wireless Mouse,20\n«EMAIL_ADDRESS o@x.example»,Desk Lamp,30\n",
+        "email,name,price\n«EMAIL_ADDRESS o@x.example»,«PERSON Marit Renner»,20\n«EMAIL_ADDRESS o@x.example»,«PERSON Joost Renner»,30\n",
+        "x! {\n    160 192 200 224 256 384 512 768 1024 2048 4096\n}\n",
+        "import os\nfont_candidates = ['Arial', 'Times New Roman']\n",
+    ]);
+}

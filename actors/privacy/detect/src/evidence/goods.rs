@@ -1,0 +1,33 @@
+//! Tells the products in a list of orders from its buyers, where the column is only called `name`.
+
+use ahash::AHashMap;
+
+use super::{names::HASHER, unlisted};
+
+/// The names of one column that stand beside an e-mail address and a member such as `price`.
+#[derive(Default)]
+pub(super) struct Orders {
+    /// By the hash of an address, that of its latest name's last word.
+    surnames: AHashMap<u64, u64>,
+    /// The further rows of an address, and those of them with another last word.
+    repeats: usize,
+    changes: usize,
+    /// The names that have a common given name, or that their address spells.
+    people: usize,
+}
+
+impl Orders {
+    pub(super) fn add(&mut self, address: &str, name: &str) {
+        let surname = HASHER.hash_one(name.rsplit(' ').next().unwrap_or(name).to_lowercase());
+        if let Some(earlier) = self.surnames.insert(HASHER.hash_one(address), surname) {
+            self.repeats += 1;
+            self.changes += usize::from(earlier != surname);
+        }
+        self.people += usize::from(unlisted::has_given_name(name) || unlisted::spells(address, name));
+    }
+
+    /// Returns whether the names mostly change under one address, and hardly any reads as a person's.
+    pub(super) fn are_goods(&self) -> bool {
+        2 * self.changes > self.repeats && 10 * self.people < self.surnames.len() + self.repeats
+    }
+}
