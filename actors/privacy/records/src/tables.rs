@@ -10,6 +10,7 @@ mod grid;
 mod headless;
 mod lines;
 mod realign;
+mod series;
 mod shape;
 mod single;
 mod slice;
@@ -68,6 +69,7 @@ pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<R
     let mut ranges = sql::read(input, records);
     let tables = read_lines(input, &ranges, records);
     ranges.extend(tables);
+    ranges.extend(series::read(input, records));
     ranges.sort_by_key(|range| range.start);
     // A cell may hold a statement.
     ranges.dedup_by(|next, kept| {

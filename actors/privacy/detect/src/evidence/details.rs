@@ -68,6 +68,13 @@ impl<'d> Evidence<'d> {
             && !unlisted::is_about_thing(key)
     }
 
+    /// Returns whether a value under a key such as `city` was masked as a place in the session.
+    pub(super) fn is_remembered_place(&self, hit: &Hit<'_>, leaf: &Leaf<'_>) -> bool {
+        let Some(remembered) = &self.detector.remembered else { return false };
+        hit.data_type == &self.detector.builtin.location
+            && remembered.type_of_cell(self.detector, leaf.text) == Some(hit.data_type)
+    }
+
     /// Adds the further lines of an address whose first line, often a name, follows a label.
     pub(super) fn address_block(&mut self, key: Key<'d>, value: &Leaf<'_>) {
         let text = value.string().text;

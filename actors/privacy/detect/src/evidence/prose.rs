@@ -2,7 +2,7 @@
 
 use aesp_decode::words::run_start;
 
-use super::colours;
+use super::{colours, places, unlisted};
 use crate::{
     couples,
     keys::{Key, Role},
@@ -27,7 +27,12 @@ pub(super) fn leading_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
 }
 
 fn plain_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
-    match key.rules.first().map(|rule| &**rule).or(key.weak) {
+    let rule = key.rules.first().map(|rule| &**rule).or(key.weak);
+    let expects_name = rule.map_or(key.role == Role::Person, |rule| rule.row.name == "PERSON");
+    if expects_name && let Some(name) = inverted_name(text) {
+        return name;
+    }
+    match rule {
         None if key.is_serial() => first_word(text),
         _ if key.role == Role::Person && postal::is_address(text) && full_name(text).is_none() => text,
         None => full_name(text).unwrap_or_else(|| first_word(text)),
@@ -55,6 +60,24 @@ fn full_name(text: &str) -> Option<&str> {
     }
     let name = plausible::leading_name(words).trim_end_matches([' ', '.']);
     plausible::full_name(name).then_some(name)
+}
+
+/// Returns a name such as `Byron, Ada K` if it is all of its field.
+fn inverted_name(text: &str) -> Option<&str> {
+    let text = text[..text.floor_char_boundary(NAME_BYTES)].split("  ").next()?;
+    let ends = |sign: char| sign.is_ascii_control() || ";:=|([<".contains(sign);
+    let (mut field, rest) = text.split_at(text.find(ends).unwrap_or(text.len()));
+    if rest.starts_with([':', '=']) {
+        field = field.rsplit_once(' ')?.0;
+    }
+    let field = field.trim_end_matches([' ', ',']);
+    let (surname, given) = field.split_once(", ")?;
+    // After a full name, or before a key of several words, a comma ends the field.
+    let is_unclear = surname.split(' ').filter(|word| word.starts_with(char::is_uppercase)).count() > 1
+        || rest.starts_with([':', '=']);
+    let is_given = unlisted::has_given_name(given) || !(is_unclear || places::names_place(given));
+    let is_name = plausible::name(field) && plausible::leading_name(field) == field;
+    (is_name && is_given && !given.contains(',')).then_some(field)
 }
 
 fn secret(text: &str) -> &str {

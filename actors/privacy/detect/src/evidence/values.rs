@@ -220,6 +220,9 @@ impl<'d> Evidence<'d> {
             (Some(hit), Some(_)) if is_login => self.doubt(scope, hit, Kind::Login, leaf),
             (Some(hit), Some(_)) => self.scratch.push(hit.by(rule_names::PARENT)),
             (Some(hit), None) => {
+                if self.is_remembered_place(&hit, leaf) {
+                    self.doubt(scope, hit, Kind::Remembered, leaf);
+                }
                 self.doubt(scope, hit, Kind::of_weak(&hit, &leaf.text[hit.start..hit.end]), leaf)
             }
             (None, Some(_)) if is_login && leaf.text.contains(['@', ':']) => {}

@@ -213,3 +213,39 @@ fn one_buyers_goods_and_a_series_of_sizes_are_nobodys() {
         "import os\nfont_candidates = ['Arial', 'Times New Roman']\n",
     ]);
 }
+
+#[test]
+fn what_pandas_prints_is_read_with_trailing_spaces_and_as_a_series() {
+    check_texts(&[
+        "first_name  last_name      street\n  «PERSON Mary Ann» «PERSON Oldenkamp»   «LOCATION 12 Fore St»\n    «PERSON Tendai»   «PERSON van Dijk» «LOCATION 9 Mill Lane»\n      «PERSON Jago»     «PERSON Trewin»   «LOCATION 4 Quay Rd»",
+        "0    «PERSON Oldenkamp»\n1     «PERSON Polglase»\n       ...   \n9          NaN\nName: last_name, Length: 10, dtype: str",
+        "0    Walnut\n1       Oak\nName: wood, dtype: str",
+    ]);
+}
+
+#[test]
+fn a_name_after_a_label_may_begin_with_its_surname() {
+    check_texts(&[
+        "Patient: «PERSON Polglase, Kerensa»      MRN: «MEDICAL_RECORD_NUMBER 448812»",
+        "Patient: «PERSON POLGLASE, MARY J»   DOB: «DATE_OF_BIRTH 01/02/1981»",
+        "Patient Name: «PERSON POLGLASE, MARY J» DOB: «DATE_OF_BIRTH 01/02/1981»",
+        "Summary\n\nCustomer: «PERSON Polglase, Mary»\n",
+        "Patient: «PERSON Mary Polglase», Cardiology",
+    ]);
+}
+
+#[test]
+fn a_generated_secret_may_begin_and_end_as_code_does() {
+    check_texts(&[
+        "SECRET_KEY=«SECRET =bf#fy-g7d*()0dc$647rza+e5!kl)#w#^)yforsq(@)sz+1qj»\nDEBUG=1\n",
+        "db:\n  password: \"«PASSWORD +x6hQQV!hJ1u4T6(»\"\n",
+    ]);
+}
+
+#[test]
+fn a_column_of_hidden_cities_stays_hidden_without_the_rest_of_its_records() {
+    let later = after("email,city\na@x.example,Truro\nb@x.example,Leeds\n");
+    assert_eq!(later("id,city\n1,Truro\n2,Leeds\n"), "id,city\n1,[LOCATION]\n2,[LOCATION]\n");
+    assert_eq!(later("email,city\na@x.example,Truro\n"), "email,city\n[EMAIL_ADDRESS],[LOCATION]\n");
+    assert_eq!(later("{'city': 'Leeds', 'celsius': 9}"), "{'city': 'Leeds', 'celsius': 9}");
+}

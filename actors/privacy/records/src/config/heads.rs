@@ -172,6 +172,11 @@ fn sign_span(input: Input<'_, '_>, at: usize) -> Option<Range<usize>> {
     let bytes = input.text.as_bytes();
     match (&bytes[input.start..at], &bytes[at..]) {
         ([.., 0xef, 0xbc], [WIDE_COLON_END, ..]) => Some(at - 2..at + 1),
+        ([.., b'A'..=b'Z'], [b'=', b'=', b'!' | b'#'..=b'&' | b'('..=b'~', ..])
+            if follows_variable(input, at) =>
+        {
+            Some(at..at + 1)
+        }
         ([] | [.., b':' | b'=' | b'!' | b'<'], _)
         | ([.., b'>'], [b'=', ..])
         | ([.., b'0'..=b'9'], [b':', b'0'..=b'9', ..])
@@ -183,6 +188,13 @@ fn sign_span(input: Input<'_, '_>, at: usize) -> Option<Range<usize>> {
         (_, [b':' | b'=', ..]) => Some(at..at + 1),
         _ => None,
     }
+}
+
+/// Returns whether a line has only the name of an environment variable up to an offset. Its value may begin with `=`.
+fn follows_variable(input: Input<'_, '_>, at: usize) -> bool {
+    let line = markup::before(input.text, input.start, at, KEY_BYTES).rsplit('\n').next().unwrap_or_default();
+    let name = line.trim_start_matches([' ', '+', '-']).trim_start_matches("export ");
+    name.bytes().all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'_'))
 }
 
 /// Returns whether a colon is that of a path in a message, a resource's name, a conditional, a format or a docstring's field.

@@ -2,11 +2,14 @@
 
 use std::ops::Range;
 
-use super::expressions;
+use super::{expressions, markup};
 use crate::{
     Escapes, Form, Value,
     encoding::{SHELL_APOSTROPHES, shell_apostrophe},
 };
+
+/// How far before a quote the string that it may end is sought.
+const LINE_BYTES: usize = 256;
 
 /// A value in quotes.
 #[derive(Clone, Debug)]
@@ -68,7 +71,22 @@ impl Quoted {
             code.trim_start_matches(['+', ' ', '(']).starts_with(|first: char| first.is_ascii_digit());
         let begins = code.starts_with([')', ',', ';', '+', '.', '%', '|', '<', '>', ']', '}']) && !is_number;
         let ends = code.ends_with(['(', ',', '+', '.', '|', '<', '=', ':']);
-        if self.is_closed() { begins && ends } else { begins || inside.starts_with(' ') }
+        if self.is_closed() {
+            begins && ends && self.may_be_in_string(text)
+        } else {
+            begins || inside.starts_with(' ')
+        }
+    }
+
+    /// Returns `false` if its line shows that no string is open before its quote.
+    fn may_be_in_string(&self, text: &str) -> bool {
+        let before = markup::before(text, 0, self.inside.start, LINE_BYTES);
+        let line = before.rsplit('\n').next().unwrap_or_default();
+        let is_cut = line.len() == before.len() && before.len() < self.inside.start;
+        is_cut
+            || self.quote.len() > 1
+            || line.contains('\\')
+            || line.matches(self.quote).count().is_multiple_of(2)
     }
 
     /// Returns the value, unless it is empty or refers to another.

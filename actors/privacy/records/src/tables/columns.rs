@@ -7,6 +7,9 @@ use super::{
     words::{self, Measure, Word},
 };
 
+/// How many spaces a value may end with in a column that is aligned to the right.
+const MAX_TRAILING_SPACES: usize = 2;
+
 pub(super) struct Columns<'t> {
     /// The whole text.
     text: &'t str,
@@ -37,12 +40,9 @@ impl<'t> Columns<'t> {
         let measure = best_measure(rule.unwrap_or(header), sample);
         let header_words = measure.words(header);
         let rows: Vec<_> = sample.iter().map(|line| measure.words(*line)).collect();
-        let ends_at = |row: &[Word], phrase: &Word| {
-            words::within(row, phrase.left..phrase.right).last().is_none_or(|word| word.right == phrase.right)
-        };
         let phrases = words::join(&header_words, Word::touches);
         let is_right_aligned = rule.is_none()
-            && rows.iter().all(|row| phrases.iter().all(|phrase| ends_at(row, phrase)))
+            && phrases.iter().all(|phrase| cells_end_with(*phrase, &rows))
             && rows
                 .iter()
                 .all(|row| row.last().map(|word| word.right) <= phrases.last().map(|word| word.right));
@@ -91,7 +91,10 @@ impl<'t> Columns<'t> {
             let is_inside = |cell: Word| heading.left <= cell.left && cell.right <= heading.right;
             is_index
                 || cell.is_none_or(|cell| {
-                    cell.left == heading.left || cell.right == heading.right || is_inside(cell)
+                    cell.left == heading.left
+                        || cell.right == heading.right
+                        || is_inside(cell)
+                        || (self.is_right_aligned && ends_near(cell, *heading))
                 })
         });
         let cell = |word: Option<Word>| Cell::plain(word.map_or(line.take(0), |word| word.slice(self.text)));
@@ -125,6 +128,21 @@ impl<'t> Columns<'t> {
         let is_nearer = heading.left.saturating_sub(word.right) < word.left - self.headings[next - 1].right;
         if !continues && (is_nearer || word.right > heading.left) { next } else { next - 1 }
     }
+}
+
+fn ends_near(cell: Word, heading: Word) -> bool {
+    (cell.right..=cell.right + MAX_TRAILING_SPACES).contains(&heading.right)
+}
+
+/// Returns whether the cells below a heading end where it does, but for a few whose values end with spaces.
+fn cells_end_with(heading: Word, rows: &[Vec<Word>]) -> bool {
+    let mut cells = rows.iter().filter_map(|row| words::within(row, heading.left..heading.right).last());
+    let is_left_aligned = rows.iter().all(|row| {
+        words::within(row, heading.left..heading.right).first().is_none_or(|word| word.left == heading.left)
+    });
+    let allowed = if is_left_aligned { 0 } else { rows.len() / 2 };
+    cells.clone().filter(|cell| cell.right != heading.right).count() <= allowed
+        && cells.all(|cell| ends_near(*cell, heading))
 }
 
 /// Returns the heading above each run of dashes.
@@ -182,7 +200,7 @@ impl Gutters<'_> {
             .any(|row| words::within(row, word.right.saturating_sub(1)..next.left + 1).len() < 2);
         let is_compound = shape::is_compound_heading(word.slice(self.text).text, next.slice(self.text).text);
         if self.is_right_aligned {
-            return below(word).all(|cell| cell.right == word.right) && !is_compound;
+            return cells_end_with(word, self.rows) && !is_compound;
         }
         let has_numbers = below(word).all(|cell| cell.slice(self.text).text.parse::<f64>().is_ok());
         let is_likely = is_wide || has_numbers || (self.is_narrow && self.rows.len() > 1);
