@@ -93,6 +93,8 @@ impl Entry {
 
     /// Reads a record's value. Its type is in the provider's own words, and may be empty or a category such as `phishing`.
     pub(super) fn of_record(kind: &str, value: &str) -> Self {
+        // MISP's `link`, always in lower case, points at a report. In a sheet the word means a URL.
+        let kind = if matches!(kind, "Link" | "LINK") { "url" } else { kind };
         Self::of_attribute(&kind.to_ascii_lowercase(), value).unwrap_or_else(|| {
             let kind = compact(kind);
             let is_other = OTHER_TYPES.iter().any(|part| kind.contains(part))

@@ -35,8 +35,8 @@ const WITHDRAWN: &str = "allow allowed allowlist allowlisted benign clean deacti
 /// Source of `action`: Microsoft Defender for Endpoint, "Manage indicators".
 const STATUSES: &str = "action classification disposition expirationstatus indicatorstate indicatorstatus iocstatus \
     listtype reputation state status verdict";
-const EXPIRIES: &str =
-    "deleted expiration expire expired expires expiry removed revoked validthrough validto validuntil";
+const EXPIRIES: &str = "delete deleted deletion delisted expiration expire expired expires expiry removal removed revocation revoked \
+    validthrough validto validuntil";
 /// Words that only say that a column has a time, as in `ExpirationDateTime` and `expires_at_utc`.
 const TIMES: &str = "at date datetime on time timestamp ts utc";
 /// Whole headings, or their last words.

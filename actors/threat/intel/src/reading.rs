@@ -25,7 +25,7 @@ pub(super) struct Reading {
     listed: usize,
     /// Entries that should list something, but can't be used.
     pub(super) skipped: Unused,
-    /// Values that follow the first on a line of a list. They are reported as skipped, but fail no feed.
+    /// Values that follow the first on a line. They are reported as skipped, but fail no feed.
     pub(super) further_values: usize,
     /// Entries that are withdrawn, or of a type that no call carries.
     pub(super) ignored: Unused,

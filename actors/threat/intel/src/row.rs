@@ -60,7 +60,10 @@ pub(super) fn read(
     let entry = match (&columns.span, value) {
         (Some(span), _) => span.read(row),
         (None, Some(value)) => Entry::of_record(kind, value),
-        (None, None) => choose(cells),
+        (None, None) => {
+            reading.further_values += addresses_after_domain(&cells);
+            choose(cells)
+        }
     };
     reading.add(entry, &valid, whole)
 }
@@ -105,6 +108,19 @@ impl Cell {
         } else {
             self.has_heading && self.shape < later.shape
         }
+    }
+}
+
+/// Counts the addresses that aren't used because a domain comes first. They may be its own, or a list beside the list of domains.
+fn addresses_after_domain(cells: &[Cell]) -> usize {
+    match cells {
+        [first, rest @ ..]
+            if first.shape == Shape::Name
+                && rest.iter().all(|cell| cell.shape == Shape::Address && first.outranks(cell)) =>
+        {
+            rest.len()
+        }
+        _ => 0,
     }
 }
 

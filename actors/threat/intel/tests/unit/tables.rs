@@ -354,3 +354,17 @@ fn a_withdrawn_record_withdraws_the_indicators_in_it() {
         assert_reads(&pulses.replace("STATE", state), &["bad.example"], &["old.example"]);
     }
 }
+
+#[test]
+fn addresses_beside_domains_count_as_skipped() {
+    let intel = list("Domains,IPs\ne.example,192.0.2.31\nf.example,192.0.2.32\n,192.0.2.33\n").unwrap();
+    assert_eq!(intel.status()[0].skipped, 2);
+}
+
+#[test]
+fn a_sheet_s_link_is_used_and_a_date_of_deletion_ends_an_indicator() {
+    assert_reads("Type,Indicator\nDomain,a.example\nLink,https://b.example/x\n", &["b.example/x"], &[]);
+    let register = r#"[{"DomainAddress":"a.example","DeleteDate":null},
+        {"DomainAddress":"d.example","DeleteDate":"2001-04-01T10:00:00"}]"#;
+    assert_reads(register, &["a.example"], &["d.example"]);
+}
