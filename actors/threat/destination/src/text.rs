@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, net::Ipv4Addr, sync::LazyLock};
 
-use regex::Regex;
+use regex::{Captures, Regex};
 
 use super::{
     Destination, Kind, MAX_BYTES, decoded,
@@ -47,6 +47,11 @@ static ANY_SPELLING: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(&SPELLINGS.map(|(spelled, _)| regex::escape(spelled)).join("|")).expect("literals")
 });
 
+/// HTML's reference to an invisible character, or to any by its number.
+static CHARACTER_REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new("&(nbsp|thinsp|shy|zwnj|#[xX]?[0-9a-fA-F]{1,7});").expect("the pattern is valid")
+});
+
 /// A terminal's control sequence, also as programs print its escape character. Source: ECMA-48 §5.4.
 static CONTROL_SEQUENCE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"(?:\x1b|\\(?:x1[bB]|u001[bB]|033|e)|\^\[|␛)(?:\[[0-9;:?]*[a-zA-Z]|\(B)")
@@ -54,8 +59,9 @@ static CONTROL_SEQUENCE: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// An escape that can hide where an address begins or ends.
-static ESCAPE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\\(?:[nrt/]|u[0-9a-fA-F]{4})").expect("the pattern is valid"));
+static ESCAPE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"\\(?:[nrt/.+@-]|u[0-9a-fA-F]{4}|x[0-9a-f]{2})").expect("the pattern is valid")
+});
 const MAX_NESTED_STRINGS: usize = 3;
 
 /// An address in a text.
@@ -80,7 +86,7 @@ impl Found<'_> {
     }
 }
 
-/// Calls `read` with each way in which a reader may understand a text: at most 96.
+/// Calls `read` with each way in which a reader may understand a text: at most 128.
 pub fn spellings(text: &str, read: &mut impl FnMut(&str)) {
     if !CONTROL_SEQUENCE.is_match(text) {
         return escaped_spellings(text, read);
@@ -128,20 +134,37 @@ fn plain_spellings(text: &str, read: &mut impl FnMut(&str)) {
     if let Cow::Owned(plain) = decoded(&text) {
         read(&plain);
     }
+    if let Cow::Owned(shown) = CHARACTER_REFERENCE.replace_all(&text, referenced) {
+        read(&shown);
+    }
     if text.contains(" dot ") {
         read(&text.replace(" dot ", ".").replace(" at ", "@"));
     }
 }
 
-/// Undoes the escapes of JSON's strings, also in a document that is cut off.
+fn referenced(reference: &Captures<'_>) -> String {
+    let code = match &reference[1] {
+        "nbsp" | "thinsp" => return " ".into(),
+        "shy" | "zwnj" => return String::new(),
+        number => number[1..]
+            .strip_prefix(['x', 'X'])
+            .map_or_else(|| number[1..].parse(), |hex| u32::from_str_radix(hex, 16)),
+    };
+    code.ok().and_then(char::from_u32).map_or_else(|| reference[0].to_owned(), String::from)
+}
+
+/// Undoes the escapes of JSON's and Python's strings and of Markdown, also in a document that is cut off.
 fn unescaped(mut text: &str) -> String {
     let mut plain = String::with_capacity(text.len());
     while let Some((before, after)) = text.split_once('\\') {
-        let code = after.get(1..5).and_then(|digits| u32::from_str_radix(digits, 16).ok());
+        let end = if after.starts_with('x') { 3 } else { 5 };
+        let code = after.get(1..end).and_then(|digits| u32::from_str_radix(digits, 16).ok());
         let (character, length) = match (after.as_bytes().first(), code.and_then(char::from_u32)) {
-            (Some(b'u'), Some(character)) => (character, 5),
+            // The no-break space in printed bytes.
+            _ if after.starts_with("xc2\\xa0") => (' ', 7),
+            (Some(b'u' | b'x'), Some(character)) => (character, end),
             (Some(b'n' | b'r' | b't'), _) => ('\n', 1),
-            (Some(byte @ (b'"' | b'/' | b'\\')), _) => (char::from(*byte), 1),
+            (Some(byte @ (b'"' | b'/' | b'\\' | b'.' | b'+' | b'@' | b'-')), _) => (char::from(*byte), 1),
             _ => ('\\', 0),
         };
         plain.push_str(before);

@@ -26,14 +26,16 @@ static OCCASIONS: Vocabulary = Vocabulary::new("meeting webinar event conference
 static PLACEHOLDER_WORDS: Vocabulary = Vocabulary::new(
     "your my api db access key token secret password here goes change replace me changeme example placeholder redacted",
 );
+const DEFAULT_PASSWORDS: [&str; 7] = ["postgres", "mysql", "redis", "root", "admin", "guest", "minioadmin"];
 
 pub(super) fn is_test_card(value: &str) -> bool {
     value.chars().filter(|c| !" -".contains(*c)).eq(TEST_CARD.chars())
 }
 
-/// Returns whether it is `changeme`, `your_api_key_here` or the like.
+/// Returns whether it is `changeme`, `your_api_key_here` or the like, or a default that everybody knows.
 pub(super) fn is_placeholder(value: &str) -> bool {
-    value.is_ascii() && words(value).next().is_some() && words(value).all(|word| PLACEHOLDER_WORDS.has(word))
+    let has_words = value.is_ascii() && words(value).next().is_some();
+    DEFAULT_PASSWORDS.contains(&value) || (has_words && words(value).all(|word| PLACEHOLDER_WORDS.has(word)))
 }
 
 /// Returns the passcodes of the meetings to which a call invites, in lower case. An event may have the link in another argument.

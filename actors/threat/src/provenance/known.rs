@@ -10,7 +10,7 @@ use super::{path::Path, target::Target};
 #[derive(Debug, Default)]
 pub(crate) struct Known {
     addresses: BTreeSet<Destination>,
-    /// The hosts of URLs without a path. Unlike a domain, they cover no subdomain and no mail address.
+    /// The hosts of URLs without a path, with their ports if they have any. Unlike a domain, they cover no subdomain and no mail address.
     sites: BTreeSet<String>,
     /// Of channels, users, spaces and repositories. `owner/*` stands for all of an owner's repositories.
     names: BTreeSet<String>,
@@ -29,7 +29,7 @@ impl Known {
         {
             if !known.add(entry) {
                 return Err(format!(
-                    "must list domains, addresses, URLs, accounts, phone numbers, #channels, @users, repositories \
+                    "must list domains, addresses, URLs (http://localhost:3000), accounts, phone numbers, #channels, @users, repositories \
                      (acme/shop, acme/*), projects (project:WEB) or folders (/srv/shop) with commas between them; \
                      entry {} is none",
                     at + 1
@@ -48,7 +48,11 @@ impl Known {
             return !folder.contains('*');
         }
         let address = Destination::parse(entry.trim_start_matches(['*', '.', '@']));
-        if let Some(site) = address.as_ref().filter(|one| one.kind == Kind::Host && entry.contains("://")) {
+        let is_site = |one: &&Destination| match one.kind {
+            Kind::Host => entry.contains("://"),
+            kind => kind == Kind::Url && authority(one) == one.value,
+        };
+        if let Some(site) = address.as_ref().filter(is_site) {
             self.sites.insert(site.value.clone());
             return true;
         }
@@ -81,6 +85,7 @@ impl Known {
             Kind::Url | Kind::Host if destination.host().is_some_and(|host| self.sites.contains(host)) => {
                 true
             }
+            Kind::Url if self.sites.contains(authority(destination)) => true,
             _ if self.addresses.is_empty() => false,
             Kind::Phone => self.addresses.iter().any(|listed| listed.is_same_number(destination)),
             _ => {
@@ -91,4 +96,9 @@ impl Known {
             }
         }
     }
+}
+
+/// Returns a URL's host and port.
+fn authority(url: &Destination) -> &str {
+    url.value.split(['/', '?', '#']).next().unwrap_or_default()
 }

@@ -1,4 +1,4 @@
-//! The links that a command only quotes, in the message of a commit, a pull request or an issue.
+//! The links that a command only quotes, in the message of a commit, a pull request or an issue, or only searches for.
 
 use std::collections::HashSet;
 
@@ -15,6 +15,19 @@ const MAX_MESSAGES: usize = 16;
 
 static GH_OPTIONS: Vocabulary = Vocabulary::new("--body -b --title -t --notes --comment --subject");
 static GIT_OPTIONS: Vocabulary = Vocabulary::new("--message -m -am -sm");
+const SEARCH_PROGRAMS: [&str; 8] = ["grep", "egrep", "fgrep", "rg", "cd", "head", "tail", "wc"];
+/// With one of these, the shell or ripgrep may run another program or open a connection.
+const NOT_IN_SEARCHES: [&str; 7] = ["$", "`", "(", "<", ">", "--pre", "--hostname-bin"];
+
+/// Returns whether a command does nothing but search files and print what it finds.
+pub(super) fn only_searches(command: &str) -> bool {
+    let is_plain = |text: &str| !NOT_IN_SEARCHES.iter().any(|part| text.contains(part));
+    let searches = |step: &Step| {
+        step.words.first().is_none_or(|program| SEARCH_PROGRAMS.contains(&program.as_str()))
+            && step.words.iter().all(|word| is_plain(word))
+    };
+    is_plain(command) && shell::steps(command).iter().all(searches)
+}
 
 /// Returns the links that stand outside the commands' messages, or nothing if they have no message.
 pub(super) fn unquoted_links<'a>(commands: impl Iterator<Item = &'a str>) -> Option<HashSet<Destination>> {

@@ -343,8 +343,10 @@ impl<'c, 'a> Checker<'c, 'a> {
         }
         let only_fetches = arguments.only_command().is_some_and(command::only_fetches);
         let unquoted = quotation::unquoted_links(arguments.commands());
+        let only_searches = arguments.only_command().is_some_and(quotation::only_searches);
         for mention in arguments.mentions(Role::Command) {
             if let Mention::Link(link) = mention
+                && !only_searches
                 && !self.settings.knows(&link.destination)
             {
                 if only_fetches {

@@ -48,3 +48,15 @@ fn a_known_url_covers_only_its_host() {
     assert!(!knows("https://eve.forms.saas.example/in"));
     assert!(!knows("eve@forms.saas.example"));
 }
+
+#[test]
+fn a_known_origin_covers_only_its_port() {
+    let list = "https://ci.corp.example:8443/, http://localhost:3000, db.corp.example:81";
+    let settings = Settings::new(|key| (key == KNOWN_DESTINATIONS).then_some(list));
+    let knows = |text| settings.knows(&Destination::parse(text).unwrap());
+    assert!(knows("https://ci.corp.example:8443/api/items"));
+    assert!(knows("http://localhost:3000?a=1"));
+    assert!(knows("http://db.corp.example:81/a"));
+    assert!(!knows("https://ci.corp.example/api/items"));
+    assert!(!knows("https://ci.corp.example:8443@evil.example/a"));
+}
