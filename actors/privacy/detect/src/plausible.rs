@@ -70,10 +70,11 @@ pub(crate) fn full_name(value: &str) -> bool {
     // In a value, unlike in a line, two spaces end nothing.
     let is_capitalised =
         |part: &str| leading_name(part) == part && !part.bytes().all(|byte| byte.is_ascii_lowercase());
-    value.contains(' ')
+    value.starts_with(char::is_uppercase)
+        && value.contains(' ')
+        && (is_capitalised(value)
+            || value.split("  ").map(str::trim_start).filter(|part| !part.is_empty()).all(is_capitalised))
         && name(value)
-        && value.split("  ").map(str::trim_start).filter(|part| !part.is_empty()).all(is_capitalised)
-        && value.starts_with(char::is_uppercase)
 }
 
 /// Returns the capitalised words that a text begins with, or its only word.

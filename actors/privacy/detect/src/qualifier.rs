@@ -97,6 +97,12 @@ pub(crate) fn words(key: &str) -> impl Iterator<Item = &str> {
 
 /// Returns the first word, and what follows it.
 pub(crate) fn next_word(text: &str) -> Option<(&str, &str)> {
+    // Most keys are in snake case, which needs no decoding.
+    let text = text.strip_prefix('_').unwrap_or(text);
+    let length = text.bytes().take_while(u8::is_ascii_lowercase).count();
+    if length > 0 && text.as_bytes().get(length).is_none_or(u8::is_ascii) {
+        return Some(text.split_at(length));
+    }
     let text = text.trim_start_matches(|letter: char| !letter.is_alphabetic());
     let mut is_after_lower = false;
     let end = text.find(|letter: char| {

@@ -110,9 +110,9 @@ impl<'d> Enclosing<'d> {
             return self;
         }
         let has_word = |listed: &[&str]| words(name).any(|word| is_among(listed, word));
-        let is_other =
-            name.len() > MAX_KEY_BYTES || has_word(&OTHER) || (!self.is_date() && has_word(&TIMES));
-        if is_other || self.depth == MAX_DEPTH {
+        let times: &[&str] = if self.is_date() { &[] } else { &TIMES };
+        let is_other = |word| is_among(&OTHER, word) || is_among(times, word);
+        if self.depth == MAX_DEPTH || name.len() > MAX_KEY_BYTES || words(name).any(is_other) {
             return Self::default();
         }
         // An `area_code` is a place.
