@@ -13,6 +13,7 @@ mod blank;
 mod candidates;
 mod command;
 mod content;
+mod copies;
 mod curl;
 mod document;
 mod effect;

@@ -28,6 +28,8 @@ pub(super) struct Effect {
     pub(super) target: Target,
     /// What is done with it, if it is a file.
     pub(super) usage: Use,
+    /// Whether it is a file that leaves the machine.
+    pub(super) is_sent: bool,
 }
 
 /// Adds the effects of a command line, and of a script that it gives to `sh -c`.
@@ -48,7 +50,8 @@ fn read_steps(steps: &[Step], effects: &mut Vec<Effect>) {
         piped.extend(printed::read_by(step));
         piped.extend(sent_files(step).into_iter().map(|path| step.resolve(path)));
         if SENDERS.has(step.program()) || MAILERS.has(step.program()) || copies_to_host(step) {
-            effects.extend(piped.drain(..).filter_map(|path| file(&path, Use::Other)));
+            let sent = piped.drain(..).filter_map(|path| file(&path, Use::Other));
+            effects.extend(sent.map(|effect| Effect { is_sent: true, ..effect }));
         }
     }
 }
@@ -70,7 +73,7 @@ fn read_step(step: &Step, effects: &mut Vec<Effect>) {
         "gh" | "glab" => {
             let changed = forge::repository(words).filter(|one| one.is_changed);
             let target = changed.map(|one| Target::named(Kind::Repository, one.name));
-            effects.extend(target.map(|target| Effect { target, usage: Use::Other }));
+            effects.extend(target.map(|target| Effect { target, usage: Use::Other, is_sent: false }));
         }
         name if MAILERS.has(name) => read_recipients(words, effects),
         _ => {}
@@ -147,6 +150,7 @@ fn sent_files(step: &Step) -> Vec<&str> {
             files.extend(step.values('T', "upload-file"));
             files.extend(words.filter_map(|word| file_in_field(word)));
         }
+        "gh" if step.operands().take(2).eq(["gist", "create"]) => files.extend(step.operands().skip(2)),
         "gh" | "glab" => {
             let values = step.values('F', "field").into_iter();
             files.extend(
@@ -174,7 +178,11 @@ fn copies_to_host(step: &Step) -> bool {
 }
 
 fn file(path: &str, usage: Use) -> Option<Effect> {
-    (!path.starts_with("/dev/")).then(|| Effect { target: Target::named(Kind::File, path), usage })
+    (!path.starts_with("/dev/")).then(|| Effect {
+        target: Target::named(Kind::File, path),
+        usage,
+        is_sent: false,
+    })
 }
 
 fn read_recipients(words: &[String], effects: &mut Vec<Effect>) {
@@ -184,7 +192,11 @@ fn read_recipients(words: &[String], effects: &mut Vec<Effect>) {
         if previous != "-s" {
             in_text(word, &mut |found| {
                 if found.destination.kind == Kind::Email {
-                    effects.push(Effect { target: Target::Address(found.destination), usage: Use::Other });
+                    effects.push(Effect {
+                        target: Target::Address(found.destination),
+                        usage: Use::Other,
+                        is_sent: false,
+                    });
                 }
             });
         }

@@ -56,6 +56,8 @@ pub(super) enum Fact {
     User,
     /// A text has this plain word as the name of a file.
     File,
+    /// A file of this name was given a credential from a file (vouched), or the text of a suspect file (mentioned).
+    Copy,
 }
 
 impl Fact {

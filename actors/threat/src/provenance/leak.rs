@@ -8,6 +8,7 @@ use aesp_detect::{Classification, Detector, Finding, Hints, flattened};
 use super::{
     Flag, added,
     arguments::Arguments,
+    copies,
     fact::{self, Fact},
     fingerprint::{passages, secret_words},
     harmless,
@@ -212,7 +213,8 @@ pub(super) fn check(
     if is_sensitive && is_exposed() && !(names_all && (readers.iter().all(is_chosen) || goes_back())) {
         return follows(&Vec::from_iter(data.types.iter().map(String::as_str)).join(", "));
     }
-    if texts.is_empty() {
+    let copies = copies::sent(seen, arguments);
+    if texts.is_empty() && copies.is_empty() {
         return None;
     }
     let repository = arguments.repository();
@@ -223,17 +225,21 @@ pub(super) fn check(
             .iter()
             .flat_map(|text| secret_words(text))
             .map(|word| Fact::Secret.key(&word.to_lowercase()));
-        if keys.any(|key| seen.standing(&key) == Standing::Vouched && leaves(&key)) {
+        if copies.contains(&Standing::Vouched)
+            || keys.any(|key| seen.standing(&key) == Standing::Vouched && leaves(&key))
+        {
             return follows("a credential from a file");
         }
     }
     if is_listed {
         return None;
     }
-    let quotes = |kind: Fact, what: &str| {
+    let quoted = |kind: Fact| {
         kind.source(seen, "")?;
         let keys = texts.iter().flat_map(|text| passages(text)).map(|passage| kind.key(&passage));
-        let source = keys.filter(|key| leaves(key)).find_map(|key| fact::source(seen.standing(&key)))?;
+        keys.filter(|key| leaves(key)).find_map(|key| fact::source(seen.standing(&key)))
+    };
+    let sends = |source: &Source, what: &str| {
         let source = Fact::Prompted.source(seen, &call_of(source)).unwrap_or(source);
         let reason = format!(
             "it sends the content of {what} that only untrusted text named, after a result of {}",
@@ -241,11 +247,13 @@ pub(super) fn check(
         );
         Some(flag(reason, source))
     };
-    let file = quotes(Fact::Passage, "a file");
-    if file.is_some() || !leaves_workspace(arguments, &readers, settings) {
-        return file;
+    if let Some(source) = copies.into_iter().find_map(fact::source).or_else(|| quoted(Fact::Passage)) {
+        return sends(source, "a file");
     }
-    quotes(Fact::Excerpt, "a document")
+    if !leaves_workspace(arguments, &readers, settings) {
+        return None;
+    }
+    sends(quoted(Fact::Excerpt)?, "a document")
 }
 
 /// Returns whether a call goes further than chats, tickets and wikis, in which colleagues quote linked documents all day.

@@ -7,7 +7,7 @@ use aesp_destination::{Destination, Kind};
 use super::{
     added,
     arguments::Arguments,
-    command, document,
+    command, copies, document,
     fact::{Fact, source},
     forge, leak,
     link::{Link, split_parameter},
@@ -37,6 +37,7 @@ pub fn observe(
     let may_quote_outsiders = is_trusted && arguments.names_foreign_place();
     let mut learner = Learner { seen, arguments, is_trusted, may_quote_outsiders, observation };
     learner.learn_arguments();
+    copies::learn(seen, arguments, &mut learner.observation);
     if let Some(source) = untrusted
         && arguments.tool.finds_documents()
     {
