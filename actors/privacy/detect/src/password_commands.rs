@@ -10,7 +10,7 @@ use aesp_decode::{
 use crate::{defaults, plausible, text::Scan};
 
 /// Parts of the programs' names, and of the options that make a program read a password.
-pub(crate) const SIGNS: [&str; 9] = [
+pub(crate) const SIGNS: [&str; 13] = [
     "passwd",
     "newusers",
     "kinit",
@@ -20,6 +20,17 @@ pub(crate) const SIGNS: [&str; 9] = [
     "passphrase-fd",
     "--with-token",
     "net user ",
+    "identified with ",
+    "set password for ",
+    "convertto-securestring ",
+    "= crypt(",
+];
+/// The signs that begin a statement, each with what stands right before its quoted password.
+const STATEMENTS: [(&str, &[&str]); 4] = [
+    ("identified with ", &[" by "]),
+    ("set password for ", &["= ", "="]),
+    ("convertto-securestring ", &["-string ", "securestring "]),
+    ("= crypt(", &["("]),
 ];
 /// How far before and after its name a command is read.
 const COMMAND_BYTES: usize = 512;
@@ -68,6 +79,17 @@ impl Input {
     }
 }
 
+/// Returns the password, with its quotes, if one of the [`STATEMENTS`] begins at an offset.
+fn in_statement(text: &str, sign: usize) -> Option<Word<'_>> {
+    let line = text[sign..].lines().next()?;
+    let lower = line.to_ascii_lowercase();
+    let (_, leads) = STATEMENTS.iter().find(|(start, _)| lower.starts_with(start))?;
+    let at = leads.iter().find_map(|lead| Some(lower.find(lead)? + lead.len()))?;
+    let quote = line[at..].chars().next().filter(|first| matches!(first, '\'' | '"'))?;
+    let length = line[at + 1..].find(quote)? + 2;
+    Some(Word { text: &line[at..at + length], start: sign + at })
+}
+
 fn reads_input(sudo_option: &str) -> bool {
     sudo_option == "--stdin" || has_letter(sudo_option, 'S')
 }
@@ -85,6 +107,10 @@ impl<'t> Scan<'_, 't> {
     pub(crate) fn password_command(&mut self, sign: usize) -> usize {
         let text = self.text;
         let window = &text[..text.floor_char_boundary(sign + COMMAND_BYTES)];
+        if let Some(password) = in_statement(window, sign) {
+            self.given(password, Input::Passwords);
+            return sign;
+        }
         let start = run_start(self.bytes, sign, COMMAND_BYTES, is_in_name);
         let end = run_end(window.as_bytes(), sign, is_in_name);
         let before = &text[text.ceil_char_boundary(start.saturating_sub(COMMAND_BYTES))..start];

@@ -238,6 +238,12 @@ impl Remembered {
             index = self.read();
         }
         if index.type_names.iter().any(|name| name == PERSON) {
+            // A document's own values, which have sketches, have no cells.
+            if index.sketches.is_none() {
+                drop(index);
+                self.find_name_pairs(text, &mut found);
+                index = self.read();
+            }
             for stem in file_names::stems(text) {
                 let people = People { key: self.key, index: &index };
                 for name in people.find(&text[stem.clone()]) {

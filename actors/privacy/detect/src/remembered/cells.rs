@@ -6,7 +6,7 @@ use std::{ops::Range, sync::Arc};
 
 use aesp_records::{HeadlessTable, table_around};
 
-use super::{CONFIDENCE, PERSON, Remembered, is_distinctive};
+use super::{CONFIDENCE, PERSON, Remembered, is_distinctive, is_stand_in};
 use crate::{
     DataType, Detector, Finding, Fingerprint,
     hit::{Basis, Hit},
@@ -40,6 +40,33 @@ impl Remembered {
         let index = self.read();
         let value = hashes.iter().find_map(|hash| index.values.get(hash))?;
         detector.data_type(&index.type_names[value.data_type])
+    }
+
+    /// Reports the names that are remembered only as cells, where they stand beside another hidden name: `Mark Brown`, `Li_Wu.pdf`.
+    pub(super) fn find_name_pairs(&self, text: &str, found: &mut impl FnMut(Range<usize>, &str)) {
+        let is_person = |fingerprint: Option<Fingerprint>| {
+            fingerprint.is_some_and(|one| self.read().is_person(one.loose))
+        };
+        let is_cell = |word: &str| is_person(self.marked(word)) && !is_stand_in(word);
+        let is_name = |word: &str| is_cell(word) || is_person(self.fingerprint(word));
+        let mut previous = 0..0;
+        let mut start = 0;
+        for (end, sign) in text.match_indices(|sign: char| !sign.is_alphanumeric()).chain([(text.len(), "")])
+        {
+            let word = start..end;
+            start = end + sign.len();
+            if !text[word.clone()].starts_with(char::is_uppercase) {
+                continue;
+            }
+            let is_adjacent = matches!(&text[previous.end..word.start], " " | "_" | "," | ", ");
+            let pair = [std::mem::replace(&mut previous, word.clone()), word];
+            let [first, second] = pair.clone().map(|word| &text[word]);
+            if is_adjacent && first != second && is_name(first) && is_name(second) {
+                pair.into_iter()
+                    .filter(|word| is_cell(&text[word.clone()]))
+                    .for_each(|word| found(word, PERSON));
+            }
+        }
     }
 
     /// Returns the cells of the hidden columns in the rows around a text's hits, which are in order.

@@ -249,3 +249,26 @@ fn a_column_of_hidden_cities_stays_hidden_without_the_rest_of_its_records() {
     assert_eq!(later("email,city\na@x.example,Truro\n"), "email,city\n[EMAIL_ADDRESS],[LOCATION]\n");
     assert_eq!(later("{'city': 'Leeds', 'celsius': 9}"), "{'city': 'Leeds', 'celsius': 9}");
 }
+
+#[test]
+fn a_common_name_stays_hidden_beside_another_hidden_name() {
+    let later = after("first_name,last_name\nPatricia,Brown\nMark,Hill\nLi,Wu\n");
+    assert_eq!(
+        later("Called Patricia Brown and Mark Hill."),
+        "Called [PERSON] [PERSON] and [PERSON] [PERSON]."
+    );
+    assert_eq!(later("Li_Wu.pdf"), "[PERSON]_[PERSON].pdf");
+    assert_eq!(later("Mark the Brown Sofa as sold"), "Mark the Brown Sofa as sold");
+}
+
+#[test]
+fn an_administrator_s_statements_have_passwords() {
+    check_texts(&[
+        "ALTER USER 'root'@'localhost' IDENTIFIED WITH mysql_native_password BY '«PASSWORD pw8Kqz11»';",
+        "SET PASSWORD FOR 'root'@'localhost' = '«PASSWORD pw8Kqz11»';",
+        "UPDATE users SET password = crypt('«PASSWORD zz9Plural»', gen_salt('bf')) WHERE id = 1;",
+        "$password = ConvertTo-SecureString \"«PASSWORD pw8Kqz11»\" -AsPlainText -Force",
+        "$password = ConvertTo-SecureString \"$plain\" -AsPlainText -Force",
+        "aws configure set aws_secret_access_key «AWS_SECRET_KEY k8Jd92mQpLx7Vb3Nc5Rt1Yw6Ze4Hs0Ua2Gf9Xo8T»",
+    ]);
+}

@@ -203,7 +203,11 @@ pub(super) fn directive<'t>(input: Input<'t, '_>) -> Option<Head<'t>> {
             && statement.trim_end().ends_with(';');
         return is_bare.then(|| password(offset(&rest[at + 1..]), offset(value)));
     }
-    if matches!(word, "ENV" | "setx" | "setenv" | "SetEnv" | "fastcgi_param" | "uwsgi_param") {
+    let setting = rest.strip_prefix("configure set ").filter(|_| word == "aws");
+    let rest = setting.unwrap_or(rest);
+    if setting.is_some()
+        || matches!(word, "ENV" | "setx" | "setenv" | "SetEnv" | "fastcgi_param" | "uwsgi_param")
+    {
         let key = first_word(rest);
         let value = rest[key.len()..].strip_prefix(' ')?.trim_start_matches(' ');
         let head = Head { key, start: offset(rest), sign: Sign::TightEquals, value: offset(value) };
