@@ -131,8 +131,8 @@ fn further_values_on_a_line_count_as_skipped_and_fail_no_feed() {
         let intel = list(format!("one.example\ntwo.example\n{line}")).unwrap();
         assert_eq!(counts(&intel), (3, skipped), "{line}");
     }
-    let intel = list("a.example,b.example,c.example").unwrap();
-    assert_eq!(counts(&intel), (1, 2));
+    let intel = list("a.example,b.example").unwrap();
+    assert_eq!(counts(&intel), (1, 1));
     assert!(intel.status()[0].why_skipped.contains("its own line"));
     let intel = list("one.example\nhttps://site.example/a, https://site.example/b").unwrap();
     assert_matches(&intel, &["site.example/a"], &["site.example/b"], "a comma after a URL");

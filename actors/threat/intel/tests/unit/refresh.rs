@@ -237,7 +237,9 @@ async fn a_column_may_be_a_dotted_path_or_a_pointer() {
 fn a_partly_skipped_feed_says_why() {
     let rows = "2026-01-01,http://a.example/x,offline,a.example,198.51.100.20\n\
                 2026-01-02,http://198.51.100.21/y,offline,198.51.100.21,198.51.100.21\n";
-    let feed = list(rows).unwrap().status()[0].to_wire(TenantId::PLATFORM);
+    let shown_to = |caller| list(rows).unwrap().status()[0].to_wire(caller);
+    assert!(shown_to(TenantId::PLATFORM).cause.contains("http://a.example/x"));
+    let feed = shown_to(TenantId::from_bytes([7; 16]));
     assert_eq!((feed.skipped, feed.failing), (1, false));
     assert_eq!(
         feed.cause,
