@@ -91,10 +91,7 @@ impl<'t> Columns<'t> {
             let is_inside = |cell: Word| heading.left <= cell.left && cell.right <= heading.right;
             is_index
                 || cell.is_none_or(|cell| {
-                    cell.left == heading.left
-                        || cell.right == heading.right
-                        || is_inside(cell)
-                        || (self.is_right_aligned && ends_near(cell, *heading))
+                    cell.left == heading.left || cell.right == heading.right || is_inside(cell)
                 })
         });
         let cell = |word: Option<Word>| Cell::plain(word.map_or(line.take(0), |word| word.slice(self.text)));
