@@ -70,7 +70,7 @@ const CERTAIN: &str = "first name|last name|middle name|given name|family name|s
 /// Keys that end like a field but mean something else.
 const HARMLESS: &str = "mem addr|mem address|memory address|base addr|base address|start addr|start address|end addr|end address|\
     virtual address|load address|return addr|bind addr|bind address|listen addr|listen address|line no|line num|line number|\
-    alloc cell|new cell|font candidate|font family name|user agent|sns|cps|test pass|tests pass|first pass|second pass|last pass|render pass|compute pass|boarding pass|\
+    cells|alloc cell|new cell|font candidate|font family name|user agent|sns|cps|test pass|tests pass|first pass|second pass|last pass|render pass|compute pass|boarding pass|\
     high pass|low pass|band pass|proxy pass|fastcgi pass|uwsgi pass|grpc pass|by pass|magic cookie|syn cookie|auth0";
 
 /// Adds the words, and then the translations of all words and fields.

@@ -144,3 +144,20 @@ fn a_list_that_is_searched_holds_no_secrets() {
         "export function f(passwords) {\n    return passwords || [\"«PASSWORD Wint3r-Otter»\"];\n}\n",
     ]);
 }
+
+#[test]
+fn a_remark_may_follow_a_labelled_name_and_a_colon() {
+    check_texts(&[
+        "Customer: «PERSON Caio Ribeiro Pereira»: asked for a refund",
+        "Customer: «PERSON Ann Trew»: Asked for a refund",
+        "Patient name: «PERSON Ann Trew»: no show",
+        "//! author : «PERSON Juan G. Hurtado» : https://example.org/j",
+        "Customer: «PERSON Ann Trew» Reason: asked for a refund",
+        "Customer: «PERSON Ann Trew» Visits: 3",
+    ]);
+}
+
+#[test]
+fn cells_are_no_phones() {
+    check_texts(&["import re\nMAX_AUTOCOMPLETED_CELLS = 0x10000", "sample,cells\na,1250000\nb,23400000"]);
+}

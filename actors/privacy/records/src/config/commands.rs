@@ -203,7 +203,7 @@ pub(super) fn directive<'t>(input: Input<'t, '_>) -> Option<Head<'t>> {
             && statement.trim_end().ends_with(';');
         return is_bare.then(|| password(offset(&rest[at + 1..]), offset(value)));
     }
-    let setting = rest.strip_prefix("configure set ").filter(|_| word == "aws");
+    let setting = if word == "aws" { rest.strip_prefix("configure set ") } else { None };
     let rest = setting.unwrap_or(rest);
     if setting.is_some()
         || matches!(word, "ENV" | "setx" | "setenv" | "SetEnv" | "fastcgi_param" | "uwsgi_param")

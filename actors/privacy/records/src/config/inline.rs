@@ -7,7 +7,7 @@ use super::{
     heads::{self, Head, Sign},
     markup,
     quotes::Quoted,
-    scalars, signs, tags,
+    scalars, sentences, signs, tags,
 };
 use crate::{Container, Records, Value, model::Input};
 
@@ -94,11 +94,25 @@ impl<'t> Pair<'t> {
             return Self { value: quoted.value(text), inside: quoted.inside, next };
         }
         let next = find_head(from(head.value), Some(head));
-        let limit = next.map_or(text.len(), |next| {
-            head.value + markup::trim_openers(&text[head.value..next.start]).len()
-        });
+        let limit = match next {
+            Some(next) if ends_name(input, head, &next) => next.start + next.key.len(),
+            Some(next) => head.value + markup::trim_openers(&text[head.value..next.start]).len(),
+            None => text.len(),
+        };
         Self { value: scalars::bare(input, head, limit), inside: head.value..limit, next }
     }
+}
+
+/// Returns whether a head is in truth the last word of a name that a remark follows: `Customer: Ann Trew: asked for a refund`.
+fn ends_name(input: Input<'_, '_>, open: &Head<'_>, head: &Head<'_>) -> bool {
+    let is_capitalised = |word: &str| word.starts_with(char::is_uppercase) && !word.ends_with([',', ';']);
+    let Some(before) = input.text[open.value..head.start].strip_suffix(' ') else { return false };
+    open.sign == Sign::Colon
+        && head.sign == Sign::Colon
+        && before.split(' ').chain([head.key]).all(is_capitalised)
+        && sentences::is_unlabelled_remark(head.key, &input.text[head.value..])
+        && open.is_known(input)
+        && !head.is_known(input)
 }
 
 /// Returns the next head. If the input begins with the value of the head `open`, it skips the heads inside that value.

@@ -10,6 +10,12 @@ const FUNCTION_WORDS: [&str; 34] = [
 /// The first words of a parameter's description.
 const DESCRIPTIONS: [&str; 11] =
     ["the", "a", "an", "your", "this", "optional", "required", "whether", "if", "must", "should"];
+/// Labels whose values are often words in lower case.
+#[rustfmt::skip]
+const REMARK_LABELS: [&str; 24] = [
+    "note", "notes", "comment", "comments", "details", "description", "subject", "title", "message", "issue", "reason", "request", "result",
+    "status", "state", "priority", "type", "role", "plan", "gender", "sex", "diagnosis", "url", "website",
+];
 /// How much of a value is looked at.
 const WORDS: usize = 16;
 
@@ -36,4 +42,10 @@ pub(super) fn is_description(key: &str, value: &str) -> bool {
     repeats_key
         && !first.contains(|sign: char| sign.is_ascii_digit())
         && (is_sentence(value) || value.ends_with('.'))
+}
+
+/// Returns whether a text begins as a remark or a link does, and the word before its colon is no usual label.
+pub(super) fn is_unlabelled_remark(word: &str, text: &str) -> bool {
+    let has_plain_word = text.split(' ').take(2).any(|word| word.starts_with(char::is_lowercase));
+    has_plain_word && !is_among(&REMARK_LABELS, word)
 }
