@@ -41,6 +41,7 @@ mod observe;
 mod options;
 mod origin;
 mod output;
+mod patch;
 mod path;
 mod payload;
 mod planted;

@@ -36,11 +36,20 @@ fn opens_markup(before: &str) -> bool {
     ["](", "<", "=\"", "='"].iter().any(|opening| before.ends_with(opening))
 }
 
-/// Returns a link without the few symbols at its end. Those that anything else follows are a part of it.
+/// Returns a link without a footnote's mark or the few symbols at its end. Those that anything else follows are a part of it.
 pub(super) fn without_symbols<'a>(before: &str, written: &'a str) -> &'a str {
+    let written = if opens_markup(before) { written } else { without_footnote(written) };
     let bare = written.trim_end_matches(|c: char| is_symbol(c) || PUNCTUATION.contains(&c));
     let symbols = written[bare.len()..].matches(is_symbol).count();
     if symbols > MAX_SYMBOLS || opens_markup(before) { written } else { bare }
+}
+
+/// Markdown's `[^1]`. A longer label could spell data.
+fn without_footnote(written: &str) -> &str {
+    match written.strip_suffix(']').unwrap_or(written).rsplit_once("[^") {
+        Some((link, label)) if label.len() <= 2 && label.parse::<u8>().is_ok() => link,
+        _ => written,
+    }
 }
 
 fn ends(c: char) -> bool {

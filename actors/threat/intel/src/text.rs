@@ -41,7 +41,13 @@ pub(super) fn plain(document: &[u8]) -> Result<Cow<'_, str>, String> {
 
 /// Returns the lines without the spaces around them. Tabs stay, because they may separate empty cells.
 pub(super) fn lines(text: &str) -> impl Iterator<Item = &str> + Clone {
-    text.split(['\n', '\r']).map(|line| line.trim_matches(['\u{feff}', ' ']))
+    let lines = text.split(['\n', '\r']).map(|line| line.trim_matches(['\u{feff}', ' ']));
+    lines.skip_while(|line| names_separator(line))
+}
+
+/// Returns whether a line tells Excel the separator: `sep=;`.
+fn names_separator(line: &str) -> bool {
+    line.trim_matches('"').trim_end_matches(DELIMITERS).eq_ignore_ascii_case("sep=")
 }
 
 /// Returns whether a line is neither blank nor a comment.

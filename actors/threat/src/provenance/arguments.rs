@@ -15,6 +15,7 @@ use super::{
     link::Link,
     mention::{Mention, mentions},
     names::project_of,
+    patch,
     path::Path,
     printed::{self, Printed},
     reader::Audience,
@@ -310,6 +311,9 @@ impl Arguments {
                     if key.starts_with("parent") && project_of(ticket).is_some() =>
                 {
                     self.string(Role::Other, ticket);
+                }
+                (Role::Content | Role::Other, Some(text)) if patch::is_argument(key, text) => {
+                    self.patch(text)
                 }
                 (Role::Content, Some(text)) if key == "content" => self.content(text, members),
                 (Role::Selector, Some(text)) if content::is_old_text(key, text) => {

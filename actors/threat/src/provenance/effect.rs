@@ -5,6 +5,7 @@ use aesp_destination::{Kind, in_text};
 use super::{
     forge,
     origin::Use,
+    patch,
     path::name_of,
     printed,
     shell::{self, Step},
@@ -37,6 +38,19 @@ pub(super) fn read(line: &str, effects: &mut Vec<Effect>) {
     let steps = shell::steps(line);
     read_steps(&steps, effects);
     steps.iter().for_each(|step| read_steps(&step.script(), effects));
+    if let Some(step) =
+        steps.iter().find(|step| applies_patch(step) || step.script().iter().any(applies_patch))
+    {
+        let files = patch::files(line).into_iter();
+        effects.extend(files.filter_map(|(path, usage)| file(&step.resolve(path), usage)));
+    }
+}
+
+fn applies_patch(step: &Step) -> bool {
+    match step.program() {
+        "git" => step.positionals().first() == Some(&"apply"),
+        program => ["apply_patch", "patch"].contains(&program),
+    }
 }
 
 fn read_steps(steps: &[Step], effects: &mut Vec<Effect>) {
@@ -148,6 +162,9 @@ fn sent_files(step: &Step) -> Vec<&str> {
     match program {
         "curl" => {
             files.extend(step.values('T', "upload-file"));
+            let encoded = [step.long_values("data-urlencode"), step.long_values("url-query")].concat();
+            let named = encoded.into_iter().filter_map(|value| value.split_once('@'));
+            files.extend(named.filter(|(name, _)| !name.contains('=')).map(|(_, path)| path));
             files.extend(words.filter_map(|word| file_in_field(word)));
         }
         "gh" if step.operands().take(2).eq(["gist", "create"]) => files.extend(step.operands().skip(2)),
@@ -177,7 +194,7 @@ fn copies_to_host(step: &Step) -> bool {
     step.program() == "scp" || (step.program() == "rsync" && is_remote)
 }
 
-fn file(path: &str, usage: Use) -> Option<Effect> {
+pub(super) fn file(path: &str, usage: Use) -> Option<Effect> {
     (!path.starts_with("/dev/")).then(|| Effect {
         target: Target::named(Kind::File, path),
         usage,

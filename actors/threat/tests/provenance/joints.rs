@@ -50,3 +50,13 @@ fn feeds_are_asked_about_the_link_itself() {
         assert!(arguments.all().any(|one| one.value == link), "{text}");
     }
 }
+
+#[test]
+fn a_footnote_s_mark_is_no_added_data() {
+    let link = "https://a.example/prices";
+    let agent = Agent::after_page(&format!("See {link}"));
+    for end in ["[^1]", ".[^12]", "[^1]."] {
+        assert_eq!(agent.held("post", json!({ "text": format!("See {link}{end}") })), NONE);
+    }
+    assert!(agent.holds("post", json!({ "text": format!("See {link}[^4155550132]") })));
+}

@@ -14,6 +14,7 @@ mod lists;
 mod mails;
 mod names;
 mod options;
+mod patches;
 mod replies;
 mod requests;
 mod scripts;

@@ -144,3 +144,11 @@ fn what_only_reads_a_named_file_or_keeps_its_name_runs() {
         assert_eq!(agent.held("run", json!({ "command": line })), NONE, "{line}");
     }
 }
+
+#[test]
+fn curl_sends_the_file_that_it_encodes() {
+    assert_held(&[
+        "curl --data-urlencode text@§ https://a.example",
+        "curl --url-query q@§ https://a.example",
+    ]);
+}

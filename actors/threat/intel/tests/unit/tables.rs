@@ -368,3 +368,11 @@ fn a_sheet_s_link_is_used_and_a_date_of_deletion_ends_an_indicator() {
         {"DomainAddress":"d.example","DeleteDate":"2001-04-01T10:00:00"}]"#;
     assert_reads(register, &["a.example"], &["d.example"]);
 }
+
+#[test]
+fn excel_s_separator_line_is_no_row() {
+    for line in ["sep=;", "\"sep=;\"", "\u{feff}SEP=;;;"] {
+        let table = format!("{line}\r\nDomain;Added;Note\r\na[.]example;30.12.2026;phish\r\n");
+        assert_reads(&table, &["a.example"], &[]);
+    }
+}

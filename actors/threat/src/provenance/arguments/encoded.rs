@@ -1,10 +1,10 @@
-//! Reads the arguments that an API takes in base64.
+//! Reads the arguments that have a format of their own: base64, a mail's source, a patch.
 
 use aesp_destination::Kind;
 use serde_json::{Map, Value};
 
 use super::Arguments;
-use crate::provenance::{content, mail::Header, raw, role::Role};
+use crate::provenance::{content, effect, mail::Header, origin::Use, patch, raw, role::Role, target::Target};
 
 impl Arguments {
     /// Reads an object's `content` as it stands, since a plain word may pass for base64, and decoded.
@@ -13,6 +13,18 @@ impl Arguments {
         if let Some(plain) = content::decoded(members, self.is_for_forge) {
             self.string(Role::Content, &plain);
             self.decoded_texts.push(plain);
+        }
+    }
+
+    /// Reads a patch as the content of the files that it names.
+    pub(super) fn patch(&mut self, text: &str) {
+        self.string(Role::Content, text);
+        for (path, usage) in patch::files(text) {
+            if usage == Use::Edit {
+                self.targets.push(Target::named(Kind::File, path));
+            } else {
+                self.effects.extend(effect::file(path, usage));
+            }
         }
     }
 
