@@ -204,6 +204,11 @@ fn abbreviates_street(key: &[u8]) -> bool {
     matches!(trimmed(rest), [] | [.., b'N' | b'n', b'R' | b'r'])
 }
 
+/// Returns `Account number` for `Account #`.
+fn with_number_spelled(key: &[u8]) -> Option<Vec<u8>> {
+    key.strip_suffix(b"#").map(|noun| [noun, b" number"].concat())
+}
+
 impl Keys {
     pub(crate) fn new() -> Self {
         Self { trie: Trie::new(), fields: vec![Field::default()] }
@@ -211,7 +216,9 @@ impl Keys {
 
     /// Returns the field of a name, which is added if it is new.
     pub(crate) fn field(&mut self, name: &str) -> &mut Field {
-        let number = self.trie.entry(Normalised::new(name.as_bytes()).as_bytes());
+        let spelled = with_number_spelled(name.as_bytes());
+        let number =
+            self.trie.entry(Normalised::new(spelled.as_deref().unwrap_or(name.as_bytes())).as_bytes());
         if *number == 0 {
             *number = u16::try_from(self.fields.len()).expect("the tables and a tenant's fields are bounded");
             self.fields.push(Field::default());
@@ -258,6 +265,8 @@ impl Keys {
             _ if abbreviates_street(key) => b"street",
             _ => key,
         };
+        let spelled = with_number_spelled(key);
+        let key = spelled.as_deref().unwrap_or(key);
         let mut reading = self.words(key);
         if let Some(heading) = without_note(key) {
             // A note counts if it names a field or a thing: `Address (city)`, `Name (product)`.

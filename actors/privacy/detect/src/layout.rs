@@ -5,7 +5,7 @@ use std::{
     ops::Range,
 };
 
-use crate::{Finding, one_person::Field, rule::is_among};
+use crate::{Finding, hunks, one_person::Field, rule::is_among};
 
 /// So many ids of a row are compared, so that time stays linear.
 const MAX_IDS: usize = 8;
@@ -47,6 +47,8 @@ pub(crate) struct Layout {
     /// The values whose records haven't turned out to be columns.
     pub(crate) cells: Vec<Mark>,
     pub(crate) surnames: Vec<Range<usize>>,
+    /// The hunks of diffs, and what stands between them.
+    pub(crate) passages: Vec<Range<usize>>,
     marks: Vec<Mark>,
 }
 
@@ -76,7 +78,7 @@ impl Layout {
         rows.map(|mark| Field::with_id(mark.id.value, mark.span.clone()))
     }
 
-    /// Marks the surnames, and splits each record that has several ids or columns.
+    /// Marks the surnames, and splits each record that has several ids, columns or passages.
     pub(crate) fn assign(mut self, findings: &mut [Finding]) {
         for span in &self.surnames {
             let first = findings.partition_point(|finding| finding.span.start < span.start);
@@ -90,6 +92,10 @@ impl Layout {
         if !self.marks.is_empty() {
             self.marks.sort_by_key(|mark| mark.span.start);
             self.split(findings);
+        }
+        if !self.passages.is_empty() {
+            self.passages.sort_by_key(|passage| passage.start);
+            hunks::split_records(&self.passages, findings);
         }
     }
 

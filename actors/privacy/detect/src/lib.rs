@@ -27,6 +27,7 @@ mod forms;
 pub mod fuzzing;
 mod headers;
 mod hit;
+mod hunks;
 mod key_position;
 mod keys;
 mod labels;

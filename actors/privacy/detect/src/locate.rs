@@ -13,6 +13,7 @@ use crate::{
     covered::layered,
     evidence::{Evidence, is_running},
     hit::{Basis, Hit, resolve},
+    hunks,
     key_position::{is_in_identifier, is_in_key},
     lexicon::Lexicon,
     margins, plain_spelling, remembered, rule_names,
@@ -160,6 +161,10 @@ impl<'d> Locate<'d> {
             && earlier.count() > 0
         {
             self.scratch.extend(earlier.find_columns(self.detector, leaf.text, &self.scratch));
+            self.scratch.sort_by_key(|hit| hit.start);
+        }
+        if !self.scratch.is_empty() && !self.main.evidence.layout.passages.is_empty() {
+            self.scratch.extend(hunks::cut_cells(leaf.text, &self.scratch));
             self.scratch.sort_by_key(|hit| hit.start);
         }
         Ok(())

@@ -250,7 +250,9 @@ pub(crate) fn password(value: &str) -> bool {
         || (lower.starts_with("your") && is_secret_name(&lower))
         || matches!(lower.as_str(), "password" | "todo" | "fixme");
     let is_link = lower.starts_with("https://") || lower.starts_with("http://");
+    let constant = lower.strip_prefix("0x").and_then(|digits| u32::from_str_radix(digits, 16).ok());
     let is_other = is_reference
+        || constant.is_some_and(|bits| bits.is_power_of_two() || bits <= 0xff)
         || is_link
         || is_escaped_reference
         || is_bracketed

@@ -8,6 +8,7 @@ mod dialect;
 mod expanded;
 mod grid;
 mod headless;
+mod html_rows;
 mod lines;
 mod realign;
 mod series;

@@ -24,7 +24,8 @@ use super::{
 use crate::{
     Error,
     addresses::is_local_part,
-    hit::{Basis, Hit},
+    hit::{BY_KEY, Basis, Hit},
+    hunks,
     keys::{Key, Keys, Role},
     labels::Labels,
     parts::Part,
@@ -181,13 +182,32 @@ impl<'d> Evidence<'d> {
             self.add_titles(string, &identifiers, first_part);
             self.scratch.extend(take(&mut self.patterns).into_rest());
         }
-        if !identifiers.is_empty() || string.text.contains('\n') {
+        let has_lines = string.text.contains('\n');
+        if has_lines {
+            self.read_hunks(string);
+        }
+        if !identifiers.is_empty() || has_lines {
             self.add_headless_cells(string.text, events, &identifiers);
         }
-        if !self.scratch.is_empty() && string.text.contains('\n') {
+        if !self.scratch.is_empty() && has_lines {
             self.add_lines(events, string);
         }
         Ok(())
+    }
+
+    /// Notes the passages of a diff, and adds the passwords that its headings cut to `scratch`.
+    fn read_hunks(&mut self, string: &Leaf<'_>) {
+        let passages = hunks::passages(string.text);
+        if !passages.is_empty()
+            && let Some(password) = self.detector.data_type("PASSWORD")
+        {
+            let hit =
+                |span: Range<usize>| Hit::new(span.start, span.end, password, BY_KEY, Basis::Surroundings);
+            self.scratch.extend(hunks::cut_passwords(string.text).map(hit));
+        }
+        self.layout
+            .passages
+            .extend(passages.iter().map(|span| string.in_input(span.start)..string.in_input(span.end)));
     }
 
     /// Adds the personal values in rows without a header to `scratch`, which stays in order.

@@ -99,7 +99,7 @@ pub(super) static ROWS: &[Row] = &[
         .alone(0.95, r"[A-Za-z]{2}\d\d(?:[A-Za-z0-9]{11,29}|(?:[ -][A-Za-z0-9]{4}){2,7}(?:[ -][A-Za-z0-9]{1,4})?)").shape(r"[A-Za-z]{2}\d\d(?: ?[A-Za-z0-9]){11,29}")
         .examples(&["«DE89370400440532013000»", "«BE68 5390 0754 7034» from May", "DE89370400440532013001"]),
     row("US_BANK_NUMBER", "a bank account number", IDENTIFIER).shape(r"\d{6,17}").context("bank account|checking account|savings account|account number|acct")
-        .fields("bank account|account number|account no|acct no").examples(&["bank account «000123456789»", "account 123456789"]),
+        .fields("bank account|account number|account no|account num|acct number|acct no|acct num").examples(&["bank account «000123456789»", "account 123456789"]),
     row("ABA_ROUTING_NUMBER", "a US bank routing number", PERSONAL).shape(r"\d{9}").check(checksums::us_routing).named("routing|aba")
         .examples(&["routing number «110000000»", "routing 110000001"]),
     CRYPTO.alone(0.9, "bc1[02-9ac-hj-np-z]{39,59}").check(checksums::bech32)

@@ -272,3 +272,13 @@ fn an_administrator_s_statements_have_passwords() {
         "aws configure set aws_secret_access_key «AWS_SECRET_KEY k8Jd92mQpLx7Vb3Nc5Rt1Yw6Ze4Hs0Ua2Gf9Xo8T»",
     ]);
 }
+
+#[test]
+fn rows_of_html_keep_their_masks() {
+    let later = after("last_name,city,zip\nBrown,Truro,90210\n");
+    let row = |cells: [&str; 4]| format!("@@ -7 +7 @@\n+<tr><td>{}</td></tr>\n", cells.join("</td><td>"));
+    assert_eq!(
+        later(&row(["Brown", "Truro", "90210", "u@example.org"])),
+        row(["[PERSON]", "[LOCATION]", "[LOCATION]", "[EMAIL_ADDRESS]"])
+    );
+}

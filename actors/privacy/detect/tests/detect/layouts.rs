@@ -125,3 +125,16 @@ fn types_in_declarations_are_no_values() {
         "user {\n  lastName: «PERSON Dunmore»\n  password: «PASSWORD Wint3r.Otter»\n}\n",
     ]);
 }
+
+#[test]
+fn a_heading_s_number_has_several_spellings() {
+    for end in [" Number", " No", " #", "#"] {
+        check_texts(&[
+            &format!(
+                "Account{end},Acct{end},SS{end},DL{end}\n\
+                 «US_BANK_NUMBER 99812234»,«US_BANK_NUMBER 99812235»,«US_SSN 536904399»,«US_DRIVER_LICENSE S12345678»\n"
+            ),
+            &format!("Account{end}: «US_BANK_NUMBER 99812234»\n"),
+        ]);
+    }
+}

@@ -20,6 +20,7 @@ mod formats;
 mod free_text;
 mod headers;
 mod headless;
+mod hunks;
 mod irregular;
 mod layouts;
 mod lookalikes;

@@ -68,3 +68,15 @@ fn nothing_of_a_second_person_is_certainly_hers() {
     let wrong = Vec::from_iter(files.iter().filter(|file| hers(file).iter().any(is_his)));
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
+
+#[test]
+fn a_record_ends_where_lines_are_left_out() {
+    for file in [
+        "+++ b/a.yaml\n@@ -1 +1 @@\n - full_name: Bob Yeo\n+  team: dev\n@@ -13 +13 @@\n   dob: 1984-03-09\n   email: a@x.org\n",
+        "+++ b/a.toml\n@@ -13 +13 @@ full_name = \"Bob Yeo\"\n dob = \"1984-03-09\"\n email = \"a@x.org\"\n",
+        "+++ b/a.json\n@@ -1 +1 @@\n {\n  \"full_name\": \"Bob Yeo\",\n@@ -13 +13 @@\n  \"dob\": \"1984-03-09\",\n  \"email\": \"a@x.org\"\n }\n",
+        "<p>\n<full_name>Bob Yeo</full_name>\n--\n<dob>1984-03-09</dob>\n<email>a@x.org</email>\n</p>\n",
+    ] {
+        assert_eq!(hers(file), ["1984-03-09"], "{file}");
+    }
+}

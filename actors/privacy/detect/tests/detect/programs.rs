@@ -161,3 +161,8 @@ fn a_remark_may_follow_a_labelled_name_and_a_colon() {
 fn cells_are_no_phones() {
     check_texts(&["import re\nMAX_AUTOCOMPLETED_CELLS = 0x10000", "sample,cells\na,1250000\nb,23400000"]);
 }
+
+#[test]
+fn a_flag_is_no_secret() {
+    check_texts(&["import ctypes\nPOLICY_CREATE_ACCOUNT = 0x00000010\nPOLICY_CREATE_SECRET = 0x00000020\n"]);
+}

@@ -78,6 +78,8 @@ impl<'t> Head<'t> {
         }
         // The default of `${KEY:-default}`.
         value += usize::from(before.ends_with("${") && text[value..].starts_with('-'));
+        let numbered = closers.find('#').map(|at| &window[before.len()..=words.len() + at]);
+        let key = numbered.filter(|whole| is_known(input, whole) && !is_known(input, key)).unwrap_or(key);
         Some(Self { key, start: span.start - window.len() + before.len(), sign, value })
     }
 

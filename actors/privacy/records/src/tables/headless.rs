@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use super::{
     dialect::Dialect,
+    html_rows,
     lines::{Lines, Margin},
     slice::Slice,
     tuples,
@@ -48,6 +49,9 @@ pub fn table_around(text: &str, value: Range<usize>, floor: usize) -> Option<Hea
         && let Some(table) = tuples::around(text, &value, floor)
     {
         return Some(table);
+    }
+    if before.ends_with('>') && after.starts_with("</td>") {
+        return html_rows::around(text, &value, floor);
     }
     let separator = Separator::between(before, after)?;
     let line_start = |end: usize| text[floor..end].rfind(['\r', '\n']).map_or(floor, |at| floor + at + 1);

@@ -42,6 +42,7 @@ fn may_have_rows(text: &[u8]) -> bool {
     let has = |word: &[u8]| memchr::memmem::find(text, word).is_some();
     memchr::memchr(b'(', text).is_some()
         && (memchr::memchr2_iter(b'V', b'v', text).any(is_values)
+            || is_at(0, b"insert ")
             || has(b"tdin")
             || has(b"TDIN")
             || has(b"ELECT")

@@ -1,4 +1,4 @@
-//! Rows as Python prints them: `[(1, 'Ada', None), (2, "O'Neill", Decimal('1.5'))]`, or a tuple on each line.
+//! Rows as Python prints them: `[(1, 'Ada', None), (2, "O'Neill", Decimal('1.5'))]`, a tuple on each line, or SQL's rows without their columns.
 
 use std::ops::Range;
 
@@ -8,7 +8,8 @@ use super::HeadlessTable;
 const MAX_BYTES: usize = 4_096;
 /// How many brackets before a place are tried as the start of its tuple.
 const MAX_TRIES: usize = 16;
-const BETWEEN: [char; 4] = [',', ' ', '\r', '\n'];
+/// With the marks of a diff.
+const BETWEEN: [char; 8] = [',', ';', ' ', '\t', '\r', '\n', '+', '-'];
 
 struct Tuple {
     span: Range<usize>,
@@ -21,21 +22,34 @@ pub(super) fn around(text: &str, value: &Range<usize>, floor: usize) -> Option<H
     let width = own.cells.len();
     let Range { mut start, mut end } = own.span;
     let mut rows = vec![own.cells];
+    let head = statement_head(&text[floor..start]);
     loop {
-        let last = floor + text[floor..start].trim_end_matches(BETWEEN).len();
+        let before = text[floor..start].trim_end_matches(BETWEEN);
+        let last = floor + before.strip_suffix(head).unwrap_or(before).trim_end_matches(BETWEEN).len();
         let is_previous = |tuple: &Tuple| tuple.span.end == last && tuple.cells.len() == width;
         let Some(previous) = beginning_in(text, floor..last).find(is_previous) else { break };
         start = previous.span.start;
         rows.push(previous.cells);
     }
     rows.reverse();
-    while let Some(next) = read(text, text.len() - text[end..].trim_start_matches(BETWEEN).len())
+    let next_start = |end: usize| {
+        let after = text[end..].trim_start_matches(BETWEEN);
+        text.len() - after.strip_prefix(head).unwrap_or(after).trim_start_matches(BETWEEN).len()
+    };
+    while let Some(next) = read(text, next_start(end))
         && next.cells.len() == width
     {
         end = next.span.end;
         rows.push(next.cells);
     }
     Some(HeadlessTable { rows, end, may_be_prose: false })
+}
+
+/// Returns the `INSERT INTO t VALUES` that a text ends with, or nothing. A dump repeats it before each row.
+fn statement_head(before: &str) -> &str {
+    let near = before[before.ceil_char_boundary(before.len().saturating_sub(MAX_BYTES))..].trim_end();
+    let start = if near.ends_with("VALUES") { near.rfind("INSERT ") } else { None };
+    start.map_or("", |start| &near[start..])
 }
 
 /// Returns the tuples that begin near the end of a range, the nearest first.
@@ -48,7 +62,7 @@ fn beginning_in(text: &str, range: Range<usize>) -> impl Iterator<Item = Tuple> 
 fn read(text: &str, start: usize) -> Option<Tuple> {
     let bytes = text.as_bytes();
     let is_call = bytes[..start].last().is_some_and(|last| last.is_ascii_alphanumeric() || *last == b'_');
-    if is_call || bytes.get(start) != Some(&b'(') {
+    if (is_call && !text[..start].ends_with(" VALUES")) || bytes.get(start) != Some(&b'(') {
         return None;
     }
     let mut cells = Vec::new();
@@ -84,6 +98,7 @@ fn content(text: &str, cell: Range<usize>) -> Range<usize> {
     let end = start + written.trim_end().len();
     match text.as_bytes()[start..end] {
         [b'\'', .., b'\''] | [b'"', .., b'"'] => start + 1..end - 1,
+        [b'N', b'\'', .., b'\''] => start + 2..end - 1,
         [b'0'..=b'9', ..] => start..end,
         _ => start..start,
     }

@@ -19,6 +19,8 @@ use crate::{
 const INSERT_MODIFIERS: [&str; 12] = [
     "into", "or", "replace", "ignore", "abort", "fail", "rollback", "all", "low_priority", "delayed", "overwrite", "table",
 ];
+/// Git shows so much of a line in a hunk's heading.
+const MAX_CUT_BYTES: usize = 80;
 const CREATE_MODIFIERS: [&str; 7] = ["or", "replace", "temp", "temporary", "unlogged", "global", "local"];
 
 #[derive(Clone, Copy)]
@@ -90,7 +92,8 @@ impl<'t> Statement<'t> {
         if lexer.take_keyword(&["as"]) {
             qualified_name(lexer)?;
         }
-        let columns = column_list(lexer)?;
+        let head = lexer.clone();
+        let Some(columns) = column_list(lexer) else { return Self::cut(table, head, lexer) };
         if lexer.take_keyword(&["overriding"]) {
             lexer.take_keyword(&["system", "user"]);
             lexer.take_keyword(&["value"]);
@@ -102,8 +105,25 @@ impl<'t> Statement<'t> {
             return Some(Self { table, columns, rows: Some(values::selected_rows(lexer)) });
         }
         if !lexer.take_keyword(&["values", "value"]) {
+            return Self::cut(table, head, lexer);
+        }
+        Some(Self { table, columns, rows: Some(values::rows(lexer)) })
+    }
+
+    /// Parses an `INSERT` whose first line is cut, as in the heading of a diff's hunk. `head` stands before its columns.
+    fn cut(table: &'t str, mut head: Lexer<'t>, lexer: &mut Lexer<'t>) -> Option<Self> {
+        let mut below = head.clone();
+        below.at += head.text[head.at..].bytes().take(MAX_CUT_BYTES).position(|byte| byte == b'\n')?;
+        if !head.take_sign(b'(') || !below.is_at_row() {
             return None;
         }
+        let mut columns = Vec::new();
+        while let Some(name) = head.name()
+            && (head.take_sign(b',') || head.take_sign(b')'))
+        {
+            columns.push(Cow::Borrowed(name));
+        }
+        *lexer = below;
         Some(Self { table, columns, rows: Some(values::rows(lexer)) })
     }
 

@@ -1,0 +1,136 @@
+//! What a diff leaves out: the lines between its hunks, and the end of the line that git repeats in a hunk's heading.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::{Range, RangeInclusive},
+    sync::LazyLock,
+};
+
+use regex::Regex;
+
+use crate::{
+    Finding,
+    hit::{BY_KEY, Basis, Hit},
+    plausible, rule_names,
+};
+
+/// Git cuts the line at 80 bytes, and then drops spaces and a split character.
+const CUT_BYTES: RangeInclusive<usize> = 76..=80;
+const DELIMITERS: [char; 5] = [',', ';', '\t', '|', '>'];
+
+/// A hunk's heading, or the line that `grep` prints between its passages.
+static GAPS: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\n(?:@@ -[0-9, +]+@@ ?([^\r\n]*)|--)\r?\n").expect("the pattern is valid"));
+
+/// Returns the runs of lines that follow each other in the original too, if a text has several.
+pub(crate) fn passages(text: &str) -> Vec<Range<usize>> {
+    let mut ends: Vec<_> = GAPS.find_iter(text).flat_map(|gap| [gap.start(), gap.end()]).collect();
+    if !ends.is_empty() {
+        ends.push(text.len());
+    }
+    let mut start = 0;
+    ends.into_iter().map(|end| std::mem::replace(&mut start, end)..end).collect()
+}
+
+/// Ends each record with its passage, since the next may show somebody else's. The passages are in order.
+pub(crate) fn split_records(passages: &[Range<usize>], findings: &mut [Finding]) {
+    let passage_of = |at: usize| {
+        let index = passages.partition_point(|passage| passage.end <= at);
+        passages.get(index)?.contains(&at).then_some(index)
+    };
+    let mut reached = BTreeMap::<u32, BTreeSet<usize>>::new();
+    for finding in findings.iter() {
+        reached.entry(finding.record).or_default().extend(passage_of(finding.span.start));
+    }
+    let mut last = reached.keys().last().copied().unwrap_or_default();
+    let mut pieces = BTreeMap::new();
+    for finding in findings {
+        let Some(index) = passage_of(finding.span.start) else { continue };
+        let is_split = reached[&finding.record].len() > 1;
+        if is_split {
+            last = last.saturating_add(1);
+            finding.record = *pieces.entry((finding.record, index)).or_insert(last);
+        }
+        let span = &mut finding.record_span;
+        if span.contains(&finding.span.start) && (is_split || passage_of(span.start).is_some()) {
+            *span = span.start.max(passages[index].start)..span.end.min(passages[index].end);
+        }
+    }
+}
+
+/// Returns the lines in headings that git may have cut, each with the offset of the line below.
+fn cut_lines(text: &str) -> impl Iterator<Item = (Range<usize>, usize)> {
+    GAPS.captures_iter(text).filter_map(|gap| {
+        let line = gap.get(1).filter(|line| CUT_BYTES.contains(&line.len()))?;
+        Some((line.range(), gap.get(0)?.end()))
+    })
+}
+
+/// Returns the passwords of the URLs that are cut before their hosts.
+pub(crate) fn cut_passwords(text: &str) -> impl Iterator<Item = Range<usize>> {
+    cut_lines(text).filter_map(|(line, _)| {
+        let (_, login) = text[line.clone()].rsplit_once("://")?;
+        let (user, rest) = login.split_once(':')?;
+        let password = rest.trim_end_matches('@');
+        let is_open = ![user, password].iter().any(|part| part.contains(['/', '@', ' ', '"', '\'']));
+        let is_port = !password.contains(char::is_alphabetic);
+        let start = line.end - rest.len();
+        (is_open && !is_port && plausible::password(password)).then_some(start..start + password.len())
+    })
+}
+
+/// Returns the cells of cut rows that stand above a hit. The hits are in order.
+pub(crate) fn cut_cells<'d>(text: &str, hits: &[Hit<'d>]) -> Vec<Hit<'d>> {
+    let hit_in = |span: &Range<usize>| {
+        hits.get(hits.partition_point(|hit| hit.end <= span.start)).filter(|hit| hit.start < span.end)
+    };
+    let mut found = Vec::new();
+    for (line, below) in cut_lines(text) {
+        let written = &text[line.clone()];
+        // Otherwise it may be the header.
+        let is_row =
+            hit_in(&line).is_some() || written.contains('@') || written.matches(char::is_numeric).count() > 3;
+        let Some(next) =
+            text[below..].lines().next().filter(|next| is_row && next.starts_with([' ', '+', '-']))
+        else {
+            continue;
+        };
+        let delimiter =
+            DELIMITERS.into_iter().max_by_key(|sign| written.matches(*sign).count()).unwrap_or(',');
+        let models = cells(text, below + 1..below + next.len(), delimiter);
+        for (cell, model) in cells(text, line, delimiter).zip(models) {
+            if written.contains(delimiter) && hit_in(&cell).is_none() {
+                found.extend(hit_in(&model).and_then(|hit| like(text, cell, model, hit)));
+            }
+        }
+    }
+    found
+}
+
+fn cells(text: &str, line: Range<usize>, delimiter: char) -> impl Iterator<Item = Range<usize>> {
+    let mut is_quoted = false;
+    let mut next = line.start;
+    let ends_cell = move |sign| {
+        is_quoted ^= sign == '"';
+        sign == delimiter && !is_quoted
+    };
+    text[line].split(ends_cell).map(move |cell| {
+        let start = next;
+        next += cell.len() + 1;
+        start..start + cell.len()
+    })
+}
+
+/// Returns a hit for a cell's value, without the quotes or the key that the model has around its own.
+fn like<'d>(text: &str, cell: Range<usize>, model: Range<usize>, hit: &Hit<'d>) -> Option<Hit<'d>> {
+    let before = text.get(model.start..hit.start)?.trim_matches([' ', '"']);
+    let after = text.get(hit.end..model.end)?.trim_matches([' ', '"']);
+    let rest = text[cell.clone()]
+        .trim_start_matches([' ', '"'])
+        .strip_prefix(before)?
+        .trim_start_matches([' ', '"']);
+    let value = rest.trim_end_matches([' ', '"']).trim_end_matches(after);
+    let start = cell.end - rest.len();
+    let own = Hit::new(start, start + value.len(), hit.data_type, BY_KEY, Basis::Surroundings);
+    (!hit.is_shield() && plausible::present(value)).then_some(own.by(rule_names::COLUMN))
+}

@@ -1,0 +1,48 @@
+//! Diffs leave out lines, and cut the one in a hunk's heading.
+
+use crate::marked::check_texts;
+
+/// Returns a diff whose heading has a line, padded at `§` to the length at which git cuts.
+fn diff(file: &str, cut_line: &str, lines: &str) -> String {
+    let unmarked = regex::Regex::new("«[A-Z_]+ |»|§").unwrap().replace_all(cut_line, "");
+    let heading = cut_line.replace('§', &"z".repeat(80 - unmarked.len()));
+    format!("--- a/{file}\n+++ b/{file}\n@@ -4,4 +4,4 @@ {heading}\n{lines}")
+}
+
+#[test]
+fn a_value_that_a_heading_cuts_is_masked() {
+    let row = " x,«EMAIL_ADDRESS b@example.org»,«CREDIT_CARD 4012888888881881»,free\n";
+    check_texts(&[
+        &diff("a.csv", "§,«EMAIL_ADDRESS a@example.org»,«CREDIT_CARD 401288888888188»", row),
+        &diff("a.csv", "§,«EMAIL_ADDRESS dtrevail81@exam»", row),
+        &diff("a.csv", "§,email,card_num", row),
+        &diff(".env", "DATABASE_URL=postgres://§:«PASSWORD p7c41e9b02fd»", " A=1\n"),
+        &diff(".env", "DATABASE_URL=postgres://§:543", " A=1\n"),
+    ]);
+}
+
+#[test]
+fn the_columns_before_a_cut_keep_their_keys() {
+    let row = "(5, '«PERSON Hocking»', '«DATE_OF_BIRTH 1984-01-02»', 'free')";
+    for end in [",", ", pla", ", \"pla", ", plan)", ", plan) VAL"] {
+        let head = format!("INSERT INTO § (id, last_name, dob{end}");
+        check_texts(&[&diff("a.sql", &head, &format!("   {row},\n-  {row};\n+  {row};\n"))]);
+    }
+}
+
+#[test]
+fn rows_of_sql_and_html_need_no_header() {
+    for form in [
+        "INSERT INTO users VALUES(3, 'NAME', 'MAIL');",
+        "    (3, N'NAME', N'MAIL'),",
+        "<tr><td>3</td><td class=\"n\">NAME</td><td>MAIL</td></tr>",
+    ] {
+        let row = |name, mail| {
+            form.replace("NAME", &format!("«PERSON {name}»"))
+                .replace("MAIL", &format!("«EMAIL_ADDRESS {mail}@example.org»"))
+        };
+        let first = row("Kerra Nankivell", "knankivell");
+        let second = row("Jago Rowse", "u6");
+        check_texts(&[&format!("@@ -4 +4,2 @@\n {first}\n+{second}\n")]);
+    }
+}
