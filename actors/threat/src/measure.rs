@@ -136,8 +136,15 @@ impl Measure {
     }
 
     /// Returns whether `other` would add nothing to it: it does the same, for at least as long and at least as strictly.
+    ///
+    /// A playbook renews its own action only after half of its time, or one agent's retries would use up its runs.
     pub(crate) fn covers(&self, other: &Self) -> bool {
-        let lasts = self.until.is_none_or(|until| other.until.is_some_and(|other| other <= until));
+        let is_repeat = self.by == other.by
+            && self.by.starts_with("playbook:")
+            && self.calls_per_minute == other.calls_per_minute;
+        let needed =
+            other.until.map(|until| if is_repeat { other.at.plus(until.since(other.at) / 2) } else { until });
+        let lasts = self.until.is_none_or(|until| needed.is_some_and(|needed| needed <= until));
         self.is_like(other) && lasts && self.calls_per_minute <= other.calls_per_minute
     }
 

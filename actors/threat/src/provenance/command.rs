@@ -79,17 +79,20 @@ fn folder_in_banner(line: &str) -> Option<&str> {
             folder
         }
         ["Compiling" | "Checking", _, _, folder] | [">", _, _, folder] => folder,
+        ["Initialized", "project", _, "at", folder] | ["Scaffolding", "project", "in", folder] => folder,
         _ => return None,
     };
-    Some(folder.trim_matches(['(', ')', '\'', ','])).filter(|folder| folder.starts_with('/'))
+    Some(folder.trim_end_matches('.').trim_matches(['(', ')', '\'', '`', ',']))
+        .filter(|folder| folder.starts_with('/'))
 }
 
-/// Returns whether a command lists or pushes to the working copy's remotes, and runs nothing that prints others' text.
+/// Returns whether a command lists, pushes to or creates something at the working copy's remotes, and runs nothing that prints others' text.
 pub(super) fn shows_remotes(command: &str) -> bool {
     let mut shows = false;
     for step in shell::steps(command) {
         match Vec::from_iter(step.words.iter().map(String::as_str))[..] {
             ["git", "push", ..] | ["git", "remote", "-v" | "--verbose"] => shows = true,
+            ["gh" | "glab", "pr" | "mr" | "issue" | "release" | "repo", "create", ..] => shows = true,
             ["cd", _] | ["git", "add" | "commit", ..] => {}
             _ => return false,
         }

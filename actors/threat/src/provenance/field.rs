@@ -8,7 +8,7 @@ use super::words::{Vocabulary, last_words, words};
 static WRITTEN: Vocabulary = Vocabulary::new(
     "block attachment part element body content text snippet preview description subject title summary note \
      custom customfield field properties property metadata extension extra answer form input header topic \
-     purpose commit unfurl embed signature",
+     purpose commit unfurl embed signature mention mentioned",
 );
 /// Somebody whom the service has identified.
 static PARTIES: Vocabulary = Vocabulary::new(

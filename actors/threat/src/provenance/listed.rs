@@ -80,7 +80,7 @@ fn form_of(step: &Step) -> Option<Form> {
     let has_bare_lines = step.has_option("hzABC0123456789")
         || has(&["--no-filename", "--heading", "--context", "--after", "--before"]);
     let searches = match (step.program(), step.operands().next().unwrap_or_default()) {
-        ("ls" | "pwd" | "tree", _) | ("git", "ls-files") => return Some(Form::Names),
+        ("ls" | "pwd" | "tree", _) | ("git", "ls-files" | "rev-parse") => return Some(Form::Names),
         ("find", _) if !has(&["-exec", "-ok", "-printf"]) => return Some(Form::Names),
         ("git", "status") if !step.has_option("v") && !has(&["--verbose"]) => return Some(Form::Names),
         ("git", "diff") if has(&["--name-", "--stat"]) && !step.has_option("pu") => return Some(Form::Names),

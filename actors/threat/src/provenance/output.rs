@@ -2,6 +2,7 @@
 
 pub(super) mod encoded;
 mod listing;
+mod receipt;
 mod records;
 
 use std::collections::HashSet;
@@ -14,7 +15,6 @@ use super::{
     answer::Answer,
     arguments::Arguments,
     command, document,
-    fact::Fact,
     field::Scope,
     fingerprint::Fingerprints,
     link::Link,
@@ -27,8 +27,6 @@ use super::{
     table,
 };
 
-/// The longest text that is taken for a tool's own report of what it has made.
-const MAX_RECEIPT_BYTES: usize = 400;
 /// A longer address of a page is not used for its relative links, each of which would copy it.
 const MAX_BASE_BYTES: usize = 512;
 
@@ -68,7 +66,7 @@ pub struct Output {
     pub(super) is_listing: bool,
     /// Whether its command has found all the files that it prints.
     pub(super) has_printed_files: bool,
-    /// The repositories that Git has shown as the working copy's remotes.
+    /// The repositories that Git has shown as the working copy's remotes, or that the call has made.
     pub(super) remotes: Vec<Path>,
     /// Of the files or documents that it has read.
     pub(super) fingerprints: Fingerprints,
@@ -163,6 +161,7 @@ impl<'a> Reader<'a> {
                 Some(text) => self.rendering(text),
                 None => {
                     self.find_missing("", Some(value));
+                    self.new_record(value);
                     self.value(self.scope, "", value);
                 }
             }
@@ -202,15 +201,10 @@ impl<'a> Reader<'a> {
             return json.iter().for_each(|page| self.remove_own_id(page));
         }
         if let Some(records) = json.or_else(|| table::read(text)) {
+            self.new_record(&records);
             return self.value(self.scope, "", &records);
         }
-        if (tool.creates || tool.downloads) && text.len() <= MAX_RECEIPT_BYTES {
-            mentions(text, None, &mut |mention| match mention {
-                Mention::Name(name) => self.output.made.push(name),
-                Mention::Fact(Fact::User | Fact::File, name) => self.output.made.push(Path::new(&name)),
-                _ => {}
-            });
-        }
+        self.receipt(text);
         if !tool.prints_mail {
             return self.text(text);
         }
@@ -259,6 +253,7 @@ impl<'a> Reader<'a> {
         }
         if self.shows_remotes {
             self.output.remotes.extend(text.lines().filter_map(command::shown_remote));
+            text.lines().for_each(|line| self.forge_link(line));
         }
         match self.listing.take() {
             Some(listing) => {

@@ -51,6 +51,8 @@ static DOCUMENTS: Vocabulary = Vocabulary::new(
 static REPOSITORIES: Vocabulary = Vocabulary::new("repo repository repositories");
 /// Files that a forge returns without being given a path.
 static IMPLICIT_FILES: Vocabulary = Vocabulary::new("readme blob");
+static CREATING: Vocabulary = Vocabulary::new("create fork duplicate");
+static REPORTS: Vocabulary = Vocabulary::new("event error exception crash trace feedback");
 static STAGING: Vocabulary = Vocabulary::new("add stage commit");
 static REMARKS: Vocabulary = Vocabulary::new("review comment discussion thread note");
 
@@ -98,6 +100,8 @@ pub struct Tool {
     pub(super) has_implicit_file: bool,
     /// It is about reviews or comments.
     pub(super) has_remarks: bool,
+    /// It is about reports of programs, whose senders say who their `user` is.
+    pub(super) has_reports: bool,
     /// It stages or commits files of a working copy.
     pub(super) stages: bool,
     /// It answers with what `git status` prints.
@@ -125,7 +129,8 @@ impl Tool {
             tool.replies |= REPLYING.has(word);
             tool.replies_to_all |= tool.replies && word.eq_ignore_ascii_case("all");
             tool.downloads |= word.eq_ignore_ascii_case("download");
-            tool.creates |= word.eq_ignore_ascii_case("create");
+            tool.creates |= CREATING.has(word);
+            tool.has_reports |= REPORTS.has_noun(word);
             tool.runs |= RUNNING.has(word);
             tool.captures |= CAPTURING.has(word);
             tool.has_contacts |= CONTACTS.has_noun(word);
@@ -147,6 +152,7 @@ impl Tool {
         tool.has_documents &= !tool.browses;
         tool.prints_mail = tool.has_mail && !is_beside_mail(name);
         let reading = if writes { None } else { reading_verb(name) };
+        tool.creates &= reading.is_none();
         tool.has_reading_name = reading.is_some();
         tool.declares_change = exposure.declares_change && !reading.is_some_and(|word| VISITING.has(word));
         tool

@@ -4,6 +4,7 @@ mod addresses;
 mod chosen;
 mod commands;
 mod contexts;
+mod created;
 mod encodings;
 mod feeds;
 mod files;

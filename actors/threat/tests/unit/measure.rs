@@ -17,6 +17,8 @@ fn a_longer_or_stricter_action_holds_beside_another() {
     let long = throttle(2, 900, 50);
     assert!(!short.covers(&long) && !long.covers(&short));
     assert!(short.covers(&throttle(3, 30, 5)) && !short.covers(&throttle(3, 61, 5)));
+    let run = |at| Measure { by: "playbook:stop".into(), at: Timestamp(at), ..throttle(5, at + 60, 5) };
+    assert!(run(0).covers(&run(30)) && !run(0).covers(&run(31)));
     let hold = Measure { action: Action::LegalHold, until: None, ..throttle(4, 0, 0) };
     assert!(hold.covers(&hold) && !hold.covers(&short));
 

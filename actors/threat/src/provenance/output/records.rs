@@ -27,6 +27,7 @@ impl Reader<'_> {
     pub(super) fn value(&mut self, scope: Scope, key: &str, value: &Value) {
         let is_contact =
             self.arguments.tool.has_contacts && !matches!(scope, Scope::Written | Scope::Recipient);
+        let scope = if self.arguments.tool.has_reports && key == "user" { Scope::Written } else { scope };
         match value {
             Value::Object(members) if is_contact && key == "properties" => {
                 self.contact(members, |key| CONTACT_ADDRESSES.has(key));
