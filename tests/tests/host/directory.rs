@@ -5,7 +5,7 @@ use std::{fs, time::Duration};
 
 use aesp_sdk::{CallResult, Client, Credentials, Error, ErrorCode, Session, v1};
 use aesp_tests::{
-    HOUR, Host, Rest, Trio, balanced,
+    HOUR, Host, McpClient, Rest, Trio, balanced,
     command::json_of,
     ldap::{Ldap, PASSWORD, domain_group, domain_user, group, person},
     peers, soon, until,
@@ -14,7 +14,10 @@ use anyhow::ensure;
 use serde_json::json;
 use tokio::{task::JoinHandle, time::Instant};
 
-use crate::support::{DENIALS, Gate, refused};
+use crate::{
+    mcp_login::Browser,
+    support::{DENIALS, Gate, refused},
+};
 
 /// How long a change in a directory may take to hold everywhere.
 const SOON: Duration = Duration::from_secs(5);
@@ -167,7 +170,7 @@ async fn who_leaves_a_group_of_active_directory_or_is_disabled_loses_the_right_o
 }
 
 #[tokio::test]
-async fn a_person_logs_in_to_the_console_with_a_password() {
+async fn a_person_logs_in_to_the_console_and_to_an_mcp_client_with_a_password() {
     let ldap = match Ldap::open(&(person("ann") + &person("bob") + &group("agents", &["uid=ann"]))).await {
         Ok(ldap) => ldap,
         Err(error) => return peers::skip(&error.to_string()),
@@ -187,6 +190,15 @@ async fn a_person_logs_in_to_the_console_with_a_password() {
     let me = post(1, "/v1/rpc/EnterpriseAuthenticationService/WhoAmI").header("cookie", cookie);
     let me: serde_json::Value = me.json(&json!({})).send().await.unwrap().json().await.unwrap();
     assert_eq!(me["principal"]["persons"][0]["name"], "ann", "{me}");
+
+    let browser = Browser::new(&site.trio.nodes[0]);
+    let back = "com.example.app:/cb";
+    let client = browser.register(json!({ "redirect_uris": [back] })).await;
+    let form = |password| [("tenant", "acme"), ("username", "ann"), ("password", password)];
+    assert_eq!(browser.token(&client, back, &form("wrong")).await, None);
+    let token = browser.token(&client, back, &form(PASSWORD)).await.unwrap();
+    let client = McpClient::new(&site.trio.nodes[1], Some(&token), None).unwrap();
+    assert_eq!(client.ask("tools/list", json!({})).await.unwrap()["result"]["tools"][0]["name"], "echo");
 }
 
 #[tokio::test]

@@ -17,13 +17,13 @@ use tokio_rustls::TlsAcceptor;
 const VERIFIER: &str = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk";
 const CHALLENGE: &str = "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM";
 
-struct Browser {
+pub(crate) struct Browser {
     http: Client,
     base: String,
 }
 
 impl Browser {
-    fn new(host: &Host) -> Self {
+    pub(crate) fn new(host: &Host) -> Self {
         let authority = reqwest::Certificate::from_pem(&std::fs::read(host.ca()).unwrap()).unwrap();
         let http = Client::builder().tls_certs_only([authority]).redirect(Policy::none()).build().unwrap();
         Self { http, base: format!("https://localhost:{}", host.https().port()) }
@@ -48,15 +48,33 @@ impl Browser {
 
     /// Logs the agent in, and makes sure that its token opens the MCP endpoint.
     async fn log_in(&self, world: &World, client_id: &str, redirect_uri: &str) {
+        let token = self.token(client_id, redirect_uri, &[("api_key", &world.agent.api_key)]).await.unwrap();
+        let client = McpClient::new(&world.host, Some(&token), None).unwrap();
+        assert_eq!(client.ask("tools/list", json!({})).await.unwrap()["result"]["tools"][0]["name"], "echo");
+    }
+
+    /// Registers a client, and returns its id.
+    pub(crate) async fn register(&self, client: Value) -> String {
+        let answer = self.http.post(format!("{}/oauth/register/", self.base)).json(&client).send();
+        let answer: Value = answer.await.unwrap().json().await.unwrap();
+        answer["client_id"].as_str().unwrap().to_owned()
+    }
+
+    /// Fills in the login page. Returns the client's access token, unless the page is shown again.
+    pub(crate) async fn token(
+        &self,
+        client_id: &str,
+        redirect_uri: &str,
+        fields: &[(&str, &str)],
+    ) -> Option<String> {
         let page = self.authorize(client_id, redirect_uri).await;
         assert_eq!(page.status(), 200, "{}", page.text().await.unwrap());
         let cookie = page.headers()["set-cookie"].to_str().unwrap().split(';').next().unwrap();
         let token = cookie.split_once('=').unwrap().1;
-        let form =
-            [("request", page.url().query().unwrap()), ("page", token), ("api_key", &world.agent.api_key)];
+        let form = [&[("request", page.url().query().unwrap()), ("page", token)], fields].concat();
         let sent = self.http.post(format!("{}/oauth/authorize", self.base)).header("cookie", cookie);
         let sent = sent.form(&form).send().await.unwrap();
-        let back = sent.headers()["location"].to_str().unwrap();
+        let back = sent.headers().get("location")?.to_str().unwrap();
         let answer =
             back.strip_prefix(redirect_uri).and_then(|rest| rest.strip_prefix("?code=")).expect(back);
         let form = [
@@ -68,8 +86,7 @@ impl Browser {
         ];
         let tokens = self.http.post(format!("{}/oauth/token/", self.base)).form(&form).send().await.unwrap();
         let tokens: Value = tokens.json().await.unwrap();
-        let client = McpClient::new(&world.host, tokens["access_token"].as_str(), None).unwrap();
-        assert_eq!(client.ask("tools/list", json!({})).await.unwrap()["result"]["tools"][0]["name"], "echo");
+        Some(tokens["access_token"].as_str().unwrap().to_owned())
     }
 }
 
@@ -121,10 +138,9 @@ async fn a_native_app_finds_the_host_at_its_own_address_and_logs_in() {
     assert_eq!(server["token_endpoint"], format!("{}/oauth/token", browser.base));
     assert_eq!(server["client_id_metadata_document_supported"], false);
     let client = json!({"redirect_uris": ["com.example.app:/cb", "http://[::1]/cb"], "client_name": null});
-    let client = browser.http.post(format!("{}/oauth/register/", browser.base)).json(&client).send();
-    let client: Value = client.await.unwrap().json().await.unwrap();
+    let client = browser.register(client).await;
     for back in ["com.example.app:/cb", "http://[::1]:49152/cb"] {
-        browser.log_in(&world, client["client_id"].as_str().unwrap(), back).await;
+        browser.log_in(&world, &client, back).await;
     }
 }
 

@@ -9,7 +9,10 @@ use aesp_oauth::{
 };
 use aesp_proto::{
     Error, Id, kind,
-    v1::{AuthenticateServiceAccountRequest, BeginLoginRequest, FinishLoginRequest, TokenResponse},
+    v1::{
+        AuthenticateServiceAccountRequest, AuthenticateUserRequest, BeginLoginRequest, FinishLoginRequest,
+        TokenResponse, UsernamePassword, authenticate_user_request::Method,
+    },
 };
 use axum::{
     Extension,
@@ -43,7 +46,7 @@ pub(super) async fn ask(State(server): State<Arc<Server>>, RawQuery(query): RawQ
     }
 }
 
-/// Logs somebody in with an API key, or sends it to its identity provider.
+/// Logs somebody in with an API key or a directory's password, or sends them to their identity provider.
 pub(super) async fn log_in(
     State(server): State<Arc<Server>>,
     Extension(peer): Extension<PeerInfo>,
@@ -64,9 +67,8 @@ pub(super) async fn log_in(
         Err(response) => return *response,
     };
     let mut authentication = server.authentication(&headers, &peer);
-    if let Some(api_key) = sent.get("api_key") {
-        let login = AuthenticateServiceAccountRequest { api_key: api_key.trim().to_owned() };
-        return match authentication.authenticate_service_account(login).await {
+    if let Some(login) = log_in_here(&mut authentication, &sent).await {
+        return match login {
             Ok(tokens) => server.grant(&request, &seal, tokens.into_inner()),
             Err(status) => server.show(&request, query, Error::from_status(&status).message()),
         };
@@ -80,6 +82,26 @@ pub(super) async fn log_in(
         Ok((address, pending)) => (pending, Redirect::to(&address)).into_response(),
         Err(error) => server.show(&request, query, error.message()),
     }
+}
+
+/// Checks the form's API key or password, if it has one.
+async fn log_in_here(
+    authentication: &mut Authentication<AsClient>,
+    sent: &Parameters,
+) -> Option<Result<tonic::Response<TokenResponse>, tonic::Status>> {
+    if let Some(api_key) = sent.get("api_key") {
+        let login = AuthenticateServiceAccountRequest { api_key: api_key.trim().to_owned() };
+        return Some(authentication.authenticate_service_account(login).await);
+    }
+    let trimmed = |name| sent.get(name).unwrap_or_default().trim().to_owned();
+    let credentials =
+        UsernamePassword { username: trimmed("username"), password: sent.get("password")?.to_owned() };
+    let login = AuthenticateUserRequest {
+        tenant_id: trimmed("tenant"),
+        method: Some(Method::UsernamePassword(credentials)),
+        provider: String::new(),
+    };
+    Some(authentication.authenticate_user(login).await)
 }
 
 /// Begins a login at a tenant's identity provider, for a client or else for the console. Returns where the browser goes, and its cookie.
