@@ -190,6 +190,12 @@ impl agent_service_server::AgentService for Relay {
     ) -> Result<Response<aesp_proto::v1::Invocation>, Status> {
         unused()
     }
+    async fn list_open_invocations(
+        &self,
+        _: Request<aesp_proto::v1::ListOpenInvocationsRequest>,
+    ) -> Result<Response<aesp_proto::v1::ListOpenInvocationsResponse>, Status> {
+        unused()
+    }
     async fn resolve_invocation(
         &self,
         _: Request<aesp_proto::v1::ResolveInvocationRequest>,

@@ -1,12 +1,15 @@
 //! Removes the outcomes that nobody can ask for any more.
 //!
-//! An MCP call without a key has an id that the Host generated, and its client learns that id only from an error. Until the answer goes
+//! An MCP call without a key has an id that the Host generated, and its client learns that id only with the answer. Until the answer goes
 //! out, a failure can make a node or the client ask again, so the outcome is stored like any other. After that it is removed, usually in the
 //! commit of the tenant's next intent. The outcomes' pages then stay few, however long a session lives. Nothing is removed while the
 //! tenant has a legal hold.
 
 use aesp_catalog::{Effects, Risk};
-use aesp_proto::{Error, TenantId, v1::InvokeResponse};
+use aesp_proto::{
+    Error, TenantId,
+    v1::{InvokeResponse, ResultStatus},
+};
 use aesp_storage::Transaction;
 use dashmap::DashMap;
 use futures::future::try_join_all;
@@ -50,11 +53,18 @@ pub(crate) async fn remove(tx: &Transaction, tenant: TenantId, calls: &[CallKey]
 }
 
 impl Calls {
-    /// Has a call's outcome removed, now that its answer goes out. A question stays, because its answer refers to it.
+    /// Has a call's outcome removed, now that its answer goes out. A question stays, because its answer refers to it. So does a
+    /// failure: the tool may have had its effect, and somebody will look.
     ///
     /// INVARIANT I1: the caller must have generated the call's id, returned it to nobody, and have no other attempt of it on the way.
     pub fn forget_outcome(&self, tenant: TenantId, session: &str, answer: &InvokeResponse) {
-        let Some(result) = answer.result.as_ref().filter(|result| !is_question(result)) else { return };
+        let Some(result) = answer
+            .result
+            .as_ref()
+            .filter(|result| result.status() == ResultStatus::Success && !is_question(result))
+        else {
+            return;
+        };
         let Some(view) = self.views().peek(tenant).filter(|view| !view.has_legal_hold) else { return };
         let has_none = view.catalog.find(&result.name, None).is_some_and(|compiled| {
             compiled.contract().effects() == Effects::ReadOnly && compiled.contract().risk() != Risk::High

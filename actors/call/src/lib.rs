@@ -101,6 +101,7 @@ mod measured;
 mod metrics;
 mod names;
 mod new_session;
+mod open;
 mod outcomes;
 mod outer;
 mod own_name;

@@ -69,7 +69,11 @@ impl Calls {
     }
 
     /// Returns the contract of a recorded call. A retired one still classifies its results, and says what consent they need.
-    async fn contract_called(&self, view: &View, row: &OutcomeRow) -> Result<Option<Arc<Compiled>>, Error> {
+    pub(crate) async fn contract_called(
+        &self,
+        view: &View,
+        row: &OutcomeRow,
+    ) -> Result<Option<Arc<Compiled>>, Error> {
         if let Some(compiled) = view.catalog.find(&row.tool, Some(&row.version)) {
             return Ok(Some(Arc::clone(compiled)));
         }
@@ -188,7 +192,8 @@ fn operator_payload(settled: Settled) -> Payload {
 
 pub(crate) fn not_recorded() -> Error {
     Error::new(ErrorCode::NotFound, "no outcome is recorded for this invocation_id")
-        .remedy("a call without one had no effect, or runs: ask again, or call again with the same id")
+        .remedy("if you gave the call this id or key, it still runs or had no effect: call again with the same one. An MCP call without a key \
+         keeps no outcome once it has succeeded, so don't repeat that; find its record: aesp audit search --invocation ID")
 }
 
 pub(crate) fn describe(session: SessionId, row: &OutcomeRow) -> Invocation {

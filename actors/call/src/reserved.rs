@@ -6,11 +6,12 @@ use aesp_session::{Begin, NewCall, OutcomeRow, OutcomeState};
 
 use crate::{
     Calls, Resend,
-    admitted::Refusal,
+    admitted::{Admitted, Refusal},
     answers::{answered_otherwise, check_not_closed},
     ending::{Reply, outcome_unknown, replay},
     past::Before,
     permitted::Permitted,
+    request::digest,
 };
 
 /// What the reservation of an invocation id found.
@@ -127,15 +128,50 @@ impl Permitted {
     pub(crate) async fn settle(&self, calls: &Calls, mut row: OutcomeRow) -> Result<Option<Reply>, Error> {
         let admitted = &self.validated.admitted;
         check_not_closed(&row)?;
-        if row.arguments_digest != self.validated.digest {
+        if row.arguments_digest != self.validated.digest
+            && !Box::pin(self.repeats_earlier_version(calls, &row)).await?
+        {
             if self.is_mcp_answer() {
                 return Err(answered_otherwise());
             }
-            let error = Error::new(ErrorCode::StateConflict, "this invocation_id was used with another call");
-            return Err(error.remedy("choose a new invocation_id for every call"));
+            return Err(self.conflict_with(&row));
         }
         calls.unseal(admitted.caller.tenant(), admitted.session.id, &mut row).await?;
         self.reply_of(&row)
+    }
+
+    /// Returns whether the row is of this very call, made before its tool was upgraded.
+    ///
+    /// The new version's permit and masking then release the result, so both versions must protect it alike.
+    async fn repeats_earlier_version(&self, calls: &Calls, row: &OutcomeRow) -> Result<bool, Error> {
+        let Admitted { request, view, .. } = &self.validated.admitted;
+        let new = self.validated.contract.contract();
+        let is_open = matches!(row.state, OutcomeState::Intended | OutcomeState::Unknown);
+        let would_run_again = is_open && new.effects() != Effects::NonIdempotent;
+        if request.version.is_some() || row.tool != new.name() || would_run_again {
+            return Ok(false);
+        }
+        let Some(called) = calls.contract_called(view, row).await? else { return Ok(false) };
+        let old = called.contract();
+        let protects_alike = old.classification() == new.classification()
+            && old.tags() == new.tags()
+            && old.required_roles() == new.required_roles()
+            && old.result() == new.result();
+        let as_old = digest(old, &self.validated.arguments, &request.arguments, &request.inputs);
+        Ok(protects_alike && as_old == row.arguments_digest)
+    }
+
+    fn conflict_with(&self, row: &OutcomeRow) -> Error {
+        let contract = self.validated.contract.contract();
+        if row.tool != contract.name() || row.version == contract.version().to_string() {
+            let error = Error::new(ErrorCode::StateConflict, "this invocation_id was used with another call");
+            return error.remedy("choose a new invocation_id for every call");
+        }
+        let session = self.validated.admitted.session.id;
+        let problem = format!("this invocation_id was used with version {} of the tool", row.version);
+        Error::new(ErrorCode::StateConflict, problem).remedy(format!(
+            "a new id would run the tool again, so first read that call's outcome: aesp call outcome --session {session} ID"
+        ))
     }
 
     /// As [`Permitted::settle`], for an unsealed row that is known to be of this call.

@@ -103,7 +103,9 @@ impl Error {
     fn remedy(&self) -> Option<&'static str> {
         Some(match self {
             Self::Invalid => "create a new session: aesp session create",
-            Self::OtherArguments => "choose a new invocation_id for every call",
+            Self::OtherArguments => {
+                "choose a new invocation_id for every call; if you repeat one whose tool was upgraded meanwhile, keep the id and ask again later"
+            }
             Self::CallsRunning { .. } => {
                 "wait for them, or destroy the session with force, which cancels them"
             }

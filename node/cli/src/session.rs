@@ -8,6 +8,7 @@ use super::{context::Context, failure::Failure, page::Page};
 
 const COLUMNS: &[&str] =
     &["session_id", "principal_id", "status", "calls_in_flight", "created_at_ms", "expires_at_ms"];
+const CALL_COLUMNS: &[&str] = &["session_id", "invocation_id", "tool", "status", "recorded_at_ms"];
 const TOOL_COLUMNS: &[&str] = &["name", "version", "effects", "risk", "available", "description"];
 /// How long a temporary session lasts if it can't be ended.
 const TEMPORARY_SECONDS: u32 = 60;
@@ -22,6 +23,8 @@ pub(crate) enum Session {
     },
     /// List your sessions or, with --tenant, all sessions of the tenant.
     List(Page),
+    /// List the tenant's calls with effects that still run, or whose outcome is unknown. `aesp call resolve` settles the latter.
+    OpenCalls,
     /// Show a session.
     Show {
         /// The session id.
@@ -99,6 +102,15 @@ impl Session {
                 let request = v1::ListToolsRequest { session_id, page: page.into(), kind: 0 };
                 let answer = through(client, toolset.as_deref()).agent().list_tools(request).await?;
                 return ctx.show_list("ListToolsResponse", answer, "tools", TOOL_COLUMNS);
+            }
+            Self::OpenCalls => {
+                let answer = agent
+                    .list_open_invocations(v1::ListOpenInvocationsRequest { tenant_id: ctx.tenant() })
+                    .await?;
+                if answer.get_ref().truncated {
+                    ctx.warnings.show("these are only the oldest; settle them, and list again");
+                }
+                return ctx.show_list("ListOpenInvocationsResponse", answer, "invocations", CALL_COLUMNS);
             }
             Self::Search(search) => return search.run(ctx).await,
             Self::History { session: session_id } => {

@@ -586,6 +586,7 @@ impl Owned {
             }
             "GetSession" => v1::GetSessionRequest { session_id }.encode_to_vec(),
             "ListSessions" => v1::ListSessionsRequest { tenant_id, page }.encode_to_vec(),
+            "ListOpenInvocations" => v1::ListOpenInvocationsRequest { tenant_id }.encode_to_vec(),
             "RenewSession" => v1::RenewSessionRequest { session_id }.encode_to_vec(),
             "DestroySession" => {
                 v1::DestroySessionRequest { session_id: self.short.clone(), force: true }.encode_to_vec()

@@ -270,3 +270,25 @@ async fn an_answered_mcp_call_keeps_its_outcome_only_if_it_had_a_key() {
     let repeated = mcp.call("pay", json!({ "text": "x" }), with_key).await.unwrap();
     assert_eq!(repeated["_meta"]["aesp/replayed"], true);
 }
+
+#[tokio::test]
+async fn a_repeat_gets_its_outcome_after_an_upgrade_of_the_tool() {
+    let world = World::new().await.unwrap();
+    let pay = || Contract::new("pay").effects(Effects::NonIdempotent);
+    world.acme.offer(pay()).await.unwrap();
+    let runtime = world.runtime().unwrap().tool("pay", async |_, _| Ok(json!({ "paid": true })));
+    let _worker = Worker::start(runtime).await.unwrap();
+    let mut guests = Vec::new();
+    for endpoint in HttpsClient::ALL {
+        let guest = endpoint.enter(&world.host, &world.agent).await.unwrap();
+        guest.call("pay", &json!({}), "one").await.unwrap();
+        guests.push(guest);
+    }
+    let mut upgraded = pay().timeout_ms(60_000);
+    upgraded.0.version = "1.0.1".into();
+    world.acme.offer(upgraded).await.unwrap();
+    for guest in guests {
+        assert!(guest.call("pay", &json!({}), "one").await.unwrap().replayed);
+        refused(guest.call("pay", &json!({ "to": "bo" }), "one").await, &[ErrorCode::StateConflict]);
+    }
+}

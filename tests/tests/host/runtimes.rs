@@ -104,7 +104,15 @@ async fn a_call_with_effects_is_not_repeated_and_can_be_settled() {
     let refusal = administrator.agent().resolve_invocation(request.clone()).await.unwrap_err();
     let refusal = aesp_sdk::Error::from_status(&refusal);
     assert!(refusal.remediation().is_some_and(|remedy| remedy.contains("role operator")), "{refusal}");
+    let open_calls = async |client: &aesp_sdk::Client| {
+        let listed = client.agent().list_open_invocations(v1::ListOpenInvocationsRequest::default()).await;
+        let calls = listed.unwrap().into_inner().invocations;
+        Vec::from_iter(calls.iter().map(|call| format!("{} {:?}", call.invocation_id, call.status())))
+    };
+    assert_eq!(open_calls(&operator).await, ["payment InvocationOutcomeUnknown"]);
+    assert!(open_calls(&administrator).await.is_empty(), "the platform has none of its own");
     operator.agent().resolve_invocation(request).await.unwrap();
+    assert!(open_calls(&operator).await.is_empty());
     assert_eq!(session.invocation("payment").await.unwrap().status(), InvocationStatus::InvocationFailed);
 }
 

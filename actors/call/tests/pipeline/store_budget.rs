@@ -330,3 +330,14 @@ impl Cost {
         self.rows <= limit.rows && self.bytes <= limit.bytes && self.allocations <= limit.allocations
     }
 }
+
+#[tokio::test]
+async fn a_failed_call_keeps_its_outcome() {
+    let (pipeline, _counts, _folder) = counted().await;
+    let mut answer = unnamed(&pipeline, "write", "failed".into()).await;
+    answer.result.as_mut().expect("a result").set_status(aesp_proto::v1::ResultStatus::Error);
+    let session = pipeline.request("write", String::new(), b"{}").session_id;
+    pipeline.calls.forget_outcome(TENANT, &session, &answer);
+    pipeline.calls.remove_answered().await.expect("removed");
+    assert!(unnamed(&pipeline, "write", "failed".into()).await.replayed);
+}

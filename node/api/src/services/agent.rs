@@ -10,10 +10,10 @@ use aesp_proto::{
         AuthorizeToolCallRequest, AuthorizeToolCallResponse, CancelInvocationRequest,
         CancelInvocationResponse, CreateSessionRequest, DestroySessionRequest, DestroySessionResponse,
         EnterpriseSecurityContext, EventType, GetInvocationRequest, GetSessionRequest, Invocation,
-        InvokeRequest, InvokeResponse, InvokeStreamResponse, ListSessionsRequest, ListSessionsResponse,
-        ListToolsRequest, ListToolsResponse, LogToolResultRequest, LogToolResultResponse, Outcome,
-        RenewSessionRequest, ResolveInvocationRequest, SearchToolsRequest, SearchToolsResponse, Session,
-        agent_service_server,
+        InvokeRequest, InvokeResponse, InvokeStreamResponse, ListOpenInvocationsRequest,
+        ListOpenInvocationsResponse, ListSessionsRequest, ListSessionsResponse, ListToolsRequest,
+        ListToolsResponse, LogToolResultRequest, LogToolResultResponse, Outcome, RenewSessionRequest,
+        ResolveInvocationRequest, SearchToolsRequest, SearchToolsResponse, Session, agent_service_server,
     },
 };
 use aesp_session::{NewSession, SessionInfo, Sessions};
@@ -21,6 +21,8 @@ use futures::{Stream, StreamExt};
 use tonic::{Request, Response, Status};
 
 use super::{Base, Entry, enter};
+
+const MAX_OPEN_CALLS: usize = 1_000;
 
 /// Sessions, the catalogue as the caller may see it, and calls.
 pub struct Agent {
@@ -277,6 +279,25 @@ impl agent_service_server::AgentService for Agent {
         // INVARIANT R1: the tool may have left the toolset while the read was recorded.
         self.calls.check_outcome_offered(&entry.caller, &outcome.tool, &outcome.version).await?;
         Ok(Response::new(Invocation { receipt: Some(receipt.to_wire()), ..outcome }))
+    }
+
+    async fn list_open_invocations(
+        &self,
+        request: Request<ListOpenInvocationsRequest>,
+    ) -> Result<Response<ListOpenInvocationsResponse>, Status> {
+        let entry = enter(request)?;
+        let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
+        let open = self.calls.open_calls(granted.tenant()).await?;
+        let truncated = open.len() > MAX_OPEN_CALLS;
+        let mut invocations = Vec::new();
+        for call in open.into_iter().take(MAX_OPEN_CALLS) {
+            let session = self.sessions.find(granted.tenant(), session_id(&call.session_id)?).await;
+            if session.map_err(Error::from)?.is_some_and(|session| shows(&entry.caller, &session)) {
+                invocations.push(call);
+            }
+        }
+        self.read(&granted, "open calls".into()).await?;
+        Ok(Response::new(ListOpenInvocationsResponse { invocations, truncated }))
     }
 
     async fn resolve_invocation(

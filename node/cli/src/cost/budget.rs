@@ -89,15 +89,21 @@ impl Budget {
         if ctx.console.format == crate::console::Format::Json {
             return ctx.console.one("ListBudgetsResponse", &answer);
         }
+        if answer.budgets.iter().any(|status| status.held_micros > 0) {
+            ctx.warnings
+                .show("calls without an outcome hold a part of a budget; list them: aesp session open-calls");
+        }
         let row = |status: &v1::BudgetStatus| {
             let budget = status.budget.clone().unwrap_or_default();
             let terms = Terms::of(&budget);
             let spent = (!status.state.is_empty()).then(|| decimal(status.spent_micros.into()));
+            let held = spent.is_some().then(|| decimal(status.held_micros.into()));
             let is_for_one_principal = budget.scope() == BudgetScope::Principal && !budget.target.is_empty();
             let scope = if is_for_one_principal { None } else { terms.scope };
             json!({
                 "name": budget.name, "for": scope.unwrap_or(budget.target), "period": terms.period, "mode": terms.mode, "amount": terms.amount,
-                "currency": budget.currency, "spent": spent, "state": status.state, "alert": terms.alert, "renews_at_ms": status.renews_at_ms,
+                "currency": budget.currency, "spent": spent, "held": held, "state": status.state,
+                "alert": terms.alert, "renews_at_ms": status.renews_at_ms,
             })
         };
         let mut rows = json!({ "budgets": Vec::from_iter(answer.budgets.iter().map(row)), "next_cursor": answer.next_cursor });
@@ -113,6 +119,7 @@ impl Budget {
                 "amount",
                 "currency",
                 "spent",
+                "held",
                 "state",
                 "alert",
                 "renews_at_ms",

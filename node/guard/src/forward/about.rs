@@ -122,14 +122,18 @@ mod tests {
     }
 
     #[test]
-    fn every_rpc_of_agents_but_the_list_of_sessions_is_known() {
+    fn every_rpc_of_agents_but_the_lists_is_known() {
         let operations = Operations::load();
-        let unknown: Vec<_> = operations
+        let mut unknown: Vec<_> = operations
             .iter()
             .map(|(path, _)| path)
             .filter(|path| path.starts_with(AGENT) && method(path).is_none())
             .collect();
-        assert_eq!(unknown, ["/aesp.v1.AgentService/ListSessions"]);
+        unknown.sort_unstable();
+        assert_eq!(
+            unknown,
+            ["/aesp.v1.AgentService/ListOpenInvocations", "/aesp.v1.AgentService/ListSessions"]
+        );
         assert_eq!(method("/aesp.v1.TenantService/GetTenant"), None);
     }
 }

@@ -83,8 +83,8 @@ pub(crate) fn too_large(what: &str, bytes: usize, limit: usize) -> ToolFailure {
     ToolFailure::of_type(
         ToolFailure::RESULT_TOO_LARGE,
         format!(
-            "the {what} has {bytes} bytes; this Runtime sends at most {limit}: ask for less, or have an operator raise the node's \
-             limits.message_bytes"
+            "the tool has run, but the {what} has {bytes} bytes; this Runtime sends at most {limit}: ask for less, or have an operator \
+             raise the node's limits.message_bytes"
         ),
     )
 }

@@ -157,6 +157,12 @@ impl AgentService for Agent {
     async fn get_invocation(&self, _: Request<GetInvocationRequest>) -> Result<Response<Invocation>, Status> {
         unused()
     }
+    async fn list_open_invocations(
+        &self,
+        _: Request<ListOpenInvocationsRequest>,
+    ) -> Result<Response<ListOpenInvocationsResponse>, Status> {
+        unused()
+    }
     async fn resolve_invocation(
         &self,
         _: Request<ResolveInvocationRequest>,
