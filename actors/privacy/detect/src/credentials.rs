@@ -60,6 +60,12 @@ impl<'d> Scan<'d, '_> {
         if rule.row.name == "PRIVATE_KEY" && bytes[start] != b'-' {
             return self.encoded_key(rule, start, start + found.end());
         }
+        if rest.starts_with(b"-----END ") {
+            if let Some(from) = key_tail(&bytes[..start]) {
+                self.push(from, start + found.end(), rule, rule.row.confidence, Basis::Form);
+            }
+            return start + found.end();
+        }
         let groups = (rule.alone().captures_len() > 1).then(|| rule.alone().captures(rest)).flatten();
         let group = |name| groups.as_ref()?.name(name);
         let value = group("v").unwrap_or(found);
@@ -156,6 +162,23 @@ fn key_length(rest: &[u8]) -> Option<usize> {
         Some(label) => shown.len() + label.end(),
         None => end + LAST_LINE.find(&body[end..]).map_or(0, |line| line.end()),
     })
+}
+
+/// Returns where the last lines of a key begin, if a text ends with them and lacks the key's first label.
+fn key_tail(before: &[u8]) -> Option<usize> {
+    let start = memmem::rfind(before, b"-----").unwrap_or(0);
+    if before[..start].ends_with(b"PRIVATE KEY") || before[..start].ends_with(b"KEY BLOCK") {
+        return None;
+    }
+    let lines = Vec::from_iter(KEY_LINE.find_iter(&before[start..]));
+    let mut first = before.len();
+    for line in lines.iter().rev() {
+        if start + line.end() + BODY_OFFSET < first || !is_mixed(line.as_bytes()) {
+            break;
+        }
+        first = start + line.start();
+    }
+    (first < before.len()).then_some(first)
 }
 
 fn is_placeholder(random: &[u8]) -> bool {

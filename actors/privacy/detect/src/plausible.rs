@@ -316,9 +316,19 @@ pub(crate) fn password_not_word(value: &str) -> bool {
 
 /// For `pass`, which also counts tests and names a compiler's stages.
 pub(crate) fn password_not_count(value: &str) -> bool {
+    if is_app_password(value) {
+        return password(value);
+    }
     let is_mixed = value.contains(char::is_alphabetic)
         && value.contains(|sign: char| sign.is_ascii_digit() || "!@#$^".contains(sign));
     value.len() >= 6 && is_mixed && password_not_path(value) && !value.contains(' ') && !value.contains("://")
+}
+
+/// Mail providers give programs 16 letters, and show them in groups of four.
+fn is_app_password(value: &str) -> bool {
+    let is_group =
+        |group: &str, length| group.len() == length && group.bytes().all(|byte| byte.is_ascii_lowercase());
+    is_group(value, 16) || (value.len() == 19 && value.split([' ', '-']).all(|group| is_group(group, 4)))
 }
 
 /// For `pin`, which is also a chip's contact and a fixed version.

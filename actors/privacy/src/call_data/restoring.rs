@@ -112,6 +112,7 @@ fn does_not_fit(token: &str, slot: Slot) -> Error {
         Slot::Item | Slot::InSetting => {
             "put the whole value in double quotes; in Markdown, begin the item with *"
         }
+        Slot::ConnectionString => "put the token in the quotes that the connection string's driver reads",
         Slot::RawString | Slot::AtString => "put the token in double quotes without a prefix",
         Slot::Property => "put the token in double quotes, if the file's format has them",
         Slot::CommandString | Slot::Variable => "put the token in single quotes",

@@ -235,9 +235,12 @@ impl Verify {
         {
             let why = match token_in(subject) {
                 Some(_) => "the erasure didn't name its subject by this token",
-                None => "the certificate is about another subject",
+                None => "the certificate is about another subject, or names this one otherwise",
             };
-            return Err(Failure::local(why, "give the identifier that was erased"));
+            return Err(Failure::local(
+                why,
+                "give what the erasure was given: the same identifier, token or subject id",
+            ));
         }
         let trusted = !self.keys.is_empty();
         let key = HEXLOWER.encode(&signer.0);

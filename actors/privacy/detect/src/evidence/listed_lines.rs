@@ -1,4 +1,5 @@
-//! Judges a list of lines as one text. Notebooks keep a cell's source and output that way.
+//! Judges a list of lines as one text. Notebooks keep a cell's source and output that way. A list of rows without a header, as
+//! from a spreadsheet's API, is judged as the same text with tabs.
 
 use std::{
     mem::{swap, take},
@@ -13,6 +14,7 @@ use crate::{
     hit::{Basis, Hit},
     labels::Labels,
     parts::Part,
+    rule_names,
 };
 
 struct Line {
@@ -29,6 +31,8 @@ struct Line {
 pub(super) struct ListedLines {
     text: String,
     lines: Vec<Line>,
+    /// The place of the latest row, if the strings are cells.
+    row: Option<usize>,
 }
 
 impl Evidence<'_> {
@@ -36,7 +40,26 @@ impl Evidence<'_> {
     #[inline]
     pub(super) fn note_line(&mut self, string: &Leaf<'_>) -> Result<(), Error> {
         let Some(Step::Index(index)) = string.path.map(|path| path.step) else { return Ok(()) };
-        self.note_item(string, index)
+        match string.path.and_then(|path| path.parent).map(|parent| parent.step) {
+            Some(Step::Index(row)) if self.labels.is_empty() && !string.text.contains(['\n', '\t']) => {
+                self.note_cell(string, row, index)
+            }
+            _ => self.note_item(string, index),
+        }
+    }
+
+    fn note_cell(&mut self, string: &Leaf<'_>, row: usize, index: usize) -> Result<(), Error> {
+        let latest = self.listed.row.zip(self.listed.lines.last().map(|cell| cell.index));
+        let mut tabs = index;
+        match latest {
+            Some((same, column)) if same == row && column < index => tabs -= column,
+            Some((earlier, _)) if earlier < row => self.listed.text.push('\n'),
+            _ => self.judge_lines()?,
+        }
+        self.listed.row = Some(row);
+        self.listed.text.extend(std::iter::repeat_n('\t', tabs));
+        self.add_line(string, index, string.text);
+        Ok(())
     }
 
     fn note_item(&mut self, string: &Leaf<'_>, index: usize) -> Result<(), Error> {
@@ -49,6 +72,11 @@ impl Evidence<'_> {
         if !continues {
             self.judge_lines()?;
         }
+        self.add_line(string, index, content);
+        Ok(())
+    }
+
+    fn add_line(&mut self, string: &Leaf<'_>, index: usize, content: &str) {
         let start = self.listed.text.len();
         self.listed.text.push_str(string.text);
         self.listed.lines.push(Line {
@@ -57,12 +85,11 @@ impl Evidence<'_> {
             span: start..start + content.len(),
             in_input: string.in_input(0)..string.in_input(content.len()),
         });
-        Ok(())
     }
 
     /// Adds what the noted lines show together. A hit is split at the ends of lines, so that masks keep the list's items.
     pub(super) fn judge_lines(&mut self) -> Result<(), Error> {
-        let ListedLines { text, lines } = take(&mut self.listed);
+        let ListedLines { text, lines, row } = take(&mut self.listed);
         if lines.len() < 2 {
             return Ok(());
         }
@@ -78,7 +105,9 @@ impl Evidence<'_> {
             let touched = &lines[first..lines.partition_point(|line| line.span.start < hit.end).max(first)];
             let is_whole = touched.len() == 1;
             // The line's own scan has found it.
-            if is_whole && hit.basis != Basis::Surroundings {
+            if (is_whole && hit.basis != Basis::Surroundings)
+                || (row.is_some() && hit.rule != rule_names::COLUMN)
+            {
                 continue;
             }
             for line in touched.iter().filter(|line| !line.span.is_empty()) {
@@ -91,7 +120,7 @@ impl Evidence<'_> {
                 }
                 let placed = Hit { start, end, is_certain: hit.is_certain && is_whole, ..*hit };
                 self.keep(line.leaf, placed, decoded.unwrap_or(&text[piece]));
-                self.parts.push(Part::line(line.in_input.clone()));
+                self.parts.extend(row.is_none().then(|| Part::line(line.in_input.clone())));
             }
         }
         for (_, hit) in &whole.displaced {

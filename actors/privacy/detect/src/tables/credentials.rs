@@ -48,6 +48,8 @@ const GENERIC: Row = row("SECRET", "a secret", SECRET);
 pub(super) static ROWS: &[Row] = &[
     sure("PRIVATE_KEY", "a private key", "-----BEGIN ", "-----BEGIN [A-Z0-9 ]{0,20}PRIVATE KEY(?: BLOCK)?-----")
         .examples(&["«-----BEGIN {}PRIVATE KEY-----\n{a64}\n{a20}==\n-----END PRIVATE KEY-----»\n", "-----BEGIN {}PRIVATE KEY-----\n<key>\n-----END PRIVATE KEY-----"]),
+    sure("PRIVATE_KEY", "", "-----END ", "-----END [A-Z0-9 ]{0,20}PRIVATE KEY(?: BLOCK)?-----")
+        .examples(&["tail:\n«{a64}\n{a64}\n{a20}==\n-----END RSA PRIVATE KEY-----»\n", "It ends with -----END PRIVATE KEY-----"]),
     // The label of a PEM block in base64, at each of the three alignments.
     sure("PRIVATE_KEY", "", "UFJJVkFURSBLRVk|BSSVZBVEUgS0VZ|QUklWQVRFIEtFW",
         "UFJJVkFURSBLRVk(?:tL|gQkxPQ0stL)|BSSVZBVEUgS0VZ(?:LS|IEJMT0NLLS)|QUklWQVRFIEtFW(?:S0t|SBCTE9DSy0t)")

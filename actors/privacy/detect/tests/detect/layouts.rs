@@ -138,3 +138,31 @@ fn a_heading_s_number_has_several_spellings() {
         ]);
     }
 }
+
+#[test]
+fn rows_of_json_need_no_header() {
+    let rows = r#"{"values":[[1,"«PERSON Sarah»","«PERSON Polglase»","«EMAIL_ADDRESS sarah.polglase@acme.com»","«DATE_OF_BIRTH 1981-01-02»","Gold"],
+        [2,"«PERSON David»","«PERSON Osei»","«EMAIL_ADDRESS david.osei@acme.com»","«DATE_OF_BIRTH 1983-01-02»","Gold"]]}"#;
+    let as_text = serde_json::json!({ "text": rows }).to_string();
+    check_marked(&[rows, &as_text, r#"[["Desk Lamp","2001-01-02"],["Oak Chair","2002-01-02"]]"#], mask);
+}
+
+#[test]
+fn labels_may_stand_above_their_values() {
+    check_texts(&[
+        "Last name\n«PERSON Polglase»\nDate of birth\n«DATE_OF_BIRTH 02/01/1981»\nCity\n«LOCATION Truro»\nPlan\nGold\n",
+        "last_name\n«PERSON Smith»\n«PERSON Street»\n«PERSON Jones»\n",
+    ]);
+}
+
+#[test]
+fn an_app_password_needs_no_digit() {
+    check_marked(
+        &[
+            r#"{"pass":"«PASSWORD xkqvbnrtzmwplhdc»"}"#,
+            r#"{"pass":"«PASSWORD xkqv bnrt zmwp lhdc»"}"#,
+            r#"{"pass":"optimization"}"#,
+        ],
+        mask,
+    );
+}

@@ -52,9 +52,21 @@ pub(super) fn assign(text: &str, gaps: &mut Gaps) {
             let slot = reader.slot(at..span.end - range.start);
             let is_unquoted = matches!(slot, Slot::Plain | Slot::Block(_) | Slot::Setting);
             let in_yaml = if is_unquoted { node.as_ref().and_then(|node| node.slot(at)) } else { None };
-            Some(in_yaml.unwrap_or(slot))
+            Some(match in_yaml.unwrap_or(slot) {
+                Slot::Plain | Slot::DoubleQuoted | Slot::SingleQuoted
+                    if is_in_connection_string(&line[..at]) =>
+                {
+                    Slot::ConnectionString
+                }
+                slot => slot,
+            })
         });
     }
+}
+
+fn is_in_connection_string(before: &str) -> bool {
+    let is_in_key = |sign: char| sign.is_ascii_alphabetic() || sign == ' ';
+    before.strip_suffix('=').is_some_and(|rest| rest.trim_end_matches(is_in_key).ends_with(';'))
 }
 
 fn is_script(text: &str) -> bool {

@@ -33,6 +33,8 @@ pub enum Slot {
     SqlPiece,
     /// A string inside a string.
     Nested,
+    /// A value without quotes in `Server=db;Password=…`.
+    ConnectionString,
     /// The value of a setting without quotes, after a colon.
     Setting,
     /// The same after an equals sign, as in properties and INI files.
@@ -99,6 +101,7 @@ impl Slot {
             Self::SqlCode => is_exact_integer(value),
             Self::SingleQuoted | Self::SqlPiece => !value.contains(['\'', '\\', '\n', '\r']),
             Self::Nested => !value.contains(['\'', '"', '\\', '\n', '\r']),
+            Self::ConnectionString => Self::Nested.takes(value) && !value.contains(';'),
             // A properties file reads a backslash as an escape, and an INI file doesn't.
             Self::Property => is_bare(value) && !value.contains('\\'),
             Self::Setting | Self::Item => {
@@ -140,6 +143,7 @@ impl Slot {
             Self::DoubleQuoted => "double quotes",
             Self::SingleQuoted | Self::SqlPiece => "single quotes",
             Self::Nested => "quotes inside quotes",
+            Self::ConnectionString => "a connection string",
             Self::Setting => "a setting without quotes",
             Self::Item => "a list without quotes",
             Self::InSetting => "a part of a setting without quotes",

@@ -45,10 +45,30 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
             return None;
         }
     }
+    if let Some(form) = as_form(&table, candidate) {
+        return Some(form);
+    }
     // One word below a title is not a table, unless there is nothing else.
     let is_alone = candidate.line.start <= '\u{feff}'.len_utf8() && lines.is_at_end();
     let is_long_enough = table.rows.len() > 1 || is_alone || is_ruled || heading.text.contains('_');
     (table.rows.len() >= SAMPLE_ROWS || (is_long_enough && is_confirmed(&table))).then_some(table)
+}
+
+/// Returns the lines as one row, if they are labels above their values, as in the text of a page.
+fn as_form<'t>(table: &Table<'t>, candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
+    let lines = || [&table.header].into_iter().chain(&table.rows).flat_map(|row| row.cells.first().copied());
+    let is_key = |cell: &Cell<'_>| shape::is_key(cell.content.text, candidate.vocabulary);
+    let labels = Vec::from_iter(lines().step_by(2));
+    let values = Vec::from_iter(lines().skip(1).step_by(2));
+    // A list of streets has such words in every line, and one surname may be `Street`.
+    let known = labels.iter().filter(|cell| is_key(cell)).count();
+    let is_form = known > 2 && 2 * known > labels.len() && !values.iter().any(is_key);
+    if !is_form || labels.iter().any(|cell| cell.content.text.starts_with(char::is_numeric)) {
+        return None;
+    }
+    let mut form = Table::new(Row { span: table.header.span.clone(), cells: labels });
+    form.rows.push(Row { span: table.span(), cells: values });
+    Some(form)
 }
 
 /// Returns whether a line is the header of several columns, so that the word above it is a title: `Customers`.

@@ -196,3 +196,12 @@ fn sql_takes_a_bare_number_only_if_it_keeps_its_digits() {
         assert_eq!(Slot::SqlCode.write(value), None, "{value}");
     }
 }
+
+#[test]
+fn a_value_can_not_end_its_part_of_a_connection_string() {
+    let templates = ["Server=db;User Id=app;Password=§;", r#"{"Db": "Server=db; Pwd=§"}"#];
+    check("k9!Hs#7x", "k9!Hs#7x", &templates);
+    for template in templates {
+        assert_eq!(filled(template, "k9;Hs"), None, "{template}");
+    }
+}
