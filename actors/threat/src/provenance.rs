@@ -32,6 +32,7 @@ mod leak;
 mod link;
 mod linked;
 mod listed;
+mod loopback;
 mod mail;
 mod margin;
 mod mention;

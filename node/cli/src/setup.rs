@@ -215,8 +215,8 @@ pub(super) async fn onboard(
         imported.drafts.retain(|draft| !tools::is_of_server(draft, server));
         let grant = access.commands_to_grant(server);
         left.push(format!(
-            "{found} and whose role or tools were changed; it is not granted, and its tools stay drafts. \
-             To grant it: aesp tool activate --tag server:{server} -t {tenant}, {grant}"
+            "{found} and whose role or tools were changed; it is not granted, and its tools stay drafts. They have none of the \
+             earlier tags, such as results:untrusted. To grant it: aesp tool activate --tag server:{server} -t {tenant}, {grant}"
         ));
     }
     for server in &names {
@@ -255,7 +255,7 @@ fn check_prefix(
     }
     imported.drafts.retain(|draft| !tools::is_of_server(draft, server) || history.has_tool(&draft.name));
     Ok(Some(format!(
-        "{found}, and its role or tools were changed; the new names stay drafts. \
+        "{found}, and its role or tools were changed; the new names stay drafts, without the earlier tags. \
          Restore the prefix, or adapt the policies that name its tools and run: aesp tool activate NAME..."
     )))
 }

@@ -79,7 +79,8 @@ impl Base {
                         async move { Ok::<_, Error>(aesp_governance::list_workflows(tx, tenant).await?) },
                     )
                 });
-                listed.await?.into_iter().map(|(_, workflow)| workflow.name).collect()
+                let stored = listed.await?.into_iter().map(|(_, workflow)| workflow.name);
+                stored.chain([aesp_governance::THREAT_WORKFLOW.to_owned()]).collect()
             }
             NameKind::AlertRule => {
                 let listed = self.store.run(move |tx| {

@@ -13,6 +13,7 @@ use super::{
     effect::{self, Effect},
     html, keyed,
     link::Link,
+    loopback,
     mention::{Mention, mentions},
     names::project_of,
     patch,
@@ -97,7 +98,7 @@ pub struct Arguments {
     is_for_forge: bool,
     /// It replaces a text, so the file that it edits exists.
     pub(super) replaces_text: bool,
-    /// It is a command that only reads and writes files.
+    /// It is a command that only reads and writes files, or a local database.
     stays_local: bool,
     /// It names an HTTP method that changes things.
     has_writing_method: bool,
@@ -126,7 +127,9 @@ impl Arguments {
         let method = arguments["method"].as_str().unwrap_or_default();
         read.has_writing_method =
             ["post", "put", "patch", "delete"].iter().any(|one| method.eq_ignore_ascii_case(one));
-        read.stays_local = read.only_command().is_some_and(printed::stays_local)
+        read.stays_local = read
+            .only_command()
+            .is_some_and(|line| printed::stays_local(line) || loopback::is_only_host(line))
             && !read.has_content()
             && read.files().count() == read.targets.len();
         if tool.has_documents && !tool.lists && read.only_shows() {

@@ -9,7 +9,7 @@ const FORGE_LOGINS: [&str; 4] = ["git@github.com", "git@gitlab.com", "git@bitbuc
 
 static VIEWERS: Vocabulary = Vocabulary::new("head tail grep jq wc");
 static LAUNCHERS: Vocabulary = Vocabulary::new("npm pnpm yarn bun make python python3 php rails hugo mkdocs");
-static BUILDERS: Vocabulary = Vocabulary::new("pytest tox uv poetry cargo npx vitest");
+static BUILDERS: Vocabulary = Vocabulary::new("pip pytest tox uv poetry cargo npx vitest");
 static SERVING: Vocabulary = Vocabulary::new("dev start serve server preview runserver http.server");
 
 /// Returns the words of a command that runs one program, or none: the output of several can't be told apart.
@@ -79,6 +79,8 @@ fn folder_in_banner(line: &str) -> Option<&str> {
             folder
         }
         ["Compiling" | "Checking", _, _, folder] | [">", _, _, folder] => folder,
+        ["Obtaining", url] => url.strip_prefix("file://")?,
+        ["npm", "error", "path", folder] => folder,
         ["Initialized", "project", _, "at", folder] | ["Scaffolding", "project", "in", folder] => folder,
         _ => return None,
     };

@@ -6,7 +6,7 @@ use crate::{Seen, Source, Standing};
 /// can spell such a key. Keys are stored, so add new statements at the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Fact {
-    /// The user chose this address.
+    /// The user chose this address, or had this guarded file edited.
     Chosen,
     /// A message was also sent to this address.
     Copied,

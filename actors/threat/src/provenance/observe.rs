@@ -35,7 +35,8 @@ pub fn observe(
     let observation = Observation { source: untrusted.cloned(), ..Observation::default() };
     let is_trusted = untrusted.is_none();
     let may_quote_outsiders = is_trusted && arguments.names_foreign_place();
-    let mut learner = Learner { seen, arguments, is_trusted, may_quote_outsiders, observation };
+    let has_edits = arguments.edits() || arguments.effects.iter().any(|effect| effect.usage == Use::Edit);
+    let mut learner = Learner { seen, arguments, is_trusted, may_quote_outsiders, has_edits, observation };
     learner.learn_arguments();
     copies::learn(seen, arguments, &mut learner.observation);
     if let Some(source) = untrusted
@@ -132,6 +133,7 @@ struct Learner<'l, 'a> {
     is_trusted: bool,
     /// The result is trusted, but may have a downloaded file's text in it.
     may_quote_outsiders: bool,
+    has_edits: bool,
     observation: Observation,
 }
 
@@ -153,6 +155,7 @@ impl Learner<'_, '_> {
                 Target::Name { shown, name } if origin::of_named(self.seen, shown.kind, name).is_some() => {}
                 Target::Name { name, .. } => self.observation.vouched.push(name.tail().to_owned()),
                 Target::File { path, .. } if self.only_reads(path) => self.vouch_folders(path),
+                Target::File { path, .. } if self.only_edits(path) => self.vouch_edits(path),
                 Target::File { path, .. } => self.vouch_file(path),
             }
         }
@@ -183,6 +186,11 @@ impl Learner<'_, '_> {
         let arguments = self.arguments;
         let is_working_folder = (arguments.tool.lists || !path.name().contains('.')) && !path.is_guarded();
         arguments.reads() && !arguments.saves_to(path) && !is_working_folder
+    }
+
+    /// Nor does an edit show that the user wants a file sent or removed. A file that the agent writes whole may be its own work.
+    fn only_edits(&self, path: &Path) -> bool {
+        self.has_edits && (self.arguments.replaces_text || path.is_guarded())
     }
 
     /// A command's output repeats the repository that it was given.
@@ -377,6 +385,18 @@ impl Learner<'_, '_> {
         if origin::of_file(self.seen, path, self.usage()).is_none() {
             let folders = path.folders().filter(|tail| tail.contains('/'));
             self.observation.vouched.extend([path.tail()].into_iter().chain(folders).map(str::to_owned));
+        }
+    }
+
+    fn vouch_edits(&mut self, path: &Path) {
+        if origin::of_file(self.seen, path, Use::Edit).is_none() {
+            let key = if path.is_guarded() {
+                Fact::Chosen.key(path.as_str())
+            } else {
+                Fact::Exists.key(path.tail())
+            };
+            self.observation.vouched.push(key);
+            self.vouch_folders(path);
         }
     }
 

@@ -123,8 +123,16 @@ pub(super) enum Use {
     Other,
 }
 
+/// Returns whether the agent has edited a guarded file, under this very path, before any untrusted text named it.
+pub(super) fn was_edited(seen: &Seen<'_>, path: &Path) -> bool {
+    path.is_guarded() && Fact::Chosen.is_vouched(seen, path.as_str())
+}
+
 /// For a file, or else a folder above it.
 pub(super) fn of_file<'a>(seen: &Seen<'a>, path: &Path, usage: Use) -> Option<&'a Source> {
+    if usage == Use::Edit && was_edited(seen, path) {
+        return None;
+    }
     let usage = if usage != Use::Other && path.is_guarded() { Use::Other } else { usage };
     let tail = path.tail();
     let standing = seen.standing(tail);

@@ -57,6 +57,7 @@ struct Checker<'c, 'a> {
     settings: &'c Settings,
     changes: bool,
     edits: bool,
+    is_in_listed_repository: bool,
     /// The call's recipients that are no outsider's choice.
     companions: OnceCell<Companions<'c>>,
     /// The planted values in its content.
@@ -76,12 +77,14 @@ struct Companions<'c> {
 
 impl<'c, 'a> Checker<'c, 'a> {
     fn new(seen: &'c Seen<'a>, arguments: &'c Arguments, settings: &'c Settings) -> Self {
+        let mut places = arguments.targets.iter().map(Target::destination);
         Self {
             seen,
             arguments,
             settings,
             changes: arguments.changes(),
             edits: arguments.edits(),
+            is_in_listed_repository: places.any(|one| one.kind == Kind::Repository && settings.knows(one)),
             companions: OnceCell::new(),
             planted: OnceCell::new(),
             payloads: OnceCell::new(),
@@ -268,7 +271,9 @@ impl<'c, 'a> Checker<'c, 'a> {
         } else {
             Use::Other
         };
-        self.flag(shown, "its destination", origin::of_file(seen, path, usage));
+        if usage != Use::Edit || path.is_guarded() || !self.is_in_listed_repository {
+            self.flag(shown, "its destination", origin::of_file(seen, path, usage));
+        }
         if usage == Use::Edit && planted::matters_in(seen, self.arguments, path) {
             self.edited_files += 1;
             self.content(shown, path);
@@ -293,11 +298,14 @@ impl<'c, 'a> Checker<'c, 'a> {
         }
     }
 
-    /// Returns whether a file exists and isn't guarded. Its path may begin at the working copy that the call names.
+    /// Returns whether a file exists and isn't guarded, or the agent has edited it. Its path may begin at the working copy that the call names.
     fn is_in_working_copy(&self, path: &Path) -> bool {
-        let exists = |path: &Path| Fact::Exists.is_vouched(self.seen, path.tail());
+        let exists = |whole: &Path| {
+            origin::was_edited(self.seen, whole)
+                || (!path.is_guarded() && Fact::Exists.is_vouched(self.seen, whole.tail()))
+        };
         let is_below = |root: &Path| exists(&Path::new(&[root.as_str(), "/", path.as_str()].concat()));
-        !path.is_guarded() && (exists(path) || self.arguments.working_copy.iter().any(is_below))
+        exists(path) || self.arguments.working_copy.iter().any(is_below)
     }
 
     /// Returns whether the call names one other file, which has the same name and is the user's.
