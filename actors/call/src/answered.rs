@@ -14,7 +14,7 @@ use aesp_storage::Transaction;
 use dashmap::DashMap;
 use futures::future::try_join_all;
 
-use crate::{Calls, View, abandoned::CallKey, paused::is_question};
+use crate::{Calls, View, abandoned::CallKey};
 
 /// The most outcomes that an intent removes, and that a transaction of the job does.
 const WITH_AN_INTENT: usize = 4;
@@ -58,10 +58,7 @@ impl Calls {
     ///
     /// INVARIANT I1: the caller must have generated the call's id, returned it to nobody, and have no other attempt of it on the way.
     pub fn forget_outcome(&self, tenant: TenantId, session: &str, answer: &InvokeResponse) {
-        let Some(result) = answer
-            .result
-            .as_ref()
-            .filter(|result| result.status() == ResultStatus::Success && !is_question(result))
+        let Some(result) = answer.result.as_ref().filter(|result| result.status() == ResultStatus::Success)
         else {
             return;
         };

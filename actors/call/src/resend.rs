@@ -57,7 +57,7 @@ impl Resend {
         let invocation = error.told("invocation_id").unwrap_or_default();
         let remedy = format!(
             "{}. The caller or an operator checks it with aesp call outcome --session {session} {invocation}; \
-             an operator settles it with: aesp call resolve",
+             if it is still unknown, an operator settles it with: aesp call resolve",
             self.step(invocation)
         );
         error.remedy(remedy)

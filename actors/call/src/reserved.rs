@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use aesp_catalog::{Effects, Risk};
+use aesp_catalog::{Contract, Effects, Risk};
 use aesp_proto::{Error, ErrorCode};
 use aesp_session::{Begin, NewCall, OutcomeRow, OutcomeState};
 
@@ -154,7 +154,7 @@ impl Permitted {
         let Some(called) = calls.contract_called(view, row).await? else { return Ok(false) };
         let old = called.contract();
         let protects_alike = old.classification() == new.classification()
-            && old.tags() == new.tags()
+            && given_tags(old).eq(given_tags(new))
             && old.required_roles() == new.required_roles()
             && old.result() == new.result();
         let as_old = digest(old, &self.validated.arguments, &request.arguments, &request.inputs);
@@ -170,7 +170,8 @@ impl Permitted {
         let session = self.validated.admitted.session.id;
         let problem = format!("this invocation_id was used with version {} of the tool", row.version);
         Error::new(ErrorCode::StateConflict, problem).remedy(format!(
-            "a new id would run the tool again, so first read that call's outcome: aesp call outcome --session {session} ID"
+            "a new id would run the tool again, so first read that call's outcome: aesp call outcome --session {session} {}",
+ row.invocation
         ))
     }
 
@@ -248,4 +249,10 @@ impl Permitted {
             keep_until: admitted.session.outcomes_kept_until(),
         }
     }
+}
+
+/// Returns a contract's tags without the fingerprints of its import, which change with any description.
+fn given_tags(contract: &Contract) -> impl Iterator<Item = &String> {
+    let fingerprints = [contract.source(), contract.shape()];
+    contract.tags().iter().filter(move |tag| !fingerprints.iter().flatten().any(|one| tag.ends_with(one)))
 }
