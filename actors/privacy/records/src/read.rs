@@ -171,11 +171,9 @@ fn read_section<'t>(input: Input<'t, '_>, section: &Section, depth: usize, recor
     let part = input.part(section.range.clone());
     let Some(margin) = section.margin else { return read_text(part, section.syntax, depth, records) };
     let is_data_diff = matches!(margin, Margin::Diff) && !matches!(section.syntax, Some(Syntax::Source(_)));
-    let sides: &[Option<char>] = match &part.text[part.start..] {
-        diff if is_data_diff && changes_open_quote(diff) => &[Some('+'), Some('-')],
-        diff if is_data_diff && changes_block(diff) => &[None, Some('+'), Some('-')],
-        _ => &[None],
-    };
+    // Read together, an old line and its replacement would pass for two values in a row.
+    let has_sides = matches!(margin, Margin::Diff) && has_both_sides(&part.text[part.start..]);
+    let sides: &[Option<char>] = if has_sides { &[Some('+'), Some('-')] } else { &[None] };
     for left_out in sides {
         let excerpt = Excerpt::new(part, margin, *left_out);
         let mut inner = Records::default();
@@ -188,19 +186,9 @@ fn read_section<'t>(input: Input<'t, '_>, section: &Section, depth: usize, recor
     }
 }
 
-/// Returns whether a diff changes the first or last line of a quoted value. Its quotes then pair up only in each side alone.
-fn changes_open_quote(diff: &str) -> bool {
-    let has_open_quote = |line: &str| memchr::memchr_iter(b'"', line.as_bytes()).count() % 2 == 1;
-    diff.lines().any(|line| line.starts_with(['+', '-']) && has_open_quote(line))
-}
-
-/// Returns whether a diff replaces the first line of a YAML block. Read as one value, the old and the new line may fit no type.
-fn changes_block(diff: &str) -> bool {
-    let opens_block = |line: &str| {
-        let line = line.trim_ascii_end().trim_end_matches(['-', '+']);
-        line.starts_with(' ') && (line.ends_with(": |") || line.ends_with(": >"))
-    };
-    diff.lines().zip(diff.lines().skip(1)).any(|(line, next)| next.starts_with('-') && opens_block(line))
+/// Returns whether a diff adds and removes lines.
+fn has_both_sides(diff: &str) -> bool {
+    ['+', '-'].iter().all(|sign| diff.lines().any(|line| line.starts_with(*sign)))
 }
 
 /// Reads a text that has one syntax.

@@ -28,7 +28,9 @@ impl Remembered {
         let is_common = !finding.is_certain || !is_distinctive(&finding.value);
         let is_cell =
             (finding.start > 0 || finding.data_type.name == PERSON) && BY_HEADING.contains(&finding.rule);
-        if is_cell && is_common { self.marked(&finding.value) } else { None }
+        // A day or a month alone equals too many ids and counts.
+        let is_small_number = finding.value.len() <= 2 && plausible::has_digit(&finding.value);
+        if is_cell && is_common && !is_small_number { self.marked(&finding.value) } else { None }
     }
 
     fn marked(&self, cell: &str) -> Option<Fingerprint> {

@@ -282,3 +282,11 @@ fn rows_of_html_keep_their_masks() {
         row(["[PERSON]", "[LOCATION]", "[LOCATION]", "[EMAIL_ADDRESS]"])
     );
 }
+
+#[test]
+fn a_month_of_birth_is_not_remembered() {
+    let findings =
+        Detector::builtin().scan_text("id,birth_day,birth_month\n7,13,5\n", &Hints::default()).unwrap();
+    assert_eq!(findings.len(), 2);
+    assert!(findings.iter().all(|finding| Remembered::new([7; 16]).cell_fingerprint(finding).is_none()));
+}

@@ -46,3 +46,20 @@ fn rows_of_sql_and_html_need_no_header() {
         check_texts(&[&format!("@@ -4 +4,2 @@\n {first}\n+{second}\n")]);
     }
 }
+
+#[test]
+fn each_side_of_a_diff_is_read_as_its_file() {
+    for (file, before, line, after) in [
+        ("a.json", " \"args\": [\n  \"--password\",\n", " \"§\"", " ]\n"),
+        ("a.js", " const c = {\n   password:\n", "    '§',", " };\n"),
+        ("a.plist", " <key>Password</key>\n", "<string>§</string>", ""),
+        ("a.sql", " INSERT INTO u (id, password)\n", "VALUES (1, '§');", ""),
+        ("a.py", " p = os.getenv(\n     \"DB_PASSWORD\",\n", "    \"§\",", " )\n"),
+    ] {
+        let old = line.replace('§', "«PASSWORD zK81mmqa66Gc81»");
+        let new = line.replace('§', "«PASSWORD yL92mmqa77Hd92»");
+        check_texts(&[&format!(
+            "--- a/{file}\n+++ b/{file}\n@@ -1,4 +1,4 @@\n{before}-{old}\n+{new}\n{after}"
+        )]);
+    }
+}
