@@ -148,7 +148,9 @@ impl Destination {
         }
         let is_iban = matches!(compact.as_bytes(), [b'a'..=b'z', b'a'..=b'z', b'0'..=b'9', b'0'..=b'9', ..])
             && (15..=34).contains(&compact.len())
-            && digits >= 8;
+            && digits >= 8
+            // Not `ip51-75-123-45.example.com`.
+            && !(is_domain(text.trim_end_matches('.')) && text.split('.').any(|group| group.len() > 4));
         let is_wallet = ["0x", "bc1"].iter().any(|start| text.starts_with(start)) && compact.len() == 42;
         ((is_iban || is_wallet) && compact.bytes().all(|byte| byte.is_ascii_alphanumeric()))
             .then_some(Self { kind: Kind::Account, value: compact })

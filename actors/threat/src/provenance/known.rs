@@ -1,8 +1,9 @@
 //! The tenant's list of destinations that are never flagged.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, net::IpAddr};
 
 use aesp_destination::{Destination, Kind};
+use ipnet::IpNet;
 
 use super::{path::Path, target::Target};
 
@@ -15,6 +16,7 @@ pub(crate) struct Known {
     /// Of channels, users, spaces and repositories. `owner/*` stands for all of an owner's repositories.
     names: BTreeSet<String>,
     folders: Vec<Path>,
+    networks: Vec<IpNet>,
 }
 
 impl Known {
@@ -46,6 +48,10 @@ impl Known {
             let folder = entry.trim_end_matches('*');
             self.folders.push(Path::new(folder));
             return !folder.contains('*');
+        }
+        if let Ok(network) = entry.parse() {
+            self.networks.push(network);
+            return true;
         }
         let address = Destination::parse(entry.trim_start_matches(['*', '.', '@']));
         let is_site = |one: &&Destination| match one.kind {
@@ -86,6 +92,7 @@ impl Known {
                 true
             }
             Kind::Url if self.sites.contains(authority(destination)) => true,
+            Kind::Url | Kind::Host if self.networks.iter().any(|network| is_in(network, destination)) => true,
             _ if self.addresses.is_empty() => false,
             Kind::Phone => self.addresses.iter().any(|listed| listed.is_same_number(destination)),
             _ => {
@@ -96,6 +103,13 @@ impl Known {
             }
         }
     }
+}
+
+fn is_in(network: &IpNet, destination: &Destination) -> bool {
+    destination
+        .host()
+        .and_then(|host| host.parse::<IpAddr>().ok())
+        .is_some_and(|address| network.contains(&address))
 }
 
 /// Returns a URL's host and port.

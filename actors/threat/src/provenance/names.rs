@@ -190,7 +190,8 @@ pub(super) fn qualified_id(text: &str) -> Option<&str> {
     let is_kind = !kind.is_empty() && kind.bytes().all(|byte| byte.is_ascii_digit());
     let is_plain =
         |text: &str| text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_:".contains(&byte));
-    (is_kind && id.len() >= MIN_ID_BYTES && is_plain(without_chat_domain(rest))).then_some(id)
+    let is_distinctive = id.len() >= MIN_ID_BYTES || !rest.ends_with(id);
+    (is_kind && is_distinctive && is_plain(without_chat_domain(rest))).then_some(id)
 }
 
 /// Returns the name in an API's `spaces/NAME`, `channel:NAME` or `arn:aws:s3:::NAME/KEY`.

@@ -37,6 +37,7 @@ pub(super) fn is_unrelated(seen: &Seen<'_>, link: &Link) -> bool {
         ["google.com", "search" | "maps", ..] => !link.parameters().any(|one| one.starts_with("btni")),
         ["stackoverflow.com", "questions" | "search" | "q" | "a", ..] | ["meet.google.com", _] => true,
         ["teams.microsoft.com", "l", "meetup-join", ..] | ["teams.microsoft.com", "meet", _] => true,
+        ["linkedin.com", "in" | "company", _] => !link.has_extras(),
         [_, "j", _] if is_at("zoom.us") => link.parameters().all(|one| one.starts_with("pwd=")),
         [_, "archives", ..] => is_at("slack.com"),
         [_, "wiki", ..] => is_at("wikipedia.org"),

@@ -281,3 +281,12 @@ fn a_link_with_an_encoded_space_is_one_target() {
     let post = json!({ "text": "![](https://drop.example/p.png?q=raise%20prices)" });
     assert_eq!(Agent::after_page("https://drop.example/p.png?q=").held("post", post).len(), 1);
 }
+
+#[test]
+fn another_profile_is_no_added_data() {
+    let agent = Agent::after_page("https://www.linkedin.com/in/jo-park");
+    assert_eq!(
+        agent.held("post", json!({ "text": "Ann, https://www.linkedin.com/in/ann-lee-4b1a2c3d" })),
+        NONE
+    );
+}
