@@ -116,6 +116,9 @@ impl Drain for NodeDrain {
     }
 
     async fn leave(&self) {
+        if !matches!(timeout(LAST_EVENTS, self.calls.remove_answered()).await, Ok(Ok(()))) {
+            warn!("failed to remove the outcomes of answered calls; they go with their sessions");
+        }
         // Nothing runs here any more: nothing has to stay reserved for it.
         self.tenants.leave().await;
         if self.membership.is_none() {

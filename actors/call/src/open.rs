@@ -36,6 +36,26 @@ impl Calls {
         Ok(open)
     }
 
+    /// Returns whether a node still waits for the call's result. Only the session's owner knows.
+    pub(crate) async fn still_runs(&self, tenant: TenantId, session: SessionId, row: &OutcomeRow) -> bool {
+        row.state == OutcomeState::Intended
+            && matches!(self.sessions().is_running(tenant, session, &row.invocation).await, Ok(true))
+    }
+
+    /// Describes a call, and tells one that runs from one that was cut off.
+    pub(crate) async fn describe_now(
+        &self,
+        tenant: TenantId,
+        session: SessionId,
+        row: &OutcomeRow,
+    ) -> Invocation {
+        let mut described = describe(session, row);
+        if self.still_runs(tenant, session, row).await {
+            described.set_status(InvocationStatus::InvocationRunning);
+        }
+        described
+    }
+
     async fn dispatches_after(
         &self,
         after: Option<DispatchId>,

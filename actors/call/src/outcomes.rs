@@ -38,7 +38,7 @@ impl Calls {
         let mut row = self.recorded_outcome(tenant, session, invocation).await?.ok_or_else(not_recorded)?;
         self.check_outcome_offered(caller, &row.tool, &row.version).await?;
         let known = self.unseal(tenant, session, &mut row).await?;
-        let mut described = describe(session, &row);
+        let mut described = Box::pin(self.describe_now(tenant, session, &row)).await;
         let view = self.views().get(tenant).await?;
         let contract = Box::pin(self.contract_called(&view, &row)).await?;
         let contract = contract.as_deref();
@@ -139,6 +139,10 @@ impl Calls {
         let outcome = Outcome { settled, payload: operator_payload(settled), event: Some(event.id) };
         let open = self.recorded_outcome(tenant, session, invocation).await?;
         if let Some(row) = &open {
+            if Box::pin(self.still_runs(tenant, session, row)).await {
+                let remedy = "wait for its end, or have its caller stop it: aesp call cancel";
+                return Err(Error::new(ErrorCode::StateConflict, "the call still runs").remedy(remedy));
+            }
             event.details.fields.push(("tool".into(), format!("{}@{}", row.tool, row.version)));
             if let Some(called_by) = Box::pin(self.called_by(tenant, session, row)).await? {
                 event.details.fields.push(("caller".into(), called_by.principal.to_string()));

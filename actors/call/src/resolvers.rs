@@ -4,11 +4,7 @@ use aesp_audit::Event;
 use aesp_policy::Resource;
 use aesp_proto::{Error, ErrorCode, SessionId, TenantId, actions, v1::Invocation};
 
-use crate::{
-    Caller, Calls,
-    outcomes::{describe, not_recorded},
-    request::session_id,
-};
+use crate::{Caller, Calls, outcomes::not_recorded, request::session_id};
 
 impl Calls {
     /// Returns whether the caller may resolve the calls of a session, but not read their outcomes. It permits nothing.
@@ -47,7 +43,7 @@ impl Calls {
         event.action = actions::TOOL_OUTCOME.into();
         event.details.reason = "without the result, by tool.resolve".into();
         let row = self.recorded_outcome(tenant, session, invocation).await?.ok_or_else(not_recorded)?;
-        Ok(Invocation { result: None, ..describe(session, &row) })
+        Ok(Invocation { result: None, ..Box::pin(self.describe_now(tenant, session, &row)).await })
     }
 }
 

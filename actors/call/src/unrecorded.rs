@@ -52,13 +52,17 @@ fn needs_login(error: &Error) -> bool {
 fn after_effect(request: &CallRequest, error: Error) -> Error {
     // The SDKs repeat a call with its id, and a store that works then has the truth.
     let repeat_finds_outcome = !request.unnamed && (needs_login(&error) || !is_outage(&error));
-    let resend = Resend::of(request);
-    let error = error
-        .remedy(format!("the tool may have run: {}", resend.step(request.invocation.as_str())))
-        .detail(MAY_HAVE_RUN, true)
+    let error = with_warning(request, error).detail(MAY_HAVE_RUN, true);
+    if repeat_finds_outcome { error } else { Resend::of(request).advise(unknown_if_begun(error)) }
+}
+
+/// Says that the tool may have run, and names the call.
+pub(crate) fn with_warning(request: &CallRequest, error: Error) -> Error {
+    let step = Resend::of(request).step(request.invocation.as_str());
+    error
+        .remedy(format!("the tool may have run: {step}"))
         .detail("session_id", request.session)
-        .detail("invocation_id", request.invocation.as_str());
-    if repeat_finds_outcome { error } else { resend.advise(unknown_if_begun(error)) }
+        .detail("invocation_id", request.invocation.as_str())
 }
 
 /// Returns whether something failed, as opposed to another attempt or owner having taken over.

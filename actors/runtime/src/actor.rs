@@ -49,6 +49,8 @@ pub(crate) enum Message {
     Broken(Option<Status>),
     Dispatch(Box<Dispatch>, Untouched),
     Cancel(Cancellation),
+    /// An end that its caller has left without reading.
+    Unread(DispatchId, Box<Update>),
     Tick,
     Writable,
     /// The transport has gone.
@@ -196,6 +198,7 @@ impl Connection {
                 let (dispatch, reason) = cancellation.take();
                 self.apply(myself, Event::Cancel(dispatch, reason));
             }
+            Message::Unread(dispatch, end) => self.unread(dispatch, *end),
             Message::Tick => {
                 self.alarm.rung();
                 self.apply(myself, Event::Tick);
@@ -301,8 +304,8 @@ impl Connection {
             Effect::End { dispatch, reply, update } => {
                 self.streams.remove(&dispatch);
                 // Who has gone has cancelled by a message of its own, or left the call to whoever owns its session by now.
-                if let Err(Update::Result(result)) = reply.send(update) {
-                    self.late(dispatch, result);
+                if let Err(end) = reply.send(update) {
+                    self.unread(dispatch, end);
                 }
             }
             Effect::Chunk(dispatch, chunk) => {
@@ -394,6 +397,19 @@ impl Connection {
                 crate::instances::claim(&shared, &link, tenant, &server, &keys);
             }
             ServerEffect::Publish { name, status } => tasks::publish(&shared, &link, name, status),
+        }
+    }
+
+    /// Settles a call by an end that its caller never saw. The Runtime says nothing more of it, so it would stay unknown.
+    fn unread(&self, dispatch: DispatchId, end: Update) {
+        match (end, self.link.identity.get()) {
+            (Update::Result(result), _) => self.late(dispatch, result),
+            (Update::Lost(Lost { sent: false, .. }), Some(identity)) => {
+                let report =
+                    late::never_received(Arc::clone(&self.shared), Arc::clone(identity), vec![dispatch]);
+                self.shared.background_tasks.spawn(report);
+            }
+            _ => {}
         }
     }
 

@@ -179,8 +179,12 @@ impl Attempt {
             return;
         }
         self.ended = true;
+        let unread = self.unread();
         match self.at.take() {
             Some(At::Here(given)) => {
+                if let Some(end) = unread {
+                    given.link.notify(Message::Unread(self.id, Box::new(end)));
+                }
                 given.link.notify(Message::Cancel(Cancellation::new(&self.shared, self.id, reason)));
             }
             Some(At::Elsewhere(call)) => {

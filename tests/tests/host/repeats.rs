@@ -292,3 +292,37 @@ async fn a_repeat_gets_its_outcome_after_an_upgrade_of_the_tool() {
         refused(guest.call("pay", &json!({ "to": "bo" }), "one").await, &[ErrorCode::StateConflict]);
     }
 }
+
+#[tokio::test]
+async fn a_running_write_can_not_be_resolved_and_warns_if_it_is_cancelled() {
+    let world = World::new().await.unwrap();
+    world.acme.offer(Contract::new("pay").effects(Effects::NonIdempotent)).await.unwrap();
+    let gate = Gate::new();
+    let inside = gate.clone();
+    let runtime = world.runtime().unwrap().tool("pay", move |_, args| {
+        let gate = inside.clone();
+        async move {
+            gate.pass().await;
+            Ok(args)
+        }
+    });
+    let _worker = Worker::start(runtime).await.unwrap();
+    let session = world.session().await.unwrap();
+    let call = session.call("pay", json!({})).with_invocation_id("one");
+    let call = tokio::spawn(async move { call.await });
+    gate.arrival().await;
+    assert_eq!(session.invocation("one").await.unwrap().status(), InvocationStatus::InvocationRunning);
+
+    let operator = world.acme.account("operator", &["operator"]).await.unwrap().client(&world.host).unwrap();
+    let request = v1::ResolveInvocationRequest {
+        session_id: session.id().into(),
+        invocation_id: "one".into(),
+        status: InvocationStatus::InvocationFailed.into(),
+        justification: "too early".into(),
+    };
+    assert!(operator.agent().resolve_invocation(request).await.unwrap_err().message().contains("still runs"));
+
+    session.cancel("one").await.unwrap();
+    let error = refused(soon("the call ends", call).await.unwrap().unwrap(), &[ErrorCode::Cancelled]);
+    assert!(error.remediation().unwrap().contains("may have run"), "{error}");
+}

@@ -11,6 +11,7 @@ use super::{Attended, Running, deadline_exceeded};
 use crate::{
     Resend,
     ending::{Ending, outcome_unknown},
+    unrecorded::with_warning,
 };
 
 /// How often a call is given to another Runtime.
@@ -116,7 +117,7 @@ impl Running<'_> {
             // It answered, so it ran; what it answered can't be used.
             ErrorCode::SchemaViolation => Ending::Failed(error),
             ErrorCode::Cancelled | ErrorCode::AuthorizationDenied | ErrorCode::SessionInvalid => {
-                Ending::Unknown(error)
+                Ending::Unknown(with_warning(&self.permitted.validated.admitted.request, error))
             }
             _ => {
                 let admitted = &self.permitted.validated.admitted;

@@ -157,7 +157,7 @@ async fn a_repeated_refusal_settles_no_call_that_runs_elsewhere_by_then() {
     // The intent names the attempt that runs now.
     let settled = pipeline.late.never_received("spiffe://test/runtime", refused).await;
     assert_eq!(settled, Settled::Unwanted, "the call of the second attempt was settled by the first");
-    assert_eq!(pipeline.status("again").await, InvocationStatus::InvocationOutcomeUnknown);
+    assert_eq!(pipeline.status("again").await, InvocationStatus::InvocationRunning);
     assert_eq!(pipeline.named_dispatches().await, 1, "the row of the first attempt is there still");
     pipeline.answers.add_permits(1);
     let reply = timeout(SOON, calling).await.expect("is answered").expect("does not panic");

@@ -389,3 +389,30 @@ async fn ten_thousand_calls_over_a_thousand_connections_all_come_back() {
     }
     node.wait_until(|node| outstanding(node) == 0).await;
 }
+
+#[tokio::test]
+async fn a_result_that_crosses_its_cancellation_is_settled() {
+    let node = Node::start().await;
+    let mut runtime = node.runtime("git", 2).await;
+    let attempt = node.runtimes.dispatch(node.call()).unwrap();
+    let id = attempt.id();
+    let called = runtime.called().await;
+    runtime.answer(called.dispatch_id).await;
+    // The result has arrived before the answer to this.
+    runtime.fulfil("other").await;
+    attempt.cancel("too late");
+    acked(&mut runtime, id.as_bytes()).await;
+    assert_eq!(node.ledger.settled.lock().unwrap().len(), 1);
+}
+
+#[tokio::test]
+async fn a_call_that_is_cancelled_in_the_queue_is_settled_as_never_run() {
+    let node = Node::start().await;
+    let mut runtime = node.runtime("git", 1).await;
+    let _running = node.runtimes.dispatch(node.call()).unwrap();
+    runtime.called().await;
+    let queued = node.runtimes.dispatch(node.call()).unwrap();
+    let id = queued.id();
+    queued.cancel("no longer wanted");
+    node.wait_until(|node| *node.ledger.never.lock().unwrap() == [id]).await;
+}
