@@ -41,7 +41,7 @@ const NAMES: [(Uses, &str); 17] = [
         "price|unit price|cost|sku|stock|quantity|qty|brand|category|isbn|ean|upc|color|colour|model|size|version|license",
     ),
     (Uses::ITEMS, "item|items|list|table"),
-    (Uses::CONTACT, "contact|contact info|contact details"),
+    (Uses::CONTACT, "contact|contact info|contact details|person|profile"),
 ];
 /// The first words of pairs such as `ParameterKey` and `ParameterValue`.
 const PAIRS: &str = "parameter|param|attribute|attr|property|prop|field|custom field|option|setting|config|meta|tag|output|variable|var|\

@@ -1,4 +1,4 @@
-//! Judges what other findings leave of a value under a certain key: the name in `Ada Byron 415-555-0132`.
+//! Judges what other findings leave of a value under a certain key or a person's: the name in `Ada Byron 415-555-0132`.
 
 use std::ops::Range;
 
@@ -9,7 +9,7 @@ use super::{Evidence, doubts::Kind, scope::Scope, unusual, values::ODD};
 use crate::{
     Error,
     hit::{BY_KEY, Basis, Hit},
-    keys::{Key, Keys},
+    keys::{Key, Keys, Role},
     masks::is_masked,
     plausible,
     rule::Rule,
@@ -29,7 +29,7 @@ impl<'d> Evidence<'d> {
         if !self.scratch.is_empty()
             && let Some(rule) = self.open_rule(key, leaf)
         {
-            self.remainder(scope, rule, leaf, Vec::new());
+            self.remainder(scope, key, rule, leaf, Vec::new());
         }
     }
 
@@ -42,29 +42,41 @@ impl<'d> Evidence<'d> {
     ) -> Result<(), Error> {
         if let Some(rule) = self.open_rule(key, leaf) {
             let forms = self.forms(key, leaf.text)?;
-            self.remainder(scope, rule, leaf, forms);
+            self.remainder(scope, key, rule, leaf, forms);
         }
         Ok(())
     }
 
-    /// Returns the rule of a certain key, unless one hit is all of the value.
+    /// Returns the rule of a certain key or a person's, unless one hit is all of the value.
     fn open_rule(&self, key: Key<'d>, leaf: &Leaf<'_>) -> Option<&'d Rule> {
         let rule = key.rules.first()?;
         let is_short_value = leaf.text.len() <= unusual::MAX_BYTES && leaf.form() != Form::Prose;
         let is_whole = |hit: &Hit<'_>| hit.end - hit.start == leaf.text.len();
-        let is_open = key.is_certain && is_short_value && !self.scratch.iter().any(is_whole);
+        let is_open = (key.is_certain || key.role == Role::Person)
+            && is_short_value
+            && !self.scratch.iter().any(is_whole);
         (is_open && !rule.data_type.is_secret()).then_some(rule)
     }
 
     /// Judges each part of a value that neither `scratch` nor the other hits cover.
-    fn remainder(&mut self, scope: &Scope<'d>, rule: &'d Rule, leaf: &Leaf<'_>, mut hits: Vec<Hit<'d>>) {
+    fn remainder(
+        &mut self,
+        scope: &Scope<'d>,
+        key: Key<'d>,
+        rule: &'d Rule,
+        leaf: &Leaf<'_>,
+        mut hits: Vec<Hit<'d>>,
+    ) {
         let text = leaf.text;
         hits.extend(&self.scratch);
         hits.sort_by_key(|hit| hit.start);
         let is_own = |hit: &Hit<'_>| *hit.data_type == rule.data_type;
         let is_person = rule.row.name == "PERSON";
         if hits.iter().all(is_own) {
-            if is_person && let Some(remark) = hits.last().and_then(|name| remark(leaf, name.end)) {
+            if is_person
+                && key.is_certain
+                && let Some(remark) = hits.last().and_then(|name| remark(leaf, name.end))
+            {
                 let hit = Hit::new(remark.start, remark.end, &rule.data_type, ODD, Basis::Surroundings);
                 self.doubt(scope, hit, Kind::Unusual, leaf);
             }
@@ -72,8 +84,10 @@ impl<'d> Evidence<'d> {
         }
         let has_own = hits.iter().any(is_own);
         // Beside the key's own number, a mask or markup, the rest is more likely a remark or a tag.
-        let needs_full_name =
-            (has_own && !is_person) || hits.iter().any(Hit::is_shield) || has_other_syntax(text);
+        let needs_full_name = !key.is_certain
+            || (has_own && !is_person)
+            || hits.iter().any(Hit::is_shield)
+            || has_other_syntax(text);
         let name = Self::key_text(&self.labels, scope, leaf);
         let mut values = Vec::new();
         for gap in gaps(text, &hits) {

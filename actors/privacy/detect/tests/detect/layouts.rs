@@ -166,3 +166,17 @@ fn an_app_password_needs_no_digit() {
         mask,
     );
 }
+
+#[test]
+fn the_records_of_more_services_are_read() {
+    check_marked(
+        &[
+            r#"{"emergency_contact":"«PERSON Mary Jones» «PHONE_NUMBER 07700 900125»"}"#,
+            r#"{"owner":"on call «PHONE_NUMBER 07700 900125»"}"#,
+            r#"{"Name":"prod/db","SecretString":"«SECRET q8Zr4vNw2LxT7pKd9HsB»"}"#,
+            r#"{"name":"«PERSON Marit Oldenkamp»","type":"person","person":{"email":"«EMAIL_ADDRESS m@k.org»"}}"#,
+            r#"{"CustomerRef":{"value":"1","name":"«PERSON John Smith»"},"ItemRef":{"value":"2","name":"Rock Fountain"}}"#,
+        ],
+        mask,
+    );
+}

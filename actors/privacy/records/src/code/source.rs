@@ -6,6 +6,7 @@ mod clause;
 mod constants;
 mod statements;
 #[cfg(test)]
+#[path = "../../tests/unit/source.rs"]
 mod tests;
 
 use std::{borrow::Cow, ops::Range};
