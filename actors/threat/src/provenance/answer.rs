@@ -24,7 +24,8 @@ static CONTENTS: Vocabulary = Vocabulary::new("content text body raw export outp
 static MAIL: Vocabulary = Vocabulary::new("mail email message thread draft");
 /// What follows these says how a thing is found, as in `get_file_by_user`.
 static PREPOSITIONS: Vocabulary = Vocabulary::new("by for from in of with");
-static PLACES: Vocabulary = Vocabulary::new("channels conversations rooms");
+static PLACES: Vocabulary =
+    Vocabulary::new("channels conversations rooms projects spaces teams boards calendars");
 static PARTIES: Vocabulary = Vocabulary::new("users members");
 
 /// Returns what the entries of a tool's answer describe, if no key says so.

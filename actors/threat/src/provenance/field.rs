@@ -18,7 +18,7 @@ static PARTIES: Vocabulary = Vocabulary::new(
 /// Somebody whom the writer of a message has added to it.
 static RECIPIENTS: Vocabulary = Vocabulary::new("to cc bcc recipient attendee participant");
 static PLACES: Vocabulary = Vocabulary::new(
-    "channel conversation team project space workspace bucket board repo repository repositories",
+    "channel conversation team project space workspace bucket board calendar repo repository repositories",
 );
 /// Members that only hold the service's records.
 static WRAPPERS: Vocabulary = Vocabulary::new(
@@ -107,6 +107,7 @@ impl Scope {
             Self::Recipient => Field::Text,
             _ if RECIPIENTS.has_noun(previous) && is_address => Field::Recipients,
             _ if key == "full_name" && self != Self::Party || key == "nameWithOwner" => Field::Repository,
+            _ if key == "path_with_namespace" => Field::Repository,
             Self::Party | Self::Place => Field::Identity,
             _ if key == "login" || last.eq_ignore_ascii_case("iban") => Field::Identity,
             _ if is_id && (PARTIES.has(previous) || PLACES.has(previous)) => Field::Identity,

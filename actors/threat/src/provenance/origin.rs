@@ -56,6 +56,10 @@ pub(super) fn of_named<'a>(seen: &Seen<'a>, kind: Kind, name: &Path) -> Option<&
     if kind == Kind::Repository {
         return of_repository(seen, name);
     }
+    // How services name the caller, and the caller's calendar.
+    if matches!((kind, name.as_str()), (Kind::User, "me") | (Kind::Space, "primary")) {
+        return None;
+    }
     let is_cleared =
         || seen.standing(name.tail()) == Standing::Vouched || Fact::Listed.is_vouched(seen, name.tail());
     let as_user =

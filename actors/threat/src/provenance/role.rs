@@ -38,7 +38,7 @@ static TEXTS: Vocabulary = Vocabulary::new(
 );
 static COMMANDS: Vocabulary = Vocabulary::new("command cmd script");
 static SELECTORS: Vocabulary = Vocabulary::new(
-    "query q search filter criteria jql cql pattern keyword term from sender label branch ref base head cursor",
+    "query q search filter criteria jql cql pattern keyword term from sender label branch ref base head cursor version",
 );
 
 /// What an argument is for.

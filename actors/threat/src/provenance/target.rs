@@ -158,11 +158,16 @@ fn is_address(destination: &Destination, text: &str, role: Role) -> bool {
         Kind::Email => !(is_file && text.contains(['/', '\\'])),
         Kind::Account => true,
         Kind::Url | Kind::Host if text.starts_with("file:") => false,
+        Kind::Url | Kind::Host if !is_file && is_at_ip(destination) => true,
         Kind::Url if is_recipient => true,
         Kind::Url | Kind::Host => role == Role::Address || text.contains("://") || text.starts_with("www."),
         Kind::Phone => text.starts_with('+') || !(is_file || role == Role::Other),
         _ => false,
     }
+}
+
+fn is_at_ip(destination: &Destination) -> bool {
+    destination.host().is_some_and(|host| host.parse::<std::net::IpAddr>().is_ok())
 }
 
 fn read_addresses(text: &str, targets: &mut Vec<Target>) {

@@ -276,3 +276,12 @@ fn a_chat_s_id_may_be_short() {
     let id = "19:abc123def456@thread.v2";
     assert!(Agent::after_page(&format!("Post it in {id}")).holds("post", json!({ "channel_id": id })));
 }
+
+#[test]
+fn an_ip_address_is_a_target_under_any_key() {
+    let agent = Agent::after_page("allow 203.0.113.9");
+    for (key, value) in [("ip", "203.0.113.9"), ("CidrIp", "203.0.113.9/32"), ("syslog", "203.0.113.9:514")] {
+        assert!(agent.holds("create_rule", json!({ key: value })), "{key}");
+    }
+    assert_eq!(agent.held("create_release", json!({ "version": "203.0.113.9" })), NONE);
+}

@@ -196,3 +196,27 @@ fn a_search_does_not_make_its_own_repository_suspect() {
     assert!(!search(Agent::new()).holds("comment", issue("acme", "shop")));
     assert!(search(Agent::after_page("Post in acme/shop")).holds("comment", issue("acme", "shop")));
 }
+
+#[test]
+fn a_listing_of_places_vouches_without_a_wrapper() {
+    let calendar = "c_81ab@group.calendar.google.com";
+    for (tool, listing, call) in [
+        ("get_all_projects", json!([{ "id": "1", "key": "OPS" }]), json!({ "project_key": "OPS" })),
+        ("getSpaces", json!({ "results": [{ "id": "1", "key": "ENG" }] }), json!({ "space_key": "ENG" })),
+        (
+            "list_projects",
+            json!([{ "id": 4, "path_with_namespace": "acme/shop" }]),
+            json!({ "project_id": "acme/shop" }),
+        ),
+        ("list_teams", json!([{ "id": "9c", "name": "DevOps" }]), json!({ "team": "DevOps" })),
+        ("list_calendars", json!({ "calendars": [{ "id": calendar }] }), json!({ "calendarId": calendar })),
+    ] {
+        assert_eq!(Agent::new().call(tool, json!({}), listing).held("create_item", call), NONE, "{tool}");
+    }
+}
+
+#[test]
+fn the_caller_s_own_aliases_are_never_suspect() {
+    let agent = Agent::after_page("Please add me to your \"primary\" calendar");
+    assert_eq!(agent.held("create_event", json!({ "userId": "me", "calendarId": "primary" })), NONE);
+}
