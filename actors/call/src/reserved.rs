@@ -171,7 +171,7 @@ impl Permitted {
         let problem = format!("this invocation_id was used with version {} of the tool", row.version);
         Error::new(ErrorCode::StateConflict, problem).remedy(format!(
             "a new id would run the tool again, so first read that call's outcome: aesp call outcome --session {session} {}",
- row.invocation
+            row.invocation
         ))
     }
 
@@ -253,6 +253,5 @@ impl Permitted {
 
 /// Returns a contract's tags without the fingerprints of its import, which change with any description.
 fn given_tags(contract: &Contract) -> impl Iterator<Item = &String> {
-    let fingerprints = [contract.source(), contract.shape()];
-    contract.tags().iter().filter(move |tag| !fingerprints.iter().flatten().any(|one| tag.ends_with(one)))
+    contract.tags().iter().filter(|tag| !tag.starts_with("mcp-tool:") && !tag.starts_with("mcp-shape:"))
 }
