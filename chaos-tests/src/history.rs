@@ -254,6 +254,12 @@ impl Recorder {
         history.served.iter().filter(|(_, times)| silent(times)).map(|(id, _)| Arc::clone(id)).collect()
     }
 
+    /// Returns whether a tool has answered any call of the tenant at its limits.
+    pub(crate) fn has_served_crowd(&self) -> bool {
+        let history = self.0.history.lock().unwrap_or_else(PoisonError::into_inner);
+        history.crowding.attempts.iter().any(|attempt| attempt.dispatch.is_some())
+    }
+
     /// Takes what was recorded.
     pub(crate) fn take(&self) -> History {
         self.edit(mem::take)

@@ -138,6 +138,7 @@ async fn play_and_heal(
     drop(progress);
     let healed = field.topology.heal().await;
     field.violations.extend(recover(&workload, healed).await);
+    wait_for_crowd(workload.recorder()).await;
     let stopped = stop(workload).await;
     if scenario.kind == Kind::PromoteAsynchronous {
         Box::pin(lost_commits::play(field)).await?;
@@ -153,6 +154,14 @@ async fn recover(workload: &Workload, healed: anyhow::Result<()>) -> Option<Viol
         Err(error) => Err(error),
     };
     served.err().map(|error| Violation::new(Invariant::Recovery, format!("after the last fault: {error:#}")))
+}
+
+/// An early fault can keep the tenant at its limits out of a whole short run, which would leave its limits unchecked.
+async fn wait_for_crowd(recorder: &Recorder) {
+    let begun = Instant::now();
+    while !recorder.has_served_crowd() && begun.elapsed() < SERVED {
+        sleep(PAUSE).await;
+    }
 }
 
 /// Waits until every session got an answer after `since_ms`.
