@@ -134,7 +134,7 @@ async function overviewReadsLittle(user, tenant) {
 async function auditHidesOnlyTheConsolesReads(user, tenant) {
   const rows = (text) => user.page.locator("tbody tr").filter({ hasText: text });
   await user.open("audit?type=SECURITY_ALERT");
-  await user.sees(/^clerk acted on a destination from untrusted text/);
+  await user.sees(/^clerk made a call to a destination from untrusted text/);
   assert.doesNotMatch(await user.scope.locator("table").innerText(), /prn_/i);
   await user.openAfresh("audit?principal=ana");
   await user.sees("incident.contain", "incident.update");
