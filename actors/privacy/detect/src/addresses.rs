@@ -4,11 +4,11 @@ use std::net::Ipv6Addr;
 
 use aesp_decode::words::{begins_word, is_letter_at, run_end, run_start};
 use aesp_records::Escapes;
+use aesp_values::plausible;
 
 use crate::{
     hit::{Basis, Hit},
     masks::is_masked,
-    plausible,
     rule::is_among,
     text::Scan,
 };

@@ -6,8 +6,9 @@ use std::ops::Range;
 
 use aesp_decode::words::run_start;
 use aesp_records::Form;
+use aesp_values::source_code;
 
-use crate::{hit::Basis, keys::MAX_KEY_BYTES, source_code, text::Scan};
+use crate::{hit::Basis, keys::MAX_KEY_BYTES, text::Scan};
 
 /// How the references begin that may have a default.
 pub(crate) const OPENERS: [&str; 8] =

@@ -3,10 +3,10 @@
 use std::sync::LazyLock;
 
 use aesp_decode::words::without_zero_fraction;
+use aesp_values::plausible;
 use regex::bytes::Regex;
 
 use crate::{
-    plausible,
     rule::{Rule, ascii},
     tables::WRITTEN_DATE,
 };

@@ -2,7 +2,9 @@
 
 use std::ops::Range;
 
-use crate::{masks::is_masked, plausible, rule::is_among};
+use aesp_values::plausible;
+
+use crate::{masks::is_masked, rule::is_among};
 
 #[rustfmt::skip]
 const SCHEMES: [&str; 20] = [

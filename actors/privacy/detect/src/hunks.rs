@@ -6,12 +6,13 @@ use std::{
     sync::LazyLock,
 };
 
+use aesp_values::plausible;
 use regex::Regex;
 
 use crate::{
     Finding,
     hit::{BY_KEY, Basis, Hit},
-    plausible, rule_names,
+    rule_names,
 };
 
 /// Git cuts the line at 80 bytes, and then drops spaces and a split character.

@@ -1,8 +1,9 @@
 //! Keeps repeated and remembered values out of keys and identifiers. A masked key breaks its file, and shows what the value is.
 
 use aesp_decode::words::{run_end, run_start};
+use aesp_values::source_code;
 
-use crate::{Place, hit::Hit, remembered, source_code};
+use crate::{Place, hit::Hit, remembered};
 
 /// How far a key, and the blanks around it, reach from a hit.
 const REACH: usize = 64;

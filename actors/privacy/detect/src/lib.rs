@@ -7,13 +7,11 @@
 //! in `tables`; `docs/reference/data-types.md` has the rules. A document with text in base64 is read with that text decoded (`blobs`).
 //!
 //! With a tenant's types the first pass also runs without them, so that they only add findings. Of findings that overlap, one holds the
-//! others (`covered`). `aesp_decode` walks the JSON and decodes escapes.
+//! others (`covered`). `aesp_decode` walks the JSON and decodes escapes, and `aesp_values` checks single values.
 
 mod addresses;
 mod allow;
 mod blobs;
-mod checksums;
-mod couples;
 mod covered;
 mod credentials;
 mod defaults;
@@ -45,7 +43,6 @@ mod one_person;
 mod one_record;
 mod parts;
 mod password_commands;
-mod plausible;
 mod postal;
 mod qualifier;
 mod remembered;
@@ -53,7 +50,6 @@ mod rule;
 mod rule_names;
 mod schema;
 mod slots;
-mod source_code;
 mod spellings;
 mod splice;
 mod stream;

@@ -2,11 +2,11 @@
 
 use aesp_decode::words::{run_end, run_start};
 use aesp_records::{Escapes, without_margin};
+use aesp_values::plausible;
 
 use crate::{
     hit::{Basis, Hit},
     masks::is_masked,
-    plausible,
     text::Scan,
 };
 

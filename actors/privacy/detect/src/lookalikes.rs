@@ -1,9 +1,9 @@
 //! Recognises by their surroundings the numbers and words that only look like evidence: parts of identifiers, constants, dumps.
 
 use aesp_decode::words::{run_end, run_start};
+use aesp_values::checksums;
 
 use crate::{
-    checksums,
     keys::Role,
     rule::{Rule, is_among},
     text::Scan,

@@ -2,7 +2,9 @@
 
 use std::{cell::LazyCell, ops::Range};
 
-use crate::{hit::Hit, plausible};
+use aesp_values::plausible;
+
+use crate::hit::Hit;
 
 /// No shorter line of a value is sought elsewhere.
 const MIN_CERTAIN_BYTES: usize = 8;

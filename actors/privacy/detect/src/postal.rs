@@ -2,9 +2,10 @@
 
 use std::{ops::Range, sync::LazyLock};
 
+use aesp_values::plausible;
 use regex::bytes::Regex;
 
-use crate::{plausible, rule::ascii};
+use crate::rule::ascii;
 
 const MAX_BYTES: usize = 160;
 /// How many lines or parts, such as a name and a flat, may stand before a street.

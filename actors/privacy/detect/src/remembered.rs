@@ -16,6 +16,7 @@ use std::{
 };
 
 use aesp_decode::words::stands_apart;
+use aesp_values::plausible;
 use ahash::{AHashMap, AHashSet};
 
 use self::{file_names::People, sketches::Sketches};
@@ -23,7 +24,6 @@ use crate::{
     DataType, Detector, Error, Finding, Fingerprint, Hints, Place,
     error::Budget,
     fingerprint::{HashKey, next_part, plain_part, whole_number},
-    plausible,
     rule::list,
 };
 

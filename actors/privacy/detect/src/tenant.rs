@@ -2,6 +2,7 @@
 
 use std::{ops::Range, sync::Arc};
 
+use aesp_values::plausible;
 use regex::{Regex, RegexBuilder};
 use serde::Deserialize;
 use serde_json::Value;
@@ -13,7 +14,6 @@ use crate::{
     hit::{Basis, Hit},
     keys::{Keys, MAX_KEY_BYTES},
     lexicon::Lexicon,
-    plausible,
     rule::{Row, Rule, row},
     rule_names,
 };

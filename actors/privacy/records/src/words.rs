@@ -4,6 +4,7 @@ const PARTICLES: [&str; 14] =
     ["van", "von", "der", "den", "de", "del", "della", "di", "da", "dos", "la", "le", "bin", "al"];
 
 /// Returns whether a list has a word, in any case.
+#[inline]
 #[must_use]
 pub fn is_among(words: &[&str], word: &str) -> bool {
     words.iter().any(|listed| listed.eq_ignore_ascii_case(word))

@@ -2,7 +2,8 @@
 
 use sha2::{Digest, Sha256};
 
-pub(crate) fn digits(text: &str) -> Vec<u32> {
+/// Returns a text's digits, without its other characters.
+pub fn digits(text: &str) -> Vec<u32> {
     text.chars().filter_map(|character| character.to_digit(10)).collect()
 }
 
@@ -32,12 +33,12 @@ fn luhn_of(digits: &[u32]) -> bool {
 }
 
 /// Source: ISO/IEC 7812-1, annex B.
-pub(crate) fn luhn(text: &str) -> bool {
+pub fn luhn(text: &str) -> bool {
     luhn_of(&digits(text))
 }
 
 /// Also checks that a card network issues numbers of this beginning and length.
-pub(crate) fn card(text: &str) -> bool {
+pub fn card(text: &str) -> bool {
     let digits = digits(text);
     let is_issued = matches!(
         (number(&digits[..4]), digits.len()),
@@ -60,7 +61,7 @@ const IBAN_LENGTHS: [(usize, &str); 18] = [
 ];
 
 /// Source: ISO 13616, and its registry for the lengths.
-pub(crate) fn iban(text: &str) -> bool {
+pub fn iban(text: &str) -> bool {
     let iban = compact(text);
     let is_own = |countries: &str| countries.split(' ').any(|country| iban.starts_with(country.as_bytes()));
     let values = iban[4..].iter().chain(&iban[..4]).filter_map(|byte| char::from(*byte).to_digit(36));
@@ -69,7 +70,7 @@ pub(crate) fn iban(text: &str) -> bool {
 }
 
 /// Source: BIP 173 and BIP 350.
-pub(crate) fn bech32(text: &str) -> bool {
+pub fn bech32(text: &str) -> bool {
     const GENERATOR: [u32; 5] = [0x3b6a_57b2, 0x2650_8e6d, 0x1ea1_19fa, 0x3d42_33dd, 0x2a14_62b3];
     let data = text[3..].chars().filter_map(|character| "qpzry9x8gf2tvdw0s3jn54khce6mua7l".find(character));
     let sum = [3, 3, 0, 2, 3].into_iter().chain(data).fold(1, |sum: u32, value| {
@@ -79,7 +80,8 @@ pub(crate) fn bech32(text: &str) -> bool {
     matches!(sum, 1 | 0x2bc8_30a3)
 }
 
-pub(crate) fn base58(text: &str) -> bool {
+/// A Bitcoin address in Base58Check.
+pub fn base58(text: &str) -> bool {
     let mut bytes = [0; 25];
     for character in text.chars() {
         let mut carry =
@@ -94,7 +96,7 @@ pub(crate) fn base58(text: &str) -> bool {
 }
 
 /// Source: 49 CFR 565.15.
-pub(crate) fn vin(text: &str) -> bool {
+pub fn vin(text: &str) -> bool {
     let value =
         |character| "0123456789.ABCDEFGH..JKLMN.P.R..STUVWXYZ".find(character).unwrap_or(0) as u32 % 10;
     let values: Vec<_> = text.chars().map(value).collect();
@@ -103,40 +105,46 @@ pub(crate) fn vin(text: &str) -> bool {
 }
 
 /// It has no check digit, but some areas, groups and serials are never issued.
-pub(crate) fn us_ssn(text: &str) -> bool {
+pub fn us_ssn(text: &str) -> bool {
     let d = digits(text);
     !matches!(number(&d[..3]), 0 | 666 | 900..) && number(&d[3..5]) != 0 && number(&d[5..]) != 0
 }
 
-pub(crate) fn us_routing(text: &str) -> bool {
+/// A US bank's routing number.
+pub fn us_routing(text: &str) -> bool {
     weighted(&digits(text), [3, 7, 1].into_iter().cycle()).is_multiple_of(10)
 }
 
-pub(crate) fn us_npi(text: &str) -> bool {
+/// A US National Provider Identifier.
+pub fn us_npi(text: &str) -> bool {
     luhn(&format!("80840{text}"))
 }
 
-pub(crate) fn us_dea(text: &str) -> bool {
+/// A registration with the US Drug Enforcement Administration.
+pub fn us_dea(text: &str) -> bool {
     let d = digits(&text[2..]);
     weighted(&d, [1, 2, 1, 2, 1, 2]) % 10 == d[6]
 }
 
-pub(crate) fn uk_nhs(text: &str) -> bool {
+/// A patient's number in the UK's National Health Service.
+pub fn uk_nhs(text: &str) -> bool {
     let d = digits(text);
     is_varied(&d) && weighted(&d, (1..=10).rev()).is_multiple_of(11)
 }
 
-pub(crate) fn au_tfn(text: &str) -> bool {
+/// An Australian tax file number.
+pub fn au_tfn(text: &str) -> bool {
     weighted(&digits(text), [1, 4, 3, 7, 5, 8, 6, 9, 10]).is_multiple_of(11)
 }
 
-pub(crate) fn au_medicare(text: &str) -> bool {
+/// An Australian Medicare card's number.
+pub fn au_medicare(text: &str) -> bool {
     let d = digits(text);
     weighted(&d, [1, 3, 7, 9, 1, 3, 7, 9]) % 10 == d[8]
 }
 
 /// Verhoeff's scheme: a product in the dihedral group of order 10, of digits that are permuted once more at each position.
-pub(crate) fn in_aadhaar(text: &str) -> bool {
+pub fn in_aadhaar(text: &str) -> bool {
     let permuted =
         |(at, digit)| (0..at).fold(digit, |digit: u32, _| [1, 5, 7, 6, 2, 8, 3, 0, 9, 4][digit as usize]);
     let product =
@@ -144,17 +152,20 @@ pub(crate) fn in_aadhaar(text: &str) -> bool {
     digits(text).into_iter().rev().enumerate().map(permuted).fold(0, product) == 0
 }
 
-pub(crate) fn br_cpf(text: &str) -> bool {
+/// A Brazilian taxpayer's number.
+pub fn br_cpf(text: &str) -> bool {
     let d = digits(text);
     is_varied(&d)
         && [9, 10].iter().all(|at| weighted(&d, (2..=at + 1).rev()) * 10 % 11 % 10 == d[*at as usize])
 }
 
-pub(crate) fn br_cns(text: &str) -> bool {
+/// A Brazilian health card's number.
+pub fn br_cns(text: &str) -> bool {
     weighted(&digits(text), (1..=15).rev()).is_multiple_of(11)
 }
 
-pub(crate) fn mx_curp(text: &str) -> bool {
+/// A code of Mexico's population register.
+pub fn mx_curp(text: &str) -> bool {
     // Ñ stands between N and O.
     let values: Vec<_> =
         text.chars().filter_map(|sign| Some(sign.to_digit(36)? + u32::from(sign > 'N'))).collect();
@@ -162,12 +173,13 @@ pub(crate) fn mx_curp(text: &str) -> bool {
 }
 
 /// Also of a NIE, whose first letter counts as a digit.
-pub(crate) fn es_nif(text: &str) -> bool {
+pub fn es_nif(text: &str) -> bool {
     let first = "XYZ".find(&text[..1]).unwrap_or(0) as u64;
     ends_with(text, b"TRWAGMYFPDXBNJZSQVHLCKE", first * 10_000_000 + number(&digits(text)))
 }
 
-pub(crate) fn it_fiscal_code(text: &str) -> bool {
+/// An Italian codice fiscale.
+pub fn it_fiscal_code(text: &str) -> bool {
     const ODD: [u8; 26] =
         [1, 0, 5, 7, 9, 13, 15, 17, 19, 21, 2, 4, 18, 20, 11, 3, 6, 8, 12, 14, 16, 10, 22, 25, 24, 23];
     let values = text.bytes().take(15).map(|byte| byte - if byte.is_ascii_digit() { b'0' } else { b'A' });
@@ -176,63 +188,74 @@ pub(crate) fn it_fiscal_code(text: &str) -> bool {
     ends_with(text, b"ABCDEFGHIJKLMNOPQRSTUVWXYZ", terms.map(u64::from).sum())
 }
 
-pub(crate) fn fr_nir(text: &str) -> bool {
+/// A French social security number.
+pub fn fr_nir(text: &str) -> bool {
     let d = digits(&text.replace("2A", "19").replace("2B", "18"));
     97 - number(&d[..13]) % 97 == number(&d[13..])
 }
 
 /// Source: ISO 7064, MOD 11,10.
-pub(crate) fn de_tax_id(text: &str) -> bool {
+pub fn de_tax_id(text: &str) -> bool {
     digits(text).iter().fold(5, |sum, digit| ((if sum == 0 { 10 } else { sum }) * 2 % 11 + digit) % 10) == 1
 }
 
-pub(crate) fn nl_bsn(text: &str) -> bool {
+/// A Dutch citizen service number.
+pub fn nl_bsn(text: &str) -> bool {
     let d = digits(text);
     is_varied(&d) && weighted(&d, (2..=9).rev()) % 11 == d[8]
 }
 
-pub(crate) fn be_national_number(text: &str) -> bool {
+/// A number of Belgium's national register.
+pub fn be_national_number(text: &str) -> bool {
     let d = digits(text);
     [0, 2_000_000_000].iter().any(|century| 97 - (century + number(&d[..9])) % 97 == number(&d[9..]))
 }
 
-pub(crate) fn pl_pesel(text: &str) -> bool {
+/// A number of Poland's population register.
+pub fn pl_pesel(text: &str) -> bool {
     weighted(&digits(text), [1, 3, 7, 9, 1, 3, 7, 9, 1, 3, 1]).is_multiple_of(10)
 }
 
-pub(crate) fn se_personnummer(text: &str) -> bool {
+/// A Swedish personal identity number.
+pub fn se_personnummer(text: &str) -> bool {
     let d = digits(text);
     luhn_of(&d[d.len() - 10..])
 }
 
-pub(crate) fn fi_identity_code(text: &str) -> bool {
+/// A Finnish henkilötunnus.
+pub fn fi_identity_code(text: &str) -> bool {
     ends_with(text, b"0123456789ABCDEFHJKLMNPRSTUVWXY", number(&digits(text)[..9]))
 }
 
-pub(crate) fn no_birth_number(text: &str) -> bool {
+/// A Norwegian fødselsnummer.
+pub fn no_birth_number(text: &str) -> bool {
     let d = digits(text);
     let sums =
         [weighted(&d, [3, 7, 6, 1, 8, 9, 4, 5, 2, 1]), weighted(&d, [5, 4, 3, 2, 7, 6, 5, 4, 3, 2, 1])];
     sums.iter().all(|sum| sum.is_multiple_of(11))
 }
 
-pub(crate) fn pt_nif(text: &str) -> bool {
+/// A Portuguese taxpayer's number.
+pub fn pt_nif(text: &str) -> bool {
     let d = digits(text);
     weighted(&d, (2..=9).rev()) * 10 % 11 % 10 == d[8]
 }
 
-pub(crate) fn ie_ppsn(text: &str) -> bool {
+/// An Irish Personal Public Service Number.
+pub fn ie_ppsn(text: &str) -> bool {
     const LETTERS: &str = "WABCDEFGHIJKLMNOPQRSTUV";
     // The old second letters T, W and X count as 0.
     let second = LETTERS[..9].find(&text[8..]).unwrap_or(0) as u32;
     ends_with(&text[..8], LETTERS.as_bytes(), u64::from(weighted(&digits(text), (2..=8).rev()) + 9 * second))
 }
 
-pub(crate) fn ch_ahv(text: &str) -> bool {
+/// A Swiss social security number.
+pub fn ch_ahv(text: &str) -> bool {
     weighted(&digits(text), [1, 3].into_iter().cycle()).is_multiple_of(10)
 }
 
-pub(crate) fn sg_nric(text: &str) -> bool {
+/// The number of a Singaporean identity card.
+pub fn sg_nric(text: &str) -> bool {
     let (letters, offset) = match &text[..1] {
         "S" => (b"JZIHGFEDCBA", 0),
         "T" => (b"JZIHGFEDCBA", 4),
@@ -244,7 +267,7 @@ pub(crate) fn sg_nric(text: &str) -> bool {
 }
 
 /// Source: ISO 7064, MOD 11-2.
-pub(crate) fn cn_resident_id(text: &str) -> bool {
+pub fn cn_resident_id(text: &str) -> bool {
     ends_with(
         text,
         b"10X98765432",

@@ -1,9 +1,8 @@
 //! Recognises the names of two people in one value: `Ann & Bob Polglase`, `Mr and Mrs J Rosevear`.
 
-use crate::{
-    plausible::{self, leading_name},
-    rule::is_among,
-};
+use aesp_records::is_among;
+
+use crate::plausible::{self, leading_name};
 
 const MAX_BYTES: usize = 128;
 const CONJUNCTIONS: [&str; 7] = [" & ", " and ", " und ", " + ", " / ", "&", "/"];
@@ -31,24 +30,25 @@ fn partners(value: &str) -> Option<(&str, &str)> {
     CONJUNCTIONS.iter().find_map(|conjunction| value.split_once(conjunction))
 }
 
-pub(crate) fn name_or_couple(value: &str) -> bool {
+/// For keys such as `customer_name`.
+pub fn name_or_couple(value: &str) -> bool {
     plausible::name(value) || is_couple(value)
 }
 
 /// For `full_name`, under which code hosts keep a repository's path: `Acme/Hello-World`. Airlines write `BYRON/ADA`.
-pub(crate) fn name_not_path(value: &str) -> bool {
+pub fn name_not_path(value: &str) -> bool {
     let is_path = value.contains('/') && !value.contains(' ') && value.contains(char::is_lowercase);
     !is_path && name_or_couple(value)
 }
 
 /// For keys such as `owner`, whose value may as well be a role or a firm.
-pub(crate) fn full_name_or_couple(value: &str) -> bool {
+pub fn full_name_or_couple(value: &str) -> bool {
     let has_full_name = |(one, other)| plausible::full_name(one) || plausible::full_name(other);
     plausible::full_name(value) || (is_couple(value) && partners(value).is_some_and(has_full_name))
 }
 
 /// Returns the name of the person or the couple that a text begins with.
-pub(crate) fn leading(text: &str) -> &str {
+pub fn leading(text: &str) -> &str {
     let first = leading_name(text);
     let after = &text[first.len()..];
     let Some(rest) = CONJUNCTIONS.iter().find_map(|conjunction| after.strip_prefix(conjunction)) else {

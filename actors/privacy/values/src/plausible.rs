@@ -2,7 +2,9 @@
 
 use std::net::Ipv4Addr;
 
-use crate::{checksums::digits, rule::is_among, source_code};
+use aesp_records::is_among;
+
+use crate::{checksums::digits, source_code};
 
 /// What stands in a field that has no value.
 #[rustfmt::skip]
@@ -30,21 +32,26 @@ const PLACEHOLDER_ENDINGS: [&str; 3] = ["_here", "-here", " here"];
 /// The longest value that is sought in the rest of its document.
 const MAX_REPEATED_BYTES: usize = 1_024;
 
-pub(crate) fn present(value: &str) -> bool {
+/// Refuses what stands for no value, such as `n/a`.
+#[inline]
+pub fn present(value: &str) -> bool {
     value.contains(char::is_alphanumeric) && !is_among(&ABSENT, value)
 }
 
-pub(crate) fn has_digit(value: &str) -> bool {
+/// Returns whether a value has an ASCII digit.
+#[inline]
+pub fn has_digit(value: &str) -> bool {
     value.bytes().any(|byte| byte.is_ascii_digit())
 }
 
 /// Returns whether another occurrence of a value is likely to mean the same.
-pub(crate) fn is_distinctive(value: &str) -> bool {
+pub fn is_distinctive(value: &str) -> bool {
     let least = if value.contains(char::is_alphabetic) { 3 } else { 5 };
     (least..=MAX_REPEATED_BYTES).contains(&value.len()) && !is_among(&COMMON, value)
 }
 
-pub(crate) fn name(value: &str) -> bool {
+/// For keys such as `last_name`.
+pub fn name(value: &str) -> bool {
     let is_in_name =
         |sign: char| sign.is_ascii_alphabetic() || !sign.is_ascii() || " .,'-()\"".contains(sign);
     let words = value.split([' ', ',', '.']).filter(|word| !word.is_empty());
@@ -55,7 +62,7 @@ pub(crate) fn name(value: &str) -> bool {
 }
 
 /// For keys such as `fname`, whose value may as well be a file's name or a code.
-pub(crate) fn capitalised_name(value: &str) -> bool {
+pub fn capitalised_name(value: &str) -> bool {
     let has_extension = value.rsplit_once('.').is_some_and(|(_, last)| last.starts_with(char::is_alphabetic));
     let is_code = value.bytes().all(|byte| byte.is_ascii_uppercase());
     name(value)
@@ -66,7 +73,7 @@ pub(crate) fn capitalised_name(value: &str) -> bool {
 }
 
 /// For keys such as `author`, whose value may as well be a login or a role.
-pub(crate) fn full_name(value: &str) -> bool {
+pub fn full_name(value: &str) -> bool {
     // In a value, unlike in a line, two spaces end nothing.
     let is_capitalised =
         |part: &str| leading_name(part) == part && !part.bytes().all(|byte| byte.is_ascii_lowercase());
@@ -78,7 +85,7 @@ pub(crate) fn full_name(value: &str) -> bool {
 }
 
 /// Returns the capitalised words that a text begins with, or its only word.
-pub(crate) fn leading_name(text: &str) -> &str {
+pub fn leading_name(text: &str) -> &str {
     let mut at = 0;
     let mut end = 0;
     for word in text.split(' ').take(8) {
@@ -98,7 +105,7 @@ pub(crate) fn leading_name(text: &str) -> &str {
 }
 
 /// Returns whether a word is a surname such as `al-Rashid`, `d'Angelo` or `deVries`.
-pub(crate) fn has_joined_particle(word: &str) -> bool {
+pub fn has_joined_particle(word: &str) -> bool {
     let rest = word.trim_start_matches(|letter: char| letter.is_ascii_lowercase());
     let particle = &word[..word.len() - rest.len()];
     match rest.strip_prefix(['-', '\'', '’']) {
@@ -107,12 +114,13 @@ pub(crate) fn has_joined_particle(word: &str) -> bool {
     }
 }
 
-pub(crate) fn place(value: &str) -> bool {
+/// For keys such as `city`.
+pub fn place(value: &str) -> bool {
     value.len() <= 512 && present(value) && !value.contains("://")
 }
 
 /// For the key `address`, which also names hosts, wallets and memory.
-pub(crate) fn street(value: &str) -> bool {
+pub fn street(value: &str) -> bool {
     place(value)
         && value.contains(char::is_alphabetic)
         && (value.contains(' ') || !value.is_ascii())
@@ -122,18 +130,20 @@ pub(crate) fn street(value: &str) -> bool {
         && value.split(' ').next().is_some_and(|first| first.parse::<Ipv4Addr>().is_err())
 }
 
-pub(crate) fn postcode(value: &str) -> bool {
+/// For keys such as `zip`.
+pub fn postcode(value: &str) -> bool {
     (3..=10).contains(&value.len())
         && has_digit(value)
         && value.bytes().all(|byte| byte.is_ascii_alphanumeric() || b" -".contains(&byte))
 }
 
-pub(crate) fn date(value: &str) -> bool {
+/// For keys such as `dob`.
+pub fn date(value: &str) -> bool {
     value.len() <= 40 && value.bytes().filter(u8::is_ascii_digit).count() >= 4 && !value.starts_with("0000")
 }
 
 /// A day, a month or a year.
-pub(crate) fn date_part(value: &str) -> bool {
+pub fn date_part(value: &str) -> bool {
     #[rustfmt::skip]
     const MONTHS: [&str; 12] = [
         "january", "february", "march", "april", "may", "june", "july", "august", "september", "october", "november", "december",
@@ -142,7 +152,8 @@ pub(crate) fn date_part(value: &str) -> bool {
     matches!(value.parse::<u16>(), Ok(1..=99 | 1900..=2099)) || MONTHS.iter().any(is_month)
 }
 
-pub(crate) fn ipv4(value: &str) -> bool {
+/// For four numbers with dots between them.
+pub fn ipv4(value: &str) -> bool {
     value
         .parse::<Ipv4Addr>()
         .is_ok_and(|address| !address.is_loopback() && !matches!(address.octets()[0], 0 | 224..=239 | 255))
@@ -153,14 +164,15 @@ fn subscriber(value: &str) -> &str {
     value.split(char::is_alphabetic).next().unwrap_or_default().trim_end_matches([' ', ','])
 }
 
-pub(crate) fn is_date(value: &str) -> bool {
+/// Returns whether a number's groups are those of a date.
+pub fn is_date(value: &str) -> bool {
     let groups: Vec<_> = value.split(' ').next().unwrap_or_default().split(['-', '.', '/']).collect();
     let is_year = |group: &str| group.len() == 4 && (group.starts_with("19") || group.starts_with("20"));
     matches!(groups[..], [a, b, c] if b.len() <= 2 && ((is_year(a) && c.len() <= 2) || (is_year(c) && a.len() <= 2)))
 }
 
 /// Refuses dates, decimal fractions and IP addresses.
-pub(crate) fn phone(value: &str) -> bool {
+pub fn phone(value: &str) -> bool {
     let number = subscriber(value);
     let is_fraction = number
         .split_once('.')
@@ -177,7 +189,7 @@ pub(crate) fn phone(value: &str) -> bool {
 /// Checks the country code, and the length where the country has one.
 ///
 /// Source: ITU-T E.164 and its list of assigned country codes.
-pub(crate) fn international_phone(value: &str) -> bool {
+pub fn international_phone(value: &str) -> bool {
     let number = subscriber(value);
     let digits = digits(number.strip_prefix("00").unwrap_or(number));
     let [a, b, c, ..] = digits[..] else { return false };
@@ -209,7 +221,7 @@ pub(crate) fn international_phone(value: &str) -> bool {
 }
 
 /// A national number in groups, with a trunk prefix or an area code in brackets.
-pub(crate) fn national_phone(value: &str) -> bool {
+pub fn national_phone(value: &str) -> bool {
     let count = digits(subscriber(value)).len();
     let is_other = matches!(
         value.as_bytes(),
@@ -223,7 +235,7 @@ pub(crate) fn national_phone(value: &str) -> bool {
 }
 
 /// Refuses references to a secret, and what documentation writes in its place. A default such as `changeme` passes: systems run with it.
-pub(crate) fn password(value: &str) -> bool {
+pub fn password(value: &str) -> bool {
     let lower = value.to_ascii_lowercase();
     let is_variable = |name: &str| {
         let is_constant = name.contains('_') || !has_digit(name);
@@ -263,7 +275,7 @@ pub(crate) fn password(value: &str) -> bool {
 }
 
 /// Returns whether a value is what a manifest asks of a package such as `generate-password`: `^1.7.1`, `>=2.0 <3`, `workspace:*`.
-pub(crate) fn is_version_range(value: &str) -> bool {
+pub fn is_version_range(value: &str) -> bool {
     let most_digits = if value.starts_with(['^', '~', '<', '>']) { 3 } else { 2 };
     let is_number = |part: &str| {
         matches!(part, "x" | "*")
@@ -282,7 +294,7 @@ pub(crate) fn is_version_range(value: &str) -> bool {
 }
 
 /// Returns whether a value is a version or a range whose numbers are too few for a phone number or an identifier: `0.3.5`, `v12.4.2`.
-pub(crate) fn is_package_version(value: &str) -> bool {
+pub fn is_package_version(value: &str) -> bool {
     const MAX_DIGITS: usize = 5;
     let value = value.strip_prefix(['v', '!']).unwrap_or(value);
     let bounds = value.trim_start_matches(['^', '~', '<', '>', '=', ' ']);
@@ -305,17 +317,17 @@ fn is_secret_name(words: &str) -> bool {
 }
 
 /// For `pwd`, which is also the working directory.
-pub(crate) fn password_not_path(value: &str) -> bool {
+pub fn password_not_path(value: &str) -> bool {
     password(value) && !value.starts_with('/') && !value.contains(":\\")
 }
 
 /// For prose, where the next word may be any word.
-pub(crate) fn password_not_word(value: &str) -> bool {
+pub fn password_not_word(value: &str) -> bool {
     password(value) && value.contains(|sign: char| sign.is_ascii_digit() || "!@#$%^&*_".contains(sign))
 }
 
 /// For `pass`, which also counts tests and names a compiler's stages.
-pub(crate) fn password_not_count(value: &str) -> bool {
+pub fn password_not_count(value: &str) -> bool {
     if is_app_password(value) {
         return password(value);
     }
@@ -332,12 +344,13 @@ fn is_app_password(value: &str) -> bool {
 }
 
 /// For `pin`, which is also a chip's contact and a fixed version.
-pub(crate) fn pin(value: &str) -> bool {
+pub fn pin(value: &str) -> bool {
     let is_code = (4..=16).contains(&value.len()) && value.bytes().all(|byte| byte.is_ascii_alphanumeric());
     is_code && digits(value).len() >= 3 && !value.starts_with("0x")
 }
 
-pub(crate) fn secret(value: &str) -> bool {
+/// For keys such as `api_key`.
+pub fn secret(value: &str) -> bool {
     value.len() >= 6
         && password(value)
         && !value.contains(' ')
@@ -368,7 +381,7 @@ fn is_route(value: &str) -> bool {
 }
 
 /// For `secrets`, under which Compose and CI files list the names of secrets.
-pub(crate) fn secret_not_name(value: &str) -> bool {
+pub fn secret_not_name(value: &str) -> bool {
     let is_numbered_name = value.contains(['_', '-', '.']) && !value.contains(char::is_uppercase);
     let is_name = source_code::is_identifier(value) && (!has_digit(value) || is_numbered_name);
     secret(value) && !is_name
@@ -377,7 +390,7 @@ pub(crate) fn secret_not_name(value: &str) -> bool {
 /// The seed of one-time passwords: base32, also in groups of four.
 ///
 /// Source: RFC 4648 §6.
-pub(crate) fn otp_seed(value: &str) -> bool {
+pub fn otp_seed(value: &str) -> bool {
     let digits = value.trim_end_matches('=');
     let is_grouped = !digits.contains(' ') || digits.split(' ').all(|group| group.len() <= 4);
     let is_base32 =
@@ -388,12 +401,12 @@ pub(crate) fn otp_seed(value: &str) -> bool {
 }
 
 /// For keys such as `token`, which have other meanings too.
-pub(crate) fn random_secret(value: &str) -> bool {
+pub fn random_secret(value: &str) -> bool {
     value.len() >= 12 && secret(value) && has_digit(value) && value.contains(char::is_alphabetic)
 }
 
 /// For keys and salts that a program draws, perhaps from all printable characters.
-pub(crate) fn random_key(value: &str) -> bool {
+pub fn random_key(value: &str) -> bool {
     let signs = value.bytes().filter(u8::is_ascii_punctuation).count();
     let spaces = value.matches(' ').count();
     let is_drawn = value.len() >= 32 && signs >= value.len() / 8 && spaces <= value.len() / 8;
@@ -401,7 +414,7 @@ pub(crate) fn random_key(value: &str) -> bool {
 }
 
 /// Returns whether a value without quotes is an expression: `os.environ["KEY"]`, `read_key()`, `self.password`.
-pub(crate) fn is_code(value: &str) -> bool {
+pub fn is_code(value: &str) -> bool {
     let value = value.trim_start_matches('&');
     let rest = value.trim_start_matches(|sign: char| sign.is_ascii_alphabetic() || matches!(sign, '_' | '.'));
     rest.starts_with(['(', '[', '<'])

@@ -8,13 +8,13 @@ mod unquoted;
 
 use aesp_records::Form;
 
-pub(crate) use self::identifiers::is_identifier;
+pub use self::identifiers::is_identifier;
 
 /// How much of a key's end is looked at.
 const NAME_BYTES: usize = 128;
 
 /// Returns whether what stands after a key in text only names or describes a value.
-pub(crate) fn is_name(key: &str, value: &str, form: Form) -> bool {
+pub fn is_name(key: &str, value: &str, form: Form) -> bool {
     let key = &key[key.ceil_char_boundary(key.len().saturating_sub(NAME_BYTES))..];
     match form {
         Form::Literal => labels::is_label(key, value.trim()),

@@ -1,14 +1,13 @@
 //! Recognises data that is about its field: a translation's label or message, the field's name in another system, a table's total.
 
 use aesp_records::{Form, in_angle_brackets};
+use aesp_values::{plausible, source_code};
 
 use super::validation;
 use crate::{
     keys::{Field, Key, Keys, Role},
-    plausible,
     qualifier::next_word,
     rule::{Rule, is_among},
-    source_code,
 };
 
 const MAX_CAPTION_BYTES: usize = 200;

@@ -2,10 +2,11 @@
 
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
+use aesp_values::{plausible, source_code};
 
 use crate::{
     hit::{Basis, Hit},
-    plausible, remembered, rule_names, source_code,
+    remembered, rule_names,
 };
 
 /// A less confident form is also that of other numbers.

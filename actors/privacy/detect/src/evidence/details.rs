@@ -2,6 +2,7 @@
 
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
+use aesp_values::plausible;
 
 use super::{
     Evidence,
@@ -12,7 +13,7 @@ use super::{
 use crate::{
     hit::{Basis, Hit},
     keys::{Key, Role},
-    plausible, postal,
+    postal,
     qualifier::words,
     rule::is_among,
     rule_names,

@@ -4,6 +4,7 @@ use std::{collections::BTreeMap, mem::take, ops::Range, sync::Arc};
 
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
+use aesp_values::plausible;
 
 use super::{
     Evidence, attributes, certainty,
@@ -18,7 +19,7 @@ use super::{
 use crate::{
     DataType,
     hit::{Basis, Hit},
-    plausible, remembered, rule_names,
+    remembered, rule_names,
 };
 
 #[derive(Clone, Copy, PartialEq, Eq)]

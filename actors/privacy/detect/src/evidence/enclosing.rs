@@ -4,15 +4,14 @@ use std::sync::Arc;
 
 use aesp_decode::json::{Leaf, Member};
 use aesp_records::Form;
+use aesp_values::{checksums::digits, plausible};
 
 use super::{Evidence, doubts::Kind, scope::Scope};
 use crate::{
-    checksums::digits,
     forms::{has_form, is_digits},
     hit::{BY_KEY, Basis, Hit},
     keys::{Key, Keys, MAX_KEY_BYTES, Role},
     masks::is_masked,
-    plausible,
     qualifier::words,
     rule::{Rule, is_among},
     rule_names,

@@ -7,11 +7,12 @@ use std::ops::Range;
 
 use aesp_decode::words::run_start;
 use aesp_records::{Event, HeadlessTable, table_around};
+use aesp_values::plausible;
 use ahash::AHashSet;
 use unicode_normalization::UnicodeNormalization;
 
 use super::{attributes, certainty::WELL_FORMED, unlisted};
-use crate::{hit::Hit, plausible, postal, rule::is_among};
+use crate::{hit::Hit, postal, rule::is_among};
 
 pub(super) const CONFIDENCE: f32 = 0.85;
 /// A shorter word begins or ends an address by chance.

@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
+use aesp_values::{plausible, source_code};
 
 use super::{Evidence, scope::Scope};
 use crate::{
     hit::Basis,
     keys::{Key, Keys},
-    plausible,
     qualifier::words,
     rule::{Rule, is_among},
-    rule_names, source_code,
+    rule_names,
     text::Scan,
 };
 

@@ -1,12 +1,12 @@
 //! Finds where a value ends that only a label begins: `Patient: Ada Byron came in`.
 
 use aesp_decode::words::run_start;
+use aesp_values::{couples, plausible};
 
 use super::{colours, places, unlisted};
 use crate::{
-    couples,
     keys::{Key, Role},
-    plausible, postal,
+    postal,
     rule::Rule,
 };
 

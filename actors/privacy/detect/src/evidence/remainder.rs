@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
+use aesp_values::plausible;
 
 use super::{Evidence, doubts::Kind, scope::Scope, unusual, values::ODD};
 use crate::{
@@ -11,7 +12,6 @@ use crate::{
     hit::{BY_KEY, Basis, Hit},
     keys::{Key, Keys, Role},
     masks::is_masked,
-    plausible,
     rule::Rule,
     rule_names,
 };

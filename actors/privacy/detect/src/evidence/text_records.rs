@@ -11,6 +11,7 @@ use aesp_decode::{
     replay::replay,
 };
 use aesp_records::{Escapes, Event, Form, Vocabulary, has_identifier};
+use aesp_values::plausible;
 
 use super::{
     Evidence, colours,
@@ -29,7 +30,7 @@ use crate::{
     keys::{Key, Keys, Role},
     labels::Labels,
     parts::Part,
-    plausible, postal, rule_names,
+    postal, rule_names,
     schema::Declared,
     tenant,
     text::Scan,

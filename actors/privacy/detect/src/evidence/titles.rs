@@ -3,11 +3,12 @@
 use std::ops::Range;
 
 use aesp_decode::json::Leaf;
+use aesp_values::plausible;
 
 use super::{Evidence, places, unlisted};
 use crate::{
     hit::{Basis, Hit},
-    plausible, rule_names,
+    rule_names,
 };
 
 /// How far above an identifier its heading begins at most.

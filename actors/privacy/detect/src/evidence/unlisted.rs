@@ -5,12 +5,12 @@
 
 use std::sync::LazyLock;
 
+use aesp_values::plausible;
 use ahash::AHashSet;
 
 use super::{headless::letters, places};
 use crate::{
     keys::{Keys, MAX_KEY_BYTES, Role},
-    plausible,
     qualifier::next_word,
     rule::{is_among, list},
 };
@@ -95,6 +95,11 @@ pub(super) fn says_name(key: &str) -> bool {
 pub(super) fn has_given_name(value: &str) -> bool {
     let given = value.split_once(", ").map_or(value, |(_, given)| given);
     given.split([' ', '-']).take(2).any(|word| GIVEN.contains(letters(word).as_str()))
+}
+
+/// Returns whether a value shows that a key such as `first` is short for a first name, and not a page or a station.
+pub(super) fn is_first_name(key: &str, value: &str) -> bool {
+    is_among(&["first", "given"], key) && may_be_name(value) && has_given_name(value)
 }
 
 impl Candidate {

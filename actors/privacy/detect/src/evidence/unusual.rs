@@ -2,8 +2,9 @@
 
 use aesp_decode::words::without_zero_fraction;
 use aesp_records::Form;
+use aesp_values::{plausible, source_code};
 
-use crate::{masks::is_masked, plausible, rule::Rule, source_code};
+use crate::{masks::is_masked, rule::Rule};
 
 pub(super) const MAX_BYTES: usize = 512;
 

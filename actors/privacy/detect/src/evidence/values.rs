@@ -7,6 +7,7 @@ use aesp_decode::{
     words::{is_base64, without_zero_fraction},
 };
 use aesp_records::Form;
+use aesp_values::{plausible, source_code};
 
 use super::{
     Evidence, attributes, captions,
@@ -24,11 +25,9 @@ use crate::{
     keys::{Key, Role},
     labels::Labels,
     masks::is_masked,
-    plausible,
     rule::{Rule, is_among},
     rule_names,
     schema::Declared,
-    source_code,
     text::Scan,
 };
 
@@ -160,7 +159,12 @@ impl<'d> Evidence<'d> {
         if is_open && !is_enclosed && !self.detail(scope, key, leaf) {
             let name = || Self::key_text(&self.labels, scope, leaf);
             match (key.weak, key.rules.first()) {
-                (Some(rule), _) => self.weak(scope, rule, leaf),
+                (Some(rule), _) => {
+                    if unlisted::is_first_name(name(), leaf.text) {
+                        scope.shows |= PERSONAL;
+                    }
+                    self.weak(scope, rule, leaf)
+                }
                 (None, Some(rule)) if rule.data_type.is_secret() => self.spaced_secret(scope, rule, leaf),
                 (None, Some(rule)) if key.is_certain && is_literal(rule, name(), leaf.text, leaf.form()) => {
                     self.doubt_whole(scope, rule, Kind::Unusual, leaf)

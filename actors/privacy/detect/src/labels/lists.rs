@@ -3,9 +3,10 @@
 use std::mem::take;
 
 use aesp_records::Form;
+use aesp_values::source_code;
 
 use super::{Label, Labels, Scope};
-use crate::{keys::Role, source_code};
+use crate::keys::Role;
 
 const MAX_COLUMNS: usize = 2_048;
 /// How many rows above a sheet's headings may be empty or hold a title.

@@ -5,13 +5,14 @@
 use std::{ops::Range, sync::Arc};
 
 use aesp_records::{HeadlessTable, table_around};
+use aesp_values::plausible;
 
 use super::{CONFIDENCE, PERSON, Remembered, is_distinctive, is_stand_in};
 use crate::{
     DataType, Detector, Finding, Fingerprint,
     hit::{Basis, Hit},
     masks::is_masked,
-    plausible, rule_names,
+    rule_names,
 };
 
 /// Precedes a cell in its fingerprint, so that no other search finds it. Stored fingerprints depend on it.

@@ -1,14 +1,13 @@
 //! Identifiers that states issue.
 //! Names were checked against Presidio's entities, and examples against python-stdnum 2.2, where those have the type.
 
+use aesp_values::checksums;
+
 use super::{
     IDENTIFIER,
     personal::{ANY_NUMBER, is_long},
 };
-use crate::{
-    checksums,
-    rule::{Row, row},
-};
+use crate::rule::{Row, row};
 
 const fn id(name: &'static str, description: &'static str, shape: &'static str) -> Row {
     row(name, description, IDENTIFIER).shape(shape)

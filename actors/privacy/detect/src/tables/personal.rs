@@ -1,11 +1,10 @@
 //! Contact, payment, device and health data.
 //! Names were checked against Presidio's entities, where it has the type.
 
+use aesp_values::{checksums, couples, plausible};
+
 use super::{CARD, CARD_DETAIL, CONTACT, HEALTH, IDENTIFIER, PERSONAL, words::PERSONS};
-use crate::{
-    checksums, couples, plausible,
-    rule::{Row, row},
-};
+use crate::rule::{Row, row};
 
 const PHONE: Row = row("PHONE_NUMBER", "a phone number", CONTACT);
 const PERSON: Row = row("PERSON", "a person's name", PERSONAL);

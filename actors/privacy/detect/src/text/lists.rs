@@ -2,11 +2,12 @@
 
 use std::ops::Range;
 
+use aesp_values::plausible;
+
 use super::{FIELD_BYTES, MIN_BYTES, MISTYPED, Scan};
 use crate::{
     hit::{BY_KEY, Basis},
     masks::is_masked,
-    plausible,
     rule::Rule,
 };
 

@@ -44,3 +44,11 @@ fn things_firms_and_records_without_an_identifier_do_not_count() {
         "Parent Name,Depth\nGarden Tools,1\nSteel Kettles,2\n",
     ]);
 }
+
+#[test]
+fn common_given_names_show_that_first_and_last_are_names() {
+    check_texts(&[
+        "First,Last,Team\n«PERSON Peter»,«PERSON Hollis»,Ops\n«PERSON Marit»,«PERSON Ulmstead»,Ops\n«PERSON Anna»,«PERSON Trew»,Web\n",
+        "Line,First,Last\n1,Morden,Edgware\n2,Brixton,Walthamstow\n",
+    ]);
+}

@@ -1,6 +1,6 @@
 //! Splits identifiers into words, and compares them with their keys.
 
-use crate::rule::is_among;
+use aesp_records::is_among;
 
 /// The last words of the names of credentials.
 #[rustfmt::skip]
@@ -13,7 +13,7 @@ const MAX_WORD_LETTERS: usize = 15;
 const MAX_IDENTIFIER_BYTES: usize = 64;
 
 /// Returns whether a text is made of words, as `rabbitmq`, `s3_key` and `dbPassword` are, and a random text isn't.
-pub(crate) fn is_identifier(text: &str) -> bool {
+pub fn is_identifier(text: &str) -> bool {
     if text.len() > MAX_IDENTIFIER_BYTES || !is_letters_and(text, b"_-.0123456789") {
         return false;
     }

@@ -1,10 +1,11 @@
 //! Recognises the string literals that are about a value: labels, messages, and the names of fields, variables and files.
 
+use aesp_records::is_among;
+
 use super::{
     identifiers::{echoes, ends_with, is_constant, is_letters_and, words},
     unquoted::is_type,
 };
-use crate::rule::is_among;
 
 /// Casts, validation rules, kinds of input, and the labels of translated forms.
 #[rustfmt::skip]

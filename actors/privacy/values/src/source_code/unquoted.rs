@@ -1,7 +1,8 @@
 //! Recognises keywords, types, variables and calls where a configuration file would have a value.
 
+use aesp_records::is_among;
+
 use super::identifiers::{echoes, ends_with, is_constant, is_letters_and, words};
-use crate::rule::is_among;
 
 /// In any case.
 #[rustfmt::skip]

@@ -1,0 +1,9 @@
+//! Checks whether a single value can be what its key or form suggests. `aesp_detect` finds the values, and weighs their surroundings.
+//!
+//! [`checksums`] verifies identifiers, and [`plausible`] judges values that have no check digit. [`couples`] reads two people's names in one
+//! value. [`source_code`] recognises what only names or describes a value.
+
+pub mod checksums;
+pub mod couples;
+pub mod plausible;
+pub mod source_code;
