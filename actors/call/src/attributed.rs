@@ -1,6 +1,6 @@
 //! Names a call's caller in the events that are written after its request has ended, so that a search finds them with the call.
 
-use aesp_audit::Event;
+use aesp_audit::{Event, fields};
 use aesp_proto::{Error, SessionId, TenantId};
 use aesp_session::{CalledBy, OutcomeRow};
 
@@ -13,6 +13,7 @@ impl Admitted {
             principal: self.caller.principal_id(),
             on_behalf_of: self.behalf.as_ref().map(Caller::principal_id).or(self.caller.on_behalf_of()),
             correlation_id: self.request.correlation_id.clone(),
+            toolset: self.caller.toolset().map(str::to_owned),
         }
     }
 }
@@ -33,6 +34,7 @@ impl Calls {
             principal: info.principal,
             on_behalf_of: info.on_behalf_of,
             correlation_id: String::new(),
+            toolset: None,
         }))
     }
 }
@@ -43,5 +45,15 @@ pub(crate) fn attribute(event: &mut Event, called_by: &CalledBy) {
     event.on_behalf_of = event.on_behalf_of.or(called_by.on_behalf_of);
     if !called_by.correlation_id.is_empty() {
         event.details.correlation_id.clone_from(&called_by.correlation_id);
+    }
+    name_toolset(event, called_by);
+}
+
+/// Names the call's toolset in an event that has none.
+pub(crate) fn name_toolset(event: &mut Event, called_by: &CalledBy) {
+    if let Some(toolset) = &called_by.toolset
+        && !event.details.fields.iter().any(|(name, _)| name == fields::TOOLSET)
+    {
+        event.details.fields.push((fields::TOOLSET.into(), toolset.clone()));
     }
 }

@@ -1,6 +1,6 @@
 //! Recognises results that only say that a node or the Runtime stopped, or gave a call up. The tool may have had its effect all the same.
 
-use aesp_proto::v1::{FunctionResult, ToolError, ToolResult};
+use aesp_proto::v1::{FunctionResult, ToolResult};
 
 /// The reason with which a stopping node cancels its calls.
 pub(crate) const NODE_STOPPED: &str = "the node stopped";
@@ -19,13 +19,16 @@ pub(crate) fn is_cut_by_stop(result: &ToolResult) -> bool {
     is_echo && !result.not_run
 }
 
-/// Returns the error of a result that only says that the Runtime gave the call up, at a cancellation or at its deadline.
-pub(crate) fn given_up(result: &mut FunctionResult) -> Option<&mut ToolError> {
-    let error = result.error.as_mut()?;
+/// Adds a warning to a result that only says that the Runtime gave the call up, at a cancellation or at its deadline. Returns whether it did.
+pub(crate) fn warn_if_given_up(result: &mut FunctionResult) -> bool {
+    let Some(error) = result.error.as_mut() else { return false };
     let is_echo = match error.r#type.as_str() {
         "CANCELLED" => error.message.starts_with(CANCELLED),
         "DEADLINE_EXCEEDED" => error.message == "the time of the call was over",
         _ => false,
     };
-    is_echo.then_some(error)
+    if is_echo {
+        error.message.push_str("; the tool may have had its effect, so check that before you call it again");
+    }
+    is_echo
 }

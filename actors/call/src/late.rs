@@ -18,7 +18,7 @@ use crate::{
     attributed::attribute,
     calls::DispatchRow,
     ending::host_failure,
-    interrupted::{given_up, is_cut_by_stop},
+    interrupted::{is_cut_by_stop, warn_if_given_up},
     price::{Bill, is_same_attempt, post},
     screened::ToolOutput,
     timings::Timing,
@@ -72,9 +72,11 @@ fn settled(dispatch: DispatchId, settled: Result<LateSettled, Error>) -> LateSet
 /// nothing happened. Such a call doesn't stay unknown, because it would keep its reservations until an operator resolved it.
 fn explain(result: Option<&mut FunctionResult>) -> &'static str {
     let Some(result) = result else { return "the Runtime never ran the call" };
-    let Some(error) = given_up(result) else { return "the Runtime delivered the result after the fact" };
-    error.message.push_str("; the tool may have had its effect, so check that before you call it again");
-    "the Runtime gave the call up; the tool may have had its effect"
+    if warn_if_given_up(result) {
+        "the Runtime gave the call up; the tool may have had its effect"
+    } else {
+        "the Runtime delivered the result after the fact"
+    }
 }
 
 impl Calls {

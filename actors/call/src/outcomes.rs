@@ -18,6 +18,7 @@ use crate::{
     Caller, Calls, View,
     access::Granted,
     admitted::session_invalid,
+    attributed::name_toolset,
     disclosure::{Disclosure, masking_changed},
     price::{Bill, is_same_attempt, post},
 };
@@ -146,6 +147,7 @@ impl Calls {
             event.details.fields.push(("tool".into(), format!("{}@{}", row.tool, row.version)));
             if let Some(called_by) = Box::pin(self.called_by(tenant, session, row)).await? {
                 event.details.fields.push(("caller".into(), called_by.principal.to_string()));
+                name_toolset(&mut event, &called_by);
             }
         }
         // Nobody knows what it has used beside the call itself.

@@ -36,7 +36,8 @@ impl Validated {
             return Ok(());
         }
         let remedy = format!(
-            "don't repeat it: it is refused until {}. Tell your user, who can ask an approver why {approval} was rejected",
+            "don't repeat it: it is refused until {}. Tell your user. Unless they refused it themselves, they can ask an approver \
+             why {approval} was rejected",
             until.rfc3339().unwrap_or_default()
         );
         Err(not_approved(approval).detail("rejected_until_ms", until.0).remedy(remedy))

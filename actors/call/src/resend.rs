@@ -37,7 +37,8 @@ impl Resend {
             Self::SameKey => "resend the call only with the same aesp/idempotencyKey".to_owned(),
             Self::IdInMeta => {
                 format!(
-                    "{NEW_CALL}; resend it in this session with \"aesp/idempotencyKey\": \"{invocation}\" in _meta"
+                    "{NEW_CALL}; resend it in this session with \"aesp/idempotencyKey\": \"{invocation}\" in _meta, \
+                     or check its effect if the session has ended"
                 )
             }
             Self::IdInHeader => {

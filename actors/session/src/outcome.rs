@@ -56,6 +56,9 @@ pub struct CalledBy {
     pub on_behalf_of: Option<PrincipalId>,
     /// Of the call's request.
     pub correlation_id: String,
+    /// The toolset that the call came through.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub toolset: Option<String>,
 }
 
 /// How far a call came.

@@ -2,6 +2,7 @@
 
 use std::{collections::VecDeque, sync::Arc};
 
+use aesp_catalog::Effects;
 use aesp_proto::{
     Error, ErrorCode,
     v1::{FunctionResult, ResultStatus, StreamChunk},
@@ -9,7 +10,7 @@ use aesp_proto::{
 use bytes::Bytes;
 
 use super::{Running, masked::Held};
-use crate::{View, ending::Ending};
+use crate::{Resend, View, ending::Ending, interrupted::warn_if_given_up};
 
 /// What a part of a stream leads to.
 enum Next {
@@ -60,20 +61,41 @@ impl Running<'_> {
         if result.status() == ResultStatus::Error || result.error.is_some() {
             let whole = result.error.is_some() && contract.is_error_result(&result.content_json);
             let content_json = if whole { result.content_json } else { Bytes::new() };
-            return Ending::Answered(FunctionResult { content_json, ..result });
+            return self.failed(FunctionResult { content_json, ..result });
         }
         let checked = contract.check_result(&result.content_json);
         self.conforms(checked.is_ok());
         match checked {
             Ok(_) => Ending::Answered(result),
             Err(error) => {
-                let error =
-                    Error::new(ErrorCode::SchemaViolation, "the tool's result does not satisfy its contract")
-                        .remedy("report it to the owner of the tool")
-                        .because(error);
+                let error = Error::new(
+                    ErrorCode::SchemaViolation,
+                    "the tool's result does not satisfy its contract; the tool has run",
+                )
+                .remedy("report it to the owner of the tool")
+                .because(error);
                 self.ended(error)
             }
         }
+    }
+
+    /// Ends the call with its Runtime's error, and with what its client must know before it tries again.
+    fn failed(&self, mut result: FunctionResult) -> Ending {
+        let validated = &self.permitted.validated;
+        // The Runtime's timer may fire before the Host's.
+        if validated.contract.contract().effects() == Effects::NonIdempotent {
+            warn_if_given_up(&mut result);
+        }
+        if Resend::of(&validated.admitted.request) == Resend::SameKey
+            && let Some(error) = &mut result.error
+            && error.r#type == "SERVICE_UNAVAILABLE"
+            && error.message.ends_with("the tool did not run")
+        {
+            error
+                .message
+                .push_str(". Try again with a new aesp/idempotencyKey: this one repeats this answer");
+        }
+        Ending::Answered(result)
     }
 
     /// Checks a part of a stream. The last one ends the call, and waits for the record with it.
@@ -84,7 +106,7 @@ impl Running<'_> {
             if let Err(ending) = self.end_stream(held, None).await {
                 return Next::Ended(ending);
             }
-            return Next::Ended(Ending::Answered(FunctionResult {
+            return Next::Ended(self.failed(FunctionResult {
                 name,
                 status: ResultStatus::Error.into(),
                 error: Some(error),

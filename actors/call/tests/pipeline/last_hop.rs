@@ -205,3 +205,14 @@ async fn an_outcome_that_lands_while_its_repeat_runs_stays_the_only_one() {
     let repeated = pipeline.call("read", "twice".into(), HELD).await.expect("replayed");
     assert_eq!(repeated.event_id, first.event_id);
 }
+
+#[tokio::test]
+async fn a_write_warns_of_its_effect_also_if_its_runtime_is_first_to_time_out() {
+    let (_folder, pipeline) = pipeline().await;
+    let over = br#"{"text":"fail DEADLINE_EXCEEDED the time of the call was over"}"#;
+    for (tool, warnings) in [("write", 1), ("write", 1), ("read", 0)] {
+        let answer = pipeline.call(tool, tool.into(), over).await.expect("is answered");
+        let error = answer.result.and_then(|result| result.error).expect("has failed");
+        assert_eq!(error.message.matches("may have had its effect").count(), warnings, "{error:?}");
+    }
+}

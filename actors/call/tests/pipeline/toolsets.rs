@@ -173,3 +173,20 @@ async fn a_listener_compares_its_lists_only_if_its_offer_is_touched() {
     leave_only(&pipeline, "count").await;
     assert_eq!(pipeline.calls.list_changes(&team, &before, &pipeline.views.get(TENANT).await.unwrap()), None);
 }
+
+#[tokio::test]
+async fn a_late_settlement_names_the_toolset() {
+    use aesp_runtime::LateResults;
+
+    let pipeline = Box::pin(start()).await;
+    let definition = Some(v1::ToolsetDefinition { tools: vec!["write".into()], ..Default::default() });
+    let writers = v1::CreateToolsetRequest { name: "writers".into(), definition, ..Default::default() };
+    store(&pipeline, &Change::try_from(writers).unwrap()).await;
+    let request = pipeline.request("write", "late".into(), crate::harness::UNANSWERED);
+    pipeline.calls.invoke(through(&pipeline, "writers").await, request).await.unwrap_err();
+    let dispatch = pipeline.dispatches.lock().unwrap()[0];
+    pipeline.late.settle("spiffe://test/runtime", dispatch, v1::ToolResult::default()).await;
+    let events = query(&pipeline.store, &Query::new(TENANT)).await.unwrap().events;
+    let settlement = events.iter().find(|event| event.action == "tool.settle").unwrap();
+    assert_eq!(settlement.metadata["toolset"], "writers");
+}

@@ -569,12 +569,18 @@ fn last_chunk(args: &[u8]) -> Option<StreamChunk> {
     (!args.is_empty()).then(|| StreamChunk { payload, error, is_final: true, ..StreamChunk::default() })
 }
 
+/// Returns the error that arguments such as `{"text":"fail TYPE message"}` ask for.
+fn asked_failure(args: &[u8]) -> Option<ToolError> {
+    let asked = str::from_utf8(args).ok()?.strip_prefix(r#"{"text":"fail "#)?.strip_suffix(r#""}"#)?;
+    let (kind, message) = asked.split_once(' ')?;
+    Some(ToolError { r#type: kind.into(), message: message.into() })
+}
+
 fn answer(call: ToolCall) -> ToolResult {
-    let result = FunctionResult {
-        status: ResultStatus::Success.into(),
-        content_json: call.call.unwrap_or_default().args_json,
-        ..FunctionResult::default()
-    };
+    let content_json = call.call.unwrap_or_default().args_json;
+    let error = asked_failure(&content_json);
+    let status = if error.is_some() { ResultStatus::Error } else { ResultStatus::Success };
+    let result = FunctionResult { status: status.into(), content_json, error, ..FunctionResult::default() };
     ToolResult { dispatch_id: call.dispatch_id, result: Some(result), ..ToolResult::default() }
 }
 
