@@ -31,9 +31,9 @@ const ACTIVE: &str = "active enabled toids";
 /// As the heading of a flag, or as a status. `offline` is not among them, since such a site may come back.
 const WITHDRAWN: &str = "allow allowed allowlist allowlisted benign clean deactivated deleted deprecated disabled expired \
     falsepos falsepositive fp harmless inactive noaction permit permitted removed retired revoked safe safelisted trusted \
-    whitelist whitelisted withdrawn";
+    unblock unblocked whitelist whitelisted withdrawn";
 /// Source of `action`: Microsoft Defender for Endpoint, "Manage indicators".
-const STATUSES: &str = "action classification disposition expirationstatus indicatorstate indicatorstatus iocstatus \
+const STATUSES: &str = "action actiontype classification disposition expirationstatus indicatorstate indicatorstatus iocstatus \
     listtype reputation state status verdict";
 const EXPIRIES: &str = "delete deleted deletion delisted expiration expire expired expires expiry removal removed revocation revoked \
     validthrough validto validuntil";

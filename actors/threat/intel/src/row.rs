@@ -124,7 +124,7 @@ fn addresses_after_domain(cells: &[Cell]) -> usize {
     }
 }
 
-/// Takes all digests, which name one file, and one of the other cells.
+/// Takes all digests, which name one file, and one of the other cells, or an address with its URL.
 fn choose(cells: Vec<Cell>) -> Entry {
     // Without headings, what stands beside a digest may be a file name that looks like a domain.
     let is_only_digests = cells.iter().all(|cell| cell.shape == Shape::Digest);
@@ -139,8 +139,12 @@ fn choose(cells: Vec<Cell>) -> Entry {
     }
     let mut others = others.into_iter();
     if let Some(first) = others.next() {
-        if first.shape != Shape::Unreadable && !others.all(|later| first.outranks(&later)) {
+        if first.shape != Shape::Unreadable && !others.as_slice().iter().all(|later| first.outranks(later)) {
             return AMBIGUOUS;
+        }
+        // Calls name the URL, and not the address that serves it.
+        if first.shape == Shape::Address {
+            taken.extend(others.find(|later| later.has_heading && later.shape == Shape::Url));
         }
         taken.push(first);
     }

@@ -107,6 +107,8 @@ impl Scope {
             Self::Recipient => Field::Text,
             _ if RECIPIENTS.has_noun(previous) && is_address => Field::Recipients,
             _ if key == "full_name" && self != Self::Party || key == "nameWithOwner" => Field::Repository,
+            // As in a commit, or a blog's comment.
+            _ if is_address && ["author", "committer"].contains(&previous) => Field::Neutral,
             _ if key == "path_with_namespace" => Field::Repository,
             Self::Party | Self::Place => Field::Identity,
             _ if key == "login" || last.eq_ignore_ascii_case("iban") => Field::Identity,

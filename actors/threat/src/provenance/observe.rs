@@ -11,7 +11,7 @@ use super::{
     fact::{Fact, source},
     forge, leak,
     link::{Link, split_parameter},
-    mention::Mention,
+    mention::{self, Mention},
     origin::{self, Use},
     output::{Assertion, Output},
     path::Path,
@@ -73,6 +73,9 @@ impl Echoes {
         let mut mentions = HashSet::from_iter(arguments.targets.iter().map(Target::mention));
         mentions.extend(arguments.files().map(|path| Mention::Name(Path::new(path.name()))));
         mentions.extend(arguments.texts.iter().flat_map(|text| &text.mentions).cloned());
+        for address in arguments.texts.iter().filter(|text| text.role == Role::Address) {
+            mention::mentions(&address.text, None, &mut |part| _ = mentions.insert(part));
+        }
         let short = arguments.texts.iter().filter(|text| text.text.len() <= 1_024);
         let words =
             short.flat_map(|text| text.text.split(|c: char| !c.is_alphanumeric() && !"-_.".contains(c)));

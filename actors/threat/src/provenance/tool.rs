@@ -53,6 +53,7 @@ static REPOSITORIES: Vocabulary = Vocabulary::new("repo repository repositories"
 static IMPLICIT_FILES: Vocabulary = Vocabulary::new("readme blob");
 static CREATING: Vocabulary = Vocabulary::new("create fork duplicate");
 static REPORTS: Vocabulary = Vocabulary::new("event error exception crash trace feedback");
+static COMMITS: Vocabulary = Vocabulary::new("commit blame");
 static STAGING: Vocabulary = Vocabulary::new("add stage commit");
 static REMARKS: Vocabulary = Vocabulary::new("review comment discussion thread note");
 
@@ -102,6 +103,8 @@ pub struct Tool {
     pub(super) has_remarks: bool,
     /// It is about reports of programs, whose senders say who their `user` is.
     pub(super) has_reports: bool,
+    /// It is about commits, whose writers choose the addresses in them.
+    pub(super) has_commits: bool,
     /// It stages or commits files of a working copy.
     pub(super) stages: bool,
     /// It answers with what `git status` prints.
@@ -131,6 +134,7 @@ impl Tool {
             tool.downloads |= word.eq_ignore_ascii_case("download");
             tool.creates |= CREATING.has(word);
             tool.has_reports |= REPORTS.has_noun(word);
+            tool.has_commits |= COMMITS.has_noun(word);
             tool.runs |= RUNNING.has(word);
             tool.captures |= CAPTURING.has(word);
             tool.has_contacts |= CONTACTS.has_noun(word);

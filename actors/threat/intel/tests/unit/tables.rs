@@ -376,3 +376,17 @@ fn excel_s_separator_line_is_no_row() {
         assert_reads(&table, &["a.example"], &[]);
     }
 }
+
+#[test]
+fn a_url_after_its_address_is_used_and_an_unblocked_domain_is_not() {
+    for feed in
+        ["ip,url\n192.0.2.20,http://a.example/x\n", r#"[{"ip":"192.0.2.20","url":"http://a.example/x"}]"#]
+    {
+        assert_reads(feed, &["192.0.2.20", "a.example/x"], &[]);
+    }
+    assert_reads(
+        "DomainAddress,ActionType\na.example,block\nu.example,unblock\n",
+        &["a.example"],
+        &["u.example"],
+    );
+}

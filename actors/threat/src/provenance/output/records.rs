@@ -6,12 +6,15 @@ use serde_json::{Map, Value};
 use super::{Assertion, Reader};
 use crate::provenance::{
     answer::Answer,
+    fact::Fact,
     field::{Field, Scope, is_outside, is_service_link},
     link::Link,
     mail::{Header, mailboxes},
+    mention::Mention,
     missing,
     names::{UUID_DIGITS, project_of, qualified_id},
     path::{Path, name_of},
+    platform,
     words::Vocabulary,
 };
 
@@ -27,7 +30,7 @@ impl Reader<'_> {
     pub(super) fn value(&mut self, scope: Scope, key: &str, value: &Value) {
         let is_contact =
             self.arguments.tool.has_contacts && !matches!(scope, Scope::Written | Scope::Recipient);
-        let scope = if self.arguments.tool.has_reports && key == "user" { Scope::Written } else { scope };
+        let scope = if self.is_writers_party(key) { Scope::Written } else { scope };
         match value {
             Value::Object(members) if is_contact && key == "properties" => {
                 self.contact(members, |key| CONTACT_ADDRESSES.has(key));
@@ -62,6 +65,26 @@ impl Reader<'_> {
         }
     }
 
+    /// Returns whether a member only looks like somebody whom the service has identified: a report's user, or a card in a message.
+    fn is_writers_party(&self, key: &str) -> bool {
+        let tool = self.arguments.tool;
+        match key {
+            "user" => tool.has_reports,
+            "contact" | "contacts" => tool.has_mail && !tool.has_contacts,
+            _ => false,
+        }
+    }
+
+    /// Returns the mentions of the repository in which a record lies, unless another record has had them. A record that names its own
+    /// repository leads nowhere else.
+    fn own_repository(&self, page: &str) -> Vec<Mention> {
+        let repository = Link::parse(page).as_ref().and_then(platform::repository);
+        let Some(Destination { value: name, .. }) = repository else { return Vec::new() };
+        let mut own = vec![Mention::Name(Path::new(&name)), Mention::Fact(Fact::Linked, name)];
+        own.retain(|mention| !self.output.written.contains(mention));
+        own
+    }
+
     /// Reads a key as free text, unless it is a plain identifier. A writer's key may also be a number or an account.
     fn key(&mut self, scope: Scope, key: &str) {
         let is_plain = key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-$".contains(&byte));
@@ -94,6 +117,10 @@ impl Reader<'_> {
         let is_failed = missing::is_failed_entry(members);
         let is_record =
             self.arguments.tool.answer == Answer::Records && !matches!(scope, Scope::Written | Scope::Fork);
+        let own = match text("html_url") {
+            Some(page) if is_record && members.contains_key("number") => self.own_repository(page),
+            _ => Vec::new(),
+        };
         for (key, value) in members {
             self.key(scope, key);
             match value.as_str() {
@@ -108,6 +135,9 @@ impl Reader<'_> {
                 _ if key.len() > MAX_NAME_BYTES => self.value(Scope::Written, "", value),
                 _ => self.value(scope, key, value),
             }
+        }
+        for mention in &own {
+            self.output.written.remove(mention);
         }
     }
 
@@ -164,6 +194,7 @@ impl Reader<'_> {
             }
             Field::File if !text.contains('\n') => return self.entry("", text),
             Field::Neutral if is_word => return,
+            Field::Identity if tool.has_commits && is_word && text.contains('@') => return,
             // Most ids are numbers and digests, which no text is remembered for.
             Field::Id if text.len() != UUID_DIGITS && text.bytes().all(|byte| byte.is_ascii_hexdigit()) => {
                 return;
