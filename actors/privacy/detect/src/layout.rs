@@ -21,6 +21,8 @@ pub(crate) fn is_id_key(name: &str) -> bool {
 }
 
 pub(crate) fn is_surname_key(name: &str) -> bool {
+    // A number says whose it is: `parent2_last_name`.
+    let name = name.rsplit(char::is_numeric).find(|part| part.contains(char::is_alphabetic)).unwrap_or(name);
     let letters = name.bytes().filter(u8::is_ascii_alphabetic).map(|byte| byte.to_ascii_lowercase());
     let first = letters.clone().next();
     SURNAME_KEYS.iter().any(|key| key.bytes().next() == first && letters.clone().eq(key.bytes()))

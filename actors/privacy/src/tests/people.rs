@@ -30,6 +30,16 @@ async fn an_export_has_only_her_side_of_a_record_and_an_erasure_reaches_both() {
 }
 
 #[tokio::test]
+async fn numbered_people_keep_their_own_addresses() {
+    let fixture = Fixture::new().await;
+    let parents = json!({ "parent1_last_name": "Byron", "parent1_email": ADA, "parent2_last_name": "Hosken", "parent2_email": "piet@example.org" });
+    let tokens = fixture.tokenized(SESSION, &parents).await;
+    fixture.erase(ADA).await.unwrap();
+    assert!(!fixture.reverses(SESSION, &tokens["parent1_last_name"]).await);
+    assert!(fixture.reverses(SESSION, &tokens["parent2_email"]).await);
+}
+
+#[tokio::test]
 async fn one_persons_prefixed_keys_stay_hers() {
     let fixture = Fixture::new().await;
     let order = json!({ "customer_email": ADA, "first_name": "Ada", "last_name": "Byron", "ship_name": "Ada Byron", "ship_phone": PHONE });

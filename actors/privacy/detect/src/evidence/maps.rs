@@ -1,4 +1,6 @@
 //! Judges the entries of a map whose key is a plural, such as `passwords`. Their own keys say whose each value is, and not what.
+//!
+//! A secret's singular key has entries too, if they look random: `db_password: {staging: …}`, `DB_PASSWORD_ROOT`.
 
 use std::sync::Arc;
 
@@ -28,19 +30,38 @@ const SETTINGS: [&str; 66] = [
 /// These name an entry among passwords, and a part of one among other credentials.
 const ACCOUNTS: [&str; 4] = ["user", "login", "account", "project"];
 
+/// The singular keys that can have entries end with one of these. In lower case, a `token` has too many meanings.
+const SINGULARS: [&str; 4] = ["password", "passwd", "secret", "key"];
+/// Beside the settings, these say how one secret is kept or sent.
+const HANDLING: [&str; 12] = [
+    "encryption",
+    "encoding",
+    "algo",
+    "alg",
+    "scheme",
+    "method",
+    "header",
+    "field",
+    "env",
+    "var",
+    "key",
+    "hint",
+];
+
 /// The map around a member.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Map<'d> {
     /// Empty outside a map.
     rules: &'d [Arc<Rule>],
     /// How many containers down the member is. The map itself has 0.
-    depth: usize,
+    depth: u32,
+    is_singular: bool,
 }
 
 impl<'d> Map<'d> {
     /// Returns the map that a container is, if it is one.
     pub(super) fn of(keys: &'d Keys, key: Key<'d>, name: &str) -> Option<Self> {
-        Self::of_plural(key, name).or_else(|| {
+        Self::of_plural(key, name).or_else(|| Self::of_singular(|| key, name)).or_else(|| {
             // `[passwords.staging]`
             let outer = &name[..name.bytes().rposition(|byte| byte == b'.')?];
             Self::of_plural(keys.read(outer.as_bytes()), outer)
@@ -49,8 +70,30 @@ impl<'d> Map<'d> {
 
     /// Returns the map of which a variable is an entry: `PASSWORDS__ADMIN`.
     pub(super) fn of_variable(keys: &'d Keys, name: &str) -> Option<Self> {
-        let outer = &name[..name.as_bytes().windows(2).rposition(|pair| pair == b"__")?];
-        Self::of_plural(keys.read(outer.as_bytes()), outer).map(Self::below)
+        let plural = || {
+            let outer = &name[..name.as_bytes().windows(2).rposition(|pair| pair == b"__")?];
+            Self::of_plural(keys.read(outer.as_bytes()), outer)
+        };
+        let outer = name.rsplit_once('_')?.0;
+        plural().or_else(|| Self::of_singular(|| keys.read(outer.as_bytes()), outer)).map(Self::below)
+    }
+
+    fn of_singular(key: impl FnOnce() -> Key<'d>, name: &str) -> Option<Self> {
+        let ends_with = |word: &&str| {
+            name.as_bytes()[name.len().saturating_sub(word.len())..].eq_ignore_ascii_case(word.as_bytes())
+        };
+        if !SINGULARS.iter().any(ends_with) && !name.ends_with("TOKEN") {
+            return None;
+        }
+        let rules = key().rules;
+        rules.first()?.data_type.is_secret().then_some(Self { rules, depth: 0, is_singular: true })
+    }
+
+    /// Enters a map. A plural one around it reaches further than a singular one.
+    pub(super) fn enter(&mut self, inner: Self) {
+        if !inner.is_singular || !self.is_some() || self.is_singular {
+            *self = inner;
+        }
     }
 
     fn of_plural(key: Key<'d>, name: &str) -> Option<Self> {
@@ -58,7 +101,11 @@ impl<'d> Map<'d> {
         let is_plural = name.ends_with(['s', 'S']) && !name.ends_with("ss") && !name.ends_with("SS");
         let has_entries = rule.data_type.is_secret()
             || matches!(rule.row.name, "PHONE_NUMBER" | "DATE_OF_BIRTH" | "LOCATION");
-        (is_plural && has_entries && rule.row.parts.is_none()).then_some(Self { rules: key.rules, depth: 0 })
+        (is_plural && has_entries && rule.row.parts.is_none()).then_some(Self {
+            rules: key.rules,
+            depth: 0,
+            is_singular: false,
+        })
     }
 
     #[inline]
@@ -77,6 +124,10 @@ impl<'d> Map<'d> {
         let is_direct = self.depth == 1;
         match rule.row.name {
             _ if is_among(&SETTINGS, last) => false,
+            _ if self.is_singular => {
+                let is_entry = is_direct && !is_among(&HANDLING, last) && !is_among(&ACCOUNTS, last);
+                is_entry && value.len() >= 8 && plausible::has_digit(value) && is_random(value)
+            }
             "PASSWORD" if is_direct => is_password(value),
             _ if rule.data_type.is_secret() => !is_among(&ACCOUNTS, last) && is_random(value),
             "LOCATION" => is_direct && plausible::has_digit(value) && value.contains(' '),
@@ -111,7 +162,7 @@ impl<'d> Evidence<'d> {
         let is_judged = scope.key.rules.iter().any(|rule| rule.data_type.is_secret());
         // Programs keep all kinds of tables under such names, as a lexer does its `tokens`.
         let is_in_table = match leaf.form() {
-            Form::Literal => scope.map.depth > 1 || name.is_empty(),
+            Form::Literal => scope.map.depth > 1 || scope.map.is_singular || name.is_empty(),
             Form::Data | Form::Prose => scope.map.depth > 2 && name.is_empty(),
         };
         if is_judged

@@ -7,7 +7,7 @@ use std::{cell::RefCell, sync::Arc};
 use aesp_decode::classes::Classes;
 use ahash::RandomState;
 
-use super::{attributes, ordinary::Ordinary};
+use super::{attributes, maps::Map, ordinary::Ordinary};
 use crate::{
     Detector,
     keys::{Key, Keys},
@@ -87,7 +87,7 @@ pub(super) struct Name<'d> {
     pub(super) attribute: u16,
     pub(super) hash: u64,
     pub(super) is_plain: bool,
-    /// Whether it is a path, as variables spell one: `PASSWORDS__ADMIN`.
+    /// Whether it is the path to a map's entry, as variables spell one: `PASSWORDS__ADMIN`.
     pub(super) has_levels: bool,
 }
 
@@ -139,7 +139,7 @@ impl<'d> Name<'d> {
             attribute: attributes::shown_by(text),
             hash: HASHER.hash_one(text),
             is_plain: is_plain(text),
-            has_levels: text.as_bytes().windows(2).any(|pair| pair == b"__"),
+            has_levels: Map::of_variable(keys, text).is_some(),
         }
     }
 }

@@ -293,7 +293,7 @@ impl<'d> Evidence<'d> {
             _ => Map::of(&self.detector.keys, scope.key, member.name()),
         };
         if let Some(map) = map {
-            scope.map = map;
+            scope.map.enter(map);
         }
         scope.enclosing = self.enclosing(scope, outer, *member, self.marks > outer.marks_before);
         scope.is_place =

@@ -51,7 +51,7 @@ const ROLES: [(Role, &str); 7] = [
 /// What systems add to the end of a key, and the words between a field and its owner.
 const SUFFIXES: &str = "c|pc|x|y|v|dt|txt|str|keyword|optional|confirm|confirmation|repeat|again|old|new|current|plain|plaintext|\
     enc|encrypted|b64|base64|e164|yomi|kana|other|alt|alternate|personal|private|office|prod|production|staging|stage|dev|development|\
-    test|qa|uat|local|live|of|of the|for|de|del|de la|de l|du|do|da|di|della|des|der|van|\
+    test|qa|uat|local|live|clean|cleaned|normalized|normalised|lower|upper|of|of the|for|de|del|de la|de l|du|do|da|di|della|des|der|van|\
     en|ar|fr|es|pt|nl|ru|he|fa|hi|th|ja|zh|ko|latin|kanji|romaji|pinyin";
 
 /// What systems add to the beginning of a key.

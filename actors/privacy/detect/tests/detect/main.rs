@@ -38,6 +38,7 @@ mod remainder;
 mod remembered;
 mod rendering;
 mod rules;
+mod sparse_tables;
 mod structures;
 mod tenants;
 mod unlisted;

@@ -99,3 +99,18 @@ fn secrets_are_found_as_dotnet_nests_them() {
         "PASSWORDS__ADMIN=«PASSWORD Wint3r-Otter»\nPASSWORDS__MIN_LENGTH=12\nAPP__API_KEYS__BILLING=«SECRET {h32}»\n",
     ]);
 }
+
+#[test]
+fn a_secret_s_singular_key_has_random_entries() {
+    check_texts(&[
+        "DB_PASSWORD_ROOT=«PASSWORD Fiets2024x»\nAPI_KEY_WEATHER=«SECRET kx9Lm2qPzaa81»\n",
+        "db_password:\n  staging: «PASSWORD Fiets2024x»\n  production: «PASSWORD Kaas2024x»\n",
+        "DB_PASSWORD_FILE=Secrets2024.txt\npassword_encryption=scram-sha-256\nAPI_KEY_HEADER=X-Key-V2\nSORT_KEY_MAIN=Fiets2024x\n",
+    ]);
+    check_marked(
+        &[
+            r#"{"api_key":{"id":"Key20240x","live":"«SECRET kx9Lm2qPzaa81»"},"password_ro":"«PASSWORD Fiets2024x»"}"#,
+        ],
+        mask,
+    );
+}

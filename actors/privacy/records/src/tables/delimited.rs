@@ -1,6 +1,7 @@
 //! CSV and its relatives: decides whether a line is a header, and in which dialect.
 
 mod body;
+mod tab_stops;
 mod unquoted;
 
 use std::cmp::Reverse;
@@ -115,6 +116,9 @@ fn read_in<'t>(dialect: Dialect, candidate: &Candidate<'t, '_>) -> Option<Table<
     }
     body.dialect.max_breaks = usize::MAX;
     body.read(lines, usize::MAX);
+    if !body.table.join_subheadings(candidate.vocabulary) && dialect.delimiter == b'\t' {
+        tab_stops::align(&mut body.table);
+    }
     Some(body.table)
 }
 

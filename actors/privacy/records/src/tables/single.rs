@@ -3,7 +3,9 @@
 use super::{
     Candidate,
     dialect::Dialect,
+    lines::Lines,
     shape,
+    slice::Slice,
     table::{Cell, Row, SAMPLE_ROWS, Table},
 };
 
@@ -35,7 +37,7 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
 
     let mut table = Table::new(Row { span: line.span(), cells: vec![Cell::plain(heading)] });
     let is_confirmed = |table: &Table<'_>| table.holds_data(candidate.vocabulary);
-    while let Some(whole) = lines.next()
+    while let Some(whole) = next_line(&mut lines, &table, candidate)
         && let line = whole.trim()
         && !ends_table(line.text)
         && !begins_wider_table(&Candidate { line: whole, rest: lines.clone(), ..*candidate })
@@ -52,6 +54,32 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let is_alone = candidate.line.start <= '\u{feff}'.len_utf8() && lines.is_at_end();
     let is_long_enough = table.rows.len() > 1 || is_alone || is_ruled || heading.text.contains('_');
     (table.rows.len() >= SAMPLE_ROWS || (is_long_enough && is_confirmed(&table))).then_some(table)
+}
+
+/// Returns the next line, past the blank ones that stand for nulls. Below a title, a blank line rather ends a paragraph.
+fn next_line<'t>(
+    lines: &mut Lines<'t>,
+    table: &Table<'t>,
+    candidate: &Candidate<'t, '_>,
+) -> Option<Slice<'t>> {
+    let is_filled = |line: &Slice<'_>| !line.text.trim_ascii().is_empty();
+    let line = lines.next()?;
+    if is_filled(&line) {
+        return Some(line);
+    }
+    let mut ahead = lines.clone();
+    let Some(next) = ahead.find(is_filled) else { return Some(line) };
+    let value = next.text.trim_ascii();
+    let heading = table.header.first();
+    let is_column_name = heading.contains('_') || heading.starts_with(char::is_lowercase);
+    let is_alike = |row: &Row<'_>| row.first().split(' ').count() == value.split(' ').count();
+    let continues_list = table.rows.last_chunk::<2>().is_some_and(|rows| rows.iter().all(is_alike));
+    let is_title = ahead.peek().is_some_and(|below| shape::is_rule(below.text));
+    if (is_column_name || continues_list) && !is_title && shape::is_value(value, candidate.vocabulary) {
+        *lines = ahead;
+        return Some(next);
+    }
+    Some(line)
 }
 
 /// Returns the lines as one row, if they are labels above their values, as in the text of a page.

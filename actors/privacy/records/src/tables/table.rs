@@ -3,7 +3,7 @@
 use std::{borrow::Cow, ops::Range};
 
 use super::{grid::Grid, shape, slice::Slice, transposed::Transposed};
-use crate::{Container, Escapes, Form, Records, Value, Vocabulary, headings::undecorated};
+use crate::{Container, Escapes, Form, Records, Value, Vocabulary, headings::undecorated, words::has_digit};
 
 /// How many rows a reader looks at before it accepts a header.
 pub(super) const SAMPLE_ROWS: usize = 8;
@@ -137,6 +137,32 @@ impl<'t> Table<'t> {
             self.keys = self.header.cells.iter().map(Cell::key).collect();
             self.rows.drain(..position);
         }
+    }
+
+    /// Adds the first row to the keys, if it has the headings below merged ones: `Name,` above `First,Last`. Returns whether it has.
+    pub(super) fn join_subheadings(&mut self, vocabulary: &dyn Vocabulary) -> bool {
+        let [row, _, ..] = &self.rows[..] else { return false };
+        let fills_gap = self
+            .header
+            .texts()
+            .zip(row.texts())
+            .skip(1)
+            .any(|(above, text)| above.is_empty() && !text.is_empty());
+        let is_heading = |text: &str| shape::is_label(text) && !has_digit(text);
+        if !fills_gap || !row.filled().all(is_heading) || row.count_keys(vocabulary) < 2 {
+            return false;
+        }
+        let mut merged = Cow::Borrowed("");
+        for (key, cell) in self.keys.iter_mut().zip(self.rows.remove(0).cells) {
+            if !key.is_empty() {
+                merged.clone_from(key);
+            }
+            if !cell.text().is_empty() {
+                let joined = format!("{merged} {}", cell.key());
+                *key = if vocabulary.knows(&joined) { joined.into() } else { cell.key() };
+            }
+        }
+        true
     }
 
     pub(super) fn repeats_header(&self, row: &Row<'_>) -> bool {

@@ -6,7 +6,10 @@ use super::{
     shape, stacked,
     table::{Cell, Row, SAMPLE_ROWS, Table},
 };
-use crate::{Container, Records, Vocabulary, words::is_among};
+use crate::{
+    Container, Records, Vocabulary,
+    words::{has_digit, is_among},
+};
 
 /// Headings of columns that describe fields, as in a manual or a schema.
 #[rustfmt::skip]
@@ -48,7 +51,10 @@ impl<'a, 't> Transposed<'a, 't> {
         }
         // pandas numbers the columns of a transposed frame.
         let is_numbered = corner.is_empty() && headings.iter().all(|heading| heading.parse::<u32>().is_ok());
-        if keyed.len() < if is_numbered { 1 } else { 2 } {
+        let has_secret =
+            |row: &&Row<'_>| vocabulary.is_secret(row.first()) && row.texts().skip(1).any(has_digit);
+        let is_of_settings = shape::is_key_heading(corner) && keyed.iter().any(has_secret);
+        if keyed.len() < if is_numbered || is_of_settings { 1 } else { 2 } {
             return None;
         }
         let is_record = if is_numbered {

@@ -1,0 +1,36 @@
+//! Tables with blank lines, runs of tabs, merged headings or few keys.
+
+use crate::marked::check_texts;
+
+#[test]
+fn a_null_does_not_end_a_single_column() {
+    check_texts(&[
+        "last_name\n«PERSON Carlyon»\n\n\n«PERSON Tregear»\n«PERSON Rowse»\n",
+        " last_name\n-----------\n \n «PERSON Carlyon»\n(2 rows)\n",
+        "Surname\n«PERSON Carlyon»\n«PERSON Hosken»\n\n«PERSON Tregear»\n\nOpening Hours\n",
+    ]);
+}
+
+#[test]
+fn runs_of_tabs_align_cells() {
+    check_texts(&[
+        "User\t\tPassword\nbob\t\t«PASSWORD Fiets2024x»\nadministrator\t«PASSWORD Kaas2024x»\n",
+        "Database\tPassword\nwarehouse\t«PASSWORD Kaas2024x»\ncrm\t\t«PASSWORD Fiets2024x»\n",
+    ]);
+}
+
+#[test]
+fn one_secret_makes_a_table_of_settings() {
+    check_texts(&[
+        "| Variable | Production |\n|--|--|\n| DB_PASSWORD | «PASSWORD Fiets2024x» |\n",
+        "Setting,Staging,Production\nDB_HOST,a,b\nDB_PASSWORD,«PASSWORD Fiets2024x»,«PASSWORD Kaas2024x»\n",
+        "| Variable | Source |\n|--|--|\n| DB_PASSWORD | Vault |\n",
+    ]);
+}
+
+#[test]
+fn merged_headings_join_those_below_them() {
+    check_texts(&[
+        "ID,Name,,Phone,\n,First,Last,Home,Work\n1,«PERSON Wenna»,«PERSON Carlyon»,,«PHONE_NUMBER 555013»\n",
+    ]);
+}
