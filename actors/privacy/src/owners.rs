@@ -215,7 +215,9 @@ impl<'a> Party<'a> {
         let is_crowd = addresses > MAX_OF_ONE || (addresses != 1 && names != 1 && identifiers.len() > most);
         let shape = if is_crowd {
             Shape::Crowd
-        } else if identifiers.len() > 1 && conflicts::has_conflict(&members) {
+        } else if identifiers.len() > 1
+            && (conflicts::has_conflict(&members) || conflicts::has_joined_names(&members))
+        {
             Shape::People
         } else if addresses <= 1 || (is_main && names == 1) {
             Shape::Person

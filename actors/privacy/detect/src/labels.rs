@@ -65,7 +65,7 @@ pub(crate) enum Note {
     /// It is the value of the label with this number.
     Value(usize),
     Rows(Headings),
-    /// It is one row, printed on its own.
+    /// It has an item for each heading: one row, printed on its own, or a list of columns.
     Row(Headings),
     Secrets,
 }

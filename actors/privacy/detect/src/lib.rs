@@ -12,6 +12,7 @@
 mod addresses;
 mod allow;
 mod blobs;
+mod cell_borders;
 mod covered;
 mod credentials;
 mod defaults;

@@ -9,7 +9,7 @@ use aesp_decode::{
 };
 
 use crate::{
-    DataType, Detector, Error, Finding, MAX_FINDINGS, Place, Qualifier, Remembered,
+    DataType, Detector, Error, Finding, MAX_FINDINGS, Place, Qualifier, Remembered, cell_borders,
     covered::layered,
     evidence::{Evidence, is_running},
     hit::{Basis, Hit, resolve},
@@ -148,11 +148,15 @@ impl<'d> Locate<'d> {
         take_hits(&mut self.main.displaced_ahead, self.leaves, &mut self.displaced);
         self.gather_base();
         if self.has_sought_values {
+            let first_sought = self.scratch.len();
             self.seek(leaf.text, leaf.place)?;
             if let Some(folded) = Folded::new(leaf.text) {
                 let first = self.scratch.len();
                 self.seek(&folded.text, leaf.place)?;
                 self.scratch[first..].iter_mut().for_each(|hit| unfold(hit, &folded, 0));
+            }
+            if self.scratch.len() > first_sought {
+                cell_borders::split(leaf.text, &mut self.scratch, first_sought);
             }
         }
         resolve(leaf.text, &mut self.scratch, &mut self.displaced);

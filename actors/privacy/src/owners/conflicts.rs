@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use aesp_detect::Finding;
 
-use super::Member;
+use super::{Member, is_address, names_of};
 
 /// The types of which a person has one value.
 #[rustfmt::skip]
@@ -26,6 +26,13 @@ pub(super) fn has_conflict(members: &[Member<'_>]) -> bool {
         let first = *firsts.entry(name).or_insert(finding);
         !letters(&first.value).eq(letters(&finding.value))
     })
+}
+
+/// Returns whether a value joins a name for each of several addresses, as `group_concat` does: `Byron,Hosken`.
+pub(super) fn has_joined_names(members: &[Member<'_>]) -> bool {
+    let addresses = members.iter().filter(|member| is_address(member.finding)).count();
+    let is_joined = |name: &str| !name.contains(", ") && name.split(',').count() == addresses;
+    addresses > 1 && names_of(members).into_iter().any(is_joined)
 }
 
 fn letters(value: &str) -> impl Iterator<Item = char> {

@@ -40,6 +40,16 @@ async fn numbered_people_keep_their_own_addresses() {
 }
 
 #[tokio::test]
+async fn people_in_an_aggregate_keep_their_own_addresses() {
+    let fixture = Fixture::new().await;
+    let his = fixture.tokenized(SESSION, &json!({ "email": "piet@example.org" })).await;
+    let both = json!({ "group_concat(last_name)": "Byron,Hosken", "group_concat(email)": format!("{ADA},piet@example.org") });
+    fixture.tokenized(SESSION, &both).await;
+    fixture.erase(ADA).await.unwrap();
+    assert!(fixture.reverses(SESSION, &his["email"]).await);
+}
+
+#[tokio::test]
 async fn one_persons_prefixed_keys_stay_hers() {
     let fixture = Fixture::new().await;
     let order = json!({ "customer_email": ADA, "first_name": "Ada", "last_name": "Byron", "ship_name": "Ada Byron", "ship_phone": PHONE });

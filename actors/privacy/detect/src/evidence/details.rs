@@ -82,7 +82,9 @@ impl<'d> Evidence<'d> {
         let span = value.in_string(0..value.text.len());
         let names_addressee = key.role == Role::Person
             || key.rules.iter().any(|rule| matches!(rule.row.name, "LOCATION" | "PERSON"));
-        if !names_addressee || !text[..span.start].trim_ascii_end().trim_end_matches('*').ends_with(':') {
+        if !names_addressee
+            || !text[..span.start].trim_ascii_end().trim_end_matches('*').ends_with([':', '='])
+        {
             return;
         }
         let builtin = self.detector.builtin;

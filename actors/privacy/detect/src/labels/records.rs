@@ -33,6 +33,10 @@ pub(super) struct Members<'d> {
     /// Its own or those of a record in it, such as `schema`.
     headings: Vec<Label<'d>>,
     rows: Vec<usize>,
+    /// Whether its headings lie in a record such as `schema`.
+    has_schema: bool,
+    /// Whether it has `data.values`. Beside a schema, they are the columns of a Grafana frame.
+    has_data_values: bool,
     is_secret: bool,
     data: Vec<usize>,
 }
@@ -63,7 +67,9 @@ impl<'d> Members<'d> {
         }
         if uses.has(Uses::DATA) && shape == Shape::Record {
             self.data.push(member.number);
+            self.has_data_values |= !member.members.values.is_empty();
         }
+        self.has_schema |= uses.has(Uses::HEADINGS) && !member.members.headings.is_empty();
         if uses.has(Uses::ROWS) && !member.items.is_empty() {
             self.rows.push(member.number);
         }
@@ -94,7 +100,10 @@ impl<'d> Members<'d> {
     /// Notes what it has found. Returns its label if it has no value, as a column's description has none.
     pub(super) fn close(&mut self, found: &mut Labels<'d>) -> Option<Label<'d>> {
         if !self.headings.is_empty() && !self.rows.is_empty() {
-            found.add_table(take(&mut self.headings), 0, take(&mut self.rows));
+            let headings = found.add_headings(take(&mut self.headings), 0);
+            let is_frame = self.has_schema && self.has_data_values;
+            let note = if is_frame { Note::Row(headings) } else { Note::Rows(headings) };
+            found.notes.extend(self.rows.drain(..).map(|member| (member, note)));
             return None;
         }
         if self.is_secret && !self.data.is_empty() {

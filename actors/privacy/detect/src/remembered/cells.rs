@@ -65,9 +65,7 @@ impl Remembered {
             let pair = [std::mem::replace(&mut previous, word.clone()), word];
             let [first, second] = pair.clone().map(|word| &text[word]);
             if is_adjacent && first != second && is_name(first) && is_name(second) {
-                pair.into_iter()
-                    .filter(|word| is_cell(&text[word.clone()]))
-                    .for_each(|word| found(word, PERSON));
+                pair.into_iter().for_each(|word| found(word, PERSON));
             }
         }
     }

@@ -304,3 +304,22 @@ fn a_fingerprint_without_a_plain_spelling_still_matches() {
     let detector = Detector::builtin().remembering(remembered);
     assert_eq!(mask_with(&detector, "\"to großmann\"", &Hints::default()), "\"to [PERSON]\"");
 }
+
+#[test]
+fn a_value_that_is_found_again_joins_no_cells() {
+    let detector = after(&json!({ "full_name": "Oldenkamp, Marit", "address": "12 Fore St, Truro" }));
+    for (text, expected) in [
+        ("7,12 Fore St,Truro,gold", "7,[LOCATION],[LOCATION],gold"),
+        ("last_name  first_name\nOldenkamp  Marit\n", "last_name  first_name\n[PERSON]  [PERSON]\n"),
+        (
+            "full_name,last_name,first_name\n\"Trewin, Ann\",Trewin,Ann\n",
+            "full_name,last_name,first_name\n\"[PERSON]\",[PERSON],[PERSON]\n",
+        ),
+        ("Ask Oldenkamp, Marit today", "Ask [PERSON] today"),
+    ] {
+        assert_eq!(
+            mask_with(&detector, &json!(text).to_string(), &Hints::default()),
+            json!(expected).to_string()
+        );
+    }
+}

@@ -34,3 +34,18 @@ fn merged_headings_join_those_below_them() {
         "ID,Name,,Phone,\n,First,Last,Home,Work\n1,«PERSON Wenna»,«PERSON Carlyon»,,«PHONE_NUMBER 555013»\n",
     ]);
 }
+
+#[test]
+fn a_frame_lists_its_values_by_column() {
+    check_texts(&[
+        r#"{"schema":{"fields":[{"name":"last_name"},{"name":"plan"}]},"data":{"values":[["«PERSON Carlyon»","«PERSON Hosken»"],["Gold","Basic"]]}}"#,
+    ]);
+}
+
+#[test]
+fn an_address_of_several_lines_needs_no_intact_row() {
+    check_texts(&[
+        "id|last_name|address|dob|plan\n1|«PERSON Trewin»|«LOCATION 12 Fore St\nBoston, MA 02134»|«DATE_OF_BIRTH 1981-01-02»|gold\n",
+        "last_name = «PERSON Trewin»\n  address = «LOCATION Flat 2»\n«LOCATION Truro»\n«LOCATION TR1 1AA»\n     plan = gold\n",
+    ]);
+}

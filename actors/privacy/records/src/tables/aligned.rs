@@ -222,8 +222,10 @@ impl<'t> Body<'t, '_> {
         let is_upper = |text: &str| {
             !self.table.is_drawn && text.contains(char::is_uppercase) && !text.contains(char::is_lowercase)
         };
+        // Several headings of the next table may stand in one column of this one.
+        let mut phrases = row.texts().skip(1).flat_map(|text| text.split("  "));
         row.filled().all(is_heading)
-            && (row.texts().skip(1).any(|text| shape::is_key(text, self.vocabulary))
+            && (phrases.any(|text| shape::is_key(text.trim_ascii(), self.vocabulary))
                 || row.filled().all(is_upper)
                 || rest
                     .peek()

@@ -116,22 +116,29 @@ impl Model {
             let apart = self.misfits(&row.cells) + self.misfits(&tail.cells);
             let is_in_free_text =
                 whole.texts().zip(&self.free).all(|(text, is_free)| *is_free || !text.contains('\n'));
+            let is_tail_no_row =
+                self.misfits(&tail.cells) > 0 || (tail.cells.len() < width && self.are_all_rows_cut());
             // An address has lines too, but under a known key the tail must be no row of its own.
             let is_better = if is_in_free_text {
                 joined == 0 || joined == 1 && apart > 1
             } else {
-                joined == 0 && row.cells.len() < width && self.misfits(&tail.cells) > 0
+                joined == 0 && row.cells.len() < width && is_tail_no_row
             };
             if whole.cells.len() == width && is_better {
                 let head = std::mem::replace(row, whole);
                 let mut others = Vec::new();
                 others.extend((head.cells.len() == width).then_some(head));
-                others.extend((self.misfits(&tail.cells) == 0).then_some(tail));
+                others.extend((!is_tail_no_row).then_some(tail));
                 *lines = ahead;
                 return Some(others);
             }
         }
         None
+    }
+
+    /// A database's client prints every column, so without an intact row, each has a line break.
+    fn are_all_rows_cut(&self) -> bool {
+        self.dialect.delimiter == b'|' && self.sorts.iter().all(|sort| *sort == Sort::Empty)
     }
 
     /// Moves to the next row that fits, if it is near. Returns the text before it.
