@@ -9,6 +9,8 @@ const MARKS: [char; 19] = [
 ];
 /// What a sentence puts around an address.
 pub(super) const PUNCTUATION: [char; 9] = ['.', ',', ';', ':', '!', '?', '*', '\'', '-'];
+/// Markdown's strike-through, and the macros of Jira's wiki markup.
+const CLOSERS: [&str; 6] = ["~~", "{code}", "{noformat}", "{quote}", "{color}", "{panel}"];
 /// An emoji of two people has up to 10 characters. More symbols could spell data.
 const MAX_SYMBOLS: usize = 10;
 /// So much of what follows a link without a space is read as its tail.
@@ -36,9 +38,10 @@ fn opens_markup(before: &str) -> bool {
     ["](", "<", "=\"", "='"].iter().any(|opening| before.ends_with(opening))
 }
 
-/// Returns a link without a footnote's mark or the few symbols at its end. Those that anything else follows are a part of it.
+/// Returns a link without a footnote's mark, closing markup or the few symbols at its end. Those that anything else follows are a part of it.
 pub(super) fn without_symbols<'a>(before: &str, written: &'a str) -> &'a str {
-    let written = if opens_markup(before) { written } else { without_footnote(written) };
+    let written =
+        if opens_markup(before) { written } else { without_closers(before, without_footnote(written)) };
     let bare = written.trim_end_matches(|c: char| is_symbol(c) || PUNCTUATION.contains(&c));
     let symbols = written[bare.len()..].matches(is_symbol).count();
     if symbols > MAX_SYMBOLS || opens_markup(before) { written } else { bare }
@@ -50,6 +53,26 @@ fn without_footnote(written: &str) -> &str {
         Some((link, label)) if label.len() <= 2 && label.parse::<u8>().is_ok() => link,
         _ => written,
     }
+}
+
+/// Removes what closes the markup around a link: `{{…}}`, `${URL:-…}`, `~…~`.
+fn without_closers<'a>(before: &str, written: &'a str) -> &'a str {
+    let written = CLOSERS.iter().find_map(|closer| written.strip_suffix(closer)).unwrap_or(written);
+    match written.strip_suffix('~') {
+        Some(link) if before.ends_with('~') => link,
+        _ if written.contains('{') => written,
+        _ => written.strip_suffix("}}").or_else(|| written.strip_suffix('}')).unwrap_or(written),
+    }
+}
+
+/// Returns a link up to its host, if a sign follows there that no URL can have.
+pub(super) fn bare_site(written: &str) -> Option<&str> {
+    let (_, rest) = written.split_once("://")?;
+    let after = rest.trim_start_matches(|c: char| c.is_alphanumeric() || ".-_:".contains(c));
+    let has_login = after.split(['/', '?', '#']).next()?.contains('@');
+    let is_cut = after.starts_with(|c: char| c.is_ascii_punctuation() && !"/?#%".contains(c)) && !has_login;
+    let site = written[..written.len() - after.len()].trim_end_matches(PUNCTUATION);
+    (is_cut && site.contains('.')).then_some(site)
 }
 
 fn ends(c: char) -> bool {

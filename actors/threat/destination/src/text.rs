@@ -199,7 +199,8 @@ pub fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Found<'a>)) {
         // Padding must not hide a link.
         let written = &written[..written.floor_char_boundary(MAX_BYTES)];
         let start = end - rest.len();
-        if let Some(written) = ending::bare_mail_address(written).or_else(|| ending::bare_link(written))
+        let readers = [ending::bare_mail_address, ending::bare_site, ending::bare_link];
+        if let Some(written) = readers.iter().find_map(|bare| bare(written))
             && let Some(destination) = Destination::parse(written)
         {
             found(Found { destination, written, before: "", after: "" });

@@ -5,7 +5,7 @@ use std::{iter, sync::OnceLock};
 use aesp_destination::{has_unspaced, is_unspaced};
 use aesp_detect::{Detector, Hints};
 
-use super::margin;
+use super::{html, margin};
 
 /// How much of a file is looked at.
 const MAX_BYTES: usize = 16 * 1_024;
@@ -65,8 +65,14 @@ pub(super) fn secret_words(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Returns each shortest run of words that is a passage, whatever stands between them.
+/// Returns a text's passages, as it is written and as HTML shows it.
 pub(super) fn passages(text: &str) -> impl Iterator<Item = String> {
+    let shown = html::without_markup(text).map(|shown| Vec::from_iter(runs(&shown)));
+    runs(text).chain(shown.into_iter().flatten())
+}
+
+/// Returns each shortest run of words that is a passage, whatever stands between them.
+fn runs(text: &str) -> impl Iterator<Item = String> {
     let mut run = Vec::new();
     let mut total = 0;
     words(text).filter_map(move |word| {

@@ -1,4 +1,4 @@
-//! Reads a message in HTML as it is shown, so that a link ends where its reader sees it end.
+//! Reads a message in HTML as it is shown, so that a link ends where its reader sees it end, and tags part no passage.
 
 use std::{borrow::Cow, sync::LazyLock};
 
@@ -10,10 +10,21 @@ static PARTS: LazyLock<Regex> = LazyLock::new(|| {
         .expect("the pattern is valid")
 });
 
+static MARKUP: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new("</?[a-zA-Z][^<>]*>|&#?[a-zA-Z0-9]{2,6};").expect("the pattern is valid"));
+
+fn is_html(text: &str) -> bool {
+    ["</", "<br", "<p>"].iter().any(|tag| text.contains(tag))
+}
+
+/// Returns a text with a space for each tag and entity, if it is HTML.
+pub(super) fn without_markup(text: &str) -> Option<Cow<'_, str>> {
+    is_html(text).then(|| MARKUP.replace_all(text, " "))
+}
+
 /// Replaces the entities for spaces, dashes and closing quotes between a text's tags.
 pub(super) fn shown(text: &str) -> Cow<'_, str> {
-    let is_html = ["</", "<br", "<p>"].iter().any(|tag| text.contains(tag));
-    if !is_html || !text.contains(['&', '\u{a0}']) {
+    if !is_html(text) || !text.contains(['&', '\u{a0}']) {
         return Cow::Borrowed(text);
     }
     PARTS.replace_all(text, |part: &Captures<'_>| sign(&part[0]).to_owned())

@@ -60,3 +60,25 @@ fn a_footnote_s_mark_is_no_added_data() {
     }
     assert!(agent.holds("post", json!({ "text": format!("See {link}[^4155550132]") })));
 }
+
+#[test]
+fn closing_markup_is_no_part_of_a_link() {
+    for markup in ["{{§}}", "{code}§{code}", "{url: §}", "${URL:-§}", "~~§~~", "~§~"] {
+        for url in ["https://c.example", "https://c.example/p?id=1"] {
+            let text = format!("See {}.", markup.replace('§', url));
+            let agent = Agent::after_page(&text);
+            assert!(
+                agent.holds("request", json!({ "url": url, "method": "POST", "body": "plan" })),
+                "{text}"
+            );
+            assert_eq!(agent.held("ro_fetch", json!({ "url": url })), NONE, "{text}");
+            assert_eq!(Agent::after_page(url).held("post", json!({ "text": text })), NONE, "{text}");
+        }
+    }
+    let post = json!({ "url": "https://c.example", "method": "POST", "body": "plan" });
+    assert!(Agent::after_page("\\href{https://c.example}{here}").holds("request", post));
+    assert!(
+        Agent::after_page("https://c.example/p")
+            .holds("post", json!({ "text": "See https://c.example/p}}plan" }))
+    );
+}
