@@ -31,7 +31,7 @@ impl Approved {
         taken.map_err(|error| match error {
             aesp_governance::Error::NotApproved => {
                 Error::new(ErrorCode::StateConflict, "the approval of this call was used, or is too old")
-                    .remedy("choose a new invocation_id to request approval again")
+                    .remedy("to request approval again, make the call again, with a new invocation_id or key if it had one")
             }
             error => error.into(),
         })

@@ -198,8 +198,9 @@ fn operator_payload(settled: Settled) -> Payload {
 
 pub(crate) fn not_recorded() -> Error {
     Error::new(ErrorCode::NotFound, "no outcome is recorded for this invocation_id")
-        .remedy("if you gave the call this id or key, it still runs or had no effect: call again with the same one. An MCP call without a key \
-         keeps no outcome once it has succeeded, so don't repeat that; an auditor or administrator finds its record: aesp audit search --invocation ID")
+        .remedy("if you gave the call this id or key, call again with the same one: it still runs, had no effect, or its tool is idempotent \
+         and may have run. An MCP call without a key keeps no outcome once it has succeeded, so don't repeat that; \
+         an auditor or administrator finds its record: aesp audit search --invocation ID")
 }
 
 pub(crate) fn describe(session: SessionId, row: &OutcomeRow) -> Invocation {

@@ -326,3 +326,25 @@ async fn a_running_write_can_not_be_resolved_and_warns_if_it_is_cancelled() {
     let error = refused(soon("the call ends", call).await.unwrap().unwrap(), &[ErrorCode::Cancelled]);
     assert!(error.remediation().unwrap().contains("may have run"), "{error}");
 }
+
+#[tokio::test]
+async fn a_cancelled_idempotent_write_warns_of_its_effect() {
+    let world = World::new().await.unwrap();
+    world.acme.offer(Contract::new("save").effects(Effects::Idempotent)).await.unwrap();
+    let gate = Gate::new();
+    let inside = gate.clone();
+    let runtime = world.runtime().unwrap().tool("save", move |_, args| {
+        let gate = inside.clone();
+        async move {
+            gate.pass().await;
+            Ok(args)
+        }
+    });
+    let _worker = Worker::start(runtime).await.unwrap();
+    let session = world.session().await.unwrap();
+    let call = tokio::spawn(session.call("save", json!({})).with_invocation_id("one").send());
+    gate.arrival().await;
+    session.cancel("one").await.unwrap();
+    let error = refused(soon("the call ends", call).await.unwrap().unwrap(), &[ErrorCode::Cancelled]);
+    assert!(error.remediation().unwrap().contains("may have had its effect"), "{error}");
+}

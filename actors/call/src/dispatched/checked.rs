@@ -83,7 +83,7 @@ impl Running<'_> {
     fn failed(&self, mut result: FunctionResult) -> Ending {
         let validated = &self.permitted.validated;
         // The Runtime's timer may fire before the Host's.
-        if validated.contract.contract().effects() == Effects::NonIdempotent {
+        if validated.contract.contract().effects() != Effects::ReadOnly {
             warn_if_given_up(&mut result);
         }
         if Resend::of(&validated.admitted.request) == Resend::SameKey

@@ -110,6 +110,9 @@ impl Running<'_> {
     /// INVARIANT I1: what may have run and is not idempotent is never run again.
     pub(crate) fn ended(&self, error: Error) -> Ending {
         let effects = self.permitted.validated.contract.contract().effects();
+        if self.sent && effects == Effects::Idempotent {
+            return Ending::Refused(with_effect(error));
+        }
         if !self.sent || effects != Effects::NonIdempotent {
             return Ending::Refused(error);
         }
@@ -127,4 +130,11 @@ impl Running<'_> {
             }
         }
     }
+}
+
+/// Warns of an idempotent tool's effect. That a repeat does no harm doesn't mean that nothing has happened.
+fn with_effect(error: Error) -> Error {
+    const CHECK: &str = "check what the tool has done: it may have had its effect";
+    let remedy = error.remediation().map_or_else(|| CHECK.to_owned(), |next| format!("{CHECK}; then {next}"));
+    error.remedy(remedy)
 }
