@@ -162,7 +162,8 @@ impl Calls {
             Some(result) => self.checked(&belongs, &row, result).await?,
             None => (Settled::Cancelled, FunctionResult::default(), None),
         };
-        let mut event = self.settlement(&belongs, &row, EventOutcome::Success, reason);
+        let ended = if settled == Settled::Failed { EventOutcome::Failure } else { EventOutcome::Success };
+        let mut event = self.settlement(&belongs, &row, ended, reason);
         event.details.result = digest;
         let view = self.views().get(tenant).await?;
         let payload = Box::pin(self.reported(&view, session, &row, &kept, &mut event)).await?;

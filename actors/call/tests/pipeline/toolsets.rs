@@ -175,7 +175,7 @@ async fn a_listener_compares_its_lists_only_if_its_offer_is_touched() {
 }
 
 #[tokio::test]
-async fn a_late_settlement_names_the_toolset() {
+async fn a_late_settlement_names_the_toolset_and_the_failure() {
     use aesp_runtime::LateResults;
 
     let pipeline = Box::pin(start()).await;
@@ -189,4 +189,5 @@ async fn a_late_settlement_names_the_toolset() {
     let events = query(&pipeline.store, &Query::new(TENANT)).await.unwrap().events;
     let settlement = events.iter().find(|event| event.action == "tool.settle").unwrap();
     assert_eq!(settlement.metadata["toolset"], "writers");
+    assert_eq!(settlement.outcome(), v1::Outcome::Failure, "an empty result");
 }
