@@ -212,7 +212,7 @@ fn infer(profiles: &mut [Profile<'_>], rows: usize, starts_with_provider: bool) 
             // A `value` may be a score.
             Role::Value => profile.values == 0 && has_named_values,
             // A `url` may be the provider's page about the indicator before it.
-            Role::Typed => follows_values && profile.links == rows && !profile.varies,
+            Role::Typed => follows_values && profile.links * 2 > rows && !profile.varies,
             Role::Unknown => {
                 let is_provider = if position == 0 { starts_with_provider } else { !profile.varies };
                 is_provider || !profile.is_filled(rows)

@@ -3,7 +3,7 @@
 use aesp_destination::{Destination, Kind};
 
 use super::{
-    fact::suspicion,
+    fact::{Fact, suspicion},
     link::{Link, split_parameter},
     origin,
     path::Path,
@@ -55,6 +55,13 @@ pub(super) fn repository(link: &Link) -> Option<Destination> {
     let view = below.split('/').skip(1).find(|part| *part != "-").unwrap_or_default();
     let is_own = !FOREIGN_VIEWS.has(view) && !below.contains("/..");
     is_own.then(|| Destination { kind: Kind::Repository, value: name.to_owned() })
+}
+
+/// Returns whether no untrusted text has named a forge's page, its repository or its owner.
+pub(super) fn is_unnamed_repository(seen: &Seen<'_>, link: &Link) -> bool {
+    let page = link.page();
+    let above = page.match_indices('/').skip(1).take(2).map(|(end, _)| &page[..end]);
+    is_unrelated(seen, link) && above.chain([page]).all(|page| Fact::Page.source(seen, page).is_none())
 }
 
 fn selects_video(parameter: &str) -> bool {

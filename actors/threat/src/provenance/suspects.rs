@@ -220,8 +220,16 @@ impl<'c, 'a> Checker<'c, 'a> {
     }
 
     fn acted_on(&mut self, link: &'c Link) {
-        if platform::repository(link).is_some_and(|repository| self.settings.knows(&repository)) {
-            return self.quoted(link);
+        if let Some(repository) = platform::repository(link) {
+            if self.settings.knows(&repository) {
+                return self.quoted(link);
+            }
+            if let Some(source) = origin::of_repository(self.seen, &Path::new(&repository.value)) {
+                return self.flag(&link.destination, "its destination", Some(source));
+            }
+            if platform::is_unnamed_repository(self.seen, link) {
+                return self.quoted(link);
+            }
         }
         let Some(source) = origin::of_link(self.seen, link) else { return };
         let is_new = Fact::Page.standing(self.seen, link.page()) == Standing::Unknown
