@@ -6,11 +6,16 @@ use memchr::{memchr, memchr_iter, memrchr};
 use super::Evidence;
 use crate::{
     Error,
-    hit::{Hit, resolve},
+    hit::{Basis, Hit, resolve},
     keys::Key,
     spellings::unfold,
     text::Scan,
 };
+
+/// The properties of iCalendar and vCard that people write in.
+const FREE_TEXTS: [&str; 4] = ["DESCRIPTION", "SUMMARY", "COMMENT", "NOTE"];
+/// What makes a line a property.
+const EVENT: &str = "BEGIN:VCALENDAR\nBEGIN:VEVENT\n";
 
 impl Evidence<'_> {
     /// Adds them to `scratch`, which has the other hits of a string and stays in order.
@@ -27,6 +32,9 @@ impl Evidence<'_> {
             let last = run[run.len() - 1].span.end;
             let end = memchr(b'\n', &bytes[last..]).map_or(bytes.len(), |length| last + length);
             let joined = Folded::joined(text, start..end, run);
+            if FREE_TEXTS.iter().any(|name| joined.text.starts_with(name)) {
+                self.read_folded_property(&joined, start)?;
+            }
             let mut hits = Vec::new();
             Scan::new(self.detector, &joined.text, &mut hits).run(Key::default(), "", &self.budget)?;
             for mut hit in hits {
@@ -43,6 +51,21 @@ impl Evidence<'_> {
             let mut displaced = Vec::new();
             resolve(text, &mut self.scratch, &mut displaced);
             self.displaced.extend(displaced.into_iter().map(|hit| (self.leaves, hit)));
+        }
+        Ok(())
+    }
+
+    /// Adds the labelled values in a property's text. A fold may lie in a value or in its label.
+    fn read_folded_property(&mut self, joined: &Folded, start: usize) -> Result<(), Error> {
+        let event = [EVENT, &joined.text, "\n"].concat();
+        let alone = self.judged_alone(&event)?;
+        for (leaf, hit) in alone.hits.iter().filter(|(_, hit)| hit.basis == Basis::Surroundings) {
+            let value = alone.decoded(*leaf, hit.start..hit.end).unwrap_or(&event[hit.start..hit.end]);
+            let Some(first) = hit.start.checked_sub(EVENT.len()) else { continue };
+            let mut hit = Hit { start: first, end: joined.text.len().min(hit.end - EVENT.len()), ..*hit };
+            unfold(&mut hit, joined, start);
+            self.decoded.insert([self.leaves, hit.start, hit.end], value.into());
+            self.keep(self.leaves, hit, value);
         }
         Ok(())
     }

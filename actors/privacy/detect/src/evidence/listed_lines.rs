@@ -87,19 +87,24 @@ impl Evidence<'_> {
         });
     }
 
+    /// Judges a text that was put together, within this document's budget.
+    pub(super) fn judged_alone(&mut self, text: &str) -> Result<Self, Error> {
+        let mut whole = Self::new(self.detector, None, 0, Labels::default());
+        swap(&mut whole.budget, &mut self.budget);
+        let mut root = whole.root();
+        whole.leaf(&mut root, &Leaf::plain(text))?;
+        whole.finish(&root);
+        swap(&mut whole.budget, &mut self.budget);
+        Ok(whole)
+    }
+
     /// Adds what the noted lines show together. A hit is split at the ends of lines, so that masks keep the list's items.
     pub(super) fn judge_lines(&mut self) -> Result<(), Error> {
         let ListedLines { text, lines, row } = take(&mut self.listed);
         if lines.len() < 2 {
             return Ok(());
         }
-        let mut whole = Self::new(self.detector, None, 0, Labels::default());
-        swap(&mut whole.budget, &mut self.budget);
-        let mut root = whole.root();
-        whole.leaf(&mut root, &Leaf::plain(&text))?;
-        whole.finish(&root);
-        swap(&mut whole.budget, &mut self.budget);
-
+        let whole = self.judged_alone(&text)?;
         for (leaf, hit) in &whole.hits {
             let first = lines.partition_point(|line| line.span.end <= hit.start);
             let touched = &lines[first..lines.partition_point(|line| line.span.start < hit.end).max(first)];

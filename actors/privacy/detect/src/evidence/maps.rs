@@ -33,7 +33,8 @@ const ACCOUNTS: [&str; 4] = ["user", "login", "account", "project"];
 /// The singular keys that can have entries end with one of these. In lower case, a `token` has too many meanings.
 const SINGULARS: [&str; 4] = ["password", "passwd", "secret", "key"];
 /// Beside the settings, these say how one secret is kept or sent.
-const HANDLING: [&str; 12] = [
+#[rustfmt::skip]
+const HANDLING: [&str; 15] = [
     "encryption",
     "encoding",
     "algo",
@@ -45,7 +46,7 @@ const HANDLING: [&str; 12] = [
     "env",
     "var",
     "key",
-    "hint",
+    "hint", "manager", "store", "backend",
 ];
 
 /// The map around a member.

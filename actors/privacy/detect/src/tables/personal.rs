@@ -65,7 +65,7 @@ pub(super) static ROWS: &[Row] = &[
             home city|work city|business city|office city|other city|postal city|ship city|bill city|place of birth|birthplace")
         .examples(&["street: «12 St. John Road, Flat 3»", "city: Paris"]),
     LOCATION.check(plausible::street).fields("address|addresses|addr|adr").examples(&["Address: «12 Mill Lane, Leeds»", "address: 0x7ffe12"]),
-    LOCATION.check(plausible::postcode).fields("zip|zip code|postal code|postcode|pincode|eircode").examples(&["zip=«78750»", "zip: true"]),
+    LOCATION.check(plausible::postcode).fields("zip|zip code|zip cd|postal code|postal cd|postcode|pincode|eircode").examples(&["zip=«78750»", "zip: true"]),
     // Alone it identifies nobody, so it is a place and not a phone number.
     LOCATION.check(|value| (2..=5).contains(&value.len()) && checksums::digits(value).len() == value.len()).weak_fields("area code")
         .examples(&["phone: 555 0132\narea_code: «415»\n", "area_code: 415"]),
@@ -98,7 +98,7 @@ pub(super) static ROWS: &[Row] = &[
         .alone(0.95, r"[A-Za-z]{2}\d\d(?:[A-Za-z0-9]{11,29}|(?:[ -][A-Za-z0-9]{4}){2,7}(?:[ -][A-Za-z0-9]{1,4})?)").shape(r"[A-Za-z]{2}\d\d(?: ?[A-Za-z0-9]){11,29}")
         .examples(&["«DE89370400440532013000»", "«BE68 5390 0754 7034» from May", "DE89370400440532013001"]),
     row("US_BANK_NUMBER", "a bank account number", IDENTIFIER).shape(r"\d{6,17}").context("bank account|checking account|savings account|account number|acct")
-        .fields("bank account|account number|account no|account num|acct number|acct no|acct num").examples(&["bank account «000123456789»", "account 123456789"]),
+        .fields("bank account|account number|account no|account num|acct number|acct no|acct num|account nbr|acct nbr").examples(&["bank account «000123456789»", "account 123456789"]),
     row("ABA_ROUTING_NUMBER", "a US bank routing number", PERSONAL).shape(r"\d{9}").check(checksums::us_routing).named("routing|aba")
         .examples(&["routing number «110000000»", "routing 110000001"]),
     CRYPTO.alone(0.9, "bc1[02-9ac-hj-np-z]{39,59}").check(checksums::bech32)

@@ -45,7 +45,7 @@ const ROLES: [(Role, &str); 7] = [
         "version|ver|release|build|firmware|oid|section|chapter|clause|appendix|annex|revision|kernel",
     ),
     (Role::Signer, "jwt|jwt settings|jwt options|jwt config"),
-    (Role::Filler, "number|no|num|nr|value|home|work|primary|secondary|formatted|raw"),
+    (Role::Filler, "number|no|num|nr|nbr|value|home|work|primary|secondary|formatted|raw"),
 ];
 
 /// What systems add to the end of a key, and the words between a field and its owner.
@@ -71,7 +71,7 @@ const CERTAIN: &str = "first name|last name|middle name|given name|family name|s
 const HARMLESS: &str = "mem addr|mem address|memory address|base addr|base address|start addr|start address|end addr|end address|\
     virtual address|load address|return addr|bind addr|bind address|listen addr|listen address|line no|line num|line number|\
     cells|alloc cell|new cell|font candidate|font family name|user agent|sns|cps|test pass|tests pass|first pass|second pass|last pass|render pass|compute pass|boarding pass|\
-    high pass|low pass|band pass|proxy pass|fastcgi pass|uwsgi pass|grpc pass|by pass|magic cookie|syn cookie|auth0";
+    high pass|low pass|band pass|proxy pass|fastcgi pass|uwsgi pass|grpc pass|by pass|magic cookie|syn cookie|existing secret|auth0";
 
 /// Adds the words, and then the translations of all words and fields.
 pub(crate) fn add_words(keys: &mut Keys) {

@@ -85,3 +85,11 @@ proptest! {
         prop_assert!(Detector::builtin().scan_text(&text, &Hints::default()).is_ok());
     }
 }
+
+#[test]
+fn a_fold_hides_no_labelled_value_in_a_description() {
+    for text in ["Last na\r\n me: «PERSON Bolitho»\\nRoom 4", "Hello\\nPassword: «PASSWORD Tq8v\r\n mz2Lp»"]
+    {
+        check_texts(&[&format!("BEGIN:VCALENDAR\r\nBEGIN:VEVENT\r\nDESCRIPTION:{text}\r\nEND:VEVENT\r\n")]);
+    }
+}

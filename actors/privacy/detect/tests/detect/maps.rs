@@ -114,3 +114,11 @@ fn a_secret_s_singular_key_has_random_entries() {
         mask,
     );
 }
+
+#[test]
+fn abbreviated_keys_count_and_a_secret_s_name_does_not() {
+    check_texts(&[
+        "SSN_NBR,ZIP_CD,geb. am\n«US_SSN 536904399»,«LOCATION 02134»,«DATE_OF_BIRTH 03.02.1981»\n",
+        "auth:\n  existingSecret: pg-auth-v2\n",
+    ]);
+}

@@ -75,7 +75,11 @@ fn next_line<'t>(
     let is_alike = |row: &Row<'_>| row.first().split(' ').count() == value.split(' ').count();
     let continues_list = table.rows.last_chunk::<2>().is_some_and(|rows| rows.iter().all(is_alike));
     let is_title = ahead.peek().is_some_and(|below| shape::is_rule(below.text));
-    if (is_column_name || continues_list) && !is_title && shape::is_value(value, candidate.vocabulary) {
+    let is_amid_prose = candidate.previous.ends_with([':', '.']);
+    if ((is_column_name && !is_amid_prose) || continues_list)
+        && !is_title
+        && shape::is_value(value, candidate.vocabulary)
+    {
         *lines = ahead;
         return Some(next);
     }
