@@ -189,5 +189,5 @@ async fn a_late_settlement_names_the_toolset_and_the_failure() {
     let events = query(&pipeline.store, &Query::new(TENANT)).await.unwrap().events;
     let settlement = events.iter().find(|event| event.action == "tool.settle").unwrap();
     assert_eq!(settlement.metadata["toolset"], "writers");
-    assert_eq!(settlement.outcome(), v1::Outcome::Failure, "an empty result");
+    assert_eq!(settlement.outcome(), Outcome::Failure, "an empty result");
 }
