@@ -92,7 +92,8 @@ pub(super) fn is_withdrawn(status: &str) -> bool {
 
 /// Takes a heading without its separators, since some programs write `expirationtime`.
 fn is_expiry(heading: &str) -> bool {
-    let heading = heading.strip_prefix("date").unwrap_or(heading);
+    let heading =
+        ["date", "indicator", "ioc"].iter().find_map(|word| heading.strip_prefix(word)).unwrap_or(heading);
     let is_time = |rest: &str| rest.is_empty() || is_among(rest, TIMES);
     let is_times = |rest: &str| {
         is_time(rest) || TIMES.split(' ').any(|word| rest.strip_prefix(word).is_some_and(is_time))

@@ -61,7 +61,7 @@ pub(super) fn read(
         (Some(span), _) => span.read(row),
         (None, Some(value)) => Entry::of_record(kind, value),
         (None, None) => {
-            reading.further_values += addresses_after_domain(&cells);
+            reading.further_values += unused_values(&cells);
             choose(cells)
         }
     };
@@ -111,17 +111,20 @@ impl Cell {
     }
 }
 
-/// Counts the addresses that aren't used because a domain comes first. They may be its own, or a list beside the list of domains.
-fn addresses_after_domain(cells: &[Cell]) -> usize {
-    match cells {
-        [first, rest @ ..]
-            if first.shape == Shape::Name
-                && rest.iter().all(|cell| cell.shape == Shape::Address && first.outranks(cell)) =>
-        {
-            rest.len()
-        }
-        _ => 0,
+/// Counts the values that aren't used because a domain or URL of another site comes first. They may be lists of their own.
+fn unused_values(cells: &[Cell]) -> usize {
+    let [first, rest @ ..] = cells else { return 0 };
+    if rest.is_empty() || !rest.iter().all(|cell| first.outranks(cell)) {
+        return 0;
     }
+    let Some(site) = first.site() else { return 0 };
+    let is_related = |cell: &Cell| cell.site().is_some_and(|other| site.ends_with(&other));
+    let is_unused = |cell: &&Cell| match (first.shape, cell.shape) {
+        (Shape::Name, Shape::Address) => true,
+        (Shape::Name, Shape::Url) | (Shape::Url, Shape::Name) => cell.has_heading,
+        _ => false,
+    };
+    if rest.iter().any(is_related) { 0 } else { rest.iter().filter(is_unused).count() }
 }
 
 /// Takes all digests, which name one file, and one of the other cells, or an address with its URL.

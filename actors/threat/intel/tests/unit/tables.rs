@@ -390,3 +390,21 @@ fn a_url_after_its_address_is_used_and_an_unblocked_domain_is_not() {
         &["u.example"],
     );
 }
+
+#[test]
+fn values_of_other_sites_count_as_skipped() {
+    for (table, skipped) in [
+        ("Domain,IP,URL\nc.example,192.0.2.2,https://d.example/a\n", 2),
+        ("URL,Domain\nhttps://d.example/a,c.example\n", 1),
+        ("URL,Domain\nhttps://go.d.example/a,d.example\n", 0),
+    ] {
+        assert_eq!(list(table).unwrap().status()[0].skipped, skipped, "{table}");
+    }
+}
+
+#[test]
+fn an_expiry_s_heading_may_name_the_indicator() {
+    let table =
+        "Url,IndicatorExpirationDateTime\nhttp://a.example/x,\nhttp://b.example/x,2018-06-28T10:49:29Z\n";
+    assert_reads(table, &["a.example/x"], &["b.example/x"]);
+}
