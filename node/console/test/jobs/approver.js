@@ -26,8 +26,8 @@ async function holdMailForApprovers(tenant) {
 
 async function analystReadsTheStory(user, tenant) {
   await user.press("Security");
-  await user.press(/^clerk acted on/);
-  await heading(user, /^clerk acted on/);
+  await user.press(/^clerk made a call to/);
+  await heading(user, /^clerk made a call to/);
   await user.sees("clerk got a result of office_read that named a target, and then called office_mail", "holds the call");
   await user.press("The result of office_read");
   await heading(user, "Call of office_read");

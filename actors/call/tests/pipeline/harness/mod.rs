@@ -508,6 +508,10 @@ async fn connect(
             if let Some(Host::Fulfilled(_)) = frame.frame {
                 reads.send_modify(|read| *read += 1);
             }
+            // Or a test that takes long loses its Runtime.
+            if let Some(Host::Heartbeat(beat)) = frame.frame {
+                sender.send(Ok(say(Frame::Heartbeat(beat)))).await.unwrap();
+            }
             if let Some(Host::Ack(ack)) = &frame.frame {
                 acknowledgements
                     .send_modify(|all| all.push(DispatchId::from_slice(&ack.dispatch_id).unwrap()));
