@@ -479,15 +479,7 @@ async fn connect(
     };
     let mut frames = runtimes.connect(peer, inbound).await.unwrap();
     let say = |frame| RuntimeFrame { frame: Some(frame) };
-    let announcement = AnnounceRuntime {
-        runtime_id: "runtime".into(),
-        protocol_version: "1.0".into(),
-        initial_credits: 4_096,
-        optional_features: vec!["servers".into(), "connections".into()],
-        metadata: [("instance".into(), "one".into())].into(),
-        ..AnnounceRuntime::default()
-    };
-    sender.send(Ok(say(Frame::Announce(announcement)))).await.unwrap();
+    sender.send(Ok(say(Frame::Announce(announcement())))).await.unwrap();
     assert!(matches!(frames.next().await.unwrap().unwrap().frame, Some(Host::Announced(_))));
     assert!(matches!(frames.next().await.unwrap().unwrap().frame, Some(Host::ServerAssignments(_))));
     let wishes =
@@ -551,6 +543,17 @@ async fn connect(
         }
     });
     (dispatches, read)
+}
+
+fn announcement() -> AnnounceRuntime {
+    AnnounceRuntime {
+        runtime_id: "runtime".into(),
+        protocol_version: "1.0".into(),
+        initial_credits: 4_096,
+        optional_features: vec!["servers".into(), "connections".into()],
+        metadata: [("instance".into(), "one".into())].into(),
+        ..AnnounceRuntime::default()
+    }
 }
 
 /// Arguments that the Runtime never answers.
