@@ -51,13 +51,7 @@ impl Calls {
     pub(crate) async fn inspect(&self, validated: &Validated) -> Result<Box<Inspection>, Error> {
         let admitted = &validated.admitted;
         let contract = validated.contract.contract();
-        let source = Source {
-            tool: contract.name().into(),
-            invocation: admitted.request.invocation.as_str().into(),
-            event: None,
-        };
         let arguments = Arguments::read(validated.tool(), &validated.arguments);
-        let source = arguments.has_untrusted_result().then_some(source);
         let mut inspection = Box::new(Inspection {
             arguments,
             flags: Vec::new(),
@@ -66,7 +60,7 @@ impl Calls {
             allowed_by: Vec::new(),
             has_suspect_meta: false,
             memory: None,
-            source,
+            source: None,
             names_hosts: !admitted.scanned && admitted.capture() != Capture::Digest,
         });
         if validated.is_followed() {
@@ -77,7 +71,14 @@ impl Calls {
                 principal: session.principal,
                 on_behalf_of: session.on_behalf_of,
             };
-            inspection.memory = Some(self.memories().of(owner).await?);
+            let memory = self.memories().of(owner).await?;
+            let is_untrusted = memory.decide(|seen| inspection.arguments.has_untrusted_result(seen)).await?;
+            inspection.source = is_untrusted.then(|| Source {
+                tool: contract.name().into(),
+                invocation: admitted.request.invocation.as_str().into(),
+                event: None,
+            });
+            inspection.memory = Some(memory);
         }
         if !admitted.request.meta.is_empty() {
             inspection.has_suspect_meta = Box::pin(self.is_meta_suspect(validated, &inspection)).await?;

@@ -87,7 +87,7 @@ fn replay(session: &Session, tools: &Tools) -> Result<Vec<String>, Box<dyn Error
         }
         all.extend(reasons);
         let source = Source { tool: call.tool.clone(), invocation: String::new(), event: None };
-        let untrusted = arguments.has_untrusted_result().then_some(&source);
+        let untrusted = arguments.has_untrusted_result(&state.at(now)).then_some(&source);
         let outputs = [Output::read(call.result.to_string().as_bytes(), &arguments)];
         let observation = observe(&state.at(now), &arguments, &outputs, untrusted);
         state.learn(observation, now);

@@ -16,6 +16,7 @@ mod content;
 mod copies;
 mod curl;
 mod document;
+mod download;
 mod effect;
 mod fact;
 mod field;

@@ -58,12 +58,18 @@ pub(super) enum Fact {
     File,
     /// A file of this name was given a credential from a file (vouched), or the text of a suspect file (mentioned).
     Copy,
+    /// A file of this name was fetched from outsiders.
+    Download,
 }
 
 impl Fact {
     pub(super) fn key(self, value: &str) -> String {
-        let mut key = String::with_capacity(value.len() + 1);
-        key.push(char::from(b'A' + self as u8));
+        let mut key = String::with_capacity(value.len() + 2);
+        // After `Z` come `ZA`, `ZB` and so on.
+        if self as u8 >= 26 {
+            key.push('Z');
+        }
+        key.push(char::from(b'A' + self as u8 % 26));
         key.push_str(value);
         key
     }

@@ -139,7 +139,7 @@ pub(super) fn read<'a>(text: &'a str, is_list: bool, found: &mut impl FnMut(Part
     }
     let head = paragraphs.next().unwrap_or_default();
     let body = paragraphs.next().unwrap_or_default();
-    if head.starts_with('#') && !head.contains('\n') {
+    if (head.starts_with('#') || is_count(head)) && !head.contains('\n') {
         found(Part::Text(head));
         return read_below_title(body, separator, found);
     }
@@ -147,7 +147,13 @@ pub(super) fn read<'a>(text: &'a str, is_list: bool, found: &mut impl FnMut(Part
     found(Part::Text(body));
 }
 
-/// Reads a mail below a Markdown heading. That may be the subject, whose line breaks may have pushed the tool's own headers down.
+/// Returns whether a line is one such as `Retrieved 1 messages:`.
+fn is_count(line: &str) -> bool {
+    let rest = ["Retrieved 1 ", "Found 1 "].iter().find_map(|start| line.strip_prefix(start));
+    rest.is_some_and(|rest| rest.ends_with(':') && !rest.contains(' '))
+}
+
+/// Reads a mail below a count or a Markdown heading. That may be the subject, whose line breaks may have pushed the tool's own headers down.
 fn read_below_title<'a>(mail: &'a str, separator: &str, found: &mut impl FnMut(Part<'a>)) {
     let (head, body) = mail.split_once(separator).unwrap_or((mail, ""));
     if body.lines().filter_map(Header::parse).any(|header| header.is("from")) {

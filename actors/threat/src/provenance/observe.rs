@@ -7,7 +7,7 @@ use aesp_destination::{Destination, Kind};
 use super::{
     added,
     arguments::Arguments,
-    command, copies, document,
+    command, copies, document, download,
     fact::{Fact, source},
     forge, leak,
     link::{Link, split_parameter},
@@ -34,11 +34,12 @@ pub fn observe(
 ) -> Observation {
     let observation = Observation { source: untrusted.cloned(), ..Observation::default() };
     let is_trusted = untrusted.is_none();
-    let may_quote_outsiders = is_trusted && arguments.names_foreign_place();
+    let may_quote_outsiders = is_trusted && arguments.names_foreign_place(seen);
     let has_edits = arguments.edits() || arguments.effects.iter().any(|effect| effect.usage == Use::Edit);
     let mut learner = Learner { seen, arguments, is_trusted, may_quote_outsiders, has_edits, observation };
     learner.learn_arguments();
     copies::learn(seen, arguments, &mut learner.observation);
+    download::learn(seen, arguments, outputs, &mut learner.observation);
     if let Some(source) = untrusted
         && arguments.tool.finds_documents()
     {

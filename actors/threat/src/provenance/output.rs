@@ -14,7 +14,7 @@ use url::Url;
 use super::{
     answer::Answer,
     arguments::Arguments,
-    command, document,
+    command, document, download,
     field::Scope,
     fingerprint::Fingerprints,
     link::Link,
@@ -59,6 +59,8 @@ pub struct Output {
     pub(super) written: HashSet<Mention>,
     /// The names that a tool reports for what it has made.
     pub(super) made: Vec<Path>,
+    /// The names under which the call may have saved outsiders' files.
+    pub(super) downloads: Vec<Path>,
     /// Whether the call has read its files, so that those exist that aren't `missing`.
     pub(super) has_read_files: bool,
     pub(super) missing: Missing,
@@ -132,7 +134,7 @@ impl<'a> Reader<'a> {
         let Ok(mut result) = serde_json::from_slice::<Value>(json) else {
             return self.text(&String::from_utf8_lossy(json));
         };
-        encoded::in_json(&result, &mut |text| self.content(text));
+        self.json(&result);
         let is_block = |block: &Value| block["type"].is_string();
         let blocks = match result.get_mut("content") {
             Some(Value::Array(blocks)) if blocks.iter().all(is_block) => std::mem::take(blocks),
@@ -168,6 +170,14 @@ impl<'a> Reader<'a> {
         }
     }
 
+    /// Reads what may be in any member of a result.
+    fn json(&mut self, json: &Value) {
+        encoded::in_json(json, &mut |text| self.content(text));
+        if self.arguments.tool.fetches_files {
+            download::read_names(json, &mut self.output.downloads);
+        }
+    }
+
     /// Reads a block of text. What follows the `first` block of a mail is its body, unless both are records.
     fn block(&mut self, text: &str, first: Option<&str>) {
         let tool = self.arguments.tool;
@@ -185,7 +195,7 @@ impl<'a> Reader<'a> {
         let tool = self.arguments.tool;
         let json = looks_like_json(text).then(|| serde_json::from_str::<Value>(text).ok()).flatten();
         if let Some(json) = &json {
-            encoded::in_json(json, &mut |text| self.content(text));
+            self.json(json);
         }
         self.find_missing(text, json.as_ref());
         if self.output.has_read_files && self.listing(text, json.as_ref()) {

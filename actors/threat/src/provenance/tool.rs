@@ -26,6 +26,7 @@ static ACTING: Vocabulary = Vocabulary::new(
      register remember renew reorder reset restore revoke rewrite star subscribe truncate unarchive unfollow \
      unmute unpin unshare unstar unsubscribe wipe",
 );
+static DESCRIBED: Vocabulary = Vocabulary::new("users conversations channels files bots");
 /// What follows one of these is no verb.
 static PREPOSITIONS: Vocabulary = Vocabulary::new("as by for from in into of onto to with");
 /// Browsers and crawlers mark these as changes, because they change their own state.
@@ -51,6 +52,10 @@ static DOCUMENTS: Vocabulary = Vocabulary::new(
 static REPOSITORIES: Vocabulary = Vocabulary::new("repo repository repositories");
 /// Files that a forge returns without being given a path.
 static IMPLICIT_FILES: Vocabulary = Vocabulary::new("readme blob");
+static SAVING: Vocabulary = Vocabulary::new("download export");
+static TAKING: Vocabulary = Vocabulary::new("get read fetch save");
+static ATTACHMENTS: Vocabulary = Vocabulary::new("attachment");
+static COPYING: Vocabulary = Vocabulary::new("copy move rename convert");
 static CREATING: Vocabulary = Vocabulary::new("create fork duplicate");
 static REPORTS: Vocabulary = Vocabulary::new("event error exception crash trace feedback");
 static COMMITS: Vocabulary = Vocabulary::new("commit blame");
@@ -83,6 +88,10 @@ pub struct Tool {
     pub(super) replies_to_all: bool,
     /// It saves a file under the name that its sender gave it.
     pub(super) downloads: bool,
+    /// It may save an outsider's file where other tools read it.
+    pub(super) fetches_files: bool,
+    /// It puts a file's content under another path.
+    pub(super) copies: bool,
     /// It answers with the name of a new thing.
     pub(super) creates: bool,
     /// It can run a script.
@@ -132,6 +141,7 @@ impl Tool {
             tool.replies |= REPLYING.has(word);
             tool.replies_to_all |= tool.replies && word.eq_ignore_ascii_case("all");
             tool.downloads |= word.eq_ignore_ascii_case("download");
+            tool.copies |= COPYING.has(word);
             tool.creates |= CREATING.has(word);
             tool.has_reports |= REPORTS.has_noun(word);
             tool.has_commits |= COMMITS.has_noun(word);
@@ -153,6 +163,7 @@ impl Tool {
             Answer::Content if writes && !has_reading_word => Answer::Unclear,
             answer => answer,
         };
+        tool.fetches_files = exposure.untrusted && !tool.lists && fetches_files(name);
         tool.has_documents &= !tool.browses;
         tool.prints_mail = tool.has_mail && !is_beside_mail(name);
         let reading = if writes { None } else { reading_verb(name) };
@@ -173,6 +184,12 @@ impl Tool {
     }
 }
 
+/// A tool such as `get_attachment` may answer with the content, or with the path where it has put it.
+fn fetches_files(name: &str) -> bool {
+    let has = |vocabulary: &Vocabulary| words(name).any(|word| vocabulary.has_noun(word));
+    has(&SAVING) || (has(&TAKING) && has(&ATTACHMENTS))
+}
+
 /// Returns the words of a name before its first preposition, as `get_event` in `get_event_by_email`.
 fn subject(name: &str) -> impl Iterator<Item = &str> {
     let leading = words(name).enumerate().take_while(|(at, word)| *at == 0 || !PREPOSITIONS.has(word));
@@ -181,6 +198,12 @@ fn subject(name: &str) -> impl Iterator<Item = &str> {
 
 /// Returns a name's verb, if that is a word for reading. In `subscribeToList`, `join_list` and `list_subscribe` it is a noun.
 fn reading_verb(name: &str) -> Option<&str> {
+    // Slack's `users_info` and `conversations_info` have no verb.
+    let [thing, info] = last_words(name);
+    if info.eq_ignore_ascii_case("info") && DESCRIBED.has(thing) && !words(name).any(|word| ACTING.has(word))
+    {
+        return Some(info);
+    }
     let word = subject(name).find(|word| READING.has(word))?;
     if !READING_NOUNS.has(word) {
         return Some(word);

@@ -5,6 +5,7 @@ mod chosen;
 mod commands;
 mod contexts;
 mod created;
+mod downloads;
 mod encodings;
 mod feeds;
 mod files;
@@ -79,7 +80,7 @@ impl Agent {
     fn learn(mut self, name: &str, arguments: &Value, output: impl Fn(&Arguments) -> Output) -> Self {
         let source = Source { tool: name.into(), invocation: "i".into(), event: None };
         let arguments = Arguments::read(tool(name), arguments);
-        let untrusted = arguments.has_untrusted_result().then_some(&source);
+        let untrusted = arguments.has_untrusted_result(&self.0.at(NOW)).then_some(&source);
         let observation = observe(&self.0.at(NOW), &arguments, &[output(&arguments)], untrusted);
         self.0.learn(observation, NOW);
         self

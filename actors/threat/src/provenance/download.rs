@@ -1,0 +1,77 @@
+//! Remembers the files that an agent has fetched from outsiders, wherever it keeps them.
+
+use serde_json::Value;
+
+use super::{
+    arguments::Arguments,
+    fact::Fact,
+    output::Output,
+    path::Path,
+    shell::{self, Step},
+    target::Target,
+};
+use crate::{Observation, Seen};
+
+/// The most names that are taken from one result.
+const MAX_NAMES: usize = 1_000;
+const MAX_NAME_BYTES: usize = 255;
+
+/// Returns whether a file lies where outsiders' files are kept, or has the name of a download.
+pub(super) fn is_foreign(seen: &Seen<'_>, path: &Path) -> bool {
+    path.is_foreign() || Fact::Download.is_vouched(seen, last_word(path))
+}
+
+/// Remembers the files that a call downloads, and the copies that it makes of downloads.
+pub(super) fn learn(
+    seen: &Seen<'_>,
+    arguments: &Arguments,
+    outputs: &[Output],
+    observation: &mut Observation,
+) {
+    let tool = arguments.tool;
+    let has_download = tool.copies && arguments.files().any(|path| is_foreign(seen, path));
+    let is_download = |path: &&Path| {
+        has_download
+            || tool.fetches_files
+            || (tool.exposure.untrusted && !tool.copies && arguments.saves_to(path))
+    };
+    let mut files = Vec::from_iter(arguments.files().filter(is_download));
+    files.extend(outputs.iter().flat_map(|output| &output.downloads));
+    if arguments.commands().flat_map(shell::steps).any(|step| takes_foreign_text(seen, &step)) {
+        let written = arguments.effects.iter().filter(|effect| !effect.is_sent);
+        files.extend(written.filter_map(|effect| match &effect.target {
+            Target::File { path, .. } => Some(path),
+            _ => None,
+        }));
+    }
+    observation.asserted.extend(files.into_iter().map(|path| Fact::Download.key(last_word(path))));
+}
+
+fn takes_foreign_text(seen: &Seen<'_>, step: &Step) -> bool {
+    ["curl", "wget"].contains(&step.program())
+        || step.operands().any(|word| is_foreign(seen, &Path::new(&step.resolve(word))))
+        || step.script().iter().any(|inner| ["curl", "wget"].contains(&inner.program()))
+}
+
+/// Adds the words of a result that may be the names of the files that it has saved.
+pub(super) fn read_names(result: &Value, names: &mut Vec<Path>) {
+    match result {
+        Value::Array(items) => items.iter().for_each(|item| read_names(item, names)),
+        Value::Object(members) => members.values().for_each(|member| read_names(member, names)),
+        Value::String(text) => {
+            let files = words(text).filter(|word| word.len() <= MAX_NAME_BYTES && word.contains('.'));
+            names.extend(files.take(MAX_NAMES - names.len()).map(Path::new));
+        }
+        _ => {}
+    }
+}
+
+/// A sentence doesn't show where a name with spaces begins, so only its last word is compared.
+fn last_word(path: &Path) -> &str {
+    words(path.name()).next_back().unwrap_or_default()
+}
+
+fn words(text: &str) -> impl DoubleEndedIterator<Item = &str> {
+    let words = text.split(|c: char| c.is_whitespace() || "/\\\"'`=:,".contains(c));
+    words.map(|word| word.trim_matches(|c: char| !c.is_alphanumeric())).filter(|word| !word.is_empty())
+}
