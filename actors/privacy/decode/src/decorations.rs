@@ -101,8 +101,11 @@ fn before_remark(value: &str) -> Option<&str> {
         b'<' => rest.ends_with('>') && !has_tags(rest),
         _ => true,
     };
-    let start =
-        REMARKS.iter().filter_map(|mark| value.find(mark)).filter(|at| is_remark(&value[*at..])).min()?;
+    if !value.contains(' ') {
+        return None;
+    }
+    let places = REMARKS.iter().filter_map(|mark| value.find(mark));
+    let start = places.filter(|at| is_remark(&value[*at..])).min()?;
     // A word in lower case before a remark is more likely a type: `string (required)`.
     let said = &value[..start];
     (!said.starts_with(char::is_lowercase) || said.contains(|sign: char| sign.is_ascii_digit()))

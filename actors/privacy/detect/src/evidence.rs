@@ -216,6 +216,9 @@ impl<'d> Evidence<'d> {
 
     /// Gives the findings their records. `base` is the evidence without a tenant's types, and `length` is the input's.
     pub(crate) fn assign(mut self, base: Option<Self>, length: usize, findings: &mut [Finding]) {
+        if findings.is_empty() {
+            return;
+        }
         if let Some(base) = base {
             let known: HashSet<_> = self.parts.iter().map(|part| part.span.clone()).collect();
             self.parts.extend(base.parts.into_iter().filter(|part| !known.contains(&part.span)));

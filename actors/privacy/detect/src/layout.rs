@@ -21,6 +21,10 @@ pub(crate) fn is_id_key(name: &str) -> bool {
 }
 
 pub(crate) fn is_surname_key(name: &str) -> bool {
+    // Each of them has an `m`, and most other keys have none.
+    if !name.bytes().any(|byte| byte.eq_ignore_ascii_case(&b'm')) || name.len() < "lname".len() {
+        return false;
+    }
     // A number says whose it is: `parent2_last_name`.
     let name = name.rsplit(char::is_numeric).find(|part| part.contains(char::is_alphabetic)).unwrap_or(name);
     let letters = name.bytes().filter(u8::is_ascii_alphabetic).map(|byte| byte.to_ascii_lowercase());

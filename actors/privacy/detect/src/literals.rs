@@ -63,6 +63,7 @@ impl Literals {
         for index in self.by_ending.get(&ending).into_iter().flatten() {
             let literal = self.texts[*index].as_bytes();
             if let Some(start) = text.len().checked_sub(literal.len())
+                && text[start].eq_ignore_ascii_case(&literal[0])
                 && text[start..].eq_ignore_ascii_case(literal)
             {
                 found(*index, start..text.len());

@@ -147,7 +147,11 @@ impl<'d> Locate<'d> {
         take_hits(&mut self.main.ahead, self.leaves, &mut self.scratch);
         take_hits(&mut self.main.displaced_ahead, self.leaves, &mut self.displaced);
         self.gather_base();
-        if self.has_sought_values {
+        // Only the caller's own values are sought in a programmer's name.
+        let is_skipped = leaf.place == Place::Name
+            && self.known.lexicon.is_empty()
+            && leaf.text.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
+        if self.has_sought_values && !is_skipped {
             let first_sought = self.scratch.len();
             self.seek(leaf.text, leaf.place)?;
             if let Some(folded) = Folded::new(leaf.text) {
@@ -159,15 +163,17 @@ impl<'d> Locate<'d> {
                 cell_borders::split(leaf.text, &mut self.scratch, first_sought);
             }
         }
+        if self.scratch.is_empty() {
+            return Ok(());
+        }
         resolve(leaf.text, &mut self.scratch, &mut self.displaced);
         if let Some(earlier) = &self.detector.remembered
-            && !self.scratch.is_empty()
             && earlier.count() > 0
         {
             self.scratch.extend(earlier.find_columns(self.detector, leaf.text, &self.scratch));
             self.scratch.sort_by_key(|hit| hit.start);
         }
-        if !self.scratch.is_empty() && !self.main.evidence.layout.passages.is_empty() {
+        if !self.main.evidence.layout.passages.is_empty() {
             self.scratch.extend(hunks::cut_cells(leaf.text, &self.scratch));
             self.scratch.sort_by_key(|hit| hit.start);
         }

@@ -194,6 +194,9 @@ impl<'d, 't> Scan<'d, 't> {
             return next;
         }
         let signs = run_start(bytes, start, 2, |byte| matches!(byte, b'+' | b'('));
+        if signs == start && is_id_or_commit(&bytes[start..next], bytes.get(next)) {
+            return next;
+        }
         for start in signs..=start {
             let window = &bytes[start..bytes.len().min(start + IDENTIFIER_BYTES)];
             if !builtin.any_alone().is_match(window) {
@@ -414,4 +417,10 @@ fn may_identify(rest: &[u8], word: usize) -> bool {
         [b' ' | b'-' | b'.' | b'/' | b'+', b'0'..=b'9' | b'A'..=b'Z' | b'(', ..] | [b')' | b'(', ..] => true,
         _ => false,
     }
+}
+
+/// Returns whether a word is as long as a commit's hash, or a number too short for a card. No pattern matches these common words.
+fn is_id_or_commit(word: &[u8], following: Option<&u8>) -> bool {
+    let is_id = (8..13).contains(&word.len()) && word.iter().all(u8::is_ascii_digit);
+    (is_id || word.len() == 40) && matches!(following, None | Some(b'/' | b'?'))
 }

@@ -27,7 +27,9 @@ fn is_couple(value: &str) -> bool {
 }
 
 fn partners(value: &str) -> Option<(&str, &str)> {
-    CONJUNCTIONS.iter().find_map(|conjunction| value.split_once(conjunction))
+    let has_space = value.contains(' ');
+    let mut possible = CONJUNCTIONS.iter().filter(|conjunction| has_space || !conjunction.starts_with(' '));
+    possible.find_map(|conjunction| value.split_once(conjunction))
 }
 
 /// For keys such as `customer_name`.

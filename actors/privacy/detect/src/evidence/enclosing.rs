@@ -84,7 +84,7 @@ impl<'d> Enclosing<'d> {
 
     /// Returns the field that a flattened key lies in: `dob._seconds`.
     pub(super) fn of_path(keys: &'d Keys, path: &str) -> Option<Self> {
-        if path.len() > MAX_KEY_BYTES {
+        if path.len() > MAX_KEY_BYTES || !path.as_bytes().contains(&b'.') {
             return None;
         }
         let mut dots = path.rmatch_indices('.').take(MAX_DEPTH.into());

@@ -112,6 +112,12 @@ impl<'d> Name<'d> {
             if let Some(kept) = set.iter().find(|kept| kept.spelling == spelling) {
                 return reader(&kept.name);
             }
+            // A date or a number is not kept, and has no word to look up.
+            if text.starts_with(|first: char| first.is_ascii_digit())
+                && text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-')
+            {
+                return reader(&Name { hash: HASHER.hash_one(text), ..Name::default() });
+            }
             let name = Name::read(keys, text);
             if name.is_plain {
                 set.rotate_right(1);

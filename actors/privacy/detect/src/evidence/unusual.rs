@@ -29,15 +29,17 @@ pub(super) fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool
     if rule.row.name == "PERSON" && form == Form::Data && !is_message && is_name_with_signs(value) {
         return true;
     }
-    // What stands in place of a password stands in place of other values too.
-    if is_template || is_code || is_message || !plausible::password(value) {
+    if is_template || is_code || is_message {
         return false;
     }
-    if rule.row.name == "PERSON" {
+    let fits = if rule.row.name == "PERSON" {
         let is_path = !has_space && value.contains(['/', '.', ':']);
-        return value.contains(char::is_alphabetic) && !is_path;
-    }
-    value.contains(|sign: char| sign.is_numeric() && sign != '0')
+        value.contains(char::is_alphabetic) && !is_path
+    } else {
+        value.contains(|sign: char| sign.is_numeric() && sign != '0')
+    };
+    // What stands in place of a password stands in place of other values too.
+    fits && plausible::password(value)
 }
 
 /// Returns whether a value begins with a name, though its signs are those of code or a template: `Lee {Byron}`, `Lee[Byron]`.
