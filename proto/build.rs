@@ -15,8 +15,9 @@ fn main() -> Result<(), Box<dyn Error>> {
     // Encoded by protox itself: a decode through prost would lose our options.
     let out = PathBuf::from(env::var("OUT_DIR")?);
     fs::write(out.join("descriptors.bin"), compiler.encode_file_descriptor_set())?;
-    // The comments are not written for rustdoc.
+    // The comments are not written for rustdoc, and would slow down every command that decodes the descriptors.
     compiler.include_source_info(false);
+    fs::write(out.join("descriptors-without-comments.bin"), compiler.encode_file_descriptor_set())?;
 
     // Without `connect`: clients bring their own TLS, and `RuntimeService.Connect` takes the name.
     tonic_prost_build::configure()

@@ -8,11 +8,12 @@ pub fn descriptor_set() -> &'static [u8] {
     include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"))
 }
 
-/// Returns the same, decoded once for the process.
+/// Returns the same without comments, decoded once for the process.
 #[must_use]
 pub fn descriptors() -> &'static DescriptorPool {
     static POOL: LazyLock<DescriptorPool> = LazyLock::new(|| {
-        DescriptorPool::decode(descriptor_set()).expect("descriptors were made by the build")
+        let encoded = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors-without-comments.bin"));
+        DescriptorPool::decode(encoded.as_slice()).expect("descriptors were made by the build")
     });
     &POOL
 }

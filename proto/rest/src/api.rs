@@ -1,4 +1,4 @@
-use std::cmp::Reverse;
+use std::{cmp::Reverse, sync::OnceLock};
 
 use aesp_proto::{Access, Operations};
 use bytes::Bytes;
@@ -13,7 +13,7 @@ use crate::{Asked, Refusal, Route, comments::Comments, openapi, shape::Shapes};
 pub struct Api {
     pub(crate) routes: Vec<Route>,
     pub(crate) shapes: Shapes,
-    document: Bytes,
+    document: OnceLock<Bytes>,
 }
 
 /// The RPC that a request is for.
@@ -58,14 +58,17 @@ impl Api {
         }
         // The first that matches is meant.
         routes.sort_by_key(|route| Reverse(route.template.exactness()));
-        let document = openapi::document(pool, &Comments::read(pool), &shapes, &routes);
-        Self { routes, shapes, document: document.to_string().into() }
+        Self { routes, shapes, document: OnceLock::new() }
     }
 
-    /// Returns the OpenAPI document, JSON.
+    /// Returns the OpenAPI document, JSON. The first call makes it.
     #[must_use]
     pub fn document(&self) -> Bytes {
-        self.document.clone()
+        let document = self.document.get_or_init(|| {
+            let pool = aesp_proto::descriptors();
+            openapi::document(pool, &Comments::read(), &self.shapes, &self.routes).to_string().into()
+        });
+        document.clone()
     }
 
     /// Finds what a method and a path without its query are for.

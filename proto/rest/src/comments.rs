@@ -11,7 +11,9 @@ pub(crate) struct Comments(HashMap<(String, Vec<i32>), String>);
 const SYNTAX: &[i32] = &[12];
 
 impl Comments {
-    pub(crate) fn read(pool: &DescriptorPool) -> Self {
+    pub(crate) fn read() -> Self {
+        let pool =
+            DescriptorPool::decode(aesp_proto::descriptor_set()).expect("descriptors were made by the build");
         let mut comments = HashMap::new();
         for file in pool.files() {
             let places = file.file_descriptor_proto().source_code_info.iter().flat_map(|info| &info.location);
