@@ -65,6 +65,7 @@ mod suspects;
 mod table;
 mod target;
 mod tool;
+mod typed;
 mod words;
 
 use aesp_destination::Destination;

@@ -25,6 +25,7 @@ use super::{
     role::Role,
     target::{self, Target},
     tool::Tool,
+    typed,
     words::{Vocabulary, words},
 };
 
@@ -293,6 +294,9 @@ impl Arguments {
         if !matches!(role, Role::Selector | Role::Content | Role::Text) {
             request::read(members, &mut self.requests);
         }
+        if role != Role::Selector && self.tool.may_change() {
+            self.typed_hosts(members);
+        }
         for (key, value) in members {
             if argv.as_ref().is_some_and(|argv| argv.keys.contains(&key.as_str())) {
                 continue;
@@ -347,6 +351,14 @@ impl Arguments {
         }
         owners.into_iter().for_each(|owner| self.string(Role::Owner, owner));
         repositories.into_iter().for_each(|name| self.string(Role::Name(Kind::Repository), name));
+    }
+
+    fn typed_hosts(&mut self, members: &Map<String, Value>) {
+        let known = self.targets.len();
+        typed::hosts(members)
+            .into_iter()
+            .for_each(|host| target::read(Role::Address, host, &mut self.targets));
+        self.side_fields.extend(known..self.targets.len());
     }
 
     fn string(&mut self, role: Role, text: &str) {
