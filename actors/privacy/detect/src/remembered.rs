@@ -263,7 +263,11 @@ impl Remembered {
                 let Some(part) = next_part(text, at) else { return Ok(()) };
                 at = part.end;
                 if let Some((range, value)) = self.longest(&index, text, part, budget)? {
-                    found(range, &index.type_names[value.data_type]);
+                    let type_name = &index.type_names[value.data_type];
+                    if type_name == PERSON && index.sketches.is_none() {
+                        self.find_neighbours(&index, text, &range, &mut found);
+                    }
+                    found(range, type_name);
                 }
             }
             drop(index);

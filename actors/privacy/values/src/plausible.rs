@@ -8,9 +8,9 @@ use crate::{checksums::digits, source_code};
 
 /// What stands in a field that has no value.
 #[rustfmt::skip]
-const ABSENT: [&str; 22] = [
+const ABSENT: [&str; 23] = [
     "none", "null", "nil", "n/a", "na", "nan", "unknown", "undefined", "true", "false", "yes", "string", "str", "required", "optional",
-    "redacted", "hidden", "empty", "not set", "not provided", "anonymous", "tbd",
+    "redacted", "hidden", "empty", "not set", "not provided", "anonymous", "tbd", "\\N",
 ];
 #[rustfmt::skip]
 const NOT_IN_NAMES: [&str; 31] = [

@@ -7,7 +7,7 @@ use std::{ops::Range, sync::Arc};
 use aesp_records::{HeadlessTable, table_around};
 use aesp_values::plausible;
 
-use super::{CONFIDENCE, PERSON, Remembered, is_distinctive, is_stand_in};
+use super::{CONFIDENCE, Index, PERSON, Remembered, is_distinctive, is_stand_in};
 use crate::{
     DataType, Detector, Finding, Fingerprint,
     hit::{Basis, Hit},
@@ -18,6 +18,8 @@ use crate::{
 /// Precedes a cell in its fingerprint, so that no other search finds it. Stored fingerprints depend on it.
 const MARK: &str = "aespcell ";
 const MAX_BYTES: usize = 128;
+/// What stands between the two halves of a name.
+const GAPS: [&str; 4] = [", ", ",", " ", "_"];
 /// So many cells show a column's type, as the lines of context in a diff do.
 const ENOUGH_CELLS: usize = 3;
 const BY_HEADING: [&str; 4] = [rule_names::KEY, rule_names::PARENT, rule_names::RECORD, rule_names::COLUMN];
@@ -61,11 +63,41 @@ impl Remembered {
             if !text[word.clone()].starts_with(char::is_uppercase) {
                 continue;
             }
-            let is_adjacent = matches!(&text[previous.end..word.start], " " | "_" | "," | ", ");
+            let is_adjacent = GAPS.contains(&&text[previous.end..word.start]);
             let pair = [std::mem::replace(&mut previous, word.clone()), word];
             let [first, second] = pair.clone().map(|word| &text[word]);
             if is_adjacent && first != second && is_name(first) && is_name(second) {
                 pair.into_iter().for_each(|word| found(word, PERSON));
+            }
+        }
+    }
+
+    /// Reports such names beside a hidden name of several parts: `Will O'Brien`, `Mary Ann Long`.
+    pub(super) fn find_neighbours(
+        &self,
+        index: &Index,
+        text: &str,
+        name: &Range<usize>,
+        found: &mut impl FnMut(Range<usize>, &str),
+    ) {
+        let is_outside = |sign: char| !sign.is_alphanumeric();
+        if !text[name.clone()].contains(is_outside) || !text[name.clone()].contains(char::is_uppercase) {
+            return;
+        }
+        let before = GAPS.iter().find_map(|gap| text[..name.start].strip_suffix(gap));
+        let previous =
+            before.map(|before| before.trim_end_matches(char::is_alphanumeric).len()..before.len());
+        let after = GAPS.iter().find_map(|gap| text[name.end..].strip_prefix(gap));
+        let next = after.map(|after| {
+            text.len() - after.len()..text.len() - after.trim_start_matches(char::is_alphanumeric).len()
+        });
+        for range in previous.into_iter().chain(next) {
+            let word = &text[range.clone()];
+            if word.starts_with(char::is_uppercase)
+                && self.marked(word).is_some_and(|cell| index.is_person(cell.loose))
+                && !is_stand_in(word)
+            {
+                found(range, PERSON);
             }
         }
     }

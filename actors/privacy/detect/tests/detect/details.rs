@@ -262,6 +262,23 @@ fn a_common_name_stays_hidden_beside_another_hidden_name() {
 }
 
 #[test]
+fn a_common_name_stays_hidden_beside_a_name_of_several_parts() {
+    let later =
+        after("first_name,last_name\nWill,O'Brien\nGrant,Smith-Jones\nApril,van Dijk\nMary Ann,Long\n");
+    for name in ["Will O'Brien", "Grant Smith-Jones", "April van Dijk", "Mary Ann Long"] {
+        assert_eq!(later(&format!("We called {name} today.")), "We called [PERSON] [PERSON] today.");
+    }
+    assert_eq!(later("Ask O'Brien. Will he come?"), "Ask [PERSON]. Will he come?");
+}
+
+#[test]
+fn a_dumps_null_stays_in_a_hidden_column() {
+    let rows = "Trewin\tb@x.org\t020 7946 0111\nVoskuil\ti@x.org\t\\N\nOldenk\tw@x.org\t020 7946 0112\n";
+    let dump = format!("COPY public.c (last_name, email, phone) FROM stdin;\n{rows}\\.\n");
+    assert!(after(&dump)(&dump).contains("\\N"));
+}
+
+#[test]
 fn an_administrator_s_statements_have_passwords() {
     check_texts(&[
         "ALTER USER 'root'@'localhost' IDENTIFIED WITH mysql_native_password BY '«PASSWORD pw8Kqz11»';",

@@ -207,3 +207,17 @@ fn each_persons_section_is_a_record_in_any_order_of_keys() {
         r#"{"alice":{"ssn":"536-90-4399","phone":"5550132"},"bob":{"phone":"5550133","ssn":"536-90-4398"}}"#;
     check(&[(json, "aabb")], str::to_owned);
 }
+
+#[test]
+fn the_pairs_of_a_row_or_a_dictionary_are_one_record() {
+    let field = |name: &str, value: &str| format!("<field name=\"{name}\">{value}</field>\n");
+    let row = |name: &str, mail: &str| {
+        let fields = [field("last_name", name), field("company", "Acme Ltd"), field("email", mail)];
+        format!("<row>\n{}</row>\n", fields.concat())
+    };
+    let xml = format!("<resultset>\n{}{}</resultset>\n", row("Voss", "i@x.org"), row("Trew", "b@x.org"));
+    let python = "[OrderedDict([('last_name', 'Voss'), ('email', 'i@x.org')]), \
+        OrderedDict([('last_name', 'Trew'), ('email', 'b@x.org')])]";
+    let cases = [(xml.as_str(), "aabb"), (&xml.replace('\n', ""), "aabb"), (python, "aabb")];
+    check(&cases, |text| json!({ "text": text }).to_string());
+}

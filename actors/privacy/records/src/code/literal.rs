@@ -65,7 +65,7 @@ pub(crate) fn literals<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> V
         match first {
             Some(first) if !is_variable && holds_data(bytes, &first) && !is_aside(bytes, &first) => {
                 let reading = Reader::new(input.text, records).read(None, start, &first);
-                pairs::read(input.part(start..reading.end), records);
+                pairs::read(input.part(start..reading.end), &reading.pairs, records);
                 ranges.extend(reading.intact);
                 at = reading.end;
             }
@@ -132,6 +132,8 @@ impl Frame {
 struct Reading {
     end: usize,
     intact: Vec<Range<usize>>,
+    /// Where the tuples begin that are a dictionary's members.
+    pairs: Vec<usize>,
 }
 
 struct Reader<'t, 'r> {
@@ -143,13 +145,23 @@ struct Reader<'t, 'r> {
     /// How many items were skipped since the last value.
     skipped: usize,
     intact: Intact,
+    pairs: Vec<usize>,
 }
 
 impl<'t, 'r> Reader<'t, 'r> {
     fn new(text: &'t str, records: &'r mut Records<'t>) -> Self {
         let bytes = text.as_bytes();
         let nesting = Nesting::new(records);
-        Self { text, bytes, at: 0, frames: Vec::new(), nesting, skipped: 0, intact: Intact::default() }
+        Self {
+            text,
+            bytes,
+            at: 0,
+            frames: Vec::new(),
+            nesting,
+            skipped: 0,
+            intact: Intact::default(),
+            pairs: Vec::new(),
+        }
     }
 
     fn read(mut self, key: Key<'t>, start: usize, first: &Bracket) -> Reading {
@@ -168,7 +180,7 @@ impl<'t, 'r> Reader<'t, 'r> {
         for _ in 0..self.frames.len() {
             self.nesting.pop(self.at);
         }
-        Reading { end: self.at, intact: self.intact.into_ranges() }
+        Reading { end: self.at, intact: self.intact.into_ranges(), pairs: self.pairs }
     }
 
     /// Moves over separators and comments. Returns whether the literal continues.
@@ -207,6 +219,7 @@ impl<'t, 'r> Reader<'t, 'r> {
             && self.bytes[self.at] == b'('
             && let Some(key) = quoted(self.bytes, self.at + 1)
         {
+            self.pairs.push(self.at);
             self.at = after_blanks(self.bytes, run_end(self.bytes, key.end, |byte| byte == b','));
             let pair = Frame { opener: b'(', ..frame };
             return self.value(Some(Cow::Borrowed(&self.text[key.inside])), pair);

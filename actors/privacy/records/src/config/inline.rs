@@ -13,6 +13,8 @@ use crate::{Container, Records, Value, model::Input};
 
 /// How deep pairs are looked for in values, as in a connection string in a message in a log. Each level reads the line once more.
 const MAX_DEPTH: usize = 4;
+/// How far an element's end tag is sought.
+const ELEMENT_BYTES: usize = 256;
 
 /// Adds a list with a record for each line, or part of a line, that has a known key.
 pub(super) fn read<'t>(
@@ -26,7 +28,8 @@ pub(super) fn read<'t>(
     for line in lines {
         values.clear();
         collect(input.part(line.clone()), 0, &mut values);
-        if !values.iter().filter_map(|value| value.key.as_deref()).any(|key| heads::is_known(input, key)) {
+        let data = values.iter().filter(|value| !names_element(input.text, value));
+        if !data.filter_map(|value| value.key.as_deref()).any(|key| heads::is_known(input, key)) {
             continue;
         }
         if records.depth() == depth {
@@ -37,6 +40,17 @@ pub(super) fn read<'t>(
         add_records(&values, line, records);
     }
     records.close_to(depth, end);
+}
+
+/// Returns whether a value is the key in `<field name="email">…`. A record for its line would cut that field out of its row.
+fn names_element(text: &str, value: &Value<'_>) -> bool {
+    let before =
+        text[..value.span.start].strip_suffix(['"', '\'']).and_then(|rest| rest.strip_suffix(" name="));
+    let after = markup::after(text, value.span.end, ELEMENT_BYTES).lines().next().unwrap_or_default();
+    before.is_some()
+        && !text[value.span.clone()].contains(' ')
+        && after.contains("</")
+        && !after.contains(" value=")
 }
 
 /// Adds the record of a line, and another wherever its first key repeats.

@@ -6,7 +6,9 @@ use super::quoted::{Quoted, quoted};
 use crate::{Container, Form, Records, Value, code::bytes::after_spaces, model::Input};
 
 /// Adds a record for each tuple of two strings in a literal whose first is a known key.
-pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
+///
+/// The tuples that begin at `members`, which are in order, belong to a dictionary's record already.
+pub(super) fn read<'t>(input: Input<'t, '_>, members: &[usize], records: &mut Records<'t>) {
     let bytes = input.text.as_bytes();
     let mut at = input.start;
     while let Some(skipped) = memchr::memchr(b'(', &bytes[at..]) {
@@ -26,7 +28,7 @@ pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
         let value = &input.text[inside.clone()];
         let is_heading = value.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
             || input.vocabulary.knows(value);
-        if bytes.get(end) == Some(&b')') && !is_heading {
+        if bytes.get(end) == Some(&b')') && !is_heading && members.binary_search(&start).is_err() {
             records.open(None, Container::Record, start);
             records.value(Value { key: Some(Cow::Borrowed(name)), span: inside, form: Form::Data, escapes });
             records.close(end + 1);
