@@ -219,12 +219,16 @@ async fn a_secret_that_nothing_has_needed_fails_the_doctor_while_it_can_not_be_r
     fs::remove_file(&secret).unwrap();
     finds(&host, "components", "failed", unreadable).await;
 
-    // A node that can't authenticate the caller is still asked for its components.
-    let mut refused = aesp(&host, "doctor");
-    refused.env("AESP_API_KEY", "wrong");
-    let report = Report::of(refused).await;
-    report.has("connection", "failed", "").unwrap();
-    report.has("components", "failed", "secrets fails").unwrap();
+    // A node that can't authenticate the caller is still asked for its components. Its health service is up to a second behind.
+    until("the health service reports the secret", async || {
+        let mut refused = aesp(&host, "doctor");
+        refused.env("AESP_API_KEY", "wrong");
+        let report = Report::of(refused).await;
+        report.has("connection", "failed", "")?;
+        report.has("components", "failed", "secrets fails")
+    })
+    .await
+    .unwrap();
 }
 
 #[tokio::test]
