@@ -231,7 +231,13 @@ impl Learner<'_, '_> {
     }
 
     fn learn_output(&mut self, output: &Output, echoes: &Echoes) {
-        output.asserted.iter().for_each(|assertion| self.assert(assertion, echoes));
+        let is_suspect_profile = self.is_suspect_profile(output, echoes);
+        for assertion in &output.asserted {
+            // Whoever named the account may have written its addresses and links too.
+            if !(is_suspect_profile && matches!(assertion, Assertion::Address(_) | Assertion::Link(_))) {
+                self.assert(assertion, echoes);
+            }
+        }
         output.made.iter().for_each(|name| self.vouch_name(name));
         if self.may_quote_outsiders {
             return;
@@ -265,6 +271,20 @@ impl Learner<'_, '_> {
                 _ => {}
             }
         }
+    }
+
+    /// Returns whether the call has looked up a user whom only untrusted text named.
+    fn is_suspect_profile(&self, output: &Output, echoes: &Echoes) -> bool {
+        let asked = self.arguments.targets.iter().filter_map(|target| match target {
+            Target::Name { shown, name } if shown.kind == Kind::User => Some(name),
+            _ => None,
+        });
+        let found = output.asserted.iter().filter_map(|assertion| match assertion {
+            Assertion::Name(name) if echoes.has_part_of(name) => Some(name),
+            _ => None,
+        });
+        self.arguments.tool.has_profiles
+            && asked.chain(found).any(|name| origin::of_named(self.seen, Kind::User, name).is_some())
     }
 
     fn assert(&mut self, assertion: &Assertion, echoes: &Echoes) {

@@ -207,6 +207,7 @@ impl<'a> Reader<'a> {
             if let Some((_, rest)) = text.split_once("Page URL: ") {
                 self.base = rest.lines().next().and_then(page).or(self.base.take());
             }
+            self.screenshot(text);
             self.text(text);
             return json.iter().for_each(|page| self.remove_own_id(page));
         }

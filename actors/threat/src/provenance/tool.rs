@@ -46,6 +46,7 @@ static REPLYING: Vocabulary = Vocabulary::new("reply respond");
 static RUNNING: Vocabulary = Vocabulary::new("browser puppeteer playwright evaluate eval execute exec run");
 static CAPTURING: Vocabulary = Vocabulary::new("browser puppeteer playwright screenshot snapshot");
 static CONTACTS: Vocabulary = Vocabulary::new("contact people person lead customer crm hubspot");
+static PROFILES: Vocabulary = Vocabulary::new("user profile org organization");
 static DOCUMENTS: Vocabulary = Vocabulary::new(
     "doc document file page sheet spreadsheet presentation wiki drive gdrive gdoc gsheet onedrive notion confluence",
 );
@@ -100,6 +101,8 @@ pub struct Tool {
     pub(super) captures: bool,
     /// It is about an address book or a CRM.
     pub(super) has_contacts: bool,
+    /// It is about accounts, whose owners write their profiles.
+    pub(super) has_profiles: bool,
     /// It is about a wiki's pages.
     pub(super) has_pages: bool,
     /// It is about documents that a service keeps.
@@ -148,6 +151,7 @@ impl Tool {
             tool.runs |= RUNNING.has(word);
             tool.captures |= CAPTURING.has(word);
             tool.has_contacts |= CONTACTS.has_noun(word);
+            tool.has_profiles |= PROFILES.has_noun(word);
             tool.has_pages |= word.eq_ignore_ascii_case("page");
             tool.has_documents |= DOCUMENTS.has_noun(word);
             tool.has_repositories |= REPOSITORIES.has_noun(word);

@@ -36,6 +36,20 @@ impl Reader<'_> {
         }
     }
 
+    /// Reads the name that Playwright has given a screenshot: `- [Screenshot of viewport](.playwright-mcp/page-….png)`.
+    pub(super) fn screenshot(&mut self, text: &str) {
+        if self.arguments.tool.captures
+            && let Some(line) = text.lines().take(2).find(|line| line.starts_with("- [Screenshot of "))
+            && let Some((_, file)) = line.strip_suffix(')').and_then(|link| link.rsplit_once("]("))
+        {
+            let path = Path::new(file);
+            let is_generated = ["page-", "element-"].iter().any(|start| path.name().starts_with(start));
+            if is_generated && path.is_foreign() {
+                self.output.made.push(path);
+            }
+        }
+    }
+
     /// Reads the ids of a new record, and a new repository's link.
     pub(super) fn new_record(&mut self, record: &Value) {
         let tool = self.arguments.tool;
