@@ -116,6 +116,7 @@ impl Report {
                 "Check it offline: aesp compliance verify {} --log-key KEY",
                 path.display()
             ))?;
+            ctx.console.note("`aesp audit key status` shows the KEY.")?;
         }
         Ok(())
     }

@@ -46,7 +46,8 @@ pub(super) async fn export(
         "start_ms": proven.range.start.0,
         "end_ms": proven.range.end.map(|end| end.0),
     }))?;
-    ctx.console.note(&format!("Check it offline: aesp audit verify {} --log-key KEY", events.display()))
+    ctx.console.note(&format!("Check it offline: aesp audit verify {} --log-key KEY", events.display()))?;
+    ctx.console.note("`aesp audit key status` shows the KEY.")
 }
 
 async fn fill(
