@@ -43,7 +43,12 @@ SLOW_TESTS = binary_id(aesp-tests::host) & ( \
 	| test(backup::a_cluster_is_restored_from_s3) | test(keys::a_key_manager_that_does_not_give) | test(keys::a_rotation_goes_on) \
 	| test(pki::certificates_of_seconds) | test(pki::cluster::nodes_serve_on) | test(false_alerts::a_rolling_restart) \
 	| test(alerts::what_is_silenced) | test(alerts::failed_logins_and_events) | test(retention::a_node_that_dies) \
-	| test(mcp::a_page_of_a_list_ends))
+	| test(mcp::a_page_of_a_list_ends) | test(compliance::controls::) | test(reports::trestle_validates) \
+	| test(every_path_alone) | test(every_path_to_a_managed_server) | test(every_path_with_a_connection) \
+	| test(scim::the_public_tester) | test(life_cycle::a_server_is_added_broken) | test(rest_apis::the_hosts_own_api) \
+	| test(rest_apis::a_new_document_or_url) | test(mcp_upstreams::a_clients_file_is_served) \
+	| test(mcp_upstreams::a_server_over_either) | test(isolation::two_accounts_on_the_playwright) \
+	| test(mcp_hostile::thousands_of_sessions) | test(large_catalog::many_contracts))
 
 .PHONY: help setup peers counterparts build debug check style lint unit test demo bench bench-backup bench-catalog bench-console bench-large bench-directory bench-mcp bench-privacy fuzz coverage chaos chaos-short simulate advisories clean sdks console compatible test-mcp-servers test-all test-slow test-postgres chaos-postgres test-rest rustdoc
 
@@ -119,7 +124,7 @@ test-postgres: debug counterparts ## The system tests, slow ones included, each 
 	@scripts/install-peers slow
 	AESP_TEST_STORE=postgres cargo nextest run --workspace --tests --locked --profile postgres
 
-test-slow: debug counterparts ## The system tests of scale and of long waits, FOCUS's validator, and OAuth connections and held calls in Chromium.
+test-slow: debug counterparts ## The system tests of scale and of long waits, the compliance controls, outside validators, and each role's jobs in Chromium.
 	@scripts/install-peers slow
 	cargo nextest run --workspace --tests --locked -E '$(SLOW_TESTS)'
 	cargo nextest run --workspace --tests --locked --run-ignored only openapi_tests::
