@@ -15,6 +15,7 @@ mod encoding;
 mod forms;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
+mod generated;
 mod headings;
 mod margin;
 mod model;
@@ -31,6 +32,7 @@ mod words;
 pub use angle_brackets::in_angle_brackets;
 pub use config::{option_key, password_option};
 pub use encoding::{Encoding, shell_apostrophe};
+pub use generated::is_generated;
 pub use headings::{SQL_TYPES, is_cast};
 pub use margin::without_margin;
 pub use model::{Container, Escapes, Event, Form, Key, MAX_NESTING, Records, Value, Vocabulary};

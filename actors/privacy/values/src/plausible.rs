@@ -2,7 +2,7 @@
 
 use std::net::Ipv4Addr;
 
-use aesp_records::is_among;
+use aesp_records::{is_among, is_generated};
 
 use crate::{checksums::digits, source_code};
 
@@ -263,7 +263,7 @@ pub fn password(value: &str) -> bool {
         || matches!(lower.as_str(), "password" | "todo" | "fixme");
     let is_link = lower.starts_with("https://") || lower.starts_with("http://");
     let constant = lower.strip_prefix("0x").and_then(|digits| u32::from_str_radix(digits, 16).ok());
-    let is_other = is_reference
+    let is_other = (is_reference && !is_generated(value))
         || constant.is_some_and(|bits| bits.is_power_of_two() || bits <= 0xff)
         || is_link
         || is_escaped_reference
@@ -410,7 +410,9 @@ pub fn random_key(value: &str) -> bool {
     let signs = value.bytes().filter(u8::is_ascii_punctuation).count();
     let spaces = value.matches(' ').count();
     let is_drawn = value.len() >= 32 && signs >= value.len() / 8 && spaces <= value.len() / 8;
-    random_secret(value) || (is_drawn && has_digit(value) && password(value) && !value.contains("://"))
+    random_secret(value)
+        || (is_drawn && has_digit(value) && password(value) && !value.contains("://"))
+        || (spaces <= value.len() / 8 && is_generated(&value.replace(' ', "")))
 }
 
 /// Returns whether a value without quotes is an expression: `os.environ["KEY"]`, `read_key()`, `self.password`.

@@ -6,7 +6,7 @@ mod labels;
 mod tests;
 mod unquoted;
 
-use aesp_records::Form;
+use aesp_records::{Form, is_generated};
 
 pub use self::identifiers::is_identifier;
 
@@ -18,7 +18,7 @@ pub fn is_name(key: &str, value: &str, form: Form) -> bool {
     let key = &key[key.ceil_char_boundary(key.len().saturating_sub(NAME_BYTES))..];
     match form {
         Form::Literal => labels::is_label(key, value.trim()),
-        Form::Data => unquoted::is_code(key, value),
+        Form::Data => unquoted::is_code(key, value) && !is_generated(value),
         Form::Prose => unquoted::is_code(key, value.split([' ', ',', ';']).next().unwrap_or_default()),
     }
 }

@@ -69,6 +69,45 @@ fn a_random_literal_is_no_template() {
 }
 
 #[test]
+fn a_generated_password_is_found_though_it_reads_as_code() {
+    let passwords = [
+        "%(dj8d94pPw5IS0_jCl1",
+        "Sp(JX0-e-nLL$$-)",
+        "<5m8R|5K<6|[^h>>",
+        "ptxM`MN5-qs0V9>v<{2,",
+        ":KBZl-*;k8n&V4$|V7yuJuzcs0ffAq$~",
+        "@$MlO*uQ2K-/H@OAWqLA~w</yz[~?q7",
+        "=s$?:fq3;yrM{gqe",
+    ];
+    let files = [
+        "db:\n  host: x\n  password: §\n",
+        "HOST=x\nDB_PASSWORD=§\n",
+        "HOST=x\nexport DB_PASSWORD='§'\n",
+        "[db]\npassword = §\n",
+        "db.host=x\ndb.password=§\n",
+        "import os\nPASSWORD = '§'\n",
+    ];
+    for password in passwords {
+        let cases = files.map(|file| file.replace('§', &format!("«PASSWORD {password}»")));
+        check_texts(&cases.each_ref().map(String::as_str));
+    }
+    check_texts(&[
+        "db:\n  host: x\n  password: «PASSWORD _,%.~xs(*URK>,0d»\n",
+        "<?php\ndefine('AUTH_KEY', '«SECRET x9$Lq{2 ;v<Zp@8=wRt|k»');\n",
+        "HOST=x\nDB_PASSWORD=${PW:-«PASSWORD aB3!xK9#qL»}\n",
+        "host: x\npassword: toB64(s3Cfg[\"pW1\"])\n",
+    ]);
+}
+
+#[test]
+fn pinned_numbers_and_the_numbers_of_fields_are_no_secrets() {
+    check_texts(&[
+        "fn main() {\n    let boxed = Box::pin(12345);\n}\n",
+        "syntax = \"proto3\";\n\nmessage Login {\n  string password = 101;\n  optional string zip = 10001;\n}\n",
+    ]);
+}
+
+#[test]
 fn a_password_goes_on_over_what_reads_as_a_pair() {
     check_texts(&[
         "db:\n  host: db\n  password: «PASSWORD Tr0ub4dor;pw=93xQ»\n",

@@ -252,6 +252,8 @@ impl<'t> Reader<'t, '_, '_> {
     fn number(&mut self, token: &Token) {
         let number = &self.input.text[token.inside.clone()];
         let is_telling = match self.frame.clause.key() {
+            // A string is no number: Protocol Buffers number their fields so.
+            Some(_) if matches!(self.frame.clause.receiver, Some("string" | "bytes")) => false,
             Some(key) => is_telling(number, key),
             None => self.frame.items == Items::Values && number.len() >= 7 && is_telling(number, ""),
         };

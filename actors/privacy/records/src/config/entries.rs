@@ -6,7 +6,7 @@ use super::{
     inline::{self, Pair},
     markup, scalars, sentences,
 };
-use crate::{Value, model::Input};
+use crate::{Value, is_generated, model::Input};
 
 /// How far into a line its sign stands at most.
 const HEAD_BYTES: usize = 128;
@@ -152,6 +152,9 @@ pub(super) fn value(statement: Input<'_, '_>, head: &Head<'_>, context: Context)
     let written = rest[..comment_start(rest).unwrap_or(rest.len())].trim_end();
     let written = written.strip_suffix(" \\").unwrap_or(written).trim_end();
     let span = head.value..head.value + written.len();
+    if is_generated(written) && statement.vocabulary.is_secret(head.key) {
+        return Some(Value { escapes: scalars::escapes_of(head, written), ..scalars::data(span) });
+    }
     let line = statement.part(statement.start..span.end);
     if !is_whole(text, head, written, context) {
         return scalars::bare(line, head, span.end);

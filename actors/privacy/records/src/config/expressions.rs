@@ -7,7 +7,7 @@ use super::{
     markup, scalars,
 };
 use crate::{
-    in_angle_brackets,
+    in_angle_brackets, is_generated,
     model::Input,
     words::{has_digit, is_among},
 };
@@ -28,6 +28,10 @@ const EXPRESSION_BYTES: usize = 160;
 
 /// Returns whether a value is a template's placeholder or names a variable, also in quotes.
 pub(super) fn is_reference(value: &str) -> bool {
+    reads_as_reference(value) && !is_generated(value)
+}
+
+fn reads_as_reference(value: &str) -> bool {
     let has = |open: &str, close: &str| value.split_once(open).is_some_and(|(_, rest)| rest.contains(close));
     let is_field =
         |name: &[u8]| name.iter().all(|byte| byte.is_ascii_alphabetic() || b"_.!:-".contains(byte));
@@ -69,7 +73,11 @@ pub(super) fn is_code(input: Input<'_, '_>, head: &Head<'_>, span: Range<usize>,
     if ["&lt;", "&gt;", "&amp;", "&quot;"].iter().any(|reference| rest.starts_with(reference)) {
         return scalars::angle_brackets(rest).is_some_and(|bracketed| in_angle_brackets(bracketed).is_none());
     }
-    if is_setting || head.is_setting() {
+    // An expression seldom has such a sign without spaces around it.
+    let has_odd_sign = value == rest
+        && !value.contains([' ', '"', '\''])
+        && value.get(1..).is_some_and(|tail| tail.contains(['~', '^', '%', '#', '@']));
+    if is_setting || head.is_setting() || has_odd_sign {
         return false;
     }
     if let Some(operand) = rest.strip_prefix(['&', '*', ':', '@']) {

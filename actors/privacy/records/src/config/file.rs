@@ -14,7 +14,9 @@ use super::{
     quotes::Quoted,
     scalars, sentences,
 };
-use crate::{Container, Event, Form, Records, Value, code, model::Input, titles, words::is_among};
+use crate::{
+    Container, Event, Form, Records, Value, code, is_generated, model::Input, titles, words::is_among,
+};
 
 const SECTION_BYTES: usize = 128;
 /// A line of this length may have been folded by the program that wrote it.
@@ -418,7 +420,12 @@ fn is_collection(value: &str) -> bool {
         || value.contains(['"', '\''])
         || value.contains(", ")
         || value.ends_with(',');
-    value.starts_with(['[', '{']) && has_items && !value.starts_with("{{") && !value.contains("](")
+    let is_password = || is_generated(value) && !value.ends_with([']', ',']) && !value.contains("\":");
+    value.starts_with(['[', '{'])
+        && has_items
+        && !value.starts_with("{{")
+        && !value.contains("](")
+        && !is_password()
 }
 
 /// Returns whether a value is YAML's `|`, `>-` or the like.

@@ -3,7 +3,7 @@
 use std::{borrow::Cow, ops::Range};
 
 use super::{markup, signs::WIDE_COLON_END};
-use crate::{model::Input, words::is_among};
+use crate::{is_generated, model::Input, words::is_among};
 
 /// How far before its sign a key begins at most, with its padding.
 const KEY_BYTES: usize = 112;
@@ -174,7 +174,7 @@ fn sign_span(input: Input<'_, '_>, at: usize) -> Option<Range<usize>> {
     let bytes = input.text.as_bytes();
     match (&bytes[input.start..at], &bytes[at..]) {
         ([.., 0xef, 0xbc], [WIDE_COLON_END, ..]) => Some(at - 2..at + 1),
-        ([.., b'A'..=b'Z'], [b'=', b'=', b'!' | b'#'..=b'&' | b'('..=b'~', ..])
+        ([.., b'A'..=b'Z' | b'a'..=b'z'], [b'=', b'=', b'!' | b'#'..=b'&' | b'('..=b'~', ..])
             if follows_variable(input, at) =>
         {
             Some(at..at + 1)
@@ -196,7 +196,10 @@ fn sign_span(input: Input<'_, '_>, at: usize) -> Option<Range<usize>> {
 fn follows_variable(input: Input<'_, '_>, at: usize) -> bool {
     let line = markup::before(input.text, input.start, at, KEY_BYTES).rsplit('\n').next().unwrap_or_default();
     let name = line.trim_start_matches([' ', '+', '-']).trim_start_matches("export ");
+    let is_property = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte));
     name.bytes().all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'_'))
+        || (is_property
+            && is_generated(markup::after(input.text, at + 1, KEY_BYTES).lines().next().unwrap_or_default()))
 }
 
 /// Returns whether a colon is that of a path in a message, a resource's name, a conditional, a format or a docstring's field.

@@ -30,6 +30,13 @@ const VERBS: [&str; 26] = [
     "get", "is", "has", "read", "prompt", "ask", "parse", "find", "load", "fetch", "lookup", "resolve", "validate", "require", "expect",
     "create", "generate", "delete", "remove", "to", "from", "format", "print", "show", "request", "test",
 ];
+#[rustfmt::skip]
+const PAIR_SETTERS: [&str; 37] = [
+    "put", "putString", "putIfAbsent", "set", "Set", "insert", "add", "Add", "append", "define", "setProperty", "setAttribute",
+    "setParameter", "setItem", "setdefault", "setenv", "Setenv", "putenv", "set_var", "SetEnvironmentVariable", "AddWithValue", "header",
+    "setHeader", "addHeader", "param", "where", "eq", "fill", "get", "getenv", "getEnv", "get_env", "env", "fetch", "getProperty",
+    "getOrDefault", "config",
+];
 const MAX_PATH_BYTES: usize = 64;
 
 /// Returns the path before an opening bracket, such as `os.getenv` or `vec!`.
@@ -65,45 +72,10 @@ pub(super) fn call(path: &str) -> Call<'_> {
             Call::Defaults
         }
         "equals" | "Equals" | "equalsIgnoreCase" => Call::Compares,
-        "put"
-        | "putString"
-        | "putIfAbsent"
-        | "set"
-        | "Set"
-        | "insert"
-        | "add"
-        | "Add"
-        | "append"
-        | "define"
-        | "setProperty"
-        | "setAttribute"
-        | "setParameter"
-        | "setItem"
-        | "setdefault"
-        | "setenv"
-        | "Setenv"
-        | "putenv"
-        | "set_var"
-        | "SetEnvironmentVariable"
-        | "AddWithValue"
-        | "header"
-        | "setHeader"
-        | "addHeader"
-        | "param"
-        | "where"
-        | "eq"
-        | "fill"
-        | "get"
-        | "getenv"
-        | "getEnv"
-        | "get_env"
-        | "env"
-        | "fetch"
-        | "getProperty"
-        | "getOrDefault"
-        | "config" => Call::Pairs,
+        _ if PAIR_SETTERS.contains(&name) => Call::Pairs,
         // An assertion of TAP and AVA, whose argument is a message.
         "pass" => Call::Unknown,
+        "pin" if owner.ends_with("::") => Call::Unknown,
         _ => setter(name, !owner.is_empty()).map_or(Call::Unknown, Call::Sets),
     }
 }

@@ -100,6 +100,9 @@ fn randomness(text: &str) -> usize {
     if text.contains([' ', '\n']) || text.contains("://") || text.contains("0-9]") {
         return 0;
     }
+    if crate::is_generated(text) {
+        return RANDOM_PATTERN;
+    }
     let is_change =
         |pair: &&[u8]| pair.iter().any(u8::is_ascii_digit) && pair.iter().any(u8::is_ascii_alphabetic);
     let signs = "!@^&*".chars().filter(|sign| text.contains(*sign)).count();

@@ -157,7 +157,8 @@ fn is_expression(value: &str) -> bool {
         |opener: &str, closer: &str| value.split_once(opener).is_some_and(|(_, rest)| rest.contains(closer));
     let has_one =
         || has("${", "}") || has("#{", "}") || has("{{", "}}") || has("{%", "%}") || has("<%", "%>");
-    begins_one || (value.contains(['{', '<']) && (has_one() || has("<?", "?>")))
+    let is_marked = begins_one || (value.contains(['{', '<']) && (has_one() || has("<?", "?>")));
+    is_marked && !crate::is_generated(value)
 }
 
 /// Returns whether a text only repeats its key, as the captions of a user interface do.
