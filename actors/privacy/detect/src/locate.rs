@@ -148,9 +148,8 @@ impl<'d> Locate<'d> {
         take_hits(&mut self.main.displaced_ahead, self.leaves, &mut self.displaced);
         self.gather_base();
         // Only the caller's own values are sought in a programmer's name.
-        let is_skipped = leaf.place == Place::Name
-            && self.known.lexicon.is_empty()
-            && leaf.text.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
+        let is_skipped =
+            self.known.lexicon.is_empty() && remembered::is_programmers_name(leaf.text, leaf.place);
         if self.has_sought_values && !is_skipped {
             let first_sought = self.scratch.len();
             self.seek(leaf.text, leaf.place)?;

@@ -395,9 +395,7 @@ impl Detector {
         budget: &Budget,
         mut found: impl FnMut(Range<usize>, &'d Arc<DataType>),
     ) -> Result<(), Error> {
-        // A member `florence` is a programmer's, and masking it would break the schema.
-        let is_plain_name = |name: &str| name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
-        if place == Place::Name && is_plain_name(text) {
+        if is_programmers_name(text, place) {
             return Ok(());
         }
         remembered.find(text, budget, |range, type_name| {
@@ -414,4 +412,10 @@ impl fmt::Debug for Remembered {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_struct("Remembered").field("count", &self.count()).finish()
     }
+}
+
+/// Returns whether a text is a member's name such as `florence`. Masking it would break the schema.
+#[inline]
+pub(crate) fn is_programmers_name(text: &str, place: Place) -> bool {
+    place == Place::Name && text.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
 }

@@ -6,7 +6,7 @@ const ENDINGS: [&str; 9] = ["}", "\")", "')", "))", "\"]", "']", "]>", "/>", "\\
 const OTHER_PARTS: [&str; 4] = ["a-z", "A-Z", "0-9", "://"];
 const MIN_KINDS_OF_SIGNS: u32 = 3;
 
-/// Returns whether a word has several kinds of signs, and its letters change their case more often than those of identifiers do.
+/// Returns whether a word has several kinds of signs, and either rare ones or more changes of case than identifiers have.
 #[must_use]
 pub fn is_generated(word: &str) -> bool {
     if !(10..=128).contains(&word.len()) || !word.bytes().all(|byte| byte.is_ascii_graphic()) {
@@ -19,7 +19,9 @@ pub fn is_generated(word: &str) -> bool {
     };
     let changes = pairs.clone().filter(is_change).count();
     let is_mixed = word.contains(char::is_uppercase) && word.contains(char::is_lowercase);
-    if signs.count_ones() < MIN_KINDS_OF_SIGNS || !is_mixed || changes < 2 || 4 * changes < pairs.count() {
+    let has_rare_signs = b"~^%#@`".iter().filter(|sign| signs & 1 << **sign != 0).count() >= 2;
+    let is_irregular = (changes >= 2 && 4 * changes >= pairs.count()) || (has_rare_signs && changes > 0);
+    if signs.count_ones() < MIN_KINDS_OF_SIGNS || !is_mixed || !is_irregular {
         return false;
     }
     let is_enclosed = ENDINGS.iter().any(|ending| word.trim_end_matches([',', ';']).ends_with(ending));

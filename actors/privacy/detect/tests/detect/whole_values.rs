@@ -94,6 +94,7 @@ fn a_generated_password_is_found_though_it_reads_as_code() {
     check_texts(&[
         "db:\n  host: x\n  password: «PASSWORD _,%.~xs(*URK>,0d»\n",
         "<?php\ndefine('AUTH_KEY', '«SECRET x9$Lq{2 ;v<Zp@8=wRt|k»');\n",
+        "id: 1\nlast_name: '«PERSON ''t Hart»'\npassword: '«PASSWORD ''<jLCz@F/@%SO=-.»'\n",
         "HOST=x\nDB_PASSWORD=${PW:-«PASSWORD aB3!xK9#qL»}\n",
         "host: x\npassword: toB64(s3Cfg[\"pW1\"])\n",
     ]);

@@ -46,11 +46,11 @@ pub(super) fn read<'t>(
 fn names_element(text: &str, value: &Value<'_>) -> bool {
     let before =
         text[..value.span.start].strip_suffix(['"', '\'']).and_then(|rest| rest.strip_suffix(" name="));
+    if before.is_none() || text[value.span.clone()].contains(' ') {
+        return false;
+    }
     let after = markup::after(text, value.span.end, ELEMENT_BYTES).lines().next().unwrap_or_default();
-    before.is_some()
-        && !text[value.span.clone()].contains(' ')
-        && after.contains("</")
-        && !after.contains(" value=")
+    after.contains("</") && !after.contains(" value=")
 }
 
 /// Adds the record of a line, and another wherever its first key repeats.

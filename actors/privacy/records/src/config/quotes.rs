@@ -30,6 +30,10 @@ impl Quoted {
             ));
         let quotes = ["\"\"\"", "'''", "\"", "'", "`", "\\\"", "“", "**"];
         let quote = quotes.into_iter().find(|quote| line[at..].starts_with(quote))?;
+        // YAML doubles the apostrophe that a value begins with: `'''t Hart'`.
+        let is_doubled =
+            quote == "'''" && line[..at].ends_with(": ") && line.ends_with('\'') && !line.ends_with(quote);
+        let quote = if is_doubled { "'" } else { quote };
         let start = at + quote.len();
         let closer = if quote == "“" { "”" } else { quote };
         match closing(line, start, closer, true) {
