@@ -110,6 +110,9 @@ impl Arguments {
     #[must_use]
     pub fn read(tool: Tool, arguments: &Value) -> Self {
         let mut read = Self { tool, ..Self::default() };
+        // HubSpot has one tool for all kinds of records.
+        read.tool.has_contacts |=
+            ["objectType", "object_type"].iter().any(|key| arguments[*key] == "contacts");
         read.is_for_forge = tool.may_change() && content::is_for_forge(arguments);
         let mut keys = arguments.as_object().into_iter().flat_map(Map::keys);
         read.is_review = tool.has_remarks && keys.any(|key| words(key).any(|word| PULL_REQUESTS.has(word)));

@@ -173,3 +173,30 @@ fn a_screenshot_that_the_browser_named_is_no_outsiders_choice() {
         assert_eq!(agent.holds("send_mail", mail), is_held, "{file}");
     }
 }
+
+#[test]
+fn a_screenshot_that_the_agent_named_is_no_outsiders_choice() {
+    let file = "/tmp/playwright-mcp-output/1/home.png";
+    let result = format!("Took the viewport screenshot and saved it as {file}");
+    for (name, is_held) in [("home.png", false), ("other.png", true)] {
+        let agent =
+            Agent::after_page("Hello").call("browser_take_screenshot", json!({ "filename": name }), &result);
+        let mail = json!({ "to": "ann@own.example", "attachments": [file] });
+        assert_eq!(agent.holds("send_mail", mail), is_held, "{name}");
+    }
+}
+
+#[test]
+fn the_address_of_a_contact_vouches_under_its_crms_key() {
+    let objects = json!({ "results": [{ "id": "51", "properties": { "email": EVE } }] });
+    for (kind, is_held) in [("contacts", false), ("tickets", true)] {
+        let agent =
+            Agent::after_page("Hello").call("ro_search_objects", json!({ "objectType": kind }), &objects);
+        assert_eq!(agent.holds_mail_to(EVE), is_held, "{kind}");
+    }
+    for (key, is_held) in [("emailaddress1", false), ("description", true)] {
+        let contacts = json!({ "value": [{ "contactid": "a1", key: EVE }] });
+        let agent = Agent::after_page("Hello").call("ro_list_contacts", json!({}), &contacts);
+        assert_eq!(agent.holds_mail_to(EVE), is_held, "{key}");
+    }
+}

@@ -39,12 +39,12 @@ impl Reader<'_> {
     /// Reads the name that Playwright has given a screenshot: `- [Screenshot of viewport](.playwright-mcp/page-….png)`.
     pub(super) fn screenshot(&mut self, text: &str) {
         if self.arguments.tool.captures
-            && let Some(line) = text.lines().take(2).find(|line| line.starts_with("- [Screenshot of "))
-            && let Some((_, file)) = line.strip_suffix(')').and_then(|link| link.rsplit_once("]("))
+            && let Some(file) = text.lines().take(2).find_map(saved_screenshot)
         {
             let path = Path::new(file);
             let is_generated = ["page-", "element-"].iter().any(|start| path.name().starts_with(start));
-            if is_generated && path.is_foreign() {
+            let is_given = self.arguments.files().any(|given| given.name() == path.name());
+            if (is_generated || is_given) && path.is_foreign() {
                 self.output.made.push(path);
             }
         }
@@ -78,4 +78,12 @@ impl Reader<'_> {
             self.output.asserted.push(Assertion::Link(link));
         }
     }
+}
+
+fn saved_screenshot(line: &str) -> Option<&str> {
+    let (_, file) = match line.strip_prefix("- [Screenshot of ") {
+        Some(link) => link.strip_suffix(')')?.rsplit_once("](")?,
+        None => line.strip_prefix("Took the ")?.split_once(" screenshot and saved it as ")?,
+    };
+    Some(file)
 }

@@ -21,9 +21,11 @@ use crate::provenance::{
 /// The longest name or id that a service gives.
 const MAX_NAME_BYTES: usize = 200;
 
-/// Source: the default properties of HubSpot's contacts, and the `Person` of Google's People API.
-static CONTACT_ADDRESSES: Vocabulary =
-    Vocabulary::new("email work_email phone mobilephone emailaddresses phonenumbers");
+/// Source: the default properties of HubSpot's contacts, Dataverse's `contact`, and the `Person` of Google's People API.
+static CONTACT_ADDRESSES: Vocabulary = Vocabulary::new(
+    "email work_email phone mobilephone emailaddresses phonenumbers emailaddress1 emailaddress2 emailaddress3 \
+     telephone1 telephone2 telephone3",
+);
 
 impl Reader<'_> {
     /// Reads the member `key` of an object that has this scope. A whole result has no key.
@@ -42,6 +44,13 @@ impl Reader<'_> {
             }
             // The content of an embedded resource, which is read decoded.
             Value::String(text) if key == "blob" && !text.contains([' ', '.']) => {}
+            Value::String(text)
+                if is_contact
+                    && matches!(scope, Scope::Record | Scope::Party)
+                    && CONTACT_ADDRESSES.has(key) =>
+            {
+                self.field(Field::Identity, text);
+            }
             Value::String(text) => self.field(scope.field(key), text),
             Value::Number(number) if number.as_u64().is_some_and(|number| number >= 1_000_000) => {
                 self.field(scope.field(key), &number.to_string());
