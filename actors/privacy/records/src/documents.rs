@@ -6,6 +6,7 @@ mod lines;
 mod mail;
 mod markup;
 #[cfg(test)]
+#[path = "../tests/unit/documents.rs"]
 mod tests;
 mod writer;
 

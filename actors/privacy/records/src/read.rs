@@ -10,6 +10,7 @@ mod passages;
 mod secret_data;
 mod sections;
 #[cfg(test)]
+#[path = "../tests/unit/read.rs"]
 mod tests;
 mod wrappers;
 

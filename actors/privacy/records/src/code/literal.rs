@@ -8,6 +8,7 @@ mod pairs;
 mod quoted;
 mod syntax;
 #[cfg(test)]
+#[path = "../../tests/unit/literal.rs"]
 mod tests;
 
 use std::{borrow::Cow, ops::Range};

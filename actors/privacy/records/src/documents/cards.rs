@@ -4,6 +4,7 @@
 
 mod property;
 #[cfg(test)]
+#[path = "../../tests/unit/cards.rs"]
 mod tests;
 
 use std::ops::Range;

@@ -2,6 +2,7 @@
 
 mod fields;
 #[cfg(test)]
+#[path = "../../tests/unit/hl7.rs"]
 mod tests;
 
 use std::{borrow::Cow, ops::Range};

@@ -6,6 +6,7 @@ mod address_list;
 mod amid_text;
 mod mailbox;
 #[cfg(test)]
+#[path = "../../tests/unit/mail.rs"]
 mod tests;
 
 use std::ops::Range;

@@ -8,6 +8,7 @@ mod kinds;
 mod labels;
 mod tables;
 #[cfg(test)]
+#[path = "../../tests/unit/markup.rs"]
 mod tests;
 mod tokens;
 mod tree;
