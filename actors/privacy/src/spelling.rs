@@ -128,27 +128,42 @@ impl Spelling {
 
     /// Returns the name of the one kind of slot that it suits, unless that is plain text.
     pub(crate) fn own_slot(&self) -> Option<&str> {
+        let name = self.slot.as_deref().filter(|name| *name != Slot::Plain.name())?;
         match self.encoding {
-            Encoding::Json { .. } => None,
-            Encoding::Percent => self.slot.as_deref().filter(|name| *name != Slot::Plain.name()),
+            Encoding::Json { depth } if depth > 1 || name == Slot::DoubleQuoted.name() => None,
+            _ => Some(name),
         }
     }
 
     /// Returns whether a token stands in the kind of place that the value stood in.
-    pub(crate) fn suits(&self, slot: Slot, token: &Finding) -> bool {
+    pub(crate) fn suits(&self, slot: Slot, token: &Finding, value: &str) -> bool {
         if let Some(indent) = self.indent {
             return slot == Slot::Block(indent);
         }
         if slot == Slot::SqlPiece && self.is_from_single_quotes_of_sql() {
             return true;
         }
-        let is_in_json = match slot {
-            Slot::Plain => token.depth > 1,
-            Slot::DoubleQuoted | Slot::Nested => token.depth == 1,
-            _ => false,
+        // An edit of a dump may have only a row, which doesn't show that it is SQL.
+        if slot == Slot::Nested && self.slot.as_deref() == Some(Slot::SqlJson.name()) {
+            return true;
+        }
+        if self.slot.as_deref().is_none_or(|name| name == slot.name()) {
+            return true;
+        }
+        let levels = match (slot, token.depth) {
+            (Slot::Plain, 2..) => token.depth - 1,
+            (Slot::DoubleQuoted, 1) => 1,
+            (Slot::Nested, 1) if !value.contains('\'') => 2,
+            _ => return false,
         };
-        self.slot.as_deref().is_none_or(|name| name == slot.name())
-            || (is_in_json && matches!(self.encoding, Encoding::Json { .. }))
+        matches!(self.encoding, Encoding::Json { .. }) && self.has_only_escapes_of_json(levels, value)
+    }
+
+    /// Returns whether no escape remains after so many strings of JSON. JSON in a cell also has the cell's.
+    fn has_only_escapes_of_json(&self, levels: u8, value: &str) -> bool {
+        const SIGNS: [char; 4] = ['\\', '\'', '"', '&'];
+        let decoded = (0..levels).try_fold(self.text.clone(), |text, _| unescaped(&text));
+        decoded.is_some_and(|text| text.matches(SIGNS).eq(value.matches(SIGNS)))
     }
 
     /// Returns whether the value came from a vCard, and its token stands in a line of one, as in an edit.

@@ -27,6 +27,8 @@ pub(crate) struct Part {
     pub(crate) is_record: bool,
     /// Whether it is a list that may be one column of a table.
     pub(crate) is_column: bool,
+    /// Whether it is a value that holds a document, which then counts as the member of that name.
+    pub(crate) is_cell: bool,
 }
 
 impl Part {
@@ -38,7 +40,20 @@ impl Part {
             position: Some(0),
             is_record: true,
             is_column: false,
+            is_cell: false,
         }
+    }
+
+    pub(crate) fn cell(span: Range<usize>, relation: Relation, is_record: bool) -> Self {
+        Self { relation, position: None, is_record, is_cell: true, ..Self::line(span) }
+    }
+
+    /// Returns whether another reading has given the same part.
+    fn repeats(&self, other: &Self) -> bool {
+        let is_alike = self.position == other.position
+            && self.is_record == other.is_record
+            && self.relation == other.relation;
+        self.span == other.span && (other.is_cell || is_alike)
     }
 }
 
@@ -196,12 +211,8 @@ impl<'f> Tree<'f> {
     fn build(&mut self, mut parts: Vec<Part>, length: usize, findings: &'f [Finding]) -> Vec<usize> {
         // Of two with one span, the outer one ended later.
         parts.reverse();
-        parts.sort_by_key(|part| (part.first, Reverse(part.span.end)));
-        // Two readers may have read the same literal.
-        parts.dedup_by(|inner, outer| {
-            (&inner.span, inner.position, inner.is_record) == (&outer.span, outer.position, outer.is_record)
-                && inner.relation == outer.relation
-        });
+        parts.sort_by_key(|part| (part.first, Reverse(part.span.end), !part.is_cell));
+        parts.dedup_by(|inner, outer| inner.repeats(outer));
         let mut parts = parts.into_iter().peekable();
         let mut node = self.add(Part { position: None, ..Part::line(0..length) }, ROOT);
         let mut enclosing = Vec::with_capacity(findings.len());

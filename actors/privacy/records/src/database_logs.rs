@@ -4,13 +4,69 @@ use std::{borrow::Cow, ops::Range};
 
 use memchr::memmem;
 
-use crate::{Container, Escapes, Form, Records, Value, code, model::Input};
+use crate::{Container, Escapes, Form, Records, Value, code, model::Input, tables::tuples};
 
 const KEY: &str = "Key (";
 const EQUALS: &str = ")=(";
 /// How far before its values a key's columns begin at most.
 const COLUMNS_BYTES: usize = 256;
 const BINDS: &str = "  [[\"";
+const STATEMENT: &str = "[SQL: ";
+const PARAMETERS: &str = "[parameters: ";
+
+/// Reads the positional parameters in SQLAlchemy's errors: `[SQL: INSERT INTO c (dob) VALUES (?)]`, then `[parameters: ('1984-03-09',)]`.
+pub(crate) fn parameters<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
+    let text = input.text;
+    let mut statement = None;
+    for start in memchr::memchr_iter(b'[', &text.as_bytes()[input.start..]).map(|at| input.start + at) {
+        if text[start..].starts_with(STATEMENT) {
+            statement = Some(start + STATEMENT.len());
+        } else if text[start..].starts_with(PARAMETERS)
+            && let Some(from) = statement.take()
+        {
+            parameter_rows(text, start + PARAMETERS.len(), &bound_columns(&text[from..start]), records);
+        }
+    }
+}
+
+fn parameter_rows<'t>(text: &'t str, mut at: usize, columns: &[&'t str], records: &mut Records<'t>) {
+    while let Some(tuple) =
+        tuples::read(text, text.len() - text[at..].trim_start_matches(['[', ',', ' ']).len())
+    {
+        // An `INSERT` of several rows has all their values in one tuple.
+        for row in tuple.cells.chunks(columns.len().max(1)) {
+            records.open(None, Container::Record, row[0].start);
+            for (column, span) in columns.iter().zip(row) {
+                let key = Some(Cow::Borrowed(*column));
+                records.value(Value {
+                    key,
+                    span: span.clone(),
+                    form: Form::Data,
+                    escapes: Escapes::Backslash,
+                });
+            }
+            records.close(row[row.len() - 1].end);
+        }
+        at = tuple.span.end;
+    }
+}
+
+/// Returns the column of each placeholder in a statement, or in the first row of an `INSERT`.
+fn bound_columns(statement: &str) -> Vec<&str> {
+    const MARKS: [char; 3] = ['?', '%', '$'];
+    if let Some((head, values)) = statement.split_once(") VALUES (") {
+        let columns = head.split(", ").map(column_name).zip(values.split(", "));
+        return columns.filter(|(_, value)| value.contains(MARKS)).map(|(column, _)| column).collect();
+    }
+    let mut columns = Vec::new();
+    for before in statement.split(MARKS) {
+        let mut words = before.rsplit(|sign: char| !sign.is_alphanumeric() && sign != '_');
+        let name =
+            words.find(|word| word.len() > 1 && !["LIKE", "ILIKE", "NOT", "IN", "lower"].contains(word));
+        columns.push(name.or(columns.last().copied()).unwrap_or_default());
+    }
+    columns
+}
 
 /// Reads the parameters that Rails logs after a statement: `… VALUES ($1)  [["last_name", "Quill"]]`.
 pub(crate) fn binds<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {

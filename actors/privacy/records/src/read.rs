@@ -195,6 +195,7 @@ fn has_both_sides(diff: &str) -> bool {
 /// Reads a text that has one syntax.
 fn read_plain<'t>(input: Input<'t, '_>, named: Option<Syntax>, depth: usize, records: &mut Records<'t>) {
     database_logs::violated_keys(input, records);
+    database_logs::parameters(input, records);
     multipart::fields(input, records);
     config::new_values(input, records);
     let syntax = named.unwrap_or_else(|| Syntax::of(&input.text[input.start..]));

@@ -24,7 +24,7 @@ mod table;
 #[path = "../tests/unit/tables/mod.rs"]
 mod tests;
 mod transposed;
-mod tuples;
+pub(crate) mod tuples;
 mod words;
 mod wrapped;
 

@@ -28,3 +28,13 @@ pub(crate) fn is_particle(word: &str) -> bool {
 pub(crate) fn is_string_prefix(word: &str) -> bool {
     word.starts_with('_') || is_among(&["N", "E", "U", "binary"], word)
 }
+
+/// Returns whether a text ends with an attribute to which Vue binds an expression: `:last-name=`.
+pub(crate) fn ends_with_binding(text: &str) -> bool {
+    text.strip_suffix('=').is_some_and(|attribute| {
+        let before =
+            attribute.trim_end_matches(|sign: char| sign.is_ascii_alphabetic() || matches!(sign, '-' | '_'));
+        before.len() < attribute.len()
+            && [" :", "\t:", "v-bind:", "v-model:"].iter().any(|prefix| before.ends_with(prefix))
+    })
+}

@@ -56,10 +56,10 @@ impl<'a> Restoring<'a> {
             return None;
         }
         let slot = self.slots.of(token);
-        let spelling = restored
-            .spelling
-            .as_ref()
-            .filter(|spelling| spelling.suits(slot, token) || spelling.suits_card_line(self.scanned, token));
+        let spelling = restored.spelling.as_ref().filter(|spelling| {
+            spelling.suits(slot, token, restored.exact_value())
+                || spelling.suits_card_line(self.scanned, token)
+        });
         if let Some(spelled) = spelling.and_then(|spelling| spelling.at(self.scanned, token)) {
             return call.note_restored(token, restored).then_some(spelled);
         }

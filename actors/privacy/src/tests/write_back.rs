@@ -360,3 +360,29 @@ async fn a_number_after_a_quoted_key_is_masked_in_quotes_and_comes_back_without(
         "[{'phone': '[PHONE_NUMBER]'}]"
     );
 }
+
+#[tokio::test]
+async fn a_value_from_json_in_a_cell_loses_the_escapes_of_the_cell() {
+    let fixture = Fixture::new().await;
+    for (printed, name) in [(r"M\\u00fcller", "Müller"), (r"O\'Neil", "O'Neil")] {
+        let rows = format!(r#"[{{'meta': '{{"last_name": "{printed}"}}'}}]"#);
+        let seen = fixture.read(&rows, Action::Tokenize).await;
+        assert_eq!(fixture.write(&seen).await, rows);
+        let cell = seen.split('\'').nth(3).unwrap();
+        let json = format!(r#"{{"last_name": "{name}"}}"#);
+        assert_eq!(fixture.write(cell).await, json);
+        let statement = format!("UPDATE c SET meta='{}'", json.replace('\'', "''"));
+        assert_eq!(fixture.write(&format!("UPDATE c SET meta='{cell}'")).await, statement);
+    }
+}
+
+#[tokio::test]
+async fn a_file_keeps_its_bytes_whatever_was_read_before() {
+    let fixture = Fixture::new().await;
+    for notes in ["ok", r#"27\\" screen"#] {
+        let file = format!(r#"b'[{{"notes": "{notes}", "last_name": "O\'Quigley"}}]'"#);
+        let seen = fixture.read(&file, Action::Tokenize).await;
+        assert!(!seen.contains("Quigley"), "{seen}");
+        assert_eq!(fixture.write(&seen).await, file);
+    }
+}

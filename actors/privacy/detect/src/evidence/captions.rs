@@ -63,6 +63,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
     let is_variable = name.contains(char::is_uppercase) && !name.contains(char::is_lowercase);
     let holds_secret = is_variable && rule.data_type.is_secret();
     if is_column_type(value)
+        || matches!(value, "asc" | "desc" | "ASC" | "DESC")
         || is_version(rule, value)
         || (!holds_secret && validation::is_message(name, value))
     {
@@ -88,6 +89,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
     let is_capitalised_once = begins_sentence(value) && !value.chars().skip(1).any(char::is_uppercase);
     PASSWORD_FIELDS.contains(&value)
         || is_secret_column(value)
+        || names_kubernetes_secret(name, value)
         || (is_capitalised_once && is_label(keys, rule, value.trim_end_matches(':')))
         || is_message()
         || (form != Form::Prose && is_hint(name, value))
@@ -161,6 +163,14 @@ fn is_numbered_column(keys: &Keys, rule: &Rule, value: &str) -> bool {
     value.len() - name.len() == 1
         && !name.contains(' ')
         && keys.read(value.as_bytes()).rules.iter().any(|other| other.row.name == rule.row.name)
+}
+
+/// Returns whether a chart's value says which Secret to use: `tlsSecret: web-tls-2024`.
+fn names_kubernetes_secret(key: &str, value: &str) -> bool {
+    let is_reference = key.strip_suffix("Secret").is_some_and(|kind| {
+        kind.starts_with("existing") || ["tls", "pull", "imagePull", "ca", "cert"].contains(&kind)
+    });
+    is_reference && value.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.'))
 }
 
 fn is_secret_column(value: &str) -> bool {

@@ -29,7 +29,7 @@ use crate::{
     hunks,
     keys::{Key, Keys, Role},
     labels::Labels,
-    parts::Part,
+    parts::{Part, Relation},
     postal, rule_names,
     schema::Declared,
     tenant,
@@ -298,7 +298,23 @@ impl<'d> Evidence<'d> {
         }
         self.keep_all(&value)?;
         self.address_block(key, &value);
+        self.note_document(scope, &value);
         if is_decoded { self.read_quoted(scope, &value) } else { Ok(()) }
+    }
+
+    /// Ties JSON in a value to the value's record. Readers give it as a document of its own.
+    fn note_document(&mut self, scope: &Scope<'d>, value: &Leaf<'_>) {
+        let is_list = match value.text.as_bytes() {
+            [b'[', .., b']'] => true,
+            [b'{', .., b'}'] => false,
+            _ => return,
+        };
+        let name = Self::key_text(&self.labels, scope, value);
+        if !name.is_empty() && value.text.contains(['"', '\'']) {
+            let relation = Relation::of(&self.detector.keys, scope.key, name, is_list);
+            let span = value.in_input(0)..value.in_input(value.text.len());
+            self.parts.push(Part::cell(span, relation, !is_list));
+        }
     }
 
     /// Returns what the forms give in a value that stands alone, less the lookalikes that its key disproves.

@@ -38,7 +38,7 @@ const ROLES: [(Role, &str); 7] = [
         Role::Serial,
         "id|uuid|guid|sku|ean|upc|gtin|isbn|barcode|order|invoice|tracking|serial|timestamp|time|ts|nonce|hash|sha|seq|sequence|offset|\
          size|count|amount|balance|total|page token|next token|continuation token|sync token|pagination token|cancellation token|\
-         idempotency token|client request token|client token|cursor",
+         idempotency token|client request token|client token|forward token|backward token|progress token|delta token|skip token|resume token|cursor",
     ),
     (
         Role::Version,

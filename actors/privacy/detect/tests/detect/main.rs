@@ -22,6 +22,7 @@ mod headers;
 mod headless;
 mod hunks;
 mod irregular;
+mod json_cells;
 mod layouts;
 mod lookalikes;
 mod mail;

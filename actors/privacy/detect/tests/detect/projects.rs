@@ -168,3 +168,33 @@ fn passwords_of_plans_forms_and_unescaped_urls_are_found() {
         "https://app:«PASSWORD {a12}»@registry/@scope/name https://app:«PASSWORD {a13}»@example.org/name@v2",
     ]);
 }
+
+#[test]
+fn bindings_selectors_cursors_and_the_names_of_secrets_are_no_values() {
+    check_texts(&[
+        "<template>\n  <UserCard :last-name=\"userSurname\" />\n</template>\n<script setup>\nconst userSurname = ref(\"\");\n</script>\n",
+        "const sel = { firstName: \"#fname\", password: \"#pass-input\" };\n",
+        "const db = { password: \"«PASSWORD #GreyHeron»\" };\n",
+        "ingress:\n  tlsSecret: web-tls-2024\n  jwtSecret: «SECRET web-jwt-2024»\n",
+        "{\"nextForwardToken\":\"f/{d56}/s\",\"orderBy\":{\"lastName\":\"DESC\"}}",
+        "import os\nSESSION_COOKIE = \"app_session\"\n",
+    ]);
+}
+
+#[test]
+fn the_parameters_of_a_failed_statement_have_their_columns() {
+    check_texts(&[
+        "[SQL: INSERT INTO c (seen, last_name, dob) VALUES (now(), ?, ?)]\n[parameters: ('«PERSON Quigley»', '«DATE_OF_BIRTH 1981-03-04»')]",
+        "[SQL: INSERT INTO c (plan, last_name) VALUES (%s, %s)]\n[parameters: [(None, '«PERSON Quigley»'), ('Gold', \"«PERSON O'Neil»\")]]",
+        "[SQL: UPDATE c SET plan=?, last_name=? WHERE c.id = ?]\n[parameters: ('Gold', '«PERSON Quigley»', 7)]",
+    ]);
+}
+
+#[test]
+fn a_row_with_another_delimiter_is_read_by_its_header() {
+    check_texts(&[
+        "id\tlast_name\tplan\n1\t«PERSON Pruitt»\tgold\n2    «PERSON Quigley»    free\n3\t«PERSON Trew»\tfree\n",
+        "id,last_name,dob\n1,«PERSON Quigley»,\n2;«PERSON Pruitt»;«DATE_OF_BIRTH 1982-03-04»\n",
+        "Apellido;Tfno.\n«PERSON Ruiz»;«PHONE_NUMBER 612 345 678»\n",
+    ]);
+}

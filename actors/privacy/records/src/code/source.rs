@@ -273,6 +273,7 @@ impl<'t> Reader<'t, '_, '_> {
         let quote = text.as_bytes()[token.inside.start - 1];
         let may_be_value = self.frame.clause.key().is_some() || self.frame.items == Items::Values;
         if may_be_value
+            && !crate::words::ends_with_binding(&text[..token.start])
             && is_constant(string, is_formatted, quote, self.language)
             && self.literal(token, escapes) == Some(Next::Text)
         {

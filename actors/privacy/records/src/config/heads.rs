@@ -3,7 +3,11 @@
 use std::{borrow::Cow, ops::Range};
 
 use super::{markup, signs::WIDE_COLON_END};
-use crate::{is_generated, model::Input, words::is_among};
+use crate::{
+    is_generated,
+    model::Input,
+    words::{ends_with_binding, is_among},
+};
 
 /// How far before its sign a key begins at most, with its padding.
 const KEY_BYTES: usize = 112;
@@ -74,6 +78,9 @@ impl<'t> Head<'t> {
             false => Sign::TightEquals,
         };
         if is_colon && is_other_colon(before, key, sign, &text[value..]) {
+            return None;
+        }
+        if text[value..].starts_with('"') && ends_with_binding(&text[..value]) {
             return None;
         }
         // The default of `${KEY:-default}`.

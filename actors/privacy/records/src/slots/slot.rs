@@ -19,6 +19,8 @@ pub enum Slot {
     MarkdownCell,
     /// A string or a name of SQL, in these quotes.
     SqlString(char),
+    /// JSON in a string of SQL.
+    SqlJson,
     /// SQL outside quotes.
     SqlCode,
     /// A string as JSON, YAML, TOML and most programming languages write it.
@@ -79,6 +81,7 @@ impl Slot {
                 format!("\"{}\"", doubled(value, '"'))
             }
             Self::QuotedCell(quote) | Self::SqlString(quote) => doubled(value, quote),
+            Self::SqlJson => doubled(value, '\''),
             Self::MarkdownCell => with_backslashes(value, "|"),
             Self::DoubleQuoted => with_backslashes(value, "\"\\\n\r\t"),
             Self::CommandString => with_backslashes(value, "\"\\"),
@@ -98,6 +101,7 @@ impl Slot {
             Self::MarkdownCell => !value.contains(LINE_BREAKS),
             // MySQL reads a backslash as an escape, and the standard doesn't.
             Self::SqlString(_) => !value.contains('\\'),
+            Self::SqlJson => !value.contains(['"', '\\']) && !value.contains(char::is_control),
             Self::SqlCode => is_exact_integer(value),
             Self::SingleQuoted | Self::SqlPiece => !value.contains(['\'', '\\', '\n', '\r']),
             Self::Nested => !value.contains(['\'', '"', '\\', '\n', '\r']),
@@ -139,6 +143,7 @@ impl Slot {
             Self::QuotedCell(_) => "a cell in quotes",
             Self::MarkdownCell => "a Markdown table",
             Self::SqlString(_) => "a string of SQL",
+            Self::SqlJson => "JSON in a string of SQL",
             Self::SqlCode => "SQL without quotes",
             Self::DoubleQuoted => "double quotes",
             Self::SingleQuoted | Self::SqlPiece => "single quotes",

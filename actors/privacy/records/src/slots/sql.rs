@@ -113,7 +113,7 @@ fn statement(text: &str, start: usize, gaps: &mut Gaps) -> usize {
     at
 }
 
-/// Reads the string whose quote is at an offset, and returns its end. A doubled quote reads as two strings.
+/// Reads the string whose quote is at an offset, and returns its end.
 fn string(text: &str, opener: usize, gaps: &mut Gaps) -> usize {
     let bytes = text.as_bytes();
     let quote = bytes[opener];
@@ -123,10 +123,19 @@ fn string(text: &str, opener: usize, gaps: &mut Gaps) -> usize {
         backslashes % 2 == 1 && bytes.get(at + 1).is_some_and(|next| !b",); \n".contains(next))
     };
     let mut closers = memchr::memchr_iter(quote, &bytes[opener + 1..]).map(|length| opener + 1 + length);
-    let Some(closer) = closers.find(|at| !is_escaped(*at)) else { return text.len() };
-    let inside = &text[opener + 1..closer];
-    let is_json = inside.starts_with("{\"") || inside.starts_with("[\"") || inside.starts_with("[{");
-    let slot = if is_json { Slot::Nested } else { Slot::SqlString(char::from(quote)) };
+    let closer = loop {
+        match closers.find(|at| !is_escaped(*at)) {
+            None => return text.len(),
+            Some(at) if bytes.get(at + 1) == Some(&quote) => _ = closers.next(),
+            Some(at) => break at,
+        }
+    };
+    let members = text[opener + 1..closer].strip_prefix(['{', '[']).unwrap_or_default();
+    let slot = match (members.trim_start().starts_with(['"', '{']), quote) {
+        (true, b'\'') => Slot::SqlJson,
+        (true, _) => Slot::Nested,
+        (false, _) => Slot::SqlString(char::from(quote)),
+    };
     gaps.assign(opener..closer, |_| Some(slot));
     closer + 1
 }

@@ -1,6 +1,7 @@
 //! CSV and its relatives: decides whether a line is a header, and in which dialect.
 
 mod body;
+mod retyped;
 mod tab_stops;
 mod unquoted;
 

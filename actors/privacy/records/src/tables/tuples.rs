@@ -11,9 +11,9 @@ const MAX_TRIES: usize = 16;
 /// With the marks of a diff.
 const BETWEEN: [char; 8] = [',', ';', ' ', '\t', '\r', '\n', '+', '-'];
 
-struct Tuple {
-    span: Range<usize>,
-    cells: Vec<Range<usize>>,
+pub(crate) struct Tuple {
+    pub(crate) span: Range<usize>,
+    pub(crate) cells: Vec<Range<usize>>,
 }
 
 /// Returns the tuple of which a value is a cell, with its neighbours of the same length.
@@ -59,7 +59,7 @@ fn beginning_in(text: &str, range: Range<usize>) -> impl Iterator<Item = Tuple> 
     brackets.take(MAX_TRIES).filter_map(move |at| read(text, from + at))
 }
 
-fn read(text: &str, start: usize) -> Option<Tuple> {
+pub(crate) fn read(text: &str, start: usize) -> Option<Tuple> {
     let bytes = text.as_bytes();
     let is_call = bytes[..start].last().is_some_and(|last| last.is_ascii_alphanumeric() || *last == b'_');
     if (is_call && !text[..start].ends_with(" VALUES")) || bytes.get(start) != Some(&b'(') {

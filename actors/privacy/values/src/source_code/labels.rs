@@ -59,6 +59,7 @@ pub(super) fn is_label(key: &str, value: &str) -> bool {
         || ends_with(&key_words, &value_words)
         || is_among(&TERMS, value.split('|').next().unwrap_or_default())
         || is_rule(value)
+        || is_selector(&key_words, value, &value_words)
         || is_flag(key, &key_words, value)
         || is_type(value)
         || is_file(value)
@@ -84,6 +85,14 @@ fn is_flag(key: &str, words: &[&str], value: &str) -> bool {
     (is_request && value.parse::<u32>().is_ok()) || (is_variant && value.parse::<u16>().is_ok())
 }
 
+/// Returns whether a text selects a form's control in CSS: `#pass-input`.
+fn is_selector(key: &[&str], value: &str, words: &[&str]) -> bool {
+    let names_control =
+        |word: &&str| is_among(&["input", "field", "txt", "box"], word) || word.ends_with("name");
+    let is_id = value.strip_prefix('#').is_some_and(|id| is_letters_and(id, b"-_"));
+    value.starts_with("input[") || (is_id && (echoes(key, words) || words.iter().any(names_control)))
+}
+
 /// Returns whether a text is a rule such as `min:8`.
 fn is_rule(value: &str) -> bool {
     value.split_once(':').is_some_and(|(rule, _)| ["min", "max", "size", "unique", "regex"].contains(&rule))
@@ -107,7 +116,8 @@ fn is_identifier(key: &[&str], value: &str, words: &[&str]) -> bool {
     let is_variable = is_constant(value) && words.len() > 1;
     let is_long_name = key.len() > 1 && ends_with(words, key) && !value.contains('-');
     let is_module = value.starts_with('.');
-    let is_cookie = key.last().is_some_and(|last| last.eq_ignore_ascii_case("cookie")) && words.len() == 1;
+    let is_cookie = key.last().is_some_and(|last| last.eq_ignore_ascii_case("cookie"))
+        && (words.len() == 1 || echoes(key, words));
     let is_class = words.len() > 1
         && ["Keys", "Tokens", "Secrets"].iter().any(|last| value.ends_with(last))
         && key.is_empty();

@@ -173,6 +173,7 @@ impl<'d> Evidence<'d> {
             position,
             is_record: scope.holds == Holds::Members && !scope.is_wrapper(),
             is_column: is_list && scope.length > 1 && scope.position.is_none() && !Relation::is_plural(name),
+            is_cell: false,
         });
     }
 }

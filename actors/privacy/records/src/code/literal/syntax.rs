@@ -38,6 +38,10 @@ pub(super) fn member(bytes: &[u8], at: usize, words: usize) -> Option<Member> {
         }
         b':' => {
             let end = word_end(bytes, at + 1)?;
+            // Vue binds an expression so.
+            if bytes[end..].starts_with(b"=\"") {
+                return None;
+            }
             // Clojure has no sign.
             let space = (bytes.get(end) == Some(&b' ')).then_some(end);
             Some(Member { key: Some(at + 1..end), end: sign_end(bytes, end).or(space)? })

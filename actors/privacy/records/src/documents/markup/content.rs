@@ -145,6 +145,8 @@ fn is_expression(value: &str) -> bool {
     let is_identifier =
         |name: &str| name.bytes().all(|byte| byte.is_ascii_alphabetic() || b"_./".contains(&byte));
     let begins_one = match value.as_bytes() {
+        [b'{', b'"', ..] if value.contains("\":") => return false,
+        [b'{', b'&', ..] if value.contains("&quot;:") => return false,
         [b'{', ..] => value.ends_with('}') || value.contains([' ', '(']),
         // The string that holds the markup ends here.
         [b'"' | b'\'' | b'`', rest @ ..] => rest.first().is_none_or(|next| b" +.,;:)&|%\r\n".contains(next)),

@@ -2,13 +2,14 @@
 
 use std::{cell::LazyCell, collections::HashSet};
 
-use super::unquoted::Model;
+use super::{retyped, unquoted::Model};
 use crate::{
     Vocabulary,
     tables::{
         dialect::Dialect,
         lines::Lines,
         shape,
+        slice::Slice,
         table::{Cell, Row, SAMPLE_ROWS, Table},
     },
     words::has_digit,
@@ -99,7 +100,7 @@ impl<'t, 'v> Body<'t, 'v> {
                 gap = gap.max(Gap::Blank);
                 continue;
             }
-            let mut row = self.dialect.row(line.without_byte_order_mark(), &mut lines);
+            let mut row = self.row(line.without_byte_order_mark(), &mut lines, gap);
             if self.table.repeats_header(&row) {
                 // The table begins with the last of several such lines.
                 if self.table.rows.is_empty() {
@@ -152,6 +153,16 @@ impl<'t, 'v> Body<'t, 'v> {
                 Kind::NextHeader => break,
             }
         }
+    }
+
+    fn row(&self, line: Slice<'t>, lines: &mut Lines<'t>, gap: Gap) -> Row<'t> {
+        let row = self.dialect.row(line, lines);
+        if row.cells.len() > 1 || gap > Gap::None || self.known == 0 || self.dialect.is_spaced {
+            return row;
+        }
+        retyped::row(line, self.table.width())
+            .filter(|other| other.count_keys(self.vocabulary) == 0)
+            .unwrap_or(row)
     }
 
     /// Returns whether a row is the header of an appended file, also if it is as wide as the table and has unknown headings.
