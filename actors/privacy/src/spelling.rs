@@ -10,7 +10,7 @@ mod numbers;
 
 use std::ops::Range;
 
-use aesp_detect::{Finding, Place, Slot, escaped, exact_value, is_spelling};
+use aesp_detect::{Finding, Outer, Place, Slot, escaped, exact_value, is_spelling};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::numbers::quote_for_number;
@@ -144,7 +144,7 @@ impl Spelling {
             return true;
         }
         // An edit of a dump may have only a row, which doesn't show that it is SQL.
-        if slot == Slot::Nested && self.slot.as_deref() == Some(Slot::SqlJson.name()) {
+        if slot == Slot::Nested && self.slot.as_deref() == Some(Slot::JsonIn(Outer::Sql).name()) {
             return true;
         }
         if self.slot.as_deref().is_none_or(|name| name == slot.name()) {
@@ -153,7 +153,7 @@ impl Spelling {
         let levels = match (slot, token.depth) {
             (Slot::Plain, 2..) => token.depth - 1,
             (Slot::DoubleQuoted, 1) => 1,
-            (Slot::Nested, 1) if !value.contains('\'') => 2,
+            (Slot::JsonIn(Outer::DoubleQuotes) | Slot::Nested, 1) if !value.contains('\'') => 2,
             _ => return false,
         };
         matches!(self.encoding, Encoding::Json { .. }) && self.has_only_escapes_of_json(levels, value)

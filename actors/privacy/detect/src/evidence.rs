@@ -243,7 +243,10 @@ impl<'d> Evidence<'d> {
         let is_opaque = leaf.written.is_some_and(|written| written.is_opaque);
         let Range { start, end } = leaf.in_string(hit.start..hit.end);
         let value = if is_opaque { leaf.text.into() } else { hit.value(leaf.text) };
-        if value != leaf.string().text[start..end] {
+        // JSON in a cell is read with and without the cell's escapes. The shorter value has lost both.
+        let is_better =
+            || self.decoded(self.leaves, start..end).is_none_or(|other| value.len() <= other.len());
+        if value != leaf.string().text[start..end] && is_better() {
             self.decoded.insert([self.leaves, start, end], value.into());
         }
         Hit { start, end, ..hit }

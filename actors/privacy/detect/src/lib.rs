@@ -68,7 +68,7 @@ pub use aesp_decode::{
     folding::decode_references,
     json::{MAX_DEPTH, MAX_NESTING, Place},
 };
-pub use aesp_records::Slot;
+pub use aesp_records::{Outer, Slot};
 pub use allow::{AllowList, Allowance};
 pub use blobs::{Opened, as_scanned, escaped, with_blobs_decoded};
 pub use covered::{flattened, with_covered};

@@ -12,6 +12,7 @@ mod config;
 mod database_logs;
 mod documents;
 mod encoding;
+mod escaped_json;
 mod forms;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
@@ -37,7 +38,7 @@ pub use headings::{SQL_TYPES, is_cast};
 pub use margin::without_margin;
 pub use model::{Container, Escapes, Event, Form, Key, MAX_NESTING, Records, Value, Vocabulary};
 pub use read::{is_program, read};
-pub use slots::{Slot, slots};
+pub use slots::{Outer, Slot, slots};
 pub use tables::{HeadlessTable, table_around};
 pub use titles::has_identifier;
 pub use words::is_among;

@@ -23,7 +23,7 @@ use self::{
 use crate::{
     Escapes, Event, Form, Records, Vocabulary, blame,
     code::{self, Language, Passage, Role, Syntax},
-    config, database_logs, documents, forms,
+    config, database_logs, documents, escaped_json, forms,
     model::Input,
     multipart, snapshot, tables,
     words::begins_with,
@@ -44,6 +44,7 @@ pub fn read<'t>(text: &'t str, vocabulary: &dyn Vocabulary) -> Records<'t> {
         read_text(input.part(title), None, 0, &mut records);
     }
     read_text(Input { start: at, ..input }, None, 0, &mut records);
+    escaped_json::read(text, &mut records);
     blame::authors(input, &mut records);
     forms::answers(input, &mut records);
     snapshot::read(input, &mut records);

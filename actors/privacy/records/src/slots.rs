@@ -1,5 +1,6 @@
 //! Says what surrounds a value in a text, so that another value can be written there without changing what the text means.
 
+mod json;
 mod line;
 mod raw;
 mod slot;
@@ -9,7 +10,7 @@ mod yaml;
 
 use std::ops::Range;
 
-pub use self::slot::Slot;
+pub use self::{json::Outer, slot::Slot};
 use crate::{Vocabulary, tables};
 
 /// Stands for each value while the text is read, so that a value's own signs don't count.
@@ -38,7 +39,8 @@ pub fn slots(text: &str, spans: &[Range<usize>], vocabulary: &dyn Vocabulary) ->
         tables::assign_cells(&blank, vocabulary, &mut gaps);
     }
     line::assign(&blank, &mut gaps);
-    gaps.slots.into_iter().map(|slot| slot.unwrap_or(Slot::Plain)).collect()
+    let found = gaps.slots.into_iter().zip(gaps.spans);
+    found.map(|(slot, span)| json::refined(slot.unwrap_or(Slot::Plain), &blank[..span.start])).collect()
 }
 
 /// The values of a text, and the slots that are known so far. The first reader that knows one decides.

@@ -331,8 +331,10 @@ impl<'d> Evidence<'d> {
     /// Reads the records in a value whose quotes hid them from the readers, such as JSON in a cell.
     fn read_quoted(&mut self, scope: &Scope<'d>, value: &Leaf<'_>) -> Result<(), Error> {
         let is_outermost = value.within.is_some_and(|within| within.written.is_none());
-        let is_escaped = |written: Written| {
-            matches!(written.escapes, Escapes::Backslash | Escapes::Doubled(_) | Escapes::References)
+        let is_escaped = |written: Written| match written.escapes {
+            Escapes::Backslash | Escapes::Doubled(_) | Escapes::References | Escapes::Shell => true,
+            Escapes::Percent => value.text.starts_with(['{', '[']),
+            _ => false,
         };
         if !is_outermost || value.form() != Form::Data || !value.written.is_some_and(is_escaped) {
             return Ok(());
@@ -367,6 +369,13 @@ fn may_be_address(value: &Leaf<'_>) -> bool {
 
 /// Returns a value of a query string or a form with its spaces. In a secret or an e-mail address a plus is more likely itself.
 fn with_spaces(key: Key<'_>, value: &Leaf<'_>) -> Option<String> {
+    if value.text.starts_with(['{', '[']) && value.written?.escapes == Escapes::Percent {
+        // JSON may have any value, so a plus that was encoded stays.
+        let is_space = |at: usize, sign| sign == '+' && value.in_string(at..at + 1).len() == 1;
+        return Some(
+            value.text.char_indices().map(|(at, sign)| if is_space(at, sign) { ' ' } else { sign }).collect(),
+        );
+    }
     if !value.text.contains('+') || value.text.contains('@') {
         return None;
     }

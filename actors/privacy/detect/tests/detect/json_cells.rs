@@ -55,3 +55,20 @@ fn the_values_of_a_cell_are_its_rows_however_they_are_escaped() {
         }
     }
 }
+
+#[test]
+fn a_value_loses_the_escapes_of_its_json_and_of_what_is_around_that() {
+    for (text, value) in [
+        ("https://a.example/?id=1&q=%7B%22last_name%22%3A+%22van+N%5Cu00e9ill%22%7D", "van Néill"),
+        ("GET /a?q=%7B%22last_name%22%3A%22van%20Quill%22%7D HTTP/1.1", "van Quill"),
+        ("payload=%7B%22password%22%3A%22Zx8%2Bk%24q1%22%7D", "Zx8+k$q1"),
+        (r#"export EXTRA='{"last_name": "O'"'"'Neill"}'"#, "O'Neill"),
+        (r#"curl -d '{"last_name": "O'\''Neill"}' localhost"#, "O'Neill"),
+        (r#"<r><id>1</id><extra>{"password": "Zx8\"k&amp;1"}</extra></r>"#, "Zx8\"k&1"),
+        (r#"INSERT INTO c (id, extra) VALUES (1, '{"last_name": "O''N\u00e9ill"}');"#, "O'Néill"),
+        ("id,extra\n1,\"{\"\"password\"\": \"\"Zx8\\\"\"k\\\\q\"\"}\"\n", "Zx8\"k\\q"),
+    ] {
+        let findings = Detector::builtin().scan_text(text, &Hints::default()).unwrap();
+        assert_eq!(Vec::from_iter(findings.iter().map(|finding| &finding.value)), [value], "{text}");
+    }
+}

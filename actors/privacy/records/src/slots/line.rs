@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::{Gaps, Slot, raw::Prefix, yaml};
+use super::{Gaps, Outer, Slot, json, raw::Prefix, yaml};
 
 /// How far before a value its tag begins at most.
 const TAG_BYTES: usize = 512;
@@ -175,6 +175,7 @@ impl<'t> Line<'t> {
         let expands = self.kind != Kind::Other;
         match self.outer {
             Some(b'"') if self.is_nested && expands => Slot::InCommandString,
+            Some(b'\'') if json::begins_member(&self.text[..span.start], "\"") => self.json_slot(),
             Some(_) if self.is_nested => Slot::Nested,
             Some(b'\'') => Slot::SingleQuoted,
             Some(_) if self.prefix == Prefix::At => Slot::AtString,
@@ -185,6 +186,17 @@ impl<'t> Line<'t> {
             None if self.kind == Kind::Variable => Slot::Variable,
             None if span.end == self.text.len() => setting(&self.text[..span.start]).unwrap_or(Slot::Plain),
             None => Slot::Plain,
+        }
+    }
+
+    /// Returns the slot of a member's string in single quotes.
+    fn json_slot(&self) -> Slot {
+        let head = &self.text[..self.text.floor_char_boundary(TAG_BYTES)];
+        let is_setting = head.split_once('\'').and_then(|(key, _)| setting(key)) == Some(Slot::Setting);
+        match self.kind {
+            Kind::Command | Kind::Variable => Slot::JsonIn(Outer::Shell),
+            _ if is_setting && self.text.ends_with('\'') => Slot::JsonIn(Outer::Yaml),
+            _ => Slot::Nested,
         }
     }
 

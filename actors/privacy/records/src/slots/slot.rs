@@ -2,6 +2,8 @@
 
 use std::fmt::Write;
 
+use super::Outer;
+
 const LINE_BREAKS: [char; 2] = ['\n', '\r'];
 
 /// What surrounds a value in a text.
@@ -19,8 +21,6 @@ pub enum Slot {
     MarkdownCell,
     /// A string or a name of SQL, in these quotes.
     SqlString(char),
-    /// JSON in a string of SQL.
-    SqlJson,
     /// SQL outside quotes.
     SqlCode,
     /// A string as JSON, YAML, TOML and most programming languages write it.
@@ -33,7 +33,9 @@ pub enum Slot {
     SingleQuoted,
     /// The same in what may be a piece of a statement of SQL, such as one row of an `INSERT`.
     SqlPiece,
-    /// A string inside a string.
+    /// A string of JSON inside another format.
+    JsonIn(Outer),
+    /// Any other string inside a string.
     Nested,
     /// A value without quotes in `Server=db;Password=…`.
     ConnectionString,
@@ -81,7 +83,7 @@ impl Slot {
                 format!("\"{}\"", doubled(value, '"'))
             }
             Self::QuotedCell(quote) | Self::SqlString(quote) => doubled(value, quote),
-            Self::SqlJson => doubled(value, '\''),
+            Self::JsonIn(outer) => outer.slot().write(&Self::DoubleQuoted.write(value)?)?,
             Self::MarkdownCell => with_backslashes(value, "|"),
             Self::DoubleQuoted => with_backslashes(value, "\"\\\n\r\t"),
             Self::CommandString => with_backslashes(value, "\"\\"),
@@ -101,7 +103,8 @@ impl Slot {
             Self::MarkdownCell => !value.contains(LINE_BREAKS),
             // MySQL reads a backslash as an escape, and the standard doesn't.
             Self::SqlString(_) => !value.contains('\\'),
-            Self::SqlJson => !value.contains(['"', '\\']) && !value.contains(char::is_control),
+            // The double quotes may hold a statement or a command, whose own quotes aren't followed.
+            Self::JsonIn(Outer::DoubleQuotes) => Self::Nested.takes(value),
             Self::SqlCode => is_exact_integer(value),
             Self::SingleQuoted | Self::SqlPiece => !value.contains(['\'', '\\', '\n', '\r']),
             Self::Nested => !value.contains(['\'', '"', '\\', '\n', '\r']),
@@ -143,7 +146,7 @@ impl Slot {
             Self::QuotedCell(_) => "a cell in quotes",
             Self::MarkdownCell => "a Markdown table",
             Self::SqlString(_) => "a string of SQL",
-            Self::SqlJson => "JSON in a string of SQL",
+            Self::JsonIn(outer) => outer.name(),
             Self::SqlCode => "SQL without quotes",
             Self::DoubleQuoted => "double quotes",
             Self::SingleQuoted | Self::SqlPiece => "single quotes",

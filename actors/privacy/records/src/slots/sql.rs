@@ -1,6 +1,6 @@
 //! Finds the values in statements of SQL, of any kind.
 
-use super::{Gaps, Slot};
+use super::{Gaps, Outer, Slot};
 
 /// How much of a statement's beginning has to show that it is one.
 const HEAD_BYTES: usize = 512;
@@ -132,7 +132,7 @@ fn string(text: &str, opener: usize, gaps: &mut Gaps) -> usize {
     };
     let members = text[opener + 1..closer].strip_prefix(['{', '[']).unwrap_or_default();
     let slot = match (members.trim_start().starts_with(['"', '{']), quote) {
-        (true, b'\'') => Slot::SqlJson,
+        (true, b'\'') => Slot::JsonIn(Outer::Sql),
         (true, _) => Slot::Nested,
         (false, _) => Slot::SqlString(char::from(quote)),
     };

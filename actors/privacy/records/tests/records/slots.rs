@@ -205,3 +205,15 @@ fn a_value_can_not_end_its_part_of_a_connection_string() {
         assert_eq!(filled(template, "k9;Hs"), None, "{template}");
     }
 }
+
+#[test]
+fn json_in_another_format_gets_the_escapes_of_both() {
+    check("a\"b", "a\\\"\"b", &["id,extra\n1,\"{\"\"password\"\": \"\"§\"\"}\"\n"]);
+    check("a\"&", "a\\\"&amp;", &["<r><extra>{\"password\": \"§\"}</extra></r>"]);
+    check("a\"b", "a%5C%22b", &["https://a.example/?q=%7B%22password%22%3A+%22§%22%7D"]);
+    check("O'Neil", "O''Neil", &["UPDATE c SET extra = '{\"note\": \"it''s\", \"name\": \"§\"}'"]);
+    for template in ["curl -d '{\"p\": \"§\"}'", "UPDATE c SET extra = '{\"note\": \"it''s\", \"p\": \"§\"}'"]
+    {
+        assert_eq!(filled(template, "a\"b"), None, "{template}");
+    }
+}

@@ -1,0 +1,58 @@
+//! JSON whose escapes hide it from the other readers: in a query, in a shell's single quotes, or in a table without a known heading.
+//! The caller reads it decoded.
+
+use crate::{Container, Escapes, Form, Records, Value, shell_apostrophe, words::begins_with};
+
+const ENCODED_STARTS: [&str; 3] = ["%7B%22", "%5B%7B%22", "{%22"];
+
+/// Adds a value for each such document.
+pub(crate) fn read(text: &str, records: &mut Records<'_>) {
+    let mut read_to = 0;
+    for start in memchr::memchr2_iter(b'%', b'{', text.as_bytes()) {
+        let (before, rest) = text.split_at(start);
+        let (length, escapes) = match before.as_bytes() {
+            _ if start < read_to => continue,
+            [.., b'='] if ENCODED_STARTS.iter().any(|opener| begins_with(rest, opener)) => {
+                let is_end = |sign: char| sign <= ' ' || "&\"<>;#\\".contains(sign);
+                (rest.find(is_end).unwrap_or(rest.len()), Escapes::Percent)
+            }
+            [.., b' ', b'\''] => in_single_quotes(rest.as_bytes()),
+            [.., b',' | b';' | b'\t' | b'\n', b'"'] if rest.starts_with("{\"\"") => in_cell(rest),
+            _ => continue,
+        };
+        read_to = start + length;
+        if escapes != Escapes::None {
+            records.open(None, Container::Record, start);
+            records.value(Value { key: None, span: start..read_to, form: Form::Data, escapes });
+            records.close(read_to);
+        }
+    }
+}
+
+/// Returns the length up to the closing quote, and whether a shell's apostrophes stand before that.
+fn in_single_quotes(text: &[u8]) -> (usize, Escapes) {
+    let mut escapes = Escapes::None;
+    let mut at = 0;
+    while let Some(skipped) = memchr::memchr(b'\'', &text[at..]) {
+        at += skipped;
+        let Some(length) = shell_apostrophe(&text[at..]) else { return (at, escapes) };
+        at += length;
+        escapes = Escapes::Shell;
+    }
+    (text.len(), escapes)
+}
+
+/// Returns the length up to the closing quote. Only with a backslash are there two levels of escapes.
+fn in_cell(text: &str) -> (usize, Escapes) {
+    let mut length = 0;
+    loop {
+        length = text[length..].find('"').map_or(text.len(), |skipped| length + skipped);
+        if !text[length..].starts_with("\"\"") {
+            return (
+                length,
+                if text[..length].contains('\\') { Escapes::Doubled(b'"') } else { Escapes::None },
+            );
+        }
+        length += 2;
+    }
+}
