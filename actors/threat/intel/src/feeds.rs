@@ -14,6 +14,7 @@ use tokio::task::spawn_blocking;
 
 use super::{
     FeedConfig, Intel,
+    causes::Removed,
     lookup::Feed,
     metrics::Metrics,
     past::Past,
@@ -21,6 +22,7 @@ use super::{
     sightings::Sightings,
 };
 
+const REMOVED: Schedule = Schedule::new("threat-feeds", Duration::from_secs(60)).optional();
 const PAST: Schedule = Schedule::new("threat-past", Duration::from_secs(10)).optional();
 
 /// What feeds need of the node.
@@ -85,6 +87,9 @@ impl Feeds {
     pub fn start(&self, jobs: &Jobs, ownership: &Ownership) {
         for refresh in self.refreshes.clone() {
             jobs.start(Schedule::new("threat-feeds", refresh.interval()).optional(), move || refresh.clone());
+        }
+        if let Some(removed) = Removed::find(&self.wiring, &self.intel) {
+            jobs.every(REMOVED, removed, Removed::record);
         }
         if !self.refreshes.is_empty() {
             let past = Past::new(self.intel(), self.wiring.clone());

@@ -102,13 +102,21 @@ impl Server {
             "{}/objects/",
             self.url.path().trim_end_matches('/').trim_end_matches("/objects")
         ));
-        first.query_pairs_mut().append_pair("match[type]", "indicator").append_pair("limit", PAGE_OBJECTS);
+        let is_absent = |name: &str| self.url.query_pairs().all(|(given, _)| given != name);
+        let filters = [("match[type]", "indicator"), ("limit", PAGE_OBJECTS)];
+        first.query_pairs_mut().extend_pairs(filters.iter().filter(|(name, _)| is_absent(name)));
+        let mut previous = Bytes::new();
         let mut objects = Objects::default();
         let mut last = after.clone();
         let mut next = None;
         let mut bytes = 0;
         for number in 0..PAGES {
             let mut url = first.clone();
+            if after.is_some() {
+                url.query_pairs_mut()
+                    .clear()
+                    .extend_pairs(first.query_pairs().filter(|(name, _)| name != "added_after"));
+            }
             let paging = [("added_after", after.clone()), ("next", next)];
             url.query_pairs_mut()
                 .extend_pairs(paging.into_iter().filter_map(|(name, value)| Some((name, value?))));
@@ -118,6 +126,10 @@ impl Server {
             bytes += body.len();
             if bytes > REFRESH_BYTES {
                 return Err(format!("its pages have more than {REFRESH_BYTES} bytes").into());
+            }
+            // Some servers keep one `next` for all pages, so only the content shows this.
+            if std::mem::replace(&mut previous, body.clone()) == body {
+                return Err("it sends the same page again; a cache may be ignoring the query".into());
             }
             let page;
             (page, objects) = spawn_blocking(move || (objects.add(&body), objects)).await?;

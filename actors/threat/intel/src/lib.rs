@@ -5,6 +5,7 @@
 //! without a lock. On a tenant's owner node, `sightings` keeps the addresses and hosts of its log, and `past` matches them against
 //! indicators that arrive later.
 
+mod causes;
 mod columns;
 mod config;
 mod conjunction;

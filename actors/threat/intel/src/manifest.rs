@@ -75,10 +75,17 @@ impl<'a> Folder<'a> {
     }
 
     /// Gets the events that are new or have changed since the `saved` document, and drops those that are no longer listed.
-    pub(super) async fn update(&self, saved: Option<Bytes>) -> Result<Update, Failure> {
+    /// `failed` counts how often each event has failed, so that those come last.
+    pub(super) async fn update(
+        &self,
+        saved: Option<Bytes>,
+        failed: &mut BTreeMap<String, usize>,
+    ) -> Result<Update, Failure> {
         let manifest = self.get(MANIFEST).await?;
         let plan = spawn_blocking(move || Plan::new(&manifest, &saved.unwrap_or_default())).await?;
-        let Plan { listed, mut events, changed } = plan.map_err(|why| format!("{MANIFEST}: {why}"))?;
+        let Plan { listed, mut events, mut changed } = plan.map_err(|why| format!("{MANIFEST}: {why}"))?;
+        *failed = changed.iter().filter_map(|wanted| failed.remove_entry(&wanted.uuid)).collect();
+        changed.sort_by_key(|wanted| failed.get(&wanted.uuid).copied());
         let mut kept_bytes: usize = events.values().map(Event::bytes).sum();
         let mut fetched_bytes = 0;
         let mut missing = changed.len();
@@ -90,7 +97,10 @@ impl<'a> Folder<'a> {
                     kept_bytes -= events.insert(wanted.uuid.clone(), event).map_or(0, |old| old.bytes());
                     missing -= 1;
                 }
-                Err(error) => failures.push(format!("{}.json: {error}", wanted.uuid)),
+                Err(error) => {
+                    *failed.entry(wanted.uuid.clone()).or_default() += 1;
+                    failures.push(format!("{}.json: {error}", wanted.uuid));
+                }
             }
             if kept_bytes > KEPT_BYTES {
                 return Err(format!("its attributes have more than {KEPT_BYTES} bytes").into());

@@ -108,6 +108,11 @@ fn collect<'a>(
         return Ok(());
     };
     let kind = object.text("type");
+    if object.get("more").is_some()
+        && object.get("objects").is_some_and(|objects| objects.contains("\"indicator--"))
+    {
+        return Err(super::stix::TAXII_PAGE.to_owned());
+    }
     // Read as records, their references and observations would become indicators.
     if kind == "bundle" || (kind == "indicator" && object.get("pattern").is_some()) {
         return Err("it is STIX; set `kind = \"stix\"`".to_owned());

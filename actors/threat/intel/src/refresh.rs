@@ -1,6 +1,7 @@
 //! The job `threat-feeds`: refreshes one feed on this node, and keeps its last good document on disk.
 
 use std::{
+    collections::BTreeMap,
     fs::{self, File},
     future::pending,
     io::{self, Write},
@@ -9,12 +10,8 @@ use std::{
     time::Duration,
 };
 
-use aesp_audit::Event;
 use aesp_outbound::cut;
-use aesp_proto::{
-    TenantId, Timestamp, actions,
-    v1::{EventType, Outcome},
-};
+use aesp_proto::{Timestamp, v1::Outcome};
 use aesp_supervision::{Job, JobError};
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -24,7 +21,7 @@ use tokio::{sync::Mutex, task::spawn_blocking, time::sleep};
 use tracing::warn;
 
 use super::{
-    Column, FeedConfig, FeedKind, Intel, Wiring,
+    Column, FeedConfig, FeedKind, Intel, Wiring, causes,
     fetch::{self, Failure, Server},
     lookup::Feed,
     manifest::Folder,
@@ -80,6 +77,8 @@ pub(super) struct Refresh {
     source: Arc<Source>,
     resume: Option<Resume>,
     failures: u32,
+    /// How often each event of a MISP feed has failed, by its UUID.
+    failed_events: BTreeMap<String, usize>,
 }
 
 impl Source {
@@ -103,7 +102,7 @@ impl Source {
     }
 
     fn cause_path(&self) -> PathBuf {
-        self.path().with_extension("cause")
+        self.path().with_extension(causes::EXTENSION)
     }
 
     fn header(&self, updated: Timestamp, resume: Option<Resume>) -> Header {
@@ -118,9 +117,16 @@ impl Source {
     fn saved(&self) -> Result<(Header, Bytes), Failure> {
         let file = Bytes::from(fs::read(self.path())?);
         let end = file.iter().position(|byte| *byte == b'\n').ok_or("it has no header")?;
-        let header: Header = serde_json::from_slice(&file[..end])?;
-        if header.source != self.header(header.updated, None).source {
+        let mut header: Header = serde_json::from_slice(&file[..end])?;
+        let (kind, url, path) = &header.source;
+        // A query often holds the provider's key, which changes.
+        let [old, new] =
+            [url, &self.config.url].map(|url| url.as_ref().and_then(|url| url.split('?').next()));
+        if *kind != self.config.kind || *path != self.config.file || old != new {
             return Err("it is from another source".into());
+        }
+        if *url != self.config.url {
+            header.resume = None;
         }
         Ok((header, file.slice(end + 1..)))
     }
@@ -153,7 +159,12 @@ impl Source {
             warn!(target: LOG_TARGET, feed = self.feed().name, %error, "ignoring the saved copy of a threat feed");
         }
         self.metrics.show(&self.feed().status());
-        Refresh { source: Arc::new(self), resume: restored.ok().flatten(), failures: 0 }
+        Refresh {
+            source: Arc::new(self),
+            resume: restored.ok().flatten(),
+            failures: 0,
+            failed_events: BTreeMap::new(),
+        }
     }
 
     /// Replaces the indicators and the saved copy, unless the document is worse than the last good one. Blocks.
@@ -198,13 +209,9 @@ impl Source {
             (None, Some(cause)) => (Outcome::Success, cause.to_owned()),
             _ => return Ok(()),
         };
-        let entropy = &self.wiring.entropy;
         let name = &self.feed().name;
-        let mut event =
-            Event::new(entropy, TenantId::PLATFORM, EventType::SystemEvent, actions::THREAT_FEED, outcome);
-        event.details.resource = format!("feed:{name}");
+        let mut event = causes::event(&self.wiring, name, outcome, cause);
         event.details.reason = error.unwrap_or_default().to_owned();
-        event.details.fields = vec![("feed".to_owned(), name.clone()), ("cause".to_owned(), cause)];
         self.wiring.recorder.append(vec![event]).await?;
         *recorded = error.map(str::to_owned);
         if let Err(error) = self.save_cause(error).await {
@@ -277,10 +284,10 @@ impl Refresh {
         Ok(Some(Fetched { document: document.into(), resume, gap: None }))
     }
 
-    async fn events(&self, folder: &Folder<'_>) -> Result<Fetched, Failure> {
+    async fn events(&mut self, folder: &Folder<'_>) -> Result<Fetched, Failure> {
         let source = Arc::clone(&self.source);
         let saved = spawn_blocking(move || source.saved().ok().map(|(_, document)| document)).await?;
-        let update = folder.update(saved).await?;
+        let update = folder.update(saved, &mut self.failed_events).await?;
         Ok(Fetched { document: update.document, resume: None, gap: update.gap })
     }
 }

@@ -15,6 +15,9 @@ use super::{
     text::{decode, quote, time},
 };
 
+pub(super) const TAXII_PAGE: &str =
+    "it is one page of a TAXII collection; set `kind = \"taxii\"` and the collection's `url`";
+
 /// A bundle or an envelope.
 #[derive(Deserialize)]
 struct Document<'a> {
@@ -60,7 +63,11 @@ pub(super) struct Objects(BTreeMap<String, Version>);
 
 pub(super) fn read(document: &[u8], reading: &mut Reading) -> Result<(), String> {
     let mut objects = Objects::default();
-    if !objects.add(document)?.is_stix {
+    let page = objects.add(document)?;
+    if page.more {
+        return Err(TAXII_PAGE.to_owned());
+    }
+    if !page.is_stix {
         return Err(format!("it is JSON, but not a STIX bundle: {}", quote(&decode(document))));
     }
     for (id, version) in objects.0 {

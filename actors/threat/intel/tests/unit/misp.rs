@@ -145,3 +145,18 @@ async fn a_search_is_one_document() {
     assert!(requests[0].starts_with("GET /feed/events/restSearch/last:7d "), "{requests:?}");
     assert!(matched(&node.intel(), "a.example").is_some());
 }
+
+#[tokio::test]
+async fn the_next_refresh_begins_with_the_events_that_were_not_tried() {
+    let world = World::new().await;
+    let folder = world.folder.path();
+    let lost = Vec::from_iter((0..25).map(|number| format!("lost{number}")));
+    let listed = Vec::from_iter(lost.iter().map(|name| (name.as_str(), 2)).chain([("a", 1)]));
+    fs::write(folder.join("manifest.json"), manifest(&listed)).unwrap();
+    fs::write(folder.join("a.json"), event(1, "a.example")).unwrap();
+    let config = FeedConfig { kind: FeedKind::Misp, file: Some(folder.to_owned()), ..FeedConfig::default() };
+    let mut node = world.node(&config).await;
+    refresh(&mut node).await.unwrap_err();
+    assert!(refresh(&mut node).await.unwrap_err().contains("25 of its 26"));
+    assert!(matched(&node.intel(), "a.example").is_some());
+}

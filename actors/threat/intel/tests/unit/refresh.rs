@@ -267,3 +267,50 @@ async fn an_error_message_with_links_does_not_replace_a_small_feed() {
     refresh(&mut node).await.unwrap();
     assert_matches(&node.intel(), &["a.example"], &["192.0.2.60"], "a new list");
 }
+
+#[tokio::test]
+async fn one_page_of_a_collection_is_never_taken_for_all_of_it() {
+    let page =
+        json!({ "more": true, "next": "1", "objects": [domain(1, "a.example", json!({}))] }).to_string();
+    for kind in [FeedKind::List, FeedKind::Stix] {
+        let error = Intel::read("bad", kind, page.as_bytes(), NOW).err().unwrap();
+        assert!(error.contains("kind = \"taxii\""), "{error}");
+    }
+
+    let world = World::new().await;
+    let (listener, config) = listen(FeedKind::Taxii).await;
+    let url = config.url.as_ref().map(|url| format!("{url}?limit=7"));
+    let mut node = world.node(&FeedConfig { url, ..config }).await;
+    let answers = [("200 OK", page.clone()), ("200 OK", page)];
+    let (done, requests) = tokio::join!(refresh(&mut node), serve(&listener, &answers));
+    assert!(done.unwrap_err().contains("the same page again"));
+    assert_eq!(requests[0].matches("limit=").count(), 1, "{requests:?}");
+}
+
+#[tokio::test]
+async fn the_last_good_set_outlives_a_change_of_the_key_in_its_url() {
+    let world = World::new().await;
+    let (listener, config) = listen(FeedKind::List).await;
+    let with_key =
+        |key| FeedConfig { url: config.url.as_ref().map(|url| format!("{url}?key={key}")), ..config.clone() };
+    let mut node = world.node(&with_key("old")).await;
+    let answers = [("200 OK", "a.example".to_owned())];
+    tokio::join!(refresh(&mut node), serve(&listener, &answers)).0.unwrap();
+    assert!(matched(&world.node(&with_key("new")).await.intel(), "a.example").is_some());
+}
+
+#[tokio::test]
+async fn the_failure_of_a_removed_feed_ends_once() {
+    let world = World::new().await;
+    let mut node = world.node(&world.list("<html>")).await;
+    refresh(&mut node).await.unwrap_err();
+    assert!(causes::Removed::find(&world.wiring, &node.intel()).is_none());
+
+    let node = Feeds::open(&BTreeMap::new(), world.wiring.clone(), &Registry::new()).await.unwrap();
+    let removed = causes::Removed::find(&world.wiring, &node.intel()).unwrap();
+    removed.clone().record().await.unwrap();
+    removed.record().await.unwrap();
+    let events = world.events(TenantId::PLATFORM, "threat.feed").await;
+    assert_eq!(Vec::from_iter(events.iter().map(AuditEvent::outcome)), [Outcome::Failure, Outcome::Success]);
+    assert_eq!(events[0].metadata["cause"], events[1].metadata["cause"]);
+}
