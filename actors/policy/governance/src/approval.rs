@@ -218,7 +218,7 @@ impl Approval {
     /// Takes a decision.
     ///
     /// # Errors
-    /// [`Error::Settled`] if there is nothing left to decide, [`Error::OwnRequest`], [`Error::NotApprover`], [`Error::Heard`] if
+    /// [`Error::Settled`] if there is nothing left to decide, [`Error::OwnRequest`], [`Error::OwnCall`], [`Error::NotApprover`], [`Error::Heard`] if
     /// this person, or the one in whose place it decides, has decided in this stage.
     pub fn decide(&mut self, now: Timestamp, decider: &Decider, vote: NewVote<'_>) -> Result<(), Error> {
         let verdict = vote.verdict;
@@ -233,6 +233,12 @@ impl Approval {
             [Some(by), decider.on_behalf_of].iter().any(|who| who.is_some() && wanted_by.contains(who));
         if is_own && verdict == Verdict::Approve {
             return Err(Error::OwnRequest);
+        }
+        // The agent may have this person's tokens, so only a login on the page counts.
+        let is_confirmer =
+            [by].into_iter().chain(decider.on_behalf_of).any(|who| self.is_confirmable_by(who));
+        if is_confirmer && verdict == Verdict::Approve {
+            return Err(Error::OwnCall);
         }
         let in_place_of = if by == self.requester { None } else { self.seat(stage, since, now, decider)? };
         let comments = vote.comments.to_owned();

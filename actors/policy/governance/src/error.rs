@@ -17,6 +17,9 @@ pub enum Error {
     /// Have somebody else decide.
     #[error("you can't approve or review your own request")]
     OwnRequest,
+    /// Confirm it on its page.
+    #[error("this call is made for you, so you can release it only on its page")]
+    OwnCall,
     /// Have somebody decide whom the workflow names.
     #[error("this stage of the request is decided by others")]
     NotApprover,
@@ -93,7 +96,7 @@ impl Error {
             | Self::ReviewOver
             | Self::Decided
             | Self::Unreviewed(_) => ErrorCode::StateConflict,
-            Self::OwnRequest | Self::NotApprover | Self::NotReviewer | Self::OwnAccess => {
+            Self::OwnRequest | Self::OwnCall | Self::NotApprover | Self::NotReviewer | Self::OwnAccess => {
                 ErrorCode::AuthorizationDenied
             }
             Self::Unknown(_) => ErrorCode::NotFound,
@@ -141,6 +144,10 @@ impl From<Error> for aesp_proto::Error {
                 command = format!("run them: aesp tool check {contract} --sandbox-key KEY");
                 command.as_str()
             }
+            Error::Settled(Status::Approved | Status::Used | Status::Rejected) => {
+                "nothing is left to decide; list the open requests: aesp approval list"
+            }
+            Error::OwnCall => "open the link that your agent got, or ask another approver to decide",
             Error::Settled(_) => "request the approval again",
             Error::OwnRequest => "ask another approver to decide",
             Error::NotApprover => "ask somebody whom the request names as an approver",

@@ -276,6 +276,10 @@ async fn a_call_is_confirmed_once_by_its_own_person_unless_the_platform_demands_
     assert!(first.is_left_to_person(NOW) && !first.is_left_to_person(Timestamp(NOW.0 + 300_000)));
     hold(2).await.unwrap();
     hold(3).await.unwrap();
+    let mut delegated = first;
+    delegated.requester = person(9);
+    let may_approve = |by| delegated.would_take(NOW, &approver(by, &["role:tenant-admin"]), Verdict::Approve);
+    assert!(may_approve(2) && !may_approve(1), "the agent has its person's token");
     assert!(choose(1, 2, Choice::Once).await.is_err(), "another person");
     assert_eq!(choose(1, 1, Choice::Refuse).await.unwrap(), Status::Rejected);
     assert!(choose(1, 1, Choice::Once).await.is_err(), "it is settled");
