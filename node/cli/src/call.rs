@@ -207,7 +207,8 @@ fn versioned(tool: &str, version: &str) -> String {
 /// Returns the command that makes the same call again. An approval is bound to the session and the invocation id.
 fn repeat_command(tool: &str, session: &str, invocation: &str, args: &str) -> String {
     let [invocation, args] = [invocation, args].map(|word| word.replace('\'', r"'\''"));
-    format!("aesp call {tool} --session {session} --invocation-id '{invocation}' --args '{args}'")
+    let note = if args == "-" { " # with the same standard input" } else { "" };
+    format!("aesp call {tool} --session {session} --invocation-id '{invocation}' --args '{args}'{note}")
 }
 
 /// Converts a call's error. If the call is held, the next step ends with the command that repeats it.

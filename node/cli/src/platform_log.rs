@@ -20,7 +20,7 @@ const CHECKPOINT: &str = ".checkpoint";
 /// Whom the one who checks trusts.
 #[derive(Args, Debug)]
 pub(crate) struct Trusted {
-    /// The public key that signs checkpoints, 64 hexadecimal digits; may be repeated. Without any, no signature is checked.
+    /// The public key that signs checkpoints, in hex or base64; may be repeated. Without any, no signature is checked.
     #[arg(long = "log-key", value_name = "HEX", value_parser = public_key)]
     keys: Vec<PublicKey>,
     /// A witness's public key, from aesp witness key; may be repeated.

@@ -10,7 +10,7 @@ use super::{context::Context, failure::Failure, render, verify::public_key};
 /// The key that the operator published.
 #[derive(Args, Debug)]
 pub(crate) struct Trusted {
-    /// A public key that signs checkpoints, 64 hexadecimal digits; may be repeated. An older key is enough: signed hand-overs link it to
+    /// A public key that signs checkpoints, in hex or base64; may be repeated. An older key is enough: signed hand-overs link it to
     /// its successors. Without any, no signature is checked.
     #[arg(long = "log-key", value_name = "HEX", value_parser = public_key)]
     keys: Vec<PublicKey>,

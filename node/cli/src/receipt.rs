@@ -34,7 +34,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(500);
 pub(crate) struct VerifyReceipt {
     /// The file of receipts, one per line; `-` for standard input.
     file: PathBuf,
-    /// A public key that signs batches, 64 hexadecimal digits; may be repeated.
+    /// A public key that signs batches, in hex or base64; may be repeated.
     #[arg(long = "key", value_name = "HEX", value_parser = public_key)]
     batch_keys: Vec<PublicKey>,
     #[command(flatten)]

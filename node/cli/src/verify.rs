@@ -17,11 +17,11 @@ use super::{audit::Times, context::Context, failure::Failure, progress};
 pub(crate) struct Verify {
     /// The export; `-` for standard input.
     file: PathBuf,
-    /// A public key trusted to sign the export's batches, 64 hexadecimal digits; may be repeated. Without any key, the keys in the export
+    /// A public key trusted to sign the export's batches, in hex or base64; may be repeated. Without any key, the keys in the export
     /// are trusted, so anyone could have made it.
     #[arg(long = "key", value_name = "HEX", value_parser = public_key)]
     keys: Vec<PublicKey>,
-    /// A public key that signs checkpoints, 64 hexadecimal digits; may be repeated. Keys that it certifies, and keys linked to it by
+    /// A public key that signs checkpoints, in hex or base64; may be repeated. Keys that it certifies, and keys linked to it by
     /// hand-overs, are trusted too.
     #[arg(long = "log-key", value_name = "HEX", value_parser = public_key)]
     log_keys: Vec<PublicKey>,
@@ -109,6 +109,10 @@ async fn connect(ctx: &Context, one: &Report, other: &Report) -> Result<(), Fail
 
 /// Opens an export.
 pub(super) fn open(file: &Path) -> Result<File, Failure> {
+    if file.is_dir() || file.ends_with("incident.json") {
+        let next = "name the file with the events; an incident's folder has them in events.jsonl";
+        return Err(Failure::usage(format!("{} is no export of the audit log", file.display()), next));
+    }
     File::open(file)
         .map_err(|error| Failure::usage(format!("can't read {}: {error}", file.display()), "name an export"))
 }

@@ -21,7 +21,7 @@ pub(crate) struct Tiles {
     /// Build the tiles offline from this export of the whole log.
     #[arg(long, value_name = "FILE")]
     export: Option<PathBuf>,
-    /// A public key that signs checkpoints, 64 hexadecimal digits; may be repeated.
+    /// A public key that signs checkpoints, in hex or base64; may be repeated.
     #[arg(long = "log-key", value_name = "HEX", value_parser = verify::public_key)]
     log_keys: Vec<PublicKey>,
 }

@@ -19,6 +19,8 @@ const EVENTS: &str = "events.jsonl";
 const DRAFT: &str = "unproven.part";
 /// An entry's event is stamped when it commits, at most this much later.
 const COMMIT_MS: i64 = 10_000;
+/// How long a released call may take for its end to be exported.
+const CALL_MS: i64 = 300_000;
 /// Between the attempts; a minute in all.
 const PAUSES_SECONDS: [u64; 8] = [1, 1, 1, 2, 5, 10, 20, 20];
 
@@ -57,12 +59,15 @@ async fn fill(
     before: Duration,
 ) -> Result<RangeReport, Failure> {
     let last_ms = incident.findings.iter().map(|one| one.at_ms).fold(incident.updated_at_ms, i64::max);
+    let decisions = incident.timeline.iter().filter(|entry| entry.kind == "approval");
+    let decided_ms = decisions.map(|entry| entry.at_ms).max().unwrap_or_default();
+    let last_ms = last_ms.max(decided_ms);
     let before_ms = i64::try_from(before.as_millis()).unwrap_or(i64::MAX);
     let request = v1::ExportAuditLogsRequest {
         tenant_id: ctx.tenant(),
         format: v1::AuditFormat::JsonLines.into(),
         start_ms: incident.opened_at_ms.saturating_sub(before_ms).max(1),
-        end_ms: last_ms + COMMIT_MS,
+        end_ms: (last_ms + COMMIT_MS).max(decided_ms + CALL_MS),
         ..Default::default()
     };
     let draft = folder.join(DRAFT);

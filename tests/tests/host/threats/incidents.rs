@@ -159,6 +159,8 @@ async fn an_incident_tells_its_story_and_a_finding_after_its_closing_opens_anoth
     let open = incident_with(&officer, "finding").await;
     assert_eq!(targets(&open), PLANTED[..2]);
     assert_eq!(open["findings"][0]["approval_state"], "rejected");
+    let decision = open["timeline"].as_array().unwrap().iter().find(|entry| entry["kind"] == "approval");
+    assert_eq!(decision.unwrap()["text"], format!("rejected {approval}"));
     let reader = world.acme.account("reader", &["tenant-admin"]).await.unwrap();
     let table = async |arguments: &[&str]| {
         let mut command = world.host.command();

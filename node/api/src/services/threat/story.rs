@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use aesp_call::Granted;
-use aesp_governance::Approval;
-use aesp_proto::{ApprovalId, Error, actions, v1};
+use aesp_governance::{Approval, Status, Verdict};
+use aesp_proto::{ApprovalId, Error, Timestamp, actions, v1};
 use aesp_threat::Incident;
 
 use super::Threats;
@@ -36,6 +36,7 @@ impl Threats {
             // The incident is needed all the same, for example while the cold archive is unavailable.
             Err(error) => shown.findings_note = format!("the audit log can't be read: {}", error.message()),
         }
+        let mut told = BTreeSet::new();
         for finding in &mut shown.findings {
             let Ok(id) = finding.approval_id.parse::<ApprovalId>() else { continue };
             let read = self.base.store.run(move |tx| {
@@ -43,6 +44,9 @@ impl Threats {
             });
             if let Some(approval) = read.await? {
                 finding.approval_state = approval.status(self.base.clock.now()).as_str().into();
+                if told.insert(id) {
+                    add_decisions(&mut shown.timeline, &approval, self.base.clock.now());
+                }
             }
         }
         self.base.was_read(&querying, format!("incident:{}", shown.incident_id), failure).await?;
@@ -58,6 +62,30 @@ impl Threats {
             v1::GetNamesRequest { tenant_id: granted.tenant().to_string(), ids: principals_in(&shown) };
         shown.names = self.base.names(granted.caller(), asked).await?;
         Ok(shown)
+    }
+}
+
+/// Adds who decided on a held call, and when it was released.
+fn add_decisions(timeline: &mut Vec<v1::IncidentEntry>, approval: &Approval, now: Timestamp) {
+    let mut add = |at: Timestamp, by: String, text: String| {
+        let entry =
+            v1::IncidentEntry { at_ms: at.0, kind: "approval".into(), text, by, event_ids: Vec::new() };
+        let earlier = timeline.iter().take_while(|other| other.at_ms <= at.0).count();
+        timeline.insert(earlier, entry);
+    };
+    let id = approval.id;
+    for vote in &approval.votes {
+        let verdict = if vote.verdict == Verdict::Approve { "approved" } else { "rejected" };
+        add(vote.at, vote.by.to_string(), format!("{verdict} {id}"));
+    }
+    if approval.status(now) == Status::Used
+        && let Some(at) = approval.settled_at()
+    {
+        // Allowing the targets uses the request up at once, without a call.
+        match approval.votes.last().filter(|vote| vote.at == at && approval.is_confirmable_by(vote.by)) {
+            Some(vote) => add(at, vote.by.to_string(), format!("allowed the targets of {id} for a day")),
+            None => add(at, approval.requester.to_string(), format!("made the call that {id} released")),
+        }
     }
 }
 

@@ -60,6 +60,7 @@ function said({ kind, text: what, by }) {
   if (kind === "alert") return html`An alert fired: ${named(what)}`;
   if (kind === "owner") return html`${doer} made ${who(what)} the owner.`;
   if (kind === "state") return html`${doer} set the state to ${badge(what)}`;
+  if (kind === "approval") return html`${doer} ${what}.`;
   const verb = { note: "noted", action: "responded", undo: "undid a response" }[kind];
   return verb ? html`${doer} ${verb}: ${named(what)}` : named(sentence(what));
 }
