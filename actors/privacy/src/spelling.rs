@@ -161,7 +161,7 @@ impl Spelling {
 
     /// Returns whether no escape remains after so many strings of JSON. JSON in a cell also has the cell's.
     fn has_only_escapes_of_json(&self, levels: u8, value: &str) -> bool {
-        const SIGNS: [char; 4] = ['\\', '\'', '"', '&'];
+        const SIGNS: [char; 4] = ['\\', '\'', '"', ';'];
         let decoded = (0..levels).try_fold(self.text.clone(), |text, _| unescaped(&text));
         decoded.is_some_and(|text| text.matches(SIGNS).eq(value.matches(SIGNS)))
     }
