@@ -12,6 +12,7 @@ mod covered;
 mod cuts;
 mod decorated;
 mod details;
+mod dumps;
 mod enclosed;
 mod every_format;
 mod files;

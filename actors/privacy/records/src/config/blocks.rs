@@ -13,6 +13,8 @@ struct Block<'t> {
     /// Whether it is a list whose bullets stand in the column of its key, so that a line without a bullet there ends it.
     is_flush: bool,
     is_list: bool,
+    /// Whether it is a list in a list, whose items are cells.
+    is_row: bool,
     /// How many containers are open around it.
     depth: usize,
     record: Option<Record<'t>>,
@@ -78,6 +80,10 @@ impl<'t, 'r> Blocks<'t, 'r> {
 
     /// Notes a line without a key. It belongs to the record of its paragraph.
     pub(super) fn prose(&mut self, line: &Line) {
+        // The paragraphs below a key are its value.
+        if self.stack.last().is_some_and(|block| (1..=line.indent).contains(&block.column)) {
+            self.gap = Gap::None;
+        }
         if self.gap == Gap::None {
             self.end = self.end.max(line.end);
         } else {
@@ -155,6 +161,27 @@ impl<'t, 'r> Blocks<'t, 'r> {
         self.push(block, parent.content);
     }
 
+    /// Begins a list in a list, at a line with two bullets. Returns whether a list is open for it.
+    pub(super) fn row(&mut self, line: &Line) -> bool {
+        let start = line.start + line.indent;
+        if self.stack.is_empty() {
+            self.push(self.block(None, true), start);
+        }
+        let Some(table) = self.stack.last().filter(|block| block.is_list) else { return false };
+        let key = table.key.clone().unwrap_or("rows".into());
+        self.close_record();
+        self.push(Block { column: line.indent + 1, is_row: true, ..self.block(Some(key), true) }, start);
+        true
+    }
+
+    /// Keeps the place of a row's cell that has no value.
+    pub(super) fn empty_cell(&mut self, at: usize) {
+        if self.stack.last().is_some_and(|block| block.is_row) {
+            self.records.open(None, Container::Record, at);
+            self.records.close(at);
+        }
+    }
+
     /// Returns the key of the list that an item without a key belongs to, and ends the item before it.
     pub(super) fn list_key(&mut self, line: &Line) -> Key<'t> {
         let block = self.stack.last().filter(|block| block.is_list && block.section.is_none())?;
@@ -208,6 +235,7 @@ impl<'t, 'r> Blocks<'t, 'r> {
             column: 0,
             is_flush: false,
             is_list,
+            is_row: false,
             depth: self.records.depth(),
             record: None,
         }
@@ -215,7 +243,7 @@ impl<'t, 'r> Blocks<'t, 'r> {
 
     fn push(&mut self, block: Block<'t>, start: usize) {
         if block.is_list {
-            self.records.open(block.key.clone(), Container::List, start);
+            self.records.open(block.key.clone().filter(|_| !block.is_row), Container::List, start);
         }
         self.end = self.end.max(start);
         self.stack.push(block);

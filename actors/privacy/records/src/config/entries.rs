@@ -52,7 +52,8 @@ pub(super) fn head<'t>(statement: Input<'t, '_>) -> Option<Head<'t>> {
     let lead = &text[statement.start..head.start];
     let is_markup =
         |sign| markup::is_symbol(sign) || matches!(sign, ' ' | '*' | '_' | '"' | '\'' | '`' | '[' | '$');
-    let is_first = markup::trim_end_styles(lead).chars().all(is_markup);
+    let is_first =
+        (lead == ":" && head.sign == Sign::Colon) || markup::trim_end_styles(lead).chars().all(is_markup);
     // In `"key=value" more`, the pair is inside a string.
     let is_in_string = lead.ends_with(['"', '\'', '`', '['])
         && !text[head.start..head.value].contains(['"', '\'', '`', ']']);

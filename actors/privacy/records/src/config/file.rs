@@ -77,6 +77,9 @@ impl<'t, 'r> Reader<'t, 'r> {
         if (line.content + 1..line.end).contains(&self.string_end) {
             line.end = self.string_end;
         }
+        if line.kind == Kind::Blank && line.start < self.string_end {
+            return;
+        }
         if line.begins_file || line.kind == Kind::Separator {
             self.blocks.separate();
         }
@@ -164,6 +167,9 @@ impl<'t, 'r> Reader<'t, 'r> {
             return true;
         }
         self.blocks.dedent(line);
+        if &self.input.text[line.start + line.indent..line.content] == "- - " && self.blocks.row(line) {
+            return self.content(&Line { indent: line.indent + "- ".len(), ..*line });
+        }
         if self.titled(line) {
             return true;
         }
@@ -189,16 +195,31 @@ impl<'t, 'r> Reader<'t, 'r> {
     fn item(&mut self, line: &Line) -> bool {
         // A list after a sentence holds no values of its last word.
         let Some(key) = self.blocks.list_key(line).filter(|key| !sentences::is_sentence(key)) else {
-            return false;
+            return self.wrapped_map(line);
         };
         let head = Head { key: &key, start: line.content, sign: Sign::Colon, value: line.content };
         if is_collection(&self.input.text[line.content..line.end]) && self.collection(&head, None, line) {
             return true;
         }
-        if let Some(value) = self.scalar(self.input.part(line.content..line.end), &head, Context::Block) {
-            self.blocks.value(value);
+        match self.scalar(self.input.part(line.content..line.end), &head, Context::Block) {
+            Some(value) => self.blocks.value(value),
+            None => self.blocks.empty_cell(line.content),
         }
         true
+    }
+
+    /// Reads an item in braces whose further lines would pass for entries. Returns whether the line begins one.
+    fn wrapped_map(&mut self, line: &Line) -> bool {
+        let item = &self.input.text[line.content..line.end];
+        if !item.starts_with('{') || item.ends_with('}') || !is_collection(item) {
+            return false;
+        }
+        self.blocks.close_record();
+        self.collection(
+            &Head { key: "", start: line.content, sign: Sign::Colon, value: line.content },
+            None,
+            line,
+        )
     }
 
     fn entry(&mut self, line: &Line, statement: Input<'t, 'r>, mut head: Head<'t>, context: Context) {

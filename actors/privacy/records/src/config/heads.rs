@@ -6,7 +6,7 @@ use super::{markup, signs::WIDE_COLON_END};
 use crate::{
     is_generated,
     model::Input,
-    words::{ends_with_binding, is_among},
+    words::{ends_with_binding, is_among, is_particle},
 };
 
 /// How far before its sign a key begins at most, with its padding.
@@ -226,7 +226,16 @@ fn is_other_colon(before: &str, key: &str, sign: Sign, value: &str) -> bool {
     }
     let word = || before.rsplit([' ', '\n', '\'', '"']).next().unwrap_or_default();
     let is_path = before.ends_with('/') && word().starts_with(['/', '.', '~']) && word() != "//";
-    let is_field = before.ends_with(':') && word() == ":";
+    // reStructuredText describes a field so, and Ruby writes its symbols in YAML.
+    let is_described = || {
+        let line = markup::after(value, 0, KEY_BYTES).lines().next().unwrap_or_default();
+        let second = line.split(' ').nth(1).unwrap_or_default();
+        key.contains(' ')
+            || (line.starts_with(char::is_alphabetic)
+                && second.starts_with(char::is_lowercase)
+                && !is_particle(second))
+    };
+    let is_field = before.ends_with(':') && word() == ":" && is_described();
     let is_conditional = markup::trim_openers(before).ends_with(" ? ");
     is_path || is_field || is_conditional
 }

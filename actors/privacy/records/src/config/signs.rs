@@ -46,6 +46,8 @@ pub(super) fn has_known_key(input: Input<'_, '_>) -> bool {
     while let Some(sign) = next(input.text.as_bytes(), from) {
         let ends_line = input.text.as_bytes()[sign] == b'\n';
         if head(input, sign).is_some_and(is_known)
+            // The keys of rows may be the cells of the first.
+            || begins_row(input, sign)
             || is_known_argument(input, sign)
             || (ends_line && begins_known_map(input, sign + 1))
         {
@@ -54,6 +56,11 @@ pub(super) fn has_known_key(input: Input<'_, '_>) -> bool {
         from = sign + 1;
     }
     commands::directive(input).is_some_and(is_known) || begins_known_map(input, input.start)
+}
+
+fn begins_row(input: Input<'_, '_>, at: usize) -> bool {
+    input.text.as_bytes()[at..].starts_with(b"- - ")
+        && matches!(input.text[input.start..at].trim_end_matches(' ').as_bytes(), [] | [.., b'\n'])
 }
 
 /// Returns whether a known option begins at an offset, and is all of a list's item.

@@ -1,13 +1,15 @@
 //! The rows in SQL: `INSERT`, `VALUES` with named columns, and the `COPY` blocks of `pg_dump`.
 
 mod lexer;
+mod schema;
 mod statement;
 mod values;
 
-use std::{borrow::Cow, collections::HashMap, ops::Range};
+use std::{borrow::Cow, ops::Range};
 
 use self::{
     lexer::Lexer,
+    schema::Schema,
     statement::{Statement, Verb},
 };
 use super::table::Row;
@@ -18,11 +20,13 @@ pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<R
     if !may_have_rows(&input.text.as_bytes()[input.start..]) {
         return Vec::new();
     }
-    let mut dump = Dump { records, schema: HashMap::new(), open_table: None, ranges: Vec::new() };
+    let mut dump = Dump { records, schema: Schema::default(), open_table: None, ranges: Vec::new() };
     let mut at = input.start;
     while let Some((verb, word)) = next_verb(input.text, at) {
         let mut lexer = Lexer::new(input, word.end);
-        if let Some(statement) = Statement::parse(verb, &mut lexer) {
+        if matches!(verb, Verb::Define) {
+            dump.schema.define(&mut lexer);
+        } else if let Some(statement) = Statement::parse(verb, &mut lexer) {
             dump.add(statement, word.start);
         }
         at = lexer.at;
@@ -65,8 +69,7 @@ fn next_verb(text: &str, mut at: usize) -> Option<(Verb, Range<usize>)> {
 
 struct Dump<'r, 't> {
     records: &'r mut Records<'t>,
-    /// The columns of the tables that the text creates, by their names in lower case.
-    schema: HashMap<String, Vec<Cow<'t, str>>>,
+    schema: Schema<'t>,
     /// The table whose list is open. Dumps have a statement for each row, and a column is judged as a whole.
     open_table: Option<&'t str>,
     ranges: Vec<Range<usize>>,
@@ -75,10 +78,6 @@ struct Dump<'r, 't> {
 impl<'t> Dump<'_, 't> {
     fn add(&mut self, statement: Statement<'t>, start: usize) {
         let Statement { table, columns, rows } = statement;
-        let Some(rows) = rows else {
-            self.schema.insert(table.to_ascii_lowercase(), columns);
-            return;
-        };
         let Some(last) = rows.last() else { return };
         if rows.iter().flat_map(Row::filled).next().is_none() {
             return;
@@ -88,9 +87,9 @@ impl<'t> Dump<'_, 't> {
             self.records.open(Some(Cow::Borrowed(table)), Container::List, start);
             self.open_table = Some(table);
         }
-        let created = if columns.is_empty() { self.schema.get(&table.to_ascii_lowercase()) } else { None };
+        let created = if columns.is_empty() { self.schema.of(table) } else { None };
         for row in &rows {
-            row.emit(created.unwrap_or(&columns), self.records);
+            row.emit(created.map_or(&columns[..], |created| created.keys(row.cells.len())), self.records);
         }
         self.ranges.push(start..last.span.end);
     }

@@ -9,11 +9,11 @@ use super::{
 
 /// Casts, validation rules, kinds of input, and the labels of translated forms.
 #[rustfmt::skip]
-const TERMS: [&str; 38] = [
+const TERMS: [&str; 39] = [
     "hashed", "encrypted", "hidden", "required", "nullable", "confirmed", "sometimes", "text", "function", "symbol", "tel", "email", "asc",
     "desc", "current-password", "new-password", "given-name", "family-name", "street-address", "password", "passwd", "pwd", "first name",
     "last name", "surname", "passwort", "kennwort", "mot de passe", "contraseña", "senha", "wachtwoord", "vorname", "nachname", "prénom",
-    "nom", "nombre", "apellido", "apellidos",
+    "nom", "nombre", "apellido", "apellidos", "cls",
 ];
 /// A phrase with one of these is a message.
 #[rustfmt::skip]

@@ -1,4 +1,4 @@
-//! The statements that name a table's columns or give its rows.
+//! The statements that give a table's rows.
 
 use std::borrow::Cow;
 
@@ -21,11 +21,11 @@ const INSERT_MODIFIERS: [&str; 12] = [
 ];
 /// Git shows so much of a line in a hunk's heading.
 const MAX_CUT_BYTES: usize = 80;
-const CREATE_MODIFIERS: [&str; 7] = ["or", "replace", "temp", "temporary", "unlogged", "global", "local"];
 
 #[derive(Clone, Copy)]
 pub(super) enum Verb {
-    Create,
+    /// `CREATE` or `ALTER`, which give no rows.
+    Define,
     Insert,
     Copy,
     Values,
@@ -36,8 +36,8 @@ impl Verb {
         // Oracle's `INSERT ALL` has an `INTO` for each row.
         if is_among(&["insert", "replace", "upsert", "into"], word) {
             Some(Self::Insert)
-        } else if word.eq_ignore_ascii_case("create") {
-            Some(Self::Create)
+        } else if is_among(&["create", "alter"], word) {
+            Some(Self::Define)
         } else if word.eq_ignore_ascii_case("values") {
             Some(Self::Values)
         } else {
@@ -50,40 +50,18 @@ pub(super) struct Statement<'t> {
     /// The table's name, without its schema's.
     pub(super) table: &'t str,
     pub(super) columns: Vec<Cow<'t, str>>,
-    /// `None` for `CREATE TABLE`.
-    pub(super) rows: Option<Vec<Row<'t>>>,
+    pub(super) rows: Vec<Row<'t>>,
 }
 
 impl<'t> Statement<'t> {
     /// Parses what follows a verb. It never takes the verb of the next statement.
     pub(super) fn parse(verb: Verb, lexer: &mut Lexer<'t>) -> Option<Self> {
         match verb {
-            Verb::Create => Self::create(lexer),
+            Verb::Define => None,
             Verb::Insert => Self::insert(lexer),
             Verb::Copy => Self::copy(lexer),
             Verb::Values => Self::derived(lexer),
         }
-    }
-
-    fn create(lexer: &mut Lexer<'t>) -> Option<Self> {
-        while lexer.take_keyword(&CREATE_MODIFIERS) {}
-        if !lexer.take_keyword(&["table"]) {
-            return None;
-        }
-        while lexer.take_keyword(&["if", "not", "exists"]) {}
-        let table = qualified_name(lexer)?;
-        if !lexer.take_sign(b'(') {
-            return None;
-        }
-        // Constraints count as columns too. They come last, where no value meets them.
-        let mut columns = Vec::new();
-        while let Some(name) = lexer.name() {
-            columns.push(Cow::Borrowed(name));
-            if !values::skip_item(lexer, 0) {
-                break;
-            }
-        }
-        Some(Self { table, columns, rows: None })
     }
 
     fn insert(lexer: &mut Lexer<'t>) -> Option<Self> {
@@ -102,12 +80,12 @@ impl<'t> Statement<'t> {
             while qualified_name(lexer).is_some() && lexer.take_sign(b',') {}
         }
         if lexer.take_keyword(&["select"]) {
-            return Some(Self { table, columns, rows: Some(values::selected_rows(lexer)) });
+            return Some(Self { table, columns, rows: values::selected_rows(lexer) });
         }
         if !lexer.take_keyword(&["values", "value"]) {
             return Self::cut(table, head, lexer);
         }
-        Some(Self { table, columns, rows: Some(values::rows(lexer)) })
+        Some(Self { table, columns, rows: values::rows(lexer) })
     }
 
     /// Parses an `INSERT` whose first line is cut, as in the heading of a diff's hunk. `head` stands before its columns.
@@ -124,7 +102,7 @@ impl<'t> Statement<'t> {
             columns.push(Cow::Borrowed(name));
         }
         *lexer = below;
-        Some(Self { table, columns, rows: Some(values::rows(lexer)) })
+        Some(Self { table, columns, rows: values::rows(lexer) })
     }
 
     /// Parses `(VALUES …) AS name (columns)` or `name (columns) AS (VALUES …)`, from after the keyword.
@@ -134,7 +112,7 @@ impl<'t> Statement<'t> {
             return None;
         }
         let head = Self::common_table(before, lexer);
-        let rows = Some(values::rows(lexer));
+        let rows = values::rows(lexer);
         if let Some(head) = head {
             return Some(Self { rows, ..head });
         }
@@ -160,7 +138,7 @@ impl<'t> Statement<'t> {
         let mut list = lexer.clone();
         list.text = head;
         list.at = open;
-        Some(Self { table, columns: column_list(&mut list)?, rows: None })
+        Some(Self { table, columns: column_list(&mut list)?, rows: Vec::new() })
     }
 
     fn copy(lexer: &mut Lexer<'t>) -> Option<Self> {
@@ -203,12 +181,12 @@ impl<'t> Statement<'t> {
                 rows.push(row);
             }
         }
-        Some(Self { table, columns, rows: Some(rows) })
+        Some(Self { table, columns, rows })
     }
 }
 
 /// Takes a name such as `shop.dbo.users`, and returns its last part.
-fn qualified_name<'t>(lexer: &mut Lexer<'t>) -> Option<&'t str> {
+pub(super) fn qualified_name<'t>(lexer: &mut Lexer<'t>) -> Option<&'t str> {
     if Verb::of(lexer.peek_word().text).is_some() {
         return None;
     }

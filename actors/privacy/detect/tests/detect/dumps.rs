@@ -1,0 +1,48 @@
+//! What YAML libraries and databases write by default.
+
+use aesp_detect::{Detector, Hints};
+
+use crate::marked::check_texts;
+
+#[test]
+fn lists_in_a_list_are_rows() {
+    check_texts(&[
+        "columns: [id, plan, last_name]\nrows:\n- - 1\n  - gold\n  - «PERSON Polk»\n- - 2\n  - null\n  - «PERSON Kitto»\n",
+        "columns:\n  - id\n  - last_name\nrows:\n  - - ''\n    - «PERSON Polk»\n  - - 2\n    - «PERSON Kitto»\nplan: Gold\n",
+        "- - id\n  - last_name\n  - dob\n- - 1\n  - «PERSON Polk»\n  - «DATE_OF_BIRTH 1984-03-09»\n",
+        "- - last_name\n  - «PERSON Polk»\n- - password\n  - «PASSWORD Zx81spec»\n",
+    ]);
+}
+
+#[test]
+fn a_symbol_of_ruby_is_a_key() {
+    check_texts(&[
+        ":password: «PASSWORD Zx81spec»\n",
+        "---\n:db:\n  :host: a\n  :password: '«PASSWORD Zx81 spec»'\n",
+        "- :name: «PERSON Ann Kitto»\n  :email: «EMAIL_ADDRESS a@x.org»\n  :last_name: «PERSON van der Berg»\n",
+        ":password: the one to log in with\n:type password: str\n",
+    ]);
+}
+
+#[test]
+fn generated_and_added_columns_shift_no_keys() {
+    check_texts(&[
+        "CREATE TABLE c(n,twice generated always as (n*2),last_name,primary key(n));\nINSERT INTO c VALUES(1,'«PERSON Polk»');",
+        "CREATE TABLE c(n,twice int AS (n*2) STORED,last_name);\nINSERT INTO c VALUES(1,DEFAULT,'«PERSON Polk»');",
+        "CREATE TABLE c(n, UNIQUE(n));\nALTER TABLE c ADD COLUMN password text;\nINSERT INTO c VALUES(1,'«PASSWORD Zx81spec»');",
+    ]);
+}
+
+#[test]
+fn a_mapping_or_a_row_is_one_record() {
+    for text in [
+        "email: a@x.org\nnote: |\n  one\n\n  two\nlast_name: Polk\n---\nemail: b@x.org\nlast_name: Kitto\n",
+        "email: a@x.org\nnote: 'one\n\n  two'\nlast_name: Polk\n---\nemail: b@x.org\nlast_name: Kitto\n",
+        "- {email: a@x.org, id: 1,\n  last_name: Polk}\n- {email: b@x.org, id: 2,\n  last_name: Kitto}\n",
+        "columns: [email, last_name]\nrows:\n- - a@x.org\n  - Polk\n- - b@x.org\n  - Kitto\n",
+    ] {
+        let findings = Detector::builtin().scan_text(text, &Hints::default()).unwrap();
+        let records = findings.chunk_by(|left, right| left.record == right.record);
+        assert_eq!(Vec::from_iter(records.map(<[_]>::len)), [2, 2], "{text}");
+    }
+}
