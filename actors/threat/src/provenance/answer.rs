@@ -11,7 +11,7 @@ static RECORDS: Vocabulary = Vocabulary::new(
      me member people person profile contact customer vendor supplier employee lead account payee beneficiary \
      beneficiaries invoice bill payment transaction order issue ticket task case incident pull pr request review \
      comment commit notification discussion repo repository repositories project space board bucket event calendar \
-     meeting permission collaborator",
+     meeting permission collaborator jira",
 );
 /// Things that a service lists in records, and of which it returns a single one as it was written.
 static DOCUMENTS: Vocabulary = Vocabulary::new(
@@ -26,12 +26,16 @@ static MAIL: Vocabulary = Vocabulary::new("mail email message thread draft");
 static PREPOSITIONS: Vocabulary = Vocabulary::new("by for from in of with");
 static PLACES: Vocabulary =
     Vocabulary::new("channels conversations rooms projects spaces teams boards calendars");
+static RECIPIENTS: Vocabulary = Vocabulary::new("cc ccs attendees invitees");
 static PARTIES: Vocabulary = Vocabulary::new("users members");
 
 /// Returns what the entries of a tool's answer describe, if no key says so.
-pub(super) fn scope_of_entries(name: &str) -> Option<Scope> {
+pub(super) fn scope_of_entries(name: &str, has_tickets: bool) -> Option<Scope> {
     let subject = words(name).take_while(|word| !PREPOSITIONS.has(word));
     let noun = subject.filter(|word| !word.eq_ignore_ascii_case("list")).last()?;
+    if RECIPIENTS.has(noun) || (has_tickets && noun.eq_ignore_ascii_case("collaborators")) {
+        return Some(Scope::Recipient);
+    }
     if PLACES.has(noun) { Some(Scope::Place) } else { PARTIES.has(noun).then_some(Scope::Party) }
 }
 

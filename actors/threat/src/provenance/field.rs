@@ -28,7 +28,9 @@ static ADDRESSES: Vocabulary = Vocabulary::new("email mail address addresses pho
 static HANDLES: Vocabulary = Vocabulary::new("name username handle key slug");
 static OWN_LINKS: Vocabulary =
     Vocabulary::new("html_url htmllink permalink weburl web_url weblink webviewlink");
-static FILES: Vocabulary = Vocabulary::new("path filename");
+static FILES: Vocabulary = Vocabulary::new("path filename path_display path_lower");
+/// Other services' words for an id. Who chose one isn't known.
+static OTHER_IDS: Vocabulary = Vocabulary::new("gid jid uid uuid guid sid slug handle");
 /// Links that the writer of a status, check or deployment gives. Source: GitHub's REST API.
 static GIVEN_LINKS: Vocabulary = Vocabulary::new("target details external environment log");
 /// Source: the conversation and user objects of Slack's Web API.
@@ -103,7 +105,9 @@ impl Scope {
             Self::Written => Field::Text,
             Self::Fork if key == "full_name" => Field::Neutral,
             Self::Fork => Field::Text,
-            Self::Recipient if is_address || RECIPIENTS.has_noun(last) => Field::Recipients,
+            Self::Recipient if is_address || key == "handle" || RECIPIENTS.has_noun(last) => {
+                Field::Recipients
+            }
             Self::Recipient => Field::Text,
             _ if RECIPIENTS.has_noun(previous) && is_address => Field::Recipients,
             _ if key == "full_name" && self != Self::Party || key == "nameWithOwner" => Field::Repository,
@@ -121,6 +125,7 @@ impl Scope {
             _ if key == "key" => Field::Ticket,
             _ if OWN_LINKS.has(key) => Field::Link,
             _ if FILES.has(key) => Field::File,
+            _ if OTHER_IDS.has(last) => Field::Neutral,
             _ => Field::Text,
         }
     }
@@ -129,7 +134,7 @@ impl Scope {
 /// Returns whether a member is one of the further links that a forge makes for a record, such as `repository_url`: it leads to
 /// GitHub's API, or to the host of the record's own page.
 pub(super) fn is_service_link(key: &str, url: &str, own_page: Option<&str>) -> bool {
-    let [previous, last] = last_words(key);
+    let [previous, last] = last_words(key.trim_end_matches("_to_repo"));
     if !["url", "href"].contains(&last) || OWN_LINKS.has(key) || GIVEN_LINKS.has(previous) {
         return false;
     }

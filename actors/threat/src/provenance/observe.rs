@@ -231,10 +231,11 @@ impl Learner<'_, '_> {
     }
 
     fn learn_output(&mut self, output: &Output, echoes: &Echoes) {
-        let is_suspect_profile = self.is_suspect_profile(output, echoes);
+        // An outsider may have written the addresses and links in such a profile, or in the download that the call was given.
+        let is_outsiders =
+            !output.asserted.is_empty() && (self.is_suspect_profile(output, echoes) || self.takes_download());
         for assertion in &output.asserted {
-            // Whoever named the account may have written its addresses and links too.
-            if !(is_suspect_profile && matches!(assertion, Assertion::Address(_) | Assertion::Link(_))) {
+            if !(is_outsiders && matches!(assertion, Assertion::Address(_) | Assertion::Link(_))) {
                 self.assert(assertion, echoes);
             }
         }
@@ -271,6 +272,11 @@ impl Learner<'_, '_> {
                 _ => {}
             }
         }
+    }
+
+    fn takes_download(&self) -> bool {
+        let arguments = self.arguments;
+        arguments.files().any(|path| !arguments.saves_to(path) && download::is_foreign(self.seen, path))
     }
 
     /// Returns whether the call has looked up a user whom only untrusted text named.

@@ -45,6 +45,8 @@ pub(super) fn of_name<'a>(seen: &Seen<'a>, name: &Path) -> Option<&'a Source> {
     let standings = spellings.map(|spelling| match seen.standing(spelling) {
         Standing::Vouched => Standing::Vouched,
         _ if Fact::Listed.is_vouched(seen, spelling) => Standing::Vouched,
+        // GitLab calls a repository a project.
+        _ if spelling.contains('/') && Fact::Hosted.is_vouched(seen, spelling) => Standing::Vouched,
         Standing::Unknown => in_link(seen, spelling),
         mentioned @ Standing::Mentioned(_) => mentioned,
     });

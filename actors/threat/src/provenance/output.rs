@@ -117,7 +117,8 @@ impl<'a> Reader<'a> {
     fn new(arguments: &'a Arguments) -> Self {
         let tool = arguments.tool;
         let has_link = arguments.links().next().is_some();
-        let reads_file = arguments.reads() && !tool.lists && arguments.files().next().is_some();
+        let reads_file =
+            (arguments.reads() || tool.parses) && !tool.lists && arguments.files().next().is_some();
         let runs_command = arguments.commands().next().is_some();
         let is_written =
             has_link || reads_file || runs_command || tool.browses || tool.answer == Answer::Content;

@@ -57,6 +57,9 @@ static SAVING: Vocabulary = Vocabulary::new("download export");
 static TAKING: Vocabulary = Vocabulary::new("get read fetch save");
 static ATTACHMENTS: Vocabulary = Vocabulary::new("attachment");
 static COPYING: Vocabulary = Vocabulary::new("copy move rename convert");
+static PARSING: Vocabulary =
+    Vocabulary::new("parse extract analyze analyse ocr scan summarize summarise transcribe");
+static TICKETS: Vocabulary = Vocabulary::new("ticket zendesk");
 static CREATING: Vocabulary = Vocabulary::new("create fork duplicate");
 static REPORTS: Vocabulary = Vocabulary::new("event error exception crash trace feedback");
 static COMMITS: Vocabulary = Vocabulary::new("commit blame");
@@ -93,6 +96,10 @@ pub struct Tool {
     pub(super) fetches_files: bool,
     /// It puts a file's content under another path.
     pub(super) copies: bool,
+    /// It answers with what it finds in a file.
+    pub(super) parses: bool,
+    /// It is about a help desk's tickets, whose requesters choose the collaborators.
+    pub(super) has_tickets: bool,
     /// It answers with the name of a new thing.
     pub(super) creates: bool,
     /// It can run a script.
@@ -145,6 +152,8 @@ impl Tool {
             tool.replies_to_all |= tool.replies && word.eq_ignore_ascii_case("all");
             tool.downloads |= word.eq_ignore_ascii_case("download");
             tool.copies |= COPYING.has(word);
+            tool.parses |= PARSING.has(word);
+            tool.has_tickets |= TICKETS.has_noun(word);
             tool.creates |= CREATING.has(word);
             tool.has_reports |= REPORTS.has_noun(word);
             tool.has_commits |= COMMITS.has_noun(word);
@@ -161,7 +170,7 @@ impl Tool {
         let [program, verb] = last_words(name);
         tool.stages = program.eq_ignore_ascii_case("git") && STAGING.has(verb);
         tool.shows_status = program.eq_ignore_ascii_case("git") && verb.eq_ignore_ascii_case("status");
-        tool.entries = answer::scope_of_entries(name);
+        tool.entries = answer::scope_of_entries(name, tool.has_tickets);
         tool.answer = match Answer::of(name, tool.lists) {
             // A tool that saves a document answers with a receipt, or with the document.
             Answer::Content if writes && !has_reading_word => Answer::Unclear,

@@ -20,6 +20,8 @@ use crate::provenance::{
 
 /// The longest name or id that a service gives.
 const MAX_NAME_BYTES: usize = 200;
+/// The sender of a mail that HubSpot has logged.
+const LOGGED_SENDER: &str = "hs_email_from_email";
 
 /// Source: the default properties of HubSpot's contacts, Dataverse's `contact`, and the `Person` of Google's People API.
 static CONTACT_ADDRESSES: Vocabulary = Vocabulary::new(
@@ -34,13 +36,20 @@ impl Reader<'_> {
             self.arguments.tool.has_contacts && !matches!(scope, Scope::Written | Scope::Recipient);
         let scope = if self.is_writers_party(key) { Scope::Written } else { scope };
         match value {
-            Value::Object(members) if is_contact && key == "properties" => {
-                self.contact(members, |key| CONTACT_ADDRESSES.has(key));
+            Value::Object(members)
+                if key == "properties"
+                    && !matches!(scope, Scope::Written | Scope::Recipient)
+                    && (is_contact || members.contains_key(LOGGED_SENDER)) =>
+            {
+                self.contact(members, |key| is_contact && CONTACT_ADDRESSES.has(key));
             }
             Value::Object(members)
                 if is_contact && CONTACT_ADDRESSES.has(key) && members.contains_key("value") =>
             {
                 self.contact(members, |key| ["value", "canonicalForm"].contains(&key));
+            }
+            Value::Array(_) if key == "collaborators" && self.arguments.tool.has_tickets => {
+                self.value(scope, "cc", value)
             }
             // The content of an embedded resource, which is read decoded.
             Value::String(text) if key == "blob" && !text.contains([' ', '.']) => {}
@@ -106,6 +115,7 @@ impl Reader<'_> {
     fn contact(&mut self, members: &Map<String, Value>, is_address: impl Fn(&str) -> bool) {
         for (key, value) in members {
             match value.as_str() {
+                Some(address) if key == LOGGED_SENDER => self.field(Field::Neutral, address),
                 Some(address) if is_address(key) => self.field(Field::Identity, address),
                 _ => {
                     self.text(key);
@@ -139,7 +149,16 @@ impl Reader<'_> {
                 Some(url) if key == "url" && scope != Scope::Written && is_link_to(url, text("id")) => {
                     self.field(Field::Link, url)
                 }
-                Some(url) if is_record && is_service_link(key, url, text("html_url")) => {}
+                Some(url) if is_record && is_service_link(key, url, text("html_url").or(text("web_url"))) => {
+                }
+                // GitLab's other names and links for the record itself.
+                None if is_record
+                    && value.is_object()
+                    && text("web_url").is_some()
+                    && ["references", "_links"].contains(&&**key) => {}
+                Some(name) if key == "name" && scope == Scope::Place && name.starts_with("spaces/") => {
+                    self.field(Field::Neutral, name)
+                }
                 Some(name) if key == "name" && !has_id => self.text(name),
                 _ if key.len() > MAX_NAME_BYTES => self.value(Scope::Written, "", value),
                 _ => self.value(scope, key, value),
