@@ -42,7 +42,9 @@ function ways() {
 
 /** @param {{ why?: unknown }} props */
 export function LoginPage({ why }) {
-  const [by, setBy] = useState(localStorage.getItem("login") ?? "provider");
+  const isToConfirm = waitingPage().startsWith("/confirm/");
+  const offered = Object.entries(ways()).filter(([key]) => !isToConfirm || key !== "key");
+  const [by, setBy] = useState(offered.find(([key]) => key === localStorage.getItem("login"))?.[0] ?? "provider");
   const fields = ways()[by]?.fields ?? [];
   const run = async (/** @type {Values} */ value) => {
     localStorage.setItem("login", by);
@@ -52,10 +54,10 @@ export function LoginPage({ why }) {
     <main class="login card">
       ${brand()}
       <h1>Log in</h1>
-      ${waitingPage() && html`<p class="lead">${waitingPage().startsWith("/confirm/") ? TO_CONFIRM : TO_CONNECT}</p>`}
+      ${waitingPage() && html`<p class="lead">${isToConfirm ? TO_CONFIRM : TO_CONNECT}</p>`}
       ${why && problem(why)}
       <div class="tabs" role="group" aria-label="Ways to log in">
-        ${Object.entries(ways()).map(([key, { label }]) => html`<button type="button" aria-pressed=${key === by} onClick=${() => setBy(key)}>${label}</button>`)}
+        ${offered.map(([key, { label }]) => html`<button type="button" aria-pressed=${key === by} onClick=${() => setBy(key)}>${label}</button>`)}
       </div>
       <${Form} key=${by} fields=${fields} buttons=${[{ label: "Log in", tone: "primary", run }]} />
       <footer class="note">
