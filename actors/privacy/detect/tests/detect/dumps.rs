@@ -10,6 +10,9 @@ fn lists_in_a_list_are_rows() {
         "columns: [id, plan, last_name]\nrows:\n- - 1\n  - gold\n  - «PERSON Polk»\n- - 2\n  - null\n  - «PERSON Kitto»\n",
         "columns:\n  - id\n  - last_name\nrows:\n  - - ''\n    - «PERSON Polk»\n  - - 2\n    - «PERSON Kitto»\nplan: Gold\n",
         "- - id\n  - last_name\n  - dob\n- - 1\n  - «PERSON Polk»\n  - «DATE_OF_BIRTH 1984-03-09»\n",
+        "-   - note\n    - last_name\n-   - '- x\n\n      - y'\n    - «PERSON Polk»\n",
+        "- [id, note, last_name]\n- [1, 'one\n\n    two', «PERSON Polk»]\n- [2, one two\n    three, «PERSON Kitto»]\n",
+        "[['id', 'note', 'last_name'],\n [1,\n  'one '\n  'two',\n  '«PERSON Polk»']]",
         "- - last_name\n  - «PERSON Polk»\n- - password\n  - «PASSWORD Zx81spec»\n",
     ]);
 }

@@ -124,9 +124,9 @@ struct Frame {
 }
 
 impl Frame {
-    /// Returns whether it may be a mapping in YAML's flow style.
+    /// Returns whether it may be a collection in YAML's flow style.
     fn may_fold(self) -> bool {
-        self.opener == b'{' && self.is_inline
+        matches!(self.opener, b'{' | b'[') && self.is_inline
     }
 }
 
@@ -263,6 +263,9 @@ impl<'t, 'r> Reader<'t, 'r> {
             if !string.is_closed() && frame.may_fold() {
                 string = folded::whole_string(self.bytes, &string).unwrap_or(string);
             }
+            if key.is_none() {
+                string = folded::joined_item(self.bytes, string);
+            }
             if is_argument { self.skip_to(string.end) } else { self.strings(&key, string) }
         } else if let Some(inner) = bracket(self.bytes, self.at)
             && is_container(self.text, &inner)
@@ -296,8 +299,14 @@ impl<'t, 'r> Reader<'t, 'r> {
     fn unquoted(&mut self, key: Key<'t>, frame: Frame) {
         let start = self.at;
         self.at = unquoted_end(self.bytes, start, frame.opener, key.is_some());
-        if key.is_some() && frame.may_fold() {
-            self.at = folded::plain_end(self.bytes, self.at);
+        let has_words = || {
+            key.is_none()
+                && self.bytes[start..self.at].contains(&b' ')
+                && self.bytes[start].is_ascii_alphabetic()
+        };
+        let may_go_on = if frame.opener == b'{' { key.is_some() } else { has_words() };
+        if may_go_on && frame.may_fold() {
+            self.at = folded::plain_end(self.bytes, self.at, frame.opener);
         }
         let value = self.text[start..self.at].trim_end();
         let next = self.bytes.get(self.at);

@@ -161,22 +161,38 @@ impl<'t, 'r> Blocks<'t, 'r> {
         self.push(block, parent.content);
     }
 
+    /// Ends the item before a line. Returns whether a list is open for the line's own.
+    pub(super) fn begin_item(&mut self, line: &Line) -> bool {
+        if self.stack.is_empty() {
+            self.push(self.block(None, true), line.start + line.indent);
+        }
+        let is_in_list = self.stack.last().is_some_and(|block| block.is_list);
+        if is_in_list {
+            self.close_record();
+        }
+        is_in_list
+    }
+
     /// Begins a list in a list, at a line with two bullets. Returns whether a list is open for it.
     pub(super) fn row(&mut self, line: &Line) -> bool {
-        let start = line.start + line.indent;
-        if self.stack.is_empty() {
-            self.push(self.block(None, true), start);
+        if !self.begin_item(line) {
+            return false;
         }
-        let Some(table) = self.stack.last().filter(|block| block.is_list) else { return false };
-        let key = table.key.clone().unwrap_or("rows".into());
-        self.close_record();
-        self.push(Block { column: line.indent + 1, is_row: true, ..self.block(Some(key), true) }, start);
+        let key = self.stack.last().and_then(|table| table.key.clone()).unwrap_or("rows".into());
+        self.push(
+            Block { column: line.indent + 1, is_row: true, ..self.block(Some(key), true) },
+            line.start + line.indent,
+        );
         true
+    }
+
+    pub(super) fn is_in_row(&self) -> bool {
+        self.stack.last().is_some_and(|block| block.is_row)
     }
 
     /// Keeps the place of a row's cell that has no value.
     pub(super) fn empty_cell(&mut self, at: usize) {
-        if self.stack.last().is_some_and(|block| block.is_row) {
+        if self.is_in_row() {
             self.records.open(None, Container::Record, at);
             self.records.close(at);
         }

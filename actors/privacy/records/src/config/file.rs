@@ -39,6 +39,7 @@ pub(super) fn read<'t>(
         follows_entry: false,
         is_directory: false,
         string_end: 0,
+        quote_end: 0,
         collection_end: 0,
         title_level: 0,
     };
@@ -66,6 +67,8 @@ struct Reader<'t, 'r> {
     is_directory: bool,
     /// The end of the last value of several lines. Its lines are read too, as they often hold another file.
     string_end: usize,
+    /// The end of its closing quote, which may follow blank lines.
+    quote_end: usize,
     /// The end of the last collection in brackets.
     collection_end: usize,
     /// The level of the Markdown heading that names the open record, or 0.
@@ -77,7 +80,7 @@ impl<'t, 'r> Reader<'t, 'r> {
         if (line.content + 1..line.end).contains(&self.string_end) {
             line.end = self.string_end;
         }
-        if line.kind == Kind::Blank && line.start < self.string_end {
+        if line.kind == Kind::Blank && line.start < self.string_end.max(self.quote_end) {
             return;
         }
         if line.begins_file || line.kind == Kind::Separator {
@@ -167,8 +170,12 @@ impl<'t, 'r> Reader<'t, 'r> {
             return true;
         }
         self.blocks.dedent(line);
-        if &self.input.text[line.start + line.indent..line.content] == "- - " && self.blocks.row(line) {
-            return self.content(&Line { indent: line.indent + "- ".len(), ..*line });
+        if line.is_item && line.start < self.string_end && self.blocks.is_in_row() {
+            return false;
+        }
+        let bullets = &self.input.text[line.start + line.indent..line.content];
+        if bullets.strip_prefix("- ").is_some_and(|rest| rest.trim_start() == "- ") && self.blocks.row(line) {
+            return self.content(&Line { indent: line.column() - "- ".len(), ..*line });
         }
         if self.titled(line) {
             return true;
@@ -195,7 +202,7 @@ impl<'t, 'r> Reader<'t, 'r> {
     fn item(&mut self, line: &Line) -> bool {
         // A list after a sentence holds no values of its last word.
         let Some(key) = self.blocks.list_key(line).filter(|key| !sentences::is_sentence(key)) else {
-            return self.wrapped_map(line);
+            return self.outermost_item(line);
         };
         let head = Head { key: &key, start: line.content, sign: Sign::Colon, value: line.content };
         if is_collection(&self.input.text[line.content..line.end]) && self.collection(&head, None, line) {
@@ -208,13 +215,14 @@ impl<'t, 'r> Reader<'t, 'r> {
         true
     }
 
-    /// Reads an item in braces whose further lines would pass for entries. Returns whether the line begins one.
-    fn wrapped_map(&mut self, line: &Line) -> bool {
+    /// Reads a row in brackets, or a mapping in braces whose further lines would pass for entries. Returns whether the line begins one.
+    fn outermost_item(&mut self, line: &Line) -> bool {
         let item = &self.input.text[line.content..line.end];
-        if !item.starts_with('{') || item.ends_with('}') || !is_collection(item) {
+        let is_row = item.starts_with('[') && item.contains(", ") && !item.contains("] ");
+        let is_wrapped = item.starts_with('{') && !item.ends_with('}');
+        if !(is_row || is_wrapped) || !is_collection(item) || !self.blocks.begin_item(line) {
             return false;
         }
-        self.blocks.close_record();
         self.collection(
             &Head { key: "", start: line.content, sign: Sign::Colon, value: line.content },
             None,
@@ -335,6 +343,7 @@ impl<'t, 'r> Reader<'t, 'r> {
             && let Some(whole) = quoted.continued(self.input.text)
         {
             self.string_end = whole.inside.end;
+            self.quote_end = whole.end;
             return whole.value(self.input.text);
         }
         if quoted.ends_string(text) { None } else { quoted.value(text) }

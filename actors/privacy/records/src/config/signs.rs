@@ -59,7 +59,14 @@ pub(super) fn has_known_key(input: Input<'_, '_>) -> bool {
 }
 
 fn begins_row(input: Input<'_, '_>, at: usize) -> bool {
-    input.text.as_bytes()[at..].starts_with(b"- - ")
+    let Some(item) = input.text.as_bytes()[at..].strip_prefix(b"- ") else { return false };
+    let has_cells = || {
+        markup::after(input.text, at, MAP_NAME_BYTES)
+            .split(']')
+            .next()
+            .is_some_and(|cells| cells.contains(", "))
+    };
+    (item.starts_with(b"- ") || item.starts_with(b"  - ") || (item.starts_with(b"[") && has_cells()))
         && matches!(input.text[input.start..at].trim_end_matches(' ').as_bytes(), [] | [.., b'\n'])
 }
 
