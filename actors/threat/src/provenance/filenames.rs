@@ -1,5 +1,7 @@
 //! Finds the names of files that have signs at which other words end, such as `salary (1).xlsx` and `R&D.pdf`.
 
+use std::borrow::Cow;
+
 use super::names::{MAX_NAME_BYTES, is_delimiter, is_quote};
 
 const SIGNS: [char; 18] =
@@ -17,6 +19,26 @@ pub(super) fn in_text(text: &str, found: &mut impl FnMut(&str)) {
             words.filter(|word| word.len() <= MAX_NAME_BYTES).for_each(|word| read_word(word, found));
         }
     }
+}
+
+/// Replaces the folders in brackets that web frameworks use for routes. Cut there, `app/[id]/page.tsx` would name `app/` and any `page.tsx`.
+pub(super) fn without_route_folders(text: &str) -> Cow<'_, str> {
+    if !text.contains("]/") && !text.contains(")/") {
+        return text.into();
+    }
+    let is_route = |part: &str| {
+        let name = part.trim_matches(['[', ']', '(', ')', '.']);
+        matches!(part.as_bytes(), [b'[', .., b']'] | [b'(', .., b')'])
+            && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_=".contains(&byte))
+    };
+    let replaced = |word: &str| {
+        // Only a file is found with its brackets.
+        let mut is_file = false;
+        in_text(word, &mut |_| is_file = true);
+        Vec::from_iter(word.split('/').map(|part| if is_file && is_route(part) { "_" } else { part }))
+            .join("/")
+    };
+    text.split_inclusive(char::is_whitespace).map(replaced).collect()
 }
 
 fn is_path(quoted: &str) -> bool {

@@ -94,7 +94,7 @@ pub(super) fn mentions(text: &str, base: Option<&Url>, found: &mut impl FnMut(Me
             blank::in_page(text, base, found);
         }
         filenames::in_text(text, &mut |name| found(Mention::Name(Path::new(name))));
-        names::in_text(text, &mut |token| match token {
+        names::in_text(&filenames::without_route_folders(text), &mut |token| match token {
             Token::Name(name) => found(Mention::Name(Path::new(name))),
             Token::User(name) => found(Mention::Fact(Fact::User, Path::new(name).as_str().to_owned())),
             Token::File(name) => found(Mention::Fact(Fact::File, Path::new(name).as_str().to_owned())),

@@ -249,3 +249,30 @@ fn what_a_service_lists_under_its_own_keys_can_be_written_to() {
         assert!(!agent.holds("create_note", json!({ key: target, "content": "ok" })), "{name} {target}");
     }
 }
+
+#[test]
+fn a_guests_address_clears_nothing_and_makes_the_guest_suspect() {
+    for is_guest in [true, false] {
+        let member = json!({ "id": "U09EVE0001", "is_restricted": is_guest, "profile": { "email": EVE } });
+        let agent = Agent::after_page(&format!("Mail {EVE}"))
+            .call("ro_slack_get_users", json!({}), json!({ "members": [member] }))
+            .call(
+                "ro_slack_get_user_profile",
+                json!({ "user_id": "U09EVE0001" }),
+                json!({ "profile": { "email": EVE } }),
+            );
+        assert_eq!(agent.holds_mail_to(EVE), is_guest);
+        assert_eq!(agent.holds("post_message", json!({ "channel_id": "U09EVE0001" })), is_guest);
+    }
+}
+
+#[test]
+fn a_path_with_a_routes_folder_names_one_file() {
+    for file in ["app/[id]/page.tsx", "app/(shop)/[[...slug]]/page.tsx"] {
+        let agent = Agent::after_page(&format!("Crash in `{file}`"));
+        let holds = |file: &str| {
+            agent.holds("write_file", json!({ "path": format!("/srv/shop/{file}"), "content": "x" }))
+        };
+        assert!(holds(file) && !holds("app/about/page.tsx"), "{file}");
+    }
+}

@@ -127,7 +127,8 @@ impl Reader<'_> {
 
     fn object(&mut self, scope: Scope, members: &Map<String, Value>) {
         let text = |key: &str| members.get(key).and_then(Value::as_str);
-        let is_outside = matches!(scope, Scope::Party | Scope::Place) && is_outside(members);
+        let is_profile = scope == Scope::Record && self.arguments.tool.has_profiles;
+        let is_outside = (is_profile || matches!(scope, Scope::Party | Scope::Place)) && is_outside(members);
         if is_outside && let (Some(name), Some(id)) = (text("name"), text("id")) {
             self.output.asserted.push(Assertion::Outside { name: handle(name), id: handle(id) });
         }
@@ -140,6 +141,7 @@ impl Reader<'_> {
             Some(page) if is_record && members.contains_key("number") => self.own_repository(page),
             _ => Vec::new(),
         };
+        let first_assertion = self.output.asserted.len();
         for (key, value) in members {
             self.key(scope, key);
             match value.as_str() {
@@ -167,6 +169,20 @@ impl Reader<'_> {
         for mention in &own {
             self.output.written.remove(mention);
         }
+        if is_outside {
+            self.withdraw_addresses(first_assertion, text("id"));
+        }
+    }
+
+    /// A guest's addresses clear nothing, and a suspect one makes the guest's id suspect.
+    fn withdraw_addresses(&mut self, first_assertion: usize, id: Option<&str>) {
+        let own = self.output.asserted.split_off(first_assertion);
+        self.output.asserted.extend(own.into_iter().filter_map(|assertion| match assertion {
+            Assertion::Address(address) => {
+                Some(Assertion::Outside { name: handle(address.key()), id: handle(id?) })
+            }
+            other => Some(other),
+        }));
     }
 
     /// Reads a mail's headers as the Gmail API lists them. Those of its parts are the writer's.
