@@ -159,6 +159,19 @@ fn index(step: Step<'_>) -> Option<usize> {
     }
 }
 
+/// Returns whether a name is an address or has a long number, which isn't that of a standard such as `e164`.
+fn is_row_label(name: &str) -> bool {
+    let is_standard = || {
+        ["164", "256", "512", "3166", "3339", "3966", "8601"].iter().any(|number| name.contains(number))
+            && name.split(char::is_numeric).next().is_some_and(|prefix| {
+                let prefix = prefix.trim_end_matches(['_', '-', '.']).to_ascii_lowercase();
+                ["e", "sha", "iso", "rfc", "aes"].iter().any(|body| prefix.ends_with(body))
+            })
+    };
+    let is_address = name.find('@').is_some_and(|at| at > 0 && !name.contains("@odata"));
+    is_address || (name.bytes().filter(u8::is_ascii_digit).count() >= 3 && !is_standard())
+}
+
 fn is_id(name: &str) -> bool {
     name.bytes().any(|byte| byte.is_ascii_digit() || byte == b'@')
 }
@@ -228,10 +241,21 @@ impl<'d> Scope<'d> {
         }
     }
 
+    /// Returns whether it is a column whose member has a row's id for its name: `"last_name": {"C001": …}`.
+    #[inline]
+    fn has_row_label(&self, member: Member<'_>) -> bool {
+        is_attribute(self.key)
+            && !self.key.is_plural
+            && !self.is_text
+            && self.position.is_none()
+            && member.shape == Shape::Scalar
+            && is_row_label(member.name())
+    }
+
     /// Notes a member, and returns its place if it is an entry that may be a record of its own.
     #[inline(always)]
     pub(super) fn admit(&mut self, member: Member<'_>) -> Option<usize> {
-        let index = index(member.step);
+        let index = index(member.step).or_else(|| self.has_row_label(member).then_some(self.length));
         if self.holds == Holds::Nothing {
             self.outline.first_name = HASHER.hash_one(member.name());
         }
@@ -313,7 +337,9 @@ impl<'d> Evidence<'d> {
     /// Gives a member the key that its name or its container says.
     #[inline]
     fn name(&self, scope: &mut Scope<'d>, outer: &Scope<'d>, member: Member<'_>) {
-        if let Some(index) = index(member.step) {
+        if let Some(index) =
+            index(member.step).or_else(|| scope.position.filter(|_| outer.has_row_label(member)))
+        {
             scope.source = Source::Container;
             // The lines of a log have columns in common, and two tables don't.
             let is_own_column = (outer.is_text && member.shape == Shape::List) || scope.position.is_none();

@@ -153,10 +153,14 @@ impl Remembered {
 }
 
 fn is_headless(text: &str, table: &HeadlessTable, hits: &[Hit<'_>]) -> bool {
-    let is_data = |cell: &Range<usize>| {
-        overlaps(hits, cell) || text[cell.clone()].starts_with(|first: char| first.is_ascii_digit())
-    };
-    !table.may_be_prose && table.rows[0].iter().any(is_data)
+    let is_number =
+        |cell: &Range<usize>| text[cell.clone()].starts_with(|first: char| first.is_ascii_digit());
+    let (first, below) = table.rows.split_at(1);
+    // A heading such as `Max Price` may be a hidden name too.
+    let heads_numbers =
+        |column: usize| !below.is_empty() && below.iter().all(|row| row.get(column).is_some_and(is_number));
+    let is_data = |(column, cell)| is_number(cell) || (overlaps(hits, cell) && !heads_numbers(column));
+    !table.may_be_prose && first[0].iter().enumerate().any(is_data)
 }
 
 fn overlaps(hits: &[Hit<'_>], span: &Range<usize>) -> bool {

@@ -307,3 +307,10 @@ fn a_month_of_birth_is_not_remembered() {
     assert_eq!(findings.len(), 2);
     assert!(findings.iter().all(|finding| Remembered::new([7; 16]).cell_fingerprint(finding).is_none()));
 }
+
+#[test]
+fn a_hidden_name_in_a_heading_does_not_hide_the_other_columns() {
+    let later = after("first_name,last_name,zip\nMay,Page,10000\nJan,Price,30000\nMax,Trew,10000\n");
+    let table = later("Item,Max Price,Month\nMug,10000,May\nCup,30000,Jan\n");
+    assert!(table.ends_with(",Month\nMug,10000,May\nCup,30000,Jan\n"), "{table}");
+}

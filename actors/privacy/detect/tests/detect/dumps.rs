@@ -49,3 +49,34 @@ fn a_mapping_or_a_row_is_one_record() {
         assert_eq!(Vec::from_iter(records.map(<[_]>::len)), [2, 2], "{text}");
     }
 }
+
+#[test]
+fn each_person_of_a_table_by_columns_is_one_record() {
+    for text in [
+        r#"{"last_name":{"C001":"Polk","C002":"Kitto"},"email":{"C001":"a@x.org","C002":"b@x.org"}}"#,
+        "{'last_name': {'2026-01-05': 'Polk', '2026-01-06': 'Kitto'}, 'email': {'2026-01-05': 'a@x.org', '2026-01-06': 'b@x.org'}}",
+        r#"{"last_name":{"a@x.org":"Polk","b@x.org":"Kitto"},"dob":{"a@x.org":"1960-03-05","b@x.org":"1961-04-06"}}"#,
+        "<table>\n<tr><th>last_name</th><td>Polk</td><td>Kitto</td></tr>\n<tr><th>email</th><td>a@x.org</td><td>b@x.org</td></tr>\n</table>",
+    ] {
+        let result = serde_json::json!(text).to_string();
+        let findings = Detector::builtin().scan(result.as_bytes(), &Hints::default()).unwrap();
+        let record = |value| findings.iter().find(|finding| finding.value == value).expect(text).record;
+        assert_eq!(["Polk", "Kitto"].map(record), ["a@x.org", "b@x.org"].map(record), "{text}");
+        assert_ne!(record("Polk"), record("Kitto"), "{text}");
+    }
+}
+
+#[test]
+fn a_grouped_or_described_frame_is_read_by_its_headings() {
+    check_texts(&[
+        "                      total\nfirst_name last_name       \n«PERSON Morwenna»   «PERSON Penhale»        5\n           «PERSON van Dam»        7\n",
+        "                total\nlast_name plan       \n«PERSON Penhale»   Gold      5\n«PERSON Roskill»   Free      7\n",
+        concat!(
+            "       last_name           email         dob    password\n",
+            "count          2               2           2           2\n",
+            "unique         2               2           2           2\n",
+            "top       «PERSON Tonkin»  «EMAIL_ADDRESS a@post.example»  «DATE_OF_BIRTH 1950-03-05»  «PASSWORD kestrel22x»\n",
+            "freq           1               1           1           1\n",
+        ),
+    ]);
+}

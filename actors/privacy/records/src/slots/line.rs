@@ -220,7 +220,10 @@ impl<'t> Line<'t> {
             // A prefix may stand before the quote: `b'…'`, `-p'…'`.
             (None, [b'\'', ..])
                 if at < self.last_single
-                    && (!follows_word || self.at == value || self.prefix_before(at) == Prefix::Raw) =>
+                    && (!follows_word
+                        || self.at == value
+                        || matches!(bytes[self.at], b'{' | b'[')
+                        || self.prefix_before(at) == Prefix::Raw) =>
             {
                 self.outer = Some(b'\'');
             }

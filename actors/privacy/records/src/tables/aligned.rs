@@ -29,8 +29,12 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
         lines.next();
     }
     let index_name = lines.peek().filter(|next| is_index_name(next.text, line.text));
-    let has_known_index =
-        index_name.is_some_and(|name| shape::is_key(name.trim().text, candidate.vocabulary));
+    let has_known_index = index_name.is_some_and(|name| {
+        name.text
+            .split_ascii_whitespace()
+            .chain([name.trim().text])
+            .any(|key| shape::is_key(key, candidate.vocabulary))
+    });
     if !(rule.is_some() || has_known_index || is_promising(line, &lines, candidate)) {
         return None;
     }
@@ -46,7 +50,10 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
             is_aligned && !shape::is_rule(next.text) && !is_sentence(next.text)
         })
         .collect();
-    let columns = Columns::new(lines.text, line, rule, &sample);
+    let mut columns = Columns::new(lines.text, line, rule, &sample);
+    if let Some(names) = index_name {
+        columns.split_index(names, &sample);
+    }
     let mut header = columns.header(line);
     if let (Some(name), Some(corner)) = (index_name, header.cells.first_mut())
         && corner.text().is_empty()
@@ -249,7 +256,8 @@ impl<'t> Body<'t, '_> {
         });
         let has_numbers = table.width() > 2
             && table.rows.iter().all(|row| row.texts().any(|text| text.parse::<u64>().is_ok()));
-        let is_listing = has_numbers || (has_only_words && (is_upper || keys > 1));
+        let is_summary = table.rows.iter().take(2).map(Row::first).eq(["count", "unique"]);
+        let is_listing = is_summary || has_numbers || (has_only_words && (is_upper || keys > 1));
         (keys > 0 && is_listing) || table.holds_data(self.vocabulary)
     }
 }

@@ -61,6 +61,33 @@ impl<'t> Columns<'t> {
         Self { text, measure, headings, is_right_aligned }
     }
 
+    /// Splits the column of row labels, if pandas has printed several names above it.
+    pub(super) fn split_index(&mut self, names: Slice<'t>, sample: &[Slice<'t>]) {
+        let [index, first, ..] = self.headings[..] else { return };
+        let rows: Vec<_> = sample.iter().map(|line| self.measure.words(*line)).collect();
+        let is_one_name = |word: Word, next: Word| {
+            let begins_cell = rows.first().is_some_and(|row| row.iter().any(|cell| cell.left == next.left));
+            let is_clear =
+                rows.iter().all(|row| words::within(row, next.left.saturating_sub(1)..next.left).is_empty());
+            !begins_cell
+                || !is_clear
+                || shape::is_compound_heading(word.slice(self.text).text, next.slice(self.text).text)
+        };
+        let mut levels = words::join(&self.measure.words(names), is_one_name);
+        if index.start < index.end || levels.len() < 2 {
+            return;
+        }
+        let phrases = rows.iter().flat_map(|row| words::join(row, Word::touches));
+        let last = levels[levels.len() - 1];
+        let labels = phrases.filter(|phrase| phrase.left <= last.left && phrase.right < first.left);
+        let mut right = labels.map(|label| label.right).fold(last.right, usize::max);
+        for level in levels.iter_mut().rev() {
+            level.right = right;
+            right = level.left.saturating_sub(1);
+        }
+        self.headings.splice(..1, levels);
+    }
+
     pub(super) fn header(&self, line: Slice<'t>) -> Row<'t> {
         let cells = self.headings.iter().map(|heading| Cell::plain(heading.slice(self.text))).collect();
         Row { span: line.trim().span(), cells }

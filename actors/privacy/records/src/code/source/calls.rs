@@ -56,6 +56,7 @@ pub(super) fn call(path: &str) -> Call<'_> {
         {
             Call::Date
         }
+        "To" if owner == "ptr." => Call::Wraps,
         "of" if is_owned_by(&["Map"]) => Call::Maps,
         "of" if is_owned_by(&["List", "Set"]) => Call::Lists,
         "array" | "asList" | "listOf" | "setOf" | "arrayOf" => Call::Lists,

@@ -232,6 +232,28 @@ impl<'t> Group<'t> {
         self.values.extend(values);
     }
 
+    /// Writes the columns of a table. Their values alternate, so each has the whole table's span.
+    pub(super) fn flush_columns(mut columns: Vec<Self>, writer: &mut Writer<'t, '_>) {
+        columns.retain(|column| !column.values.is_empty());
+        if columns.len() < 2 {
+            return columns.iter_mut().for_each(|column| column.flush(writer));
+        }
+        let start = columns.iter().map(|column| column.start).min().unwrap_or_default();
+        let end = columns
+            .iter()
+            .flat_map(|column| &column.values)
+            .map(|value| value.span.end)
+            .max()
+            .unwrap_or(start);
+        writer.open(None, Container::List, start);
+        for column in columns {
+            writer.open(None, Container::Record, start);
+            write(writer, column.values);
+            writer.close(end);
+        }
+        writer.close(end);
+    }
+
     pub(super) fn flush(&mut self, writer: &mut Writer<'t, '_>) {
         let Some(end) = self.values.iter().map(|value| value.span.end).max() else { return };
         writer.open(None, Container::Record, self.start);

@@ -304,6 +304,6 @@ impl<'t> Table<'_, 't, '_> {
                 }
             }
         }
-        groups.iter_mut().for_each(|group| group.flush(self.writer));
+        Group::flush_columns(groups, self.writer);
     }
 }
