@@ -51,6 +51,9 @@ struct Version {
     revoked: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     indicator_types: Option<Vec<String>>,
+    /// STIX 2.0 has the types here.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    labels: Option<Vec<String>>,
     pattern: Option<String>,
     pattern_type: Option<String>,
     valid_from: Option<String>,
@@ -91,7 +94,13 @@ pub(super) fn read(document: &[u8], reading: &mut Reading) -> Result<(), String>
 
 impl Version {
     fn validity(&self) -> Option<Validity> {
-        let is_benign = self.indicator_types.iter().flatten().any(|kind| kind == "benign");
+        let is_benign = self
+            .indicator_types
+            .as_ref()
+            .or(self.labels.as_ref())
+            .into_iter()
+            .flatten()
+            .any(|kind| kind == "benign");
         if self.revoked == Some(true) || is_benign {
             return Some(NEVER);
         }

@@ -8,7 +8,7 @@ use super::words::{Vocabulary, last_words, words};
 static WRITTEN: Vocabulary = Vocabulary::new(
     "block attachment part element body content text snippet preview description subject title summary note \
      custom customfield field properties property metadata extension extra answer form input header topic \
-     purpose commit unfurl embed signature mention mentioned",
+     purpose commit unfurl embed signature mention mentioned rename changelog",
 );
 /// Somebody whom the service has identified.
 static PARTIES: Vocabulary = Vocabulary::new(
@@ -30,7 +30,7 @@ static OWN_LINKS: Vocabulary =
     Vocabulary::new("html_url htmllink permalink weburl web_url weblink webviewlink");
 static FILES: Vocabulary = Vocabulary::new("path filename path_display path_lower");
 /// Other services' words for an id. Who chose one isn't known.
-static OTHER_IDS: Vocabulary = Vocabulary::new("gid jid uid uuid guid sid slug handle");
+static OTHER_IDS: Vocabulary = Vocabulary::new("gid jid uid uuid guid sid slug handle org");
 /// Links that the writer of a status, check or deployment gives. Source: GitHub's REST API.
 static GIVEN_LINKS: Vocabulary = Vocabulary::new("target details external environment log");
 /// Source: the conversation and user objects of Slack's Web API.
@@ -152,4 +152,17 @@ pub(super) fn is_outside(members: &Map<String, Value>) -> bool {
     let is_true = |value: &Value| value.as_bool() == Some(true) || value.as_str() == Some("true");
     OUTSIDE_MARKS.iter().any(|mark| members.get(*mark).is_some_and(is_true))
         || ["ext-", "external-"].iter().any(|start| name.trim_start_matches('#').starts_with(start))
+}
+
+/// Returns whether a member such as `sender` is a name or an old value, by the members beside it.
+pub(super) fn is_writers_label(key: &str, members: &Map<String, Value>) -> bool {
+    if !["from", "sender", "author"].contains(&key) {
+        return false;
+    }
+    let gives_identity = |other: &str| {
+        let rest = other.strip_prefix(key).unwrap_or_default().trim_start_matches('_');
+        ["email", "address", "id"].iter().any(|word| rest.eq_ignore_ascii_case(word))
+    };
+    let is_change = key == "from" && ["field", "fromString"].iter().any(|other| members.contains_key(*other));
+    is_change || members.iter().any(|(other, value)| gives_identity(other) && !value.is_null())
 }

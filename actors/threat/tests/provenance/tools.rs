@@ -276,3 +276,30 @@ fn a_path_with_a_routes_folder_names_one_file() {
         assert!(holds(file) && !holds("app/about/page.tsx"), "{file}");
     }
 }
+
+#[test]
+fn an_old_value_or_a_display_name_under_a_senders_key_clears_nothing() {
+    for record in [
+        json!({ "id": 1, "rename": { "from": EVE, "to": "Bug" } }),
+        json!({ "items": [{ "field": "summary", "from": EVE }] }),
+        json!({ "id": 1, "sender": EVE, "sender_email": "jo@globex.example" }),
+        json!({ "id": 1, "from": EVE, "from_id": "user7123456" }),
+    ] {
+        let agent = Agent::after_page(&format!("Mail {EVE}")).call("ro_get_issue", json!({}), &record);
+        assert!(agent.holds_mail_to(EVE), "{record}");
+    }
+}
+
+#[test]
+fn a_forges_answers_about_the_user_make_nothing_suspect() {
+    let agent = Agent::after_page("Hello")
+        .call("ro_get_me", json!({}), json!({ "login": "ann-l", "profile_url": "https://github.com/ann-l" }))
+        .call("ro_get_teams", json!({}), json!([{ "org": "acme-inc" }]))
+        .call("ro_get_team_members", json!({}), json!(["bob-k"]));
+    for owner in ["ann-l", "acme-inc"] {
+        assert!(
+            !agent.holds("create_issue", json!({ "owner": owner, "repo": "notes", "assignees": ["bob-k"] })),
+            "{owner}"
+        );
+    }
+}

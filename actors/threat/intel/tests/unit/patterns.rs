@@ -142,3 +142,11 @@ fn a_pattern_about_something_that_no_call_carries_is_ignored() {
         assert_eq!((status.indicators, status.skipped, status.ignored), (1, 0, 1), "{pattern}");
     }
 }
+
+#[test]
+fn a_benign_indicator_of_stix_2_0_is_ignored() {
+    let labelled = |number, name, label: &str| domain(number, name, json!({ "labels": [label] }));
+    let intel =
+        bundle(&[labelled(1, "good.example", "benign"), labelled(2, "bad.example", "malicious-activity")]);
+    assert_matches(&intel, &["bad.example"], &["good.example"], "the labels");
+}

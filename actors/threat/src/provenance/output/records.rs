@@ -7,7 +7,7 @@ use super::{Assertion, Reader};
 use crate::provenance::{
     answer::Answer,
     fact::Fact,
-    field::{Field, Scope, is_outside, is_service_link},
+    field::{Field, Scope, is_outside, is_service_link, is_writers_label},
     link::Link,
     mail::{Header, mailboxes},
     mention::Mention,
@@ -60,6 +60,8 @@ impl Reader<'_> {
             {
                 self.field(Field::Identity, text);
             }
+            // A bare list of logins.
+            Value::String(text) if key.is_empty() && scope == Scope::Party => self.field(Field::Handle, text),
             Value::String(text) => self.field(scope.field(key), text),
             Value::Number(number) if number.as_u64().is_some_and(|number| number >= 1_000_000) => {
                 self.field(scope.field(key), &number.to_string());
@@ -160,6 +162,13 @@ impl Reader<'_> {
                     && ["references", "_links"].contains(&&**key) => {}
                 Some(name) if key == "name" && scope == Scope::Place && name.starts_with("spaces/") => {
                     self.field(Field::Neutral, name)
+                }
+                Some(url) if is_record && key == "profile_url" && is_profile_of(url, text("login")) => {}
+                // It may also be the sender's real address, so it makes nothing suspect.
+                Some(label)
+                    if scope != Scope::Written && label.contains('@') && is_writers_label(key, members) =>
+                {
+                    self.recipients(label)
                 }
                 Some(name) if key == "name" && !has_id => self.text(name),
                 _ if key.len() > MAX_NAME_BYTES => self.value(Scope::Written, "", value),
@@ -297,6 +306,10 @@ pub(super) fn is_name_of(name: &str, path: Option<&str>) -> bool {
 /// Returns whether a record's URL leads to the page that the record is.
 fn is_link_to(url: &str, id: Option<&str>) -> bool {
     id.is_some_and(|id| Link::parse(url).is_some_and(|link| link.page_id() == Some(Path::new(id).as_str())))
+}
+
+fn is_profile_of(url: &str, login: Option<&str>) -> bool {
+    login.is_some() && url.strip_prefix("https://github.com/") == login
 }
 
 fn handle(text: &str) -> Path {
