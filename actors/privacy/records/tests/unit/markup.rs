@@ -140,7 +140,7 @@ fn tables_have_headings_beside() {
     check(&[
         (
             "<table><tr><th>Name<td>Ada<td>Tobias<tr><th>DOB<td>1815<td>1979</table>",
-            "{Name=Ada, DOB=1815}, {Name=Tobias, DOB=1979}",
+            "[{Name=Ada, DOB=1815}, {Name=Tobias, DOB=1979}]",
         ),
         (
             "<table><tr><td>Name<td>Ada<tr><td>Mail<td>a@mail.example</table>",
