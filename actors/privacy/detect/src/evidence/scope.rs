@@ -337,9 +337,8 @@ impl<'d> Evidence<'d> {
     /// Gives a member the key that its name or its container says.
     #[inline]
     fn name(&self, scope: &mut Scope<'d>, outer: &Scope<'d>, member: Member<'_>) {
-        if let Some(index) =
-            index(member.step).or_else(|| scope.position.filter(|_| outer.has_row_label(member)))
-        {
+        let row = if scope.position.is_some() && outer.has_row_label(member) { scope.position } else { None };
+        if let Some(index) = index(member.step).or(row) {
             scope.source = Source::Container;
             // The lines of a log have columns in common, and two tables don't.
             let is_own_column = (outer.is_text && member.shape == Shape::List) || scope.position.is_none();

@@ -259,7 +259,8 @@ impl<'t, 'r> Blocks<'t, 'r> {
 
     fn push(&mut self, block: Block<'t>, start: usize) {
         if block.is_list {
-            self.records.open(block.key.clone().filter(|_| !block.is_row), Container::List, start);
+            let key = if block.is_row { None } else { block.key.clone() };
+            self.records.open(key, Container::List, start);
         }
         self.end = self.end.max(start);
         self.stack.push(block);

@@ -36,7 +36,7 @@ impl Threats {
             // The incident is needed all the same, for example while the cold archive is unavailable.
             Err(error) => shown.findings_note = format!("the audit log can't be read: {}", error.message()),
         }
-        let mut told = BTreeSet::new();
+        let mut added = BTreeSet::new();
         for finding in &mut shown.findings {
             let Ok(id) = finding.approval_id.parse::<ApprovalId>() else { continue };
             let read = self.base.store.run(move |tx| {
@@ -44,7 +44,7 @@ impl Threats {
             });
             if let Some(approval) = read.await? {
                 finding.approval_state = approval.status(self.base.clock.now()).as_str().into();
-                if told.insert(id) {
+                if added.insert(id) {
                     add_decisions(&mut shown.timeline, &approval, self.base.clock.now());
                 }
             }
