@@ -1,6 +1,6 @@
 //! Tells a value in angle brackets from a placeholder.
 
-use crate::words::{is_among, is_particle};
+use aesp_record_model::words::{is_among, is_particle};
 
 /// These begin a placeholder: `<Your City>`.
 const PROMPTS: [&str; 9] = ["your", "my", "enter", "insert", "the", "some", "value", "no", "not"];

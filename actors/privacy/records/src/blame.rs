@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, ops::Range};
 
-use crate::{Container, Escapes, Form, Records, Value, model::Input};
+use aesp_record_model::{Container, Escapes, Form, Input, Records, Value};
 
 /// Git abbreviates a commit to no fewer digits by default.
 const MIN_HASH_DIGITS: usize = 7;

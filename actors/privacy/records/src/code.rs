@@ -1,6 +1,5 @@
 //! Source code, and the literals of programming languages amid other text.
 
-pub(crate) mod bytes;
 mod language;
 mod lines;
 mod literal;

@@ -27,7 +27,7 @@ use std::ops::Range;
 
 pub(crate) use self::changes::new_values;
 pub use self::commands::{option_key, password_option};
-use crate::{Records, model::Input};
+use aesp_record_model::{Input, Records};
 
 /// Adds the records that it finds. `literals` are the ranges, in order, whose pairs are already read.
 pub(crate) fn read<'t>(input: Input<'t, '_>, literals: &[Range<usize>], records: &mut Records<'t>) {

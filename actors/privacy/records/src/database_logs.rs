@@ -2,9 +2,10 @@
 
 use std::{borrow::Cow, ops::Range};
 
+use aesp_record_model::{Container, Escapes, Form, Input, Records, Value};
 use memchr::memmem;
 
-use crate::{Container, Escapes, Form, Records, Value, code, model::Input, tables::tuples};
+use crate::{code, tables::tuples};
 
 const KEY: &str = "Key (";
 const EQUALS: &str = ")=(";

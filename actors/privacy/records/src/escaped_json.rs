@@ -1,7 +1,7 @@
 //! JSON whose escapes hide it from the other readers: in a query, in a shell's single quotes, or in a table without a known heading.
 //! The caller reads it decoded.
 
-use crate::{Container, Escapes, Form, Records, Value, shell_apostrophe, words::begins_with};
+use aesp_record_model::{Container, Escapes, Form, Records, Value, shell_apostrophe, words::begins_with};
 
 const ENCODED_STARTS: [&str; 3] = ["%7B%22", "%5B%7B%22", "{%22"];
 

@@ -2,9 +2,8 @@
 
 use std::sync::LazyLock;
 
+use aesp_record_model::{Container, Escapes, Form, Input, Records, Value};
 use memchr::memmem::Finder;
-
-use crate::{Container, Escapes, Form, Records, Value, model::Input};
 
 const MARK: &str = "### ";
 /// A longer line is a paragraph about the heading.

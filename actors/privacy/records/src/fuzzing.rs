@@ -2,7 +2,9 @@
 
 use std::ops::Range;
 
-use crate::{Event, MAX_NESTING, Vocabulary, read, slots, table_around};
+use aesp_record_model::{Event, MAX_NESTING, Vocabulary};
+
+use crate::{read, slots, table_around};
 
 /// Knows enough keys for the fuzzer to find some.
 struct SomeKeys;

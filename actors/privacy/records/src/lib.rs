@@ -10,35 +10,27 @@ mod blame;
 mod code;
 mod config;
 mod database_logs;
-mod documents;
-mod encoding;
 mod escaped_json;
 mod forms;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
-mod generated;
-mod headings;
 mod margin;
-mod model;
 mod multipart;
-#[cfg(test)]
-mod outline;
 mod read;
 mod slots;
 mod snapshot;
 mod tables;
-mod titles;
-mod words;
 
+pub use aesp_record_model::{
+    Container, Encoding, Escapes, Event, Form, Key, MAX_NESTING, Records, Value, Vocabulary,
+    headings::{SQL_TYPES, is_cast},
+    is_generated, shell_apostrophe,
+    titles::has_identifier,
+    words::is_among,
+};
 pub use angle_brackets::in_angle_brackets;
 pub use config::{option_key, password_option};
-pub use encoding::{Encoding, shell_apostrophe};
-pub use generated::is_generated;
-pub use headings::{SQL_TYPES, is_cast};
 pub use margin::without_margin;
-pub use model::{Container, Escapes, Event, Form, Key, MAX_NESTING, Records, Value, Vocabulary};
 pub use read::{is_program, read};
 pub use slots::{Outer, Slot, slots};
 pub use tables::{HeadlessTable, table_around};
-pub use titles::has_identifier;
-pub use words::is_among;

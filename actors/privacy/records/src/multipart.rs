@@ -4,9 +4,8 @@
 
 use std::sync::LazyLock;
 
+use aesp_record_model::{Container, Escapes, Form, Input, Records, Value};
 use memchr::memmem::Finder;
-
-use crate::{Container, Escapes, Form, Records, Value, model::Input};
 
 static DISPOSITION: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new("form-data; name="));
 

@@ -16,17 +16,16 @@ mod wrappers;
 
 use std::ops::Range;
 
+use aesp_record_model::{Escapes, Event, Form, Input, Records, Vocabulary, words::begins_with};
+
 use self::{
     excerpt::Excerpt,
     sections::{Margin, Section},
 };
 use crate::{
-    Escapes, Event, Form, Records, Vocabulary, blame,
+    blame,
     code::{self, Language, Passage, Role, Syntax},
-    config, database_logs, documents, escaped_json, forms,
-    model::Input,
-    multipart, snapshot, tables,
-    words::begins_with,
+    config, database_logs, escaped_json, forms, multipart, snapshot, tables,
 };
 
 /// How deep texts are read in texts, as in a string in a diff in a code fence. Each level reads its bytes once more.
@@ -250,7 +249,7 @@ fn read_accounts<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
 fn read_data<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'t>) {
     let text = input.text;
     let first_event = records.events().len();
-    let mut ranges = documents::read(input, records);
+    let mut ranges = aesp_documents::read(input, records);
     ranges.extend(tables::read(input, records));
     // An indented literal may be a setting's value, and `[[servers]]` is a heading.
     let is_document = |range: &Range<usize>| {

@@ -11,7 +11,9 @@ mod yaml;
 use std::ops::Range;
 
 pub use self::{json::Outer, slot::Slot};
-use crate::{Vocabulary, tables};
+use aesp_record_model::Vocabulary;
+
+use crate::tables;
 
 /// Stands for each value while the text is read, so that a value's own signs don't count.
 const FILLER: &str = "X9x9";

@@ -2,8 +2,9 @@
 
 mod node;
 
+use aesp_record_model::{Container, Input, Records, Value};
+
 use self::node::Node;
-use crate::{Container, Records, Value, model::Input};
 
 /// A snapshot with values has one of these.
 const SIGNS: [&str; 4] = [" [ref=", "- textbox \"", "- row \"", "- term: "];

@@ -32,12 +32,13 @@ use std::ops::Range;
 
 pub use self::headless::{HeadlessTable, table_around};
 pub(crate) use self::slots::assign_cells;
+use aesp_record_model::{Input, Records, Vocabulary};
+
 use self::{
     lines::{Lines, Margin},
     slice::Slice,
     table::Table,
 };
-use crate::{Records, Vocabulary, model::Input};
 
 /// A line that may be a table's header.
 ///

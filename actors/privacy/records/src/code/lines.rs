@@ -1,10 +1,8 @@
 //! Tells a line of source code from a line of data or prose, by how it begins and ends.
 
-use super::{
-    Language,
-    bytes::{is_word_byte, run_end},
-    unpacking::is_unpacking,
-};
+use aesp_record_model::bytes::{is_word_byte, run_end};
+
+use super::{Language, unpacking::is_unpacking};
 
 /// How much of a line's beginning is looked at.
 const HEAD_BYTES: usize = 200;

@@ -13,16 +13,17 @@ mod tests;
 
 use std::{borrow::Cow, ops::Range};
 
+use aesp_record_model::{
+    Container, Escapes, Form, Input, Key, MAX_NESTING, Records, Value,
+    bytes::{after_spaces, closer_of, is_word_byte, line_end, run_end, window},
+};
+
 use self::{
     intact::Intact,
     quoted::{Quoted, quoted},
     syntax::{Bracket, KEY_WORDS, after_blanks, bracket, holds_data, is_mask, member, unquoted_end},
 };
-use super::{
-    bytes::{after_spaces, closer_of, is_word_byte, line_end, run_end, window},
-    nesting::Nesting,
-};
-use crate::{Container, Escapes, Form, Key, MAX_NESTING, Records, Value, model::Input};
+use super::nesting::Nesting;
 
 /// So many items in a row that are no data end a literal that was cut off.
 const MAX_SKIPPED: usize = 4;

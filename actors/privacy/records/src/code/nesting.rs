@@ -1,6 +1,6 @@
 //! Turns brackets into containers. A bracket doesn't say whether it holds a record or a list, so it is opened by its first value.
 
-use crate::{Container, Key, Records, Value};
+use aesp_record_model::{Container, Key, Records, Value};
 
 struct Level<'t> {
     key: Key<'t>,

@@ -11,19 +11,23 @@ mod tests;
 
 use std::{borrow::Cow, ops::Range};
 
+use aesp_record_model::{
+    Container, Escapes, Form, Input, Records, Value,
+    bytes::{after_spaces, line_end},
+};
+
 use self::{
     clause::Clause,
     constants::{Next, is_constant, is_telling, next},
 };
 use super::{
     Language,
-    bytes::{after_spaces, line_end},
     lines::{Line, classify},
     nesting::Nesting,
     tokens::{Kind, Token, Tokens},
     unpacking::Targets,
 };
-use crate::{Container, Escapes, Form, Records, Value, model::Input, option_key};
+use crate::option_key;
 
 /// A longer string is no key.
 const MAX_KEY_BYTES: usize = 64;
@@ -273,7 +277,7 @@ impl<'t> Reader<'t, '_, '_> {
         let quote = text.as_bytes()[token.inside.start - 1];
         let may_be_value = self.frame.clause.key().is_some() || self.frame.items == Items::Values;
         if may_be_value
-            && !crate::words::ends_with_binding(&text[..token.start])
+            && !aesp_record_model::words::ends_with_binding(&text[..token.start])
             && is_constant(string, is_formatted, quote, self.language)
             && self.literal(token, escapes) == Some(Next::Text)
         {

@@ -2,13 +2,14 @@
 
 use std::ops::Range;
 
+use aesp_record_model::{
+    Escapes,
+    bytes::{after_spaces, is_word_byte, line_end, run_end, window},
+    shell_apostrophe,
+};
 use memchr::memmem;
 
-use super::{
-    Language,
-    bytes::{after_spaces, is_word_byte, line_end, run_end, window},
-};
-use crate::{Escapes, shell_apostrophe};
+use super::Language;
 
 /// How far after a division its bracket is sought.
 const DIVISOR_BYTES: usize = 120;

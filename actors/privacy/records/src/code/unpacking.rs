@@ -1,8 +1,9 @@
 //! Assignments to several names at once: `user, password = "a", "b"`, `const [user, password] = ["a", "b"]`.
 
+use aesp_record_model::bytes::is_word_byte;
+
 use super::{
     Language,
-    bytes::is_word_byte,
     tokens::{Kind, Tokens},
 };
 

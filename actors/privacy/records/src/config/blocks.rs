@@ -1,7 +1,8 @@
 //! Nests entries by their indentation and sections, and decides where one record ends and the next begins.
 
+use aesp_record_model::{Container, Key, Records, Value, Vocabulary, titles};
+
 use super::lines::Line;
-use crate::{Container, Key, Records, Value, Vocabulary, titles};
 
 /// The lines under one parent key or section, or those under none.
 struct Block<'t> {

@@ -2,11 +2,12 @@
 
 use std::ops::Range;
 
+use aesp_record_model::Input;
+
 use super::{
     entries,
     lines::{Kind, Line, Lines},
 };
-use crate::model::Input;
 
 /// How many lines of a paragraph are searched for a key.
 const PARAGRAPH_LINES: usize = 64;

@@ -2,10 +2,10 @@
 
 use std::sync::LazyLock;
 
+use aesp_record_model::{Container, Input, Records, Value};
 use memchr::memmem::Finder;
 
 use super::quotes::Quoted;
-use crate::{Container, Records, Value, model::Input};
 
 static ARROW: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new(" -> \""));
 

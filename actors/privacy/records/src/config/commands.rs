@@ -1,10 +1,11 @@
 //! Keys without a sign: the options of commands, SQL's passwords, and the lines of `.netrc`.
 
+use aesp_record_model::Input;
+
 use super::{
     heads::{Head, Sign},
     markup, sentences,
 };
-use crate::model::Input;
 
 /// How far before an option its program is looked for.
 const COMMAND_BYTES: usize = 200;
@@ -189,7 +190,7 @@ pub(super) fn directive<'t>(input: Input<'t, '_>) -> Option<Head<'t>> {
         let value = &rest[at + " password ".len()..];
         return (is_netrc && is_argument(value)).then(|| password(offset(&rest[at + 1..]), offset(value)));
     }
-    if crate::words::is_among(&["create", "alter", "grant"], word) {
+    if aesp_record_model::words::is_among(&["create", "alter", "grant"], word) {
         // In capitals, the clause is found at its `Y`.
         let clause = " identified by ";
         let statement = rest.lines().next()?;

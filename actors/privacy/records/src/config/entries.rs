@@ -1,12 +1,13 @@
 //! Reads a line that is one key and its value.
 
+use aesp_record_model::{Input, Value, is_generated};
+
 use super::{
     expressions,
     heads::{Head, Sign},
     inline::{self, Pair},
     markup, scalars, sentences,
 };
-use crate::{Value, is_generated, model::Input};
 
 /// How far into a line its sign stands at most.
 const HEAD_BYTES: usize = 128;

@@ -2,15 +2,16 @@
 
 use std::ops::Range;
 
+use aesp_record_model::{
+    Input, is_generated,
+    words::{has_digit, is_among},
+};
+
 use super::{
     heads::{Head, Sign},
     markup, scalars,
 };
-use crate::{
-    in_angle_brackets, is_generated,
-    model::Input,
-    words::{has_digit, is_among},
-};
+use crate::in_angle_brackets;
 
 /// Constants and types.
 #[rustfmt::skip]

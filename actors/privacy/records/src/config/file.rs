@@ -2,6 +2,10 @@
 
 use std::{borrow::Cow, ops::Range};
 
+use aesp_record_model::{
+    Container, Event, Form, Input, Records, Value, is_generated, titles, words::is_among,
+};
+
 use super::{
     blocks::Blocks,
     boundaries,
@@ -14,9 +18,7 @@ use super::{
     quotes::Quoted,
     scalars, sentences,
 };
-use crate::{
-    Container, Event, Form, Records, Value, code, is_generated, model::Input, titles, words::is_among,
-};
+use crate::code;
 
 const SECTION_BYTES: usize = 128;
 /// A line of this length may have been folded by the program that wrote it.

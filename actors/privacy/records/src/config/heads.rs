@@ -2,12 +2,12 @@
 
 use std::{borrow::Cow, ops::Range};
 
-use super::{markup, signs::WIDE_COLON_END};
-use crate::{
-    is_generated,
-    model::Input,
+use aesp_record_model::{
+    Input, is_generated,
     words::{ends_with_binding, is_among, is_particle},
 };
+
+use super::{markup, signs::WIDE_COLON_END};
 
 /// How far before its sign a key begins at most, with its padding.
 const KEY_BYTES: usize = 112;

@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use aesp_record_model::{Container, Input, Records, Value};
+
 use super::{
     commands,
     heads::{self, Head, Sign},
@@ -9,7 +11,6 @@ use super::{
     quotes::Quoted,
     scalars, sentences, signs, tags,
 };
-use crate::{Container, Records, Value, model::Input};
 
 /// How deep pairs are looked for in values, as in a connection string in a message in a log. Each level reads the line once more.
 const MAX_DEPTH: usize = 4;

@@ -1,7 +1,8 @@
 //! Splits a text into lines, without what `git diff`, `cat -n`, `grep` and mail programs put before them.
 
+use aesp_record_model::Input;
+
 use super::markup;
-use crate::model::Input;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {

@@ -2,11 +2,9 @@
 
 use std::ops::Range;
 
+use aesp_record_model::{Escapes, Form, SHELL_APOSTROPHES, Value, shell_apostrophe};
+
 use super::{expressions, markup};
-use crate::{
-    Escapes, Form, Value,
-    encoding::{SHELL_APOSTROPHES, shell_apostrophe},
-};
 
 /// How far before a quote the string that it may end is sought.
 const LINE_BYTES: usize = 256;

@@ -2,12 +2,14 @@
 
 use std::ops::Range;
 
+use aesp_record_model::{Escapes, Form, Input, Value, words::is_particle};
+
 use super::{
     expressions,
     heads::{Head, Sign},
     markup, sentences,
 };
-use crate::{Escapes, Form, Value, in_angle_brackets, model::Input, words::is_particle};
+use crate::in_angle_brackets;
 
 const BRACKET_BYTES: usize = 256;
 

@@ -1,6 +1,6 @@
 //! Tells sentences from values.
 
-use crate::words::is_among;
+use aesp_record_model::words::is_among;
 
 #[rustfmt::skip]
 const FUNCTION_WORDS: [&str; 34] = [

@@ -1,7 +1,8 @@
 //! Finds the bytes at which a key may end, and so leaves ordinary text early.
 
+use aesp_record_model::Input;
+
 use super::{commands, heads::Head, markup};
-use crate::model::Input;
 
 /// The last byte of a full-width colon.
 pub(super) const WIDE_COLON_END: u8 = 0x9a;

@@ -2,8 +2,9 @@
 
 use std::borrow::Cow;
 
+use aesp_record_model::{Input, Value, words::is_among};
+
 use super::heads;
-use crate::{Value, model::Input, words::is_among};
 
 const NAMES: [&str; 3] = ["name", "key", "label"];
 

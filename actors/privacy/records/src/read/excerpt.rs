@@ -2,8 +2,9 @@
 
 use std::{borrow::Cow, ops::Range};
 
+use aesp_record_model::{Event, Input, Key, Records, Value};
+
 use super::sections::Margin;
-use crate::{Event, Key, Records, Value, model::Input};
 
 pub(super) struct Excerpt {
     text: String,

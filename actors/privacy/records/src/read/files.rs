@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use crate::{
-    code::bytes::{line_end, window},
-    model::Input,
+use aesp_record_model::{
+    Input,
+    bytes::{line_end, window},
 };
 
 const MAX_TITLE_BYTES: usize = 1_024;

@@ -2,7 +2,9 @@
 //!
 //! Cut at a code fence or read as source code, such a file would lose the keys of all that follows.
 
-use crate::{model::Input, tables, words::begins_with};
+use aesp_record_model::{Input, words::begins_with};
+
+use crate::tables;
 
 const BLOCK_INDICATORS: [&str; 5] = [" |", " |-", " |+", " >", " >-"];
 

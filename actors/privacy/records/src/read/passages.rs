@@ -1,6 +1,8 @@
 //! Keeps the data in strings and comments. Most of their pairs are messages, formats and descriptions of parameters.
 
-use crate::{Event, Form, Records, Value, config, model::Input, words::is_particle};
+use aesp_record_model::{Event, Form, Input, Records, Value, words::is_particle};
+
+use crate::config;
 
 /// Words that begin a description, and no name or address.
 #[rustfmt::skip]

@@ -1,6 +1,6 @@
 //! Finds the data of a Kubernetes Secret in a diff, whose hunks seldom reach its `kind`.
 
-use crate::{Container, Escapes, Form, Records, Value};
+use aesp_record_model::{Container, Escapes, Form, Records, Value};
 
 const MIN_BYTES: usize = 8;
 const ALPHABET: &[u8] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";

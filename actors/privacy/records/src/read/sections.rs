@@ -2,13 +2,12 @@
 
 use std::ops::Range;
 
-use crate::{
-    code::{
-        Syntax,
-        bytes::{after_spaces, line_end, run_end, window},
-    },
-    model::Input,
+use aesp_record_model::{
+    Input,
+    bytes::{after_spaces, line_end, run_end, window},
 };
+
+use crate::code::Syntax;
 
 const MAX_PATH_BYTES: usize = 256;
 

@@ -2,8 +2,10 @@
 //!
 //! Other formats have a key beside each value, and are read in place. Nothing is read again unless a line opens such a format.
 
+use aesp_record_model::{Input, Records, Vocabulary, words::begins_with};
+
 use super::{excerpt::Excerpt, sections::Margin};
-use crate::{Records, Vocabulary, code, documents, model::Input, tables, words::begins_with};
+use crate::{code, tables};
 
 const MAX_PREFIX_BYTES: usize = 200;
 /// How many headings are looked up.
@@ -62,7 +64,7 @@ fn read_prefixed<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
 }
 
 fn read_formats<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
-    documents::read(input, records);
+    aesp_documents::read(input, records);
     tables::read(input, records);
 }
 

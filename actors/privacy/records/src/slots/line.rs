@@ -21,7 +21,9 @@ fn content(text: &str) -> &str {
 }
 
 pub(super) fn is_card(text: &str) -> bool {
-    ["BEGIN:VCARD", "BEGIN:VCALENDAR"].iter().any(|start| crate::words::begins_with(content(text), start))
+    ["BEGIN:VCARD", "BEGIN:VCALENDAR"]
+        .iter()
+        .any(|start| aesp_record_model::words::begins_with(content(text), start))
 }
 
 pub(super) fn assign(text: &str, gaps: &mut Gaps) {

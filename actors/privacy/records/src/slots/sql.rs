@@ -31,7 +31,8 @@ fn piece_length(text: &str) -> usize {
     let mut length = 0;
     for line in text.split_inclusive('\n') {
         let content = line.trim().trim_start_matches([',', ' ']);
-        let is_clause = ["SET ", "AND ", "OR "].iter().any(|word| crate::words::begins_with(content, word));
+        let is_clause =
+            ["SET ", "AND ", "OR "].iter().any(|word| aesp_record_model::words::begins_with(content, word));
         let is_row = content.starts_with('(');
         if !(is_clause || is_row || content.is_empty() || content.starts_with("-- ")) {
             return 0;

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::{Escapes, Form, Value};
+use aesp_record_model::{Escapes, Form, Value};
 
 pub(super) struct Node<'t> {
     pub(super) span: Range<usize>,

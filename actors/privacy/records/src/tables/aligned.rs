@@ -1,5 +1,7 @@
 //! Tables that are aligned by spaces, as pandas, kubectl, PowerShell and `column` print them.
 
+use aesp_record_model::{Vocabulary, headings::is_icon, words::has_digit};
+
 use super::{
     Candidate,
     columns::Columns,
@@ -9,7 +11,6 @@ use super::{
     table::{Cell, Row, SAMPLE_ROWS, Table},
     words::Measure,
 };
-use crate::{Vocabulary, headings::is_icon, words::has_digit};
 
 /// How many lines that are no rows may stand between two rows.
 const MAX_OTHER_LINES: usize = 2;

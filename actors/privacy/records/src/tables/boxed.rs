@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use aesp_record_model::Escapes;
+
 use super::{
     Candidate,
     lines::Lines,
@@ -11,7 +13,6 @@ use super::{
     table::{Cell, Row, Table},
     words::Measure,
 };
-use crate::Escapes;
 
 /// How many lines a cell with raw line breaks, or a header, has at most.
 const MAX_CELL_LINES: usize = 8;

@@ -7,6 +7,8 @@ mod unquoted;
 
 use std::cmp::Reverse;
 
+use aesp_record_model::words::{begins_with, has_digit};
+
 use self::body::Body;
 use super::{
     Candidate,
@@ -14,7 +16,6 @@ use super::{
     grid, shape,
     table::{Cell, Row, SAMPLE_ROWS, Table},
 };
-use crate::words::{begins_with, has_digit};
 
 /// In the order in which they win a tie.
 const DELIMITERS: [u8; 4] = *b"\t;|,";

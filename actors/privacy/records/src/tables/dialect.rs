@@ -1,12 +1,13 @@
 //! Splits a row of CSV into cells (RFC 4180), and recovers from stray and unclosed quotes.
 
+use aesp_record_model::Escapes;
+
 use super::{
     lines::Lines,
     slice::Slice,
     table::{Cell, Row},
     wrapped,
 };
-use crate::Escapes;
 
 /// How a file is written.
 #[derive(Clone, Copy)]

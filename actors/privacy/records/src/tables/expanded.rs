@@ -2,8 +2,9 @@
 
 use std::{borrow::Cow, ops::Range};
 
+use aesp_record_model::{Container, Records};
+
 use super::{Candidate, shape, slice::Slice, table::Cell};
-use crate::{Container, Records};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Client {

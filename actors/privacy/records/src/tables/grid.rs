@@ -2,13 +2,14 @@
 
 use std::{collections::HashSet, iter::once};
 
+use aesp_record_model::{Container, Records, Vocabulary, words::has_digit};
+
 use super::{
     dialect::Dialect,
     lines::Lines,
     shape,
     table::{Cell, Row, SAMPLE_ROWS, Table},
 };
-use crate::{Container, Records, Vocabulary, words::has_digit};
 
 /// How many different keys show a form whose labels have no colons.
 const MIN_BARE_KEYS: usize = 3;

@@ -3,12 +3,13 @@
 //! An intact row serves as the model. Where several readings fit it, the outermost are all kept: a cell too many is masked rather than one
 //! too few.
 
+use aesp_record_model::Vocabulary;
+
 use super::{
     slice::Slice,
     sort::Sort,
     table::{Cell, Row, Table},
 };
-use crate::Vocabulary;
 
 /// Each column of a damaged row is tried, so wider tables stay as they are.
 const MAX_COLUMNS: usize = 64;

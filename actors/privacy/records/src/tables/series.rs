@@ -2,8 +2,9 @@
 
 use std::ops::Range;
 
+use aesp_record_model::{Container, Input, Records};
+
 use super::{slice::Slice, table::Cell};
-use crate::{Container, Records, model::Input};
 
 const FOOTER: &str = "\nName: ";
 

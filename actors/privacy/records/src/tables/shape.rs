@@ -1,6 +1,6 @@
 //! Tells headings, data, prose and source code apart by their form.
 
-use crate::{
+use aesp_record_model::{
     Vocabulary,
     headings::{is_cast, is_icon},
     words::{has_digit, is_among},

@@ -1,5 +1,7 @@
 //! Finds the values that stand in cells of CSV and its relatives, with or without a header.
 
+use aesp_record_model::{Escapes, Vocabulary};
+
 use super::{
     Candidate, delimited,
     dialect::Dialect,
@@ -8,7 +10,7 @@ use super::{
     slice::Slice,
     table::{Cell, Row},
 };
-use crate::{Escapes, Slot, Vocabulary, slots::Gaps};
+use crate::{Slot, slots::Gaps};
 
 const DELIMITERS: [u8; 4] = *b"|;\t,";
 

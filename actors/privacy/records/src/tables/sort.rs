@@ -1,6 +1,6 @@
 //! The sorts of cells, by which a damaged row is compared with an intact one.
 
-use crate::words::has_digit;
+use aesp_record_model::words::has_digit;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Sort {

@@ -7,13 +7,14 @@ mod values;
 
 use std::{borrow::Cow, ops::Range};
 
+use aesp_record_model::{Container, Input, Records};
+
 use self::{
     lexer::Lexer,
     schema::Schema,
     statement::{Statement, Verb},
 };
 use super::table::Row;
-use crate::{Container, Records, model::Input};
 
 /// Adds a list of records for each run of statements that fill one table. Returns their ranges, in order.
 pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {

@@ -2,8 +2,9 @@
 
 use std::{collections::HashSet, ops::Range};
 
+use aesp_record_model::{Vocabulary, titles};
+
 use super::{shape, table::Row};
-use crate::{Vocabulary, titles};
 
 /// The level of a gap without a heading. Markdown's deepest is 6.
 const UNTITLED: usize = 7;

@@ -2,8 +2,11 @@
 
 use std::{borrow::Cow, ops::Range};
 
+use aesp_record_model::{
+    Container, Escapes, Form, Records, Value, Vocabulary, headings::undecorated, words::has_digit,
+};
+
 use super::{grid::Grid, shape, slice::Slice, transposed::Transposed};
-use crate::{Container, Escapes, Form, Records, Value, Vocabulary, headings::undecorated, words::has_digit};
 
 /// How many rows a reader looks at before it accepts a header.
 pub(super) const SAMPLE_ROWS: usize = 8;

@@ -2,13 +2,14 @@
 
 use std::ops::Range;
 
+use aesp_record_model::{
+    Container, Records, Vocabulary,
+    words::{has_digit, is_among},
+};
+
 use super::{
     shape, stacked,
     table::{Cell, Row, SAMPLE_ROWS, Table},
-};
-use crate::{
-    Container, Records, Vocabulary,
-    words::{has_digit, is_among},
 };
 
 /// Headings of columns that describe fields, as in a manual or a schema.

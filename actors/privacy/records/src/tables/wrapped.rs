@@ -1,11 +1,12 @@
 //! Rows that stand in quotes as a whole. Excel saves a CSV file so when it expected another delimiter, and read each line as one cell.
 
+use aesp_record_model::Escapes;
+
 use super::{
     dialect::Dialect,
     slice::Slice,
     table::{Cell, Row},
 };
-use crate::Escapes;
 
 /// A quote of the inner row.
 const QUOTE: &str = "\"\"";

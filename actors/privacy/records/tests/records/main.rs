@@ -3,8 +3,5 @@
 
 mod read;
 mod slots;
-mod vocabulary;
 
-use aesp_records::Vocabulary;
-
-use self::vocabulary::Common;
+use aesp_record_model::testing::Common;

@@ -1,13 +1,12 @@
 //! What the readers find.
 
+use aesp_record_model::{
+    Container, Escapes, Event, Form, Input, Records, Value,
+    testing::{Common, outline},
+};
 use proptest::prelude::*;
 
 use super::{pairs, read};
-use crate::{
-    Container, Escapes, Event, Form, Records, Value,
-    model::Input,
-    outline::{Common, outline},
-};
 
 fn records(text: &str) -> Records<'_> {
     let mut records = Records::default();

@@ -1,5 +1,6 @@
+use aesp_record_model::testing::{Common, outline, read_with};
+
 use super::*;
-use crate::outline::{Common, outline, read_with};
 
 #[track_caller]
 fn check(cases: &[(&str, &str)]) {

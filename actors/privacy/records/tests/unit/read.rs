@@ -1,5 +1,6 @@
+use aesp_record_model::testing::Common;
+
 use super::*;
-use crate::outline::Common;
 
 #[test]
 fn words_times_and_sentences_reach_no_parser() {

@@ -1,9 +1,10 @@
-use super::*;
-use crate::{
+use aesp_record_model::{
     Event,
-    code::Syntax,
-    outline::{Common, outline},
+    testing::{Common, outline},
 };
+
+use super::*;
+use crate::code::Syntax;
 
 fn read(text: &str, language: Language) -> (Records<'_>, Vec<Passage>) {
     let mut records = Records::default();

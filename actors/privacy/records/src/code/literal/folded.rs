@@ -1,12 +1,13 @@
 //! The scalars of YAML's flow style and of `pprint` that go on in the next line.
 
+use aesp_record_model::{
+    Escapes,
+    bytes::{after_spaces, run_end, window},
+};
+
 use super::{
     quoted::{Quoted, quoted},
     syntax::{KEY_WORDS, member, unquoted_end},
-};
-use crate::{
-    Escapes,
-    code::bytes::{after_spaces, run_end, window},
 };
 
 const MAX_FOLDED_BYTES: usize = 512;

@@ -2,8 +2,9 @@
 
 use std::borrow::Cow;
 
+use aesp_record_model::{Container, Form, Input, Records, Value, bytes::after_spaces};
+
 use super::quoted::{Quoted, quoted};
-use crate::{Container, Form, Records, Value, code::bytes::after_spaces, model::Input};
 
 /// Adds a record for each tuple of two strings in a literal whose first is a known key.
 ///

@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use crate::{
+use aesp_record_model::{
     Escapes,
-    code::bytes::{is_word_byte, run_end},
+    bytes::{is_word_byte, run_end},
 };
 
 const ENTITY: &[u8] = b"&quot;";

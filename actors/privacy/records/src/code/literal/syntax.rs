@@ -2,8 +2,9 @@
 
 use std::ops::Range;
 
+use aesp_record_model::bytes::{after_spaces, closer_of, is_word_byte, run_end, window};
+
 use super::quoted::quoted;
-use crate::code::bytes::{after_spaces, closer_of, is_word_byte, run_end, window};
 
 const LOOKAHEAD_BYTES: usize = 160;
 /// How many words an unquoted key has at most.

@@ -2,18 +2,17 @@
 
 use std::borrow::Cow;
 
+use aesp_record_model::{
+    Container, Escapes, MAX_NESTING,
+    bytes::{closer_of, is_word_byte, run_end, window},
+};
+
 use super::{
     Frame, Items, Reader,
     calls::{Call, call, callee},
     clause::Clause,
 };
-use crate::{
-    Container, Escapes, MAX_NESTING,
-    code::{
-        bytes::{closer_of, is_word_byte, run_end, window},
-        unpacking::Unpacking,
-    },
-};
+use crate::code::unpacking::Unpacking;
 
 /// Methods that answer a question about a list.
 const SEARCHES: [&str; 8] =

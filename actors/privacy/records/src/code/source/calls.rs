@@ -1,6 +1,6 @@
 //! What the arguments of well-known functions are.
 
-use crate::code::bytes::is_word_byte;
+use aesp_record_model::bytes::is_word_byte;
 
 /// What a call does with its positional arguments.
 #[derive(Clone, Copy, PartialEq, Eq)]

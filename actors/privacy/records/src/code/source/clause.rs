@@ -1,6 +1,8 @@
 //! Follows a statement, an argument or a member, to know which key a literal would have at each point.
 
-use crate::{code::Language, words::is_string_prefix};
+use aesp_record_model::words::is_string_prefix;
+
+use crate::code::Language;
 
 /// A `:` after one of these begins a block.
 const CONTROL_WORDS: [&str; 11] =

@@ -2,10 +2,9 @@
 
 use std::cell::LazyCell;
 
-use crate::code::{
-    Language,
-    bytes::{after_spaces, is_word_byte, run_end, window},
-};
+use aesp_record_model::bytes::{after_spaces, is_word_byte, run_end, window};
+
+use crate::code::Language;
 
 /// Methods that give a string another type.
 #[rustfmt::skip]
@@ -100,7 +99,7 @@ fn randomness(text: &str) -> usize {
     if text.contains([' ', '\n']) || text.contains("://") || text.contains("0-9]") {
         return 0;
     }
-    if crate::is_generated(text) {
+    if aesp_record_model::is_generated(text) {
         return RANDOM_PATTERN;
     }
     let is_change =

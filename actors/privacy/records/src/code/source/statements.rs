@@ -1,6 +1,6 @@
 //! Recognises the statements that begin a record without a bracket.
 
-use crate::words::begins_with;
+use aesp_record_model::words::begins_with;
 
 const CHANGES: [&str; 2] = ["update ", "delete from "];
 

@@ -2,17 +2,15 @@
 
 use std::{cell::LazyCell, collections::HashSet};
 
+use aesp_record_model::{Vocabulary, words::has_digit};
+
 use super::{retyped, unquoted::Model};
-use crate::{
-    Vocabulary,
-    tables::{
-        dialect::Dialect,
-        lines::Lines,
-        shape,
-        slice::Slice,
-        table::{Cell, Row, SAMPLE_ROWS, Table},
-    },
-    words::has_digit,
+use crate::tables::{
+    dialect::Dialect,
+    lines::Lines,
+    shape,
+    slice::Slice,
+    table::{Cell, Row, SAMPLE_ROWS, Table},
 };
 
 /// How many comments and other lines may stand between two rows.

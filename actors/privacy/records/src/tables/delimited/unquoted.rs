@@ -2,15 +2,14 @@
 //!
 //! An intact row serves as the model. It shows which columns have digits, letters and addresses.
 
-use crate::{
-    tables::{
-        dialect::Dialect,
-        lines::Lines,
-        slice::Slice,
-        sort::Sort,
-        table::{Cell, Row},
-    },
-    words::has_digit,
+use aesp_record_model::words::has_digit;
+
+use crate::tables::{
+    dialect::Dialect,
+    lines::Lines,
+    slice::Slice,
+    sort::Sort,
+    table::{Cell, Row},
 };
 
 /// How many lines a cell without quotes has at most.

@@ -2,15 +2,15 @@
 
 use std::ops::Range;
 
-use crate::{
-    Escapes,
-    model::Input,
-    tables::{
-        lines::{Lines, Margin},
-        slice::Slice,
-        table::Cell,
-    },
+use aesp_record_model::{
+    Escapes, Input,
     words::{is_among, is_string_prefix},
+};
+
+use crate::tables::{
+    lines::{Lines, Margin},
+    slice::Slice,
+    table::Cell,
 };
 
 const MAX_NAME_BYTES: usize = 128;

@@ -2,8 +2,9 @@
 
 use std::{borrow::Cow, collections::HashMap};
 
+use aesp_record_model::words::is_among;
+
 use super::{lexer::Lexer, statement::qualified_name, values};
-use crate::words::is_among;
 
 const CREATE_MODIFIERS: [&str; 7] = ["or", "replace", "temp", "temporary", "unlogged", "global", "local"];
 const CONSTRAINTS: [&str; 5] = ["constraint", "primary", "foreign", "unique", "check"];

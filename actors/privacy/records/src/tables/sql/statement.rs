@@ -2,17 +2,15 @@
 
 use std::borrow::Cow;
 
+use aesp_record_model::{Escapes, words::is_among};
+
 use super::{lexer::Lexer, values};
-use crate::{
-    Escapes,
-    tables::{
-        dialect::Dialect,
-        lines::Lines,
-        shape,
-        slice::Slice,
-        table::{Cell, Row},
-    },
-    words::is_among,
+use crate::tables::{
+    dialect::Dialect,
+    lines::Lines,
+    shape,
+    slice::Slice,
+    table::{Cell, Row},
 };
 
 #[rustfmt::skip]
@@ -163,7 +161,8 @@ impl<'t> Statement<'t> {
         let mut rows = Vec::new();
         while let Some(line) = lines.next()
             && line.text.trim_ascii() != "\\."
-            && !(crate::words::begins_with(line.text, "COPY ") && line.text.trim_ascii_end().ends_with(';'))
+            && !(aesp_record_model::words::begins_with(line.text, "COPY ")
+                && line.text.trim_ascii_end().ends_with(';'))
             && !shape::is_fence(line.text)
         {
             let row = if is_csv { dialect.row(line, &mut lines) } else { tab_separated(line) };

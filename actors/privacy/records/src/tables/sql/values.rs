@@ -1,12 +1,11 @@
 //! The rows after `VALUES` and `SELECT`, and the literals in them.
 
+use aesp_record_model::words::{has_digit, is_among};
+
 use super::lexer::{Lexer, Token};
-use crate::{
-    tables::{
-        slice::Slice,
-        table::{Cell, Row},
-    },
-    words::{has_digit, is_among},
+use crate::tables::{
+    slice::Slice,
+    table::{Cell, Row},
 };
 
 /// Functions and types whose first argument, if it is a literal, is the column's value in another form.

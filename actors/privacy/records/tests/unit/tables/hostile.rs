@@ -1,11 +1,10 @@
+use aesp_record_model::{
+    Event, Input, Records,
+    testing::{Common, read_with},
+};
 use proptest::prelude::*;
 
-use crate::{
-    Event, Records,
-    model::Input,
-    outline::{Common, read_with},
-    tables,
-};
+use crate::tables;
 
 #[rustfmt::skip]
 const PIECES: [&str; 41] = [

@@ -6,7 +6,7 @@ mod delimited;
 mod hostile;
 mod sql;
 
-use crate::outline::read_with;
+use aesp_record_model::testing::read_with;
 
 /// What most samples hold.
 const BOTH: &str = "[{name=Marit, dob=1984-03-09}, {name=Tobias, dob=1979-11-21}]";

@@ -1,0 +1,32 @@
+//! Reads markup, contacts, calendars, mail and HL7 as records with keys. `aesp-records` calls it beside its other readers.
+
+mod cards;
+mod hl7;
+mod lines;
+mod mail;
+mod markup;
+mod writer;
+
+use std::ops::Range;
+
+use aesp_record_model::{Input, Records};
+use memchr::memchr3;
+
+use self::writer::Writer;
+
+/// Adds the records that it finds. Returns the ranges that it has read, in order.
+///
+/// Each reader sees the whole part, because the formats nest: a card in an element, a mailbox in a card's note.
+pub fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {
+    let part = &input.text.as_bytes()[input.start..];
+    if memchr3(b'<', b':', b'|', part).is_none() && memchr3(b';', b'^', b'\\', part).is_none() {
+        return Vec::new();
+    }
+    let mut writer = Writer::new(input, records);
+    let range = input.start..input.text.len();
+    markup::read(&mut writer, range.clone());
+    cards::read(&mut writer, range.clone());
+    mail::read(&mut writer, range.clone());
+    hl7::read(&mut writer, range);
+    writer.finish()
+}

@@ -1,0 +1,311 @@
+//! Reads the tables of HTML and of office documents, whether their headings stand above the values or beside them.
+
+mod heading;
+mod spans;
+
+use std::borrow::Cow;
+
+use aesp_record_model::{Container, Form, Value, headings::undecorated};
+
+use self::spans::Spans;
+use super::{
+    content::{self, Group, Piece},
+    copies::with_copies,
+    kinds::Kind,
+    tree::Tree,
+};
+use crate::writer::Writer;
+
+/// Further columns aren't read.
+const MAX_COLUMNS: usize = 512;
+const MAX_HEADING_WORDS: usize = 6;
+
+struct Cell {
+    index: usize,
+    start: usize,
+    column: usize,
+    columns: usize,
+    rows: usize,
+    /// Whether it is a `<th>`, or stands in the `<thead>`.
+    is_header: bool,
+    pieces: Vec<Piece>,
+}
+
+struct Row {
+    index: usize,
+    cells: Vec<Cell>,
+}
+
+impl Row {
+    fn is_header(&self) -> bool {
+        self.cells.iter().any(|cell| cell.is_header)
+            && self.cells.iter().all(|cell| cell.is_header || cell.pieces.is_empty())
+    }
+}
+
+pub(super) fn read<'t>(writer: &mut Writer<'t, '_>, tree: &Tree<'t>) {
+    if !(0..tree.nodes.len()).any(|index| is_row(tree, index)) {
+        return;
+    }
+    // Any element can hold rows, as the start tag of their table may have been cut off.
+    for (index, node) in tree.nodes.iter().enumerate() {
+        if !node.is_row_group() {
+            let rows = rows(tree, index);
+            Table { writer: &mut *writer, tree }.read(&rows);
+        }
+    }
+}
+
+/// Outside HTML, a `<row>` without cells is a record whose children name its fields.
+fn is_row(tree: &Tree<'_>, index: usize) -> bool {
+    let node = &tree.nodes[index];
+    node.kind == Kind::Row
+        || (node.is_named(&["row", "table-row", "tr"])
+            && tree.elements(index).any(|child| tree.nodes[child].is_cell()))
+}
+
+/// Returns how many columns a cell fills.
+fn width(tree: &Tree<'_>, cell: usize) -> usize {
+    let number = |index: usize, name| tree.attribute_text(&tree.nodes[index], name)?.parse::<u16>().ok();
+    let child = |parent, name| tree.elements(parent).find(|child| tree.nodes[*child].is_named(&[name]));
+    let columns = number(cell, "colspan")
+        .or_else(|| number(cell, "number-columns-repeated"))
+        .or_else(|| number(cell, "MergeAcross")?.checked_add(1))
+        .or_else(|| number(child(child(cell, "tcPr")?, "gridSpan")?, "val"));
+    usize::from(columns.unwrap_or(1).max(1))
+}
+
+/// Returns how many rows a cell fills. HTML's 0 stands for the rest of the row group.
+fn height(tree: &Tree<'_>, cell: usize) -> usize {
+    let number = |name| tree.attribute_text(&tree.nodes[cell], name)?.parse::<u16>().ok();
+    let below = || number("MergeDown").or_else(|| number("morerows"))?.checked_add(1);
+    match number("rowspan").or_else(below) {
+        Some(0) => usize::from(u16::MAX),
+        rows => usize::from(rows.unwrap_or(1)),
+    }
+}
+
+fn rows(tree: &Tree<'_>, table: usize) -> Vec<Row> {
+    let mut rows = Vec::new();
+    let mut ungrouped = Vec::new();
+    let mut add = |index: usize, is_in_head: bool, taken_until: &mut Vec<usize>| {
+        if is_row(tree, index) {
+            let cells = cells(tree, index, rows.len(), is_in_head, taken_until);
+            rows.push(Row { index, cells });
+        }
+    };
+    for child in tree.elements(table) {
+        let node = &tree.nodes[child];
+        if node.is_row_group() {
+            // No cell reaches beyond its group.
+            let mut taken_until = Vec::new();
+            let is_head = node.is_named(&["thead", "table-header-rows"]);
+            tree.elements(child).for_each(|row| add(row, is_head, &mut taken_until));
+        } else {
+            add(child, false, &mut ungrouped);
+        }
+    }
+    rows
+}
+
+/// Places a row's cells. `taken_until` has, for each column, the number of the first row that no cell from above spans.
+fn cells(
+    tree: &Tree<'_>,
+    row: usize,
+    number: usize,
+    is_in_head: bool,
+    taken_until: &mut Vec<usize>,
+) -> Vec<Cell> {
+    let mut cells = Vec::new();
+    let mut column = 0;
+    for index in tree.elements(row).filter(|index| tree.nodes[*index].is_cell()) {
+        let node = &tree.nodes[index];
+        let span = |name| tree.attribute_text(node, name).and_then(|count| count.parse::<u16>().ok());
+        // Excel leaves out empty cells, and numbers the next one from 1.
+        if node.kind == Kind::Data {
+            column = column.max(usize::from(span("Index").unwrap_or(0).saturating_sub(1)));
+        }
+        while taken_until.get(column).is_some_and(|until| *until > number) {
+            column += 1;
+        }
+        if column >= MAX_COLUMNS {
+            break;
+        }
+        let end = MAX_COLUMNS.min(column + width(tree, index));
+        taken_until.resize(taken_until.len().max(end), 0);
+        let rows = height(tree, index);
+        taken_until[column..end].fill(number + rows);
+        let is_header = is_in_head || node.kind == Kind::HeaderCell;
+        let pieces = content::shown_text(tree, index);
+        cells.push(Cell {
+            index,
+            start: node.span.start,
+            column,
+            columns: end - column,
+            rows,
+            is_header,
+            pieces,
+        });
+        column = end;
+    }
+    cells
+}
+
+struct Table<'a, 't, 'r> {
+    writer: &'a mut Writer<'t, 'r>,
+    tree: &'a Tree<'t>,
+}
+
+impl<'t> Table<'_, 't, '_> {
+    fn read(&mut self, rows: &[Row]) {
+        // Rows of one cell above wider ones are titles.
+        let rows = &rows[rows.iter().position(|row| row.cells.len() > 1).unwrap_or(0)..];
+        let Some((top, below)) = rows.split_first() else { return };
+        if self.heads_columns(top, below) {
+            self.read_columns(top, below);
+        } else {
+            self.read_labelled(rows);
+        }
+    }
+
+    fn key(&self, cell: &Cell) -> Option<Cow<'t, str>> {
+        let heading = if cell.is_header { heading::key(self.writer, self.tree, cell.index) } else { None };
+        heading.or_else(|| content::key_of(self.tree.text, &cell.pieces).map(undecorated))
+    }
+
+    fn is_known(&self, cell: &Cell) -> bool {
+        self.key(cell).is_some_and(|key| {
+            !key.contains('@') && key.split(' ').count() <= MAX_HEADING_WORDS && self.writer.knows(&key)
+        })
+    }
+
+    fn ends_with_colon(&self, cell: &Cell) -> bool {
+        let text = self.tree.text;
+        cell.pieces.last().is_some_and(|last| text[content::unpadded(text, last.span.clone())].ends_with(':'))
+    }
+
+    /// Returns whether the top row has the headings, and not the first column.
+    fn heads_columns(&self, top: &Row, below: &[Row]) -> bool {
+        let Some((corner, others)) = top.cells.split_first() else { return false };
+        let firsts = || below.iter().filter(|row| row.cells.len() > 1).map(|row| &row.cells[0]);
+        let across = others.iter().filter(|cell| self.is_known(cell)).count();
+        let down = firsts().filter(|cell| self.is_known(cell)).count();
+        if top.is_header() {
+            let has_labels = others.len() == 1 || firsts().all(|cell| cell.is_header);
+            return across > 0 || down == 0 || !has_labels;
+        }
+        if below.is_empty() || corner.is_header || self.ends_with_colon(corner) {
+            return false;
+        }
+        let is_words = |cell: &Cell| {
+            self.key(cell).is_none_or(|key| !key.contains(|sign: char| sign.is_ascii_digit() || sign == '@'))
+        };
+        let is_wide = top.cells.len() > 2 && top.cells.len() != 4;
+        across > down
+            || (is_wide && across > 0)
+            || (down == 0 && self.is_known(corner) && others.iter().all(is_words))
+    }
+
+    /// Writes a list with a record for each row. Of several rows of headings the lowest counts.
+    ///
+    /// The rows that a person's cell spans are nested in the record of the first.
+    fn read_columns(&mut self, top: &Row, below: &[Row]) {
+        let tree = self.tree;
+        let mut headings = Vec::new();
+        self.add_headings(top, &mut headings);
+        let mut end = tree.nodes[top.index].span.end;
+        self.writer.open(None, Container::List, tree.nodes[top.index].span.start);
+        let mut below = below;
+        while let Some((row, rest)) = below.split_first() {
+            below = rest;
+            end = tree.nodes[row.index].span.end;
+            // A cell across the whole table is a subtitle or a note.
+            if matches!(&row.cells[..], [only] if only.columns > 1 && only.column == 0) {
+                continue;
+            }
+            if row.is_header() && row.cells.iter().any(|cell| self.is_known(cell)) {
+                self.add_headings(row, &mut headings);
+                continue;
+            }
+            let count = Spans { table: self, headings: &headings }.count_continuing(row, rest);
+            self.open_row(row, &headings);
+            for continuing in &rest[..count] {
+                end = tree.nodes[continuing.index].span.end;
+                self.open_row(continuing, &headings);
+                self.writer.close(end);
+            }
+            self.writer.close(end);
+            below = &rest[count..];
+        }
+        self.writer.close(end);
+    }
+
+    /// Opens a row's record, and writes its cells. One that lies under several headings gets the first known one.
+    fn open_row(&mut self, row: &Row, headings: &[Option<Cow<'t, str>>]) {
+        let tree = self.tree;
+        self.writer.open(None, Container::Record, tree.nodes[row.index].span.start);
+        for cell in &row.cells {
+            let mut above = headings.iter().skip(cell.column).take(cell.columns).flatten();
+            let known = above.clone().find(|key| cell.columns > 1 && self.writer.knows(key));
+            if let Some(key) = known.or_else(|| above.next()) {
+                let values = self.values(key.clone(), cell, Form::Data);
+                content::write(self.writer, values);
+            }
+        }
+    }
+
+    /// Returns what a cell shows. Under a known key, the copies in its attributes count too.
+    fn values(&self, key: Cow<'t, str>, cell: &Cell, form: Form) -> Vec<Value<'t>> {
+        let pieces = with_copies(self.tree, cell.index, &cell.pieces);
+        let has_copies = pieces.len() > cell.pieces.len() && self.writer.knows(&key);
+        content::values(self.tree.text, key, if has_copies { &pieces } else { &cell.pieces }, form)
+    }
+
+    fn add_headings(&self, row: &Row, headings: &mut Vec<Option<Cow<'t, str>>>) {
+        for cell in &row.cells {
+            let Some(key) = self.key(cell) else { continue };
+            let end = cell.column + cell.columns;
+            headings.resize(headings.len().max(end), None);
+            // `Phone` above `Office` says more than `Office` does.
+            let is_known = self.writer.knows(&key);
+            for heading in &mut headings[cell.column..end] {
+                if is_known || !heading.as_ref().is_some_and(|above| self.writer.knows(above)) {
+                    *heading = Some(key.clone());
+                }
+            }
+        }
+    }
+
+    /// Writes the cells that follow a label in their row. After a `<th>`, each further column is a further record.
+    fn read_labelled(&mut self, rows: &[Row]) {
+        let text = self.tree.text;
+        let mut groups: Vec<Group<'t>> = Vec::new();
+        let mut label: Option<(&Cell, Cow<'t, str>)> = None;
+        for row in rows {
+            // A label stays in force in the rows that it spans.
+            let is_spanned =
+                |heading: &Cell| row.cells.first().is_some_and(|first| first.column > heading.column);
+            label.take_if(|(heading, _)| heading.rows == 1 || !is_spanned(heading));
+            let mut distance = 0;
+            for (position, cell) in row.cells.iter().enumerate() {
+                let is_paired = matches!(row.cells.len(), 2 | 4) && position.is_multiple_of(2);
+                if cell.is_header || self.ends_with_colon(cell) || (is_paired && self.is_known(cell)) {
+                    // A colon in a cell of its own leaves the label before it in force.
+                    if let Some(key) = self.key(cell) {
+                        label = Some((cell, key));
+                        distance = 0;
+                    }
+                } else if let Some((heading, key)) = &label
+                    && (heading.is_header || distance == 0)
+                {
+                    groups.resize_with(groups.len().max(distance + 1), Group::default);
+                    let form = content::form_of(text, &cell.pieces);
+                    let values = self.values(key.clone(), cell, form);
+                    groups[distance].add(self.writer, heading.start, values);
+                    distance += 1;
+                }
+            }
+        }
+        Group::flush_columns(groups, self.writer);
+    }
+}

@@ -1,0 +1,21 @@
+//! The encodings in which mail, contacts, calendars and shells carry a value.
+
+/// How an apostrophe is written in a shell's single quotes.
+pub const SHELL_APOSTROPHES: [&str; 2] = [r"'\''", r#"'"'"'"#];
+
+/// Returns the length of the apostrophe that a text in a shell's single quotes begins with.
+#[must_use]
+pub fn shell_apostrophe(text: &[u8]) -> Option<usize> {
+    SHELL_APOSTROPHES.into_iter().find(|escape| text.starts_with(escape.as_bytes())).map(str::len)
+}
+
+/// How a value was made fit for mail.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Encoding {
+    /// Broken over lines that begin with a space, and with backslashes (RFC 6350 §3.2).
+    Folded,
+    /// `M=C3=BCller`, with soft line breaks (RFC 2045 §6.7).
+    QuotedPrintable,
+    /// `=?UTF-8?Q?M=C3=BCller?=`, or the same in base64 (RFC 2047).
+    Words,
+}

@@ -1,0 +1,14 @@
+//! Records with keys, which the readers of all text formats fill, and the helpers that those readers share.
+
+pub mod bytes;
+mod encoding;
+mod generated;
+pub mod headings;
+mod model;
+pub mod testing;
+pub mod titles;
+pub mod words;
+
+pub use encoding::{Encoding, SHELL_APOSTROPHES, shell_apostrophe};
+pub use generated::is_generated;
+pub use model::{Container, Escapes, Event, Form, Input, Key, MAX_NESTING, Records, Value, Vocabulary};

@@ -1,0 +1,51 @@
+//! The tests of words that all readers share.
+
+const PARTICLES: [&str; 14] =
+    ["van", "von", "der", "den", "de", "del", "della", "di", "da", "dos", "la", "le", "bin", "al"];
+
+/// Returns whether a list has a word, in any case.
+#[inline]
+#[must_use]
+pub fn is_among(words: &[&str], word: &str) -> bool {
+    words.iter().any(|listed| listed.eq_ignore_ascii_case(word))
+}
+
+/// Returns whether a text begins with another, in any case.
+#[inline]
+#[must_use]
+pub fn begins_with(text: &str, start: &str) -> bool {
+    text.get(..start.len()).is_some_and(|head| head.eq_ignore_ascii_case(start))
+}
+
+/// Returns whether a text has an ASCII digit.
+#[inline]
+#[must_use]
+pub fn has_digit(text: &str) -> bool {
+    text.bytes().any(|byte| byte.is_ascii_digit())
+}
+
+/// Returns whether a word in lower case may begin a surname.
+#[inline]
+#[must_use]
+pub fn is_particle(word: &str) -> bool {
+    PARTICLES.contains(&word)
+}
+
+/// Returns whether a word before a string of SQL only says how that is encoded. MySQL's character sets begin with `_`.
+#[inline]
+#[must_use]
+pub fn is_string_prefix(word: &str) -> bool {
+    word.starts_with('_') || is_among(&["N", "E", "U", "binary"], word)
+}
+
+/// Returns whether a text ends with an attribute to which Vue binds an expression: `:last-name=`.
+#[inline]
+#[must_use]
+pub fn ends_with_binding(text: &str) -> bool {
+    text.strip_suffix('=').is_some_and(|attribute| {
+        let before =
+            attribute.trim_end_matches(|sign: char| sign.is_ascii_alphabetic() || matches!(sign, '-' | '_'));
+        before.len() < attribute.len()
+            && [" :", "\t:", "v-bind:", "v-model:"].iter().any(|prefix| before.ends_with(prefix))
+    })
+}
