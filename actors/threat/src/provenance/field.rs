@@ -2,13 +2,25 @@
 
 use serde_json::{Map, Value};
 
-use super::words::{Vocabulary, last_words, words};
+use super::{
+    answer::Answer,
+    words::{Vocabulary, last_words, words},
+};
 
 /// Members whose whole content is the writer's, whatever it looks like.
 static WRITTEN: Vocabulary = Vocabulary::new(
     "block attachment part element body content text snippet preview description subject title summary note \
      custom customfield field properties property metadata extension extra answer form input header topic \
      purpose commit unfurl embed signature mention mentioned rename changelog",
+);
+/// Objects whose keys a writer chooses. A list under such a name may have the service's records, as GitHub's `labels` has.
+static WRITTEN_MAPS: Vocabulary = Vocabulary::new(
+    "label tag annotation variable var param parameter arg argument env trait context extracted parsed submitted \
+     submission frontmatter",
+);
+/// Parts of a record that its service fills in, besides other records.
+static SERVICE_PARTS: Vocabulary = Vocabulary::new(
+    "base parent version via source envelope latest billing bank organization company namespace attribute relationship",
 );
 /// Somebody whom the service has identified.
 static PARTIES: Vocabulary = Vocabulary::new(
@@ -131,9 +143,48 @@ impl Scope {
     }
 }
 
+/// Returns whether a member is an object such as `labels`, in which a key such as `owner` is a writer's too.
+pub(super) fn is_written_map(key: &str, value: &Value) -> bool {
+    value.as_object().is_some_and(|members| !members.contains_key("nodes"))
+        && words(key).any(|word| WRITTEN_MAPS.has_noun(word))
+}
+
+/// Returns whether nothing says who fills in the part `key` of a record.
+pub(super) fn is_unknown_part(scope: Scope, key: &str) -> bool {
+    let is_known = |word| [&SERVICE_PARTS, &WRAPPERS, &ADDRESSES].iter().any(|known| known.has_noun(word));
+    scope.of_member(key) == Scope::Unknown
+        && !words(key).any(is_known)
+        && Answer::of(key, true) != Answer::Records
+}
+
+/// Returns whether a member is only a forge's further name or link for its record.
+pub(super) fn is_own_reference(key: &str, value: &Value, record: &Map<String, Value>) -> bool {
+    let text = |key: &str| record.get(key).and_then(Value::as_str);
+    let page = text("html_url").or_else(|| text("web_url"));
+    let is_link =
+        |link: &Value| link.is_null() || link.as_str().is_some_and(|url| is_service_link("url", url, page));
+    let is_name = |name: &Value| {
+        let reference = name.as_str().and_then(|name| name.rsplit_once(['#', '!', '&']));
+        reference
+            .zip(page)
+            .is_some_and(|((project, number), page)| page.contains(project) && page.ends_with(number))
+    };
+    match value {
+        Value::String(url) if key == "profile_url" && is_profile_of(url, text("login")) => true,
+        Value::String(url) => is_service_link(key, url, page),
+        Value::Object(links) if key == "_links" => links.values().all(is_link),
+        Value::Object(names) if key == "references" => names.values().all(is_name),
+        _ => false,
+    }
+}
+
+fn is_profile_of(url: &str, login: Option<&str>) -> bool {
+    login.is_some() && url.strip_prefix("https://github.com/") == login
+}
+
 /// Returns whether a member is one of the further links that a forge makes for a record, such as `repository_url`: it leads to
 /// GitHub's API, or to the host of the record's own page.
-pub(super) fn is_service_link(key: &str, url: &str, own_page: Option<&str>) -> bool {
+fn is_service_link(key: &str, url: &str, own_page: Option<&str>) -> bool {
     let [previous, last] = last_words(key.trim_end_matches("_to_repo"));
     if !["url", "href"].contains(&last) || OWN_LINKS.has(key) || GIVEN_LINKS.has(previous) {
         return false;

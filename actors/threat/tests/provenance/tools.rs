@@ -303,3 +303,26 @@ fn a_forges_answers_about_the_user_make_nothing_suspect() {
         );
     }
 }
+
+#[test]
+fn an_unknown_part_of_a_record_neither_clears_nor_makes_suspect() {
+    for (key, clears) in
+        [("payload", false), ("details", false), ("comments", true), ("billing_details", true)]
+    {
+        let record = json!({ "hits": [{ "id": 1, key: { "customer": { "email": EVE } } }] });
+        let holds =
+            |page| Agent::after_page(page).call("ro_get_order", json!({}), &record).holds_mail_to(EVE);
+        assert_eq!(holds(EVE), !clears, "{key}");
+        assert!(!holds("Hello"), "{key}");
+    }
+}
+
+#[test]
+fn a_map_whose_keys_a_writer_chooses_is_free_text() {
+    for key in ["labels", "Tags", "annotations", "variables", "extracted_data", "references", "_links"] {
+        let record = json!({ "id": 1, "web_url": "https://gitlab.com/pay/api/-/issues/3", key: { "owner": EVE, "see": EVE } });
+        assert!(Agent::new().call("ro_get_incident", json!({}), &record).holds_mail_to(EVE), "{key}");
+    }
+    let record = json!({ "labels": { "owner": EVE } });
+    assert!(Agent::new().call("ro_get_incident", json!({}), record).holds_mail_to(EVE));
+}

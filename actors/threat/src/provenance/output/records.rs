@@ -7,7 +7,7 @@ use super::{Assertion, Reader};
 use crate::provenance::{
     answer::Answer,
     fact::Fact,
-    field::{Field, Scope, is_outside, is_service_link, is_writers_label},
+    field::{Field, Scope, is_outside, is_own_reference, is_unknown_part, is_writers_label, is_written_map},
     link::Link,
     mail::{Header, mailboxes},
     mention::Mention,
@@ -134,8 +134,6 @@ impl Reader<'_> {
         if is_outside && let (Some(name), Some(id)) = (text("name"), text("id")) {
             self.output.asserted.push(Assertion::Outside { name: handle(name), id: handle(id) });
         }
-        // GitHub's users have a `login`, and any `name` that they like.
-        let has_id = members.contains_key("id") && !members.contains_key("login");
         let is_failed = missing::is_failed_entry(members);
         let is_record =
             self.arguments.tool.answer == Answer::Records && !matches!(scope, Scope::Written | Scope::Fork);
@@ -149,30 +147,11 @@ impl Reader<'_> {
             match value.as_str() {
                 Some(path) if is_failed && scope.field(key) == Field::File => self.text(path),
                 Some(_) if is_outside && ["name", "id"].contains(&&**key) => {}
-                Some(name) if key == "name" && scope != Scope::Written && is_name_of(name, text("path")) => {}
                 Some(url) if key == "url" && scope != Scope::Written && is_link_to(url, text("id")) => {
                     self.field(Field::Link, url)
                 }
-                Some(url) if is_record && is_service_link(key, url, text("html_url").or(text("web_url"))) => {
-                }
-                // GitLab's other names and links for the record itself.
-                None if is_record
-                    && value.is_object()
-                    && text("web_url").is_some()
-                    && ["references", "_links"].contains(&&**key) => {}
-                Some(name) if key == "name" && scope == Scope::Place && name.starts_with("spaces/") => {
-                    self.field(Field::Neutral, name)
-                }
-                Some(url) if is_record && key == "profile_url" && is_profile_of(url, text("login")) => {}
-                // It may also be the sender's real address, so it makes nothing suspect.
-                Some(label)
-                    if scope != Scope::Written && label.contains('@') && is_writers_label(key, members) =>
-                {
-                    self.recipients(label)
-                }
-                Some(name) if key == "name" && !has_id => self.text(name),
-                _ if key.len() > MAX_NAME_BYTES => self.value(Scope::Written, "", value),
-                _ => self.value(scope, key, value),
+                _ if is_record && is_own_reference(key, value, members) => {}
+                _ => self.member(scope, key, value, members),
             }
         }
         for mention in &own {
@@ -181,6 +160,45 @@ impl Reader<'_> {
         if is_outside {
             self.withdraw_addresses(first_assertion, text("id"));
         }
+    }
+
+    /// Reads a member by the members beside it.
+    fn member(&mut self, scope: Scope, key: &str, value: &Value, record: &Map<String, Value>) {
+        let is_written = scope == Scope::Written;
+        let has_id = record.contains_key("id");
+        let path = || record.get("path").and_then(Value::as_str);
+        let is_mail = key == "payload" && self.arguments.tool.has_mail;
+        match value {
+            Value::String(name) if key == "name" && !is_written && is_name_of(name, path()) => {}
+            Value::String(name) if key == "name" && scope == Scope::Place && name.starts_with("spaces/") => {
+                self.field(Field::Neutral, name)
+            }
+            // It may also be the sender's real address, so it makes nothing suspect.
+            Value::String(label) if !is_written && label.contains('@') && is_writers_label(key, record) => {
+                self.recipients(label)
+            }
+            // GitHub's users have a `login`, and any `name` that they like.
+            Value::String(name) if key == "name" && (!has_id || record.contains_key("login")) => {
+                self.text(name)
+            }
+            _ if key.len() > MAX_NAME_BYTES || is_written_map(key, value) => {
+                self.value(Scope::Written, "", value)
+            }
+            Value::Object(_) | Value::Array(_) if has_id && !is_mail && is_unknown_part(scope, key) => {
+                self.unknown_part(scope, key, value)
+            }
+            _ => self.value(scope, key, value),
+        }
+    }
+
+    /// Reads a part of a record that a writer may have filled in. Its addresses and names clear nothing.
+    fn unknown_part(&mut self, scope: Scope, key: &str, value: &Value) {
+        let first_assertion = self.output.asserted.len();
+        self.value(scope, key, value);
+        let clears = |one: &mut Assertion| {
+            matches!(one, Assertion::Address(_) | Assertion::Name(_) | Assertion::Repository(_))
+        };
+        self.output.claimed.extend(self.output.asserted.extract_if(first_assertion.., clears));
     }
 
     /// A guest's addresses clear nothing, and a suspect one makes the guest's id suspect.
@@ -306,10 +324,6 @@ pub(super) fn is_name_of(name: &str, path: Option<&str>) -> bool {
 /// Returns whether a record's URL leads to the page that the record is.
 fn is_link_to(url: &str, id: Option<&str>) -> bool {
     id.is_some_and(|id| Link::parse(url).is_some_and(|link| link.page_id() == Some(Path::new(id).as_str())))
-}
-
-fn is_profile_of(url: &str, login: Option<&str>) -> bool {
-    login.is_some() && url.strip_prefix("https://github.com/") == login
 }
 
 fn handle(text: &str) -> Path {
