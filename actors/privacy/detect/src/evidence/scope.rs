@@ -159,17 +159,18 @@ fn index(step: Step<'_>) -> Option<usize> {
     }
 }
 
-/// Returns whether a name is an address or has a long number, which isn't that of a standard such as `e164`.
-fn is_row_label(name: &str) -> bool {
-    let is_standard = || {
-        ["164", "256", "512", "3166", "3339", "3966", "8601"].iter().any(|number| name.contains(number))
-            && name.split(char::is_numeric).next().is_some_and(|prefix| {
-                let prefix = prefix.trim_end_matches(['_', '-', '.']).to_ascii_lowercase();
-                ["e", "sha", "iso", "rfc", "aes"].iter().any(|body| prefix.ends_with(body))
-            })
-    };
+/// Returns whether a name is an address or has a long number, which isn't that of a standard.
+fn is_row_label(name: &str, column: Key<'_>) -> bool {
     let is_address = name.find('@').is_some_and(|at| at > 0 && !name.contains("@odata"));
-    is_address || (name.bytes().filter(u8::is_ascii_digit).count() >= 3 && !is_standard())
+    is_address || (name.bytes().filter(u8::is_ascii_digit).count() >= 3 && !names_standard(name, column))
+}
+
+/// Returns whether a name says how a field's value is written. Outside a phone number, `E164` is an employee.
+fn names_standard(name: &str, field: Key<'_>) -> bool {
+    let name = name.replace(['_', '-', '.'], "").to_ascii_lowercase();
+    let is_phone = field.rules.first().is_some_and(|rule| rule.row.name == "PHONE_NUMBER");
+    let standards = ["aes256", "sha256", "sha512", "iso3166", "iso8601", "rfc3339", "rfc3966"];
+    standards.iter().any(|standard| name.contains(standard)) || (is_phone && name.contains("e164"))
 }
 
 fn is_id(name: &str) -> bool {
@@ -249,7 +250,7 @@ impl<'d> Scope<'d> {
             && !self.is_text
             && self.position.is_none()
             && member.shape == Shape::Scalar
-            && is_row_label(member.name())
+            && is_row_label(member.name(), self.key)
     }
 
     /// Notes a member, and returns its place if it is an entry that may be a record of its own.

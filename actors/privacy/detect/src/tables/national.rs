@@ -49,7 +49,7 @@ pub(super) static ROWS: &[Row] = &[
     distinct("IT_FISCAL_CODE", "an Italian fiscal code", r"[A-Z]{6}[\dL-V]{2}[A-EHLMPRST][\dL-V]{2}[A-Z][\dL-V]{3}[A-Z]").check(checksums::it_fiscal_code)
         .fields("codice fiscale|fiscal code").examples(&["«RSSMRA85T10A562S»", "RSSMRA85T10A562T"]),
     id("FR_NIR", "a French social security number", r"[1-478] ?\d\d ?\d\d ?(?:\d\d|2[AB]) ?\d{3} ?\d{3} ?\d\d").check(checksums::fr_nir)
-        .alone(0.85, r"[12] \d\d \d\d (?:\d\d|2[AB]) \d{3} \d{3} \d\d").named("nir|insee|sécurité sociale|securite sociale")
+        .alone(0.85, r"[12] \d\d \d\d (?:\d\d|2[AB]) \d{3} \d{3} \d\d").named("nir|insee|sécurité sociale|securite sociale|sécu|secu")
         .examples(&["«2 95 10 99 126 111 93»", "NIR «295109912611193»", "2 95 10 99 126 111 94"]),
     id("DE_TAX_ID", "a German tax id", r"[1-9]\d ?\d{3} ?\d{3} ?\d{3}").check(checksums::de_tax_id).named("steuer-id|steueridentifikationsnummer|idnr")
         .examples(&["Steuer-ID «36 574 261 809»", "Steuer-ID 36 574 261 808"]),

@@ -57,8 +57,8 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
     PERSON.check(couples::name_not_path).fields("full name").examples(&["full_name: «Ann & Bob Polglase»", "full_name: Acme/Hello-World"]),
     // Programs also keep a file's name, a serial number or a driver's under these.
-    PERSON.check(plausible::capitalised_name).fields("fname|sn|nickname|driver name|profile name")
-        .examples(&["sn: «Byron»", "sn: ABCDEF", "fname='notes'", "fname='Notes.txt'", "driver_name: sqlite"]),
+    PERSON.check(plausible::capitalised_name).fields("fname|sn|nickname|maiden|driver name|profile name")
+        .examples(&["MAIDEN: «Byron»", "sn: «Byron»", "sn: ABCDEF", "fname='notes'", "fname='Notes.txt'", "driver_name: sqlite"]),
     PERSON.check(couples::full_name_or_couple).fields(PERSONS).examples(&["Patient: «Ada Byron» came in", "To: «Ada Byron» <ada@example.org>", "author: ada", "owner: Example Corp"]),
     LOCATION.check(plausible::place).weak_fields("city|town|locality|suburb|line1|line2|line3|line|house number|apartment")
         .fields("street|street address|street name|address line|addr line|address1|address2|address3|addr1|addr2|addr3|po box|post office box|\

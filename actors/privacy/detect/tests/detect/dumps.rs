@@ -80,3 +80,19 @@ fn a_grouped_or_described_frame_is_read_by_its_headings() {
         ),
     ]);
 }
+
+#[test]
+fn an_index_may_have_the_number_of_a_standard() {
+    for id in ["EMPLOYEE-256", "E164", "e3f0a256-1c2d-4e5f-8a9b-0c1d2e3f4a5b"] {
+        check_texts(&[&format!(r#"{{"last_name":{{"{id}":"«PERSON Polk»"}}}}"#)]);
+    }
+}
+
+#[test]
+fn the_password_of_redis_is_no_switch() {
+    check_texts(&[
+        "REDIS_AUTH=«PASSWORD kestrel22x»\n",
+        "REDISCLI_AUTH=«PASSWORD kestrel22x» redis-cli ping",
+        "REDIS_AUTH=true\n",
+    ]);
+}

@@ -27,9 +27,9 @@ const COMMANDS: [&str; 11] = [
 ];
 /// Programs that often follow an assignment: `PGPASSWORD=x psql`.
 #[rustfmt::skip]
-const PROGRAMS: [&str; 22] = [
+const PROGRAMS: [&str; 23] = [
     "psql", "pg_dump", "pg_restore", "mysql", "mysqldump", "npm", "npx", "yarn", "node", "python", "python3", "docker", "make", "cargo", "go", "java",
-    "bundle", "curl", "sh", "bash", "aws", "terraform",
+    "bundle", "curl", "sh", "bash", "aws", "terraform", "redis-cli",
 ];
 
 /// Returns a line's content without a command such as `export`, and without quotes around all of it.
