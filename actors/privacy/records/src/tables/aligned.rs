@@ -14,10 +14,42 @@ use super::{
 
 /// How many lines that are no rows may stand between two rows.
 const MAX_OTHER_LINES: usize = 2;
+/// How pandas ends the header of a table whose further columns follow below.
+const CONTINUED: &str = "  \\";
 
 pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
-    // pandas marks the header of a table whose further columns follow below.
-    let line = candidate.line.between("", "  \\").unwrap_or(candidate.line);
+    let mut table = read_block(candidate, false)?;
+    let mut header = candidate.line;
+    let mut rest = candidate.rest.clone();
+    while header.text.ends_with(CONTINUED)
+        && let Some(line) =
+            rest.find(|line| line.start >= table.span().end && !line.text.trim_ascii().is_empty())
+        && let Some(block) =
+            read_block(&Candidate { line, rest: rest.clone(), previous: "", ..*candidate }, true)
+        && block.rows.iter().map(Row::first).eq(table.rows.iter().map(Row::first))
+    {
+        header = line;
+        append_columns(&mut table, block);
+    }
+    Some(table)
+}
+
+/// Adds a block's columns, but for its index. A row then has no text of its own, as in a transposed table.
+fn append_columns<'t>(table: &mut Table<'t>, block: Table<'t>) {
+    let span = table.span().start..block.span().end;
+    let width = table.width();
+    for (row, more) in table.rows.iter_mut().zip(block.rows) {
+        row.cells.resize(width, Cell::plain(table.header.cells[0].content.take(0)));
+        row.cells.extend(more.cells.into_iter().skip(1));
+        row.span = span.clone();
+    }
+    table.header.cells.extend(&block.header.cells[1..]);
+    table.keys.extend(block.keys.into_iter().skip(1));
+}
+
+/// A block that `continues` a table needs no known key.
+fn read_block<'t>(candidate: &Candidate<'t, '_>, continues: bool) -> Option<Table<'t>> {
+    let line = candidate.line.between("", CONTINUED).unwrap_or(candidate.line);
     if !may_be_header(line.text) {
         return None;
     }
@@ -36,7 +68,7 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
             .chain([name.trim().text])
             .any(|key| shape::is_key(key, candidate.vocabulary))
     });
-    if !(rule.is_some() || has_known_index || is_promising(line, &lines, candidate)) {
+    if !(continues || rule.is_some() || has_known_index || is_promising(line, &lines, candidate)) {
         return None;
     }
     if index_name.is_some() {
@@ -61,10 +93,11 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     {
         *corner = Cell::plain(name);
     }
-    let mut body = Body { table: Table::new(header), columns, vocabulary: candidate.vocabulary };
+    let is_block = candidate.line.text.ends_with(CONTINUED);
+    let mut body = Body { table: Table::new(header), columns, is_block, vocabulary: candidate.vocabulary };
     body.table.is_drawn = rule.is_some();
     let is_regular = body.read(lines.clone(), SAMPLE_ROWS);
-    if !is_regular || !(rule.is_some() || body.confirms_header()) {
+    if !is_regular || !(continues || rule.is_some() || body.confirms_header()) {
         return None;
     }
     body.read(lines, usize::MAX);
@@ -159,6 +192,8 @@ fn ends_data(row: &Row<'_>, rest: &Lines<'_>) -> bool {
 struct Body<'t, 'v> {
     table: Table<'t>,
     columns: Columns<'t>,
+    /// Whether further columns follow after an empty line.
+    is_block: bool,
     vocabulary: &'v dyn Vocabulary,
 }
 
@@ -179,7 +214,8 @@ impl<'t> Body<'t, '_> {
                 self.table.rows.push(row);
                 continue;
             }
-            if shape::is_fence(line.text) && !has_gap(line.text) {
+            if (shape::is_fence(line.text) && !has_gap(line.text)) || (self.is_block && line.text.is_empty())
+            {
                 break;
             }
             if line.text.trim_ascii().is_empty() || shape::is_rule(line.text) {

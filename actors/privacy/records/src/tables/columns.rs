@@ -111,19 +111,37 @@ impl<'t> Columns<'t> {
         let words = measure.words(line);
         let phrases = words::join(&words, Word::touches);
         let is_complete = phrases.len() == self.headings.len();
-        let placed =
-            if is_complete { phrases.into_iter().map(Some).collect() } else { self.by_position(&words) };
-        let is_aligned = placed.iter().zip(&self.headings).all(|(cell, heading)| {
+        let mut placed: Vec<_> = phrases.into_iter().map(Some).collect();
+        // A gap inside one cell may make up for an empty one.
+        if !is_complete || !self.is_aligned(&placed) {
+            let by_position = self.by_position(&words);
+            if !is_complete || self.is_aligned(&by_position) && self.has_clear_gutters(&by_position) {
+                placed = by_position;
+            }
+        }
+        let is_aligned = self.is_aligned(&placed);
+        let cell = |word: Option<Word>| Cell::plain(word.map_or(line.take(0), |word| word.slice(self.text)));
+        let row = Row { span: line.trim().span(), cells: placed.into_iter().map(cell).collect() };
+        Placed { row, is_aligned, is_complete }
+    }
+
+    fn is_aligned(&self, cells: &[Option<Word>]) -> bool {
+        cells.iter().zip(&self.headings).all(|(cell, heading)| {
             let is_index = heading.start == heading.end;
             let is_inside = |cell: Word| heading.left <= cell.left && cell.right <= heading.right;
             is_index
                 || cell.is_none_or(|cell| {
                     cell.left == heading.left || cell.right == heading.right || is_inside(cell)
                 })
-        });
-        let cell = |word: Option<Word>| Cell::plain(word.map_or(line.take(0), |word| word.slice(self.text)));
-        let row = Row { span: line.trim().span(), cells: placed.into_iter().map(cell).collect() };
-        Placed { row, is_aligned, is_complete }
+        })
+    }
+
+    /// Returns whether no cell reaches into the next column, as one does that has pushed the others aside.
+    fn has_clear_gutters(&self, cells: &[Option<Word>]) -> bool {
+        cells
+            .iter()
+            .zip(self.headings.iter().skip(1))
+            .all(|(cell, next)| cell.is_none_or(|cell| cell.right < next.left))
     }
 
     fn by_position(&self, words: &[Word]) -> Vec<Option<Word>> {

@@ -1,6 +1,7 @@
 //! The readers, from outside their crate.
 #![cfg(test)]
 
+mod csv;
 mod read;
 mod slots;
 

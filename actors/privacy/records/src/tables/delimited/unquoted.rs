@@ -2,7 +2,7 @@
 //!
 //! An intact row serves as the model. It shows which columns have digits, letters and addresses.
 
-use aesp_record_model::words::has_digit;
+use aesp_record_model::{Escapes, words::has_digit};
 
 use crate::tables::{
     dialect::Dialect,
@@ -92,13 +92,17 @@ impl Model {
     /// Returns the first and the last line too, where they may as well be rows of their own.
     pub(super) fn join_lines<'t>(&self, row: &mut Row<'t>, lines: &mut Lines<'t>) -> Option<Vec<Row<'t>>> {
         let width = self.sorts.len();
-        if row.cells.len() > width {
+        if row.cells.len() > width || self.is_well_formed(row) {
             return None;
         }
         let mut ahead = lines.clone();
         let mut cells = row.cells.clone();
         for _ in 0..MAX_CELL_LINES {
-            let tail = split(self.dialect, ahead.next()?);
+            let line = ahead.next()?;
+            if line.text.contains('"') && self.is_well_formed(&self.dialect.row(line, &mut ahead.clone())) {
+                return None;
+            }
+            let tail = split(self.dialect, line);
             let is_complete = tail.cells.len() >= width && self.misfits(&tail.cells) == 0;
             if is_complete || cells.len() > 2 * width {
                 return None;
@@ -133,6 +137,11 @@ impl Model {
             }
         }
         None
+    }
+
+    /// A complete row with quotes comes from a program that would have quoted a line break.
+    fn is_well_formed(&self, row: &Row<'_>) -> bool {
+        row.cells.len() == self.sorts.len() && row.cells.iter().any(|cell| cell.escapes != Escapes::None)
     }
 
     /// A database's client prints every column, so without an intact row, each has a line break.
