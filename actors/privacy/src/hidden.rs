@@ -183,14 +183,15 @@ impl CallData {
         if !finding.is_certain {
             return;
         }
-        let Some(fingerprint) = hidden.memory.remembered.fingerprint(&finding.value) else { return };
         let is_owned = *ownership != Ownership::default();
-        if hidden.has(&fingerprint, is_owned) || !self.detector.needs_memory(finding) {
-            return;
+        for fingerprint in hidden.memory.remembered.fingerprints(finding) {
+            if hidden.has(&fingerprint, is_owned) || !self.detector.needs_memory(finding) {
+                continue;
+            }
+            let Ownership { owners, erasers, .. } = ownership.clone();
+            let data_type = finding.data_type.name.clone();
+            hidden.unsaved.insert(fingerprint.exact, HiddenValue { fingerprint, data_type, owners, erasers });
         }
-        let Ownership { owners, erasers, .. } = ownership.clone();
-        let data_type = finding.data_type.name.clone();
-        hidden.unsaved.insert(fingerprint.exact, HiddenValue { fingerprint, data_type, owners, erasers });
     }
 }
 

@@ -268,6 +268,11 @@ impl<'d> Evidence<'d> {
     fn repeat(&mut self, hit: Hit<'d>, value: &str) {
         let value = plain_spelling(hit.data_type, value);
         self.repeated.insert(&value, (hit.data_type, hit.confidence.min(REPEATED)));
+        if Arc::ptr_eq(hit.data_type, &self.detector.builtin.person)
+            && let Some(name) = aesp_values::names::bare(&value)
+        {
+            self.respelled.push((hit.data_type, name.into()));
+        }
         // An e-mail address has its form in any letter case.
         if !Arc::ptr_eq(hit.data_type, &self.detector.builtin.mail) {
             self.respelled.push((hit.data_type, value.into()));

@@ -170,7 +170,8 @@ impl Surrounded<'_> {
         let is_announced =
             self.before.windows(3).any(|word| word == b"hex") || self.before.ends_with(b"<Buffer ");
         let has_byte = neighbours.iter().any(|group| matches!(group, [b'0'..=b'9', b'A'..=b'F']));
-        (neighbours.len() >= 2 && has_letters)
+        let is_binary = self.value.iter().all(|byte| b"01 ".contains(byte));
+        (neighbours.len() >= 2 && (has_letters || is_binary))
             || (width == 2 && (neighbours.len() >= 2 || is_announced || has_byte))
     }
 }

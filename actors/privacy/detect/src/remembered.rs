@@ -16,7 +16,7 @@ use std::{
 };
 
 use aesp_decode::words::stands_apart;
-use aesp_values::plausible;
+use aesp_values::{names, plausible};
 use ahash::{AHashMap, AHashSet};
 
 use self::{file_names::People, sketches::Sketches};
@@ -164,6 +164,14 @@ impl Remembered {
     #[must_use]
     pub fn fingerprint(&self, value: &str) -> Option<Fingerprint> {
         self.key.fingerprint(value)
+    }
+
+    /// Returns the fingerprints of a finding's value and, for a name, of that without its title, suffix or remark.
+    #[must_use]
+    pub fn fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
+        let bare = if finding.data_type.name == PERSON { names::bare(&finding.value) } else { None };
+        let values = [Some(finding.value.as_str()), bare.filter(|name| is_distinctive(name))];
+        values.into_iter().flatten().filter_map(|value| self.fingerprint(value)).collect()
     }
 
     /// Returns [`Fingerprint::loose`] of the value that a text stands for. A file name may have joined or reordered its words, and a

@@ -2,7 +2,7 @@
 
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
-use aesp_values::{plausible, source_code};
+use aesp_values::{names, plausible, source_code};
 
 use crate::{
     hit::{Basis, Hit},
@@ -53,7 +53,9 @@ pub(super) fn is_certain(hit: &Hit<'_>, value: &str, form: Form) -> bool {
         // A month's name says nothing elsewhere.
         _ if data_type.name == "DATE_OF_BIRTH" && !plausible::has_digit(value) => false,
         // A weak key is a guess, unless the value confirms it.
-        rule_names::RECORD | rule_names::COLUMN if is_person => plausible::full_name(value),
+        rule_names::RECORD | rule_names::COLUMN if is_person => {
+            plausible::full_name(value) || (form == Form::Data && names::is_whole(value))
+        }
         rule_names::PARENT if is_person => is_name(value, form),
         rule_names::RECORD | rule_names::COLUMN | rule_names::PARENT => {
             value.contains(' ') && plausible::has_digit(value)

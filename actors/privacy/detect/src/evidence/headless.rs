@@ -184,6 +184,9 @@ impl<'t> Table<'t> {
         if columns.is_empty() && self.is_order_evidence {
             columns = self.columns_by_given_names();
         }
+        if columns.is_empty() && has_identifiers {
+            columns = self.halves_of_names();
+        }
         if columns.is_empty() {
             return Vec::new();
         }
@@ -248,6 +251,29 @@ impl<'t> Table<'t> {
         surnames.map(|surnames| vec![given, surnames]).unwrap_or_default()
     }
 
+    /// Returns two neighbouring columns of names, if they stand where a list of contacts has a full name.
+    fn halves_of_names(&self) -> Vec<usize> {
+        let width = self.rows[0].cells.len();
+        let first =
+            (1..width).find(|next| self.has_mostly(next - 1, is_name) && self.has_mostly(*next, is_name));
+        match first {
+            Some(next)
+                if self.rows.len() >= MIN_DISTINCT_ROWS
+                    && self.lists_contacts(next - 1)
+                    && self.lists_contacts(next) =>
+            {
+                vec![next - 1, next]
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// Names repeat by chance, and a diff has a changed row twice.
+    fn most_differ(&self, column: usize) -> bool {
+        let distinct: AHashSet<_> = self.values(column).collect();
+        10 * distinct.len() >= 7 * self.values(column).count()
+    }
+
     fn all_differ(&self, column: usize) -> bool {
         let mut seen = AHashSet::new();
         self.values(column).all(|value| seen.insert(value))
@@ -289,7 +315,7 @@ impl<'t> Table<'t> {
             && column < identifier
             && !is_of_roles
             && !(column..identifier).any(|between| self.has_mostly(between, is_amount))
-            && self.all_differ(column)
-            && self.all_differ(identifier)
+            && self.most_differ(column)
+            && self.most_differ(identifier)
     }
 }

@@ -42,7 +42,7 @@ const THING_WORDS: &str = "host|server|machine|computer|device|node|cluster|doma
     subscription|membership|contract|fund|charity|club|league|game|book|album|song|track|movie|film|show|series|session|meeting|\
     conference|survey|goods|article|asset|vehicle|car|vessel|pet|dog|cat|breed|species|drug|medication|medicine|diagnosis|procedure|\
     treatment|browser|os|platform|system|software|agent|bot|source|medium|environment|resource|instance|container|object|entity|\
-    description|summary|message|comment|note|reason|brand|trading|trade|street|road|card|calendar|connection|integration|skill|award";
+    description|summary|message|comment|note|reason|brand|trading|trade|street|road|card|calendar|connection|integration|skill|award|month";
 /// Those of them that may stand for a person, if the values show it.
 const AMBIGUOUS_WORDS: [&str; 5] = ["agent", "provider", "account", "supplier", "courier"];
 /// Frequent given names of many languages, without those that are also words or well-known places.

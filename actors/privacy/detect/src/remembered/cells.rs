@@ -63,10 +63,11 @@ impl Remembered {
             if !text[word.clone()].starts_with(char::is_uppercase) {
                 continue;
             }
-            let is_adjacent = GAPS.contains(&&text[previous.end..word.start]);
+            let gap = &text[previous.end..word.start];
             let pair = [std::mem::replace(&mut previous, word.clone()), word];
             let [first, second] = pair.clone().map(|word| &text[word]);
-            if is_adjacent && first != second && is_name(first) && is_name(second) {
+            let is_month_cell = gap == "," && [first, second].into_iter().any(plausible::date_part);
+            if GAPS.contains(&gap) && !is_month_cell && first != second && is_name(first) && is_name(second) {
                 pair.into_iter().for_each(|word| found(word, PERSON));
             }
         }

@@ -102,8 +102,10 @@ fn after(first: &str) -> impl Fn(&str) -> String + use<> {
     let remembered = Arc::new(Remembered::new([7; 16]));
     let detector = Detector::builtin().remembering(Arc::clone(&remembered));
     for finding in detector.scan_text(first, &Hints::default()).unwrap() {
-        let fingerprint = remembered.cell_fingerprint(&finding).or(remembered.fingerprint(&finding.value));
-        remembered.insert(&fingerprint.unwrap(), &finding.data_type.name);
+        let cell = remembered.cell_fingerprint(&finding);
+        for fingerprint in cell.map_or_else(|| remembered.fingerprints(&finding), |cell| vec![cell]) {
+            remembered.insert(&fingerprint, &finding.data_type.name);
+        }
     }
     move |text| masked(text.as_bytes(), &detector.scan_text(text, &Hints::default()).unwrap())
 }
@@ -313,4 +315,33 @@ fn a_hidden_name_in_a_heading_does_not_hide_the_other_columns() {
     let later = after("first_name,last_name,zip\nMay,Page,10000\nJan,Price,30000\nMax,Trew,10000\n");
     let table = later("Item,Max Price,Month\nMug,10000,May\nCup,30000,Jan\n");
     assert!(table.ends_with(",Month\nMug,10000,May\nCup,30000,Jan\n"), "{table}");
+}
+
+#[test]
+fn a_full_name_stays_hidden_in_any_script_and_without_its_title() {
+    for name in ["محمد العلي", "鈴木 一郎", "王小明", "김민준", "ann trew", "Jago Kernow"]
+    {
+        for written in [name.to_owned(), format!("Dr. {name} Jr."), format!("{name} (VIP)")] {
+            let table = format!("name,email\n{written},a@post.example\n");
+            assert_eq!(after(&table)(&format!("We met {name} today")), "We met [PERSON] today", "{written}");
+            assert!(!after("")(&format!("{table}\nWe met {name} today")).contains(name), "{written}");
+        }
+    }
+}
+
+#[test]
+fn a_month_beside_a_hidden_word_is_no_name() {
+    let later =
+        after("first_name,last_name,email\nApril,English,a@post.example\nMay,Jackson,b@post.example\n");
+    let report = "Product,Price,Month,Language\nMug,3,April,English\nCup,4,May,English\n";
+    assert_eq!(later(report), report);
+}
+
+#[test]
+fn rows_without_a_header_may_have_a_name_in_two_columns() {
+    check_texts(&[
+        "1,«PERSON Wiebke»,«PERSON Oldenkamp»,«EMAIL_ADDRESS w8@x.org»\n2,«PERSON Rohan»,«PERSON Deshpande»,«EMAIL_ADDRESS rd@x.org»\n\
+         3,«PERSON Maciej»,«PERSON Wojtera»,«EMAIL_ADDRESS m7@x.org»\n",
+        "1,Open,High,«EMAIL_ADDRESS w8@x.org»\n2,Closed,Low,«EMAIL_ADDRESS rd@x.org»\n3,Open,Normal,«EMAIL_ADDRESS m7@x.org»\n",
+    ]);
 }

@@ -56,6 +56,8 @@ fn each_person_of_a_table_by_columns_is_one_record() {
         r#"{"last_name":{"C001":"Polk","C002":"Kitto"},"email":{"C001":"a@x.org","C002":"b@x.org"}}"#,
         "{'last_name': {'2026-01-05': 'Polk', '2026-01-06': 'Kitto'}, 'email': {'2026-01-05': 'a@x.org', '2026-01-06': 'b@x.org'}}",
         r#"{"last_name":{"a@x.org":"Polk","b@x.org":"Kitto"},"dob":{"a@x.org":"1960-03-05","b@x.org":"1961-04-06"}}"#,
+        "   id last_name  \\\n0   7      Polk   \n1   8     Kitto   \n\n   plan  \\\n0  Gold   \n1  Free   \n\n     email  \n0  a@x.org  \n1  b@x.org  ",
+        "| email | a@x.org | b@x.org |\n|---|---|---|\n| last_name | Polk | Kitto |\n| plan | Gold | Free |\n",
         "<table>\n<tr><th>last_name</th><td>Polk</td><td>Kitto</td></tr>\n<tr><th>email</th><td>a@x.org</td><td>b@x.org</td></tr>\n</table>",
     ] {
         let result = serde_json::json!(text).to_string();
@@ -95,4 +97,19 @@ fn the_password_of_redis_is_no_switch() {
         "REDISCLI_AUTH=«PASSWORD kestrel22x» redis-cli ping",
         "REDIS_AUTH=true\n",
     ]);
+}
+
+#[test]
+fn a_gap_in_one_cell_does_not_make_up_for_an_empty_one() {
+    check_texts(&[concat!(
+        "id  plan  last_name  notes\n",
+        "--  ----  ---------  -------------\n",
+        "1   gold  «PERSON Trew»       ok\n",
+        "2         «PERSON Oldenkamp»  Called.  Paid\n",
+    )]);
+}
+
+#[test]
+fn groups_of_bits_are_no_phone_number() {
+    check_texts(&["/// - Binary: 0001 0010 0011 0100 0101 0110 0111 1000\n"]);
 }
