@@ -23,6 +23,8 @@ const TITLE_ROWS: usize = 10;
 const HEADING_COMMENTS: usize = 100;
 /// A comment with more words between its separators is a sentence.
 const HEADING_WORDS: usize = 2;
+/// The first columns of MISP's export, which can leave out its headings.
+const MISP_HEADINGS: [&str; 7] = ["uuid", "event_id", "category", "type", "value", "comment", "to_ids"];
 const HIDDEN: Entry = Entry::Skipped("looks like a row, but is inside a quote that an earlier row opens");
 
 pub(super) struct Table {
@@ -113,6 +115,9 @@ impl Table {
         let Some(first) = start.get(position) else {
             return Self { csv, headings: Vec::new(), heading_row: None };
         };
+        if is_misp_attribute(first) {
+            return Self { csv, headings: MISP_HEADINGS.map(str::to_owned).into(), heading_row: None };
+        }
         // A lone row of words may be an error message.
         let is_table =
             start.len() > position + 1 || first.iter().any(|cell| Role::of(cell).names_indicators());
@@ -247,6 +252,11 @@ fn comment_row(line: &str, delimiter: char) -> Option<StringRecord> {
     let csv = Csv::new(content, delimiter);
     let mut rows = csv.rows();
     rows.next()
+}
+
+fn is_misp_attribute(row: &StringRecord) -> bool {
+    let [uuid, event, _, _, _, _, "0" | "1", ..] = Vec::from_iter(row)[..] else { return false };
+    uuid.split('-').map(str::len).eq([8, 4, 4, 4, 12]) && event.parse::<u64>().is_ok()
 }
 
 fn is_heading(cell: &str) -> bool {

@@ -408,3 +408,10 @@ fn an_expiry_s_heading_may_name_the_indicator() {
         "Url,IndicatorExpirationDateTime\nhttp://a.example/x,\nhttp://b.example/x,2018-06-28T10:49:29Z\n";
     assert_reads(table, &["a.example/x"], &["b.example/x"]);
 }
+
+#[test]
+fn the_export_of_misp_needs_no_headings() {
+    let rows = ["domain,bad.example,,1", "filename,setup.zip,,1", "domain,context.example,,0"]
+        .map(|row| format!("5e8f1c2a-0000-4000-8000-000000000001,1,Payload delivery,{row},1600000000\n"));
+    assert_reads(&rows.concat(), &["bad.example"], &["setup.zip", "context.example"]);
+}
