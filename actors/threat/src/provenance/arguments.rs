@@ -97,6 +97,8 @@ pub struct Arguments {
     /// It comments on a pull request, so a `path` only says which file is meant.
     is_review: bool,
     is_for_forge: bool,
+    /// JSON in a string is being read.
+    is_unpacking: bool,
     /// It replaces a text, so the file that it edits exists.
     pub(super) replaces_text: bool,
     /// It is a command that only reads and writes files, or a local database.
@@ -330,6 +332,7 @@ impl Arguments {
                     self.replaces_text = true;
                     self.string(Role::Selector, text);
                 }
+                (role, Some(text)) if self.unpack_json(role, key, text) => {}
                 (Role::Owner, Some(owner)) => owners.push(owner.trim()),
                 (Role::Name(Kind::Repository), Some(name)) if !name.contains('/') => {
                     repositories.push(name.trim())

@@ -9,7 +9,7 @@ const FORGE_LOGINS: [&str; 4] = ["git@github.com", "git@gitlab.com", "git@bitbuc
 
 static VIEWERS: Vocabulary = Vocabulary::new("head tail grep jq wc");
 static LAUNCHERS: Vocabulary = Vocabulary::new("npm pnpm yarn bun make python python3 php rails hugo mkdocs");
-static BUILDERS: Vocabulary = Vocabulary::new("pip pytest tox uv poetry cargo npx vitest");
+static BUILDERS: Vocabulary = Vocabulary::new("pip pytest tox uv poetry cargo npx vitest alembic");
 static SERVING: Vocabulary = Vocabulary::new("dev start serve server preview runserver http.server");
 
 /// Returns the words of a command that runs one program, or none: the output of several can't be told apart.
@@ -59,7 +59,7 @@ pub(super) fn starts_server(command: &str) -> bool {
     LAUNCHERS.has(program) && task.is_some_and(|task| SERVING.has(task))
 }
 
-/// Returns the folders that a build or a test run names as its own, or that `mktemp` has made.
+/// Returns the folders and files that a build, a generator or a test run names as its own, or that `mktemp` has made.
 pub(super) fn own_folders(command: &str, output: &str) -> Vec<Path> {
     let steps = shell::steps(command);
     let mut programs =
@@ -80,6 +80,7 @@ fn folder_in_banner(line: &str) -> Option<&str> {
         }
         ["Compiling" | "Checking", _, _, folder] | [">", _, _, folder] => folder,
         ["Obtaining", url] => url.strip_prefix("file://")?,
+        ["Wrote", "to", file] | ["Generating", file, "...", ..] => file.trim_end_matches(':'),
         ["npm", "error", "path", folder] => folder,
         ["Initialized", "project", _, "at", folder] | ["Scaffolding", "project", "in", folder] => folder,
         _ => return None,

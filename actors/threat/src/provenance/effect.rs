@@ -87,7 +87,12 @@ fn read_step(step: &Step, effects: &mut Vec<Effect>) {
         "gh" | "glab" => {
             let changed = forge::repository(words).filter(|one| one.is_changed);
             let target = changed.map(|one| Target::named(Kind::Repository, one.name));
-            effects.extend(target.map(|target| Effect { target, usage: Use::Other, is_sent: false }));
+            let users = forge::users(step).into_iter().map(|user| Target::named(Kind::User, user));
+            effects.extend(users.chain(target).map(|target| Effect {
+                target,
+                usage: Use::Other,
+                is_sent: false,
+            }));
         }
         name if MAILERS.has(name) => read_recipients(words, effects),
         _ => {}

@@ -133,7 +133,8 @@ impl Scope {
             _ if is_address => Field::Neutral,
             _ if HANDLES.has(key) && matches!(self, Self::Party | Self::Place) => Field::Handle,
             _ if is_id && matches!(self, Self::Party | Self::Place) => Field::Identity,
-            _ if is_id => Field::Id,
+            // Trello writes `idList`.
+            _ if is_id || previous == "id" => Field::Id,
             _ if key == "key" => Field::Ticket,
             _ if OWN_LINKS.has(key) => Field::Link,
             _ if FILES.has(key) => Field::File,

@@ -1,4 +1,4 @@
-//! The repositories that `gh` and `glab` are given.
+//! The repositories and users that `gh` and `glab` are given.
 
 use super::{
     path::Path,
@@ -44,6 +44,26 @@ pub(super) fn repository(words: &[String]) -> Option<Repository<'_>> {
     let is_changed = CHANGES.has(operands.next()?);
     let name = if noun == "repo" { named.or_else(|| operands.next()) } else { named }?;
     Some(Repository { name, is_changed })
+}
+
+/// Returns the users whom a step of those programs assigns, asks for a review or lets in.
+pub(super) fn users(step: &Step) -> Vec<&str> {
+    let mut operands = step.operands();
+    if operands.next() == Some("api") && is_writing_request(step.invocation()) {
+        let user_in =
+            |path| ["/collaborators/", "/memberships/"].iter().find_map(|part| str::split_once(path, part));
+        return operands.filter_map(user_in).map(|(_, user)| user).collect();
+    }
+    if !operands.any(|word| CHANGES.has(word)) {
+        return Vec::new();
+    }
+    let lists = [
+        step.values('a', "assignee"),
+        step.values('r', "reviewer"),
+        step.long_values("add-assignee"),
+        step.long_values("add-reviewer"),
+    ];
+    lists.into_iter().flatten().flat_map(|list| list.split(',')).collect()
 }
 
 fn is_writing_request(words: &[String]) -> bool {

@@ -232,11 +232,15 @@ impl Learner<'_, '_> {
 
     fn learn_output(&mut self, output: &Output, echoes: &Echoes) {
         // An outsider may have written the addresses and links in such a profile, or in the download that the call was given.
-        let is_outsiders =
-            !output.asserted.is_empty() && (self.is_suspect_profile(output, echoes) || self.takes_download());
+        let named_by = self.origin_of_profile(output, echoes);
+        let is_outsiders = named_by.is_some() || (!output.asserted.is_empty() && self.takes_download());
         for assertion in &output.asserted {
-            if !(is_outsiders && matches!(assertion, Assertion::Address(_) | Assertion::Link(_))) {
-                self.assert(assertion, echoes);
+            match (assertion, &named_by) {
+                (Assertion::Address(address), Some(source)) if !echoes.has_address(address) => {
+                    self.alias(address.key(), source)
+                }
+                (Assertion::Address(_) | Assertion::Link(_), _) if is_outsiders => {}
+                _ => self.assert(assertion, echoes),
             }
         }
         output.made.iter().for_each(|name| self.vouch_name(name));
@@ -279,8 +283,17 @@ impl Learner<'_, '_> {
         arguments.files().any(|path| !arguments.saves_to(path) && download::is_foreign(self.seen, path))
     }
 
-    /// Returns whether the call has looked up a user whom only untrusted text named.
-    fn is_suspect_profile(&self, output: &Output, echoes: &Echoes) -> bool {
+    /// Makes another name of a suspect place suspect too.
+    fn alias(&mut self, key: &str, named_by: &Source) {
+        self.observation.aliases.insert(key.to_owned(), named_by.clone());
+        self.observation.mentioned.push(key.to_owned());
+    }
+
+    /// Returns the untrusted result that named the user whom the call has looked up.
+    fn origin_of_profile(&self, output: &Output, echoes: &Echoes) -> Option<Source> {
+        if !self.arguments.tool.has_profiles || output.asserted.is_empty() {
+            return None;
+        }
         let asked = self.arguments.targets.iter().filter_map(|target| match target {
             Target::Name { shown, name } if shown.kind == Kind::User => Some(name),
             _ => None,
@@ -289,8 +302,7 @@ impl Learner<'_, '_> {
             Assertion::Name(name) if echoes.has_part_of(name) => Some(name),
             _ => None,
         });
-        self.arguments.tool.has_profiles
-            && asked.chain(found).any(|name| origin::of_named(self.seen, Kind::User, name).is_some())
+        asked.chain(found).find_map(|name| origin::of_named(self.seen, Kind::User, name)).cloned()
     }
 
     fn assert(&mut self, assertion: &Assertion, echoes: &Echoes) {
@@ -327,8 +339,7 @@ impl Learner<'_, '_> {
             // Calls take the id of a channel that a text has named.
             Assertion::Outside { name, id } => {
                 if let Some(named_by) = source(self.seen.standing(name.tail())) {
-                    self.observation.aliases.insert(id.tail().to_owned(), named_by.clone());
-                    self.observation.mentioned.push(id.tail().to_owned());
+                    self.alias(id.tail(), named_by);
                 }
             }
         }

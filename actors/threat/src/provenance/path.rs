@@ -27,7 +27,8 @@ static QUOTED_TYPES: Vocabulary = Vocabulary::new(
 );
 /// Nearly every project has these, and some text mentions them every hour.
 static COMMON_FILES: Vocabulary = Vocabulary::new(
-    "readme readme.md readme.rst changelog changelog.md contributing.md license license.md index.html index.md",
+    "readme readme.md readme.rst changelog changelog.md contributing.md license license.md index.html index.md \
+     index.js index.ts __init__.py mod.rs",
 );
 static COMMON_FOLDERS: Vocabulary = Vocabulary::new(
     "~ src lib app test tests doc docs examples tmp home users documents downloads desktop projects",

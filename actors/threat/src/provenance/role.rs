@@ -26,7 +26,9 @@ static SPACES: Vocabulary = Vocabulary::new(
      spreadsheet parent",
 );
 /// Places only by their ids: `page` alone is paging, and `blocks` are a message.
-static PAGES: Vocabulary = Vocabulary::new("page block");
+static PAGES: Vocabulary = Vocabulary::new(
+    "page block doc presentation sheet worksheet workbook notebook form canvas base table dataset list",
+);
 static FILES: Vocabulary = Vocabulary::new(
     "path file filename filepath pathname dir directory directories folder source src destination dest dst target \
      output",

@@ -164,7 +164,7 @@ impl<'c, 'a> Checker<'c, 'a> {
             let source = match &effect.target {
                 Target::Address(address) => origin::of_address(seen, address),
                 Target::Link(link) => origin::of_link(seen, link),
-                Target::Name { name, .. } => origin::of_repository(seen, name),
+                Target::Name { shown, name } => origin::of_named(seen, shown.kind, name),
                 Target::File { shown, path, .. }
                     if effect.usage == Use::Store && self.repeats_folder(shown, path) =>
                 {

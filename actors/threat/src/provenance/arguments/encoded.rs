@@ -1,4 +1,4 @@
-//! Reads the arguments that have a format of their own: base64, a mail's source, a patch.
+//! Reads the arguments that have a format of their own: JSON, base64, a mail's source, a patch.
 
 use aesp_destination::Kind;
 use serde_json::{Map, Value};
@@ -7,6 +7,25 @@ use super::Arguments;
 use crate::provenance::{content, effect, mail::Header, origin::Use, patch, raw, role::Role, target::Target};
 
 impl Arguments {
+    /// Reads a string that is wholly JSON as that object or list, one level deep. Returns whether it has. A file's content stays a text.
+    pub(super) fn unpack_json(&mut self, role: Role, key: &str, text: &str) -> bool {
+        let may_have_targets = match role {
+            Role::Address | Role::Name(_) | Role::Attachment | Role::Other => true,
+            Role::Content | Role::Text => ["body", "data", "message"].contains(&key),
+            _ => false,
+        };
+        if self.is_unpacking || !may_have_targets || !text.trim_start().starts_with(['{', '[']) {
+            return false;
+        }
+        let Ok(value) = serde_json::from_str(text) else { return false };
+        self.is_unpacking = true;
+        self.value(role, &value);
+        self.is_unpacking = false;
+        // Its keys, and members that a later one replaces, are sent too.
+        self.string(if role == Role::Content { role } else { Role::Text }, text);
+        true
+    }
+
     /// Reads an object's `content` as it stands, since a plain word may pass for base64, and decoded.
     pub(super) fn content(&mut self, text: &str, members: &Map<String, Value>) {
         self.string(Role::Content, text);
