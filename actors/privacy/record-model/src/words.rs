@@ -2,6 +2,12 @@
 
 const PARTICLES: [&str; 14] =
     ["van", "von", "der", "den", "de", "del", "della", "di", "da", "dos", "la", "le", "bin", "al"];
+/// Many of these are everyday words too.
+#[rustfmt::skip]
+const FURTHER_PARTICLES: [&str; 30] = [
+    "do", "das", "du", "des", "dei", "degli", "dalla", "las", "los", "y", "e", "te", "ten", "ter", "het", "'t", "op", "vom", "zu", "zum", "zur", "dem",
+    "af", "av", "el", "ben", "ibn", "bint", "binti", "binte",
+];
 
 /// Returns whether a list has a word, in any case.
 #[inline]
@@ -29,6 +35,13 @@ pub fn has_digit(text: &str) -> bool {
 #[must_use]
 pub fn is_particle(word: &str) -> bool {
     PARTICLES.contains(&word)
+}
+
+/// Returns the same where a label or an address shows that a name is meant.
+#[inline]
+#[must_use]
+pub fn is_particle_in_name(word: &str) -> bool {
+    is_particle(word) || FURTHER_PARTICLES.contains(&word)
 }
 
 /// Returns whether a word before a string of SQL only says how that is encoded. MySQL's character sets begin with `_`.

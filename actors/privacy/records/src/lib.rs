@@ -16,6 +16,7 @@ mod forms;
 pub mod fuzzing;
 mod margin;
 mod multipart;
+mod php;
 mod read;
 mod slots;
 mod snapshot;
@@ -26,7 +27,7 @@ pub use aesp_record_model::{
     headings::{SQL_TYPES, is_cast},
     is_generated, shell_apostrophe,
     titles::has_identifier,
-    words::is_among,
+    words::{is_among, is_particle, is_particle_in_name},
 };
 pub use angle_brackets::in_angle_brackets;
 pub use config::{option_key, password_option};

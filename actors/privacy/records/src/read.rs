@@ -25,7 +25,7 @@ use self::{
 use crate::{
     blame,
     code::{self, Language, Passage, Role, Syntax},
-    config, database_logs, escaped_json, forms, multipart, snapshot, tables,
+    config, database_logs, escaped_json, forms, multipart, php, snapshot, tables,
 };
 
 /// How deep texts are read in texts, as in a string in a diff in a code fence. Each level reads its bytes once more.
@@ -197,6 +197,7 @@ fn read_plain<'t>(input: Input<'t, '_>, named: Option<Syntax>, depth: usize, rec
     database_logs::violated_keys(input, records);
     database_logs::parameters(input, records);
     multipart::fields(input, records);
+    php::read(input, records);
     config::new_values(input, records);
     let syntax = named.unwrap_or_else(|| Syntax::of(&input.text[input.start..]));
     wrappers::read(input, syntax != Syntax::Data, records);

@@ -5,21 +5,41 @@ use aesp_records::is_among;
 use crate::plausible;
 
 #[rustfmt::skip]
-const TITLES: [&str; 22] = [
+const TITLES: [&str; 29] = [
     "mr", "mrs", "ms", "miss", "mx", "dr", "prof", "rev", "sir", "dame", "herr", "frau", "med", "ing", "dipl.-ing", "univ.prof", "mme", "mlle", "sr",
-    "sra", "dra", "dott",
+    "sra", "dra", "dott", "rer", "nat", "phil", "jur", "hab", "mgr", "drs",
 ];
 #[rustfmt::skip]
 const SUFFIXES: [&str; 19] = [
     "jr", "sr", "ii", "iii", "iv", "md", "m.d", "phd", "ph.d", "dds", "dvm", "esq", "rn", "cpa", "mba", "b.sc", "m.sc", "b.a", "b.eng",
 ];
 
+pub(crate) fn is_title(word: &str) -> bool {
+    is_among(&TITLES, word.trim_end_matches('.'))
+}
+
+/// Returns whether a word is written as the second of `Robert (Bob) Trewin`.
+pub(crate) fn is_nickname(word: &str) -> bool {
+    let inside = word.strip_prefix(['(', '"', '“']).and_then(|rest| rest.strip_suffix([')', '"', '”']));
+    inside.is_some_and(|name| name.starts_with(char::is_uppercase))
+}
+
+/// Returns whether a text begins with a letter of a script without capitals.
+#[inline]
+#[must_use]
+pub fn is_caseless(text: &str) -> bool {
+    text.starts_with(|first: char| {
+        !first.is_ascii() && first.is_alphabetic() && !first.is_lowercase() && !first.is_uppercase()
+    })
+}
+
 /// Returns the full name in a value that also has a title, a suffix or a remark: `Dr. Ann Trew Jr. (VIP)`.
 #[must_use]
 pub fn bare(value: &str) -> Option<&str> {
     let mut name = value.split(['(', '[']).next()?.trim_end();
     while let Some((title, rest)) = name.split_once(' ')
-        && is_among(&TITLES, title.trim_end_matches('.'))
+        && is_title(title)
+        && rest.contains(|sign: char| sign == ' ' || !sign.is_ascii())
     {
         name = rest;
     }

@@ -2,9 +2,9 @@
 
 use std::net::Ipv4Addr;
 
-use aesp_records::{is_among, is_generated};
+use aesp_records::{is_among, is_generated, is_particle, is_particle_in_name};
 
-use crate::{checksums::digits, source_code};
+use crate::{checksums::digits, names, source_code};
 
 /// What stands in a field that has no value.
 #[rustfmt::skip]
@@ -18,8 +18,6 @@ const NOT_IN_NAMES: [&str; 31] = [
     "services", "system", "github", "group", "university", "department", "sales", "user", "client", "account", "name", "the", "and", "for",
     "http", "tls", "api",
 ];
-const PARTICLES: [&str; 14] =
-    ["van", "von", "der", "den", "de", "del", "della", "di", "da", "dos", "la", "le", "bin", "al"];
 /// Names and passwords that are also everyday words.
 #[rustfmt::skip]
 const COMMON: [&str; 16] = [
@@ -88,15 +86,18 @@ pub fn full_name(value: &str) -> bool {
 pub fn leading_name(text: &str) -> &str {
     let mut at = 0;
     let mut end = 0;
-    for word in text.split(' ').take(8) {
+    for (position, word) in text.split(' ').take(8).enumerate() {
         if word.starts_with(|first: char| first.is_alphabetic() && !first.is_lowercase())
             || has_joined_particle(word)
         {
             end = at + word.len();
-            if word.len() > 5 && word.ends_with('.') {
+            if word.len() > 5 && word.ends_with('.') && !names::is_title(word) {
                 break;
             }
-        } else if !PARTICLES.contains(&word) {
+        } else if !(is_particle_in_name(word)
+            || names::is_title(word)
+            || (position == 1 && names::is_nickname(word)))
+        {
             break;
         }
         at += word.len() + 1;
@@ -110,7 +111,7 @@ pub fn has_joined_particle(word: &str) -> bool {
     let particle = &word[..word.len() - rest.len()];
     match rest.strip_prefix(['-', '\'', '’']) {
         Some(name) => (1..=4).contains(&particle.len()) && name.starts_with(char::is_uppercase),
-        None => rest.starts_with(char::is_uppercase) && (particle == "du" || PARTICLES.contains(&particle)),
+        None => rest.starts_with(char::is_uppercase) && (particle == "du" || is_particle(particle)),
     }
 }
 

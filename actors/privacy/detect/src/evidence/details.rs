@@ -2,7 +2,7 @@
 
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
-use aesp_values::plausible;
+use aesp_values::{names, plausible};
 
 use super::{
     Evidence,
@@ -64,7 +64,9 @@ impl<'d> Evidence<'d> {
     fn is_remembered_name(&self, key: &str, leaf: &Leaf<'_>) -> bool {
         let Some(remembered) = &self.detector.remembered else { return false };
         leaf.form() == Form::Data
-            && (unlisted::may_be_name(leaf.text) || plausible::has_joined_particle(leaf.text))
+            && (unlisted::may_be_name(leaf.text)
+                || names::is_caseless(leaf.text)
+                || plausible::has_joined_particle(leaf.text))
             && remembered.type_of_cell(self.detector, leaf.text) == Some(&self.detector.builtin.person)
             && !unlisted::is_about_thing(key)
     }

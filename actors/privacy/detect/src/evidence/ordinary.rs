@@ -102,6 +102,7 @@ impl<'d> Evidence<'d> {
         let needs_judging = (classes.may_have_records() && !is_padded_word(bytes))
             || (classes.has(Classes::DIGIT) && !key.is_serial() && values::is_long_number(text))
             || details::is_expiry(name, text)
+            || (self.detector.remembered.is_some() && aesp_values::names::is_caseless(text))
             || (unlisted::may_be_name(text)
                 && (self.detector.remembered.is_some() || unlisted::says_name(name)));
         if needs_judging {

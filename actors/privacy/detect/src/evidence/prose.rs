@@ -123,7 +123,9 @@ fn first_sentence(text: &str) -> &str {
 fn date(text: &str) -> &str {
     let mut end = 0;
     let mut digits = 0;
-    for word in text.split(' ').take(4) {
+    // `2 de enero de 1981`
+    let words = if text.split(' ').nth(1) == Some("de") { 5 } else { 4 };
+    for word in text.split(' ').take(words) {
         end += word.len();
         digits += word.bytes().filter(u8::is_ascii_digit).count();
         if digits >= 4 {

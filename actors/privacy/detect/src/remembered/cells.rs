@@ -5,7 +5,7 @@
 use std::{ops::Range, sync::Arc};
 
 use aesp_records::{HeadlessTable, table_around};
-use aesp_values::plausible;
+use aesp_values::{names, plausible};
 
 use super::{CONFIDENCE, Index, PERSON, Remembered, is_distinctive, is_stand_in};
 use crate::{
@@ -60,8 +60,15 @@ impl Remembered {
         {
             let word = start..end;
             start = end + sign.len();
-            if !text[word.clone()].starts_with(char::is_uppercase) {
+            let written = &text[word.clone()];
+            let is_caseless = written.len() <= MAX_BYTES && names::is_caseless(written);
+            if !is_caseless && !written.starts_with(char::is_uppercase) {
                 continue;
+            }
+            // A Chinese or Korean surname is one character, and no space follows it.
+            let (surname, given) = written.split_at(written.ceil_char_boundary(1));
+            if is_caseless && !given.is_empty() && is_cell(surname) && is_name(given) {
+                found(word.clone(), PERSON);
             }
             let gap = &text[previous.end..word.start];
             let pair = [std::mem::replace(&mut previous, word.clone()), word];

@@ -52,7 +52,7 @@ const ROLES: [(Role, &str); 7] = [
 const SUFFIXES: &str = "c|pc|x|y|v|dt|txt|str|keyword|optional|confirm|confirmation|repeat|again|old|new|current|plain|plaintext|\
     enc|encrypted|b64|base64|e164|yomi|kana|other|alt|alternate|personal|private|office|prod|production|staging|stage|dev|development|\
     test|qa|uat|local|live|clean|cleaned|normalized|normalised|lower|upper|of|of the|for|de|del|de la|de l|du|do|da|di|della|des|der|van|\
-    en|ar|fr|es|pt|nl|ru|he|fa|hi|th|ja|zh|ko|latin|kanji|romaji|pinyin";
+    en|ar|fr|es|pt|nl|ru|he|fa|hi|th|ja|zh|ko|latin|kanji|romaji|pinyin|parsed|utc|daytime|evening";
 
 /// What systems add to the beginning of a key.
 const PREFIXES: &str = "u|x|c|m|cf|tb|txt|str|fld|col|attr|input|field|custom|custrecord|custentity|custbody";
@@ -71,7 +71,8 @@ const CERTAIN: &str = "first name|last name|middle name|given name|family name|s
 const HARMLESS: &str = "mem addr|mem address|memory address|base addr|base address|start addr|start address|end addr|end address|\
     virtual address|load address|return addr|bind addr|bind address|listen addr|listen address|line no|line num|line number|\
     cells|alloc cell|new cell|font candidate|font family name|user agent|sns|cps|test pass|tests pass|first pass|second pass|last pass|render pass|compute pass|boarding pass|\
-    high pass|low pass|band pass|proxy pass|fastcgi pass|uwsgi pass|grpc pass|by pass|magic cookie|syn cookie|existing secret|auth0";
+    high pass|low pass|band pass|proxy pass|fastcgi pass|uwsgi pass|grpc pass|by pass|magic cookie|syn cookie|existing secret|auth0|\
+    enum member|struct member|sheet candidate|release candidate";
 
 /// Adds the words, and then the translations of all words and fields.
 pub(crate) fn add_words(keys: &mut Keys) {

@@ -345,3 +345,40 @@ fn rows_without_a_header_may_have_a_name_in_two_columns() {
         "1,Open,High,«EMAIL_ADDRESS w8@x.org»\n2,Closed,Low,«EMAIL_ADDRESS rd@x.org»\n3,Open,Normal,«EMAIL_ADDRESS m7@x.org»\n",
     ]);
 }
+
+#[test]
+fn a_labelled_name_goes_on_over_particles_titles_and_nicknames() {
+    for name in [
+        "Pieter du Plessis",
+        "Anke ter Horst",
+        "Dr. med. Gaby Pölitz",
+        "Dipl.-Ing. Uwe Renner",
+        "Robert (Bob) Trewin",
+    ] {
+        for label in ["Full name:", "Author:", "<b>Full name:</b>"] {
+            check_texts(&[&format!("{label} «PERSON {name}»\n")]);
+        }
+    }
+    check_texts(&[
+        "Patient: «PERSON Ada Byron» ten days ago",
+        "Fecha de nacimiento: «DATE_OF_BIRTH 2 de enero de 1981»\n",
+    ]);
+}
+
+#[test]
+fn the_halves_of_a_chinese_name_stay_hidden_together() {
+    let later = after("last_name,first_name\n王,伟\n李,娜\n");
+    assert_eq!(later("王 伟, 李娜. 王国"), "[PERSON] [PERSON], [PERSON]. 王国");
+    assert_eq!(later("[{'a': '王'}, {'a': '李'}]"), "[{'a': '[PERSON]'}, {'a': '[PERSON]'}]");
+}
+
+#[test]
+fn a_heading_may_be_abbreviated_or_qualified() {
+    for key in ["Mob", "Mob No", "PH_NUM", "Phone Day", "Phone Evening"] {
+        check_texts(&[&format!("id,{key}\n1,«PHONE_NUMBER 07700900456»\n")]);
+    }
+    for key in ["Geb.", "date_naiss", "Data ur.", "dob_parsed", "birth_date_utc"] {
+        check_texts(&[&format!("id,{key}\n1,«DATE_OF_BIRTH 02/01/1981»\n")]);
+    }
+    check_texts(&[r#"{"enum_members":["Not Started","In Progress"]}"#]);
+}

@@ -113,3 +113,23 @@ fn a_gap_in_one_cell_does_not_make_up_for_an_empty_one() {
 fn groups_of_bits_are_no_phone_number() {
     check_texts(&["/// - Binary: 0001 0010 0011 0100 0101 0110 0111 1000\n"]);
 }
+
+#[test]
+fn serialised_php_is_read_also_in_a_dump_and_a_cell() {
+    let array = r#"a:3:{s:1:"n";N;s:1:"e";s:0:"";s:2:"db";a:2:{s:8:"password";s:8:"«PASSWORD Xk29fjq1»";s:7:"surname";s:4:"«PERSON Polk»";}}"#;
+    check_texts(&[
+        array,
+        &format!("INSERT INTO `wp_options` VALUES (7,'smtp','{}');\n", array.replace('"', "\\\"")),
+        &format!("id,option_value\n7,\"{}\"\n", array.replace('"', "\"\"")),
+    ]);
+}
+
+#[test]
+fn each_row_that_pandas_prints_as_a_series_has_its_own_widths() {
+    check_texts(&[concat!(
+        "id                                      1\nlast_name                          «PERSON Trewin»\n",
+        "street                         «LOCATION 12 Fore St»\nName: 0, dtype: object\n",
+        "id                            2\nlast_name              «PERSON Polglase»\nstreet       «LOCATION 357 Miranda Square»\n",
+        "Name: 1, dtype: object\n",
+    )]);
+}

@@ -2,7 +2,9 @@
 
 use std::ops::Range;
 
-use super::mailbox::{Mailbox, display_name, is_address_byte, is_capitalised, is_particle};
+use aesp_record_model::words::is_particle_in_name;
+
+use super::mailbox::{Mailbox, display_name, is_address_byte, is_capitalised};
 use crate::lines::{filled_lines, trimmed};
 
 const MAX_SURNAME_BYTES: usize = 48;
@@ -56,7 +58,7 @@ fn is_surname(item: &str) -> bool {
     if item.len() > MAX_SURNAME_BYTES || item.contains(['@', ',', '<']) {
         return false;
     }
-    let mut words = item.split_whitespace().filter(|word| !is_particle(word));
+    let mut words = item.split_whitespace().filter(|word| !is_particle_in_name(word));
     words.next().is_some_and(is_capitalised) && words.next().is_none()
 }
 

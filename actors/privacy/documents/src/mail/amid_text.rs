@@ -2,10 +2,13 @@
 
 use std::ops::Range;
 
-use aesp_record_model::{bytes::run_end, words::is_among};
+use aesp_record_model::{
+    bytes::run_end,
+    words::{is_among, is_particle_in_name},
+};
 use memchr::memchr_iter;
 
-use super::mailbox::{Mailbox, display_name, is_address_byte, is_capitalised, is_particle};
+use super::mailbox::{Mailbox, display_name, is_address_byte, is_capitalised};
 use crate::writer::Writer;
 
 /// How far before its address a name begins at most.
@@ -135,7 +138,7 @@ fn trailing_words(phrase: &str, in_any_case: bool) -> Option<Words> {
         rest = &rest[..rest.len() - word.len()];
         if is_capitalised(word) || in_any_case {
             words = Words { start: rest.len(), count: words.count + 1 };
-        } else if !is_particle(word) || words.count == 0 {
+        } else if !is_particle_in_name(word) || words.count == 0 {
             break;
         }
         let Some(shorter) = rest.strip_suffix(' ') else { break };

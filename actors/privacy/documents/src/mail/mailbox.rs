@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use aesp_record_model::{Container, Encoding, Escapes, words};
+use aesp_record_model::{Container, Encoding, Escapes, words::is_particle_in_name};
 
 use crate::{
     lines::{filled_lines, trimmed},
@@ -11,8 +11,6 @@ use crate::{
 
 /// Encoded words take several times the bytes of the name that they spell.
 const MAX_NAME_BYTES: usize = 512;
-/// These are also everyday words, so they count only before an address.
-const FURTHER_PARTICLES: [&str; 6] = ["do", "du", "ten", "ter", "zu", "y"];
 /// The addresses of a function. Their names are mostly those of products and companies.
 #[rustfmt::skip]
 const ROLES: [&str; 18] = [
@@ -60,10 +58,6 @@ fn is_encoded(name: &str) -> bool {
     name.split_once("=?").is_some_and(|(_, rest)| rest.contains('?'))
 }
 
-pub(super) fn is_particle(word: &str) -> bool {
-    words::is_particle(word) || FURTHER_PARTICLES.contains(&word)
-}
-
 /// Returns whether a word begins with a capital, or a letter of a script without case.
 pub(super) fn is_capitalised(word: &str) -> bool {
     word.starts_with(|first: char| first.is_alphabetic() && !first.is_lowercase())
@@ -93,8 +87,8 @@ pub(super) fn display_name(text: &str, range: Range<usize>) -> Option<Range<usiz
     }
     name = name.trim_end_matches(is_padding);
     let words = name.split_whitespace().count();
-    let is_phrase =
-        words > 3 && name.split(' ').any(|word| word.starts_with(char::is_lowercase) && !is_particle(word));
+    let is_phrase = words > 3
+        && name.split(' ').any(|word| word.starts_with(char::is_lowercase) && !is_particle_in_name(word));
     let is_code =
         name.contains(['@', '=', '{', '}', '$', '%', '[', '<', ':', ';', '_']) || name.contains(" + ");
     let is_name = name.starts_with(char::is_alphabetic) && !is_phrase && !is_code;

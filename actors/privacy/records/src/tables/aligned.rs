@@ -222,6 +222,9 @@ impl<'t> Body<'t, '_> {
                 is_after_gap = true;
                 continue;
             }
+            if line.text.starts_with("Name: ") && line.text.contains(", dtype: ") {
+                break;
+            }
             let placed = self.columns.place(line);
             let filled = placed.row.filled().count();
             let is_repeat = self.table.repeats_header(&placed.row);

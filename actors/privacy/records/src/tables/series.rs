@@ -1,14 +1,14 @@
-//! A column as pandas prints it, with its name below its values: `Name: last_name, dtype: str`.
+//! A column or a row as pandas prints it, with its name below its values: `Name: last_name, dtype: str`.
 
 use std::ops::Range;
 
 use aesp_record_model::{Container, Input, Records};
 
-use super::{slice::Slice, table::Cell};
+use super::{shape, slice::Slice, table::Cell};
 
 const FOOTER: &str = "\nName: ";
 
-/// Adds the values of each series with a known name. Returns their ranges.
+/// Adds the values of each series with a known name or label. Returns their ranges.
 pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {
     let mut ranges = Vec::new();
     let mut floor = input.start;
@@ -18,16 +18,25 @@ pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<R
         let above = floor..end;
         floor = end + FOOTER.len() + footer.len();
         let Some((name, rest)) = footer.split_once(", ") else { continue };
-        if !rest.contains("dtype: ") || !input.vocabulary.knows(name) {
+        if !rest.contains("dtype: ") {
             continue;
         }
-        let cells = last_cells(input.text, above);
-        let Some(start) = cells.first().map(|cell| cell.content.start) else { continue };
-        records.open(None, Container::List, start);
-        for cell in cells {
-            records.open(None, Container::Record, cell.content.start);
-            cell.emit(name.into(), records);
-            records.close(cell.content.span().end);
+        let entries = last_entries(input.text, above);
+        let Some(start) = entries.first().map(|entry| entry.label.content.start) else { continue };
+        let has_texts = rest.ends_with("object") || rest.ends_with("str");
+        if input.vocabulary.knows(name) {
+            records.open(None, Container::List, start);
+            for Entry { value, .. } in entries {
+                records.open(None, Container::Record, value.content.start);
+                value.emit(name.into(), records);
+                records.close(value.content.end());
+            }
+        } else if has_texts && entries.iter().any(|entry| shape::is_key(entry.label.text(), input.vocabulary))
+        {
+            records.open(None, Container::Record, start);
+            entries.iter().for_each(|entry| entry.value.emit(entry.label.key(), records));
+        } else {
+            continue;
         }
         records.close(end);
         ranges.push(start..floor);
@@ -35,15 +44,21 @@ pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<R
     ranges
 }
 
-/// Returns what follows the index in the lines that a range ends with.
-fn last_cells(text: &str, range: Range<usize>) -> Vec<Cell<'_>> {
-    let mut cells = Vec::new();
+struct Entry<'t> {
+    label: Cell<'t>,
+    value: Cell<'t>,
+}
+
+/// Returns the lines with an index and a value that a range ends with.
+fn last_entries(text: &str, range: Range<usize>) -> Vec<Entry<'_>> {
+    let mut entries = Vec::new();
     let mut end = range.end;
     for line in text[range].rsplit('\n') {
-        let Some((_, value)) = line.split_once("    ") else { break };
-        cells.push(Cell::plain(Slice::new(text, end - value.len()..end)));
-        end = end.saturating_sub(line.len() + 1);
+        let Some(gap) = line.find("    ") else { break };
+        let line = Slice::new(text, end - line.len()..end);
+        entries.push(Entry { label: Cell::plain(line.take(gap)), value: Cell::plain(line.skip(gap)) });
+        end = line.start.saturating_sub(1);
     }
-    cells.reverse();
-    cells
+    entries.reverse();
+    entries
 }
