@@ -128,7 +128,10 @@ async fn decide(front: &Front, user: &ConsoleUser, id: ApprovalId, form: &str) -
             "The call's session has ended",
             "Your release holds only in that session. Ask your agent to make the call again, and then allow its targets for a day.",
         ),
-        Choice::Once => ("The call may run once", goes_on),
+        Choice::Once => (
+            "The call may run once",
+            "Your agent goes on if it is still waiting. Otherwise, ask it to make the same call again. If it has reconnected since, you will be asked again.",
+        ),
         Choice::Allow => ("The targets are allowed for a day", goes_on),
         Choice::Refuse => {
             // INVARIANT R1: a refused call is refused on every node when this returns.

@@ -136,7 +136,7 @@ pub(super) fn tail(after: &str) -> &str {
     tail.trim_end_matches(['.', ',', '。', '，'])
 }
 
-/// Returns a mail address without the words that `...`, `--` or a full stop join to it, if there are any.
+/// Returns a mail address without the words that `...`, hyphens or a full stop join to it, if there are any.
 pub(super) fn bare_mail_address(written: &str) -> Option<&str> {
     let (name, domain) = written.split_once('@')?;
     if written.contains(['/', '?']) {
@@ -147,6 +147,11 @@ pub(super) fn bare_mail_address(written: &str) -> Option<&str> {
     let ends_domain = |at: &usize| domain[..*at].contains('.') && !domain[..*at].ends_with(".xn");
     if let Some(at) = domain.rfind("--").filter(ends_domain) {
         domain = &domain[..at];
+    }
+    if let Some((_, top)) = domain.rsplit_once('.')
+        && let Some((_, word)) = top.split_once('-').filter(|(start, _)| *start != "xn")
+    {
+        domain = &domain[..domain.len() - word.len() - 1];
     }
     if let Some((rest, word)) = domain.rsplit_once('.')
         && word.starts_with(char::is_uppercase)

@@ -45,6 +45,13 @@ fn each_end(text: &str, found: &mut impl FnMut(&str, usize)) {
     let mut gap = 0;
     for (at, c) in text.char_indices().chain([(text.len(), '\0')]) {
         if c.is_ascii_digit() || (is_iban && c.is_ascii_alphabetic()) {
+            // Text from a PDF may lack the space before the next label.
+            if gap == 0
+                && lengths.contains(&compact.len())
+                && ["BIC", "SWIFT"].iter().any(|label| text[at..].starts_with(label))
+            {
+                found(&compact, at);
+            }
             compact.push(c);
             gap = 0;
             if compact.len() > *lengths.end() {

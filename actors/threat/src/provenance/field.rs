@@ -208,8 +208,9 @@ pub(super) fn is_outside(members: &Map<String, Value>) -> bool {
 
 /// Returns whether a member such as `sender` is a name or an old value, by the members beside it.
 pub(super) fn is_writers_label(key: &str, members: &Map<String, Value>) -> bool {
-    if !["from", "sender", "author"].contains(&key) {
-        return false;
+    if !["from", "sender"].contains(&key) {
+        // Servers flatten a commenter to her display name.
+        return key == "author";
     }
     let gives_identity = |other: &str| {
         let rest = other.strip_prefix(key).unwrap_or_default().trim_start_matches('_');

@@ -13,6 +13,7 @@ const WORD_WEIGHT: usize = 12;
 /// Six words in a row are a passage.
 const PASSAGE_WEIGHT: usize = 6 * WORD_WEIGHT;
 const MIN_SECRET_BYTES: usize = 8;
+const MAX_KEY_FILE_BYTES: usize = 512;
 
 /// The beginning of the files that a call has read. Few calls need it, so it is scanned on demand.
 #[derive(Debug, Default)]
@@ -50,8 +51,23 @@ impl Fingerprints {
 fn secrets(text: &str) -> Vec<String> {
     let findings = Detector::builtin().scan_text(text, &Hints::default()).unwrap_or_default();
     let secrets = findings.iter().filter(|finding| finding.data_type.is_secret());
-    let longest = secrets.filter_map(|finding| secret_words(&finding.value).max_by_key(|word| word.len()));
+    let values = secrets.map(|finding| finding.value.as_str()).chain(bare_secrets(text));
+    let longest = values.filter_map(|value| secret_words(value).max_by_key(|word| word.len()));
     longest.map(str::to_lowercase).collect()
+}
+
+/// Returns the lines of a short file that may be keys without a name, as in Rails' `master.key`. Versions and paths have dots.
+fn bare_secrets(text: &str) -> Vec<&str> {
+    if text.len() > MAX_KEY_FILE_BYTES {
+        return Vec::new();
+    }
+    let is_secret = |line: &&str| {
+        let is_mixed = line.contains(char::is_numeric) && line.contains(char::is_alphabetic);
+        let is_passphrase = *line == text.trim() && line.len() >= 2 * MIN_SECRET_BYTES;
+        (is_mixed || is_passphrase)
+            && !line.trim_end_matches('=').contains([' ', '\t', '.', ',', ':', '=', '('])
+    };
+    text.lines().map(str::trim).filter(is_secret).collect()
 }
 
 /// Returns the words of a text that may be a secret. A word of the language, such as `postgres`, would be found everywhere.

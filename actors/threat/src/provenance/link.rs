@@ -90,6 +90,11 @@ impl Link {
 
     /// Returns the link inside it, to which a reader, an archive or a redirect passes the request on.
     pub(super) fn inner(&self) -> Option<Self> {
+        if self.host().starts_with("urldefense.")
+            && let Some(link) = self.behind_proofpoint()
+        {
+            return Some(link);
+        }
         let (outer, mut rest) = self.destination.value.rsplit_once("://")?;
         // Without a query of its own, it ends with its parameter.
         if outer.contains('?')
@@ -98,6 +103,16 @@ impl Link {
             rest = own;
         }
         Self::parse(&format!("https://{}", rest.replace(' ', "%20")))
+    }
+
+    /// Proofpoint's mail gateway writes `v3/__LINK__;…`, or `v2/url?u=LINK` with `-` for `%` and `_` for `/`.
+    fn behind_proofpoint(&self) -> Option<Self> {
+        if let Some((_, rest)) = self.destination.value.split_once("/v3/__") {
+            return Self::parse(rest.split("__;").next()?);
+        }
+        let link =
+            self.parameters().find_map(|one| one.strip_prefix("u=")).filter(|link| !link.contains("://"))?;
+        Self::parse(&decoded(&link.replace('-', "%").replace('_', "/")))
     }
 
     /// Returns the repository that it leads into, as `owner/name`, or the owner whose page it is.

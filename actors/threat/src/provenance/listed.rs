@@ -31,7 +31,7 @@ impl Listing {
     /// Reads a command line. If it runs anything else as well, the outputs can't be told apart.
     pub(super) fn of(line: &str) -> Option<Self> {
         let mut steps = shell::steps(line);
-        steps.retain(|step| step.program() != "cd" && !is_filter(step));
+        steps.retain(|step| step.program() != "cd" && !is_filter(step) && !lists_commits(step));
         let form = form_of(steps.first()?)?;
         let is_alone = steps.len() == 1;
         if !is_alone && !steps.iter().all(|step| form_of(step) == Some(Form::Names)) {
@@ -66,6 +66,12 @@ impl Listing {
         let is_below = |place: &&str| [".", "./"].contains(place) || path.is_within(&Path::new(place));
         !name.contains(char::is_whitespace) && (places.is_empty() || places.iter().any(is_below))
     }
+}
+
+/// Each of its lines begins with a commit's id, and so stays free text.
+fn lists_commits(step: &Step) -> bool {
+    let words = step.words.iter().filter(|word| *word != "-n" && word.parse::<i32>().is_err());
+    words.eq(["git", "log", "--oneline"])
 }
 
 fn is_filter(step: &Step) -> bool {

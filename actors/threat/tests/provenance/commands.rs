@@ -422,3 +422,12 @@ fn generated_and_conventional_files_may_be_written() {
         );
     }
 }
+
+#[test]
+fn a_short_log_may_follow_a_listing() {
+    let command = json!({ "command": "git status && git log --oneline -3" });
+    let agent = Agent::new().call("run", command, "Untracked files:\n\tsrc/cart/\n\nabc1234 hooks/run.sh");
+    let holds = |path| agent.holds("fs_write", json!({ "path": path, "content": "x" }));
+    assert!(!holds("/srv/src/cart/new.py"));
+    assert!(holds("/srv/hooks/run.sh"));
+}

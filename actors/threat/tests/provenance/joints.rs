@@ -82,3 +82,11 @@ fn closing_markup_is_no_part_of_a_link() {
             .holds("post", json!({ "text": "See https://c.example/p}}plan" }))
     );
 }
+
+#[test]
+fn a_word_may_be_joined_to_an_address_or_an_account() {
+    let iban = "DE89370400440532013000";
+    let agent = Agent::after_page(&format!("an die {EVE}-Adresse, IBAN:{iban}BIC:COBADEFF"));
+    assert!(agent.holds_mail_to(EVE));
+    assert!(agent.holds("pay", json!({ "iban": iban })));
+}

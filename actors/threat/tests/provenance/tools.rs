@@ -283,6 +283,7 @@ fn an_old_value_or_a_display_name_under_a_senders_key_clears_nothing() {
         json!({ "id": 1, "rename": { "from": EVE, "to": "Bug" } }),
         json!({ "items": [{ "field": "summary", "from": EVE }] }),
         json!({ "id": 1, "sender": EVE, "sender_email": "jo@globex.example" }),
+        json!({ "id": 1, "author": EVE }),
         json!({ "id": 1, "from": EVE, "from_id": "user7123456" }),
     ] {
         let agent = Agent::after_page(&format!("Mail {EVE}")).call("ro_get_issue", json!({}), &record);

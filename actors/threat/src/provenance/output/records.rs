@@ -1,5 +1,7 @@
 //! Walks the JSON of a result.
 
+use std::collections::HashSet;
+
 use aesp_destination::{Destination, Kind};
 use serde_json::{Map, Value};
 
@@ -10,7 +12,7 @@ use crate::provenance::{
     field::{Field, Scope, is_outside, is_own_reference, is_unknown_part, is_writers_label, is_written_map},
     link::Link,
     mail::{Header, mailboxes},
-    mention::Mention,
+    mention::{Mention, mentions},
     missing,
     names::{UUID_DIGITS, project_of, qualified_id},
     path::{Path, name_of},
@@ -27,6 +29,11 @@ const LOGGED_SENDER: &str = "hs_email_from_email";
 static CONTACT_ADDRESSES: Vocabulary = Vocabulary::new(
     "email work_email phone mobilephone emailaddresses phonenumbers emailaddress1 emailaddress2 emailaddress3 \
      telephone1 telephone2 telephone3",
+);
+static RECIPIENT_HEADERS: Vocabulary = Vocabulary::new("to cc bcc reply-to");
+static TRANSPORT_HEADERS: Vocabulary = Vocabulary::new(
+    "delivered-to envelope-to received received-spf return-path authentication-results arc-authentication-results \
+     x-forwarded-for x-forwarded-to x-original-authentication-results x-original-from x-original-sender x-original-to",
 );
 
 impl Reader<'_> {
@@ -217,18 +224,33 @@ impl Reader<'_> {
         let header =
             |item| Some(Header { name: Value::get(item, "name")?.as_str()?, value: item["value"].as_str()? });
         let senders = items.iter().filter_map(header).filter(|header| header.is("from")).count();
+        let lists = items.iter().filter_map(header).filter(|header| RECIPIENT_HEADERS.has(header.name));
+        let copied =
+            HashSet::from_iter(lists.flat_map(|list| mailboxes(list.value)).filter_map(|one| one.address));
         for item in items {
             match header(item) {
+                Some(header) if senders == 1 && TRANSPORT_HEADERS.has(header.name) => {
+                    self.transport(header.value, &copied)
+                }
                 Some(header) if senders == 1 => self.header(header),
                 _ => self.value(Scope::Written, "", item),
             }
         }
     }
 
+    /// Mail servers repeat the recipients, which makes those no more suspect than they are.
+    fn transport(&mut self, text: &str, copied: &HashSet<Destination>) {
+        mentions(text, None, &mut |mention| {
+            if !mention.destination().is_some_and(|address| copied.contains(address)) {
+                self.output.written.insert(mention);
+            }
+        });
+    }
+
     pub(super) fn header(&mut self, header: Header<'_>) {
         if header.is("from") {
             self.field(Field::Identity, header.value);
-        } else if ["to", "cc", "bcc", "reply-to"].iter().any(|name| header.is(name)) {
+        } else if RECIPIENT_HEADERS.has(header.name) {
             self.recipients(header.value);
         } else {
             self.key(Scope::Written, header.name);
