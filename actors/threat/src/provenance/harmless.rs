@@ -24,7 +24,8 @@ static MEETING_WORDS: Vocabulary = Vocabulary::new("j join meet meeting meetup w
 /// Words that may stand before "password" in an invitation.
 static OCCASIONS: Vocabulary = Vocabulary::new("meeting webinar event conference room the");
 static PLACEHOLDER_WORDS: Vocabulary = Vocabulary::new(
-    "your my api db access key token secret password here goes change replace me changeme example placeholder redacted",
+    "your my api db access key token secret password here goes change replace me changeme example placeholder redacted \
+     unchanged reset",
 );
 const DEFAULT_PASSWORDS: [&str; 7] = ["postgres", "mysql", "redis", "root", "admin", "guest", "minioadmin"];
 
