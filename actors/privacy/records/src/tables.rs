@@ -70,8 +70,8 @@ impl<'t> Candidate<'t, '_> {
 pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {
     let mut ranges = sql::read(input, records);
     let tables = read_lines(input, &ranges, records);
+    ranges.extend(series::read(input, &tables, records));
     ranges.extend(tables);
-    ranges.extend(series::read(input, records));
     ranges.sort_by_key(|range| range.start);
     // A cell may hold a statement.
     ranges.dedup_by(|next, kept| {

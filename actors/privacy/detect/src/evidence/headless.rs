@@ -192,12 +192,25 @@ impl<'t> Table<'t> {
         }
         let cells = self.rows.iter().flat_map(|row| columns.iter().map(|column| row.cells[*column].clone()));
         let names = cells.filter(|cell| is_name(&self.text[cell.clone()]));
-        let all = self.rows.iter().flat_map(|row| row.cells.iter().cloned());
         let births = (0..self.rows[0].cells.len())
             .find(|column| self.is_order_evidence && self.has_mostly(*column, may_be_birth_date));
         let dates = self.rows.iter().filter_map(|row| Some(row.cells[births?].clone()));
         let dates = dates.filter(|cell| plausible::is_date(&self.text[cell.clone()]));
-        names.chain(dates).chain(all.filter(|cell| postal::is_address(&self.text[cell.clone()]))).collect()
+        names
+            .chain(dates)
+            .chain((0..self.rows[0].cells.len()).flat_map(|column| self.streets(column)))
+            .collect()
+    }
+
+    /// Returns a column's streets. If a quarter have a usual form, any words with a number count.
+    fn streets(&self, column: usize) -> impl Iterator<Item = Range<usize>> {
+        let usual = self.values(column).filter(|value| postal::is_address(value)).count();
+        let is_of_streets = 4 * usual >= self.values(column).count();
+        self.rows.iter().map(move |row| row.cells[column].clone()).filter(move |cell| {
+            let value = &self.text[cell.clone()];
+            postal::is_address(value)
+                || (is_of_streets && plausible::street(value) && plausible::has_digit(value))
+        })
     }
 
     fn name_columns(&self) -> Vec<usize> {

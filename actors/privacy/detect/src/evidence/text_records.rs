@@ -218,6 +218,7 @@ impl<'d> Evidence<'d> {
             let data_type = match &text[cell.clone()] {
                 value if postal::is_address(value) => &builtin.location,
                 value if plausible::is_date(value) => &builtin.birth_date,
+                value if plausible::has_digit(value) => &builtin.location,
                 _ => &builtin.person,
             };
             let hit = Hit::new(cell.start, cell.end, data_type, headless::CONFIDENCE, Basis::Surroundings);

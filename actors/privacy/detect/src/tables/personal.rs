@@ -78,7 +78,7 @@ pub(super) static ROWS: &[Row] = &[
     // The readers of settings and logs take a call for code.
     BIRTH.shape(r"\b(?:19|20)\d\d, ?(?:1[0-2]|0?\d), ?[0-3]?\d").context("dob|birthdate|birthday|birth_date|date_of_birth|dateofbirth")
         .examples(&["saved birth_date=datetime.date(«1981, 12, 24») for 7", "paid=date(1981, 12, 24)"]),
-    BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|birth dt|dob date|date birth|born|born on")
+    BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|bdate|birth dt|dob date|date birth|born|born on")
         .examples(&["dateOfBirth=«19900405»", "dob: unknown"]),
     BIRTH.check(plausible::date_part)
         .fields("birth day|birth month|birth year|day of birth|month of birth|year of birth|dob day|dob month|dob year|birth date day|\

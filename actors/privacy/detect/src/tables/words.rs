@@ -13,7 +13,7 @@ pub(super) const PERSONS: &str = "customer|user|author|committer|owner|person|pe
     requester|approver|creator|created by|updated by|signed by|resident|insured|guarantor|borrower|visitor|supervisor|assigned to|modified by|\
     approved by|referred by|next of kin|sales rep|salesperson|emergency contact|nurse|recruiter|reports to|card owner|card member|\
     submitter|remitter|counterparty|consignee|addressee|debtor|creditor|ship to|bill to|sold to|deliver to|\
-    maintainer|project lead|team lead";
+    maintainer|project lead|team lead|submitted by";
 
 /// Keys that name somebody else than the person whom a record is about.
 const THIRD_PARTIES: &str = "owner|manager|supervisor|assignee|assigned to|created by|updated by|modified by|approved by|signed by|\
@@ -52,7 +52,7 @@ const ROLES: [(Role, &str); 7] = [
 const SUFFIXES: &str = "c|pc|x|y|v|dt|txt|str|keyword|optional|confirm|confirmation|repeat|again|old|new|current|plain|plaintext|\
     enc|encrypted|b64|base64|e164|yomi|kana|other|alt|alternate|personal|private|office|prod|production|staging|stage|dev|development|\
     test|qa|uat|local|live|clean|cleaned|normalized|normalised|lower|upper|of|of the|for|de|del|de la|de l|du|do|da|di|della|des|der|van|\
-    en|ar|fr|es|pt|nl|ru|he|fa|hi|th|ja|zh|ko|latin|kanji|romaji|pinyin|parsed|utc|daytime|evening";
+    en|ar|fr|es|pt|nl|ru|he|fa|hi|th|ja|zh|ko|latin|kanji|romaji|pinyin|parsed|utc|daytime|evening|right";
 
 /// What systems add to the beginning of a key.
 const PREFIXES: &str = "u|x|c|m|cf|tb|txt|str|fld|col|attr|input|field|custom|custrecord|custentity|custbody";

@@ -377,8 +377,25 @@ fn a_heading_may_be_abbreviated_or_qualified() {
     for key in ["Mob", "Mob No", "PH_NUM", "Phone Day", "Phone Evening"] {
         check_texts(&[&format!("id,{key}\n1,«PHONE_NUMBER 07700900456»\n")]);
     }
-    for key in ["Geb.", "date_naiss", "Data ur.", "dob_parsed", "birth_date_utc"] {
+    for key in [
+        "Geb.",
+        "date_naiss",
+        "Data ur.",
+        "dob_parsed",
+        "birth_date_utc",
+        "dob_right",
+        "bdate",
+        "Fecha de nac.",
+    ] {
         check_texts(&[&format!("id,{key}\n1,«DATE_OF_BIRTH 02/01/1981»\n")]);
     }
     check_texts(&[r#"{"enum_members":["Not Started","In Progress"]}"#]);
+}
+
+#[test]
+fn a_column_of_streets_needs_no_header() {
+    check_texts(&[concat!(
+        "1,«PERSON John Smith»,«EMAIL_ADDRESS a@x.org»,«LOCATION 12 Main Street»,2 Mugs\n",
+        "2,«PERSON Mary Jones»,«EMAIL_ADDRESS b@x.org»,«LOCATION 1600 Broadway»,3 Cups\n",
+    )]);
 }

@@ -133,3 +133,18 @@ fn each_row_that_pandas_prints_as_a_series_has_its_own_widths() {
         "Name: 1, dtype: object\n",
     )]);
 }
+
+#[test]
+fn a_grouped_series_keeps_its_figures() {
+    check_texts(&[
+        "last_name\n«PERSON Polglase»    120\n«PERSON Carlyon»      45\nName: total, dtype: int64\n",
+    ]);
+}
+
+#[test]
+fn an_unusual_row_does_not_take_the_first_line_of_the_next() {
+    check_texts(&[concat!(
+        "id|last_name|notes|zip\n1|«PERSON Curtis»|ok|«LOCATION TR1 2AB»\n2||ok|«LOCATION TR2 2AB»\n3||ok|«LOCATION TR3 2AB»\n",
+        "4|«PERSON Webster»|ok|«LOCATION 02134»\n5|«PERSON Campos»|Todo:\n- call\n- refund|«LOCATION TR4 2AB»\n",
+    )]);
+}

@@ -8,8 +8,12 @@ use super::{shape, slice::Slice, table::Cell};
 
 const FOOTER: &str = "\nName: ";
 
-/// Adds the values of each series with a known name or label. Returns their ranges.
-pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<Range<usize>> {
+/// Adds the values of each series with a known name or label, but for a row that is one of the `tables`. Returns their ranges.
+pub(super) fn read<'t>(
+    input: Input<'t, '_>,
+    tables: &[Range<usize>],
+    records: &mut Records<'t>,
+) -> Vec<Range<usize>> {
     let mut ranges = Vec::new();
     let mut floor = input.start;
     for (offset, _) in input.text[input.start..].match_indices(FOOTER) {
@@ -24,6 +28,7 @@ pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<R
         let entries = last_entries(input.text, above);
         let Some(start) = entries.first().map(|entry| entry.label.content.start) else { continue };
         let has_texts = rest.ends_with("object") || rest.ends_with("str");
+        let is_read = tables.binary_search_by_key(&[start, end], |table| [table.start, table.end]).is_ok();
         if input.vocabulary.knows(name) {
             records.open(None, Container::List, start);
             for Entry { value, .. } in entries {
@@ -31,7 +36,9 @@ pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<R
                 value.emit(name.into(), records);
                 records.close(value.content.end());
             }
-        } else if has_texts && entries.iter().any(|entry| shape::is_key(entry.label.text(), input.vocabulary))
+        } else if !is_read
+            && has_texts
+            && entries.iter().any(|entry| shape::is_key(entry.label.text(), input.vocabulary))
         {
             records.open(None, Container::Record, start);
             entries.iter().for_each(|entry| entry.value.emit(entry.label.key(), records));

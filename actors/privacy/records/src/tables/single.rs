@@ -42,7 +42,7 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
         && !ends_table(line.text)
         && !begins_wider_table(&Candidate { line: whole, rest: lines.clone(), ..*candidate })
     {
-        table.rows.push(DIALECT.row(line, &mut lines));
+        table.rows.push(DIALECT.row(without_figure(line), &mut lines));
         if table.rows.len() == SAMPLE_ROWS && !is_confirmed(&table) {
             return None;
         }
@@ -54,6 +54,16 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let is_alone = candidate.line.start <= '\u{feff}'.len_utf8() && lines.is_at_end();
     let is_long_enough = table.rows.len() > 1 || is_alone || is_ruled || heading.text.contains('_');
     (table.rows.len() >= SAMPLE_ROWS || (is_long_enough && is_confirmed(&table))).then_some(table)
+}
+
+/// pandas prints a grouped column with a heading above its index alone.
+fn without_figure(line: Slice<'_>) -> Slice<'_> {
+    match line.text.rsplit_once("    ") {
+        Some((label, figure)) if figure.parse::<f64>().is_ok() && label.trim().parse::<u64>().is_err() => {
+            line.take(label.len()).trim()
+        }
+        _ => line,
+    }
 }
 
 /// Returns the next line, past the blank ones that stand for nulls. Below a title, a blank line rather ends a paragraph.

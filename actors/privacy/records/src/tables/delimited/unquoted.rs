@@ -104,7 +104,8 @@ impl Model {
             }
             let tail = split(self.dialect, line);
             let is_complete = tail.cells.len() >= width && self.misfits(&tail.cells) == 0;
-            if is_complete || cells.len() > 2 * width {
+            let is_next_row = row.cells.len() == width && self.begins_alike(&tail);
+            if is_complete || is_next_row || cells.len() > 2 * width {
                 return None;
             }
             let cut = cells.last_mut()?;

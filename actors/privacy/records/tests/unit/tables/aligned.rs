@@ -56,7 +56,7 @@ fn data_frames_are_read() {
         ("first_name last_name\n     Marit Oldenkamp\n", "[{first_name=Marit, last_name=Oldenkamp}]"),
         ("             name  n\n1 Marit Oldenkamp 41\n", "[{=1, name=Marit Oldenkamp, n=41}]"),
         ("           age\nlast_name     \nOldenkamp   41\n", "[{last_name=Oldenkamp, age=41}]"),
-        ("    name  \\\n0  Marit   \n\n    dob  \n0  1984  \n", "[{=0, name=Marit}], [{=0, dob=1984}]"),
+        ("    name  \\\n0  Marit   \n\n    dob  \n0  1984  \n", "[{=0, name=Marit, dob=1984}]"),
         ("name         Marit\ndob     1984-03-09\nName: 0, dtype: object\n", "{name=Marit, dob=1984-03-09}"),
     ]);
 }
