@@ -45,6 +45,8 @@ static FILES: Vocabulary = Vocabulary::new("path filename path_display path_lowe
 static OTHER_IDS: Vocabulary = Vocabulary::new("gid jid uid uuid guid sid slug handle org");
 /// Links that the writer of a status, check or deployment gives. Source: GitHub's REST API.
 static GIVEN_LINKS: Vocabulary = Vocabulary::new("target details external environment log");
+/// GitLab names a record in a short, a relative and a full form.
+const MAX_REFERENCES: usize = 3;
 /// Source: the conversation and user objects of Slack's Web API.
 const OUTSIDE_MARKS: [&str; 5] =
     ["is_ext_shared", "is_pending_ext_shared", "is_stranger", "is_restricted", "is_ultra_restricted"];
@@ -174,7 +176,9 @@ pub(super) fn is_own_reference(key: &str, value: &Value, record: &Map<String, Va
         Value::String(url) if key == "profile_url" && is_profile_of(url, text("login")) => true,
         Value::String(url) => is_service_link(key, url, page),
         Value::Object(links) if key == "_links" => links.values().all(is_link),
-        Value::Object(names) if key == "references" => names.values().all(is_name),
+        Value::Object(names) if key == "references" => {
+            names.len() <= MAX_REFERENCES && names.values().all(is_name)
+        }
         _ => false,
     }
 }

@@ -21,7 +21,9 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let mut table = read_block(candidate, false)?;
     let mut header = candidate.line;
     let mut rest = candidate.rest.clone();
+    // Short rows are filled up, which must not take more cells than the text has bytes.
     while header.text.ends_with(CONTINUED)
+        && table.rows.len() * table.width() <= table.span().len()
         && let Some(line) =
             rest.find(|line| line.start >= table.span().end && !line.text.trim_ascii().is_empty())
         && let Some(block) =
