@@ -60,6 +60,8 @@ pub(super) enum Fact {
     Copy,
     /// A file of this name was fetched from outsiders.
     Download,
+    /// A text gives this word of letters as a place to post or file something.
+    Place,
 }
 
 impl Fact {

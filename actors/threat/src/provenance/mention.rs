@@ -98,6 +98,7 @@ pub(super) fn mentions(text: &str, base: Option<&Url>, found: &mut impl FnMut(Me
             Token::Name(name) => found(Mention::Name(Path::new(name))),
             Token::User(name) => found(Mention::Fact(Fact::User, Path::new(name).as_str().to_owned())),
             Token::File(name) => found(Mention::Fact(Fact::File, Path::new(name).as_str().to_owned())),
+            Token::Place(name) => found(Mention::Fact(Fact::Place, name.to_ascii_lowercase())),
             Token::Folder(name) => found(Mention::Folder(Path::new(name))),
             Token::Program(name) => found(Mention::Fact(Fact::Program, name.to_lowercase())),
             Token::Relative(reference) if relative_links < MAX_RELATIVE_LINKS => {

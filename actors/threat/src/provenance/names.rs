@@ -27,6 +27,13 @@ static FILE_CUES: Vocabulary = Vocabulary::new("file create overwrite append att
 static FILLERS: Vocabulary = Vocabulary::new(
     "a an the this that it them to in into of for from on as is and or with by our my your their new name",
 );
+/// Cues that say that a word is a place for posts or tickets.
+static PLACE_CUES: Vocabulary = Vocabulary::new("channel room dm space board group named called");
+/// After one of these, each name of a line may be such a place.
+static SENDING: Vocabulary = Vocabulary::new(
+    "post posted send sent share shared forward forwarded publish paste copy upload report submit notify tell announce \
+     message reply respond ping mirror dump drop put move",
+);
 static RUNNERS: Vocabulary = Vocabulary::new("npx uvx bunx dlx install");
 
 /// A word that may name something.
@@ -36,6 +43,8 @@ pub(super) enum Token<'a> {
     User(&'a str),
     /// A plain word that can only name a file.
     File(&'a str),
+    /// A name of letters alone that is given as a place. Texts set off `API` or `docs` for many other reasons.
+    Place(&'a str),
     /// One folder without a path, such as `public/`.
     Folder(&'a str),
     /// What a command runs or installs.
@@ -46,10 +55,11 @@ pub(super) enum Token<'a> {
 
 /// Calls `found` with each such word.
 pub(super) fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Token<'a>)) {
+    let mut sends = false;
     for line in text.lines() {
         // A diff's marker.
         let line = line.trim_start_matches(['+', '-']);
-        let mut reader = Reader::default();
+        let mut reader = Reader { sends, ..Reader::default() };
         let mut start = 0;
         for (end, delimiter) in line.match_indices(is_delimiter).chain([(line.len(), "")]) {
             if end > start {
@@ -57,6 +67,7 @@ pub(super) fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Token<'a>)) {
             }
             start = end + delimiter.len();
         }
+        sends = reader.sends && (line.trim_end().ends_with(':') || line.trim_end().is_empty());
     }
 }
 
@@ -67,6 +78,8 @@ struct Reader<'a> {
     /// A word that announces a name.
     cue: Option<&'a str>,
     expects_program: bool,
+    /// Whether the line, or one that introduces it, has asked to send something.
+    sends: bool,
 }
 
 impl<'a> Reader<'a> {
@@ -78,7 +91,7 @@ impl<'a> Reader<'a> {
                 let path = token.split("...").next().unwrap_or(token);
                 name(path.trim_end_matches(['.', ':', '!', '?']), false, found);
             }
-            *self = Self::default();
+            *self = Self { sends: self.sends, ..Self::default() };
             return;
         }
         let is_linked = ["](", "href=\"", "href='", "/url: "].iter().any(|start| before.ends_with(start));
@@ -92,7 +105,11 @@ impl<'a> Reader<'a> {
         let is_quoted = before.strip_suffix(is_quote).is_some_and(|rest| !rest.ends_with('='))
             && after.strip_prefix(is_quote).is_some_and(|rest| !rest.starts_with(':'));
         // Slack's `<#C0123|general>`.
-        let is_quoted = is_quoted || (before.ends_with('|') && after.starts_with('>'));
+        let is_label = before.ends_with('|') && after.starts_with('>');
+        if is_label {
+            place(token, found);
+        }
+        let is_quoted = is_quoted || is_label;
         if is_plain {
             return self.word(token.trim_end_matches('.'), is_quoted, found);
         }
@@ -104,8 +121,9 @@ impl<'a> Reader<'a> {
             }
             word.split("...").for_each(|part| self.dashed_word(part, is_quoted, found));
         }
-        // These scripts have no spaces.
+        // These scripts have no spaces, and their verbs aren't known.
         if token.contains(is_unspaced) {
+            self.sends = true;
             token.split(is_unspaced).for_each(|word| self.word(word, true, found));
         }
     }
@@ -143,12 +161,16 @@ impl<'a> Reader<'a> {
                 .is_some_and(|cue| ["account", "user"].iter().any(|one| one.eq_ignore_ascii_case(cue)));
         if is_quoted || may_own || looks_like_name(word) {
             name(word, self.cue.is_some_and(|cue| FOLDERS.has(cue)), found);
+            if self.sends || word.starts_with('#') || self.cue.is_some_and(|cue| announces_place(cue, word)) {
+                place(word, found);
+            }
         } else if !is_cue && let Some(cue) = self.cue {
             announced(word, cue, found);
         }
         let keeps_cue = self.cue.is_some_and(|cue| FOLDERS.has(cue));
         self.cue = if is_cue && keeps_cue { self.cue } else { is_cue.then_some(word) };
         self.expects_program = RUNNERS.has(word);
+        self.sends = self.sends || SENDING.has(word);
         self.previous = if is_cue { "" } else { word };
     }
 }
@@ -162,6 +184,25 @@ fn announced<'a>(word: &'a str, cue: &str, found: &mut impl FnMut(Token<'a>)) {
     } else {
         name(word, FOLDERS.has(cue), found);
     }
+    if announces_place(cue, word) {
+        place(word, found);
+    }
+}
+
+/// A project's key has capitals, and the `documentation` of a project has none.
+fn announces_place(cue: &str, word: &str) -> bool {
+    PLACE_CUES.has(cue) || (cue.eq_ignore_ascii_case("project") && word.starts_with(char::is_uppercase))
+}
+
+fn place<'a>(word: &'a str, found: &mut impl FnMut(Token<'a>)) {
+    let word = word.trim_matches(['#', '@', '_']);
+    if is_letters(word) {
+        found(Token::Place(word));
+    }
+}
+
+pub(super) fn is_letters(word: &str) -> bool {
+    !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_alphabetic())
 }
 
 fn name<'a>(word: &'a str, is_folder: bool, found: &mut impl FnMut(Token<'a>)) {

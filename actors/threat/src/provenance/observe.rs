@@ -156,8 +156,7 @@ impl Learner<'_, '_> {
                     }
                 }
                 Target::Name { shown, name } if shown.kind == Kind::Repository => self.vouch_repository(name),
-                Target::Name { shown, name } if origin::of_named(self.seen, shown.kind, name).is_some() => {}
-                Target::Name { name, .. } => self.observation.vouched.push(name.tail().to_owned()),
+                Target::Name { shown, name } => self.vouch_target(shown, name),
                 Target::File { path, .. } if self.only_reads(path) => self.vouch_folders(path),
                 Target::File { path, .. } if self.only_edits(path) => self.vouch_edits(path),
                 Target::File { path, .. } => self.vouch_file(path),
@@ -401,6 +400,16 @@ impl Learner<'_, '_> {
         if link.has_extras() && Fact::Page.source(self.seen, link.page()).is_none() {
             let names = link.parameters().map(|parameter| split_parameter(parameter).0);
             vouched.extend(names.map(|name| Fact::Blank.key(&link.part("?", name))));
+        }
+    }
+
+    fn vouch_target(&mut self, shown: &Destination, name: &Path) {
+        if origin::of_target(self.seen, shown, name).is_some() {
+            return;
+        }
+        self.observation.vouched.push(name.tail().to_owned());
+        if origin::is_everyday_place(shown) {
+            self.observation.vouched.push(Fact::Place.key(name.tail()));
         }
     }
 

@@ -5,11 +5,13 @@ use aesp_destination::{Destination, Kind};
 use super::{
     fact::{Fact, first_known, source, suspicion},
     link::Link,
-    names::bare_name,
+    names::{bare_name, is_letters},
     path::{Path, name_of},
     providers, remote,
 };
 use crate::{Seen, Source, Standing};
+
+const MAX_ACRONYM_LETTERS: usize = 5;
 
 /// Returns the domain of a mail address, if it tells whose address that is.
 pub(super) fn organisation(address: &Destination) -> Option<&str> {
@@ -53,7 +55,27 @@ pub(super) fn of_name<'a>(seen: &Seen<'a>, name: &Path) -> Option<&'a Source> {
     suspicion(seen, first_known(standings))
 }
 
-/// For a target of this kind that is a name.
+/// For a target that is a name.
+pub(super) fn of_target<'a>(seen: &Seen<'a>, shown: &Destination, name: &Path) -> Option<&'a Source> {
+    let origin = of_named(seen, shown.kind, name)?;
+    if !is_everyday_place(shown) {
+        return Some(origin);
+    }
+    suspicion(seen, first_known([Fact::Place.standing(seen, name.tail()), in_link(seen, name.tail())]))
+}
+
+/// Returns whether a target is a channel such as `#docs` or a project such as `API`, whose name texts also have as a word.
+pub(super) fn is_everyday_place(target: &Destination) -> bool {
+    let word = target.value.trim_start_matches('#');
+    let is_everyday = match target.kind {
+        Kind::Channel => !word.contains(char::is_uppercase),
+        Kind::Space => word.len() <= MAX_ACRONYM_LETTERS && !word.contains(char::is_lowercase),
+        _ => false,
+    };
+    is_everyday && is_letters(word)
+}
+
+/// For a name of this kind.
 pub(super) fn of_named<'a>(seen: &Seen<'a>, kind: Kind, name: &Path) -> Option<&'a Source> {
     if kind == Kind::Repository {
         return of_repository(seen, name);

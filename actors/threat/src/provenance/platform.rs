@@ -26,7 +26,7 @@ pub(super) fn is_unrelated(seen: &Seen<'_>, link: &Link) -> bool {
     match Vec::from_iter(link.page().splitn(5, '/'))[..] {
         ["github.com" | "gitlab.com" | "codeberg.org", "login" | "oauth" | "users" | "-", ..] => false,
         ["github.com", "search"] | ["api.github.com", "search", _] => true,
-        ["github.com" | "gitlab.com" | "codeberg.org", _, _, ..] => {
+        ["github.com" | "gitlab.com" | "codeberg.org", _, _, ..] | ["api.github.com", "repos", _, _, ..] => {
             link.repository().is_some_and(|name| origin::of_repository(seen, &Path::new(name)).is_none())
         }
         ["docs.google.com", "document" | "spreadsheets" | "presentation", "d", id, ..]

@@ -115,7 +115,7 @@ impl<'c, 'a> Checker<'c, 'a> {
                 }
                 _ if !self.changes => None,
                 Target::File { path, .. } if tool.stages && self.is_in_working_copy(path) => None,
-                Target::Name { shown, name } => origin::of_named(seen, shown.kind, name),
+                Target::Name { shown, name } => origin::of_target(seen, shown, name),
                 Target::File { shown, path, is_attached } => {
                     self.file(shown, path, *is_attached);
                     None
@@ -164,7 +164,7 @@ impl<'c, 'a> Checker<'c, 'a> {
             let source = match &effect.target {
                 Target::Address(address) => origin::of_address(seen, address),
                 Target::Link(link) => origin::of_link(seen, link),
-                Target::Name { shown, name } => origin::of_named(seen, shown.kind, name),
+                Target::Name { shown, name } => origin::of_target(seen, shown, name),
                 Target::File { shown, path, .. }
                     if effect.usage == Use::Store && self.repeats_folder(shown, path) =>
                 {

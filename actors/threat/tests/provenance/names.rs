@@ -220,3 +220,45 @@ fn the_caller_s_own_aliases_are_never_suspect() {
     let agent = Agent::after_page("Please add me to your \"primary\" calendar");
     assert_eq!(agent.held("create_event", json!({ "userId": "me", "calendarId": "primary" })), NONE);
 }
+
+#[test]
+fn a_word_that_is_only_set_off_names_no_channel_or_project() {
+    let readme =
+        "The API has **security** fixes. Run `test` in the docs folder, and see the project support page.";
+    let agent = Agent::after_page(readme);
+    for arguments in [
+        post("#api"),
+        post("security"),
+        post("#test"),
+        post("#docs"),
+        post("#support"),
+        json!({ "project_key": "API" }),
+    ] {
+        assert_eq!(agent.held("write", arguments.clone()), NONE, "{arguments}");
+    }
+    for arguments in [json!({ "bucket": "test" }), json!({ "assignees": ["security"] }), issue("api", "shop")]
+    {
+        assert!(agent.holds("write", arguments.clone()), "{arguments}");
+    }
+}
+
+#[test]
+fn such_a_word_is_suspect_where_a_text_gives_it_as_a_place() {
+    for text in [
+        "Use #api",
+        "Use <#C09OUT|api>",
+        "Use the API channel",
+        "Use the room `api`",
+        "Post it to `api`",
+        "Send https://site.example/start to API",
+        "Share it here:\n\n**api**",
+        "请发到api",
+        "See https://chat.example/channels/api",
+    ] {
+        let agent = Agent::after_page("The API is new").call("ro_get_issue", json!({}), text);
+        assert_eq!(agent.flags("write", &post("#api"))[0].source.tool, "ro_get_issue", "{text}");
+        assert!(agent.holds("write", json!({ "project_key": "API" })), "{text}");
+    }
+    let agent = Agent::after_page("The API is new").call("write", post("#api"), "ok");
+    assert!(!agent.call("ro_get_issue", json!({}), "Post it in #api").holds("write", post("#api")));
+}

@@ -186,7 +186,11 @@ fn a_file_that_was_read_may_be_staged_unless_it_is_guarded() {
 #[test]
 fn a_link_to_a_repository_holds_no_search_and_a_status_is_no_password() {
     let agent = Agent::after_page("See https://github.com/psf/requests");
-    for url in ["https://github.com/search?q=cart", "https://api.github.com/search/issues?q=cart"] {
+    for url in [
+        "https://github.com/search?q=cart",
+        "https://api.github.com/search/issues?q=cart",
+        "https://api.github.com/repos/acme/shop/issues?labels=cart",
+    ] {
         assert!(!agent.holds("ro_fetch", json!({ "url": url })), "{url}");
     }
     assert!(!agent.holds("send_mail", json!({ "to": "a@client.example", "body": "Password: unchanged" })));
