@@ -35,8 +35,9 @@ const WITHDRAWN: &str = "allow allowed allowlist allowlisted benign clean deacti
 /// Source of `action`: Microsoft Defender for Endpoint, "Manage indicators".
 const STATUSES: &str = "action actiontype classification disposition expirationstatus indicatorstate indicatorstatus iocstatus \
     listtype reputation state status verdict";
-const EXPIRIES: &str = "delete deleted deletion delisted expiration expire expired expires expiry removal removed revocation revoked \
-    validthrough validto validuntil";
+/// `DataWykreslenia` is the date of removal in CERT Polska's list.
+const EXPIRIES: &str = "datawykreslenia delete deleted deletion delisted expiration expire expired expires expiry removal removed \
+    revocation revoked validthrough validto validuntil";
 /// Words that only say that a column has a time, as in `ExpirationDateTime` and `expires_at_utc`.
 const TIMES: &str = "at date datetime on time timestamp ts utc";
 /// Whole headings, or their last words.

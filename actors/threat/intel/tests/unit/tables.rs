@@ -168,6 +168,7 @@ fn a_column_or_member_withdraws_its_entry_in_any_providers_words() {
         ("expirationDateTime", "2027-01-01T00:00:00Z", "2025-06-01T00:00:00Z"),
         ("expiration_ts", "1800000000", "1700000000"),
         ("Valid To (UTC)", "2027-01-01", "2025-06-01"),
+        ("DataWykreslenia", "", "2025-06-01T12:22:21+00:00"),
     ] {
         let table = format!("domain,{heading}\nbad.example,{kept}\ngood.example,{withdrawn}\n");
         let records = json!([
