@@ -29,6 +29,8 @@ use crate::{
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
 /// The second half of the remedy for a call that waits.
 const REPEAT: &str = "make the same call again once it is approved, in the same session and with the same invocation_id if you chose one; over REST, both requests need the same Idempotency-Key";
+/// The same for a client that gives its calls no ids, as most MCP clients do.
+const REPEAT_UNNAMED: &str = "make the same call again once it is approved, in the same session";
 const NO_ALLOWANCE: &str = "an allowance can't stand for an approver";
 
 /// What a call's request for approval is for.
@@ -359,14 +361,15 @@ impl Calls {
         let error =
             Error::new(ErrorCode::ApprovalRequired, format!("{subject} must be approved first: {id}"))
                 .detail(APPROVAL_ID, id);
+        let repeat = if validated.admitted.request.unnamed { REPEAT_UNNAMED } else { REPEAT };
         if pending.is_confirmable {
             let tenant = &validated.admitted.view.tenant.row().name;
             let url = format!("{host}/confirm/{id}?tenant={tenant}");
-            let remedy = format!("ask your user to decide at {url} and {REPEAT}");
+            let remedy = format!("ask your user to decide at {url} and {repeat}");
             return error.remedy(remedy).detail("url", url).detail("confirmable", true);
         }
         let url = format!("{host}/console/#/approvals/approval/{id}");
-        error.remedy(format!("ask an approver to decide at {url} and {REPEAT}")).detail("url", url)
+        error.remedy(format!("ask an approver to decide at {url} and {repeat}")).detail("url", url)
     }
 
     /// Waits until somebody has decided on the approval that the error names; returns whether somebody has in time.
