@@ -1,6 +1,7 @@
 //! The first pass over a document: scans each leaf with what its key, its record, its column and the schema say of it.
 
 mod accounts;
+mod addressees;
 mod attributes;
 mod captions;
 mod cells;

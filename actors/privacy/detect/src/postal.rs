@@ -13,7 +13,7 @@ const MAX_LEADING_PARTS: usize = 2;
 const MAX_BLOCK_LINES: usize = 6;
 const MAX_LINE_WORDS: usize = 9;
 
-/// A street with its number, as English, Germanic and Romance languages write it.
+/// A street with its number, as English, French and Germanic languages write it.
 static STREET: LazyLock<Regex> = LazyLock::new(|| {
     ascii(
         r"(?x)^(?:
@@ -23,8 +23,17 @@ static STREET: LazyLock<Regex> = LazyLock::new(|| {
       | (?:[^\ \d]+\ ){0,2}[^\ \d]*
             (?i:stra\xC3\x9Fe|strasse|str\.|weg|gasse|allee|platz|straat|laan|gracht|plein|gata|gatan|veien|vej|gade|katu)\ ?\d{1,4}\ ?[a-zA-Z]?$
       | \d{1,4}(?:\ bis)?\ (?i:rue|avenue|boulevard|chemin|impasse|quai)\ \S
-      | (?:Via|Viale|Piazza|Corso|Calle|Avenida|Rua|ul\.)\ \D{3,40}\d{1,4}[a-zA-Z]?$
       | (?i:p\.?\ ?o\.?\ box|postfach)\ \d)",
+    )
+});
+/// A street as Italian, Spanish, Portuguese and Polish write it: its kind, its name, and its number, perhaps after a comma.
+static STREET_BY_KIND: LazyLock<Regex> = LazyLock::new(|| {
+    ascii(
+        r"(?x)(?:^|[,\n]\ ?)
+        (?:Via|Viale|Vicolo|Piazza|Piazzale|Corso|Largo|Strada|Contrada|Borgo|Calle|C/|C\.|Avenida|Avda?\.|Av\.|Paseo|Pasaje|Plaza|Camino
+          |Carrer|Carretera|Carrera|Ronda|Rambla|Glorieta|Alameda|Rua|Travessa|Estrada|Pra\xC3\xA7a|(?i:ul\.|al\.|pl\.|os\.|ulica|aleja|plac))
+        \ ?[^\d,\n]{3,48},?\ (?:[nN](?:\xC2[\xB0\xBA]|[o.])\ ?)?\d{1,4}[a-zA-Z]?
+        (?:$|[,/\n]|\ (?:\d|(?i:piso|puerta|apt|appartamento|piano|int\.|m\.|lok\.)))",
     )
 });
 /// A town with its postcode, as in North America and Australia, Britain, and most of Europe.
@@ -43,7 +52,8 @@ pub(crate) fn is_address(value: &str) -> bool {
     }
     let parts = value.split([',', '\n']).map(str::trim_ascii);
     parts.clone().all(may_be_line)
-        && parts.take(MAX_LEADING_PARTS + 1).any(|part| STREET.is_match(part.as_bytes()))
+        && (parts.take(MAX_LEADING_PARTS + 1).any(|part| STREET.is_match(part.as_bytes()))
+            || STREET_BY_KIND.is_match(value.as_bytes()))
 }
 
 fn may_be_line(line: &str) -> bool {

@@ -27,11 +27,13 @@ enum Meaning {
     Whole(&'static str),
     /// Components between semicolons.
     Components(&'static [Option<&'static str>]),
+    /// A name, and after a comma a firm or a number.
+    Contact,
     /// Somebody who takes part in an event.
     Participant,
 }
 
-const PROPERTIES: [(&str, Meaning); 22] = [
+const PROPERTIES: [(&str, Meaning); 23] = [
     ("BEGIN", Meaning::Begin),
     ("END", Meaning::End),
     ("N", Meaning::Components(&NAME)),
@@ -51,6 +53,7 @@ const PROPERTIES: [(&str, Meaning); 22] = [
     ("X-SPOUSE", Meaning::Whole("full_name")),
     ("X-MS-SPOUSE", Meaning::Whole("full_name")),
     ("X-MS-TEL", Meaning::Whole("phone")),
+    ("CONTACT", Meaning::Contact),
     ("ATTENDEE", Meaning::Participant),
     ("ORGANIZER", Meaning::Participant),
     ("X-MS-OLK-SENDER", Meaning::Participant),
@@ -111,6 +114,7 @@ impl Cards<'_, '_, '_> {
                 self.extend_record(span.clone());
                 self.components(property, keys);
             }
+            Meaning::Contact => return self.contact(property),
             Meaning::Participant => self.participant(property),
         }
         if self.is_inside || !matches!(meaning, Meaning::Whole(_)) {
@@ -148,6 +152,15 @@ impl Cards<'_, '_, '_> {
                 self.write(property, key, part);
             }
         }
+    }
+
+    fn contact(&mut self, property: &Property) {
+        let value = property.value();
+        let name = property.text(value.clone()).split(['\\', ',', ';', '<', '(']).next().unwrap_or_default();
+        self.close();
+        self.writer.open(None, Container::Record, property.span.start);
+        self.write(property, "contact", value.start..value.start + name.len());
+        self.writer.close(property.span.end);
     }
 
     fn participant(&mut self, property: &Property) {

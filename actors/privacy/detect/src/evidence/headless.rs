@@ -82,7 +82,7 @@ fn may_be_birth_date(value: &str) -> bool {
 }
 
 /// A mail address, in lower case.
-struct Mailbox {
+pub(super) struct Mailbox {
     /// The letters before its `@`.
     local: String,
     domain: String,
@@ -120,17 +120,17 @@ fn is_amount(value: &str) -> bool {
 }
 
 impl Mailbox {
-    fn of(address: &str) -> Option<Self> {
+    pub(super) fn of(address: &str) -> Option<Self> {
         let (local, domain) = address.split_once('@')?;
         Some(Self { local: letters(local), domain: domain.to_ascii_lowercase() })
     }
 
-    fn is_role(&self) -> bool {
+    pub(super) fn is_role(&self) -> bool {
         is_among(&ROLES, &self.local)
     }
 
     /// Returns the other letters, if a word of a name begins or ends the local part. A company's name is in the domain too.
-    fn beside(&self, name: &str) -> Option<&str> {
+    pub(super) fn beside(&self, name: &str) -> Option<&str> {
         let mut words = name.split([' ', '-', ',']).map(letters).filter(|word| word.len() >= MIN_LETTERS);
         words.find_map(|word| {
             let rest = self.local.strip_prefix(&word).or_else(|| self.local.strip_suffix(&word))?;

@@ -14,7 +14,7 @@ use aesp_records::{Escapes, Event, Form, Vocabulary, has_identifier};
 use aesp_values::plausible;
 
 use super::{
-    Evidence, colours,
+    Evidence, addressees, colours,
     enclosing::Enclosing,
     headless,
     maps::Map,
@@ -187,6 +187,9 @@ impl<'d> Evidence<'d> {
         if has_lines {
             self.read_hunks(string);
         }
+        if !identifiers.is_empty() {
+            self.add_addressees(string.text, events, &identifiers);
+        }
         if !identifiers.is_empty() || has_lines {
             self.add_headless_cells(string.text, events, &identifiers);
         }
@@ -209,6 +212,20 @@ impl<'d> Evidence<'d> {
         self.layout
             .passages
             .extend(passages.iter().map(|span| string.in_input(span.start)..string.in_input(span.end)));
+    }
+
+    /// Adds the names near mail addresses to `scratch`.
+    fn add_addressees(&mut self, text: &str, events: &[Event<'_>], identifiers: &[Hit<'d>]) {
+        let person = &self.detector.builtin.person;
+        for name in addressees::names(text, events, identifiers) {
+            self.scratch.push(Hit::new(
+                name.start,
+                name.end,
+                person,
+                addressees::CONFIDENCE,
+                Basis::Surroundings,
+            ));
+        }
     }
 
     /// Adds the personal values in rows without a header to `scratch`, which stays in order.

@@ -17,7 +17,7 @@ pub(super) const PERSONS: &str = "customer|user|author|committer|owner|person|pe
 
 /// Keys that name somebody else than the person whom a record is about.
 const THIRD_PARTIES: &str = "owner|manager|supervisor|assignee|assigned to|created by|updated by|modified by|approved by|signed by|\
-    referred by|reports to|creator|approver|reviewer|reporter|emergency|emergency contact|next of kin|doctor|physician|nurse|sales rep|\
+    submitted by|referred by|reports to|creator|approver|reviewer|reporter|emergency|emergency contact|next of kin|doctor|physician|nurse|sales rep|\
     salesperson|rep|representative|agent|advisor|adviser|recruiter|referrer|assistant|spouse|guardian|mother|father|teacher|\
     guarantor|insured";
 

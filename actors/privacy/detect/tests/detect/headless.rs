@@ -62,3 +62,20 @@ fn pythons_tuples_are_rows() {
         "send('Valid Mail', '«EMAIL_ADDRESS valid@post.example»')",
     ]);
 }
+
+#[test]
+fn a_street_that_begins_with_its_kind_is_found() {
+    let streets = [
+        "Via Roma, 12",
+        "Vicolo Stretto 4 Piano 2",
+        "C/ Mayor 5, 2º B",
+        "Paseo de Gracia nº 43",
+        "ul. Długa 5/3",
+        "aleja Róż 17",
+    ];
+    for street in streets {
+        check_texts(&[&format!(
+            "7;«PERSON Marit Oldenkamp»;«EMAIL_ADDRESS moldenkamp@example.org»;«LOCATION {street}»;Via Slack 2 times\n"
+        )]);
+    }
+}

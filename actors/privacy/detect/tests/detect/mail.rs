@@ -43,3 +43,37 @@ fn a_query_or_a_path_is_no_part_of_an_address() {
         "users/«EMAIL_ADDRESS liam@example.org»",
     ]);
 }
+
+#[test]
+fn a_name_near_its_address_is_found() {
+    check_texts(&[
+        "Ask «PERSON Marit Oldenkamp» («EMAIL_ADDRESS marit@example.org») about it.",
+        "Thanks «PERSON Karen Abbot» («EMAIL_ADDRESS k17@example.org»)!",
+        "- **«PERSON Zofia Wójcik»** - «EMAIL_ADDRESS wojcik.z@example.org»",
+        "Write to [«PERSON Marit Oldenkamp»](mailto:«EMAIL_ADDRESS marit@example.org») today.",
+        "See <a href=\"mailto:«EMAIL_ADDRESS marit@example.org»\">«PERSON Marit Oldenkamp»</a> today.",
+        "Invited <mailto:«EMAIL_ADDRESS marit@example.org»|«PERSON Marit Oldenkamp»> today.",
+        "It was «EMAIL_ADDRESS marit@example.org» («PERSON Marit Oldenkamp») again.",
+        "Yesterday «PERSON Piet van der Berg» wrote from «EMAIL_ADDRESS pberg@example.org» again.",
+        "Kind Regards\n«PERSON Marit J. Oldenkamp»\nSales Manager, Acme Ltd\n«EMAIL_ADDRESS marit.oldenkamp@example.org»\n",
+    ]);
+}
+
+#[test]
+fn other_capitalised_words_near_an_address_are_no_name() {
+    check_texts(&[
+        "Ask Customer Support («EMAIL_ADDRESS support@example.org») about it.",
+        "Ask Heron Desktop («EMAIL_ADDRESS k17@example.org») about it.",
+        "Ask Blue Heron («EMAIL_ADDRESS heron@heron.example.org») about it.",
+        "The Annual Review went to «EMAIL_ADDRESS marit@example.org» on Monday Morning.",
+        "See [Privacy Notice](mailto:«EMAIL_ADDRESS dpo@example.org»).",
+    ]);
+}
+
+#[test]
+fn an_event_s_contact_is_found() {
+    check_texts(&[
+        "BEGIN:VEVENT\nCONTACT:«PERSON Marit Oldenkamp»\\, Acme Ltd\\, «PHONE_NUMBER +44 20 7946 0958»\nEND:VEVENT\n",
+        "BEGIN:VEVENT\nCONTACT;LANGUAGE=en:«PERSON Marit Oldenkamp»\nEND:VEVENT\n",
+    ]);
+}

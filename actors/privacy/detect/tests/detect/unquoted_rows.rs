@@ -48,3 +48,12 @@ fn tall_rows_may_follow_each_other() {
         }
     }
 }
+
+#[test]
+fn a_row_may_have_two_tall_cells() {
+    let text = "plan|notes|dob|address|last_name\ngold|VIP\nCall back|1981-01-02|12 Fore St\nTruro|Oldenkamp\nfree||1975-01-02|9 Mill Lane|Wrenfield\n";
+    for delimiter in ["|", "\t"] {
+        let document = json!(text.replace('|', delimiter)).to_string();
+        assert_hidden(["1981-01-02", "Fore St", "Truro", "Oldenkamp"].map(|value| (document.clone(), value)));
+    }
+}

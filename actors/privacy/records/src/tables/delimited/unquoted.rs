@@ -122,11 +122,13 @@ impl Model {
                 whole.texts().zip(&self.free).all(|(text, is_free)| *is_free || !text.contains('\n'));
             let is_tail_no_row =
                 self.misfits(&tail.cells) > 0 || (tail.cells.len() < width && self.are_all_rows_cut());
+            // Two short rows may add up to a whole one by chance. Three lines do if two cells have a line break.
+            let has_middle = cells.len() > row.cells.len() + tail.cells.len() - 1;
             // An address has lines too, but under a known key the tail must be no row of its own.
             let is_better = if is_in_free_text {
                 joined == 0 || joined == 1 && apart > 1
             } else {
-                joined == 0 && row.cells.len() < width && is_tail_no_row
+                joined == 0 && row.cells.len() < width && (is_tail_no_row || has_middle)
             };
             if whole.cells.len() == width && is_better {
                 let head = std::mem::replace(row, whole);
