@@ -321,8 +321,9 @@ impl Keys {
         let settled =
             words.zip(field.weak.as_ref()).and_then(|(words, weak)| words.key().settles(&weak.data_type));
         let is_namespace = before.ends_with(b":") || before.ends_with(b"__");
+        let prefix = without_number(trimmed(before)).unwrap_or(before);
         let is_prefix =
-            || self.longest(before).is_some_and(|word| word.field.is_prefix && !has_letters(word.before));
+            || self.longest(prefix).is_some_and(|word| word.field.is_prefix && !has_letters(word.before));
         let owner = match settled {
             Some(true) => Owner::Person,
             None if is_namespace || is_prefix() => Owner::Unknown,

@@ -171,6 +171,8 @@ impl<'d> Locate<'d> {
         {
             self.scratch.extend(earlier.find_columns(self.detector, leaf.text, &self.scratch));
             self.scratch.sort_by_key(|hit| hit.start);
+            self.scratch.extend(earlier.find_places(self.detector, leaf.text, &self.scratch));
+            self.scratch.sort_by_key(|hit| hit.start);
         }
         if !self.main.evidence.layout.passages.is_empty() {
             self.scratch.extend(hunks::cut_cells(leaf.text, &self.scratch));

@@ -32,7 +32,7 @@ impl Scan<'_, '_> {
             after: &self.bytes[end..self.bytes.len().min(end + AROUND_BYTES)],
         };
         match rule.row.name {
-            "IP_ADDRESS" => is_version(&self.detector.keys, self.text, start, end),
+            "IP_ADDRESS" => number.is_network() || is_version(&self.detector.keys, self.text, start, end),
             _ if self.is_in_identifier(rule, &number) => true,
             "CREDIT_CARD" => number.is_constant() || number.is_in_dump(),
             "PHONE_NUMBER" => {
@@ -101,6 +101,12 @@ struct Surrounded<'t> {
 impl Surrounded<'_> {
     fn is_digits(&self) -> bool {
         self.value.iter().all(u8::is_ascii_digit)
+    }
+
+    /// Returns whether an IPv4 address is that of a whole network: `192.168.0.0`, `198.51.100.0/24`.
+    fn is_network(&self) -> bool {
+        let has_length = matches!(self.after, [b'/', b'1' | b'2' | b'8', ..]);
+        self.value.ends_with(b".0.0") || (self.value.ends_with(b".0") && has_length)
     }
 
     fn is_in_file_name(&self) -> bool {

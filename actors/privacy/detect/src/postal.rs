@@ -45,6 +45,25 @@ static TOWN: LazyLock<Regex> = LazyLock::new(|| {
     )
 });
 
+/// A postcode of digits, as most countries have.
+static POSTCODE: LazyLock<Regex> =
+    LazyLock::new(|| ascii(r"^(?:\d{4,6}|\d{5}-\d{3,4}|\d{2}-\d{3}|\d{3}-\d{4}|\d{4}-\d{3}|\d{3} \d{2})$"));
+/// One of Britain, Canada or the Netherlands.
+static LETTERED_POSTCODE: LazyLock<Regex> = LazyLock::new(|| {
+    ascii(r"^(?:[A-Z]{1,2}\d[A-Z\d]? ?\d[A-Z]{2}|[A-Z]\d[A-Z] ?\d[A-Z]\d|\d{4} ?[A-Z]{2})$")
+});
+
+/// Returns whether all of a value has a postcode's form, as many numbers do.
+pub(crate) fn is_postcode(value: &str) -> bool {
+    plausible::postcode(value)
+        && (POSTCODE.is_match(value.as_bytes()) || LETTERED_POSTCODE.is_match(value.as_bytes()))
+}
+
+/// Returns whether all of a value is a British or Canadian postcode, whose form little else has.
+pub(crate) fn is_distinct_postcode(value: &str) -> bool {
+    value.starts_with(char::is_uppercase) && value.contains(' ') && is_postcode(value)
+}
+
 /// Returns whether all of a value is an address that has a street.
 pub(crate) fn is_address(value: &str) -> bool {
     if value.len() > MAX_BYTES || !value.contains(' ') || !plausible::has_digit(value) {

@@ -6,6 +6,7 @@ mod cells;
 mod file_names;
 mod longest;
 mod numbers;
+mod places;
 mod sketches;
 mod unescaped;
 

@@ -49,6 +49,9 @@ impl<'d> Evidence<'d> {
             self.doubt(scope, whole(&builtin.person), Kind::Remembered, leaf);
             return false;
         }
+        if is_untyped && self.detector.remembered.is_some() && leaf.form() == Form::Data {
+            self.aliased_place(scope, whole(&builtin.location), leaf);
+        }
         if !(is_untyped || key.role == Role::Person) || !postal::is_address(leaf.text) {
             return false;
         }
@@ -69,6 +72,20 @@ impl<'d> Evidence<'d> {
                 || plausible::has_joined_particle(leaf.text))
             && remembered.type_of_cell(self.detector, leaf.text) == Some(&self.detector.builtin.person)
             && !unlisted::is_about_thing(key)
+    }
+
+    /// Notes a hidden postcode or town under a key without a type, and the other values of its form in that column.
+    fn aliased_place(&mut self, scope: &Scope<'d>, hit: Hit<'d>, leaf: &Leaf<'_>) {
+        if !postal::is_postcode(leaf.text) && !unlisted::may_be_name(leaf.text) {
+            return;
+        }
+        if self.is_remembered_place(&hit, leaf)
+            && !unlisted::is_about_thing(Self::key_text(&self.labels, scope, leaf))
+        {
+            self.doubt(scope, hit, Kind::AliasedPlace, leaf);
+        } else {
+            self.doubts.count_other_place(scope.column);
+        }
     }
 
     /// Returns whether a value under a key such as `city` was masked as a place in the session.

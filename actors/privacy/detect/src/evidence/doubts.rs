@@ -46,6 +46,8 @@ pub(super) enum Kind {
     Expiry,
     /// A name that the session has hidden, under a key without a type. `Brown` counts in a person's record, or among other such names.
     Remembered,
+    /// A hidden postcode or town under such a key. Amounts equal some by chance, so most of its column must be hidden too.
+    AliasedPlace,
     /// Base64, in a record that has to show this.
     Binary(u16),
     /// Capitalised words under a key without a type.
@@ -73,7 +75,9 @@ impl Kind {
     fn is_remote(self) -> bool {
         matches!(
             self,
-            Self::Remembered | Self::Unlisted(Candidate { is_asked_for: false, is_confirmed: false, .. })
+            Self::Remembered
+                | Self::AliasedPlace
+                | Self::Unlisted(Candidate { is_asked_for: false, is_confirmed: false, .. })
         )
     }
 
@@ -85,7 +89,9 @@ impl Kind {
     fn counts_in(self, shows: u16) -> bool {
         let has = |any: u16| shows & any != 0;
         match self {
-            Self::FullName | Self::Unlisted(_) | Self::Remembered => has(PERSONAL | NAMES_PERSON),
+            Self::FullName | Self::Unlisted(_) | Self::Remembered | Self::AliasedPlace => {
+                has(PERSONAL | NAMES_PERSON)
+            }
             Self::Place => has(PERSONAL | NAMES_PERSON | ADDRESS),
             // The `name` beside a `value` is a setting's, and that beside a `version` a package's.
             Self::Name | Self::WeakOdd => has(PERSONAL) && !has(PAIR),
@@ -132,8 +138,10 @@ struct Column<'d> {
     described: usize,
     /// The cells that may be an addressee, and read as a full name.
     addressees: usize,
-    /// The cells of the kind [`Kind::Remembered`].
+    /// The cells of the kinds [`Kind::Remembered`] and [`Kind::AliasedPlace`].
     remembered: usize,
+    /// The cells that have the form of the second, and aren't hidden.
+    other_places: usize,
     /// The addressees that are data and have a common given name.
     given_names: usize,
     /// Whether an addressee stands beside a postal address.
@@ -239,6 +247,10 @@ impl<'d> Doubts<'d> {
         }
     }
 
+    pub(super) fn count_other_place(&mut self, column: u64) {
+        self.columns.entry(column).or_default().other_places += 1;
+    }
+
     fn may_be_addressee(&self, doubt: &Doubt<'d>) -> bool {
         let is_name = match doubt.kind {
             Kind::FullName => true,
@@ -257,7 +269,7 @@ impl<'d> Doubts<'d> {
             && attributes::describes_person(doubt.shows)
             && !attributes::names_thing(&self.values[doubt.value.clone()]);
         let column = self.columns.entry(doubt.column).or_default();
-        if doubt.kind == Kind::Remembered {
+        if matches!(doubt.kind, Kind::Remembered | Kind::AliasedPlace) {
             column.remembered += 1;
             return;
         }
@@ -348,7 +360,7 @@ impl<'d> Evidence<'d> {
         take(&mut self.doubts.in_orders).iter().for_each(|doubt| self.accept(doubt, rule_names::RECORD));
         let has_card = self.hits.iter().any(|(_, hit)| hit.data_type.name == "CREDIT_CARD");
         for mut doubt in take(&mut self.doubts.unsettled) {
-            if doubt.kind == Kind::Remembered {
+            if matches!(doubt.kind, Kind::Remembered | Kind::AliasedPlace) {
                 self.settle_remembered(&doubt);
                 continue;
             }
@@ -387,6 +399,11 @@ impl<'d> Evidence<'d> {
 
     fn settle_remembered(&mut self, doubt: &Doubt<'d>) {
         let column = self.doubts.columns.get(&doubt.column);
+        if doubt.kind == Kind::AliasedPlace
+            && column.is_some_and(|column| column.other_places >= column.remembered)
+        {
+            return;
+        }
         if doubt.kind.counts_in(doubt.shows) || column.is_some_and(|column| column.remembered > 1) {
             let Hit { start, end, data_type, .. } = doubt.hit;
             let hit = Hit::new(start, end, data_type, remembered::CONFIDENCE, Basis::Remembered);

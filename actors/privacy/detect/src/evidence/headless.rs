@@ -3,6 +3,8 @@
 //! Products and places are capitalised too. So a column counts only if the rows' mail addresses spell it, if it has full names where a
 //! list of contacts has them, or if it has common given names.
 
+mod addresses;
+
 use std::ops::Range;
 
 use aesp_decode::words::run_start;
@@ -12,7 +14,7 @@ use ahash::AHashSet;
 use unicode_normalization::UnicodeNormalization;
 
 use super::{attributes, certainty::WELL_FORMED, unlisted};
-use crate::{hit::Hit, postal, rule::is_among};
+use crate::{hit::Hit, rule::is_among};
 
 pub(super) const CONFIDENCE: f32 = 0.85;
 /// A shorter word begins or ends an address by chance.
@@ -29,13 +31,26 @@ const ROLES: [&str; 22] = [
     "press", "marketing", "finance", "noreply", "security", "jobs", "shop",
 ];
 
+/// What a cell holds.
+#[derive(Clone, Copy)]
+pub(super) enum Content {
+    Name,
+    BirthDate,
+    Address,
+}
+
+pub(super) struct Cell {
+    pub(super) span: Range<usize>,
+    pub(super) content: Content,
+}
+
 /// Returns whether a hit certainly names one person.
 pub(super) fn is_identifier(hit: &Hit<'_>) -> bool {
     hit.data_type.identifies && hit.confidence >= WELL_FORMED
 }
 
 /// Returns the names, dates of birth and postal addresses in the rows that have no key among a text's records. `identifiers` are in order.
-pub(super) fn personal_cells(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -> Vec<Range<usize>> {
+pub(super) fn personal_cells(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -> Vec<Cell> {
     let keyed_end = |event: &Event<'_>| match event {
         Event::Value(value) if value.key.as_ref().is_some_and(|key| !key.is_empty()) => Some(value.span.end),
         _ => None,
@@ -177,51 +192,66 @@ impl<'t> Table<'t> {
         self.rows.iter().map(move |row| self.cell(row, column)).filter(|value| !value.is_empty())
     }
 
-    fn personal_cells(&self) -> Vec<Range<usize>> {
-        let identified = self.rows.iter().filter(|row| row.identifier.is_some()).count();
-        let has_identifiers = identified > 0 && 2 * identified >= self.rows.len();
-        let mut columns = if has_identifiers { self.name_columns() } else { Vec::new() };
-        if columns.is_empty() && self.is_order_evidence {
-            columns = self.columns_by_given_names();
-        }
-        if columns.is_empty() && has_identifiers {
-            columns = self.halves_of_names();
-        }
-        if columns.is_empty() {
-            return Vec::new();
-        }
-        let cells = self.rows.iter().flat_map(|row| columns.iter().map(|column| row.cells[*column].clone()));
-        let names = cells.filter(|cell| is_name(&self.text[cell.clone()]));
-        let births = (0..self.rows[0].cells.len())
-            .find(|column| self.is_order_evidence && self.has_mostly(*column, may_be_birth_date));
-        let dates = self.rows.iter().filter_map(|row| Some(row.cells[births?].clone()));
-        let dates = dates.filter(|cell| plausible::is_date(&self.text[cell.clone()]));
-        names
-            .chain(dates)
-            .chain((0..self.rows[0].cells.len()).flat_map(|column| self.streets(column)))
-            .collect()
+    fn width(&self) -> usize {
+        self.rows[0].cells.len()
     }
 
-    /// Returns a column's streets. If a quarter have a usual form, any words with a number count.
-    fn streets(&self, column: usize) -> impl Iterator<Item = Range<usize>> {
-        let usual = self.values(column).filter(|value| postal::is_address(value)).count();
-        let is_of_streets = 4 * usual >= self.values(column).count();
-        self.rows.iter().map(move |row| row.cells[column].clone()).filter(move |cell| {
-            let value = &self.text[cell.clone()];
-            postal::is_address(value)
-                || (is_of_streets && plausible::street(value) && plausible::has_digit(value))
-        })
+    /// Returns the cells of a column that pass a test.
+    fn cells(&self, column: usize, test: fn(&str) -> bool, content: Content) -> impl Iterator<Item = Cell> {
+        let spans = self.rows.iter().map(move |row| row.cells[column].clone());
+        spans.filter(move |span| test(&self.text[span.clone()])).map(move |span| Cell { span, content })
+    }
+
+    fn personal_cells(&self) -> Vec<Cell> {
+        let names = self.name_columns();
+        if names.is_empty() {
+            return Vec::new();
+        }
+        let address = self.address_columns();
+        let mut cells = Vec::new();
+        for column in names.into_iter().filter(|column| !address.has(*column)) {
+            cells.extend(self.cells(column, is_name, Content::Name));
+        }
+        let births = (0..self.width()).find(|column| self.has_mostly(*column, may_be_birth_date));
+        if let Some(column) = births
+            && self.is_order_evidence
+        {
+            cells.extend(self.cells(column, plausible::is_date, Content::BirthDate));
+        }
+        cells.extend(self.address_cells(&address));
+        cells
     }
 
     fn name_columns(&self) -> Vec<usize> {
-        let width = self.rows[0].cells.len();
-        let is_shaped: Vec<_> = (0..width).map(|column| self.has_mostly(column, is_name)).collect();
-        let shaped = || (0..width).filter(|column| is_shaped[*column]);
-        let mut columns: Vec<_> = shaped().filter(|column| self.is_spelled(*column)).collect();
-        if columns.is_empty() {
-            let first = shaped().find(|column| self.has_mostly(*column, plausible::full_name));
-            return first.filter(|column| self.lists_contacts(*column)).into_iter().collect();
+        let identified = self.rows.iter().filter(|row| row.identifier.is_some()).count();
+        let has_identifiers = identified > 0 && 2 * identified >= self.rows.len();
+        let spelled = if has_identifiers { self.spelled_columns() } else { Vec::new() };
+        if !spelled.is_empty() {
+            return spelled;
         }
+        let mut columns = if self.is_order_evidence { self.columns_by_given_names() } else { Vec::new() };
+        if !has_identifiers {
+            return columns;
+        }
+        let is_full = |column: &usize| {
+            self.has_mostly(*column, is_name) && self.has_mostly(*column, plausible::full_name)
+        };
+        let full = (0..self.width()).find(is_full).filter(|column| self.lists_contacts(*column));
+        let mut halves = self.halves_of_names();
+        // A town of two words reads as a full name, but follows the names.
+        if full.is_some_and(|full| halves.last().is_some_and(|half| *half >= full)) {
+            halves.clear();
+        }
+        columns.extend(halves.into_iter().chain(full));
+        columns.sort_unstable();
+        columns.dedup();
+        columns
+    }
+
+    fn spelled_columns(&self) -> Vec<usize> {
+        let is_shaped: Vec<_> = (0..self.width()).map(|column| self.has_mostly(column, is_name)).collect();
+        let shaped = || (0..self.width()).filter(|column| is_shaped[*column]);
+        let mut columns: Vec<_> = shaped().filter(|column| self.is_spelled(*column)).collect();
         // A first name and a surname may each have a column.
         if let [only] = columns[..] {
             columns.extend(shaped().find(|other| other.abs_diff(only) == 1 && self.completes(only, *other)));
@@ -250,7 +280,7 @@ impl<'t> Table<'t> {
 
     /// Returns the first column of common given names, with that of their surnames.
     fn columns_by_given_names(&self) -> Vec<usize> {
-        let width = self.rows[0].cells.len();
+        let width = self.width();
         let is_shaped = |column: usize| column < width && self.has_mostly(column, is_name);
         let Some(given) = (0..width).find(|column| is_shaped(*column) && self.has_given_names(*column, 2))
         else {
@@ -266,7 +296,7 @@ impl<'t> Table<'t> {
 
     /// Returns two neighbouring columns of names, if they stand where a list of contacts has a full name.
     fn halves_of_names(&self) -> Vec<usize> {
-        let width = self.rows[0].cells.len();
+        let width = self.width();
         let first =
             (1..width).find(|next| self.has_mostly(next - 1, is_name) && self.has_mostly(*next, is_name));
         match first {

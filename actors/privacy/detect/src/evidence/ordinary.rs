@@ -18,6 +18,7 @@ use super::{
 use crate::{
     keys::{Key, Role},
     member_names::Uses,
+    postal,
     schema::Declared,
     text::{Scan, is_timestamp},
 };
@@ -102,7 +103,8 @@ impl<'d> Evidence<'d> {
         let needs_judging = (classes.may_have_records() && !is_padded_word(bytes))
             || (classes.has(Classes::DIGIT) && !key.is_serial() && values::is_long_number(text))
             || details::is_expiry(name, text)
-            || (self.detector.remembered.is_some() && aesp_values::names::is_caseless(text))
+            || (self.detector.remembered.is_some()
+                && (aesp_values::names::is_caseless(text) || postal::is_postcode(text)))
             || (unlisted::may_be_name(text)
                 && (self.detector.remembered.is_some() || unlisted::says_name(name)));
         if needs_judging {

@@ -11,12 +11,11 @@ use aesp_decode::{
     replay::replay,
 };
 use aesp_records::{Escapes, Event, Form, Vocabulary, has_identifier};
-use aesp_values::plausible;
 
 use super::{
     Evidence, addressees, colours,
     enclosing::Enclosing,
-    headless,
+    headless::{self, Cell, Content},
     maps::Map,
     prose,
     scope::{NAMES_PERSON, PERSONAL, Scope},
@@ -30,7 +29,7 @@ use crate::{
     keys::{Key, Keys, Role},
     labels::Labels,
     parts::{Part, Relation},
-    postal, rule_names,
+    rule_names,
     schema::Declared,
     tenant,
     text::Scan,
@@ -231,14 +230,13 @@ impl<'d> Evidence<'d> {
     /// Adds the personal values in rows without a header to `scratch`, which stays in order.
     fn add_headless_cells(&mut self, text: &str, events: &[Event<'_>], identifiers: &[Hit<'d>]) {
         let builtin = self.detector.builtin;
-        for cell in headless::personal_cells(text, events, identifiers) {
-            let data_type = match &text[cell.clone()] {
-                value if postal::is_address(value) => &builtin.location,
-                value if plausible::is_date(value) => &builtin.birth_date,
-                value if plausible::has_digit(value) => &builtin.location,
-                _ => &builtin.person,
+        for Cell { span, content } in headless::personal_cells(text, events, identifiers) {
+            let data_type = match content {
+                Content::Name => &builtin.person,
+                Content::BirthDate => &builtin.birth_date,
+                Content::Address => &builtin.location,
             };
-            let hit = Hit::new(cell.start, cell.end, data_type, headless::CONFIDENCE, Basis::Surroundings);
+            let hit = Hit::new(span.start, span.end, data_type, headless::CONFIDENCE, Basis::Surroundings);
             self.scratch.push(hit.by(rule_names::COLUMN));
         }
         self.scratch.sort_by_key(|hit| hit.start);

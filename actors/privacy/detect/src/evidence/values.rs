@@ -112,6 +112,7 @@ impl<'d> Evidence<'d> {
                 source_code::is_name(name, leaf.text, Form::Literal)
             }
             Some(Form::Literal) if is_person(key) && !is_written_as_name(leaf.text) => true,
+            Some(Form::Literal) if is_size(key, leaf) => true,
             Some(form) => source_code::is_name(name, leaf.text, form),
         };
         let is_about_field = is_code
@@ -386,6 +387,13 @@ fn is_qualified_name(key: &str, value: &Leaf<'_>) -> bool {
         && value.text.bytes().all(|byte| byte.is_ascii_lowercase())
 }
 
+/// Returns whether a number in source code is too short for its field, as in `widths = { phone: 160 }`.
+fn is_size(key: Key<'_>, value: &Leaf<'_>) -> bool {
+    let is_longer =
+        key.rules.first().is_some_and(|rule| matches!(rule.row.name, "PHONE_NUMBER" | "LOCATION"));
+    is_longer && value.text.parse::<u16>().is_ok_and(|number| number < 1_000) && !is_quoted(value)
+}
+
 fn is_birth_date(key: Key<'_>) -> bool {
     key.rules.first().is_some_and(|rule| rule.row.name == "DATE_OF_BIRTH")
 }
@@ -405,7 +413,7 @@ fn is_written_as_login(value: &str) -> bool {
 
 /// In source code, one word such as `root`, `TestUserName` or `typing.Any` is a login or an identifier. So is `web-shop`.
 fn is_written_as_name(literal: &str) -> bool {
-    if captions::is_slug(literal) {
+    if captions::is_slug(literal) || literal == "Default" {
         return false;
     }
     if !literal.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'.') {

@@ -399,3 +399,23 @@ fn a_column_of_streets_needs_no_header() {
         "2,«PERSON Mary Jones»,«EMAIL_ADDRESS b@x.org»,«LOCATION 1600 Broadway»,3 Cups\n",
     )]);
 }
+
+#[test]
+fn a_hidden_postcode_or_town_is_known_after_its_street_and_under_an_alias() {
+    let later = after(
+        "last_name,street,zip,city\nQuist,8 Heron Lane,10115,Berlin\nNovak,9 Mill Road,92101,San Diego\n",
+    );
+    for (text, expected) in [
+        ("To 8 Heron Lane, 10115 Berlin today", "To [LOCATION], [LOCATION] [LOCATION] today"),
+        ("9 Mill Road\nSan Diego, CA 92101", "[LOCATION]\n[LOCATION], CA [LOCATION]"),
+        ("Order 10115 left Berlin", "Order 10115 left Berlin"),
+        (
+            "[{'pc': '10115', 't': 'Berlin'}, {'pc': '92101', 't': 'San Diego'}]",
+            "[{'pc': '[LOCATION]', 't': '[LOCATION]'}, {'pc': '[LOCATION]', 't': '[LOCATION]'}]",
+        ),
+    ] {
+        assert_eq!(later(text), expected);
+    }
+    let sums = "[{'sum': '10115'}, {'sum': '92101'}, {'sum': '40000'}, {'sum': '51234'}]";
+    assert_eq!(later(sums), sums);
+}

@@ -79,3 +79,24 @@ fn a_street_that_begins_with_its_kind_is_found() {
         )]);
     }
 }
+
+#[test]
+fn a_street_and_a_postcode_confirm_each_other_and_the_town_between_them() {
+    check_texts(&[
+        "1,«PERSON Debra»,«PERSON Edwards»,«LOCATION 478 Campos Wall»,«LOCATION San Diego»,CA,«LOCATION 92101»,«EMAIL_ADDRESS x1@post.example»,1200\n\
+         2,«PERSON Shaun»,«PERSON Allen»,«LOCATION 49 Ellen Glen»,«LOCATION Los Angeles»,CA,«LOCATION 90001»,«EMAIL_ADDRESS y2@post.example»,3400\n\
+         3,«PERSON Tegan»,«PERSON Cole»,«LOCATION 64 Austin Spur»,«LOCATION Santa Fe»,NM,«LOCATION 87501»,«EMAIL_ADDRESS z3@post.example»,5600\n",
+        "«PERSON Marit Oldenkamp»;«LOCATION Hauptstraße 5»;«LOCATION 10115»;«LOCATION Berlin»;Gold;«EMAIL_ADDRESS moldenkamp@post.example»",
+        "«PERSON Marit Oldenkamp»,«LOCATION PO64 9RQ»,10115,«EMAIL_ADDRESS moldenkamp@post.example»",
+        "«PERSON Marit Oldenkamp»,«EMAIL_ADDRESS moldenkamp@post.example»,Plan 20,1200\n«PERSON Tobias Renner»,«EMAIL_ADDRESS trenner@post.example»,Plan 20,3400\n",
+    ]);
+}
+
+#[test]
+fn a_town_of_two_words_does_not_take_the_place_of_the_names() {
+    check_texts(&[
+        "1,«PERSON Debra»,«PERSON Edwards»,«PERSON Milton Keynes»,«EMAIL_ADDRESS x1@post.example»\n\
+         2,«PERSON Shaun»,«PERSON Allen»,«PERSON Market Rasen»,«EMAIL_ADDRESS y2@post.example»\n\
+         3,«PERSON Tegan»,«PERSON Cole»,«PERSON Hemel Hempstead»,«EMAIL_ADDRESS z3@post.example»\n",
+    ]);
+}

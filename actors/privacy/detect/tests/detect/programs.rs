@@ -166,3 +166,15 @@ fn cells_are_no_phones() {
 fn a_flag_is_no_secret() {
     check_texts(&["import ctypes\nPOLICY_CREATE_ACCOUNT = 0x00000010\nPOLICY_CREATE_SECRET = 0x00000020\n"]);
 }
+
+#[test]
+fn templates_rules_sizes_and_networks_are_no_findings() {
+    check_texts(&[
+        "<div>\n{% with address=order.shipping_address %}\n<p>{{ address }}</p>\n{% endwith %}\n</div>",
+        "class Migration(migrations.Migration):\n    fields=[('name', models.CharField(default='Default', verbose_name='Name'))]",
+        "<?php\nreturn [\n    'phone' => 'digits:10',\n];\n",
+        "const widths = { phone: 160, postcode: 100 };\nexport default widths;\n",
+        "const ranges = ['192.168.0.0', '172.16.0.0/12', '198.51.100.0/24', '«IP_ADDRESS 198.51.100.7»/24'];\n",
+        "C0_NOM=\"«PERSON Lefèvre»\"\nC0_EMAIL=\"«EMAIL_ADDRESS q7@example.org»\"\n",
+    ]);
+}

@@ -49,3 +49,27 @@ fn an_address_of_several_lines_needs_no_intact_row() {
         "last_name = «PERSON Trewin»\n  address = «LOCATION Flat 2»\n«LOCATION Truro»\n«LOCATION TR1 1AA»\n     plan = gold\n",
     ]);
 }
+
+#[test]
+fn empty_cells_shift_no_column_that_is_aligned_to_the_right() {
+    let headings = ["id", "first_name", "last_name", "company", "street", "postcode", "birth_date"];
+    let people = [
+        ["1", "Marit", "Oldenkamp", "Acme", "12 Fore Street", "54833", "1937-02-24"],
+        ["2", "Tegan", "Polglase", "Heron", "4 Quay Road", "68439", "1990-09-20"],
+    ];
+    let line = |cells: [&str; 7]| {
+        let padded =
+            cells.iter().zip([2, 10, 9, 7, 14, 8, 10]).map(|(cell, width)| format!("{cell:>width$}"));
+        padded.collect::<Vec<_>>().join(" ") + "\n"
+    };
+    for [first, second] in (1..7).flat_map(|first| (1..7).map(move |second| [first, second])) {
+        let mut rows = people;
+        rows[0][first] = "";
+        rows[1][second] = "";
+        let document = serde_json::json!([headings, rows[0], rows[1]].map(line).concat()).to_string();
+        let values = rows.into_iter().flat_map(|row| [1, 2, 4, 5, 6].map(|column| row[column]));
+        crate::unusual::assert_hidden(
+            values.filter(|value| !value.is_empty()).map(|value| (document.clone(), value)),
+        );
+    }
+}

@@ -57,3 +57,13 @@ fn a_row_may_have_two_tall_cells() {
         assert_hidden(["1981-01-02", "Fore St", "Truro", "Oldenkamp"].map(|value| (document.clone(), value)));
     }
 }
+
+#[test]
+fn a_row_keeps_its_keys_without_its_line_break_or_its_first_cell() {
+    let intact = "id,first_name,last_name,dob,plan\n1,Tegan,Wrenfield,1975-01-02,free\n2,Marit,Oldenkamp,1981-01-02,gold\n3,Jago,Kowalke,1965-01-02,free\n";
+    for damaged in [intact.replacen("free\n", "free", 1), intact.replace("2,Marit", "Marit")] {
+        let document = json!(damaged).to_string();
+        let values = ["Tegan", "Wrenfield", "1975-01-02", "Marit", "Oldenkamp", "1981-01-02", "Kowalke"];
+        assert_hidden(values.map(|value| (document.clone(), value)));
+    }
+}

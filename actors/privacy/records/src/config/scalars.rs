@@ -44,6 +44,8 @@ pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Optio
     };
     // The default of `${KEY:-default}` ends with the variable.
     let run = if before.ends_with("${") { run.split('}').next().unwrap_or_default() } else { run };
+    // So does a value in a template's tag.
+    let run = run.split_once(" %}").map_or(run, |(run, _)| run);
     let run = trim_separators(&run[..length(run)]);
     let follower = text[start + run.len()..].trim_start_matches(' ');
     let (value, form) = match head.sign {

@@ -42,7 +42,8 @@ impl<'t> Columns<'t> {
         let rows: Vec<_> = sample.iter().map(|line| measure.words(*line)).collect();
         let phrases = words::join(&header_words, Word::touches);
         let is_right_aligned = rule.is_none()
-            && phrases.iter().all(|phrase| cells_end_with(*phrase, &rows))
+            && (phrases.iter().all(|phrase| cells_end_with(*phrase, &rows))
+                || gaps_follow_headings(&header_words, &rows))
             && rows
                 .iter()
                 .all(|row| row.last().map(|word| word.right) <= phrases.last().map(|word| word.right));
@@ -185,6 +186,17 @@ fn cells_end_with(heading: Word, rows: &[Vec<Word>]) -> bool {
     let allowed = if is_left_aligned { 0 } else { rows.len() / 2 };
     cells.clone().filter(|cell| cell.right != heading.right).count() <= allowed
         && cells.all(|cell| ends_near(*cell, heading))
+}
+
+/// Returns whether each wide gap of the rows begins where a word of the header ends. Empty cells don't disturb that.
+fn gaps_follow_headings(header: &[Word], rows: &[Vec<Word>]) -> bool {
+    let Some(first) = header.first() else { return false };
+    let is_index = |phrase: &Word| phrase.left == 0 && phrase.right < first.left;
+    let phrases = rows.iter().flat_map(|row| words::join(row, Word::touches));
+    let cells: Vec<_> = phrases.filter(|phrase| !is_index(phrase)).collect();
+    let ends_alike = |cell: &Word| header.binary_search_by_key(&cell.right, |word| word.right).is_ok();
+    let begins_alike = |cell: &Word| header.binary_search_by_key(&cell.left, |word| word.left).is_ok();
+    cells.iter().all(ends_alike) && !cells.iter().all(begins_alike)
 }
 
 /// Returns the heading above each run of dashes.

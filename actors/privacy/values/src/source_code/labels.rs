@@ -15,6 +15,12 @@ const TERMS: [&str; 39] = [
     "last name", "surname", "passwort", "kennwort", "mot de passe", "contraseña", "senha", "wachtwoord", "vorname", "nachname", "prénom",
     "nom", "nombre", "apellido", "apellidos", "cls",
 ];
+/// Validation rules that take an argument. Source: Laravel's "Available Validation Rules".
+#[rustfmt::skip]
+const RULES: [&str; 17] = [
+    "min", "max", "size", "unique", "regex", "digits", "digits_between", "between", "exists", "in", "before", "after", "date_format",
+    "required_if", "required_with", "required_without", "same",
+];
 /// A phrase with one of these is a message.
 #[rustfmt::skip]
 const MESSAGE_WORDS: [&str; 25] = [
@@ -95,7 +101,7 @@ fn is_selector(key: &[&str], value: &str, words: &[&str]) -> bool {
 
 /// Returns whether a text is a rule such as `min:8`.
 fn is_rule(value: &str) -> bool {
-    value.split_once(':').is_some_and(|(rule, _)| ["min", "max", "size", "unique", "regex"].contains(&rule))
+    value.split_once(':').is_some_and(|(rule, _)| RULES.contains(&rule))
 }
 
 fn is_file(value: &str) -> bool {

@@ -116,13 +116,7 @@ impl<'t, 'v> Body<'t, 'v> {
                 && (row.cells.len() != self.table.width()
                     || gap > Gap::None
                     || self.is_before_short_line(&lines));
-            let mut other_readings = Vec::new();
-            if is_odd {
-                model.join_excess(&mut row, lines.text);
-                if !model.fits(&row) {
-                    other_readings = model.join_lines(&mut row, &mut lines).unwrap_or_default();
-                }
-            }
+            let other_readings = if is_odd { model.mend(&mut row, &mut lines) } else { Vec::new() };
             let has_breaks = row.span.end > line.end() && row.cells.len() > 1;
             match if has_breaks
                 || (is_odd && (model.fits(&row) || (gap == Gap::Text && model.begins_alike(&row))))

@@ -14,6 +14,8 @@ use crate::tables::{
 
 /// How many lines a cell without quotes has at most.
 const MAX_CELL_LINES: usize = 64;
+/// Fewer cells fit other columns by chance.
+const MIN_SHIFTED_COLUMNS: usize = 3;
 
 pub(super) struct Model {
     dialect: Dialect,
@@ -65,8 +67,20 @@ impl Model {
         row.cells.len() > 1 && self.misfits(&row.cells) == 0 && row.texts().zip(&self.sorts).any(is_telling)
     }
 
+    /// Mends a row that may be damaged. Returns the further rows that its text has, or may as well be.
+    pub(super) fn mend<'t>(&self, row: &mut Row<'t>, lines: &mut Lines<'t>) -> Vec<Row<'t>> {
+        if let Some(second) = self.split_joined(row) {
+            return vec![second];
+        }
+        self.join_excess(row, lines.text);
+        if self.fits(row) {
+            return Vec::new();
+        }
+        self.join_lines(row, lines).unwrap_or_else(|| Vec::from_iter(self.shifted(row)))
+    }
+
     /// Joins the excess cells of a row in a free column, if the others then fit better.
-    pub(super) fn join_excess<'t>(&self, row: &mut Row<'t>, text: &'t str) {
+    fn join_excess<'t>(&self, row: &mut Row<'t>, text: &'t str) {
         let width = self.sorts.len();
         let Some(excess @ 1..) = row.cells.len().checked_sub(width) else { return };
         let mut least = self.misfits(&row.cells);
@@ -87,10 +101,47 @@ impl Model {
         }
     }
 
+    /// Cuts a line of two rows, whose line break is lost, after the first. Returns the second. Both get the cell in which they meet.
+    fn split_joined<'t>(&self, row: &mut Row<'t>) -> Option<Row<'t>> {
+        let width = self.sorts.len();
+        if width < MIN_SHIFTED_COLUMNS || row.cells.len() != 2 * width - 1 {
+            return None;
+        }
+        let cells = row.cells[width - 1..].to_vec();
+        let second = Row { span: cells[0].content.end()..row.span.end, cells };
+        let has_quotes = row.cells.iter().any(|cell| cell.escapes != Escapes::None);
+        if !(has_quotes || self.fits_after_first(&second)) || self.misfits(&row.cells[..width - 1]) > 0 {
+            return None;
+        }
+        row.cells.truncate(width);
+        row.span.end = second.span.start;
+        Some(second)
+    }
+
+    /// Returns a short row with its cells in the last columns, if they fit only there.
+    fn shifted<'t>(&self, row: &Row<'t>) -> Option<Row<'t>> {
+        let missing = self.sorts.len().checked_sub(row.cells.len())?;
+        if missing == 0 || row.cells.len() < MIN_SHIFTED_COLUMNS.max(missing) || self.misfits(&row.cells) == 0
+        {
+            return None;
+        }
+        let mut cells = vec![Cell::plain(row.cells[0].content.take(0)); missing];
+        cells.extend(&row.cells);
+        let shifted = Row { span: row.span.clone(), cells };
+        self.fits(&shifted).then_some(shifted)
+    }
+
+    /// Returns whether a row fits, whatever its first cell is.
+    fn fits_after_first(&self, row: &Row<'_>) -> bool {
+        let mut rest = row.clone();
+        rest.cells[0] = Cell::plain(row.cells[0].content.take(0));
+        self.fits(&rest)
+    }
+
     /// Completes a row that a line break has cut, and takes its further lines.
     ///
     /// Returns the first and the last line too, where they may as well be rows of their own.
-    pub(super) fn join_lines<'t>(&self, row: &mut Row<'t>, lines: &mut Lines<'t>) -> Option<Vec<Row<'t>>> {
+    fn join_lines<'t>(&self, row: &mut Row<'t>, lines: &mut Lines<'t>) -> Option<Vec<Row<'t>>> {
         let width = self.sorts.len();
         if row.cells.len() > width || self.is_well_formed(row) {
             return None;
