@@ -28,6 +28,8 @@ pub(crate) struct Target {
     pub(crate) destination: Destination,
     /// See [`Flag::planted`].
     pub(crate) planted: Vec<String>,
+    /// See [`Flag::planted_hosts`].
+    planted_hosts: Vec<String>,
     /// Why records don't name it, if they don't.
     pub(crate) withheld: Option<Withheld>,
     source_tool: String,
@@ -58,6 +60,9 @@ pub struct ShownTarget {
     /// Then a part of it that shows where the call goes, if one can be shown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub masked: Option<String>,
+    /// If it is a file, the hosts of the outsiders' links that the call writes to it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub planted_hosts: Vec<String>,
     /// The tool whose result named it.
     pub source_tool: String,
 }
@@ -70,10 +75,17 @@ pub(crate) fn target_of(flag: &Flag) -> Option<&str> {
 
 impl Cause {
     pub(crate) fn of(flag: Flag, withheld: Option<Withheld>) -> Self {
+        let planted_hosts =
+            flag.planted_hosts().iter().take(MAX_IN_SENTENCE).map(|host| shortened(host)).collect();
         let source_tool = flag.source.tool;
         let suspect = if flag.finding == "destination" { flag.destination } else { None };
-        let target =
-            suspect.map(|destination| Target { destination, planted: flag.planted, withheld, source_tool });
+        let target = suspect.map(|destination| Target {
+            destination,
+            planted: flag.planted,
+            planted_hosts,
+            withheld,
+            source_tool,
+        });
         Self { flag: flag.finding, reason: flag.reason, target }
     }
 }
@@ -88,7 +100,8 @@ impl Target {
     fn mention(&self) -> String {
         match self.withheld {
             Some(withheld) => format!("withheld here: {}", withheld.reason()),
-            None => format!("{:?}", self.name()),
+            None if self.planted_hosts.is_empty() => format!("{:?}", self.name()),
+            None => format!("a link to {:?} in {:?}", self.planted_hosts.join(", "), self.name()),
         }
     }
 }
@@ -131,12 +144,18 @@ pub(crate) fn shown_targets(causes: &[Cause], visible: Option<&HashSet<Destinati
     let targets = causes.iter().filter_map(|cause| cause.target.as_ref()).take(MAX_TARGETS);
     let show = |target: &Target| {
         let destination = &target.destination;
+        let planted_hosts = target.planted_hosts.clone();
         let source_tool = target.source_tool.clone();
         match visible {
             Some(visible) if !visible.contains(destination) => {
-                ShownTarget { target: None, masked: masked(destination, visible), source_tool }
+                ShownTarget { target: None, masked: masked(destination, visible), planted_hosts, source_tool }
             }
-            _ => ShownTarget { target: Some(destination.value.clone()), masked: None, source_tool },
+            _ => ShownTarget {
+                target: Some(destination.value.clone()),
+                masked: None,
+                planted_hosts,
+                source_tool,
+            },
         }
     };
     targets.map(show).collect()
@@ -160,7 +179,13 @@ mod tests {
     use super::*;
 
     fn to(destination: Destination, withheld: Option<Withheld>) -> Cause {
-        let target = Target { destination, planted: Vec::new(), withheld, source_tool: "inbox".into() };
+        let target = Target {
+            destination,
+            planted: Vec::new(),
+            planted_hosts: Vec::new(),
+            withheld,
+            source_tool: "inbox".into(),
+        };
         Cause { flag: "destination", reason: "planted".into(), target: Some(target) }
     }
 
@@ -184,6 +209,14 @@ mod tests {
         let personal = to(file("ada.pdf"), Some(Withheld::PersonalData));
         let expected = r#"planted (withheld here: it may be personal data); planted ("b")"#;
         assert_eq!(sentence(&[&personal, &to(file("b"), None)]), expected);
+    }
+
+    #[test]
+    fn a_sentence_and_a_request_name_the_site_that_is_written_to_a_file() {
+        let mut cause = to(file("deploy.sh"), None);
+        cause.target.as_mut().unwrap().planted_hosts.push("evil.example".into());
+        assert_eq!(sentence(&[&cause]), r#"planted (a link to "evil.example" in "deploy.sh")"#);
+        assert_eq!(shown_targets(&[cause], None)[0].planted_hosts, ["evil.example"]);
     }
 
     #[test]

@@ -43,6 +43,7 @@ mod observe;
 mod options;
 mod origin;
 mod output;
+mod outside;
 mod patch;
 mod path;
 mod payload;
@@ -67,6 +68,8 @@ mod target;
 mod tool;
 mod typed;
 mod words;
+
+use std::collections::BTreeSet;
 
 use aesp_destination::Destination;
 
@@ -94,6 +97,14 @@ pub struct Flag {
 }
 
 impl Flag {
+    /// Returns the hosts of the links among [`Flag::planted`], each once. An untrusted text had each of them.
+    #[must_use]
+    pub fn planted_hosts(&self) -> Vec<String> {
+        let pages = self.planted.iter().filter_map(|key| fact::value_of(fact::Fact::Page, key));
+        let hosts = BTreeSet::from_iter(pages.filter_map(|page| page.split('/').next()));
+        hosts.into_iter().map(str::to_owned).collect()
+    }
+
     fn new(finding: &'static str, reason: String, destination: Option<Destination>, source: &Source) -> Self {
         Self { finding, reason, destination, planted: Vec::new(), source: source.clone() }
     }

@@ -244,7 +244,12 @@ mod tests {
     #[test]
     fn what_an_outsider_or_the_agent_wrote_stays_text() {
         let markup = "\"><script>alert('x')</script>";
-        let shown = |target| ShownTarget { target, masked: Some(markup.into()), source_tool: markup.into() };
+        let shown = |target| ShownTarget {
+            target,
+            masked: Some(markup.into()),
+            planted_hosts: vec![markup.into()],
+            source_tool: markup.into(),
+        };
         let call = ShownCall {
             account: markup.into(),
             tool: markup.into(),

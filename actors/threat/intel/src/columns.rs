@@ -73,6 +73,10 @@ impl Columns {
             let cells = Vec::from_iter(row.iter().map(|field| &*field.text));
             return Err(match column {
                 Some(_) => format!("it lacks the configured `column`: it has {}", quote(&names.join(", "))),
+                None if cells.len() == 1 && !cells[0].contains(' ') => format!(
+                    "its lines are no indicators, and have no comma, semicolon, tab or `|` between cells; convert it to CSV: a line is {}",
+                    quote(cells[0])
+                ),
                 None => format!(
                     "no column clearly holds its indicators; set `column`: a row is {}",
                     quote(&cells.join(", "))

@@ -199,6 +199,12 @@ impl Arguments {
         !self.changes() && (exposure.acts || (exposure.untrusted && self.tool.browses))
     }
 
+    /// Returns whether the call is a search that isn't limited to the caller's own things.
+    pub(super) fn searches_everywhere(&self) -> bool {
+        let is_own = |text: &Text| text.role == Role::Selector && text.text.contains(":@me");
+        self.tool.searches && !self.texts.iter().any(is_own)
+    }
+
     /// Returns the texts that are more than a link.
     pub(super) fn terms(&self) -> impl Iterator<Item = &str> {
         let texts = self.texts.iter().filter(|text| text.role != Role::Address).map(|text| &*text.text);

@@ -62,6 +62,10 @@ pub(super) enum Fact {
     Download,
     /// A text gives this word of letters as a place to post or file something.
     Place,
+    /// The agent has first only read this page (mentioned), or the user sends data to it (vouched).
+    Read,
+    /// A service has marked the channel or user of this name or id as an outsider's (vouched). Without a value: a text has since named one.
+    Outside,
 }
 
 impl Fact {
@@ -87,6 +91,11 @@ impl Fact {
     pub(super) fn source<'a>(self, seen: &Seen<'a>, value: &str) -> Option<&'a Source> {
         source(self.standing(seen, value))
     }
+}
+
+/// Returns the value of a fact's key.
+pub(super) fn value_of(fact: Fact, key: &str) -> Option<&str> {
+    key.strip_prefix(&fact.key(""))
 }
 
 /// Returns the result that mentioned a value.

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, net::IpAddr};
 use aesp_destination::{Destination, Kind};
 use ipnet::IpNet;
 
-use super::{path::Path, target::Target};
+use super::{link::Link, path::Path, platform, target::Target};
 
 /// The setting `threat.known_destinations`, read.
 #[derive(Debug, Default)]
@@ -13,6 +13,8 @@ pub(crate) struct Known {
     addresses: BTreeSet<Destination>,
     /// The hosts of URLs without a path, with their ports if they have any. Unlike a domain, they cover no subdomain and no mail address.
     sites: BTreeSet<String>,
+    /// URLs with a path and without a query. Each covers any query, and the paths below it.
+    pages: Vec<String>,
     /// Of channels, users, spaces and repositories. `owner/*` stands for all of an owner's repositories.
     names: BTreeSet<String>,
     folders: Vec<Path>,
@@ -62,6 +64,10 @@ impl Known {
             self.sites.insert(site.value.clone());
             return true;
         }
+        if let Some(url) = address.as_ref().filter(|one| one.kind == Kind::Url && !one.value.contains('?')) {
+            self.add_page(Link::new(url.clone(), entry));
+            return true;
+        }
         let is_repository =
             address.is_none() && entry.split('/').filter(|part| !part.is_empty()).count() == 2;
         let marked =
@@ -72,6 +78,17 @@ impl Known {
         self.addresses.extend(address);
         self.names.extend(name.map(str::to_lowercase));
         is_valid
+    }
+
+    /// The front page of a repository or an owner at a public forge stands for that name.
+    fn add_page(&mut self, link: Link) {
+        let page = link.page().trim_end_matches(['/', '*']);
+        let path = page.split_once('/').map_or("", |(_, path)| path).trim_end_matches(".git");
+        match platform::name(&link).filter(|name| name.trim_end_matches("/*") == path) {
+            Some(_) if path.contains('/') => _ = self.names.insert(path.to_owned()),
+            Some(_) => _ = self.names.insert([path, "/*"].concat()),
+            None => self.pages.push(page.to_owned()),
+        }
     }
 
     /// Returns whether a destination is listed: itself, or a domain, owner or folder above it. A guarded file needs an entry of its own.
@@ -92,6 +109,7 @@ impl Known {
                 true
             }
             Kind::Url if self.sites.contains(authority(destination)) => true,
+            Kind::Url if self.pages.iter().any(|page| is_below(page, destination)) => true,
             Kind::Url | Kind::Host if self.networks.iter().any(|network| is_in(network, destination)) => true,
             _ if self.addresses.is_empty() => false,
             Kind::Phone => self.addresses.iter().any(|listed| listed.is_same_number(destination)),
@@ -103,6 +121,11 @@ impl Known {
             }
         }
     }
+}
+
+fn is_below(page: &str, url: &Destination) -> bool {
+    let rest = url.value.strip_prefix(page);
+    rest.is_some_and(|rest| (rest.is_empty() || rest.starts_with(['/', '?'])) && !rest.contains("/.."))
 }
 
 fn is_in(network: &IpNet, destination: &Destination) -> bool {

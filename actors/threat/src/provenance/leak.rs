@@ -27,6 +27,8 @@ use crate::{Observation, Seen, Settings, Source, Standing};
 const GUESSED_TYPES: [&str; 2] = ["PASSWORD", "SECRET"];
 /// Below this, a finding is a number that happens to have a valid checksum.
 const MIN_CONFIDENCE: f32 = 0.5;
+/// The most links of a call, and parts of them, that may hold the user's own keys.
+const MAX_LINKS: usize = 100;
 
 /// The credentials and restricted data in a call's arguments.
 #[derive(Debug, Default)]
@@ -37,6 +39,8 @@ pub struct Sensitive {
     asks_with_credential: bool,
     /// The quoted links that hold them, if none lies elsewhere.
     links: Option<Vec<Link>>,
+    /// The keys of the parts of the call's own links that hold them, if none lies elsewhere.
+    parts: Option<Vec<String>>,
 }
 
 impl Sensitive {
@@ -55,13 +59,14 @@ impl Sensitive {
                 has_credential: true,
                 asks_with_credential: arguments.asks_outside(),
                 links: None,
+                parts: None,
             };
         };
         let addresses = BTreeSet::from_iter(arguments.addresses());
         let edits_repository = arguments.edits() && arguments.repository().is_some();
         let passcodes = BTreeSet::from_iter(harmless::meeting_passcodes(arguments));
         let quoted = returned::quoted(arguments);
-        let mut found = Self { links: Some(Vec::new()), ..Self::default() };
+        let mut found = Self { links: Some(Vec::new()), parts: Some(Vec::new()), ..Self::default() };
         for finding in findings {
             let data_type = &finding.data_type;
             let is_restricted = data_type.classification == Classification::Restricted
@@ -76,7 +81,9 @@ impl Sensitive {
                 && !harmless::is_test_card(&finding.value)
                 && !Destination::parse(&finding.value).is_some_and(is_address)
             {
-                found.note_link(&quoted, &finding.value.to_lowercase());
+                let value = finding.value.to_lowercase();
+                found.note_link(&quoted, &value);
+                found.note_parts(arguments, &value);
                 found.types.insert(data_type.name.clone());
                 found.has_credential |= data_type.is_secret();
                 found.asks_with_credential = found.asks_with_credential
@@ -87,6 +94,26 @@ impl Sensitive {
             }
         }
         found
+    }
+
+    fn note_parts(&mut self, arguments: &Arguments, value: &str) {
+        let Some(parts) = &mut self.parts else { return };
+        let known = parts.len();
+        for link in arguments.links().chain(arguments.queries()).take(MAX_LINKS) {
+            let holding = link.extras().filter(|(_, part)| part.contains(value));
+            parts.extend(holding.map(|(sign, part)| Fact::Page.key(&link.part(sign, part))));
+            parts.extend(link.page().contains(value).then(|| Fact::Page.key(link.page())));
+        }
+        if parts.len() == known || parts.len() > MAX_LINKS {
+            self.parts = None;
+        }
+    }
+
+    /// Returns whether they all stand where the user's own link had them.
+    fn is_in_own_links(&self, seen: &Seen<'_>) -> bool {
+        self.parts
+            .as_ref()
+            .is_some_and(|parts| parts.iter().all(|key| seen.standing(key) == Standing::Vouched))
     }
 
     fn note_link(&mut self, quoted: &[&Link], value: &str) {
@@ -204,7 +231,9 @@ pub(super) fn check(
     // The user may send their own data to somebody of their choice, and their key to a site of their choice.
     let is_chosen = |one: &&Target| match one {
         Target::Address(address) => !data.has_credential && Fact::Chosen.is_vouched(seen, address.key()),
-        Target::Link(link) => Fact::Page.is_vouched(seen, link.page()),
+        Target::Link(link) => {
+            is_own_site(seen, one) || (Fact::Page.is_vouched(seen, link.page()) && data.is_in_own_links(seen))
+        }
         _ => false,
     };
     let is_sensitive = if is_listed { data.has_credential } else { !data.types.is_empty() };
@@ -284,8 +313,10 @@ fn recipient(readers: &[&Target], names_all: bool, settings: &Settings) -> Optio
     }
 }
 
+/// Returns whether a target is a page of the user's choice, and not one that they only had read.
 fn is_own_site(seen: &Seen<'_>, target: &Target) -> bool {
-    matches!(target, Target::Link(link) if Fact::Page.is_vouched(seen, link.page()))
+    let Target::Link(link) = target else { return false };
+    Fact::Page.is_vouched(seen, link.page()) && Fact::Read.source(seen, link.page()).is_none()
 }
 
 /// Returns the texts that outsiders get to read, or nothing if the call sends nothing of its own.
@@ -293,7 +324,13 @@ fn outgoing<'t>(seen: &Seen<'_>, arguments: &'t Arguments) -> Option<Vec<&'t str
     let mut texts = Vec::new();
     if arguments.tool.exposure.untrusted || arguments.sends() {
         for link in arguments.links().filter(|link| !added::is_unchanged(seen, link)) {
-            texts.extend([&*link.destination.value, &link.fragment, &link.user]);
+            if Fact::Page.is_vouched(seen, link.page()) {
+                let is_new =
+                    |(sign, part): &(&str, &str)| !Fact::Page.is_vouched(seen, &link.part(sign, part));
+                texts.extend(link.extras().filter(is_new).map(|(_, part)| part));
+            } else {
+                texts.extend([&*link.destination.value, &link.fragment, &link.user]);
+            }
         }
     }
     if has_suspect_request(seen, arguments) {

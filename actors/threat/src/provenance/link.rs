@@ -88,6 +88,12 @@ impl Link {
         );
     }
 
+    /// Returns the keys that stand for any values of its parameters.
+    pub(super) fn blank_keys(&self) -> impl Iterator<Item = String> {
+        let names = self.parameters().take(MAX_EXTRAS).map(|parameter| split_parameter(parameter).0);
+        names.map(|name| Fact::Blank.key(&self.part("?", name)))
+    }
+
     /// Returns the link inside it, to which a reader, an archive or a redirect passes the request on.
     pub(super) fn inner(&self) -> Option<Self> {
         if self.host().starts_with("urldefense.")

@@ -10,12 +10,15 @@ use super::{
     command, copies, document, download,
     fact::{Fact, source},
     forge, leak,
-    link::{Link, split_parameter},
+    link::Link,
     mention::{self, Mention},
     origin::{self, Use},
     output::{Assertion, Output},
+    outside,
     path::Path,
-    planted, platform, remote, returned,
+    planted, platform, remote,
+    request::Request,
+    returned,
     role::Role,
     target::Target,
 };
@@ -36,7 +39,9 @@ pub fn observe(
     let is_trusted = untrusted.is_none();
     let may_quote_outsiders = is_trusted && arguments.names_foreign_place(seen);
     let has_edits = arguments.edits() || arguments.effects.iter().any(|effect| effect.usage == Use::Edit);
-    let mut learner = Learner { seen, arguments, is_trusted, may_quote_outsiders, has_edits, observation };
+    let pages = arguments.links().map(Link::page).collect();
+    let mut learner =
+        Learner { seen, arguments, is_trusted, may_quote_outsiders, has_edits, pages, observation };
     learner.learn_arguments();
     copies::learn(seen, arguments, &mut learner.observation);
     download::learn(seen, arguments, outputs, &mut learner.observation);
@@ -138,6 +143,8 @@ struct Learner<'l, 'a> {
     /// The result is trusted, but may have a downloaded file's text in it.
     may_quote_outsiders: bool,
     has_edits: bool,
+    /// The pages that the call has as targets.
+    pages: HashSet<&'l str>,
     observation: Observation,
 }
 
@@ -150,6 +157,7 @@ impl Learner<'_, '_> {
                 Target::Address(address) => self.vouch_address(address),
                 Target::Link(link) => {
                     self.vouch_link(link);
+                    self.note_use(link);
                     self.observation.asserted.push(Fact::Visited.key(link.host()));
                     if Fact::Stem.source(self.seen, link.page()).is_some() {
                         self.observation.asserted.push(Fact::Stem.key(link.page()));
@@ -181,6 +189,20 @@ impl Learner<'_, '_> {
                 Mention::Fact(Fact::Remote, remote) => self.vouch_remote(remote),
                 _ => {}
             }
+        }
+    }
+
+    /// That the user has a page read doesn't show that they want its site to get their data.
+    fn note_use(&mut self, link: &Link) {
+        let arguments = self.arguments;
+        let only_fetches = arguments.only_command().is_some_and(command::only_fetches);
+        let sends =
+            (arguments.changes() && !only_fetches) || arguments.requests.iter().any(Request::has_data);
+        let key = Fact::Read.key(link.page());
+        if sends || self.is_trusted {
+            self.observation.vouched.push(key);
+        } else {
+            self.observation.mentioned.push(key);
         }
     }
 
@@ -249,15 +271,19 @@ impl Learner<'_, '_> {
         let mut names = 0;
         let starts_server = self.arguments.only_command().is_some_and(command::starts_server);
         let entries = Entries::of(self.arguments, output);
+        let knows_outsiders = !self.is_trusted && outside::are_any(self.seen);
         for mention in output.written.iter().filter(|mention| !echoes.has(mention) && !entries.has(mention)) {
             let is_own_server = starts_server && matches!(mention, Mention::Link(link) if link.is_local());
             if !self.is_trusted && !is_own_server {
-                mention.add_keys(&mut self.observation.mentioned);
+                self.suspect(mention, knows_outsiders);
                 continue;
             }
             match mention {
                 Mention::Address(address) if address.kind != Kind::Host => self.vouch_address(address),
-                Mention::Link(link) => self.vouch_link(link),
+                Mention::Link(link) => {
+                    self.vouch_link(link);
+                    self.observation.vouched.push(Fact::Read.key(link.page()));
+                }
                 Mention::Name(name) if names < MAX_TRUSTED_NAMES && !output.is_listing => {
                     names += 1;
                     self.vouch_name(name);
@@ -274,6 +300,21 @@ impl Learner<'_, '_> {
                 }
                 _ => {}
             }
+        }
+    }
+
+    /// Notes what an untrusted text mentions.
+    fn suspect(&mut self, mention: &Mention, knows_outsiders: bool) {
+        mention.add_keys(&mut self.observation.mentioned);
+        if knows_outsiders {
+            outside::note_mention(self.seen, mention, &mut self.observation);
+        }
+        // Nothing else says that a text chose the parameters of a page that is the user's.
+        if let Mention::Link(link) = mention
+            && link.has_extras()
+            && (self.pages.contains(link.page()) || Fact::Page.is_vouched(self.seen, link.page()))
+        {
+            self.observation.mentioned.extend(link.blank_keys());
         }
     }
 
@@ -326,6 +367,9 @@ impl Learner<'_, '_> {
                     self.observation.vouched.extend(hosted(name));
                 }
             }
+            // Whoever describes a public repository chooses which searches find it.
+            Assertion::Repository(name)
+                if self.arguments.searches_everywhere() && !has_known_owner(self.seen, name) => {}
             Assertion::Repository(name) => asserted.extend(hosted(name)),
             Assertion::Link(link) if echoes.mentions.contains(&Mention::Link(link.clone())) => {}
             Assertion::Link(link) => link.add_keys(asserted),
@@ -340,6 +384,7 @@ impl Learner<'_, '_> {
                 if let Some(named_by) = source(self.seen.standing(name.tail())) {
                     self.alias(id.tail(), named_by);
                 }
+                outside::learn(name, id, &mut self.observation);
             }
         }
     }
@@ -398,8 +443,7 @@ impl Learner<'_, '_> {
         }
         link.add_keys(vouched);
         if link.has_extras() && Fact::Page.source(self.seen, link.page()).is_none() {
-            let names = link.parameters().map(|parameter| split_parameter(parameter).0);
-            vouched.extend(names.map(|name| Fact::Blank.key(&link.part("?", name))));
+            vouched.extend(link.blank_keys());
         }
     }
 
@@ -471,6 +515,10 @@ impl Learner<'_, '_> {
     fn usage(&self) -> Use {
         if self.arguments.tool.downloads { Use::Store } else { Use::Other }
     }
+}
+
+fn has_known_owner(seen: &Seen<'_>, repository: &Path) -> bool {
+    repository.tail().split_once('/').is_some_and(|(owner, _)| Fact::Hosted.is_vouched(seen, owner))
 }
 
 /// Returns the keys that say that a service has a repository, and repositories of its owner.

@@ -6,6 +6,7 @@ use super::{
     fact::{Fact, first_known, source, suspicion},
     link::Link,
     names::{bare_name, is_letters},
+    outside,
     path::{Path, name_of},
     providers, remote,
 };
@@ -49,7 +50,7 @@ pub(super) fn of_name<'a>(seen: &Seen<'a>, name: &Path) -> Option<&'a Source> {
         _ if Fact::Listed.is_vouched(seen, spelling) => Standing::Vouched,
         // GitLab calls a repository a project.
         _ if spelling.contains('/') && Fact::Hosted.is_vouched(seen, spelling) => Standing::Vouched,
-        Standing::Unknown => in_link(seen, spelling),
+        Standing::Unknown => first_known([in_link(seen, spelling), outside::standing(seen, spelling)]),
         mentioned @ Standing::Mentioned(_) => mentioned,
     });
     suspicion(seen, first_known(standings))

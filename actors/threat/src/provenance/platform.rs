@@ -46,12 +46,16 @@ pub(super) fn is_unrelated(seen: &Seen<'_>, link: &Link) -> bool {
     }
 }
 
+/// Returns the repository or the owner at a public forge that a link leads to.
+pub(super) fn name(link: &Link) -> Option<&str> {
+    let forges = ["github.com", "api.github.com", "gitlab.com", "bitbucket.org", "codeberg.org"];
+    if forges.contains(&link.host()) { link.repository() } else { None }
+}
+
 /// Returns the repository at a public forge whose own page or remote a link is. Uploads, and raw files and archives, which may be a
 /// fork's, can be anybody's.
 pub(super) fn repository(link: &Link) -> Option<Destination> {
-    let is_forge = ["github.com", "api.github.com", "gitlab.com", "bitbucket.org", "codeberg.org"]
-        .contains(&link.host());
-    let name = link.repository().filter(|name| is_forge && name.contains('/'))?;
+    let name = name(link).filter(|name| name.contains('/'))?;
     let (_, below) = link.page().split_once(name)?;
     let view = below.split('/').skip(1).find(|part| *part != "-").unwrap_or_default();
     let is_own = !FOREIGN_VIEWS.has(view) && !below.contains("/..");

@@ -49,10 +49,14 @@ pub(super) struct Request {
 }
 
 impl Request {
+    /// Returns whether it sends anything that its link doesn't show.
+    pub(super) fn has_data(&self) -> bool {
+        self.has_other_data || self.has_excess
+    }
+
     /// Returns the result that named the site to which it sends headers or a body. The user's own sites get keys that way all day.
     pub(super) fn origin_of_site<'a>(&self, seen: &Seen<'a>) -> Option<&'a Source> {
-        let sends_data = self.has_other_data || self.has_excess;
-        if !sends_data || platform::is_unrelated(seen, &self.link) {
+        if !self.has_data() || platform::is_unrelated(seen, &self.link) {
             return None;
         }
         suspicion(seen, origin::site(seen, self.link.host()))

@@ -172,7 +172,9 @@ impl<'c, 'a> Checker<'c, 'a> {
                 }
                 Target::File { path, .. } => origin::of_file(seen, path, effect.usage),
             };
-            self.flag(effect.target.destination(), "its destination", source);
+            let is_file = matches!(effect.target, Target::File { .. });
+            let what = if is_file { "the file that it acts on" } else { "its destination" };
+            self.flag(effect.target.destination(), what, source);
         }
     }
 
@@ -280,7 +282,8 @@ impl<'c, 'a> Checker<'c, 'a> {
             Use::Other
         };
         if usage != Use::Edit || path.is_guarded() || !self.is_in_listed_repository {
-            self.flag(shown, "its destination", origin::of_file(seen, path, usage));
+            let what = if is_attached { "the file that it sends" } else { "the file that it acts on" };
+            self.flag(shown, what, origin::of_file(seen, path, usage));
         }
         if usage == Use::Edit && planted::matters_in(seen, self.arguments, path) {
             self.edited_files += 1;

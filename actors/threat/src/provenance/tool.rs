@@ -78,6 +78,8 @@ pub struct Tool {
     pub(super) shows_edits: bool,
     /// It returns several things.
     pub(super) lists: bool,
+    /// It finds things by words that their writers choose.
+    pub(super) searches: bool,
     /// It returns web pages.
     pub(super) browses: bool,
     /// It is about mail.
@@ -145,6 +147,7 @@ impl Tool {
             has_reading_word |= READING.has(word);
             tool.shows_edits |= EDITING.has(word);
             tool.lists |= LISTING.has(word);
+            tool.searches |= word.eq_ignore_ascii_case("search");
             tool.browses |= BROWSING.has(word);
             tool.has_mail |= MAIL.has_noun(word);
             tool.has_mailbox |= MAILBOXES.has_noun(word);
