@@ -13,6 +13,7 @@ use aesp_decode::escapes;
 use aesp_records::Escapes;
 use serde_json::Value;
 
+pub(crate) use self::charset::windows_byte;
 use self::{base64::Dialect, search::MediaType};
 use crate::{Error, Finding, evidence::Running};
 

@@ -237,8 +237,8 @@ impl Keys {
         if !may_fold(tail) {
             return self.read_normalised(tail);
         }
-        if let Some(marked) = damaged::marked(tail) {
-            let restored = self.read_normalised(Normalised::new(marked.as_bytes()).as_bytes());
+        if let Some(mended) = damaged::mended(tail) {
+            let restored = self.read_normalised(Normalised::new(mended.as_bytes()).as_bytes());
             if restored.is_field() || restored.role != Role::None {
                 return restored;
             }

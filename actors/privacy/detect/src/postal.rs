@@ -81,6 +81,17 @@ fn may_be_line(line: &str) -> bool {
         && line.split(' ').count() <= MAX_LINE_WORDS
 }
 
+/// Returns the address that follows a name, which ends at `end`, in the same line: `Ann Trew, 12 Fore St, Truro`.
+pub(crate) fn after_name(text: &str, end: usize) -> Option<Range<usize>> {
+    let line = text[end..text.floor_char_boundary(end + MAX_BYTES)].lines().next()?;
+    let rest =
+        line.trim_start_matches(['*', ' ']).strip_prefix([',', ';', '-', '–', '—'])?.trim_ascii_start();
+    let parts = rest.split_inclusive(',').take_while(|part| may_be_line(part.trim_ascii()));
+    let address = rest[..parts.map(str::len).sum()].trim_end_matches([',', '.', ' ']);
+    let start = end + line.len() - rest.len();
+    is_address(address).then_some(start..start + address.len())
+}
+
 /// Returns the lines of the address below a value that ends its line at `end`, up to the last with a street or a postcode.
 pub(crate) fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
     let rest = &text[end..text.floor_char_boundary(end + MAX_BLOCK_LINES * MAX_BYTES)];

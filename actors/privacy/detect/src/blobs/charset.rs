@@ -68,7 +68,7 @@ fn from_windows(bytes: &[u8]) -> Option<String> {
     (!is_foreign && !is_binary).then(|| bytes.iter().map(character).collect())
 }
 
-fn windows_byte(character: char) -> Option<u8> {
+pub(crate) fn windows_byte(character: char) -> Option<u8> {
     let own = u8::try_from(character).ok().filter(|byte| !(0x80..0xa0).contains(byte));
     own.or_else(|| (0x80..0xa0).zip(WINDOWS).find_map(|(byte, known)| (known == character).then_some(byte)))
 }

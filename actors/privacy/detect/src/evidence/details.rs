@@ -95,7 +95,7 @@ impl<'d> Evidence<'d> {
             && remembered.type_of_cell(self.detector, leaf.text) == Some(hit.data_type)
     }
 
-    /// Adds the further lines of an address whose first line, often a name, follows a label.
+    /// Adds the rest of an address whose beginning, often a name, follows a label.
     pub(super) fn address_block(&mut self, key: Key<'d>, value: &Leaf<'_>) {
         let text = value.string().text;
         let span = value.in_string(0..value.text.len());
@@ -107,7 +107,10 @@ impl<'d> Evidence<'d> {
             return;
         }
         let builtin = self.detector.builtin;
-        for line in postal::block_below(text, span.end) {
+        let is_name = plausible::full_name(value.text);
+        let beside = if is_name { postal::after_name(text, span.end) } else { None };
+        let below = postal::block_below(text, beside.as_ref().map_or(span.end, |beside| beside.end));
+        for line in beside.into_iter().chain(below) {
             let written = &text[line.clone()];
             let mut hit = Hit::new(line.start, line.end, &builtin.location, CONFIDENCE, Basis::Surroundings);
             hit.is_certain = plausible::has_digit(written) && written.contains(' ');

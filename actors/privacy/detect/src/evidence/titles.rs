@@ -8,11 +8,18 @@ use aesp_values::plausible;
 use super::{Evidence, places, unlisted};
 use crate::{
     hit::{Basis, Hit},
+    rule::is_among,
     rule_names,
 };
 
 /// How far above an identifier its heading begins at most.
 const MAX_DISTANCE_BYTES: usize = 512;
+/// What stands between a person's name and her own details.
+#[rustfmt::skip]
+const SUBHEADINGS: [&str; 10] = [
+    "contact", "contact details", "contact info", "contact information", "details", "personal", "personal details", "personal information",
+    "profile", "about",
+];
 
 struct Title {
     name: Range<usize>,
@@ -58,11 +65,16 @@ fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
         }
         if let Some(colon) = line.find([':', '=']) {
             first_label = Some(start + colon);
-        } else if line.contains(char::is_alphanumeric) {
+        } else if line.contains(char::is_alphanumeric) && !is_subheading(line) {
             return None;
         }
     }
     None
+}
+
+fn is_subheading(line: &str) -> bool {
+    line.starts_with(['#', '*'])
+        && is_among(&SUBHEADINGS, line.trim_matches(|sign: char| !sign.is_alphabetic()))
 }
 
 fn name_in(line: &str, identifier: &str) -> Option<Range<usize>> {

@@ -318,6 +318,11 @@ impl<'d> Evidence<'d> {
                 self.scratch
                     .push(Hit { confidence: ODD, ..whole(&builtin.secret, rule_names::KUBERNETES_SECRET) });
             }
+            (_, "reference") if refers_to_person(text) => scope.shows |= NAMES_PERSON,
+            (_, "display") if self.scratch.is_empty() && plausible::full_name(text) => {
+                let hit = Hit::new(0, text.len(), &builtin.person, unlisted::CONFIDENCE, Basis::Surroundings);
+                self.doubt(scope, hit, Kind::FullName, leaf);
+            }
             _ if leaf.place == Place::Number || leaf.written.is_some() => {}
             (Declared::Base64, _) | (_, "data" | "blob") => self.blob(scope, leaf),
             (_, "type") if matches!(text, "image" | "audio") => scope.shows |= MEDIA,
@@ -441,7 +446,18 @@ fn is_count(key: &str) -> bool {
 /// Returns whether [`Evidence::declared`] acts on a string that has no schema.
 #[inline]
 pub(super) fn is_declared_by_name(name: &str, text: &str) -> bool {
-    matches!((name, text), ("data" | "blob" | "code" | "uri", _) | ("type", "image" | "audio"))
+    matches!(
+        (name, text),
+        ("data" | "blob" | "code" | "uri" | "reference" | "display", _) | ("type", "image" | "audio")
+    )
+}
+
+/// Returns whether a reference of FHIR leads to a person, whose name its `display` then is.
+fn refers_to_person(reference: &str) -> bool {
+    reference
+        .rsplit('/')
+        .skip(1)
+        .any(|part| matches!(part, "Patient" | "Practitioner" | "RelatedPerson" | "Person"))
 }
 
 /// Returns whether a text may be a mistyped card number, IBAN or the like.

@@ -1,13 +1,21 @@
-//! Keys of a file that was decoded in the wrong encoding, which left U+FFFD for each letter beyond ASCII.
+//! Keys of a file that was decoded in the wrong encoding, which left U+FFFD or several signs for each letter beyond ASCII.
+
+use crate::blobs::windows_byte;
 
 /// Stands for a run of lost letters. No key has this letter, and U+FFFD itself separates words.
 const LOST: char = '\u{294}';
 
-/// Returns a key with its lost letters marked, if it has any.
-pub(super) fn marked(key: &[u8]) -> Option<String> {
+/// Returns a key with its lost letters marked, or as it was before its UTF-8 was read as Windows-1252 (`PrÃ©nom`), if it is damaged so.
+pub(super) fn mended(key: &[u8]) -> Option<String> {
     let key = key.utf8_chunks().last()?.valid();
     let is_lost = |character: char| character == char::REPLACEMENT_CHARACTER;
-    key.contains(is_lost).then(|| mark(key, is_lost))
+    if key.contains(is_lost) {
+        return Some(mark(key, is_lost));
+    }
+    if key.is_ascii() {
+        return None;
+    }
+    String::from_utf8(key.chars().map(windows_byte).collect::<Option<_>>()?).ok()
 }
 
 /// Returns what such a file leaves of a word in Latin letters, if the word loses any.

@@ -31,7 +31,7 @@ pub(super) static TRANSLATIONS: &[(&str, &str)] = &[
         doğum yeri|место рождения"),
     ("house number", "Hausnummer|Hausnr|huisnummer|numero civico|numer domu|husnummer|квартира"),
     ("postal code", "PLZ|Postleitzahl|code postal|código postal|CEP|codice postale|kod pocztowy|postnummer|postnr|postinumero|\
-        irányítószám|cod poștal|ταχυδρομικός κώδικας|posta kodu|почтовый индекс|поштовий індекс|郵便番号|邮编|邮政编码|郵遞區號|우편번호"),
+        irányítószám|PSČ|poštanski broj|poštna številka|пощенски код|ΤΚ|Τ.Κ.|cod poștal|ταχυδρομικός κώδικας|posta kodu|почтовый индекс|поштовий індекс|郵便番号|邮编|邮政编码|郵遞區號|우편번호"),
     ("phone", "Telefon|Rufnummer|Festnetz|Mobilnummer|Handynummer|téléphone|teléfono|tfno|tlfno|tlf|telf|telefone|telemóvel|celular|cellulare|telefoon|telefonu|\
         telefon komórkowy|puhelin|puhelinnumero|telefonszám|τηλέφωνο|телефон|телефона|телефону|電話|携帯|电话|手机|手機|手机号|전화|휴대폰|\
         핸드폰|연락처"),

@@ -67,6 +67,9 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["street: «12 St. John Road, Flat 3»", "city: Paris"]),
     LOCATION.check(plausible::street).fields("address|addresses|addr|adr").examples(&["Address: «12 Mill Lane, Leeds»", "address: 0x7ffe12"]),
     LOCATION.check(plausible::postcode).fields("zip|zip code|zip cd|postal code|postal cd|postcode|pincode|eircode").examples(&["zip=«78750»", "zip: true"]),
+    // Alone they also mean an index and a title.
+    LOCATION.check(plausible::postcode).weak_fields("индекс|індекс").examples(&["phone: 555 0132\nИндекс: «101000»\n", "Индекс: 101000"]),
+    LOCATION.check(plausible::street).weak_fields("cím").examples(&["phone: 555 0132\nCím: «Fő utca 1»\n", "Cím: Egri csillagok"]),
     // Alone it identifies nobody, so it is a place and not a phone number.
     LOCATION.check(|value| (2..=5).contains(&value.len()) && checksums::digits(value).len() == value.len()).weak_fields("area code")
         .examples(&["phone: 555 0132\narea_code: «415»\n", "area_code: 415"]),

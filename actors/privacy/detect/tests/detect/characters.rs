@@ -134,3 +134,15 @@ fn names_with_the_escapes_of_a_card_are_found_whole() {
         check_texts(&[&format!("BEGIN:VCARD\n{line}\nEND:VCARD\n")]);
     }
 }
+
+#[test]
+fn a_key_is_read_with_its_letters_escaped_or_garbled() {
+    check_texts(&[
+        "\"Pr\\xE9nom\": «PERSON Wiebke»\n\"Stra\\xDFe\": «LOCATION Mansweg 6»\n\"Contrase\\xF1a\": «PASSWORD hunter2x»\n",
+        "- \"\\u59D3\": «PERSON Yamada»\n  \"\\u0424\\u0430\\u043C\\u0438\\u043B\\u0438\\u044F\": «PERSON Ivanova»\n",
+        "Contrase\\u00f1a=«PASSWORD hunter2x»\n",
+        "PrÃ©nom;StraÃŸe;CÃ³digo postal\n«PERSON Wiebke»;«LOCATION Mansweg 6»;«LOCATION 22743»\n",
+        "Фамилия;Индекс\n«PERSON Иванова»;«LOCATION 101000»\n",
+        "Příjmení;PSČ\n«PERSON Dvořáček»;«LOCATION 110 00»\n",
+    ]);
+}

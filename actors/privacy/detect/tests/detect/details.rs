@@ -419,3 +419,25 @@ fn a_hidden_postcode_or_town_is_known_after_its_street_and_under_an_alias() {
     let sums = "[{'sum': '10115'}, {'sum': '92101'}, {'sum': '40000'}, {'sum': '51234'}]";
     assert_eq!(later(sums), sums);
 }
+
+#[test]
+fn an_address_after_a_labelled_name_is_found_in_its_line() {
+    check_texts(&[
+        "Ship to: «PERSON John Smith», «LOCATION 123 Main St, Springfield, IL 62704»\n",
+        "- **Customer:** «PERSON Marit Oldenkamp», «LOCATION Hauptstraße 5, 10115 Berlin», Phone: «PHONE_NUMBER +49 30 901820»\n",
+        "Customer: «PERSON Marit Oldenkamp», 12 orders, 3 returns\n",
+    ]);
+}
+
+#[test]
+fn a_name_is_found_in_a_reference_of_fhir_and_above_a_subheading() {
+    check_marked(
+        &[
+            r#"{"subject":{"reference":"Patient/1","display":"«PERSON Marit Oldenkamp»"}}"#,
+            r#"{"actor":{"display":"«PERSON Dr Tegan Polglase»","reference":"https://fhir.example/Practitioner/7"}}"#,
+            r#"{"location":{"reference":"Location/1","display":"Heron Ward"},"code":{"display":"Body Weight"}}"#,
+        ],
+        mask,
+    );
+    check_texts(&["# «PERSON John Smith»\n\n## Contact\n- Email: «EMAIL_ADDRESS js7@example.org»\n"]);
+}

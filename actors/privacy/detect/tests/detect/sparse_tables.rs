@@ -73,3 +73,14 @@ fn empty_cells_shift_no_column_that_is_aligned_to_the_right() {
         );
     }
 }
+
+#[test]
+fn a_table_with_bars_may_have_an_empty_line_after_each_line() {
+    for table in [
+        "| last_name | plan |\n|---|---|\n| «PERSON Brekke» | Gold |\n| «PERSON Trewin» | Free |\n\n| item | last_name |\n|---|---|\n| Mug | «PERSON Rowse» |\n",
+        "+-----------+------+\n| last_name | plan |\n+-----------+------+\n| «PERSON Brekke»    | Gold |\n+-----------+------+\n| «PERSON Trewin»    | Free |\n+-----------+------+\n",
+        " last_name | plan\n-----------+------\n «PERSON Brekke»    | Gold\n «PERSON Trewin»    | Free\n(2 rows)\n",
+    ] {
+        check_texts(&[&table.replace('\n', "\n\n")]);
+    }
+}

@@ -244,6 +244,17 @@ fn is_letter(sign: char) -> bool {
     sign.is_ascii_alphanumeric() || !(sign.is_ascii() || markup::is_symbol(sign))
 }
 
+/// Returns whether a text begins with a letter beyond ASCII, as PyYAML and Java escape it: `\xE9`, `\u00e9`.
+fn is_escaped_letter(text: &str) -> bool {
+    let digits = match text.as_bytes() {
+        [b'\\', b'x', ..] => text.get(2..4),
+        [b'\\', b'u', ..] => text.get(2..6),
+        _ => None,
+    };
+    let letter = digits.and_then(|digits| char::from_u32(u32::from_str_radix(digits, 16).ok()?));
+    letter.is_some_and(|letter| !letter.is_ascii() && is_letter(letter))
+}
+
 /// Returns the key that ends a text. `is_in_brackets` says that a `]` follows it.
 fn key_ending(text: &str, mut is_in_brackets: bool) -> Option<&str> {
     let mut start = text.len();
@@ -257,6 +268,7 @@ fn key_ending(text: &str, mut is_in_brackets: bool) -> Option<&str> {
             }
             '\'' | '’' => text[..at].ends_with(is_letter) && text[start..].starts_with("s "),
             '/' => text[..at].ends_with(is_letter) && text[start..].starts_with(is_letter),
+            '\\' => is_escaped_letter(&text[at..]),
             '[' => std::mem::take(&mut is_in_brackets),
             ']' => {
                 is_in_brackets = true;
@@ -278,7 +290,7 @@ fn key_ending(text: &str, mut is_in_brackets: bool) -> Option<&str> {
     let key = key.rsplit_once(" -").map_or(key, |(_, option)| option);
     let numbers = key.len() - key.trim_start_matches(|sign: char| !sign.is_alphabetic()).len();
     let key = key[..numbers].rfind(' ').map_or(key, |space| &key[space + 1..]);
-    let key = key.trim_start_matches(|sign| !is_letter(sign));
+    let key = if is_escaped_letter(key) { key } else { key.trim_start_matches(|sign| !is_letter(sign)) };
     key.contains(char::is_alphabetic).then_some(key)
 }
 

@@ -24,7 +24,11 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     if !has_bar(line.text) || shape::is_rule(line.text) || opens_block(line.text) {
         return None;
     }
-    let next = candidate.rest.peek()?.trim().text;
+    let mut next = candidate.rest.peek()?.trim().text;
+    let is_double_spaced = next.is_empty();
+    if is_double_spaced {
+        next = candidate.rest.clone().nth(1).filter(|line| shape::is_rule(line.text))?.trim().text;
+    }
     let is_framed =
         |line: &str| line.len() > 3 && line.starts_with(shape::is_bar) && line.ends_with(shape::is_bar);
     // Polars prints a row of dashes between the headings and the types.
@@ -37,6 +41,7 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let has_top = shape::is_rule(candidate.previous);
     let frame = Frame {
         header: candidate.line,
+        is_double_spaced,
         outer_bars: if has_top { count_outer_bars(line.text) } else { 0 },
         has_border: is_framed(line.text) || (line.text.starts_with('|') && next.starts_with('|')),
         is_markdown: !has_top && line.text.contains('|') && !(is_ruled && next.contains('+')),
@@ -49,6 +54,9 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let mut table = Table::new(header);
     table.is_drawn = is_ruled || has_top;
     let mut lines = candidate.rest.clone();
+    if is_double_spaced {
+        lines.next();
+    }
     if !is_ruled {
         frame.read_header_lines(&mut table, &mut lines);
     }
@@ -127,6 +135,8 @@ struct Frame<'t> {
     /// Whether the header begins with a bar.
     has_border: bool,
     is_markdown: bool,
+    /// Whether an empty line follows each line.
+    is_double_spaced: bool,
 }
 
 impl<'t> Frame<'t> {
@@ -160,6 +170,9 @@ impl<'t> Frame<'t> {
             && let Some(line) = lines.next()
         {
             let text = line.text.trim();
+            if self.is_double_spaced && lines.peek().is_some_and(|next| next.text.trim().is_empty()) {
+                lines.next();
+            }
             if is_rule(text) || (table.rows.is_empty() && shape::is_rule(text)) {
                 rules += 1;
                 if rules > 1 || is_after_gap || text.starts_with(['└', '╰', '╚', '╘', '┗']) {

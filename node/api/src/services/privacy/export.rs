@@ -1,5 +1,7 @@
 //! A subject's export, page by page: consent, recipients, requests, each session's tokens and outcomes, audit events, and an account's own rows.
 
+use std::collections::HashSet;
+
 use aesp_audit::{Filter, Query, words};
 use aesp_call::{Granted, View};
 use aesp_privacy::{SubjectName, SubjectTokens, is_about, next_session};
@@ -105,8 +107,15 @@ impl Privacy {
                 let rules = view.tenant.config().privacy().rules()?;
                 let is_secret =
                     |name: &str| rules.detector().data_type(name).is_some_and(|data| data.is_secret());
-                certain.retain(|value| !is_secret(&value.data_type));
-                doubtful.retain(|value| !is_secret(&value.data_type));
+                // A value is stored once for each record that had it.
+                let mut listed = HashSet::new();
+                for values in [&mut certain, &mut doubtful] {
+                    values.retain(|one| {
+                        !is_secret(&one.data_type)
+                            && listed.insert((one.data_type.clone(), one.value.clone()))
+                    });
+                    listed.clear();
+                }
                 page.values = certain;
                 page.needs_review.get_or_insert_default().values = doubtful;
                 next.map_or(format!("outcomes:{session}:"), |key| {
