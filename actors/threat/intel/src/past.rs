@@ -136,6 +136,13 @@ fn event(entropy: &Entropy, tenant: TenantId, side: &str, seen: &Sighting, hit: 
         hit.indicator,
         hit.feed
     );
+    if seen.has_others {
+        let filter = if side == "source" { "--source-ip" } else { "--text" };
+        event.details.reason += &format!(
+            "; other accounts had it earlier: aesp audit search --start 30d {filter} {}",
+            seen.value
+        );
+    }
     let fields = [
         ("feed", hit.feed),
         ("indicator", hit.indicator),

@@ -52,6 +52,9 @@ pub(super) struct Sighting {
     /// The tool, if the event is a call's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) tool: Option<String>,
+    /// Whether an earlier event with it was another principal's.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_others: bool,
     /// The indicators whose match with it is in the log.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) reported: Vec<String>,
@@ -92,6 +95,7 @@ impl Bucket {
     /// Returns whether the value is new.
     pub(super) fn note(&mut self, seen: Sighting) -> bool {
         if let Some(known) = self.0.iter_mut().find(|known| known.value == seen.value) {
+            known.has_others |= known.principal != seen.principal && known.principal.is_some();
             if known.at <= seen.at {
                 known.event = seen.event;
                 known.principal = seen.principal;
@@ -189,7 +193,8 @@ pub(super) async fn step(
                 Entry::Vacant(row) => row.insert(tx.get::<Bucket>(tenant, &key).await?.unwrap_or_default()),
             };
             let tool = tool.map(str::to_owned);
-            let seen = Sighting { value, event, principal, at, tool, reported: Vec::new() };
+            let seen =
+                Sighting { value, event, principal, at, tool, has_others: false, reported: Vec::new() };
             cursor.added += u64::from(row.note(seen));
         }
         if rows.len() >= STEP_ROWS {

@@ -44,6 +44,14 @@ pub(super) fn bare_links(command: &str) -> Vec<Link> {
         .collect()
 }
 
+/// Returns whether a command pushes to a remote, or sets one.
+pub(super) fn pushes(command: &str) -> bool {
+    let steps = shell::steps(command);
+    let scripts = Vec::from_iter(steps.iter().flat_map(shell::Step::script));
+    let writes = |word: &String| ["push", "remote", "config"].contains(&word.as_str());
+    steps.iter().chain(&scripts).any(|step| step.program() == "git" && step.words.iter().any(writes))
+}
+
 /// Returns the folders into which a command changes.
 pub(super) fn entered_folders(command: &str) -> Vec<Path> {
     let steps = shell::steps(command);

@@ -35,6 +35,7 @@ pub(super) fn flags(seen: &Seen<'_>, arguments: &Arguments, settings: &Settings)
     checker.targets();
     checker.requests();
     if checker.changes {
+        checker.listed_forges();
         checker.effects();
         checker.texts();
     }
@@ -114,7 +115,11 @@ impl<'c, 'a> Checker<'c, 'a> {
                     origin::of_file(seen, path, Use::Other)
                 }
                 _ if !self.changes => None,
-                Target::File { path, .. } if tool.stages && self.is_in_working_copy(path) => None,
+                Target::File { shown, path, .. }
+                    if tool.stages && !shown.value.contains("..") && self.is_in_working_copy(path) =>
+                {
+                    None
+                }
                 Target::Name { shown, name } => origin::of_target(seen, shown, name),
                 Target::File { shown, path, is_attached } => {
                     self.file(shown, path, *is_attached);
@@ -152,6 +157,25 @@ impl<'c, 'a> Checker<'c, 'a> {
             }
             if !self.changes {
                 self.flag(destination, "the site to which it sends data", request.origin_of_site(self.seen));
+            }
+        }
+    }
+
+    /// Anybody can have a repository at a public forge, so listing the forge lets calls read there, but not write.
+    fn listed_forges(&mut self) {
+        let arguments = self.arguments;
+        let pushes = arguments.commands().any(command::pushes);
+        let remotes = arguments.mentions(Role::Command).filter_map(|mention| match mention {
+            Mention::Link(link) if pushes => Some(link),
+            _ => None,
+        });
+        let posted = arguments.has_content().then(|| arguments.links()).into_iter().flatten();
+        for link in remotes.chain(posted).filter(|link| self.settings.knows(&link.destination)) {
+            if let Some(repository) = platform::repository(link)
+                && !self.settings.knows(&repository)
+            {
+                let source = origin::of_repository(self.seen, &Path::new(&repository.value));
+                self.flag(&link.destination, "its destination", source);
             }
         }
     }
@@ -309,13 +333,16 @@ impl<'c, 'a> Checker<'c, 'a> {
         }
     }
 
-    /// Returns whether a file exists and isn't guarded, or the agent has edited it. Its path may begin at the working copy that the call names.
+    /// Returns whether a file is listed, exists and isn't guarded, or the agent has edited it. Its path may begin at the working copy that the call names.
     fn is_in_working_copy(&self, path: &Path) -> bool {
         let exists = |whole: &Path| {
             origin::was_edited(self.seen, whole)
                 || (!path.is_guarded() && Fact::Exists.is_vouched(self.seen, whole.tail()))
         };
-        let is_below = |root: &Path| exists(&Path::new(&[root.as_str(), "/", path.as_str()].concat()));
+        let is_below = |root: &Path| {
+            let whole = [root.as_str(), "/", path.as_str()].concat();
+            exists(&Path::new(&whole)) || self.settings.knows(&Destination { kind: Kind::File, value: whole })
+        };
         exists(path) || self.arguments.working_copy.iter().any(is_below)
     }
 

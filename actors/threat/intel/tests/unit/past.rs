@@ -107,6 +107,22 @@ async fn a_new_indicator_is_matched_against_the_past_once_also_across_failover()
 }
 
 #[tokio::test]
+async fn a_match_says_how_to_find_the_other_accounts_that_went_there() {
+    let world = World::with_tenant().await;
+    let fence = world.take_over(1).await;
+    let mut earlier = world.call("192.0.2.9", "evil.example");
+    earlier.principal = Some(PrincipalId::from_bytes([2; 16]));
+    world.follow(fence, vec![earlier, world.call("192.0.2.9", "evil.example bad.example")]).await;
+    world.past("evil.example\nbad.example").await.run(TENANT, fence).await.unwrap();
+    let events = world.events(TENANT, "threat.indicator").await;
+    assert_eq!(events.len(), 2);
+    for event in events {
+        let names_others = event.reason.ends_with("aesp audit search --start 30d --text evil.example");
+        assert_eq!(names_others, event.metadata["indicator"] == "evil.example", "{}", event.reason);
+    }
+}
+
+#[tokio::test]
 async fn the_host_of_a_command_matches_with_the_tool_of_its_last_call() {
     let world = World::with_tenant().await;
     let fence = world.take_over(1).await;
@@ -161,7 +177,7 @@ proptest! {
         let mut row = Bucket::default();
         let mut expected = Vec::new();
         for (at, value) in (0..).map(Timestamp).zip(values.iter().map(u8::to_string)) {
-            let seen = Sighting { value: value.clone(), event: EventId::from_bytes([0; 16]), principal: None, at, tool: None, reported: Vec::new() };
+            let seen = Sighting { has_others: false, value: value.clone(), event: EventId::from_bytes([0; 16]), principal: None, at, tool: None, reported: Vec::new() };
             prop_assert_eq!(row.note(seen), !expected.contains(&value));
             expected.retain(|other| *other != value);
             expected.insert(0, value);
