@@ -14,7 +14,9 @@ const SUFFIXES: [&str; 19] = [
     "jr", "sr", "ii", "iii", "iv", "md", "m.d", "phd", "ph.d", "dds", "dvm", "esq", "rn", "cpa", "mba", "b.sc", "m.sc", "b.a", "b.eng",
 ];
 
-pub(crate) fn is_title(word: &str) -> bool {
+/// Returns whether a word is a title such as `Dr.`.
+#[must_use]
+pub fn is_title(word: &str) -> bool {
     is_among(&TITLES, word.trim_end_matches('.'))
 }
 

@@ -392,11 +392,15 @@ fn is_qualified_name(key: &str, value: &Leaf<'_>) -> bool {
         && value.text.bytes().all(|byte| byte.is_ascii_lowercase())
 }
 
-/// Returns whether a number in source code is too short for its field, as in `widths = { phone: 160 }`.
+/// Returns whether a number in source code has a unit, or is too short for its field, as in `widths = { phone: 160 }`.
 fn is_size(key: Key<'_>, value: &Leaf<'_>) -> bool {
     let is_longer =
         key.rules.first().is_some_and(|rule| matches!(rule.row.name, "PHONE_NUMBER" | "LOCATION"));
-    is_longer && value.text.parse::<u16>().is_ok_and(|number| number < 1_000) && !is_quoted(value)
+    let has_unit = ["px", "em", "rem"]
+        .iter()
+        .any(|unit| value.text.strip_suffix(unit).is_some_and(|number| number.parse::<f32>().is_ok()));
+    is_longer
+        && (has_unit || (value.text.parse::<u16>().is_ok_and(|number| number < 1_000) && !is_quoted(value)))
 }
 
 fn is_birth_date(key: Key<'_>) -> bool {

@@ -47,7 +47,7 @@ impl Remembered {
         detector.data_type(&index.type_names[value.data_type])
     }
 
-    /// Reports the names that are remembered only as cells, where they stand beside another hidden name: `Mark Brown`, `Li_Wu.pdf`.
+    /// Reports the names that are remembered only as cells, where they stand beside another hidden name or a title: `Mark Brown`, `Mr Price`.
     pub(super) fn find_name_pairs(&self, text: &str, found: &mut impl FnMut(Range<usize>, &str)) {
         let is_person = |fingerprint: Option<Fingerprint>| {
             fingerprint.is_some_and(|one| self.read().is_person(one.loose))
@@ -74,6 +74,9 @@ impl Remembered {
             let pair = [std::mem::replace(&mut previous, word.clone()), word];
             let [first, second] = pair.clone().map(|word| &text[word]);
             let is_month_cell = gap == "," && [first, second].into_iter().any(plausible::date_part);
+            if matches!(gap, " " | ". ") && is_address_word(first) && is_cell(second) {
+                found(pair[1].clone(), PERSON);
+            }
             if GAPS.contains(&gap) && !is_month_cell && first != second && is_name(first) && is_name(second) {
                 pair.into_iter().for_each(|word| found(word, PERSON));
             }
@@ -158,6 +161,11 @@ impl Remembered {
             }
         }
     }
+}
+
+/// Returns whether a word addresses the person whose name follows.
+fn is_address_word(word: &str) -> bool {
+    names::is_title(word) || ["Dear", "Hi", "Hello"].contains(&word)
 }
 
 fn is_headless(text: &str, table: &HeadlessTable, hits: &[Hit<'_>]) -> bool {

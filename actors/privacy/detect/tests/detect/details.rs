@@ -441,3 +441,12 @@ fn a_name_is_found_in_a_reference_of_fhir_and_above_a_subheading() {
     );
     check_texts(&["# «PERSON John Smith»\n\n## Contact\n- Email: «EMAIL_ADDRESS js7@example.org»\n"]);
 }
+
+#[test]
+fn an_everyday_name_stays_hidden_after_a_title() {
+    let later = after("first_name,last_name\nMark,Price\n");
+    assert_eq!(
+        later("Dear Mark, Mr. Price asks. The Price is high."),
+        "Dear [PERSON], Mr. [PERSON] asks. The Price is high."
+    );
+}

@@ -174,6 +174,8 @@ fn templates_rules_sizes_and_networks_are_no_findings() {
         "class Migration(migrations.Migration):\n    fields=[('name', models.CharField(default='Default', verbose_name='Name'))]",
         "<?php\nreturn [\n    'phone' => 'digits:10',\n];\n",
         "const widths = { phone: 160, postcode: 100 };\nexport default widths;\n",
+        "export const sizes = {\n  phone: '480px',\n};\n",
+        "#define NR_set_tid_address\t258\n#define NR_timer_create\t259\n",
         "const ranges = ['192.168.0.0', '172.16.0.0/12', '198.51.100.0/24', '«IP_ADDRESS 198.51.100.7»/24'];\n",
         "C0_NOM=\"«PERSON Lefèvre»\"\nC0_EMAIL=\"«EMAIL_ADDRESS q7@example.org»\"\n",
     ]);

@@ -84,3 +84,48 @@ fn a_table_with_bars_may_have_an_empty_line_after_each_line() {
         check_texts(&[&table.replace('\n', "\n\n")]);
     }
 }
+
+#[test]
+fn a_stray_line_does_not_end_a_grid() {
+    let lines = [
+        "+-----------+------+",
+        "| last_name | plan |",
+        "+===========+======+",
+        "| Oldenkamp | Gold |",
+        "+-----------+------+",
+        "| Quennell  | Free |",
+        "+-----------+------+",
+        "| Farthing  | Free |",
+        "+-----------+------+",
+    ];
+    for stray in ["", "... [12 lines truncated] ...", "\n--More--\n"] {
+        for at in 4..lines.len() {
+            let document =
+                serde_json::json!([&lines[..at], &[stray], &lines[at..]].concat().join("\n")).to_string();
+            crate::unusual::assert_hidden(
+                ["Oldenkamp", "Quennell", "Farthing"].map(|name| (document.clone(), name)),
+            );
+        }
+    }
+    let next =
+        lines.join("\n").replace("Oldenkamp", "«PERSON Oldenkamp»").replace("Quennell", "«PERSON Quennell»");
+    let two = next.replace("Farthing", "«PERSON Farthing»")
+        + "\n\n+------+------+\n| item | plan |\n+------+------+\n| Vase | Gold |\n+------+------+";
+    check_texts(&[&two]);
+}
+
+#[test]
+fn a_row_whose_beginning_is_cut_off_keeps_its_keys() {
+    check_texts(&[
+        "id,first_name,last_name,dob,plan\n1,«PERSON Marit»,«PERSON Oldenkamp»,«DATE_OF_BIRTH 1981-01-02»,gold\n... truncated ...\n\
+         «PERSON de»,«PERSON Farthing»,«DATE_OF_BIRTH 1975-03-04»,free\n",
+    ]);
+}
+
+#[test]
+fn the_rows_after_a_cut_keep_their_keys_in_a_box_and_in_json() {
+    check_texts(&[
+        "| id | last_name | dob |\n|---|---|---|\n| 1 | «PERSON Trewin» | «DATE_OF_BIRTH 1981-01-02» |\n\n... truncated ...\n\n«PERSON ennell» | «DATE_OF_BIRTH 1975-03-04» |\n",
+        "{\"columns\":[\"last_name\",\"plan\"],\"data\":[\n[\"«PERSON Oldenkamp»\",\"gold\"],\n\"free\"],\n[\"«PERSON Vroom»\",\"free\"]]}",
+    ]);
+}

@@ -175,6 +175,7 @@ impl<'t, 'r> Reader<'t, 'r> {
             match self.bytes[self.at] {
                 b')' if frame.items == Items::Pairs => self.at += 1,
                 b'>' if frame.opener == b'<' => self.close(b'>'),
+                b']' if self.ends_damaged_row() => self.skip_to(self.at + 1),
                 closer @ (b')' | b']' | b'}') => self.close(closer),
                 _ => self.item(frame),
             }
@@ -209,6 +210,19 @@ impl<'t, 'r> Reader<'t, 'r> {
                 _ => return true,
             }
         }
+    }
+
+    /// Returns whether a `]` ends a row that has lost its `[`. If it ended an object's list, a key would follow, and not another row.
+    fn ends_damaged_row(&self) -> bool {
+        let is_in_member = matches!(
+            self.frames[..],
+            [.., Frame { opener: b'{', .. }, Frame { opener: b'[', is_item: false, .. }]
+        );
+        if !is_in_member || !self.bytes[self.at..].starts_with(b"],") {
+            return false;
+        }
+        let next = after_blanks(self.bytes, self.at + 2);
+        self.bytes.get(next) == Some(&b'[') && member(self.bytes, next, 1).is_none()
     }
 
     fn skip_to(&mut self, end: usize) {

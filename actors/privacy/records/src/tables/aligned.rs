@@ -78,13 +78,17 @@ fn read_block<'t>(candidate: &Candidate<'t, '_>, continues: bool) -> Option<Tabl
     }
     let is_blank = |line: &Slice<'_>| line.text.trim_ascii().is_empty();
     let block = lines.clone().take(SAMPLE_ROWS).skip_while(is_blank).take_while(|next| !is_blank(next));
-    let sample: Vec<_> = block
+    let mut sample: Vec<_> = block
         .filter(|next| {
             let is_aligned =
                 if has_types { !next.text.starts_with('#') } else { looks_aligned(next.text, line.text) };
             is_aligned && !shape::is_rule(next.text) && !is_sentence(next.text)
         })
         .collect();
+    // The text may be cut off amid a cell.
+    if sample.len() > 1 {
+        sample.pop_if(|last| last.end() == lines.text.len() && last.text.len() < line.text.len());
+    }
     let mut columns = Columns::new(lines.text, line, rule, &sample);
     if let Some(names) = index_name {
         columns.split_index(names, &sample);

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use aesp_record_model::Escapes;
+use aesp_record_model::{Escapes, Vocabulary};
 
 use super::{
     Candidate,
@@ -18,6 +18,8 @@ use super::{
 const MAX_CELL_LINES: usize = 8;
 /// How many lines that are no rows may stand between two rows.
 const MAX_OTHER_LINES: usize = 3;
+/// The same in a box, with its rules and empty lines.
+const MAX_STRAY_LINES: usize = 10;
 
 pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let line = candidate.line.trim();
@@ -65,7 +67,7 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     if is_title || !(table.is_drawn || table.header.filled().any(shape::is_label)) {
         return None;
     }
-    frame.read_rows(&mut table, lines);
+    frame.read_rows(&mut table, lines, candidate.vocabulary);
     if !frame.is_markdown {
         span_further_lines(&mut table.rows, candidate.rest.text);
     }
@@ -162,7 +164,41 @@ impl<'t> Frame<'t> {
         }
     }
 
-    fn read_rows(&self, table: &mut Table<'t>, mut lines: Lines<'t>) {
+    fn read_rows(&self, table: &mut Table<'t>, mut lines: Lines<'t>, vocabulary: &dyn Vocabulary) {
+        loop {
+            let known = table.rows.len();
+            self.read_run(table, lines.clone());
+            let Some(last) = table.rows[known..].last() else { return };
+            while lines.peek().is_some_and(|line| line.start < last.span.end) {
+                lines.next();
+            }
+            if !self.skip_to_row(&mut lines, vocabulary) {
+                return;
+            }
+        }
+    }
+
+    /// Moves past the stray lines in a box, such as a note that lines are left out. Returns whether a row of the same box follows.
+    fn skip_to_row(&self, lines: &mut Lines<'t>, vocabulary: &dyn Vocabulary) -> bool {
+        let positions = |line: Slice<'t>| bars(line.text).map(|bar| bar.position);
+        let reach = if self.has_border && !self.is_markdown { MAX_STRAY_LINES } else { 0 };
+        for _ in 0..reach {
+            let Some(line) = lines.peek() else { break };
+            if line.text.trim_start().starts_with(['└', '╰', '╚', '╘', '┗']) {
+                break;
+            }
+            let is_as_long = line.text.chars().count() == self.header.text.chars().count()
+                && positions(line).count() == positions(self.header).count();
+            if !is_rule(line.text.trim()) && (is_as_long || positions(line).eq(positions(self.header))) {
+                return self.row(line, 0).count_keys(vocabulary) == 0 || line.text.contains(char::is_numeric);
+            }
+            lines.next();
+        }
+        false
+    }
+
+    /// Reads the rows up to the table's end, or to a stray line beside a rule.
+    fn read_run(&self, table: &mut Table<'t>, mut lines: Lines<'t>) {
         let mut rules = 0;
         let mut others = 0;
         let mut is_after_gap = false;
@@ -200,6 +236,12 @@ impl<'t> Frame<'t> {
                 .peek()
                 .is_some_and(|next| is_rule(next.text) && shape::count_dashed(next.text) >= row.cells.len());
             let is_next_header = is_above_rule && (self.is_markdown || (is_after_gap && !self.has_border));
+            let is_cut_off =
+                self.has_border && !text.starts_with(shape::is_bar) && text.ends_with(shape::is_bar);
+            if is_cut_off && is_after_gap && (2..=table.width()).contains(&row.cells.len()) {
+                table.rows.push(row.aligned_to_end(table.width()));
+                continue;
+            }
             let is_alike =
                 row.cells.len() == table.width() && (!self.has_border || text.starts_with(shape::is_bar));
             let is_next_box = self.outer_bars > 0 && rules > 0 && !table.rows.is_empty();

@@ -18,7 +18,7 @@ pub(super) fn is_keyword(word: &str) -> bool {
         word,
         "SELECT" | "select" | "FROM" | "from" | "WHERE" | "where" | "RETURNING" | "returning" | "GRANT" | "DECLARE" | "import" | "export" | "use"
             | "using" | "return" | "yield" | "def" | "fn" | "func" | "function" | "let" | "var" | "const" | "local" | "global" | "nonlocal"
-            | "del" | "for" | "if" | "case" | "assert" | "print" | "extends" | "implements" | "throws" | "#define" | "#include"
+            | "del" | "for" | "if" | "case" | "assert" | "print" | "extends" | "implements" | "throws" | "#define" | "define" | "#include"
     )
 }
 

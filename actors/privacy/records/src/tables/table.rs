@@ -77,6 +77,13 @@ impl<'t> Row<'t> {
         self.texts().next().unwrap_or("")
     }
 
+    /// Returns a row whose beginning is cut off, with its cells in the last columns.
+    pub(super) fn aligned_to_end(&self, width: usize) -> Self {
+        let empty = self.cells.first().map(|cell| Cell::plain(cell.content.take(0)));
+        let missing = empty.into_iter().cycle().take(width.saturating_sub(self.cells.len()));
+        Self { span: self.span.clone(), cells: missing.chain(self.cells.iter().copied()).collect() }
+    }
+
     pub(super) fn count_keys(&self, vocabulary: &dyn Vocabulary) -> usize {
         self.texts().filter(|text| shape::is_key(text, vocabulary)).count()
     }

@@ -119,6 +119,7 @@ impl<'t, 'v> Body<'t, 'v> {
             let other_readings = if is_odd { model.mend(&mut row, &mut lines) } else { Vec::new() };
             let has_breaks = row.span.end > line.end() && row.cells.len() > 1;
             match if has_breaks
+                || !other_readings.is_empty()
                 || (is_odd && (model.fits(&row) || (gap == Gap::Text && model.begins_alike(&row))))
             {
                 Kind::Row

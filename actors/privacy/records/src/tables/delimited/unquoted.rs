@@ -125,9 +125,7 @@ impl Model {
         {
             return None;
         }
-        let mut cells = vec![Cell::plain(row.cells[0].content.take(0)); missing];
-        cells.extend(&row.cells);
-        let shifted = Row { span: row.span.clone(), cells };
+        let shifted = row.aligned_to_end(self.sorts.len());
         self.fits(&shifted).then_some(shifted)
     }
 
