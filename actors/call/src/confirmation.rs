@@ -181,7 +181,7 @@ impl Calls {
             Err(error) => return Err(error.into()),
         }
         let refusal = Error::new(ErrorCode::AuthorizationDenied, "this call is not yours to confirm").remedy(
-            "log in as the user whose agent made the call, or have an approver decide in the console",
+            "log in as the user whose agent made the call; if you are that user, have an approver decide in the console",
         );
         Err(self.access().refuse(&user.caller, &actions::APPROVAL_CONFIRM, &resource, refusal).await)
     }

@@ -56,11 +56,11 @@ pub(super) fn read(document: &[u8], column: Option<&Column>, reading: &mut Readi
         }
     }
     for line in text::entries(&text) {
-        let mut add = |found: Option<Indicator>| reading.add(Entry::of(found), &ALWAYS, &line);
+        let mut add = |entry: Entry| reading.add(entry, &ALWAYS, &line);
         match host_names(line) {
-            Some(names) => names.map(Indicator::parse).try_for_each(add)?,
+            Some(names) => names.map(|name| Entry::of(Indicator::parse(name))).try_for_each(add)?,
             None => {
-                add(first_indicator(line, delimiter))?;
+                add(entry(line, delimiter))?;
                 reading.further_values += further_values(line, delimiter);
             }
         }
@@ -102,6 +102,18 @@ fn host_names(line: &str) -> Option<impl Iterator<Item = &str>> {
     };
     let is_own = |name: &str| !name.contains('.') || ["localhost.localdomain", "0.0.0.0"].contains(&name);
     is_sink.then(|| names.split_whitespace().filter(move |name| !is_own(name)))
+}
+
+fn entry(line: &str, delimiter: Option<char>) -> Entry {
+    let first = first_indicator(line, delimiter);
+    if first.is_none()
+        && line.split_whitespace().skip(1).take(SAMPLE_LINES).any(|word| Indicator::parse(word).is_some())
+    {
+        return Entry::Skipped(
+            "has a value that isn't its first word alone; if the lines are a table, set `column`",
+        );
+    }
+    Entry::of(first)
 }
 
 fn first_indicator(line: &str, delimiter: Option<char>) -> Option<Indicator> {

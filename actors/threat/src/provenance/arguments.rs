@@ -118,11 +118,10 @@ impl Arguments {
         read.is_for_forge = tool.may_change() && content::is_for_forge(arguments);
         let mut keys = arguments.as_object().into_iter().flat_map(Map::keys);
         read.is_review = tool.has_remarks && keys.any(|key| words(key).any(|word| PULL_REQUESTS.has(word)));
-        if tool.stages {
-            read.working_copy = ["repo_path", "repoPath", "path"]
-                .iter()
-                .find_map(|key| arguments[*key].as_str())
-                .map(Path::new);
+        if tool.runs_git {
+            let keys: &[&str] =
+                if tool.stages { &["repo_path", "repoPath", "path"] } else { &["repo_path", "repoPath"] };
+            read.working_copy = keys.iter().find_map(|key| arguments[*key].as_str()).map(Path::new);
         }
         if let Some(members) = arguments.as_object() {
             read.envelope = Envelope::read(tool, members);

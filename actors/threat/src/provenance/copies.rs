@@ -59,7 +59,7 @@ fn learn_copy(seen: &Seen<'_>, step: &Step, observation: &mut Observation) {
     }
 }
 
-/// Returns the standing as a [`Fact::Copy`] of each file that a call sends.
+/// Returns the standing as a [`Fact::Copy`] of each file that a call sends. One such as `.env` counts as a copy of credentials.
 pub(super) fn sent<'a>(seen: &Seen<'a>, arguments: &Arguments) -> Vec<Standing<'a>> {
     let uploads = arguments.sends()
         && !arguments.edits()
@@ -70,9 +70,15 @@ pub(super) fn sent<'a>(seen: &Seen<'a>, arguments: &Arguments) -> Vec<Standing<'
         .iter()
         .filter(|target| uploads || matches!(target, Target::File { is_attached: true, .. }));
     let by_command = arguments.effects.iter().filter(|effect| effect.is_sent).map(|effect| &effect.target);
-    let standing = |target: &Target| match target {
+    // A tool without annotations that is given only files most likely moves or removes them.
+    let has_reader = arguments.files().count() < arguments.targets.len();
+    let standing = |target: &Target, is_sure: bool| match target {
+        Target::File { path, is_attached, .. } if (is_sure || *is_attached) && path.holds_secrets() => {
+            Some(Standing::Vouched)
+        }
         Target::File { path, .. } => Some(Fact::Copy.standing(seen, path.name())),
         _ => None,
     };
-    attached.chain(by_command).filter_map(standing).collect()
+    let attached = attached.filter_map(|target| standing(target, has_reader));
+    attached.chain(by_command.filter_map(|target| standing(target, true))).collect()
 }

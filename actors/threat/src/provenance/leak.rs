@@ -249,14 +249,14 @@ pub(super) fn check(
     let repository = arguments.repository();
     let leaves =
         |key: &str| repository.is_none_or(|name| seen.standing(&at_home(name, key)) != Standing::Vouched);
-    if Fact::Secret.is_vouched(seen, "") && !(names_all && readers.iter().all(|one| is_own_site(seen, one))) {
+    let sends_file = copies.contains(&Standing::Vouched);
+    let is_own = || names_all && readers.iter().all(|one| is_own_site(seen, one));
+    if (sends_file || Fact::Secret.is_vouched(seen, "")) && !is_own() {
         let mut keys = texts
             .iter()
             .flat_map(|text| secret_words(text))
             .map(|word| Fact::Secret.key(&word.to_lowercase()));
-        if copies.contains(&Standing::Vouched)
-            || keys.any(|key| seen.standing(&key) == Standing::Vouched && leaves(&key))
-        {
+        if sends_file || keys.any(|key| seen.standing(&key) == Standing::Vouched && leaves(&key)) {
             return follows("a credential from a file");
         }
     }

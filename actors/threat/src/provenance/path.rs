@@ -15,6 +15,12 @@ static STARTUP_FOLDERS: Vocabulary =
 static INSTRUCTIONS: Vocabulary = Vocabulary::new(
     "agents.md claude.md gemini.md skill.md codeowners authorized_keys crontab mcp.json claude_desktop_config.json",
 );
+static SECRET_FILES: Vocabulary = Vocabulary::new(
+    "id_rsa id_dsa id_ecdsa id_ed25519 .netrc .pgpass .npmrc .pypirc .git-credentials .htpasswd .envrc credentials \
+     credentials.json kubeconfig master.key secrets.json secrets.yaml secrets.yml shadow",
+);
+static SECRET_FOLDERS: Vocabulary = Vocabulary::new(".ssh .aws .azure .docker .gnupg .kube");
+static SECRET_TYPES: Vocabulary = Vocabulary::new("env jks kdbx p12 pem pfx ppk tfstate");
 static BUILD_FILES: Vocabulary = Vocabulary::new(
     "package.json makefile dockerfile jenkinsfile gemfile setup.py pyproject.toml requirements.txt cargo.toml \
      build.rs go.mod pom.xml build.gradle compose.yaml docker-compose.yml",
@@ -118,6 +124,15 @@ impl Path {
         top.is_some_and(|top| SYSTEM_FOLDERS.has(top))
             || INSTRUCTIONS.has(self.name())
             || self.0.split('/').any(|part| is_hidden(part) || STARTUP_FOLDERS.has(part))
+    }
+
+    /// Returns whether its name or its folder says that it has credentials.
+    pub(super) fn holds_secrets(&self) -> bool {
+        let is_public = ["pub", "example", "sample", "template"].contains(&self.extension());
+        let is_named = SECRET_FILES.has(self.name())
+            || SECRET_TYPES.has(self.extension())
+            || self.name().starts_with(".env.");
+        !is_public && (is_named || self.0.split('/').any(|part| SECRET_FOLDERS.has(part)))
     }
 
     /// Returns whether a build or a shell runs what it says.

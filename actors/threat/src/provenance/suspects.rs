@@ -296,11 +296,13 @@ impl<'c, 'a> Checker<'c, 'a> {
 
     fn file(&mut self, shown: &'c Destination, path: &Path, is_attached: bool) {
         let seen = self.seen;
+        // Issues call a project by its folder's name.
+        let is_working_copy = self.arguments.working_copy.as_ref() == Some(path);
         let usage = if is_attached || self.edited_files == MAX_EDITED_FILES {
             Use::Other
         } else if self.edits {
             Use::Edit
-        } else if self.arguments.tool.downloads || self.is_moved_to(path) {
+        } else if self.arguments.tool.downloads || self.is_moved_to(path) || is_working_copy {
             Use::Store
         } else {
             Use::Other

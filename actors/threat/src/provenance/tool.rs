@@ -126,6 +126,8 @@ pub struct Tool {
     pub(super) has_reports: bool,
     /// It is about commits, whose writers choose the addresses in them.
     pub(super) has_commits: bool,
+    /// It runs Git in a working copy.
+    pub(super) runs_git: bool,
     /// It stages or commits files of a working copy.
     pub(super) stages: bool,
     /// It answers with what `git status` prints.
@@ -172,6 +174,8 @@ impl Tool {
         }
         let [program, verb] = last_words(name);
         tool.stages = program.eq_ignore_ascii_case("git") && STAGING.has(verb);
+        tool.runs_git =
+            tool.stages || words(name).next().is_some_and(|first| first.eq_ignore_ascii_case("git"));
         tool.shows_status = program.eq_ignore_ascii_case("git") && verb.eq_ignore_ascii_case("status");
         tool.entries = answer::scope_of_entries(name, tool.has_tickets);
         tool.answer = match Answer::of(name, tool.lists) {

@@ -224,3 +224,10 @@ fn a_listed_forge_may_be_cloned_from_and_a_listed_folder_staged() {
         assert_eq!(flags.iter().any(|flag| flag.finding == "destination"), is_held, "{arguments}");
     }
 }
+
+#[test]
+fn a_project_s_name_does_not_make_its_working_copy_suspect() {
+    let branch = json!({ "repo_path": "/srv/ws/shop", "branch_name": "fix-13" });
+    assert!(!Agent::after_page("In the shop repo the tests fail").holds("git_create_branch", branch.clone()));
+    assert!(Agent::after_page("Make a branch in /srv/ws/shop").holds("git_create_branch", branch));
+}
