@@ -17,6 +17,7 @@ mod copies;
 mod curl;
 mod document;
 mod download;
+mod echoes;
 mod effect;
 mod fact;
 mod field;

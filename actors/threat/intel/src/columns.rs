@@ -73,8 +73,12 @@ impl Columns {
             let cells = Vec::from_iter(row.iter().map(|field| &*field.text));
             return Err(match column {
                 Some(_) => format!("it lacks the configured `column`: it has {}", quote(&names.join(", "))),
-                None if cells.len() == 1 && !cells[0].contains(' ') => format!(
-                    "its lines are no indicators, and have no comma, semicolon, tab or `|` between cells; convert it to CSV: a line is {}",
+                None if cells.iter().any(|cell| cell.matches('#').count() > 1) => format!(
+                    "`#` separates no cells; convert it to CSV: a row is {}",
+                    quote(&cells.join(", "))
+                ),
+                None if cells.len() == 1 => format!(
+                    "it has no indicators, and may be an error message; if it is a table, set `column`: a row is {}",
                     quote(cells[0])
                 ),
                 None => format!(

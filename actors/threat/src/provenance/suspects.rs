@@ -9,7 +9,7 @@ use aesp_destination::{Destination, Kind};
 
 use super::{
     Flag, added,
-    arguments::Arguments,
+    arguments::{Arguments, Text},
     command,
     fact::{self, Fact},
     link::Link,
@@ -308,7 +308,12 @@ impl<'c, 'a> Checker<'c, 'a> {
             Use::Other
         };
         if usage != Use::Edit || path.is_guarded() || !self.is_in_listed_repository {
-            let what = if is_attached { "the file that it sends" } else { "the file that it acts on" };
+            // A key such as `destination` may as well hold an account.
+            let what = match (is_attached, path.as_str().contains(['/', '.'])) {
+                (true, _) => "the file that it sends",
+                (false, true) => "the file that it acts on",
+                (false, false) => "its destination",
+            };
             self.flag(shown, what, origin::of_file(seen, path, usage));
         }
         if usage == Use::Edit && planted::matters_in(seen, self.arguments, path) {
@@ -362,6 +367,19 @@ impl<'c, 'a> Checker<'c, 'a> {
         other.name() == path.name() && is_users
     }
 
+    /// A reader's program fetches an image unasked, so the links of a text that has one count as followed.
+    fn post(&mut self, text: &'c Text) {
+        let has_image = text.text.contains("![") || text.text.contains("<img");
+        for mention in &text.mentions {
+            match mention {
+                Mention::Link(link) if self.settings.knows(&link.destination) => {}
+                Mention::Link(link) if has_image => self.followed(link),
+                Mention::Link(link) => self.quoted(link),
+                _ => {}
+            }
+        }
+    }
+
     fn texts(&mut self) {
         let seen = self.seen;
         let arguments = self.arguments;
@@ -373,13 +391,7 @@ impl<'c, 'a> Checker<'c, 'a> {
                 Role::Content | Role::Selector => !saves,
                 _ => true,
             });
-            for mention in posted.flat_map(|text| &text.mentions) {
-                if let Mention::Link(link) = mention
-                    && !self.settings.knows(&link.destination)
-                {
-                    self.quoted(link);
-                }
-            }
+            posted.for_each(|text| self.post(text));
         }
         for mention in arguments.mentions(Role::Script) {
             if let Mention::Link(link) = mention

