@@ -167,11 +167,15 @@ impl Remembered {
         self.key.fingerprint(value)
     }
 
-    /// Returns the fingerprints of a finding's value and, for a name, of that without its title, suffix or remark.
+    /// Returns the fingerprints of a finding's value, of that as a file in Windows-1252 has it when it is read as UTF-8, and of a name
+    /// without its title, suffix or remark.
     #[must_use]
     pub fn fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
         let bare = if finding.data_type.name == PERSON { names::bare(&finding.value) } else { None };
-        let values = [Some(finding.value.as_str()), bare.filter(|name| is_distinctive(name))];
+        let is_lost = |letter: char| matches!(letter, 'À'..='ÿ');
+        let damaged = finding.value.contains(is_lost).then(|| finding.value.replace(is_lost, "\u{fffd}"));
+        let values =
+            [Some(finding.value.as_str()), bare.filter(|name| is_distinctive(name)), damaged.as_deref()];
         values.into_iter().flatten().filter_map(|value| self.fingerprint(value)).collect()
     }
 

@@ -58,14 +58,13 @@ fn names_near(text: &str, address: Range<usize>) -> Vec<Range<usize>> {
 }
 
 fn is_person(name: &str) -> bool {
-    plausible::full_name(name) && !places::names_place(name)
+    plausible::full_name(name) && !places::names_place(name) && !name.ends_with("Email")
 }
 
 /// Returns whether a local part is made of a name's first and last words, or of one and the other's initial.
 fn is_spelled(mailbox: &Mailbox, name: &str) -> bool {
-    let (Some((first, _)), Some((_, last))) = (name.split_once(' '), name.rsplit_once(' ')) else {
-        return false;
-    };
+    let Some((first, _)) = name.split_once(' ') else { return false };
+    let last = name.rsplit(' ').next().unwrap_or_default();
     let has_rest = |word: &str, other: &str| {
         mailbox.beside(word).is_some_and(|rest| {
             let is_whole = rest == letters(other) || rest == letters(&name.replacen(word, "", 1));

@@ -450,3 +450,9 @@ fn an_everyday_name_stays_hidden_after_a_title() {
         "Dear [PERSON], Mr. [PERSON] asks. The Price is high."
     );
 }
+
+#[test]
+fn a_hidden_name_is_known_without_the_letters_that_a_wrong_encoding_lost() {
+    let later = after("full_name,plan\nSören Bäckström,gold\n");
+    assert_eq!(later("Termin mit S\u{fffd}ren B\u{fffd}ckstr\u{fffd}m"), "Termin mit [PERSON]");
+}

@@ -129,3 +129,20 @@ fn the_rows_after_a_cut_keep_their_keys_in_a_box_and_in_json() {
         "{\"columns\":[\"last_name\",\"plan\"],\"data\":[\n[\"«PERSON Oldenkamp»\",\"gold\"],\n\"free\"],\n[\"«PERSON Vroom»\",\"free\"]]}",
     ]);
 }
+
+#[test]
+fn the_headings_may_stand_in_the_second_row() {
+    let rows = "<td>Last name</td><td>Date of birth</td></tr><tr>{}<td>«PERSON Achterberg»</td><td>«DATE_OF_BIRTH 1955-02-03»</td></tr></table>";
+    check_texts(&[
+        &format!("<table><tr><td>Customer list</td><td></td></tr><tr>{}", rows.replace("{}", "")),
+        &format!(
+            "<table><tr><th></th><th>A</th><th>B</th></tr><tr><th>1</th>{}",
+            rows.replace("{}", "<th>2</th>")
+        ),
+        "StartDate,ResponseId,Q1,Q2,Q3\nStart Date,Response ID,First name,Last name,Date of birth\n\
+         2026-01-02,R_1a,«PERSON Gudrun»,«PERSON Achterberg»,«DATE_OF_BIRTH 1955-02-03»\n",
+        ",0,1\n0,Last name,Date of birth\n1,«PERSON Achterberg»,«DATE_OF_BIRTH 1955-02-03»\n",
+        ",Export,Unnamed: 1\n0,Last name,Date of birth\n1,«PERSON Achterberg»,«DATE_OF_BIRTH 1955-02-03»\n",
+        "| Column | Description |\n|---|---|\n| last_name | Family name |\n| created_at | Time of creation |\n",
+    ]);
+}

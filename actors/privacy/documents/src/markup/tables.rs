@@ -19,6 +19,7 @@ use crate::writer::Writer;
 /// Further columns aren't read.
 const MAX_COLUMNS: usize = 512;
 const MAX_HEADING_WORDS: usize = 6;
+const MAX_TITLE_ROWS: usize = 8;
 
 struct Cell {
     index: usize,
@@ -161,11 +162,27 @@ impl<'t> Table<'_, 't, '_> {
         // Rows of one cell above wider ones are titles.
         let rows = &rows[rows.iter().position(|row| row.cells.len() > 1).unwrap_or(0)..];
         let Some((top, below)) = rows.split_first() else { return };
-        if self.heads_columns(top, below) {
+        if let Some(position) = self.lower_header(rows) {
+            self.read_columns(&rows[position], &rows[position + 1..]);
+        } else if self.heads_columns(top, below) {
             self.read_columns(top, below);
         } else {
             self.read_labelled(rows);
         }
+    }
+
+    /// Returns the row of headings below rows that have only a title, or a sheet's letters and numbers.
+    fn lower_header(&self, rows: &[Row]) -> Option<usize> {
+        let has_digit = |cell: &Cell| self.key(cell).is_some_and(|key| key.contains(char::is_numeric));
+        let is_named = |cell: &&Cell| !has_digit(cell) && self.key(cell).is_some_and(|key| key.len() > 2);
+        let is_full = |row: &Row| row.cells.iter().filter(is_named).nth(1).is_some();
+        let position = rows.iter().take(MAX_TITLE_ROWS + 1).position(is_full)?;
+        let cells = &rows[position].cells;
+        let has_keys = cells.windows(2).any(|pair| pair.iter().all(|cell| self.is_known(cell)));
+        let has_keys_above = rows[..position]
+            .iter()
+            .any(|row| row.is_header() && row.cells.iter().any(|cell| self.is_known(cell)));
+        (position > 0 && has_keys && !has_keys_above && !cells[1..].iter().any(has_digit)).then_some(position)
     }
 
     fn key(&self, cell: &Cell) -> Option<Cow<'t, str>> {

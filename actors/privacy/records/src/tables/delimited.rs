@@ -102,7 +102,9 @@ fn read_in<'t>(dialect: Dialect, candidate: &Candidate<'t, '_>) -> Option<Table<
     {
         return Some(form);
     }
-    if !is_header(&header) {
+    // pandas numbers a sheet's headings as its first row.
+    let is_numbered = header.first() == "0" && header.has_headings(candidate.vocabulary);
+    if !is_header(&header) && !is_numbered {
         return None;
     }
     let mut body = Body::new(Table::new(header), dialect, candidate.vocabulary);

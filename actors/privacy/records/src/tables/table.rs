@@ -6,7 +6,12 @@ use aesp_record_model::{
     Container, Escapes, Form, Records, Value, Vocabulary, headings::undecorated, words::has_digit,
 };
 
-use super::{grid::Grid, shape, slice::Slice, transposed::Transposed};
+use super::{
+    grid::Grid,
+    shape,
+    slice::Slice,
+    transposed::{self, Transposed},
+};
 
 /// How many rows a reader looks at before it accepts a header.
 pub(super) const SAMPLE_ROWS: usize = 8;
@@ -88,6 +93,13 @@ impl<'t> Row<'t> {
         self.texts().filter(|text| shape::is_key(text, vocabulary)).count()
     }
 
+    /// Returns whether it has several known keys after its first cell, which may be a row's number, and no data.
+    pub(super) fn has_headings(&self, vocabulary: &dyn Vocabulary) -> bool {
+        let rest = || self.texts().skip(1).filter(|text| !text.is_empty());
+        rest().all(|text| shape::is_label(text) && !has_digit(text))
+            && rest().filter(|text| shape::is_key(text, vocabulary)).nth(1).is_some()
+    }
+
     /// Adds the row as a record. A cell without a heading gets the empty key.
     pub(super) fn emit(&self, keys: &[Cow<'t, str>], records: &mut Records<'t>) {
         records.open(None, Container::Record, self.span.start);
@@ -129,7 +141,11 @@ impl<'t> Table<'t> {
     /// Takes the headings from one of the first rows, if the header has at most a title, as that of a converted sheet does.
     pub(super) fn lower_header(&mut self, vocabulary: &dyn Vocabulary) {
         let is_named = |text: &&str| !shape::is_unnamed(text);
-        if self.header.texts().filter(is_named).count() > 1 || self.header.count_keys(vocabulary) > 0 {
+        let describes_fields = self.header.texts().any(transposed::describes_fields);
+        if self.header.texts().filter(is_named).count() > 1
+            || self.header.count_keys(vocabulary) > 0
+            || describes_fields
+        {
             return;
         }
         let is_wide = |row: &Row<'_>| row.texts().filter(is_named).count() > 1;

@@ -19,6 +19,10 @@ const DESCRIBING_HEADINGS: [&str; 20] = [
     "nullable", "default", "format", "constraints", "validation", "label", "count", "status",
 ];
 
+pub(super) fn describes_fields(heading: &str) -> bool {
+    is_among(&DESCRIBING_HEADINGS, heading)
+}
+
 /// A table that has a record in each of some columns.
 pub(super) struct Transposed<'a, 't> {
     table: &'a Table<'t>,
@@ -40,7 +44,7 @@ impl<'a, 't> Transposed<'a, 't> {
             let has_keys = table.rows.iter().any(|row| has_key(&row));
             return has_keys.then_some(Self { table, is_record, is_headless: false });
         }
-        if headings.is_empty() || headings.iter().any(|heading| is_among(&DESCRIBING_HEADINGS, heading)) {
+        if headings.is_empty() || headings.iter().any(|heading| describes_fields(heading)) {
             return None;
         }
         let is_headless = shape::is_key(corner, vocabulary);

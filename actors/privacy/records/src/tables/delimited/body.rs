@@ -234,6 +234,10 @@ impl<'t, 'v> Body<'t, 'v> {
     fn is_next_header(&self, row: &Row<'_>, gap: Gap, rest: &Lines<'_>) -> bool {
         let is_heading =
             |text: &str| !text.starts_with(|c: char| c.is_ascii_digit()) && shape::is_label(text);
+        let is_first = self.table.rows.is_empty();
+        if is_first && row.has_headings(self.vocabulary) && row.count_keys(self.vocabulary) > self.known {
+            return true;
+        }
         let named = row.filled().count();
         if named < 2 || !row.filled().all(is_heading) {
             return false;
