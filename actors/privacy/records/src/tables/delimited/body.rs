@@ -230,12 +230,17 @@ impl<'t, 'v> Body<'t, 'v> {
             && !first_column.any(|text| shape::is_key(text, self.vocabulary))
     }
 
+    /// Returns whether a row has the headings that the header lacks, as the questions below a survey's `Q1` and `Q2`.
+    fn explains_codes(&self, row: &Row<'_>) -> bool {
+        let has_codes = self.known == 0 || self.table.header.texts().any(has_digit);
+        has_codes && row.has_headings(self.vocabulary) && row.count_keys(self.vocabulary) > self.known
+    }
+
     /// Returns whether a row is the header of another table. In doubt it isn't, since the rows after it would lose their keys.
     fn is_next_header(&self, row: &Row<'_>, gap: Gap, rest: &Lines<'_>) -> bool {
         let is_heading =
             |text: &str| !text.starts_with(|c: char| c.is_ascii_digit()) && shape::is_label(text);
-        let is_first = self.table.rows.is_empty();
-        if is_first && row.has_headings(self.vocabulary) && row.count_keys(self.vocabulary) > self.known {
+        if self.table.rows.is_empty() && self.explains_codes(row) {
             return true;
         }
         let named = row.filled().count();
