@@ -45,8 +45,10 @@ fn names_near(text: &str, address: Range<usize>) -> Vec<Range<usize>> {
             TRAILS.contains(&text[address.end..name.start].trim_matches(' '))
         }
     };
+    // A list of addresses has no capital, and is not split into words.
+    let has_capital = |window: &Range<usize>| text[window.clone()].chars().any(char::is_uppercase);
     let mut names = Vec::new();
-    for run in [before, after].into_iter().flat_map(|window| runs(text, window)) {
+    for run in [before, after].into_iter().filter(has_capital).flat_map(|window| runs(text, window)) {
         let name = candidates(text, &run).find(|name| {
             let value = &text[name.clone()];
             let is_named = || unlisted::has_given_name(value) || mailbox.beside(value).is_some();
@@ -94,16 +96,17 @@ fn runs(text: &str, window: Range<usize>) -> Vec<Vec<Range<usize>>> {
         let word = word.trim_matches(['\'', '-', '_']);
         let span = start + lead..start + lead + word.len();
         start += piece.len();
-        if !word.starts_with(char::is_uppercase) && !is_particle_in_name(word) {
-            continue;
-        }
         let joins = |last: &Range<usize>| match &text[last.end..span.start] {
             ". " => last.len() == 1,
             gap => gap == " ",
         };
+        let is_capitalised = word.starts_with(char::is_uppercase);
         match runs.last_mut() {
-            Some(run) if run.last().is_some_and(joins) => run.push(span),
-            _ => runs.push(vec![span]),
+            Some(run) if run.last().is_some_and(joins) && (is_capitalised || is_particle_in_name(word)) => {
+                run.push(span);
+            }
+            _ if is_capitalised => runs.push(vec![span]),
+            _ => {}
         }
     }
     runs
