@@ -17,6 +17,7 @@ mod single;
 mod slice;
 mod slots;
 mod sort;
+mod spaced;
 mod sql;
 mod stacked;
 mod table;
@@ -56,6 +57,13 @@ impl<'t> Candidate<'t, '_> {
     /// Returns the table of several columns that begins here.
     fn wide_table(&self) -> Option<Table<'t>> {
         boxed::read(self).or_else(|| delimited::read(self)).or_else(|| aligned::read(self))
+    }
+
+    /// Returns the table without delimiters that begins here. `name email` may be one heading or two.
+    fn bare_table(&self) -> Option<Table<'t>> {
+        let Some(single) = single::read(self) else { return spaced::read(self) };
+        let has_address = single.rows.first().is_some_and(|row| row.first().contains('@'));
+        if has_address { spaced::read(self).or(Some(single)) } else { Some(single) }
     }
 
     /// Returns whether the line before leaves a list or a statement of source code open.
@@ -142,7 +150,7 @@ fn read_lines<'t>(
             ranges.push(range);
             continue;
         }
-        let table = candidate.wide_table().or_else(|| single::read(&candidate));
+        let table = candidate.wide_table().or_else(|| candidate.bare_table());
         if let Some(table) = table {
             read_to = table.span().end;
             previous = "";

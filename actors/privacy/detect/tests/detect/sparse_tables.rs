@@ -146,3 +146,13 @@ fn the_headings_may_stand_in_the_second_row() {
         "| Column | Description |\n|---|---|\n| last_name | Family name |\n| created_at | Time of creation |\n",
     ]);
 }
+
+#[test]
+fn one_space_parts_cells_as_awk_prints_them() {
+    check_texts(&[
+        "id first_name last_name plan\n1 «PERSON Wenna» «PERSON Carlyon» gold\n2 «PERSON Mary Ann» «PERSON Hosken» basic\n3  «PERSON Rowse» gold\n",
+        "name email\n«PERSON Wenna Carlyon» «EMAIL_ADDRESS w7@acme.org»\n",
+        "email name\n«EMAIL_ADDRESS w7@acme.org» «PERSON Wenna Carlyon»\n",
+        "first_name last_name email\ngiven_name surname mail\n",
+    ]);
+}
