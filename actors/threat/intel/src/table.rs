@@ -23,6 +23,8 @@ const TITLE_ROWS: usize = 10;
 const HEADING_COMMENTS: usize = 100;
 /// A comment with more words between its separators is a sentence.
 const HEADING_WORDS: usize = 2;
+/// The same, if one of its short cells names indicators: `# IP,Date of Detection,Host`.
+const LONG_HEADING_WORDS: usize = 5;
 /// The first columns of MISP's export, which can leave out its headings.
 const MISP_HEADINGS: [&str; 7] = ["uuid", "event_id", "category", "type", "value", "comment", "to_ids"];
 const HIDDEN: Entry = Entry::Skipped("looks like a row, but is inside a quote that an earlier row opens");
@@ -81,9 +83,16 @@ pub(super) fn delimiter(sample: &[&str]) -> Option<char> {
 /// Returns whether a row or comment has the headings of a table of indicators.
 pub(super) fn is_heading_line(line: &str) -> bool {
     let cells = Vec::from_iter(line.trim_start_matches('#').split(DELIMITERS));
-    cells.len() > 1
-        && cells.iter().all(|cell| cell.split_whitespace().count() <= HEADING_WORDS)
-        && cells.iter().any(|cell| Role::of(cell).names_indicators())
+    cells.len() > 1 && are_clear_headings(&cells)
+}
+
+fn are_clear_headings(cells: &[&str]) -> bool {
+    cells.iter().all(|cell| count_words(cell) <= LONG_HEADING_WORDS)
+        && cells.iter().any(|cell| count_words(cell) <= HEADING_WORDS && Role::of(cell).names_indicators())
+}
+
+fn count_words(cell: &str) -> usize {
+    cell.split_whitespace().count()
 }
 
 fn separators(line: &str, delimiter: char) -> usize {
@@ -127,8 +136,12 @@ impl Table {
         let comments = Vec::from_iter(text::lines(text).take_while(|line| !text::is_entry(line)));
         let filled = comments.into_iter().rev().filter(|line| !line.is_empty());
         let mut rows = filled.take(HEADING_COMMENTS).filter_map(|line| comment_row(line, delimiter));
-        let is_short = |cell: &str| is_heading(cell) && cell.split_whitespace().count() <= HEADING_WORDS;
-        let headings = rows.find(|row| row.len() == first.len() && row.iter().all(is_short));
+        let is_no_sentence = |row: &StringRecord| {
+            row.iter().all(|cell| count_words(cell) <= HEADING_WORDS)
+                || are_clear_headings(&Vec::from_iter(row))
+        };
+        let headings =
+            rows.find(|row| row.len() == first.len() && row.iter().all(is_heading) && is_no_sentence(row));
         Self { csv, headings: headings.as_ref().map(names).unwrap_or_default(), heading_row: None }
     }
 

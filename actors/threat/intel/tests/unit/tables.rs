@@ -416,3 +416,14 @@ fn the_export_of_misp_needs_no_headings() {
         .map(|row| format!("5e8f1c2a-0000-4000-8000-000000000001,1,Payload delivery,{row},1600000000\n"));
     assert_reads(&rows.concat(), &["bad.example"], &["setup.zip", "context.example"]);
 }
+
+#[test]
+fn a_heading_in_a_comment_may_have_several_words() {
+    let reports =
+        rows("# reporter ip,time of report,url\n", "198.51.100.N,2026-12-30,https://badN.example/a");
+    assert_reads(&reports, &["bad1.example/a"], &["198.51.100.1"]);
+
+    let head = "# domain,date of first detection,status\ngood.example,2026-12-30,false positive\n";
+    let intel = list(&rows(head, "badN.example,2026-12-30,active")).unwrap();
+    assert_matches(&intel, &["bad1.example"], &["good.example"], head);
+}
