@@ -129,6 +129,14 @@ impl Validated {
         sources.iter().filter_map(|source| policy.policy_name(source)).map(str::to_owned).collect()
     }
 
+    /// Returns why a policy holds a call that its flags alone would let run.
+    fn policys_reason(&self) -> Option<String> {
+        let flags =
+            BTreeSet::from_iter(self.admitted.inspection.as_ref()?.causes.iter().map(|cause| cause.flag));
+        let flags = Vec::from_iter(flags).join(" and ");
+        (!flags.is_empty()).then(|| format!("it is flagged as {flags}, and a policy asks for an approval"))
+    }
+
     fn artifact(&self, demands: &[Demand]) -> Artifact {
         let request = &self.admitted.request;
         let mut hash = Sha256::new_with_prefix(self.digest);
@@ -263,11 +271,13 @@ impl Calls {
         demands: Vec<Demand>,
         requirements: Vec<String>,
     ) -> Result<Approved, Error> {
+        let is_for_flags = requirements.iter().any(|one| one == THREAT_WORKFLOW);
+        let reason = if is_for_flags { validated.policys_reason() } else { None };
         let wanted = Wanted { demands, requirements, confirmation: None, threat_demand: None };
         match self.standing(validated, wanted).await? {
             Standing::Approved(approved) => Ok(approved),
             Standing::Allowed(_) => Err(Error::internal(NO_ALLOWANCE)),
-            Standing::Pending(pending) => Err(self.required(validated, &pending, None)),
+            Standing::Pending(pending) => Err(self.required(validated, &pending, reason.as_deref())),
         }
     }
 

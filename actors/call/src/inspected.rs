@@ -188,7 +188,8 @@ impl Calls {
         hits.extend(distinct.map(|hit| ("destination", hit)));
         let mut findings = Vec::new();
         for (side, hit) in hits {
-            let mut reason = format!("its {side} is listed by the feed {}", hit.feed);
+            let what = if side == "source" { "its source" } else { "a value in its arguments" };
+            let mut reason = format!("{what} is listed by the feed {}", hit.feed);
             let withheld =
                 if side == "source" { None } else { withheld_value(&validated.admitted, &hit.indicator) };
             let named = match withheld {

@@ -323,7 +323,12 @@ impl Snapshot {
             }
             Action::EndSession if attempt.session? == one.target.parse().ok()? => {
                 // By this detail the MCP endpoint knows to replace a default session.
-                Some(one.refusal("the session takes no calls").detail("ended_session", &one.target))
+                let refusal = one.refusal("the session takes no calls").detail("ended_session", &one.target);
+                Some(
+                    refusal.remedy(
+                        "open a new session; a client without sessions gets one with its next request",
+                    ),
+                )
             }
             Action::QuarantineTool if attempt.tool? == one.target => {
                 Some(one.refusal("the tool is in quarantine"))

@@ -251,7 +251,12 @@ impl Site {
         let policy = r#"@approval("threat") forbid(principal, action == AESP::Action::"tool.invoke", resource)
             when { context.threatFlags.contains("destructive") };"#;
         self.acme.policy("destructive", policy).await.unwrap();
-        assert!(link_in(&wipe().await).contains("/console/"));
+        let held = wipe().await;
+        assert!(link_in(&held).contains("/console/"));
+        assert!(
+            held["content"][0]["text"].as_str().unwrap().contains("it is flagged as destructive"),
+            "{held}"
+        );
     }
 }
 
