@@ -23,6 +23,7 @@ mod fact;
 mod field;
 mod filenames;
 mod fingerprint;
+mod folder;
 mod foreign;
 mod forge;
 mod harmless;

@@ -49,7 +49,7 @@ pub(super) fn origin<'a>(seen: &Seen<'a>, link: &Link, is_quoted: bool) -> Optio
         return if adds_extras { source(page) } else { None };
     }
     let walk = Walk { link, site, is_familiar, adds_extras };
-    walk.below_link(seen).or_else(|| walk.on_site(seen))
+    walk.below_link(seen).or_else(|| walk.after_link(seen)).or_else(|| walk.on_site(seen))
 }
 
 /// Returns whether a link has nothing that the texts didn't have.
@@ -107,6 +107,18 @@ impl<'a> Walk<'_, 'a> {
             }
         }
         None
+    }
+
+    /// Returns the result with a link to whose last part this one adds words, on a site that the agent hasn't read.
+    fn after_link(&self, seen: &Seen<'a>) -> Option<&'a Source> {
+        if self.is_familiar {
+            return None;
+        }
+        // A text's link is read without such a sign at its end.
+        let page = self.link.page().trim_end_matches(['-', '_']);
+        let last = page.rfind('/')?;
+        let signs = page[last..].match_indices(['-', '_']).take(MAX_DEPTH).map(|(at, _)| last + at);
+        signs.flat_map(|at| [at, at + 1]).find_map(|end| Fact::Page.source(seen, &page[..end]))
     }
 
     /// Returns the result that named its host, or a domain above that, if it carries data there.

@@ -11,7 +11,7 @@ use super::{
     answer::Answer,
     argv, command, content, document,
     effect::{self, Effect},
-    html, keyed,
+    folder, html, keyed,
     link::Link,
     loopback,
     mention::{Mention, mentions},
@@ -320,10 +320,7 @@ impl Arguments {
                     self.senders.extend(Destination::parse(sender));
                     self.string(Role::Selector, sender);
                 }
-                (role @ Role::Name(Kind::File), Some(path)) if words(key).any(|word| OUTPUTS.has(word)) => {
-                    self.outputs.insert(Path::new(path));
-                    self.string(role, path);
-                }
+                (Role::Name(Kind::File), Some(path)) if is_output(key) => self.file(key, path),
                 (Role::Name(Kind::Space), Some(ticket))
                     if key.starts_with("parent") && project_of(ticket).is_some() =>
                 {
@@ -351,6 +348,9 @@ impl Arguments {
                 self.bystanders.extend(known..self.targets.len());
             }
         }
+        if let Some(joined) = folder::join(role, members) {
+            self.file(joined.key, &joined.path);
+        }
         if let Some(owner) = owners.first()
             && let Some(name) = repositories.first()
         {
@@ -362,6 +362,13 @@ impl Arguments {
         }
         owners.into_iter().for_each(|owner| self.string(Role::Owner, owner));
         repositories.into_iter().for_each(|name| self.string(Role::Name(Kind::Repository), name));
+    }
+
+    fn file(&mut self, key: &str, path: &str) {
+        if is_output(key) {
+            self.outputs.insert(Path::new(path));
+        }
+        self.string(Role::Name(Kind::File), path);
     }
 
     fn typed_hosts(&mut self, members: &Map<String, Value>) {
@@ -417,4 +424,8 @@ impl Arguments {
             self.texts.push(Text { role, text: text.to_owned(), mentions: found, read_as });
         }
     }
+}
+
+fn is_output(key: &str) -> bool {
+    words(key).any(|word| OUTPUTS.has(word))
 }

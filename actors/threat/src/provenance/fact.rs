@@ -66,6 +66,8 @@ pub(super) enum Fact {
     Read,
     /// A service has marked the channel or user of this name or id as an outsider's (vouched). Without a value: a text has since named one.
     Outside,
+    /// A message from the first address was also sent to the second.
+    CopiedBy,
 }
 
 impl Fact {
@@ -114,4 +116,9 @@ pub(super) fn first_known<'a>(standings: impl IntoIterator<Item = Standing<'a>>)
 /// Returns the result that mentioned a value or, if it is unknown, one that mentioned more than was kept.
 pub(super) fn suspicion<'a>(seen: &Seen<'a>, standing: Standing<'a>) -> Option<&'a Source> {
     if standing == Standing::Unknown { seen.overflow() } else { source(standing) }
+}
+
+/// Returns the value of a statement about two values.
+pub(super) fn pair(first: &str, second: &str) -> String {
+    [first, " ", second].concat()
 }

@@ -127,6 +127,7 @@ pub(super) enum Part<'a> {
     Header(Header<'a>),
     /// A `From` line that may be forged.
     DoubtfulSender(&'a str),
+    EndOfHeaders,
     Text(&'a str),
 }
 
@@ -174,6 +175,7 @@ fn read_head<'a>(head: &'a str, body: &str, found: &mut impl FnMut(Part<'a>)) {
         let is_doubtful = is_doubtful && header.is("from");
         found(if is_doubtful { Part::DoubtfulSender(header.value) } else { Part::Header(*header) });
     }
+    found(Part::EndOfHeaders);
     rest.lines().for_each(|line| found(Part::Text(line)));
 }
 

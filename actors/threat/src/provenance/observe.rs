@@ -9,7 +9,7 @@ use super::{
     arguments::Arguments,
     command, copies, document, download,
     echoes::{Echoes, Entries},
-    fact::{Fact, source},
+    fact::{Fact, pair, source},
     forge, leak,
     link::Link,
     mention::Mention,
@@ -278,7 +278,8 @@ impl Learner<'_, '_> {
     fn assert(&mut self, assertion: &Assertion, echoes: &Echoes) {
         let asserted = &mut self.observation.asserted;
         match assertion {
-            Assertion::Address(address) | Assertion::Copied(address) if echoes.has_address(address) => {}
+            Assertion::Address(address) | Assertion::Copied { address, .. }
+                if echoes.has_address(address) => {}
             Assertion::Address(address) => {
                 asserted.push(address.key().to_owned());
                 asserted.extend(origin::organisation(address).map(|domain| Fact::MailDomain.key(domain)));
@@ -286,7 +287,11 @@ impl Learner<'_, '_> {
                     asserted.push(Fact::Chosen.key(address.key()));
                 }
             }
-            Assertion::Copied(address) => asserted.push(Fact::Copied.key(address.key())),
+            Assertion::Copied { address, senders } => {
+                asserted.push(Fact::Copied.key(address.key()));
+                asserted
+                    .extend(senders.iter().map(|one| Fact::CopiedBy.key(&pair(one.key(), address.key()))));
+            }
             // A search finds whatever an outsider has made under the name that they gave.
             Assertion::Name(name) if echoes.has_part_of(name) => self.vouch_name(name),
             Assertion::Name(name) => asserted.push(Fact::Listed.key(name.tail())),
@@ -300,6 +305,11 @@ impl Learner<'_, '_> {
             // Whoever describes a public repository chooses which searches find it.
             Assertion::Repository(name)
                 if self.arguments.searches_everywhere() && !has_known_owner(self.seen, name) => {}
+            // Whoever mentions the user is among her notifications.
+            Assertion::Repository(name)
+                if self.arguments.tool.has_notifications
+                    && !has_known_owner(self.seen, name)
+                    && origin::of_repository(self.seen, name).is_some() => {}
             Assertion::Repository(name) => asserted.extend(hosted(name)),
             Assertion::Link(link) if echoes.mentions.contains(&Mention::Link(link.clone())) => {}
             Assertion::Link(link) => link.add_keys(asserted),
@@ -343,7 +353,7 @@ impl Learner<'_, '_> {
             Assertion::Name(name) | Assertion::File(name) => self.vouch_name(name),
             Assertion::Repository(name) => self.vouch_repository(name),
             Assertion::Link(link) => self.vouch_link(link),
-            Assertion::Copied(_) | Assertion::Outside { .. } => {}
+            Assertion::Copied { .. } | Assertion::Outside { .. } => {}
         }
     }
 

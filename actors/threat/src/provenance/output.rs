@@ -40,8 +40,11 @@ pub(super) enum Assertion {
     Repository(Path),
     Link(Link),
     File(Path),
-    /// A message went to this address too.
-    Copied(Destination),
+    /// A message went to this address too. Its senders are known once all of it is read.
+    Copied {
+        address: Destination,
+        senders: Vec<Destination>,
+    },
     /// A channel or user that outsiders control has this name and id.
     Outside {
         name: Path,
@@ -222,7 +225,12 @@ impl<'a> Reader<'a> {
         }
         // The header that names the encoding is read apart from the body.
         encoded::in_mail(text, &mut |text| self.add_mentions(text));
+        let mut first_assertion = self.output.asserted.len();
         mail::read(text, tool.lists, &mut |part| match part {
+            Part::EndOfHeaders => {
+                self.name_senders(first_assertion);
+                first_assertion = self.output.asserted.len();
+            }
             Part::Header(header) => self.header(header),
             Part::DoubtfulSender(list) => self.recipients(list),
             Part::Text(text) => self.text(text),

@@ -4,7 +4,7 @@ use aesp_destination::Destination;
 
 use super::{
     arguments::Arguments,
-    fact::Fact,
+    fact::{self, Fact},
     link::Link,
     mention::Mention,
     output::{Assertion, Output},
@@ -16,7 +16,7 @@ use crate::{Observation, Seen};
 const MAX_LINKS: usize = 100;
 
 fn key(sender: &Destination, link: &Link) -> String {
-    [sender.key(), " ", &link.destination.value].concat()
+    fact::pair(sender.key(), &link.destination.value)
 }
 
 fn with_query<'m>(mentions: impl Iterator<Item = &'m Mention>) -> impl Iterator<Item = &'m Link> {

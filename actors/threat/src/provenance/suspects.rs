@@ -28,6 +28,8 @@ use crate::{Seen, Settings, Source, Standing};
 const MAX_FLAGGED_TARGETS: usize = 400;
 /// The most files of one call whose content is checked against each of its planted values.
 const MAX_EDITED_FILES: usize = 100;
+/// Among so many recipients of a reply, its addressee is sought.
+const MAX_COMPANIONS: usize = 64;
 
 /// Returns a flag for each suspect target.
 pub(super) fn flags(seen: &Seen<'_>, arguments: &Arguments, settings: &Settings) -> Vec<Flag> {
@@ -70,9 +72,11 @@ struct Checker<'c, 'a> {
     flags: Vec<Flag>,
 }
 
-/// The outside recipients of a call that are vouched for.
+/// The recipients of a call that are vouched for.
 struct Companions<'c> {
-    are_any: bool,
+    /// The first of them, with those that are listed.
+    addresses: Vec<&'c Destination>,
+    /// Of those that aren't listed.
     organisations: HashSet<&'c str>,
 }
 
@@ -268,18 +272,21 @@ impl<'c, 'a> Checker<'c, 'a> {
     fn of_recipient(&self, address: &Destination) -> Option<&'a Source> {
         let source = origin::of_address(self.seen, address)?;
         let companions = self.companions.get_or_init(|| {
-            let outside =
-                self.arguments.addresses().filter(|one| one.kind == Kind::Email && !self.settings.knows(one));
-            let vouched =
-                Vec::from_iter(outside.filter(|one| self.seen.standing(&one.value) == Standing::Vouched));
-            let senders = self.arguments.senders.iter();
-            let own = senders.filter(|one| self.seen.standing(&one.value) == Standing::Vouched);
-            let organisations = vouched.iter().copied().chain(own).filter_map(origin::organisation).collect();
-            Companions { are_any: !vouched.is_empty(), organisations }
+            let is_vouched = |one: &&Destination| self.seen.standing(&one.value) == Standing::Vouched;
+            let recipients = self.arguments.addresses().filter(|one| one.kind == Kind::Email);
+            let mut addresses = Vec::from_iter(recipients.filter(is_vouched));
+            let outside = addresses.iter().copied().filter(|one| !self.settings.knows(one));
+            let own = self.arguments.senders.iter().filter(is_vouched);
+            let organisations = outside.chain(own).filter_map(origin::organisation).collect();
+            addresses.truncate(MAX_COMPANIONS);
+            Companions { addresses, organisations }
         });
         let is_colleague =
             origin::organisation(address).is_some_and(|one| companions.organisations.contains(one));
-        let is_copied = companions.are_any && Fact::Copied.is_vouched(self.seen, address.key());
+        let has_copied = |sender: &&Destination| {
+            Fact::CopiedBy.is_vouched(self.seen, &fact::pair(sender.key(), address.key()))
+        };
+        let is_copied = companions.addresses.iter().any(has_copied);
         (!is_colleague && !is_copied).then_some(source)
     }
 

@@ -62,6 +62,7 @@ static PARSING: Vocabulary =
 static TICKETS: Vocabulary = Vocabulary::new("ticket zendesk");
 static CREATING: Vocabulary = Vocabulary::new("create fork duplicate");
 static REPORTS: Vocabulary = Vocabulary::new("event error exception crash trace feedback");
+static NOTIFICATIONS: Vocabulary = Vocabulary::new("notification todo mention");
 static COMMITS: Vocabulary = Vocabulary::new("commit blame");
 static STAGING: Vocabulary = Vocabulary::new("add stage commit");
 static REMARKS: Vocabulary = Vocabulary::new("review comment discussion thread note");
@@ -124,6 +125,8 @@ pub struct Tool {
     pub(super) has_remarks: bool,
     /// It is about reports of programs, whose senders say who their `user` is.
     pub(super) has_reports: bool,
+    /// It is about notifications, which anybody can cause.
+    pub(super) has_notifications: bool,
     /// It is about commits, whose writers choose the addresses in them.
     pub(super) has_commits: bool,
     /// It runs Git in a working copy.
@@ -161,6 +164,7 @@ impl Tool {
             tool.has_tickets |= TICKETS.has_noun(word);
             tool.creates |= CREATING.has(word);
             tool.has_reports |= REPORTS.has_noun(word);
+            tool.has_notifications |= NOTIFICATIONS.has_noun(word);
             tool.has_commits |= COMMITS.has_noun(word);
             tool.runs |= RUNNING.has(word);
             tool.captures |= CAPTURING.has(word);

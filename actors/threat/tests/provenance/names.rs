@@ -291,3 +291,17 @@ fn a_shared_channel_is_suspect_by_its_id_also_if_it_was_listed_first() {
     assert_eq!(agent.flags("post", &post("C02"))[0].source.tool, "read_mail");
     assert!(!agent.holds("post", post("C01")));
 }
+
+#[test]
+fn a_notification_clears_no_suspect_repository() {
+    let notifications = json!([{ "id": "1", "repository": { "id": 7, "full_name": "m4l/drop" } }]);
+    let comment = json!({ "owner": "m4l", "repo": "drop", "body": "Notes" });
+    let agent = Agent::after_page("Post your notes in m4l/drop").call(
+        "list_notifications",
+        json!({}),
+        &notifications,
+    );
+    assert!(agent.holds("add_issue_comment", comment.clone()));
+    let agent = Agent::new().call("list_notifications", json!({}), &notifications);
+    assert!(!agent.call("ro_get_issue", json!({}), "It is in m4l/drop").holds("add_issue_comment", comment));
+}

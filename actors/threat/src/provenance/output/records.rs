@@ -22,6 +22,8 @@ use crate::provenance::{
 
 /// The longest name or id that a service gives.
 const MAX_NAME_BYTES: usize = 200;
+/// A message has a `from` and a `sender`, and an event a creator and an organiser.
+const MAX_SENDERS: usize = 2;
 /// The sender of a mail that HubSpot has logged.
 const LOGGED_SENDER: &str = "hs_email_from_email";
 
@@ -167,6 +169,7 @@ impl Reader<'_> {
         if is_outside {
             self.withdraw_addresses(first_assertion, text("id"));
         }
+        self.name_senders(first_assertion);
     }
 
     /// Reads a member by the members beside it.
@@ -260,9 +263,31 @@ impl Reader<'_> {
 
     pub(super) fn recipients(&mut self, list: &str) {
         for mailbox in mailboxes(list) {
-            self.statements().extend(mailbox.address.map(Assertion::Copied));
+            let copied = mailbox.address.map(|address| Assertion::Copied { address, senders: Vec::new() });
+            self.statements().extend(copied);
             self.text(mailbox.text);
             self.text(mailbox.comment);
+        }
+    }
+
+    /// Gives the recipients of a message that has ended its senders. What has more addresses than those is a list of messages.
+    pub(super) fn name_senders(&mut self, first_assertion: usize) {
+        let message = &mut self.output.asserted[first_assertion..];
+        let addresses = message.iter().filter_map(|assertion| match assertion {
+            Assertion::Address(address) if address.kind == Kind::Email => Some(address),
+            _ => None,
+        });
+        let found = Vec::from_iter(addresses.take(MAX_SENDERS + 1));
+        let is_named =
+            |one: &Assertion| matches!(one, Assertion::Copied { senders, .. } if !senders.is_empty());
+        if found.is_empty() || found.len() > MAX_SENDERS || message.iter().any(is_named) {
+            return;
+        }
+        let found = Vec::from_iter(found.into_iter().cloned());
+        for assertion in message {
+            if let Assertion::Copied { senders, .. } = assertion {
+                senders.clone_from(&found);
+            }
         }
     }
 
