@@ -180,7 +180,11 @@ impl DataRows {
     ) -> Result<(), Error> {
         for ((id, owners), token) in tokens {
             let keys = keys.of(&owners);
-            let key_names = Vec::from_iter(keys.iter().map(|key| key.id()));
+            let mut key_names = Vec::from_iter(keys.iter().map(|key| key.id()));
+            // A later mention must not replace the row that shows whose the value is.
+            if token.certain == 0 {
+                key_names.push(b"uncertain");
+            }
             let key = (self.scope.session, id, short_digest(&data.keys, &key_names));
             let place = encode(&key);
             let spelled_bytes = token.spelling.as_ref().map_or(0, Spelling::bytes);

@@ -3,6 +3,8 @@
 //! So a value that returns after its erasure gets its old token. A generation in the hash would change everybody's tokens with each
 //! erasure, and a list of erased tokens would have to be read before every result is masked.
 
+use std::collections::HashSet;
+
 use aesp_proto::{Error, PrincipalId, SessionId, TenantId, v1::SubjectValue};
 use aesp_storage::{Kind, Row, Scan, TenantKeys, Transaction, encode};
 use data_encoding::HEXLOWER;
@@ -254,5 +256,7 @@ pub async fn tokens_of(
             list.push(SubjectValue { data_type, value, session_id, tool: String::new() });
         }
     }
+    let certain: HashSet<_> = found.certain.iter().map(|one| (&one.data_type, &one.value)).collect();
+    found.doubtful.retain(|one| !certain.contains(&(&one.data_type, &one.value)));
     Ok(found)
 }

@@ -198,3 +198,18 @@ async fn the_allow_list_applies_to_its_tools_and_never_to_a_value_that_the_tool_
         assert!(refusal.contains(why), "{refusal}");
     }
 }
+
+#[tokio::test]
+async fn a_later_mention_on_another_node_leaves_a_value_the_subjects() {
+    let fixture = Fixture::new().await;
+    answer(&fixture, &HiddenValues::default(), &customer(), Action::Tokenize).await;
+    fixture.privacy.0.written.clear();
+    answer(&fixture, &HiddenValues::default(), &json!(SENTENCE), Action::Tokenize).await;
+
+    let marit = fixture.subject("marit@example.org").await;
+    let found =
+        fixture.store.run(move |tx| Box::pin(crate::tokens_of(tx, TENANT, SESSION, marit, None))).await;
+    let found = found.unwrap();
+    assert!(found.certain.iter().any(|one| one.value == "Marit Oldenkamp"));
+    assert!(found.doubtful.is_empty());
+}
