@@ -27,6 +27,8 @@ const EXTENSIONS: [&str; 45] = [
 /// What documentation writes for the password of a URL.
 const PASSWORD_NAMES: [&str; 8] =
     ["pass", "passwd", "pwd", "pw", "token", "apikey", "api_key", "x-oauth-basic"];
+/// Source: OData JSON Format 4.01, "Control Information".
+const ODATA_TERMS: [&str; 7] = ["bind", "context", "count", "delta", "etag", "id", "type"];
 
 impl Scan<'_, '_> {
     /// Looks at the `@` at `sign`.
@@ -56,7 +58,9 @@ impl Scan<'_, '_> {
         let start = run_end(&bytes[..sign], self.text.ceil_char_boundary(start), is_sign);
         let is_masked = bytes[..start].ends_with(b"***");
         // In Python, `a@b.copy()` and `x@self.weight` are products of matrices.
-        let is_code = bytes[end..].starts_with(b"()") || domain.starts_with("self.");
+        let is_code = bytes[end..].starts_with(b"()")
+            || domain.starts_with("self.")
+            || is_protocol_name(&self.text[start..sign], domain);
         if start == sign || is_masked || is_code || &bytes[start..sign] == b"git" {
             return;
         }
@@ -130,6 +134,18 @@ impl Scan<'_, '_> {
             self.hits.push(Hit::new(start, start + value.len(), &builtin.ip, 0.85, Basis::Form));
         }
         end
+    }
+}
+
+/// Returns whether an address is an annotation of OData, such as `members@odata.count`, or an algorithm of SSH (RFC 4251 §6).
+fn is_protocol_name(local: &str, domain: &str) -> bool {
+    match domain.split_once('.').unwrap_or_default() {
+        ("odata" | "OData", term) => {
+            is_among(&ODATA_TERMS, term) || term.ends_with("Link") || term.starts_with(char::is_uppercase)
+        }
+        ("microsoft" | "Microsoft", rest) => rest.starts_with("graph.") || rest.starts_with("Dynamics."),
+        ("openssh", "com") | ("libssh", "org") => local.contains('-') || local == "zlib",
+        _ => false,
     }
 }
 

@@ -209,6 +209,11 @@ fn with_number_spelled(key: &[u8]) -> Option<Vec<u8>> {
     key.strip_suffix(b"#").map(|noun| [noun, b" number"].concat())
 }
 
+/// Returns `Personnummer` for `Personnr` and `Personnr.`.
+fn with_nummer_spelled(key: &[u8]) -> Option<Vec<u8>> {
+    trimmed(key).strip_suffix(b"nr").map(|noun| [noun, b"nummer"].concat())
+}
+
 impl Keys {
     pub(crate) fn new() -> Self {
         Self { trie: Trie::new(), fields: vec![Field::default()] }
@@ -267,7 +272,7 @@ impl Keys {
         };
         let spelled = with_number_spelled(key);
         let key = spelled.as_deref().unwrap_or(key);
-        let mut reading = self.words(key);
+        let mut reading = self.words(key).or_else(|| self.words(&with_nummer_spelled(key)?));
         if let Some(heading) = without_note(key) {
             // A note counts if it names a field or a thing: `Address (city)`, `Name (product)`.
             let decides = |note: Key<'_>| {

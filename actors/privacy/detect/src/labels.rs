@@ -221,7 +221,7 @@ struct Scope<'d> {
 
 impl Scope<'_> {
     fn may_be_headings(&self) -> bool {
-        self.uses.has(Uses::HEADINGS)
+        self.uses.has(Uses::HEADINGS.and(Uses::LABEL))
             || self.is_printed
             || self.position.is_some_and(|position| position <= lists::MAX_TITLE_ROWS)
     }
@@ -231,6 +231,11 @@ impl<'d> Finder<'d, '_> {
     fn close(&mut self, scope: &mut Scope<'d>, name: &str) {
         if let Some(label) = scope.members.close(&mut self.found) {
             scope.label = Some(label);
+        }
+        // Pydantic's errors give the path to a field.
+        if name == "loc" && !scope.items.is_empty() {
+            scope.label = scope.items.take_labels().pop();
+            return;
         }
         if scope.has_names || scope.uses.has(Uses::HEADINGS) {
             return;

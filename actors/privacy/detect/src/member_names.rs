@@ -8,19 +8,20 @@ use crate::{
 };
 
 /// Whole names, which match in any case and with any separators.
-const NAMES: [(Uses, &str); 17] = [
+const NAMES: [(Uses, &str); 18] = [
     (
         Uses::LABEL,
-        "name|key|k|label|field|field id|question|variable|parameter|param|attribute|property|setting|column|itemprop|header",
+        "name|key|k|label|field|field id|question|variable|parameter|param|attribute|property|setting|column|itemprop|header|loc",
     ),
     (Uses::KIND, "type|kind|system|path|title|id"),
     (Uses::VALUE, "value|values|val|v|answer|answers|from string|to string|value string|value date"),
-    (Uses::TEXT, "text|content"),
+    (Uses::TEXT, "text|content|input"),
     (
         Uses::VALUE.and(Uses::TYPED),
         "string value|integer value|int value|long value|timestamp value|varchar value|plain text|number long|number int",
     ),
-    (Uses::INNER, "date|start|string|old|new|from|to|before|after|previous|current"),
+    (Uses::INNER, "date|start|string"),
+    (Uses::INNER.and(Uses::TEXT), "old|new|from|to|before|after|previous|current"),
     (
         Uses::OUTER_RECORD,
         "map value|array value|node|attributes|properties|record|entry|source|fields|row|data|pty|translations|i18n|localized",
@@ -47,7 +48,8 @@ const NAMES: [(Uses, &str); 17] = [
 const PAIRS: &str = "parameter|param|attribute|attr|property|prop|field|custom field|option|setting|config|meta|tag|output|variable|var|\
     env|header|column|claim";
 /// The first words of values such as `old_value`.
-const VALUES: &str = "str|text|number|date|old|new|default|current|previous|display|formatted|raw|scalar|effective|user entered";
+const VALUES: &str = "str|text|number|date|old|new|default|current|previous|display|formatted|raw|scalar|effective|user entered|\
+    rejected|invalid|attempted|input|original|before|after|from|to";
 
 /// The number of a word is the bits of its uses.
 static TRIE: LazyLock<Trie> = LazyLock::new(|| {
@@ -80,7 +82,7 @@ impl Uses {
     pub(crate) const TEXT: Self = Self(1 << 3);
     /// The value of a wrapper, whatever the wrapper's key is.
     pub(crate) const TYPED: Self = Self(1 << 4);
-    /// The value of a wrapper, but not of a pair.
+    /// The value of a wrapper, and of a pair only if it is also a text.
     pub(crate) const INNER: Self = Self(1 << 5);
     /// A record that only encloses what the key above it names.
     pub(crate) const OUTER_RECORD: Self = Self(1 << 6);

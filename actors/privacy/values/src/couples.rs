@@ -2,7 +2,10 @@
 
 use aesp_records::is_among;
 
-use crate::plausible::{self, leading_name};
+use crate::{
+    names,
+    plausible::{self, leading_name},
+};
 
 const MAX_BYTES: usize = 128;
 const CONJUNCTIONS: [&str; 7] = [" & ", " and ", " und ", " + ", " / ", "&", "/"];
@@ -46,7 +49,9 @@ pub fn name_not_path(value: &str) -> bool {
 /// For keys such as `owner`, whose value may as well be a role or a firm.
 pub fn full_name_or_couple(value: &str) -> bool {
     let has_full_name = |(one, other)| plausible::full_name(one) || plausible::full_name(other);
-    plausible::full_name(value) || (is_couple(value) && partners(value).is_some_and(has_full_name))
+    plausible::full_name(value)
+        || names::is_chinese(value)
+        || (is_couple(value) && partners(value).is_some_and(has_full_name))
 }
 
 /// Returns the name of the person or the couple that a text begins with.

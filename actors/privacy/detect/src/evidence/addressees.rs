@@ -17,7 +17,7 @@ pub(super) const CONFIDENCE: f32 = 0.8;
 const MAX_DISTANCE_BYTES: usize = 160;
 const MAX_NAME_WORDS: usize = 4;
 /// What ties a name to the address after it, and to the one before it.
-const LEADS: [&str; 6] = ["(", "[", "-", "–", "—", "](mailto:"];
+const LEADS: [&str; 9] = ["(", "[", "-", "–", "—", "](mailto:", "\n", "\r\n", "<br>"];
 const TRAILS: [&str; 4] = ["(", "|", "\">", "'>"];
 
 /// Returns the names near those addresses that are no fields of a text's records.

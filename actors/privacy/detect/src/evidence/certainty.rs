@@ -17,6 +17,8 @@ const MIN_SECRET_LETTERS: usize = 8;
 const COMMENT_BYTES: usize = 160;
 /// A longer run of letters and digits is random.
 const MAX_WORD_BYTES: usize = 24;
+/// A shorter number is also many other things'.
+const MIN_OWN_DIGITS: usize = 6;
 
 /// Returns the form by which a hit in a value is judged: a comment is prose, whatever it looks like.
 pub(super) fn form_of(hit: &Hit<'_>, leaf: &Leaf<'_>) -> Form {
@@ -58,12 +60,18 @@ pub(super) fn is_certain(hit: &Hit<'_>, value: &str, form: Form) -> bool {
         }
         rule_names::PARENT if is_person => is_name(value, form),
         rule_names::RECORD | rule_names::COLUMN | rule_names::PARENT => {
-            value.contains(' ') && plausible::has_digit(value)
+            (value.contains(' ') && plausible::has_digit(value)) || is_own_number(hit, value)
         }
         _ if is_person => is_name(value, form),
         _ if data_type.is_secret() => is_secret(value, form),
         _ => form != Form::Literal || !is_identifier(value),
     }
+}
+
+/// Returns whether a value is an identifier or a date of birth with enough digits to be one person's, whatever its form.
+pub(super) fn is_own_number(hit: &Hit<'_>, value: &str) -> bool {
+    (hit.data_type.identifies || hit.data_type.name == "DATE_OF_BIRTH")
+        && value.bytes().filter(u8::is_ascii_digit).count() >= MIN_OWN_DIGITS
 }
 
 fn is_identifier(value: &str) -> bool {

@@ -38,7 +38,7 @@ pub(super) enum Kind {
     WeakOdd,
     /// Under a key that is settled, and without its form.
     Odd,
-    /// Under a key that is certain, and without its form. It needs no column, but isn't sought elsewhere.
+    /// Under a key that is certain, and without its form. It needs no column, and is sought elsewhere only if it is a long number.
     Unusual,
     /// A long number without a key. It takes the type of its column.
     Number,
@@ -294,8 +294,10 @@ impl<'d> Evidence<'d> {
     pub(super) fn doubt(&mut self, scope: &Scope<'d>, hit: Hit<'d>, kind: Kind, leaf: &Leaf<'_>) {
         let values = &mut self.doubts.values;
         let first = values.len();
-        if kind.is_plausible() || matches!(kind, Kind::Unlisted(_)) {
-            values.push_str(&leaf.text[hit.start..hit.end]);
+        let text = &leaf.text[hit.start..hit.end];
+        let is_number = matches!(kind, Kind::Unusual | Kind::Odd) && certainty::is_own_number(&hit, text);
+        if kind.is_plausible() || is_number || matches!(kind, Kind::Unlisted(_)) {
+            values.push_str(text);
         }
         let value = first..values.len();
         let hit = self.placed(leaf, hit);

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use aesp_decode::json::Leaf;
+use aesp_decode::{json::Leaf, words::without_zero_fraction};
 use aesp_records::Form;
 use aesp_values::plausible;
 
@@ -70,6 +70,11 @@ impl<'d> Evidence<'d> {
         let text = leaf.text;
         hits.extend(&self.scratch);
         hits.sort_by_key(|hit| hit.start);
+        if key.is_certain
+            && let Some(whole) = whole_number(key, text, &hits)
+        {
+            return self.scratch.push(whole);
+        }
         let is_own = |hit: &Hit<'_>| *hit.data_type == rule.data_type;
         let is_person = rule.row.name == "PERSON";
         if hits.iter().all(is_own) {
@@ -115,6 +120,16 @@ impl<'d> Evidence<'d> {
             }
         }
     }
+}
+
+/// Returns a hit for all of a number of which only some groups have the usual form: `143/815/08154`.
+fn whole_number<'d>(key: Key<'d>, text: &str, hits: &[Hit<'d>]) -> Option<Hit<'d>> {
+    let is_keyed = |hit: &Hit<'_>| key.rules.iter().any(|rule| rule.data_type == *hit.data_type);
+    let part = hits.iter().find(|hit| hit.data_type.identifies && is_keyed(hit))?;
+    let is_one_number = text.chars().all(|sign| sign.is_ascii_alphanumeric() || "/-.".contains(sign));
+    let has_rest = || gaps(text, hits).into_iter().any(|gap| text[gap].contains(char::is_alphanumeric));
+    let is_whole = is_one_number && without_zero_fraction(text) == text && has_rest();
+    is_whole.then(|| Hit::new(0, text.len(), part.data_type, BY_KEY, Basis::Surroundings).by(rule_names::KEY))
 }
 
 /// Returns what follows a name and its closing marks, which may be another name: `Lee [née Byron]`.

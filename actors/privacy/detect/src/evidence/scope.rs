@@ -214,6 +214,7 @@ impl<'d> Scope<'d> {
             _ if !is_attribute(self.key) => return Source::Name,
             // The `text` of a `password` is more often its prompt.
             _ if uses.has(Uses::TEXT)
+                && !uses.has(Uses::INNER)
                 && is_secret(self.key)
                 && self.position.is_none()
                 && !self.uses.has(Uses::TEXT) =>

@@ -14,6 +14,9 @@ use crate::{
 
 /// How far above an identifier its heading begins at most.
 const MAX_DISTANCE_BYTES: usize = 512;
+/// How many lines without a label a signature has below its name: a job, a department and a company.
+const MAX_JOB_LINES: usize = 3;
+const MAX_JOB_BYTES: usize = 80;
 /// What stands between a person's name and her own details.
 #[rustfmt::skip]
 const SUBHEADINGS: [&str; 10] = [
@@ -30,7 +33,8 @@ struct Title {
 impl<'d> Evidence<'d> {
     /// Adds the names above a text's identifiers as findings of their records, which are among the parts from `first_part` on.
     pub(super) fn add_titles(&mut self, string: &Leaf<'_>, identifiers: &[Hit<'d>], first_part: usize) {
-        let mut titles: Vec<_> = identifiers.iter().filter_map(|hit| title_above(string.text, hit)).collect();
+        let title = |hit| heading_above(string.text, hit).or_else(|| title_above(string.text, hit));
+        let mut titles: Vec<_> = identifiers.iter().filter_map(title).collect();
         titles.dedup_by_key(|title| title.name.start);
         let mut heads = Vec::new();
         for Title { name, first_label } in titles {
@@ -55,6 +59,7 @@ fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
     let floor = text.ceil_char_boundary(identifier.start.saturating_sub(MAX_DISTANCE_BYTES));
     let mut start = identifier.start;
     let mut first_label = None;
+    let mut job_lines = 0;
     for line in text[floor..identifier.start].split_inclusive('\n').rev() {
         start -= line.len();
         let name = name_in(line, &text[identifier.start..identifier.end]);
@@ -63,13 +68,38 @@ fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
         {
             return Some(Title { name: start + name.start..start + name.end, first_label });
         }
-        if let Some(colon) = line.find([':', '=']) {
-            first_label = Some(start + colon);
-        } else if line.contains(char::is_alphanumeric) && !is_subheading(line) {
-            return None;
+        let has_words = line.contains(char::is_alphanumeric);
+        match line.find([':', '=']) {
+            Some(colon) if job_lines == 0 => first_label = Some(start + colon),
+            None if !has_words || is_subheading(line) => {}
+            None if first_label.is_some() && job_lines < MAX_JOB_LINES && is_job(line) => job_lines += 1,
+            _ => return None,
         }
     }
     None
+}
+
+/// Returns whether a line is short, and neither a sentence nor a heading.
+fn is_job(line: &str) -> bool {
+    let words = line.trim_matches([' ', '*', '_', '\r', '\n']);
+    words.len() <= MAX_JOB_BYTES && words.starts_with(char::is_uppercase) && !words.ends_with([',', '!', '?'])
+}
+
+/// Returns the last heading of HTML before a labelled identifier, if it is a person's name.
+fn heading_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
+    let rest = &text[identifier.end..];
+    if !rest.starts_with('<') {
+        return None;
+    }
+    let floor = text.ceil_char_boundary(identifier.start.saturating_sub(MAX_DISTANCE_BYTES));
+    let before = &text[floor..identifier.start];
+    let is_heading =
+        |end: &usize| before[end + "</h".len()..].starts_with(|level: char| level.is_ascii_digit());
+    let end = before.rmatch_indices("</h").map(|(end, _)| end).find(is_heading)?;
+    let start = before[..end].rfind('>')? + 1;
+    let first_label = floor + end + before[end..].find(':')?;
+    let is_name = is_person(&before[start..end], &text[identifier.start..identifier.end]);
+    is_name.then_some(Title { name: floor + start..floor + end, first_label })
 }
 
 fn is_subheading(line: &str) -> bool {

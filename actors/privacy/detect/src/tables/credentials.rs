@@ -171,7 +171,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["My password is «hunter22».", "The password is incorrect."]),
     GENERIC.check(plausible::secret).fields("secret|secret key|api key|access key|private key|signing key|encryption key|master key|account key|license key|\
             access token|refresh token|auth token|api token|session token|id token|bearer token|bot token|client key data|session cookie|\
-            secret string|secret text|secret key base|preshared key|key material|identity token|registry token|jsessionid|phpsessid|asp.net sessionid|connect.sid")
+            secret string|secure string|secret text|secret key base|preshared key|key material|identity token|registry token|jsessionid|phpsessid|asp.net sessionid|connect.sid")
         .examples(&["client_secret: «{a20}»", "?api_key=«{h32}»&page=2", "api_key: YOUR_API_KEY"]),
     GENERIC.check(plausible::random_secret).fields("token|auth|authorization|credential|session key").examples(&["token=«{h24}»", "token: hello", "next_page_token={h24}"]),
     GENERIC.check(plausible::random_key).fields("app key|application key|auth key|logged in key|nonce key|hmac key|aes key|fernet key|crypt key|\

@@ -4,18 +4,19 @@
 pub(super) static TRANSLATIONS: &[(&str, &str)] = &[
     ("first name", "Vorname|Vornamen|Rufname|prénom|nombre de pila|primer nombre|segundo nombre|primeiro nome|nome próprio|nome di battesimo|\
         voornaam|voornamen|roepnaam|imię|imiona|förnamn|fornavn|etunimi|křestní jméno|keresztnév|prenume|отчество|по батькові|\
-        下の名前|名字"),
+        下の名前|名字|メイ"),
     ("last name", "Nachname|Familienname|Zuname|Geburtsname|Mädchenname|nom de famille|nom de naissance|nom d'usage|nom de jeune fille|apellido|\
         apellido paterno|apellido materno|sobrenome|apelido|último nome|cognome|achternaam|familienaam|nazwisko|nazwisko panieńskie|efternamn|\
         efternavn|etternavn|sukunimi|příjmení|priezvisko|vezetéknév|nume de familie|επώνυμο|soyad|soyadı|soyisim|фамилия|прізвище|\
-        姓|苗字|姓氏"),
+        姓|苗字|姓氏|セイ"),
     ("full name", "vollständiger Name|Kontoinhaber|Karteninhaber|nom complet|nombre completo|nome completo|volledige naam|teljes név|\
-        ονοματεπώνυμο|ФИО|полное имя|ПІБ|氏名|お名前|フリガナ|ふりがな|姓名|全名|성명|이름|성함"),
+        ονοματεπώνυμο|ФИО|полное имя|ПІБ|氏名|お名前|フリガナ|ふりがな|姓名|全名|성명|이름|성함|\
+        nome da mãe|nome do pai|nombre de la madre|nombre del padre"),
     ("name", "nom|nombre|nome|naam|namn|navn|nimi|jméno|név|nume|όνομα|ad|adı|isim|имя|ім'я|名|名前|성"),
     ("nickname", "Spitzname|surnom|apodo|soprannome|bijnaam|pseudonim|ニックネーム|昵称|暱稱|닉네임"),
     ("date of birth", "Geburtsdatum|Geburtstag|Geb.-Datum|Geb.-Dat.|geboren|geboren am|date de naissance|date naissance|né le|née le|né(e) le|\
         fecha de nacimiento|fecha nacimiento|fecha nac|fecha de nac|F. nacimiento|geb. am|geb.|date naiss|data ur.|data nasc|Дата рожд|\
-        cumpleaños|data de nascimento|data nascimento|dt nascimento|data di nascita|data nascita|\
+        cumpleaños|data de nascimento|data nascimento|dt nascimento|dt nasc|nato il|nata il|data di nascita|data nascita|\
         geboortedatum|data urodzenia|födelsedatum|fødselsdato|foedselsdato|syntymäaika|datum narození|dátum narodenia|születési dátum|\
         születési idő|data nașterii|ημερομηνία γέννησης|doğum tarihi|дата рождения|день рождения|дата народження|生年月日|誕生日|出生日期|\
         出生年月|生日|생년월일|생일"),
@@ -44,7 +45,7 @@ pub(super) static TRANSLATIONS: &[(&str, &str)] = &[
     ("card", "Kreditkarte|Kartennummer|Kreditkartennummer|carte bancaire|carte de crédit|numéro de carte|tarjeta|tarjeta de crédito|cartão|\
         cartão de crédito|carta di credito|numero carta|kaartnummer|numer karty|kortnummer|kart numarası|номер карты|カード番号|卡号|卡號|\
         카드번호"),
-    ("bank account", "Kontonummer|numéro de compte|número de cuenta|número da conta|numero di conto|rekeningnummer|numer konta|\
+    ("bank account", "Kontonummer|Kto-Nr|Konto-Nr|numéro de compte|número de cuenta|número da conta|numero di conto|rekeningnummer|numer konta|\
         hesap numarası|номер счёта|口座番号|银行账号|계좌번호"),
     ("passport", "Passnummer|passaporte|passaporto|paspoort|paszport|paszportu|pasaport|паспорт|паспорта|パスポート|旅券|护照|護照|여권"),
     ("national id", "Ausweisnummer|carte d'identité|cédula|documento de identidad|carta d'identità|dowód osobisty|rodné číslo|CPR-nummer|\

@@ -46,7 +46,7 @@ pub(super) static ROWS: &[Row] = &[
         .context("phone|phones|telephone|tel|mobile|cell|cellphone|fax|call me|call us|call him|call her|call them|call on|call at|calling|dial|text me|reach me|\
             my number|sms|whatsapp|hotline|landline|voicemail|telefon|teléfono|téléphone|telefone|telefono")
         .fields("mobile|cell|tel|fax|pager|landline|msisdn|whatsapp|contact number|contact no|caller id|callback number|telno|telnr|mobileno|\
-            mob|ph no|ph num|phone day")
+            mob|ph no|ph num|phn num|phn no|phn nbr|phone day")
         .examples(&["Call me on «5550 1234».", "«555 0132» (mobile)", "cell=«4155550132»", "phone bought 2024-01-15", "'phone': None, 'order': 12345678"]),
     // After these words only a number of the usual length counts.
     PHONE.shape(r"[2-9]\d{9}|0[1-9]\d{8,9}").check(plausible::phone).context("call|ring|contact").examples(&["Please call «4155550132».", "call 1705314600"]),
@@ -81,7 +81,7 @@ pub(super) static ROWS: &[Row] = &[
     // The readers of settings and logs take a call for code.
     BIRTH.shape(r"\b(?:19|20)\d\d, ?(?:1[0-2]|0?\d), ?[0-3]?\d").context("dob|birthdate|birthday|birth_date|date_of_birth|dateofbirth")
         .examples(&["saved birth_date=datetime.date(«1981, 12, 24») for 7", "paid=date(1981, 12, 24)"]),
-    BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|bdate|birth dt|dob date|date birth|born|born on")
+    BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|bdate|birth dt|brth dt|dob date|date birth|born|born on")
         .examples(&["dateOfBirth=«19900405»", "dob: unknown"]),
     BIRTH.check(plausible::date_part)
         .fields("birth day|birth month|birth year|day of birth|month of birth|year of birth|dob day|dob month|dob year|birth date day|\

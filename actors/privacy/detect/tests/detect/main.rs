@@ -15,6 +15,7 @@ mod details;
 mod dumps;
 mod enclosed;
 mod every_format;
+mod exports;
 mod files;
 mod folded_lines;
 mod formats;

@@ -221,3 +221,11 @@ fn the_pairs_of_a_row_or_a_dictionary_are_one_record() {
     let cases = [(xml.as_str(), "aabb"), (&xml.replace('\n', ""), "aabb"), (python, "aabb")];
     check(&cases, |text| json!({ "text": text }).to_string());
 }
+
+#[test]
+fn a_form_with_labels_is_one_record() {
+    let form = "<form>\n<label>last_name</label><input type=\"text\" name=\"last_name\" value=\"Polglase\">\n\
+        <label>email</label><input type=\"text\" name=\"email\" value=\"w7@post.de\">\n</form>\n";
+    let bare = form.replace("<form>\n", "").replace("</form>\n", "");
+    check(&[(form, "aa"), (&bare, "aa")], |text| json!(text).to_string());
+}

@@ -323,3 +323,20 @@ fn a_value_that_is_found_again_joins_no_cells() {
         );
     }
 }
+
+#[test]
+fn a_number_of_an_unusual_form_is_remembered() {
+    let numbers = [
+        ("account_number", "12-3456-7890123-00"),
+        ("account_number", "19-2000145399/0800"),
+        ("account_number", "1234.56.78903"),
+        ("tax_id", "9181/5080/155"),
+        ("tax_id", "143/815/08154"),
+        ("mrn", "A/12/3456"),
+    ];
+    for (key, number) in numbers {
+        let later = json!(format!("we saw {number} there")).to_string();
+        let masked = mask_with(&after(&json!({ key: number })), &later, &Hints::default());
+        assert!(!masked.contains(char::is_numeric), "{masked}");
+    }
+}

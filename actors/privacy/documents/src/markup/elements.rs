@@ -17,8 +17,19 @@ const MAX_DEPTH: usize = 48;
 /// The attributes and children that name the value beside them.
 const NAMES: [&str; 3] = ["name", "key", "label"];
 /// The attributes that may name their element's value.
-const LABELS: [&str; 10] =
-    ["FriendlyName", "name", "key", "label", "AttributeName", "field", "column", "k", "itemprop", "type"];
+const LABELS: [&str; 11] = [
+    "FriendlyName",
+    "name",
+    "key",
+    "label",
+    "AttributeName",
+    "field",
+    "column",
+    "k",
+    "N",
+    "itemprop",
+    "type",
+];
 /// The attributes of HTML's elements that may name a value.
 const HTML_LABELS: [&str; 3] = ["itemprop", "name", "property"];
 /// The children that hold the value of a label.

@@ -109,12 +109,7 @@ impl<'t> Head<'t> {
 
     /// Returns whether it is the attribute `name` of a form's control, whose value is a key.
     pub(super) fn names_control(&self, text: &str) -> bool {
-        self.key == "name"
-            && self.sign == Sign::TightEquals
-            && markup::before(text, 0, self.start, TAG_BYTES).rsplit_once('<').is_some_and(|(_, tag)| {
-                !tag.contains('>')
-                    && tag.split_ascii_whitespace().next().is_some_and(|name| is_among(&CONTROLS, name))
-            })
+        self.key == "name" && self.sign == Sign::TightEquals && is_in_control(text, self.start)
     }
 
     /// Returns the key without percent-encoding, and `user[email]` as `user.email`.
@@ -170,6 +165,14 @@ impl<'t> Head<'t> {
 /// Also knows `value`, whose meaning is in the `name` or `key` beside it.
 pub(super) fn is_known(input: Input<'_, '_>, key: &str) -> bool {
     input.vocabulary.knows(key) || key.eq_ignore_ascii_case("value") || key.ends_with("Value")
+}
+
+/// Returns whether an offset lies in the start tag of a form's control.
+pub(super) fn is_in_control(text: &str, at: usize) -> bool {
+    markup::before(text, 0, at, TAG_BYTES).rsplit_once('<').is_some_and(|(_, tag)| {
+        !tag.contains('>')
+            && tag.split_ascii_whitespace().next().is_some_and(|name| is_among(&CONTROLS, name))
+    })
 }
 
 fn ends_line(text: &str, at: usize) -> bool {

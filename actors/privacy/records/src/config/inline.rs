@@ -29,7 +29,9 @@ pub(super) fn read<'t>(
     for line in lines {
         values.clear();
         collect(input.part(line.clone()), 0, &mut values);
-        let data = values.iter().filter(|value| !names_element(input.text, value));
+        let data = values
+            .iter()
+            .filter(|value| !names_element(input.text, value) && !fills_control(input.text, value));
         if !data.filter_map(|value| value.key.as_deref()).any(|key| heads::is_known(input, key)) {
             continue;
         }
@@ -52,6 +54,11 @@ fn names_element(text: &str, value: &Value<'_>) -> bool {
     }
     let after = markup::after(text, value.span.end, ELEMENT_BYTES).lines().next().unwrap_or_default();
     after.contains("</") && !after.contains(" value=")
+}
+
+/// Returns whether a value is that of a form's control. A record for its line would cut it out of its form.
+fn fills_control(text: &str, value: &Value<'_>) -> bool {
+    value.key.as_deref() == Some("value") && heads::is_in_control(text, value.span.start)
 }
 
 /// Adds the record of a line, and another wherever its first key repeats.

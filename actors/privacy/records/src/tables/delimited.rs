@@ -19,6 +19,7 @@ use super::{
 
 /// In the order in which they win a tie.
 const DELIMITERS: [u8; 4] = *b"\t;|,";
+const UNIT_SEPARATOR: u8 = 0x1f;
 /// How many line breaks a row may hold until the header is accepted.
 const MAX_SAMPLE_BREAKS: usize = 16;
 
@@ -37,13 +38,26 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
         return Some(table);
     }
     let bytes = line.as_bytes();
-    memchr::memchr3(b',', b';', b'\t', bytes).or_else(|| memchr::memchr(b'|', bytes))?;
+    if memchr::memchr3(b',', b';', b'\t', bytes).or_else(|| memchr::memchr(b'|', bytes)).is_none() {
+        return read_rare(line, candidate);
+    }
     if is_code(line) || is_card_property(line) {
         return None;
     }
     let mut guesses = DELIMITERS.map(|delimiter| Guess::of(line, delimiter));
     guesses.sort_by_key(|guess| Reverse(guess.weight));
     guesses.iter().filter(|guess| guess.weight > 0).find_map(|guess| read_in(guess.dialect, candidate))
+}
+
+/// Reads an export whose delimiter was chosen because no value has it. Programs use these signs too, so a known key must stand beside one.
+fn read_rare<'t>(line: &str, candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
+    let delimiter = line.as_bytes()[memchr::memchr3(b'~', b'^', UNIT_SEPARATOR, line.as_bytes())?];
+    let mut headings = line.split(char::from(delimiter)).map(|heading| heading.trim_matches('"'));
+    if !headings.any(|heading| shape::is_key(heading, candidate.vocabulary)) {
+        return None;
+    }
+    let guess = Guess::of(line, delimiter);
+    if guess.dialect.is_spaced { None } else { read_in(guess.dialect, candidate) }
 }
 
 /// Returns whether a line is a comment, an interpreter's input, or a part of a regular expression.
