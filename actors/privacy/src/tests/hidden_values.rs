@@ -207,8 +207,7 @@ async fn a_later_mention_on_another_node_leaves_a_value_the_subjects() {
     answer(&fixture, &HiddenValues::default(), &json!(SENTENCE), Action::Tokenize).await;
 
     let marit = fixture.subject("marit@example.org").await;
-    let found =
-        fixture.store.run(move |tx| Box::pin(crate::tokens_of(tx, TENANT, SESSION, marit, None))).await;
+    let found = fixture.store.run(move |tx| Box::pin(tokens_of(tx, TENANT, SESSION, marit, None))).await;
     let found = found.unwrap();
     assert!(found.certain.iter().any(|one| one.value == "Marit Oldenkamp"));
     assert!(found.doubtful.is_empty());

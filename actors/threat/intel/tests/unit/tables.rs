@@ -424,6 +424,6 @@ fn a_heading_in_a_comment_may_have_several_words() {
     assert_reads(&reports, &["bad1.example/a"], &["198.51.100.1"]);
 
     let head = "# domain,date of first detection,status\ngood.example,2026-12-30,false positive\n";
-    let intel = list(&rows(head, "badN.example,2026-12-30,active")).unwrap();
+    let intel = list(rows(head, "badN.example,2026-12-30,active")).unwrap();
     assert_matches(&intel, &["bad1.example"], &["good.example"], head);
 }
