@@ -192,9 +192,10 @@ async fn a_token_is_certainly_hers_only_from_a_record_of_one_person() {
     let ada = fixture.subject(ADA).await;
     let found = fixture.store.run(move |tx| Box::pin(tokens_of(tx, TENANT, SESSION, ada, None))).await;
     let SubjectTokens { certain, doubtful, .. } = found.unwrap();
+    // Each record has stored her address.
     let mut certain = Vec::from_iter(certain.into_iter().map(|one| one.value));
     certain.sort();
-    assert_eq!(certain, ["Byron", ADA]);
+    assert_eq!(certain, ["Byron", ADA, ADA]);
     assert_eq!(Vec::from_iter(doubtful.into_iter().map(|one| one.value)), ["Yeo"]);
 }
 
