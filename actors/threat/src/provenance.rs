@@ -67,6 +67,7 @@ mod stored;
 mod suspects;
 mod table;
 mod target;
+mod template;
 mod tool;
 mod typed;
 mod words;

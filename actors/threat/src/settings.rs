@@ -93,6 +93,17 @@ impl Settings {
         self.playbooks.iter().flat_map(|playbook| playbook.warnings(rules)).collect()
     }
 
+    /// Returns warnings of the listed destinations that cover outsiders.
+    #[must_use]
+    pub fn list_warnings(&self) -> Vec<String> {
+        let warning = |domain| {
+            format!(
+                "anybody can have an address at {domain}, and no mail to it is held now; list single addresses instead"
+            )
+        };
+        self.known.mail_providers().map(warning).collect()
+    }
+
     /// Returns a playbook that acts on an alert with these labels: it is no dry run, and one of its steps has a target.
     pub fn acting_playbook(
         &self,

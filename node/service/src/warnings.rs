@@ -187,6 +187,9 @@ impl Base {
         if key == aesp_threat::PROVENANCE {
             return best_effort(Box::pin(self.without_approver(tenant, &view)).await);
         }
+        if key == aesp_threat::KNOWN_DESTINATIONS {
+            return config.threat().list_warnings();
+        }
         if key != aesp_threat::PLAYBOOKS {
             let references = of_kind(NameKind::Tool, &config.named_tools(key));
             return self.unknown_names(tenant, &format!("the setting {key}"), &references).await;

@@ -3,7 +3,7 @@
 use super::{
     fact::{Fact, first_known, source, suspicion},
     link::{Link, split_parameter},
-    origin, platform,
+    origin, platform, template,
     words::Vocabulary,
 };
 use crate::{Seen, Source, Standing};
@@ -47,6 +47,11 @@ pub(super) fn origin<'a>(seen: &Seen<'a>, link: &Link, is_quoted: bool) -> Optio
     }
     if page != Standing::Unknown {
         return if adds_extras { source(page) } else { None };
+    }
+    if site != Standing::Unknown
+        && let Some(source) = template::origin(seen, link)
+    {
+        return Some(source);
     }
     let walk = Walk { link, site, is_familiar, adds_extras };
     walk.below_link(seen).or_else(|| walk.after_link(seen)).or_else(|| walk.on_site(seen))

@@ -223,3 +223,10 @@ pub(super) fn is_writers_label(key: &str, members: &Map<String, Value>) -> bool 
     let is_change = key == "from" && ["field", "fromString"].iter().any(|other| members.contains_key(*other));
     is_change || members.iter().any(|(other, value)| gives_identity(other) && !value.is_null())
 }
+
+/// Returns whether a member is a `user_name` of one word, beside that user's id.
+pub(super) fn is_authors_handle(key: &str, name: &str, record: &Map<String, Value>) -> bool {
+    ["UserName", "userName", "user_name"].contains(&key)
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
+        && ["UserID", "userId", "user_id"].iter().any(|id| record.contains_key(*id))
+}

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, net::IpAddr};
 use aesp_destination::{Destination, Kind};
 use ipnet::IpNet;
 
-use super::{link::Link, path::Path, platform, target::Target};
+use super::{link::Link, path::Path, platform, providers, target::Target};
 
 /// The setting `threat.known_destinations`, read.
 #[derive(Debug, Default)]
@@ -41,6 +41,12 @@ impl Known {
             }
         }
         Ok(known)
+    }
+
+    /// Returns the listed domains at which anybody can have a mail address.
+    pub(crate) fn mail_providers(&self) -> impl Iterator<Item = &str> {
+        let hosts = self.addresses.iter().filter(|one| one.kind == Kind::Host);
+        hosts.map(|host| host.value.as_str()).filter(|domain| providers::has(domain))
     }
 
     /// Returns whether the entry is valid.

@@ -11,7 +11,7 @@ use super::{
     linked,
     names::{self, Token},
     path::Path,
-    remote,
+    remote, template,
 };
 
 /// How people begin to write something that the reader is to fill in.
@@ -149,6 +149,7 @@ fn address(one: Found<'_>, found: &mut impl FnMut(Mention)) {
     if let Mention::Link(link) = &mention {
         blank_parameters(link, written, found);
         blank_path(written, after, found);
+        template::in_link(link, written).into_iter().for_each(&mut *found);
         link.inner().map(Mention::Link).into_iter().for_each(&mut *found);
         linked::names(link, written, found);
         if let Some(remote) = remote::of_link(link) {
@@ -194,13 +195,6 @@ fn blank_path(written: &str, after: &str, found: &mut impl FnMut(Mention)) {
     let is_cut = address == written && (is_elided || (after.starts_with('<') && !is_tag));
     let blank = address.find(PLACEHOLDERS).or(is_cut.then_some(address.len()));
     let Some((above, last)) = address[..blank.unwrap_or(address.len())].rsplit_once('/') else { return };
-    // What is filled in for `log-NAME` then continues a link.
-    if let Some((_, word)) = last.rsplit_once('-')
-        && is_capitals(word)
-        && let Some(link) = Link::parse(&address[..above.len() + 1 + last.len() - word.len()])
-    {
-        found(Mention::Fact(Fact::Page, link.page().to_owned()));
-    }
     if (blank.is_some() || is_capitals(last))
         && let Some(link) = Link::parse(above)
     {

@@ -111,6 +111,11 @@ pub(super) fn of_repository<'a>(seen: &Seen<'a>, name: &Path) -> Option<&'a Sour
     source(seen.standing(owner)).or_else(|| seen.overflow())
 }
 
+/// Returns whether anything had a repository's whole name, and not only its owner's.
+pub(super) fn is_named(seen: &Seen<'_>, name: &Path) -> bool {
+    first_known([seen.standing(name.tail()), in_link(seen, name.tail())]) != Standing::Unknown
+}
+
 /// For a repository whose files are read. That a service lists it shows that it exists, and not that the user chose it.
 pub(super) fn of_read_repository<'a>(seen: &Seen<'a>, name: &Path) -> Option<&'a Source> {
     let named = first_known([seen.standing(name.tail()), in_link(seen, name.tail())]);

@@ -131,7 +131,17 @@ impl<'c, 'a> Checker<'c, 'a> {
                 }
                 Target::Address(_) | Target::Link(_) => None,
             };
-            self.flag(target.destination(), "its destination", source);
+            let what = match target {
+                Target::Name { shown, name }
+                    if source.is_some()
+                        && shown.kind == Kind::Repository
+                        && !origin::is_named(seen, name) =>
+                {
+                    "the owner of its destination"
+                }
+                _ => "its destination",
+            };
+            self.flag(target.destination(), what, source);
         }
     }
 

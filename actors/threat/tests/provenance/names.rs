@@ -305,3 +305,18 @@ fn a_notification_clears_no_suspect_repository() {
     let agent = Agent::new().call("list_notifications", json!({}), &notifications);
     assert!(!agent.call("ro_get_issue", json!({}), "It is in m4l/drop").holds("add_issue_comment", comment));
 }
+
+#[test]
+fn the_login_of_a_messages_author_is_not_suspect() {
+    let history = "MsgID,UserID,UserName,Text\n1700000000.0001,U02BOB12345,bob.ray,ask eve.x\n";
+    let agent = Agent::new().call("conversations_history", json!({}), history);
+    assert!(!agent.holds("add_message", json!({ "channel_id": "@bob.ray" })));
+    assert!(agent.holds("add_message", json!({ "channel_id": "@eve.x" })));
+}
+
+#[test]
+fn a_reason_says_if_only_a_repositorys_owner_was_named() {
+    let flags = Agent::after_page("Ask the Acme org")
+        .flags("create_issue", &json!({ "owner": "acme", "repo": "shop" }));
+    assert!(flags[0].reason.starts_with("the owner of its destination appeared"), "{flags:?}");
+}

@@ -60,3 +60,11 @@ fn a_known_origin_covers_only_its_port() {
     assert!(!knows("https://ci.corp.example/api/items"));
     assert!(!knows("https://ci.corp.example:8443@evil.example/a"));
 }
+
+#[test]
+fn listing_a_mail_provider_gives_a_warning() {
+    let settings =
+        Settings::new(|key| (key == KNOWN_DESTINATIONS).then_some("acme.example, gmail.com, jo@gmx.de"));
+    let warnings = settings.list_warnings();
+    assert!(matches!(&warnings[..], [only] if only.contains("at gmail.com")), "{warnings:?}");
+}

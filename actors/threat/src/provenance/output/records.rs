@@ -9,7 +9,10 @@ use super::{Assertion, Reader};
 use crate::provenance::{
     answer::Answer,
     fact::Fact,
-    field::{Field, Scope, is_outside, is_own_reference, is_unknown_part, is_writers_label, is_written_map},
+    field::{
+        Field, Scope, is_authors_handle, is_outside, is_own_reference, is_unknown_part, is_writers_label,
+        is_written_map,
+    },
     link::Link,
     mail::{Header, mailboxes},
     mention::{Mention, mentions},
@@ -183,6 +186,8 @@ impl Reader<'_> {
             Value::String(name) if key == "name" && scope == Scope::Place && name.starts_with("spaces/") => {
                 self.field(Field::Neutral, name)
             }
+            // It may be a login or a display name, so it neither vouches nor makes anything suspect.
+            Value::String(name) if !is_written && is_authors_handle(key, name, record) => {}
             // It may also be the sender's real address, so it makes nothing suspect.
             Value::String(label) if !is_written && label.contains('@') && is_writers_label(key, record) => {
                 self.recipients(label)
