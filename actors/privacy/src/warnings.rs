@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use aesp_detect::Detector;
 use aesp_proto::v1::{ExportDataSubjectResponse, SubjectReview};
 use serde_json::Value;
 
@@ -95,7 +96,8 @@ fn reversible_warning(entry: &Value) -> String {
     if entry["reason"] == "unlinked" {
         return format!(
             "The tokens of {count} {data_type} {noun} that may be the subject's can still be reversed: the Host couldn't tell whose they are. \
-             They expire {EXPIRY}. The certificate's unlinked_tokens lists the sessions; to end one: aesp session destroy SESSION"
+             They expire {EXPIRY}. The certificate's unlinked_tokens lists the sessions; to end one, as an administrator or operator \
+             of this tenant and not of the platform: aesp session destroy SESSION"
         );
     }
     let why = match entry["reason"].as_str() {
@@ -140,10 +142,28 @@ pub fn export_warnings(named: &str, export: &ExportDataSubjectResponse) -> Vec<S
         }
     }
     warnings.extend(identifier_warning(named));
+    warnings.extend(other_identifiers_warning(named, export));
     if addresses.len() > 1 || has_different_names(names) {
         warnings.push(SEVERAL.to_owned());
     }
     warnings
+}
+
+/// Returns a warning if an export has identifiers of several types, or one of another type than an address that it was asked by.
+fn other_identifiers_warning(named: &str, export: &ExportDataSubjectResponse) -> Option<String> {
+    let detector = Detector::builtin();
+    let identifies = |name: &&str| detector.data_type(name).is_some_and(|data| data.identifies);
+    let types =
+        BTreeSet::from_iter(export.values.iter().map(|one| one.data_type.as_str()).filter(identifies));
+    let has_other =
+        types.len() > 1 || (named.contains('@') && types.iter().any(|name| *name != "EMAIL_ADDRESS"));
+    let types = Vec::from_iter(types).join(", ");
+    has_other.then(|| {
+        format!(
+            "The export has several identifiers of this person ({types}). A call that had only one of them is recorded under that one, \
+             with its recipients, so export each."
+        )
+    })
 }
 
 #[cfg(test)]
@@ -182,5 +202,19 @@ mod tests {
         assert_eq!(export_warnings("Brekke", &ExportDataSubjectResponse::default()), [NOTHING, NAME]);
         assert_eq!(erasure_warnings("C-17", &json!({ "result": "nothing_found" })), [NOTHING]);
         assert!(erasure_warnings("C-17", &json!({ "result": "erased" })).is_empty());
+    }
+
+    #[test]
+    fn an_export_names_the_other_identifiers_that_may_have_recipients() {
+        let value = |data_type: &str| aesp_proto::v1::SubjectValue {
+            data_type: data_type.into(),
+            ..Default::default()
+        };
+        let warnings = |values| {
+            export_warnings("ada@example.org", &ExportDataSubjectResponse { values, ..Default::default() })
+                .concat()
+        };
+        assert!(warnings(vec![value("EMAIL_ADDRESS"), value("PHONE_NUMBER")]).contains("PHONE_NUMBER"));
+        assert_eq!(warnings(vec![value("EMAIL_ADDRESS"), value("LOCATION")]), "");
     }
 }
