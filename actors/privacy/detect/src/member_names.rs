@@ -11,11 +11,12 @@ use crate::{
 const NAMES: [(Uses, &str); 18] = [
     (
         Uses::LABEL,
-        "name|key|k|label|field|field id|question|variable|parameter|param|attribute|property|setting|column|itemprop|header|loc",
+        "name|key|k|label|field|field id|question|variable|parameter|param|attribute|property|setting|column|itemprop|header|loc|\
+         attr|attribute code",
     ),
     (Uses::KIND, "type|kind|system|path|title|id"),
     (Uses::VALUE, "value|values|val|v|answer|answers|from string|to string|value string|value date"),
-    (Uses::TEXT, "text|content|input"),
+    (Uses::TEXT, "text|content|input|response"),
     (
         Uses::VALUE.and(Uses::TYPED),
         "string value|integer value|int value|long value|timestamp value|varchar value|plain text|number long|number int",

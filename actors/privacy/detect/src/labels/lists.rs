@@ -160,7 +160,16 @@ impl<'d> Items<'d> {
 
     fn has_headings(&self) -> bool {
         let headings = self.first_row.iter().filter(|label| is_heading(label));
-        if 3 * self.keyed_rows >= self.rows || !headings.clone().any(|label| label.key.matters()) {
+        // The first column may have words such as `Customer` or `Email`, which are keys too.
+        let has_keys_across = match &self.first_row[..] {
+            [first, second] => !is_field(first) && is_field(second),
+            all => all.iter().skip(1).any(|label| is_field(label) && is_heading(label)),
+        };
+        let has_keys_down = 3 * self.keyed_rows >= self.rows;
+        if self.rows == 0
+            || (has_keys_down && !has_keys_across)
+            || !headings.clone().any(|label| label.key.matters())
+        {
             return false;
         }
         match &self.first_row[..] {

@@ -54,12 +54,13 @@ pub(super) static TRANSLATIONS: &[(&str, &str)] = &[
     ("drivers license", "Führerschein|Fuehrerschein|permis de conduire|permiso de conducir|licencia de conducir|rijbewijs|prawo jazdy|\
         運転免許証|驾驶证|운전면허"),
 
-    // The elements of ISO 20022.
+    // The elements of ISO 20022 and UBL.
     ("name", "Nm"),
     ("first name", "FrstNm|GvnNm|MddlNm|Srnm"),
     ("street", "StrtNm|AdrLine|BldgNb|BldgNm|PstBx"),
     ("home city", "TwnNm|TwnLctnNm"),
-    ("postal code", "PstCd"),
+    ("postal code", "PstCd|PostalZone"),
+    ("city", "CityName"),
     ("phone", "PhneNb|MobNb|FaxNb"),
 
     ("customer", "Kunde|Kunden|Kundin|cliente|klant|klient|klienta|kund|asiakas|müşteri|клиент|клиента|顧客|お客様|客户|客戶|고객|\

@@ -56,3 +56,43 @@ fn abbreviated_headings_and_rare_delimiters_are_read() {
         r#"<Obj><MS><S N="Surname">«PERSON Polglase»</S><S N="Password">«PASSWORD Sommerwind44»</S></MS></Obj>"#,
     ]);
 }
+
+#[test]
+fn a_header_stays_one_whatever_the_first_column_holds() {
+    check_texts(&[
+        r#"{"values":[["Type","First name","Last name"],["Customer","«PERSON John»","«PERSON Smith»"],["Employee","«PERSON Mary»","«PERSON Jones»"]]}"#,
+        r#"[["Last name","First name","Plan"],["«PERSON Street»","«PERSON Ann»","Gold"],["«PERSON Rowse»","«PERSON Bo»","Basic"]]"#,
+        r#"[["Channel","Last name"],["Email","«PERSON Smith»"],["Phone","«PERSON Jones»"]]"#,
+        "<table><tr><td>Type</td><td>First name</td><td>Last name</td><td>Plan</td></tr>\
+         <tr><td>Customer</td><td>«PERSON John»</td><td>«PERSON Smith»</td><td>Gold</td></tr>\
+         <tr><td>Student</td><td>«PERSON Mary»</td><td>«PERSON Jones»</td><td>Gold</td></tr></table>",
+        "full_name,email\n«PERSON Test User»,«EMAIL_ADDRESS t@example.org»\n",
+    ]);
+}
+
+#[test]
+fn rows_of_names_and_values_are_pairs_in_csv_too() {
+    check_texts(&[
+        "option_id,option_name,option_value,autoload\n2,smtp_password,«PASSWORD Zq8mm22x»,yes\n",
+        "id,column_name,old_value,new_value\n1,last_name,«PERSON Quastel»,«PERSON Fonua»\n",
+        "user_id,question,response\n1,Last name,«PERSON Trewin»\n",
+        "entity_id,attribute_code,value\n1,lastname,«PERSON Trewin»\n",
+        "[{'user_id': 1, 'attr': 'last_name', 'value': '«PERSON Trewin»'}]",
+    ]);
+}
+
+#[test]
+fn a_gap_does_not_end_an_exported_column() {
+    check_texts(&[
+        "Customer Name\n«PERSON Tevita Fonua»\n\n«PERSON John Smith»\n«PERSON Mary Jones»\n",
+        "last_name\n«PERSON Fonua»\n«PERSON to be confirmed»\n«PERSON Smith»\n",
+    ]);
+}
+
+#[test]
+fn a_quoted_variable_has_all_its_words() {
+    check_texts(&[
+        "[Service]\nEnvironment=\"SMTP_PASSWORD=«PASSWORD abcd efgh ijkl mnop»\"\n",
+        "docker run -e 'DB_PASSWORD=«PASSWORD abcd efgh ijkl mnop»' app",
+    ]);
+}

@@ -218,7 +218,11 @@ impl<'t> Table<'_, 't, '_> {
             self.key(cell).is_none_or(|key| !key.contains(|sign: char| sign.is_ascii_digit() || sign == '@'))
         };
         let is_wide = top.cells.len() > 2 && top.cells.len() != 4;
+        // The first column may have words such as `Customer` or `Email`, which are keys too.
+        let has_key_as_value = others.iter().step_by(2).any(|cell| self.is_known(cell));
+        let has_other_signs = across > 1 || !self.is_known(corner) || 2 * down <= firsts().count();
         across > down
+            || (has_key_as_value && has_other_signs && others.iter().all(is_words))
             || (is_wide && across > 0)
             || (down == 0 && self.is_known(corner) && others.iter().all(is_words))
     }

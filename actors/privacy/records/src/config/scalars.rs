@@ -34,6 +34,9 @@ pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Optio
         }
     }
     let before = markup::before(text, 0, head.start, 8);
+    if let Some(phrase) = quoted_secret(input, head, before) {
+        return Some(data(start..start + phrase.len()));
+    }
     let is_query =
         head.sign == Sign::TightEquals && (before.ends_with(['?', '&']) || before.ends_with("&amp;"));
     let whole = &text[start..limit];
@@ -73,6 +76,18 @@ pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Optio
     let is_encoded = head.sign == Sign::TightEquals && (is_query || follower.starts_with('&'));
     let escapes = if is_encoded { Escapes::Percent } else { escapes_of(head, value) };
     Some(Value { key: None, span, form, escapes })
+}
+
+/// Returns a secret of several words, if its variable stands in quotes with it: `"SMTP_PASSWORD=abcd efgh"`.
+fn quoted_secret<'t>(input: Input<'t, '_>, head: &Head<'_>, before: &str) -> Option<&'t str> {
+    let quote = before.chars().next_back().filter(|sign| matches!(sign, '"' | '\''))?;
+    if head.sign != Sign::TightEquals || head.key.contains(char::is_lowercase) {
+        return None;
+    }
+    let phrase = markup::after(input.text, head.value, BRACKET_BYTES).split([quote, '\r', '\n']).next()?;
+    let has_words = phrase.trim_ascii().contains(' ') && !phrase.starts_with(' ');
+    let is_alone = !phrase.contains(['=', ';', '$', '{', '%', '\\']);
+    (has_words && is_alone && input.vocabulary.is_secret(head.key)).then_some(phrase)
 }
 
 /// Returns how a value without quotes is written. A backslash that a properties file wouldn't have shows that it has no escapes.

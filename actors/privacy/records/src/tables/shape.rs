@@ -182,9 +182,14 @@ pub(super) fn is_value_heading(heading: &str) -> bool {
 /// Returns whether a heading says that its cells are keys.
 #[rustfmt::skip]
 pub(super) fn is_key_heading(heading: &str) -> bool {
+    let noun = match heading.rsplit_once([' ', '_']) {
+        Some((noun, last)) if is_among(&["name", "key", "code"], last) => noun,
+        _ => heading,
+    };
     is_among(
-        &["field", "field name", "key", "name", "property", "attribute", "setting", "parameter", "variable", "variable_name", "option", "feld", "champ"],
-        heading,
+        &["field", "key", "name", "property", "attribute", "attr", "setting", "parameter", "param", "variable", "option", "column", "config",
+            "meta", "question", "feld", "champ"],
+        noun,
     )
 }
 

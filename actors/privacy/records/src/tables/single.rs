@@ -39,7 +39,7 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let is_confirmed = |table: &Table<'_>| table.holds_data(candidate.vocabulary);
     while let Some(whole) = next_line(&mut lines, &table, candidate)
         && let line = whole.trim()
-        && !ends_table(line.text)
+        && (!ends_table(line.text) || is_remark(line.text, &lines, candidate))
         && !begins_wider_table(&Candidate { line: whole, rest: lines.clone(), ..*candidate })
     {
         table.rows.push(DIALECT.row(without_figure(line), &mut lines));
@@ -54,6 +54,19 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let is_alone = candidate.line.start <= '\u{feff}'.len_utf8() && lines.is_at_end();
     let is_long_enough = table.rows.len() > 1 || is_alone || is_ruled || heading.text.contains('_');
     (table.rows.len() >= SAMPLE_ROWS || (is_long_enough && is_confirmed(&table))).then_some(table)
+}
+
+/// Returns whether a text begins with a heading of several words, as an exported column does.
+fn is_export(candidate: &Candidate<'_, '_>) -> bool {
+    candidate.line.start <= '\u{feff}'.len_utf8() && candidate.line.text.trim_ascii().contains([' ', '_'])
+}
+
+/// Returns whether a few words in an exported column stand for a value, since another value follows: `to be confirmed`.
+fn is_remark(line: &str, rest: &Lines<'_>, candidate: &Candidate<'_, '_>) -> bool {
+    is_export(candidate)
+        && line.split(' ').count() <= MAX_HEADER_WORDS
+        && shape::is_prose(line)
+        && rest.peek().is_some_and(|next| shape::is_value(next.text.trim_ascii(), candidate.vocabulary))
 }
 
 /// pandas prints a grouped column with a heading above its index alone.
@@ -81,7 +94,8 @@ fn next_line<'t>(
     let Some(next) = ahead.find(is_filled) else { return Some(line) };
     let value = next.text.trim_ascii();
     let heading = table.header.first();
-    let is_column_name = heading.contains('_') || heading.starts_with(char::is_lowercase);
+    let is_column_name =
+        heading.contains('_') || heading.starts_with(char::is_lowercase) || is_export(candidate);
     let is_alike = |row: &Row<'_>| row.first().split(' ').count() == value.split(' ').count();
     let continues_list = table.rows.last_chunk::<2>().is_some_and(|rows| rows.iter().all(is_alike));
     let is_title = ahead.peek().is_some_and(|below| shape::is_rule(below.text));

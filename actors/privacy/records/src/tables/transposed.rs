@@ -51,7 +51,13 @@ impl<'a, 't> Transposed<'a, 't> {
         // Below a known heading, a few cells of a long column may look like keys by chance.
         let searched = if is_headless { SAMPLE_ROWS } else { table.rows.len() };
         let mut keyed: Vec<_> = table.rows.iter().take(searched).filter(has_key).collect();
-        if is_headless && table.rows.len() <= SAMPLE_ROWS / 2 {
+        // `Ann Street` only ends like a key.
+        let is_heading =
+            |text: &str| shape::is_key(text, vocabulary) && !(text.contains(' ') && shape::is_data(text));
+        if is_headless
+            && table.rows.len() <= SAMPLE_ROWS / 2
+            && !headings.iter().any(|heading| is_heading(heading))
+        {
             keyed.push(&table.header);
         }
         // pandas numbers the columns of a transposed frame.
