@@ -116,7 +116,7 @@ impl Feed {
         status.skipped = reading.skipped.count + reading.further_values;
         status.why_skipped = match reading.skipped.count {
             0 if reading.further_values > 0 => {
-                "follows another value on its line; give each value its own line"
+                "follows another value on its line; give each value its own line, or add the feed again with that `column`"
             }
             _ => reading.skipped.why,
         };

@@ -61,6 +61,7 @@ pub(super) fn read(
         (Some(span), _) => span.read(row),
         (None, Some(value)) => Entry::of_record(kind, value),
         (None, None) => {
+            remove_repeats(&mut cells);
             reading.further_values += unused_values(&cells);
             choose(cells)
         }
@@ -109,6 +110,14 @@ impl Cell {
             self.has_heading && self.shape < later.shape
         }
     }
+}
+
+/// Removes the cells that repeat the first one, as a `host` does if the server has only an address.
+fn remove_repeats(cells: &mut Vec<Cell>) {
+    let Some(first) = cells.first() else { return };
+    let position = first.position;
+    let indicator = first.indicator.clone();
+    cells.retain(|cell| cell.position == position || indicator.is_none() || cell.indicator != indicator);
 }
 
 /// Counts the values that aren't used because a domain or URL of another site comes first. They may be lists of their own.

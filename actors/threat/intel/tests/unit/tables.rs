@@ -427,3 +427,14 @@ fn a_heading_in_a_comment_may_have_several_words() {
     let intel = list(rows(head, "badN.example,2026-12-30,active")).unwrap();
     assert_matches(&intel, &["bad1.example"], &["good.example"], head);
 }
+
+#[test]
+fn a_value_in_two_columns_is_one_indicator() {
+    let table = "#IP,Date of Detection,Host,Protocol\n\
+                 192.0.2.75,08 February 2026,192.0.2.75,https\n\
+                 192.0.2.76,08 February 2026,192.0.2.76,https\n\
+                 192.0.2.77,08 February 2026,c2.example,https\n";
+    let intel = list(table).unwrap();
+    assert_matches(&intel, &["192.0.2.75", "192.0.2.76", "192.0.2.77"], &[], table);
+    assert_eq!(counts(&intel), (3, 0));
+}
