@@ -130,7 +130,7 @@ impl Validated {
     }
 
     /// Returns why a policy holds a call that its flags alone would let run.
-    fn policys_reason(&self) -> Option<String> {
+    fn reason_of_policy(&self) -> Option<String> {
         let flags =
             BTreeSet::from_iter(self.admitted.inspection.as_ref()?.causes.iter().map(|cause| cause.flag));
         let flags = Vec::from_iter(flags).join(" and ");
@@ -272,7 +272,7 @@ impl Calls {
         requirements: Vec<String>,
     ) -> Result<Approved, Error> {
         let is_for_flags = requirements.iter().any(|one| one == THREAT_WORKFLOW);
-        let reason = if is_for_flags { validated.policys_reason() } else { None };
+        let reason = if is_for_flags { validated.reason_of_policy() } else { None };
         let wanted = Wanted { demands, requirements, confirmation: None, threat_demand: None };
         match self.standing(validated, wanted).await? {
             Standing::Approved(approved) => Ok(approved),
