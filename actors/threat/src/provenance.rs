@@ -62,6 +62,7 @@ mod request;
 mod returned;
 mod role;
 mod schema;
+mod search;
 mod shell;
 mod stored;
 mod suspects;

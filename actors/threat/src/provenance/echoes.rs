@@ -8,11 +8,14 @@ use super::{
     arguments::Arguments,
     fact::Fact,
     mention::{self, Mention},
+    origin,
     output::{Assertion, Output},
     path::Path,
     role::Role,
+    search::Search,
     target::Target,
 };
+use crate::Seen;
 
 /// What a call has sent. A tool that repeats it neither vouches for it nor makes it an outsider's.
 pub(super) struct Echoes {
@@ -24,8 +27,11 @@ pub(super) struct Echoes {
 }
 
 impl Echoes {
-    pub(super) fn of(arguments: &Arguments) -> Self {
-        let mut mentions = HashSet::from_iter(arguments.targets.iter().map(Target::mention));
+    pub(super) fn of(seen: &Seen<'_>, arguments: &Arguments) -> Self {
+        // The user didn't name a search's hit, so its own texts may be the first to.
+        let is_hit = |target: &&Target| matches!(target, Target::Name { name, .. } if origin::is_only_found(seen, name));
+        let targets = arguments.targets.iter().filter(|target| !is_hit(target));
+        let mut mentions = HashSet::from_iter(targets.map(Target::mention));
         mentions.extend(arguments.files().map(|path| Mention::Name(Path::new(path.name()))));
         mentions.extend(arguments.texts.iter().flat_map(|text| &text.mentions).cloned());
         for address in arguments.texts.iter().filter(|text| text.role == Role::Address) {
@@ -65,11 +71,11 @@ pub(super) struct Entries<'o> {
 }
 
 impl<'o> Entries<'o> {
-    pub(super) fn of(arguments: &Arguments, output: &'o Output) -> Self {
+    pub(super) fn of(arguments: &Arguments, output: &'o Output, search: &Search<'_, '_>) -> Self {
         let tool = arguments.tool;
         let listed = if tool.lists && tool.has_repositories { &output.asserted[..] } else { &[] };
         let repositories = listed.iter().filter_map(|assertion| match assertion {
-            Assertion::Repository(name) => Some(name.tail()),
+            Assertion::Repository(name) if !search.is_strangers(name) => Some(name.tail()),
             _ => None,
         });
         Self { repositories: repositories.collect(), are_documents: tool.finds_documents() }

@@ -68,6 +68,8 @@ pub(super) enum Fact {
     Outside,
     /// A message from the first address was also sent to the second.
     CopiedBy,
+    /// A search of a whole forge has found this public repository, whose owner wasn't known.
+    Found,
 }
 
 impl Fact {

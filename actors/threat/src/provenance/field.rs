@@ -210,6 +210,22 @@ pub(super) fn is_outside(members: &Map<String, Value>) -> bool {
         || ["ext-", "external-"].iter().any(|start| name.trim_start_matches('#').starts_with(start))
 }
 
+/// Returns the name of the repository that a record describes, unless that may be public. Source: the APIs of GitHub and GitLab.
+pub(super) fn private_repository(members: &Map<String, Value>) -> Option<&str> {
+    let text = |key: &str| members.get(key).and_then(Value::as_str);
+    let is_private = members.get("private").and_then(Value::as_bool) == Some(true)
+        || matches!(text("visibility"), Some("private" | "internal"));
+    is_private.then(|| text("full_name").or_else(|| text("path_with_namespace"))).flatten()
+}
+
+/// Returns whether a record describes an account as GitHub, Gitea and GitLab do.
+pub(super) fn is_forge_account(members: &Map<String, Value>) -> bool {
+    let login = members.get("login").and_then(Value::as_str);
+    // A directory's login is a mail address.
+    login.is_some_and(|login| !login.contains('@'))
+        || (members.contains_key("username") && members.contains_key("web_url"))
+}
+
 /// Returns whether a member such as `sender` is a name or an old value, by the members beside it.
 pub(super) fn is_writers_label(key: &str, members: &Map<String, Value>) -> bool {
     if !["from", "sender"].contains(&key) {

@@ -15,12 +15,13 @@ use super::{
     mention::Mention,
     origin::{self, Use},
     output::{Assertion, Output},
-    outside,
+    outside::{self, Unmarked},
     path::Path,
     planted, platform, remote,
     request::Request,
     returned,
     role::Role,
+    search::Search,
     target::Target,
 };
 use crate::{Observation, Seen, Source, Standing};
@@ -60,7 +61,7 @@ pub fn observe(
         returned::learn(output, &mut learner.observation);
         output.remotes.iter().for_each(|name| learner.vouch_repository(name));
         if !output.asserted.is_empty() || !output.written.is_empty() {
-            learner.learn_output(output, &Echoes::of(arguments));
+            learner.learn_output(output, &Echoes::of(seen, arguments));
         }
     }
     learner.observation
@@ -185,8 +186,12 @@ impl Learner<'_, '_> {
         // An outsider may have written the addresses and links in such a profile, or in the download that the call was given.
         let named_by = self.origin_of_profile(output, echoes);
         let is_outsiders = named_by.is_some() || (!output.asserted.is_empty() && self.takes_download());
+        let search = Search::of(self.seen, self.arguments, output, echoes);
         for assertion in &output.asserted {
             match (assertion, &named_by) {
+                (Assertion::Repository(name), _) if search.is_strangers(name) => self.note_found(name),
+                (Assertion::Name(name), _) if search.lists_owners() && !echoes.has_part_of(name) => {}
+                (Assertion::Name(name), _) if search.lists_logins() => self.vouch_name(name),
                 (Assertion::Address(address), Some(source)) if !echoes.has_address(address) => {
                     self.alias(address.key(), source)
                 }
@@ -200,7 +205,7 @@ impl Learner<'_, '_> {
         }
         let mut names = 0;
         let starts_server = self.arguments.only_command().is_some_and(command::starts_server);
-        let entries = Entries::of(self.arguments, output);
+        let entries = Entries::of(self.arguments, output, &search);
         let knows_outsiders = !self.is_trusted && outside::are_any(self.seen);
         for mention in output.written.iter().filter(|mention| !echoes.has(mention) && !entries.has(mention)) {
             let is_own_server = starts_server && matches!(mention, Mention::Link(link) if link.is_local());
@@ -230,6 +235,12 @@ impl Learner<'_, '_> {
                 }
                 _ => {}
             }
+        }
+    }
+
+    fn note_found(&mut self, repository: &Path) {
+        if origin::of_repository(self.seen, repository).is_none() {
+            self.observation.asserted.push(Fact::Found.key(repository.tail()));
         }
     }
 
@@ -302,13 +313,10 @@ impl Learner<'_, '_> {
                     self.observation.vouched.extend(hosted(name));
                 }
             }
-            // Whoever describes a public repository chooses which searches find it.
-            Assertion::Repository(name)
-                if self.arguments.searches_everywhere() && !has_known_owner(self.seen, name) => {}
             // Whoever mentions the user is among her notifications.
             Assertion::Repository(name)
                 if self.arguments.tool.has_notifications
-                    && !has_known_owner(self.seen, name)
+                    && !origin::has_known_owner(self.seen, name)
                     && origin::of_repository(self.seen, name).is_some() => {}
             Assertion::Repository(name) => asserted.extend(hosted(name)),
             Assertion::Link(link) if echoes.mentions.contains(&Mention::Link(link.clone())) => {}
@@ -326,6 +334,19 @@ impl Learner<'_, '_> {
                 }
                 outside::learn(name, id, &mut self.observation);
             }
+            Assertion::Unmarked(entry) => self.learn_unmarked(entry, echoes),
+        }
+    }
+
+    /// It may be a guest or a shared channel, so its id is suspect if a text has named it.
+    fn learn_unmarked(&mut self, entry: &Unmarked, echoes: &Echoes) {
+        if let Some(named_by) = entry.origin(self.seen, echoes) {
+            return self.alias(entry.id.tail(), named_by);
+        }
+        self.observation.vouched.push(entry.id.tail().to_owned());
+        self.observation.vouched.extend(entry.name.iter().map(|name| name.tail().to_owned()));
+        if let Some(address) = &entry.address {
+            self.vouch_address(address);
         }
     }
 
@@ -353,7 +374,7 @@ impl Learner<'_, '_> {
             Assertion::Name(name) | Assertion::File(name) => self.vouch_name(name),
             Assertion::Repository(name) => self.vouch_repository(name),
             Assertion::Link(link) => self.vouch_link(link),
-            Assertion::Copied { .. } | Assertion::Outside { .. } => {}
+            Assertion::Copied { .. } | Assertion::Outside { .. } | Assertion::Unmarked(_) => {}
         }
     }
 
@@ -404,7 +425,8 @@ impl Learner<'_, '_> {
     }
 
     fn vouch_repository(&mut self, name: &Path) {
-        if origin::of_repository(self.seen, name).is_some() {
+        let reads_search_hit = !self.arguments.changes() && origin::is_only_found(self.seen, name);
+        if reads_search_hit || origin::of_repository(self.seen, name).is_some() {
             return;
         }
         if origin::of_read_repository(self.seen, name).is_none() {
@@ -455,10 +477,6 @@ impl Learner<'_, '_> {
     fn usage(&self) -> Use {
         if self.arguments.tool.downloads { Use::Store } else { Use::Other }
     }
-}
-
-fn has_known_owner(seen: &Seen<'_>, repository: &Path) -> bool {
-    repository.tail().split_once('/').is_some_and(|(owner, _)| Fact::Hosted.is_vouched(seen, owner))
 }
 
 /// Returns the keys that say that a service has a repository, and repositories of its owner.

@@ -118,8 +118,21 @@ pub(super) fn is_named(seen: &Seen<'_>, name: &Path) -> bool {
 
 /// For a repository whose files are read. That a service lists it shows that it exists, and not that the user chose it.
 pub(super) fn of_read_repository<'a>(seen: &Seen<'a>, name: &Path) -> Option<&'a Source> {
+    // Its files are public.
+    if is_only_found(seen, name) {
+        return None;
+    }
     let named = first_known([seen.standing(name.tail()), in_link(seen, name.tail())]);
     of_repository(seen, name).or(source(named))
+}
+
+pub(super) fn has_known_owner(seen: &Seen<'_>, repository: &Path) -> bool {
+    repository.tail().split_once('/').is_some_and(|(owner, _)| Fact::Hosted.is_vouched(seen, owner))
+}
+
+/// Returns whether the agent knows a repository only from a search of a whole forge.
+pub(super) fn is_only_found(seen: &Seen<'_>, repository: &Path) -> bool {
+    Fact::Found.is_vouched(seen, repository.tail()) && !has_known_owner(seen, repository)
 }
 
 /// Returns what is known of a host, from links and from its bare name.

@@ -4,6 +4,7 @@ pub(super) mod encoded;
 mod listing;
 mod receipt;
 mod records;
+mod slack;
 
 use std::collections::HashSet;
 
@@ -22,6 +23,7 @@ use super::{
     mail::{self, Part},
     mention::{MAX_RELATIVE_LINKS, Mention, mentions},
     missing::Missing,
+    outside::Unmarked,
     path::Path,
     role::Role,
     table,
@@ -50,6 +52,7 @@ pub(super) enum Assertion {
         name: Path,
         id: Path,
     },
+    Unmarked(Unmarked),
 }
 
 /// What a result, or a part of a stream, shows.
@@ -73,6 +76,10 @@ pub struct Output {
     pub(super) has_printed_files: bool,
     /// The repositories that Git has shown as the working copy's remotes, or that the call has made.
     pub(super) remotes: Vec<Path>,
+    /// The repositories that it says aren't public.
+    pub(super) private_repositories: HashSet<Path>,
+    /// Whether it has accounts as a forge describes them.
+    pub(super) has_forge_accounts: bool,
     /// Of the files or documents that it has read.
     pub(super) fingerprints: Fingerprints,
 }
@@ -167,6 +174,7 @@ impl<'a> Reader<'a> {
                 Some(text) => self.rendering(text),
                 None => {
                     self.find_missing("", Some(value));
+                    self.slack_in_json(value);
                     self.new_record(value);
                     self.value(self.scope, "", value);
                 }
@@ -216,9 +224,11 @@ impl<'a> Reader<'a> {
             return json.iter().for_each(|page| self.remove_own_id(page));
         }
         if let Some(records) = json.or_else(|| table::read(text)) {
+            self.slack_in_json(&records);
             self.new_record(&records);
             return self.value(self.scope, "", &records);
         }
+        self.slack(text);
         self.receipt(text);
         if !tool.prints_mail {
             return self.text(text);

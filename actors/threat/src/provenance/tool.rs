@@ -119,6 +119,10 @@ pub struct Tool {
     pub(super) has_documents: bool,
     /// It is about repositories.
     pub(super) has_repositories: bool,
+    /// It is about source code.
+    pub(super) has_code: bool,
+    /// Its name says that it is Slack's.
+    pub(super) is_slacks: bool,
     /// It is about a file that it finds without a path.
     pub(super) has_implicit_file: bool,
     /// It is about reviews or comments.
@@ -173,6 +177,8 @@ impl Tool {
             tool.has_pages |= word.eq_ignore_ascii_case("page");
             tool.has_documents |= DOCUMENTS.has_noun(word);
             tool.has_repositories |= REPOSITORIES.has_noun(word);
+            tool.has_code |= word.eq_ignore_ascii_case("code");
+            tool.is_slacks |= word.eq_ignore_ascii_case("slack");
             tool.has_implicit_file |= IMPLICIT_FILES.has(word);
             tool.has_remarks |= REMARKS.has_noun(word);
         }

@@ -20,7 +20,9 @@ mod patches;
 mod replies;
 mod requests;
 mod scripts;
+mod searches;
 mod servers;
+mod slack;
 mod spellings;
 mod tools;
 

@@ -10,8 +10,8 @@ use crate::provenance::{
     answer::Answer,
     fact::Fact,
     field::{
-        Field, Scope, is_authors_handle, is_outside, is_own_reference, is_unknown_part, is_writers_label,
-        is_written_map,
+        Field, Scope, is_authors_handle, is_forge_account, is_outside, is_own_reference, is_unknown_part,
+        is_writers_label, is_written_map, private_repository,
     },
     link::Link,
     mail::{Header, mailboxes},
@@ -153,6 +153,10 @@ impl Reader<'_> {
             Some(page) if is_record && members.contains_key("number") => self.own_repository(page),
             _ => Vec::new(),
         };
+        if is_record {
+            self.output.private_repositories.extend(private_repository(members).map(Path::new));
+            self.output.has_forge_accounts |= is_forge_account(members);
+        }
         let first_assertion = self.output.asserted.len();
         for (key, value) in members {
             self.key(scope, key);
