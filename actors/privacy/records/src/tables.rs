@@ -26,6 +26,7 @@ mod table;
 mod tests;
 mod transposed;
 pub(crate) mod tuples;
+mod two_lines;
 mod words;
 mod wrapped;
 
@@ -50,6 +51,8 @@ struct Candidate<'t, 'v> {
     rest: Lines<'t>,
     /// The line before it, trimmed.
     previous: &'t str,
+    /// The same line with its indentation, unless it belongs to another table.
+    above: Option<Slice<'t>>,
     vocabulary: &'v dyn Vocabulary,
 }
 
@@ -106,7 +109,7 @@ pub(crate) fn leading_table_end(input: Input<'_, '_>) -> Option<usize> {
     }) {
         return None;
     }
-    let candidate = Candidate { line, rest, previous, vocabulary: input.vocabulary };
+    let candidate = Candidate { line, rest, previous, above: None, vocabulary: input.vocabulary };
     let drawn = || aligned::read(&candidate).filter(|table| table.is_drawn);
     let table = boxed::read(&candidate).or_else(|| delimited::read(&candidate)).or_else(drawn)?;
     let is_certain =
@@ -124,6 +127,7 @@ fn read_lines<'t>(
     let mut statements = statements.iter().peekable();
     let mut lines = Lines::new(input.text, input.start, Margin::None);
     let mut previous = "";
+    let mut above = None;
     let mut is_in_diff = false;
     let mut read_to = input.start;
     while let Some(whole) = lines.next()
@@ -140,7 +144,8 @@ fn read_lines<'t>(
         let margin = if is_in_diff { Margin::Diff } else { Margin::of(whole) };
         let line = margin.strip(whole).unwrap_or(whole).without_byte_order_mark();
         let rest = lines.with_margin(margin);
-        let candidate = Candidate { line, rest, previous, vocabulary: input.vocabulary };
+        let candidate = Candidate { line, rest, previous, above, vocabulary: input.vocabulary };
+        above = Some(line);
         previous = line.text.trim_ascii();
         if previous.is_empty() || previous.starts_with(['{', '}', '<']) {
             continue;
@@ -154,6 +159,7 @@ fn read_lines<'t>(
         if let Some(table) = table {
             read_to = table.span().end;
             previous = "";
+            above = None;
             if table.emit(input.text, input.vocabulary, records) {
                 ranges.push(table.span());
             }

@@ -48,6 +48,7 @@ mod unlisted;
 mod unquoted_rows;
 mod unusual;
 mod whole_values;
+mod wrapped_headings;
 mod wrappers;
 
 use aesp_detect::{Detector, Finding, Hints, Place, splice};

@@ -9,6 +9,7 @@ use super::{
     shape,
     slice::Slice,
     table::{Cell, Row, SAMPLE_ROWS, Table},
+    two_lines,
     words::Measure,
 };
 
@@ -27,7 +28,7 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
         && let Some(line) =
             rest.find(|line| line.start >= table.span().end && !line.text.trim_ascii().is_empty())
         && let Some(block) =
-            read_block(&Candidate { line, rest: rest.clone(), previous: "", ..*candidate }, true)
+            read_block(&Candidate { line, rest: rest.clone(), previous: "", above: None, ..*candidate }, true)
         && block.rows.iter().map(Row::first).eq(table.rows.iter().map(Row::first))
     {
         header = line;
@@ -102,6 +103,11 @@ fn read_block<'t>(candidate: &Candidate<'t, '_>, continues: bool) -> Option<Tabl
     let is_block = candidate.line.text.ends_with(CONTINUED);
     let mut body = Body { table: Table::new(header), columns, is_block, vocabulary: candidate.vocabulary };
     body.table.is_drawn = rule.is_some();
+    if !is_underlined && body.join_line_below(&lines) {
+        lines.next();
+    } else if let Some(above) = candidate.above {
+        body.join_line_above(above);
+    }
     let is_regular = body.read(lines.clone(), SAMPLE_ROWS);
     if !is_regular || !(continues || rule.is_some() || body.confirms_header()) {
         return None;
@@ -204,6 +210,23 @@ struct Body<'t, 'v> {
 }
 
 impl<'t> Body<'t, '_> {
+    /// Adds the next line to the keys, if the headings go on there. Returns whether they do.
+    fn join_line_below(&mut self, lines: &Lines<'t>) -> bool {
+        let Some(below) = lines.peek() else { return false };
+        let lower = self.columns.place(below).row;
+        let Some(keys) = two_lines::keys(&self.table.header, &lower, self.vocabulary) else { return false };
+        self.table.keys = keys;
+        true
+    }
+
+    /// Adds the line above the header to the keys, if the headings begin there.
+    fn join_line_above(&mut self, above: Slice<'t>) {
+        let upper = self.columns.place(above).row;
+        if let Some(keys) = two_lines::keys(&upper, &self.table.header, self.vocabulary) {
+            self.table.keys = keys;
+        }
+    }
+
     /// Reads the table's rows from its first on, until it has `limit`. Returns whether at least half of them fit the columns exactly.
     fn read(&mut self, mut lines: Lines<'t>, limit: usize) -> bool {
         self.table.rows.clear();

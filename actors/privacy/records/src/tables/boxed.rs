@@ -11,6 +11,7 @@ use super::{
     shape,
     slice::Slice,
     table::{Cell, Row, Table},
+    two_lines,
     words::Measure,
 };
 
@@ -61,6 +62,7 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     }
     if !is_ruled {
         frame.read_header_lines(&mut table, &mut lines);
+        frame.read_wrapped_headings(&mut table, &mut lines, candidate.vocabulary);
     }
     let first = lines.clone().take(2).find(|line| !shape::is_rule(line.text))?;
     let is_title = table.width() == 1 && has_top && frame.row(first, 0).cells.len() > 1;
@@ -160,6 +162,23 @@ impl<'t> Frame<'t> {
             } else if !(table.is_drawn && (is_types || row.texts().all(|text| text == "---"))) {
                 return;
             }
+            lines.next();
+        }
+    }
+
+    /// Takes the next line, if the headings go on there.
+    fn read_wrapped_headings(
+        &self,
+        table: &mut Table<'t>,
+        lines: &mut Lines<'t>,
+        vocabulary: &dyn Vocabulary,
+    ) {
+        let Some(line) = lines.peek().filter(|line| has_bar(line.text)) else { return };
+        let lower = self.row(line, table.width());
+        if lower.cells.len() == table.width()
+            && let Some(keys) = two_lines::keys(&table.header, &lower, vocabulary)
+        {
+            table.keys = keys;
             lines.next();
         }
     }

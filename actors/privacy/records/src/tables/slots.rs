@@ -19,7 +19,7 @@ pub(crate) fn assign_cells(text: &str, vocabulary: &dyn Vocabulary, gaps: &mut G
     let mut previous = "";
     let mut read_to = 0;
     while let Some(line) = lines.next().map(Slice::without_byte_order_mark) {
-        let candidate = Candidate { line, rest: lines.clone(), previous, vocabulary };
+        let candidate = Candidate { line, rest: lines.clone(), previous, above: None, vocabulary };
         let is_first = previous.is_empty() && line.start <= '\u{feff}'.len_utf8();
         previous = line.text.trim_ascii();
         if line.start < read_to || previous.is_empty() || previous.starts_with(['{', '}', '<', '|']) {
