@@ -65,8 +65,8 @@ impl<'t> Candidate<'t, '_> {
     /// Returns the table without delimiters that begins here. `name email` may be one heading or two.
     fn bare_table(&self) -> Option<Table<'t>> {
         let Some(single) = single::read(self) else { return spaced::read(self) };
-        let has_address = single.rows.first().is_some_and(|row| row.first().contains('@'));
-        if has_address { spaced::read(self).or(Some(single)) } else { Some(single) }
+        let may_be_wider = single.rows.first().is_some_and(|row| spaced::has_date_or_mail(row.first()));
+        if may_be_wider { spaced::read(self).or(Some(single)) } else { Some(single) }
     }
 
     /// Returns whether the line before leaves a list or a statement of source code open.

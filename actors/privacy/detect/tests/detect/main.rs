@@ -41,6 +41,7 @@ mod remainder;
 mod remembered;
 mod rendering;
 mod rules;
+mod spaced_rows;
 mod sparse_tables;
 mod structures;
 mod tenants;

@@ -1,7 +1,11 @@
 //! Tables with one space between their cells, as `awk` and Python's `print` write them.
 
-use aesp_record_model::words::has_digit;
+mod word_counts;
 
+use std::borrow::Cow;
+
+use self::word_counts::Column;
+pub(super) use self::word_counts::has_date_or_mail;
 use super::{
     Candidate, shape,
     slice::Slice,
@@ -21,9 +25,11 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
         return None;
     }
     let mut table = Table::new(header);
-    let known = table.known_columns(candidate.vocabulary);
+    let intact = intact_row(candidate, table.width()).unwrap_or_default();
+    let column = |(at, key): (usize, &Cow<'_, str>)| Column::new(key, intact.get(at), candidate.vocabulary);
+    let columns: Vec<_> = table.keys.iter().enumerate().map(column).collect();
     for line in candidate.rest.clone() {
-        let Some(row) = row(line, &known) else { break };
+        let Some(row) = row(line, &columns) else { break };
         table.rows.push(row);
         if table.rows.len() == SAMPLE_ROWS && !table.holds_data(candidate.vocabulary) {
             return None;
@@ -52,19 +58,27 @@ fn words(line: Slice<'_>) -> Vec<Cell<'_>> {
     cells
 }
 
-/// Reads a row. Its further words go to the first known column that begins like a name, or else to the last.
-fn row<'t>(line: Slice<'t>, known: &[bool]) -> Option<Row<'t>> {
-    let mut cells = words(line);
-    let further = cells.len().checked_sub(known.len())?;
+/// Returns the first row that has one word for each column.
+fn intact_row<'t>(candidate: &Candidate<'t, '_>, width: usize) -> Option<Vec<Cell<'t>>> {
+    candidate.rest.clone().take(SAMPLE_ROWS).map(words).find(|cells| cells.len() == width)
+}
+
+fn row<'t>(line: Slice<'t>, columns: &[Column]) -> Option<Row<'t>> {
+    let words = words(line);
+    let further = words.len().checked_sub(columns.len())?;
     if further > MAX_FURTHER_WORDS || line.text.trim_ascii().is_empty() {
         return None;
     }
-    let is_name =
-        |text: &str| text.starts_with(char::is_uppercase) && !has_digit(text) && !text.contains('@');
-    let named = cells.iter().zip(known).position(|(cell, is_known)| *is_known && is_name(cell.text()));
-    let column = named.unwrap_or(known.len() - 1);
-    let start = cells[column].content.start - line.start;
-    let end = cells[column + further].content.end() - line.start;
-    cells.splice(column..=column + further, [Cell::plain(line.take(end).skip(start))]);
+    if further == 0 {
+        return Some(Row { span: line.span(), cells: words });
+    }
+    let mut cells = Vec::with_capacity(columns.len());
+    let mut first = 0;
+    for count in word_counts::of(&words, columns) {
+        let start = words[first].content.start - line.start;
+        let end = words[first + count - 1].content.end() - line.start;
+        cells.push(Cell::plain(line.take(end).skip(start)));
+        first += count;
+    }
     Some(Row { span: line.span(), cells })
 }
