@@ -5,6 +5,7 @@ use std::{borrow::Cow, ops::Range};
 use super::{Index, PERSON, Remembered, Value, unescaped};
 use crate::{
     Error,
+    cell_borders::is_in_border,
     error::Budget,
     fingerprint::{next_part, plain_part},
 };
@@ -18,8 +19,8 @@ type Found = Option<(Range<usize>, Value)>;
 enum Spelling {
     Plain,
     Written,
-    /// Plain, and without the commas that a space follows. Other commas divide cells.
-    WithoutCommas,
+    /// Plain, and without commas and the other borders of cells.
+    WithoutBorders,
     /// Without escapes, which have at most so many backslashes.
     Unescaped(usize),
 }
@@ -31,7 +32,7 @@ struct Reading<'t> {
     /// Whether a part so far is written in another way than it was read.
     has_respelled: bool,
     has_escapes: bool,
-    has_commas: bool,
+    has_borders: bool,
 }
 
 impl<'t> Reading<'t> {
@@ -39,16 +40,16 @@ impl<'t> Reading<'t> {
     #[inline]
     fn read(&mut self, part: Range<usize>) -> (Cow<'t, str>, usize) {
         let written = (self.text[part.clone()].into(), part.end);
-        let is_comma = self.text.as_bytes()[part.start..].starts_with(b", ");
+        let is_border = is_in_border(self.text, part.start);
         match self.spelling {
             Spelling::Written => return written,
             Spelling::Unescaped(most) => {
                 return unescaped::part(self.text, part.start, most).unwrap_or(written);
             }
-            Spelling::WithoutCommas if is_comma => return ("".into(), part.end),
-            Spelling::Plain | Spelling::WithoutCommas => {}
+            Spelling::WithoutBorders if is_border => return ("".into(), part.end),
+            Spelling::Plain | Spelling::WithoutBorders => {}
         }
-        self.has_commas |= is_comma;
+        self.has_borders |= is_border;
         self.has_escapes |= unescaped::part(self.text, part.start, 1).is_some();
         let (plain, end) = plain_part(self.text, part);
         self.has_respelled |= matches!(plain, Cow::Owned(_));
@@ -58,7 +59,7 @@ impl<'t> Reading<'t> {
 
 impl Remembered {
     /// Reads the text in its plain spelling. If that differs, also as it is written, since older fingerprints have no plain spelling.
-    /// If it has escapes, also without them. A name or an address is also read without its commas.
+    /// If it has escapes, also without them. A name or an address is also read across cells.
     pub(super) fn longest(
         &self,
         index: &Index,
@@ -71,12 +72,12 @@ impl Remembered {
             spelling: Spelling::Plain,
             has_respelled: false,
             has_escapes: false,
-            has_commas: false,
+            has_borders: false,
         };
         let mut longest = self.follow(index, &mut reading, first.clone(), budget)?;
-        // A comma that is the first part begins no value.
-        if reading.has_commas && !text[first.start..].starts_with(',') {
-            reading.spelling = Spelling::WithoutCommas;
+        // A border that is the first part begins no value.
+        if reading.has_borders && !is_in_border(text, first.start) {
+            reading.spelling = Spelling::WithoutBorders;
             let found = self.follow(index, &mut reading, first.clone(), budget)?;
             let found =
                 found.filter(|(_, value)| matches!(&*index.type_names[value.data_type], PERSON | "LOCATION"));

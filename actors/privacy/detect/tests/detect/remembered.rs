@@ -151,7 +151,7 @@ fn a_comma_separates_the_words_of_a_name() {
         }
     }
     let detector = after(&json!({ "full_name": "Oldenkamp Marit", "phone": "39 98 12" }));
-    for text in ["7,Oldenkamp,Marit", "sizes 39, 98, 12"] {
+    for text in ["7,Oldenkamp\nMarit,8", "sizes 39, 98, 12", "7,39,98,12"] {
         assert!(detector.scan_text(text, &Hints::default()).unwrap().is_empty(), "{text}");
     }
 }
@@ -205,7 +205,7 @@ fn a_value_is_joined_only_of_remembered_ones() {
 #[test]
 fn everyday_words_short_numbers_and_parts_of_words_are_not() {
     let detector = customers();
-    for text in ["Long ago", "78750 items", "Brenner Renners", "renner.run()", "0.4155550132", "Zoë\tQuillon"]
+    for text in ["Long ago", "78750 items", "Brenner Renners", "renner.run()", "0.4155550132", "Zoë\nQuillon"]
     {
         assert!(detector.scan_text(text, &Hints::default()).unwrap().is_empty(), "{text}");
     }
@@ -321,6 +321,28 @@ fn a_value_that_is_found_again_joins_no_cells() {
             mask_with(&detector, &json!(text).to_string(), &Hints::default()),
             json!(expected).to_string()
         );
+    }
+}
+
+#[test]
+fn a_value_is_found_across_the_borders_of_cells() {
+    let detector = after(&json!({ "full_name": "Marit Oldenkamp", "address": "12 Fore St, Truro" }));
+    for (text, expected) in [
+        ("7,Marit,Oldenkamp,gold", "7,[PERSON],[PERSON],gold"),
+        ("7,Marit,,Oldenkamp,gold", "7,[PERSON],,[PERSON],gold"),
+        ("7\tMarit\tOldenkamp", "7\t[PERSON]\t[PERSON]"),
+        ("| Marit | Oldenkamp |", "| [PERSON] | [PERSON] |"),
+        (r#"7,"Marit","Oldenkamp",gold"#, r#"7,"[PERSON]","[PERSON]",gold"#),
+        ("(7, 'Marit', 'Oldenkamp')", "(7, '[PERSON]', '[PERSON]')"),
+        ("7;12 Fore St;Truro;gold", "7;[LOCATION];[LOCATION];gold"),
+        ("7|12 Fore St|Truro|gold", "7|[LOCATION]|[LOCATION]|gold"),
+        ("7\t12 Fore St\tTruro", "7\t[LOCATION]\t[LOCATION]"),
+        ("Ask Marit&nbsp;Oldenkamp today", "Ask [PERSON] today"),
+        ("Ask Marit \u{1b}[1;31mOldenkamp today", "Ask [PERSON] today"),
+        ("7,Marit,gold,Oldenkamp", "7,Marit,gold,Oldenkamp"),
+    ] {
+        let masked = mask_with(&detector, &json!(text).to_string(), &Hints::default());
+        assert_eq!(masked, json!(expected).to_string());
     }
 }
 
