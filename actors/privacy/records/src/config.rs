@@ -27,6 +27,7 @@ use std::ops::Range;
 
 pub(crate) use self::changes::new_values;
 pub use self::commands::{option_key, password_option};
+pub(crate) use self::markup::is_symbol;
 use aesp_record_model::{Input, Records};
 
 /// Adds the records that it finds. `literals` are the ranges, in order, whose pairs are already read.

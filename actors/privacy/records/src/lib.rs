@@ -11,6 +11,7 @@ mod code;
 mod config;
 mod database_logs;
 mod escaped_json;
+mod escaped_letters;
 mod forms;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;

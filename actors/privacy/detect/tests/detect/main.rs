@@ -14,6 +14,7 @@ mod decorated;
 mod details;
 mod dumps;
 mod enclosed;
+mod escaped_labels;
 mod every_format;
 mod exports;
 mod files;

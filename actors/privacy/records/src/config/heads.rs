@@ -8,6 +8,7 @@ use aesp_record_model::{
 };
 
 use super::{markup, signs::WIDE_COLON_END};
+use crate::escaped_letters;
 
 /// How far before its sign a key begins at most, with its padding.
 const KEY_BYTES: usize = 112;
@@ -184,6 +185,7 @@ fn sign_span(input: Input<'_, '_>, at: usize) -> Option<Range<usize>> {
     let bytes = input.text.as_bytes();
     match (&bytes[input.start..at], &bytes[at..]) {
         ([.., 0xef, 0xbc], [WIDE_COLON_END, ..]) => Some(at - 2..at + 1),
+        (_, [b'=', b'8'..=b'E', ..]) if escaped_letters::has_sign(input.text, at) => None,
         ([.., b'A'..=b'Z' | b'a'..=b'z'], [b'=', b'=', b'!' | b'#'..=b'&' | b'('..=b'~', ..])
             if follows_variable(input, at) =>
         {
@@ -247,17 +249,6 @@ fn is_letter(sign: char) -> bool {
     sign.is_ascii_alphanumeric() || !(sign.is_ascii() || markup::is_symbol(sign))
 }
 
-/// Returns whether a text begins with a letter beyond ASCII, as PyYAML and Java escape it: `\xE9`, `\u00e9`.
-fn is_escaped_letter(text: &str) -> bool {
-    let digits = match text.as_bytes() {
-        [b'\\', b'x', ..] => text.get(2..4),
-        [b'\\', b'u', ..] => text.get(2..6),
-        _ => None,
-    };
-    let letter = digits.and_then(|digits| char::from_u32(u32::from_str_radix(digits, 16).ok()?));
-    letter.is_some_and(|letter| !letter.is_ascii() && is_letter(letter))
-}
-
 /// Returns the key that ends a text. `is_in_brackets` says that a `]` follows it.
 fn key_ending(text: &str, mut is_in_brackets: bool) -> Option<&str> {
     let mut start = text.len();
@@ -271,7 +262,7 @@ fn key_ending(text: &str, mut is_in_brackets: bool) -> Option<&str> {
             }
             '\'' | '’' => text[..at].ends_with(is_letter) && text[start..].starts_with("s "),
             '/' => text[..at].ends_with(is_letter) && text[start..].starts_with(is_letter),
-            '\\' => is_escaped_letter(&text[at..]),
+            '\\' | '=' | '&' | '#' | ';' => escaped_letters::has_sign(text, at),
             '[' => std::mem::take(&mut is_in_brackets),
             ']' => {
                 is_in_brackets = true;
@@ -293,7 +284,8 @@ fn key_ending(text: &str, mut is_in_brackets: bool) -> Option<&str> {
     let key = key.rsplit_once(" -").map_or(key, |(_, option)| option);
     let numbers = key.len() - key.trim_start_matches(|sign: char| !sign.is_alphabetic()).len();
     let key = key[..numbers].rfind(' ').map_or(key, |space| &key[space + 1..]);
-    let key = if is_escaped_letter(key) { key } else { key.trim_start_matches(|sign| !is_letter(sign)) };
+    let begins_with_escape = !key.is_empty() && escaped_letters::has_sign(key, 0);
+    let key = if begins_with_escape { key } else { key.trim_start_matches(|sign| !is_letter(sign)) };
     key.contains(char::is_alphabetic).then_some(key)
 }
 

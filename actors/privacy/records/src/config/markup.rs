@@ -24,7 +24,7 @@ pub(super) fn is_space(sign: char) -> bool {
 }
 
 /// Returns whether a character is beyond ASCII, and is punctuation, a space or a symbol.
-pub(super) fn is_symbol(sign: char) -> bool {
+pub(crate) fn is_symbol(sign: char) -> bool {
     matches!(
         sign,
         '\u{80}'..='\u{bf}' | '\u{2000}'..='\u{2bff}' | '\u{3000}'..='\u{3004}' | '\u{3008}'..='\u{303f}'

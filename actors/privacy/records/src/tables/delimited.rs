@@ -16,6 +16,7 @@ use super::{
     grid, shape,
     table::{Cell, Row, SAMPLE_ROWS, Table},
 };
+use crate::escaped_letters;
 
 /// In the order in which they win a tie.
 const DELIMITERS: [u8; 4] = *b"\t;|,";
@@ -85,7 +86,7 @@ impl Guess {
         let mut all = 0;
         let mut tight = 0;
         let mut lopsided = 0;
-        for at in memchr::memchr_iter(delimiter, bytes) {
+        for at in memchr::memchr_iter(delimiter, bytes).filter(|at| !escaped_letters::has_sign(line, *at)) {
             let precedes_text = bytes.get(at + 1).is_some_and(|next| *next != b' ');
             all += 1;
             tight += usize::from(precedes_text);
