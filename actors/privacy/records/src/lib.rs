@@ -18,6 +18,7 @@ pub mod fuzzing;
 mod margin;
 mod multipart;
 mod php;
+mod printed_strings;
 mod read;
 mod slots;
 mod snapshot;

@@ -25,7 +25,7 @@ use self::{
 use crate::{
     blame,
     code::{self, Language, Passage, Role, Syntax},
-    config, database_logs, escaped_json, forms, multipart, php, snapshot, tables,
+    config, database_logs, escaped_json, forms, multipart, php, printed_strings, snapshot, tables,
 };
 
 /// How deep texts are read in texts, as in a string in a diff in a code fence. Each level reads its bytes once more.
@@ -112,7 +112,7 @@ fn shape(bytes: &[u8]) -> Shape {
         [_, b':', _] | [b' ' | b'(' | b'[' | b',', b'"' | b'\'', _] | [_, b'(', b'0'..=b'9'] => true,
         _ => false,
     };
-    if classes & WEAK_SIGN != 0 && bytes.windows(3).any(is_sign) {
+    if classes & WEAK_SIGN != 0 && (bytes.windows(3).any(is_sign) || printed_strings::may_begin(bytes)) {
         Shape::Structured
     } else if classes & SPACE != 0 {
         Shape::Words
@@ -266,6 +266,7 @@ fn read_data<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'t>) 
     for inside in structured_values(text, &records.events()[first_event..]) {
         read_text(input.part(inside), None, depth + 1, records);
     }
+    printed_strings::read(input, records);
     ranges.sort_unstable_by_key(|range| range.start);
     let mut at = input.start;
     for range in ranges.into_iter().filter(|range| fills_lines(input, range)) {

@@ -35,6 +35,7 @@ mod marked;
 mod one_person;
 mod one_record;
 mod ordinary;
+mod printed_strings;
 mod programs;
 mod projects;
 mod records;
