@@ -1,5 +1,6 @@
 //! XML and HTML, also as fragments amid other text.
 
+mod captions;
 mod content;
 mod copies;
 mod dialects;

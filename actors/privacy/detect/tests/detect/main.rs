@@ -48,6 +48,7 @@ mod sparse_tables;
 mod structures;
 mod tenants;
 mod unlisted;
+mod unmarked_labels;
 mod unquoted_rows;
 mod unusual;
 mod whole_values;

@@ -5,6 +5,7 @@ use std::{borrow::Cow, ops::Range};
 use aesp_record_model::{Form, words::is_among};
 
 use super::{
+    captions::Caption,
     content::{self, Group, MAX_KEY_BYTES, Piece},
     copies::with_copies,
     kinds::Kind,
@@ -54,6 +55,9 @@ impl<'t> Page<'_, 't, '_> {
     fn visit(&mut self, index: usize) -> usize {
         let tree = self.tree;
         let node = &tree.nodes[index];
+        if matches!(node.kind, Kind::Block | Kind::Inline | Kind::Item) && self.label.is_none() {
+            self.caption(index);
+        }
         match node.kind {
             Kind::Text => self.text(index),
             Kind::Inline | Kind::Void => {}
@@ -96,6 +100,15 @@ impl<'t> Page<'_, 't, '_> {
 
     fn add(&mut self, key: Cow<'t, str>, start: usize, pieces: &[Piece], form: Form) {
         self.group.add(self.writer, start, content::values(self.tree.text, key, pieces, form));
+    }
+
+    fn caption(&mut self, index: usize) {
+        let Some(caption) = Caption::at(self.writer, self.tree, index) else { return };
+        if caption.key.split(' ').count() <= MAX_LABEL_WORDS {
+            let element = &self.tree.nodes[index];
+            let pieces = with_copies(self.tree, element.after, &caption.value);
+            self.add(caption.key, element.span.start, &pieces, caption.form);
+        }
     }
 
     fn definition(&mut self, index: usize) {
