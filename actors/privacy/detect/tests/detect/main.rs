@@ -32,6 +32,7 @@ mod mail;
 mod maps;
 mod margins;
 mod marked;
+mod named_columns;
 mod one_person;
 mod one_record;
 mod ordinary;

@@ -297,10 +297,27 @@ impl<'t> Table<'_, 't, '_> {
         }
     }
 
+    /// Begins a record for each column of values with its heading, which may be a person's name.
+    fn headed_groups(&mut self, top: &Row) -> Vec<Group<'t>> {
+        let mut groups = Vec::new();
+        if !top.is_header() {
+            return groups;
+        }
+        for cell in top.cells.iter().skip(1) {
+            let mut group = Group::default();
+            if self.key(cell).is_some_and(|key| key.contains(' ')) {
+                let values = content::values(self.tree.text, "heading".into(), &cell.pieces, Form::Data);
+                group.add(self.writer, cell.start, values);
+            }
+            groups.push(group);
+        }
+        groups
+    }
+
     /// Writes the cells that follow a label in their row. After a `<th>`, each further column is a further record.
     fn read_labelled(&mut self, rows: &[Row]) {
         let text = self.tree.text;
-        let mut groups: Vec<Group<'t>> = Vec::new();
+        let mut groups = self.headed_groups(&rows[0]);
         let mut label: Option<(&Cell, Cow<'t, str>)> = None;
         for row in rows {
             // A label stays in force in the rows that it spans.

@@ -19,6 +19,9 @@ const DESCRIBING_HEADINGS: [&str; 20] = [
     "nullable", "default", "format", "constraints", "validation", "label", "count", "status",
 ];
 
+/// The key of a column's own heading. It names no field, so the heading counts only if it is evidently a person's name.
+const HEADING: &str = "heading";
+
 pub(super) fn describes_fields(heading: &str) -> bool {
     is_among(&DESCRIBING_HEADINGS, heading)
 }
@@ -105,8 +108,15 @@ impl<'a, 't> Transposed<'a, 't> {
         if self.is_record.iter().filter(|is_record| **is_record).count() > 1 {
             records.open(None, Container::List, span.start);
         }
-        for (column, _) in columns.iter().zip(&self.is_record).filter(|(_, is_record)| **is_record) {
+        let has_headings = !self.is_headless && span.start == self.table.header.span.start;
+        for (at, column) in columns.iter().enumerate().filter(|(at, _)| self.is_record[*at]) {
             records.open(None, Container::Record, span.start);
+            if has_headings
+                && let Some(heading) = self.table.header.cells.get(at)
+                && may_be_full_name(heading.text())
+            {
+                heading.emit(HEADING.into(), records);
+            }
             for (heading, cell) in column {
                 cell.emit(heading.key(), records);
             }
@@ -114,6 +124,10 @@ impl<'a, 't> Transposed<'a, 't> {
         }
         records.close_to(depth, span.end);
     }
+}
+
+fn may_be_full_name(heading: &str) -> bool {
+    heading.contains(' ') && !shape::is_value_heading(heading)
 }
 
 /// Returns for each column whether at least half of its cells in these rows are data.
