@@ -29,6 +29,8 @@ use crate::{
 };
 
 const MAX_LABEL_BYTES: usize = 128;
+/// The member by which Terraform marks the `value` beside it as a secret.
+const SENSITIVE: &str = "sensitive";
 const NAMING: Uses = Uses::LABEL.and(Uses::KIND);
 
 /// A value that is read as a key.
@@ -95,6 +97,12 @@ impl Signs {
                 || records::is_secret_kind(uses, text)
                 || (is_item && aesp_records::password_option(text).is_some());
         }
+    }
+
+    /// Notes a member that is `true` or `false`.
+    #[inline]
+    pub(crate) fn note_flag(&mut self, name: &str) {
+        self.has_named_key |= name == SENSITIVE;
     }
 
     /// Notes the value of a member `code`.
@@ -211,6 +219,8 @@ struct Scope<'d> {
     is_coding: bool,
     /// The key that a code in it stands for.
     coded: Option<&'static str>,
+    /// Whether it has `"sensitive": true`.
+    is_sensitive: bool,
     /// How many words a scalar has, up to a few.
     words: usize,
     members: Members<'d>,
@@ -229,6 +239,11 @@ impl Scope<'_> {
 
 impl<'d> Finder<'d, '_> {
     fn close(&mut self, scope: &mut Scope<'d>, name: &str) {
+        // A key such as `db_password` knows the type better.
+        if scope.is_sensitive && !self.keys.read(name.as_bytes()).is_field() {
+            let label = Label { text: "secret".into(), key: self.keys.read(b"secret") };
+            scope.members.label_values(label, &mut self.found);
+        }
         if let Some(label) = scope.members.close(&mut self.found) {
             scope.label = Some(label);
         }
@@ -291,7 +306,15 @@ impl<'d> Visitor for Finder<'d, '_> {
         Ok(())
     }
 
-    fn leave(&mut self, scope: &mut Scope<'d>, outer: &mut Scope<'d>, member: Member<'_>, _: &Extent<'_>) {
+    fn leave(
+        &mut self,
+        scope: &mut Scope<'d>,
+        outer: &mut Scope<'d>,
+        member: Member<'_>,
+        extent: &Extent<'_>,
+    ) {
+        let is_true = member.is_boolean && extent.value.len() == "true".len();
+        outer.is_sensitive |= is_true && member.name() == SENSITIVE;
         let is_scalar = member.shape == Shape::Scalar;
         self.close(scope, member.name());
         outer.has_literal |= scope.has_literal;

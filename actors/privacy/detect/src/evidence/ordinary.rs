@@ -79,7 +79,9 @@ impl<'d> Evidence<'d> {
             }
             self.signs.note_member(ordinary.uses);
             record.shows |= ordinary.shows;
-        } else if !names::is_plain(name) {
+        } else if names::is_plain(name) {
+            self.signs.note_flag(name);
+        } else {
             return false;
         }
         record.admit(Member { step: Step::Name(name), shape: Shape::Scalar, is_boolean });

@@ -297,6 +297,7 @@ impl<'d> Evidence<'d> {
         scope.first_doubt = self.doubts.waiting();
         scope.marks_before = self.marks;
         if member.is_boolean {
+            self.signs.note_flag(member.name());
             scope.has_plain_name = names::is_plain(member.name());
             return;
         }

@@ -89,6 +89,14 @@ impl<'d> Members<'d> {
         self.offer(Naming { label, member, is_kind: false });
     }
 
+    /// Gives its values a label that no member spells, unless a member names their field.
+    pub(super) fn label_values(&self, label: Label<'d>, found: &mut Labels<'d>) {
+        if !self.naming.as_ref().is_some_and(|naming| naming.label.key.is_field()) {
+            let values = self.values.iter().filter(|value| value.words == 0);
+            found.add_pair(label, values.map(|value| value.member));
+        }
+    }
+
     /// Keeps the better label: a field before a serial number, and a `name` before a `type`.
     fn offer(&mut self, naming: Naming<'d>) {
         let rank = |naming: &Naming<'_>| (naming.label.key.is_field(), !naming.is_kind);

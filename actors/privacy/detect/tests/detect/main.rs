@@ -44,6 +44,7 @@ mod remainder;
 mod remembered;
 mod rendering;
 mod rules;
+mod sensitive_outputs;
 mod spaced_rows;
 mod sparse_tables;
 mod structures;
