@@ -43,6 +43,7 @@ mod member_names;
 mod one_person;
 mod one_record;
 mod parts;
+mod passphrases;
 mod password_commands;
 mod postal;
 mod qualifier;

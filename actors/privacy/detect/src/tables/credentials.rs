@@ -7,7 +7,7 @@ use aesp_values::plausible;
 use super::SECRET;
 use crate::{
     detector::CERTAIN,
-    headers,
+    headers, passphrases,
     rule::{Row, row},
 };
 
@@ -162,7 +162,8 @@ pub(super) static ROWS: &[Row] = &[
             postgres pass|pg pass|redis pass|redis auth|rediscli auth|mongo pass|default pass|key pass|store pass|require pass|db pw|user pw|admin pw|root pw|bind pw")
         .examples(&["DB_PASSWORD=«hunter22»", "postgres://app:«s3cr@t»@db.example/app", "password = read_password()", "password: ${PASSWORD}", "password: must be long"]),
     PASSWORD.check(plausible::password_not_path).fields("pwd").examples(&["Uid=sa;Pwd=«hunter22»;Db=a", "PWD=/home/ada"]),
-    PASSWORD.check(plausible::password_not_count).fields("pass|pw").examples(&["QUEUE_PASS=«Wint3r-Otter»", "pass: 120", "inline_pass: skipped", "tests_pass: run-2"]),
+    PASSWORD.check(|value| plausible::password_not_count(value) || passphrases::is_hyphenated(value)).fields("pass|pw")
+        .examples(&["pass: «maple-otter-canyon-drift»", "pass: loop-invariant-code-motion", "pass: not-yet-run", "QUEUE_PASS=«Wint3r-Otter»", "pass: 120", "inline_pass: skipped", "tests_pass: run-2"]),
     PASSWORD.check(|value| value.len() >= 8 && plausible::password(value)).fields("psk|wifi key|wpa key|wep key").examples(&["psk=«Wint3r-Otter»", "psk: sha256"]),
     PASSWORD.at("jdbc:oracle:").alone(0.85, r"jdbc:oracle:\w+:\w+/(?<v>[^\s@]{1,128})@").check(plausible::password)
         .examples(&["jdbc:oracle:thin:app/«{a12}»@//db:1521/crm", "jdbc:oracle:thin:@//db:1521/crm"]),
