@@ -9,6 +9,7 @@ fn further_words_shift_no_column() {
         "id first_name last_name dob note\n1 «PERSON Ann» «PERSON Trew» «DATE_OF_BIRTH 1980-01-02» called twice\n",
         "name dob address\n«PERSON Ann Trew» «DATE_OF_BIRTH 1980-01-02» «LOCATION 12 Mill Lane»\n",
         "name email city dob\n«PERSON Ann Trew» «EMAIL_ADDRESS ann@x.org» «LOCATION New York» «DATE_OF_BIRTH 1980-01-02»\n",
+        "last_name dob city\n«PERSON Trew» «DATE_OF_BIRTH 2 Jan 1980» «LOCATION Leeds»\n",
         "email first_name last_name note\n«EMAIL_ADDRESS a@x.org» «PERSON Ann» «PERSON Trew» called twice\n",
         "email name address\n«EMAIL_ADDRESS a@x.org» «PERSON Ann van Trew» «LOCATION 12 Mill Lane»\n",
     ]);

@@ -1,5 +1,6 @@
 //! Tables with one space between their cells, as `awk` and Python's `print` write them.
 
+mod dates;
 mod word_counts;
 
 use std::borrow::Cow;
@@ -72,6 +73,7 @@ fn row<'t>(line: Slice<'t>, columns: &[Column]) -> Option<Row<'t>> {
     if further == 0 {
         return Some(Row { span: line.span(), cells: words });
     }
+    let words = dates::joined(line, &words, further);
     let mut cells = Vec::with_capacity(columns.len());
     let mut first = 0;
     for count in word_counts::of(&words, columns) {

@@ -22,6 +22,10 @@ impl Kind {
         if word.contains('@') {
             return Some(Self::Mail);
         }
+        // Only the words of a date are joined.
+        if word.contains(' ') {
+            return Some(Self::Date);
+        }
         if !word.trim_start_matches(['+', '(']).starts_with(|first: char| first.is_ascii_digit()) {
             return None;
         }
