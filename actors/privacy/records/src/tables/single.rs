@@ -40,7 +40,7 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     while let Some(whole) = next_line(&mut lines, &table, candidate)
         && let line = whole.trim()
         && (!ends_table(line.text) || is_remark(line.text, &lines, candidate))
-        && !begins_wider_table(&Candidate { line: whole, rest: lines.clone(), ..*candidate })
+        && !begins_wider_table(&Candidate { line: whole, rest: lines.clone(), above: None, ..*candidate })
     {
         table.rows.push(DIALECT.row(without_figure(line), &mut lines));
         if table.rows.len() == SAMPLE_ROWS && !is_confirmed(&table) {
