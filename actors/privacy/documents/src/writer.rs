@@ -26,6 +26,10 @@ impl<'t, 'r> Writer<'t, 'r> {
         Self { text, vocabulary, records, openings: Vec::new(), read: Vec::new() }
     }
 
+    pub(super) fn is_secret(&self, key: &str) -> bool {
+        self.vocabulary.is_secret(key)
+    }
+
     pub(super) fn knows(&self, key: &str) -> bool {
         self.vocabulary.knows(key)
     }

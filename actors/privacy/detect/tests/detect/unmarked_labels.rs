@@ -16,6 +16,7 @@ fn an_element_labels_the_next() {
 #[test]
 fn menus_headings_and_hints_have_no_values() {
     check_texts(&[
+        "<div><span>Password</span><span>Change</span></div>",
         "<ul><li>Last name</li><li>Status</li></ul>",
         "<div><span>Last name</span><a href=/edit>Edit</a></div>",
         "<div><div>First name</div><div>Last name</div></div>",

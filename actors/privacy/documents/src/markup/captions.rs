@@ -46,7 +46,8 @@ impl<'t> Caption<'t> {
         let value = content::shown_text(tree, label.after);
         let first = tree.text[value.first()?.span.clone()].trim();
         let is_next_label = first.contains(':') || writer.knows(first);
-        if !is_named_value && is_next_label && !has_digit(first) {
+        // Beside `Password`, a plain word is rather an action or a rating: `Change`, `Strong`.
+        if !is_named_value && (is_next_label || writer.is_secret(&key)) && !has_digit(first) {
             return None;
         }
         let form = if is_named_value { content::form_of(tree.text, &value) } else { Form::Prose };
