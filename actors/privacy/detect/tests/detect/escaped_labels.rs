@@ -9,6 +9,7 @@ fn a_label_is_known_through_its_escapes() {
         "Stra&szlig;e: «LOCATION Lindenweg 5»\n",
         "Pr=C3=A9nom: «PERSON Maelle»",
         "Pr&#233;nom: «PERSON Maelle»\n",
+        "Pr&eacute;nom&nbsp;: «PERSON Maelle»\n",
         "<p>Pr&eacute;nom: «PERSON Maelle»</p>",
         "=D0=A4=D0=B0=D0=BC=D0=B8=D0=BB=D0=B8=D1=8F: «PERSON Petrova»\n",
         "Pr&eacute;nom,Total\n«PERSON Maelle»,1\n",

@@ -61,7 +61,8 @@ impl<'t> Head<'t> {
         let span = sign_span(input, at)?;
         let window = markup::before(text, input.start, span.start, KEY_BYTES);
         let is_colon = !text[span.clone()].contains('=');
-        let mut words = markup::trim_closers(window);
+        // French has a no-break space before a colon.
+        let mut words = markup::trim_closers(window.trim_end_matches("&nbsp;"));
         if is_colon && let Some((label, _)) = words.strip_suffix(')').and_then(|rest| rest.rsplit_once(" ("))
         {
             words = markup::trim_closers(label);
