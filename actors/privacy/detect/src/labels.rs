@@ -241,7 +241,8 @@ impl<'d> Finder<'d, '_> {
     fn close(&mut self, scope: &mut Scope<'d>, name: &str) {
         // A key such as `db_password` knows the type better.
         if scope.is_sensitive && !self.keys.read(name.as_bytes()).is_field() {
-            let label = Label { text: "secret".into(), key: self.keys.read(b"secret") };
+            // Under a key in capitals, a secret may have spaces.
+            let label = Label { text: "SECRET".into(), key: self.keys.read(b"secret") };
             scope.members.label_values(label, &mut self.found);
         }
         if let Some(label) = scope.members.close(&mut self.found) {

@@ -8,6 +8,7 @@ fn a_sensitive_value_is_a_secret() {
         &[
             r#"{"outputs":{"conn":{"value":"«SECRET Xk29fjq7zAb»","type":"string","sensitive":true}}}"#,
             r#"{"conn":{"sensitive":true,"type":"string","value":"«SECRET Xk29fjq7zAb»"},"b":{"sensitive":false,"value":"Ym38gkr6yBc"}}"#,
+            r#"{"conn":{"sensitive":true,"value":"«SECRET maple otter canyon»"}}"#,
             r#"{"db_password":{"sensitive":true,"value":"«PASSWORD Xk29fjq7zAb»"}}"#,
             r#"{"text":"{\n  \"conn\": {\n    \"value\": \"«SECRET Xk29fjq7zAb»\",\n    \"sensitive\": true\n  }\n}\n"}"#,
             r#"{"sensitive":true,"text":"Xk29fjq7zAb","id":"Ym38gkr6yBc"}"#,
