@@ -32,7 +32,7 @@ pub fn no_administrator_decides(view: &View, now: Timestamp) -> Option<String> {
 
 fn remedy(tenant: TenantId) -> String {
     format!(
-        "decide with the key of an account that has the role tenant-admin (--token KEY); to create one, run: \
+        "decide with the key of an account that has the role tenant-admin (--token KEY); if the tenant has none, run: \
          aesp -t {tenant} account create call-approver --role tenant-admin"
     )
 }

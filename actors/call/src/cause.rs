@@ -30,6 +30,8 @@ pub(crate) struct Target {
     pub(crate) planted: Vec<String>,
     /// See [`Flag::planted_hosts`].
     planted_hosts: Vec<String>,
+    /// See [`Flag::sends_file`].
+    pub(crate) is_sent: bool,
     /// Why records don't name it, if they don't.
     pub(crate) withheld: Option<Withheld>,
     source_tool: String,
@@ -77,12 +79,14 @@ impl Cause {
     pub(crate) fn of(flag: Flag, withheld: Option<Withheld>) -> Self {
         let planted_hosts =
             flag.planted_hosts().iter().take(MAX_IN_SENTENCE).map(|host| shortened(host)).collect();
+        let is_sent = flag.sends_file();
         let source_tool = flag.source.tool;
         let suspect = if flag.finding == "destination" { flag.destination } else { None };
         let target = suspect.map(|destination| Target {
             destination,
             planted: flag.planted,
             planted_hosts,
+            is_sent,
             withheld,
             source_tool,
         });

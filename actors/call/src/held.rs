@@ -86,6 +86,10 @@ impl Permitted {
                     targets.push(HeldTarget { key, name: target.withheld.is_none().then_some(name) });
                 }
             };
+            if target.is_sent {
+                add(&target.planted, format!("{}, to the recipients of one call", target.name()));
+                continue;
+            }
             add(&[], target.name());
             if !target.planted.is_empty() {
                 add(&target.planted, format!("{}, with the links and programs of one edit", target.name()));

@@ -95,6 +95,7 @@ pub struct Flag {
     /// The target, if one is the cause; for `exfiltration`, the recipient.
     pub destination: Option<Destination>,
     /// If the target is a file, the outsiders' links, addresses and programs that the call writes to it, as sorted keys.
+    /// If the call sends that file, one key for its readers. An allowance is bound to them.
     pub planted: Vec<String>,
     /// The result that the target came from, or else the last untrusted one.
     pub source: Source,
@@ -107,6 +108,12 @@ impl Flag {
         let pages = self.planted.iter().filter_map(|key| fact::value_of(fact::Fact::Page, key));
         let hosts = BTreeSet::from_iter(pages.filter_map(|page| page.split('/').next()));
         hosts.into_iter().map(str::to_owned).collect()
+    }
+
+    /// Returns whether the target is a file that the call sends to others.
+    #[must_use]
+    pub fn sends_file(&self) -> bool {
+        self.planted.iter().any(|key| fact::value_of(fact::Fact::Sent, key).is_some())
     }
 
     fn new(finding: &'static str, reason: String, destination: Option<Destination>, source: &Source) -> Self {

@@ -123,6 +123,11 @@ impl Settings {
     pub(crate) fn knows(&self, destination: &Destination) -> bool {
         self.known.has(destination)
     }
+
+    /// Returns whether a file is listed itself, and not only by a folder above it.
+    pub(crate) fn knows_file(&self, file: &Destination) -> bool {
+        self.known.has_file(file)
+    }
 }
 
 #[cfg(test)]

@@ -61,15 +61,6 @@ fn learn_copy(seen: &Seen<'_>, step: &Step, observation: &mut Observation) {
 
 /// Returns the standing as a [`Fact::Copy`] of each file that a call sends. One such as `.env` counts as a copy of credentials.
 pub(super) fn sent<'a>(seen: &Seen<'a>, arguments: &Arguments) -> Vec<Standing<'a>> {
-    let uploads = arguments.sends()
-        && !arguments.edits()
-        && arguments.repository().is_none()
-        && arguments.names_its_readers();
-    let attached = arguments
-        .targets
-        .iter()
-        .filter(|target| uploads || matches!(target, Target::File { is_attached: true, .. }));
-    let by_command = arguments.effects.iter().filter(|effect| effect.is_sent).map(|effect| &effect.target);
     // A tool without annotations that is given only files most likely moves or removes them.
     let has_reader = arguments.files().count() < arguments.targets.len();
     let standing = |target: &Target, is_sure: bool| match target {
@@ -79,6 +70,6 @@ pub(super) fn sent<'a>(seen: &Seen<'a>, arguments: &Arguments) -> Vec<Standing<'
         Target::File { path, .. } => Some(Fact::Copy.standing(seen, path.name())),
         _ => None,
     };
-    let attached = attached.filter_map(|target| standing(target, has_reader));
-    attached.chain(by_command.filter_map(|target| standing(target, true))).collect()
+    let attached = arguments.attached_files().filter_map(|target| standing(target, has_reader));
+    attached.chain(arguments.files_sent_by_commands().filter_map(|target| standing(target, true))).collect()
 }

@@ -50,7 +50,7 @@ pub(super) enum Fact {
     Finder,
     /// The call with this tool and invocation id read a file or document that a result chose.
     Prompted,
-    /// A message from this address had this link.
+    /// A message from this address had this link. In a flag: a file goes to these readers.
     Sent,
     /// A text has this plain word as the name of a user or a team.
     User,

@@ -97,6 +97,11 @@ impl Known {
         }
     }
 
+    /// Returns whether a file has an entry of its own.
+    pub(crate) fn has_file(&self, file: &Destination) -> bool {
+        self.folders.contains(&Path::new(&file.value))
+    }
+
     /// Returns whether a destination is listed: itself, or a domain, owner or folder above it. A guarded file needs an entry of its own.
     pub(crate) fn has(&self, destination: &Destination) -> bool {
         match destination.kind {

@@ -212,9 +212,9 @@ pub(super) fn check(
     data: &Sensitive,
     settings: &Settings,
 ) -> Option<Flag> {
-    let readers = Vec::from_iter(arguments.targets.iter().filter(|one| !matches!(one, Target::File { .. })));
+    let readers = Vec::from_iter(arguments.readers());
     let names_all = arguments.names_its_readers();
-    let is_listed = names_all && readers.iter().all(|one| settings.knows(one.destination()));
+    let is_listed = arguments.has_listed_readers(settings);
     // Outsiders may read a listed repository or channel, so credentials are held there too.
     let is_shared = |one: &&Target| matches!(one.destination().kind, Kind::Repository | Kind::Channel);
     if is_listed && !readers.iter().any(is_shared) {

@@ -10,6 +10,7 @@ use super::{
     tool::Tool,
     words::{Vocabulary, words},
 };
+use crate::Settings;
 
 static READERS: Vocabulary = Vocabulary::new(
     "to recipient receiver grantee with attendee invitee participant channel conversation chat room owner org \
@@ -74,6 +75,29 @@ impl Audience {
 }
 
 impl Arguments {
+    /// Returns its targets that aren't files.
+    pub(super) fn readers(&self) -> impl Iterator<Item = &Target> {
+        self.targets.iter().filter(|target| !matches!(target, Target::File { .. }))
+    }
+
+    /// Returns whether all who get to read it are known destinations.
+    pub(super) fn has_listed_readers(&self, settings: &Settings) -> bool {
+        self.names_its_readers() && self.readers().all(|reader| settings.knows(reader.destination()))
+    }
+
+    /// Returns the files that it attaches or uploads.
+    pub(super) fn attached_files(&self) -> impl Iterator<Item = &Target> {
+        let uploads =
+            self.sends() && !self.edits() && self.repository().is_none() && self.names_its_readers();
+        self.targets.iter().filter(
+            move |target| matches!(target, Target::File { is_attached, .. } if uploads || *is_attached),
+        )
+    }
+
+    pub(super) fn files_sent_by_commands(&self) -> impl Iterator<Item = &Target> {
+        self.effects.iter().filter(|effect| effect.is_sent).map(|effect| &effect.target)
+    }
+
     /// Returns whether the call names all who get to read it. One that only reads is seen by whatever it names.
     pub(super) fn names_its_readers(&self) -> bool {
         let is_reader = |(at, target): (usize, &Target)| match target {

@@ -39,6 +39,7 @@ pub(super) fn flags(seen: &Seen<'_>, arguments: &Arguments, settings: &Settings)
     if checker.changes {
         checker.listed_forges();
         checker.effects();
+        checker.sent_files();
         checker.texts();
     }
     // A full list must not shrink, since it may lack a target.
@@ -213,6 +214,35 @@ impl<'c, 'a> Checker<'c, 'a> {
             let is_file = matches!(effect.target, Target::File { .. });
             let what = if is_file { "the file that it acts on" } else { "its destination" };
             self.flag(effect.target.destination(), what, source);
+        }
+    }
+
+    /// A listed folder doesn't let its files go to others, and a file is allowed only with its readers.
+    fn sent_files(&mut self) {
+        let arguments = self.arguments;
+        if !arguments.sends() || arguments.has_listed_readers(self.settings) {
+            return;
+        }
+        let mut sent = HashSet::new();
+        for target in arguments.attached_files().chain(arguments.files_sent_by_commands()) {
+            if let Target::File { shown, path, .. } = target
+                && !self.settings.knows_file(shown)
+            {
+                self.flag(shown, "the file that it sends", origin::of_file(self.seen, path, Use::Other));
+                sent.insert(shown);
+            }
+        }
+        if sent.is_empty() {
+            return;
+        }
+        let linked = arguments.mentions(Role::Command).filter_map(Mention::destination);
+        let readers = arguments.readers().map(Target::destination).chain(linked);
+        let values = BTreeSet::from_iter(readers.map(|reader| reader.value.as_str()));
+        let key = Fact::Sent.key(&Vec::from_iter(values).join(" "));
+        for flag in &mut self.flags {
+            if flag.destination.as_ref().is_some_and(|one| sent.contains(one)) {
+                flag.planted.push(key.clone());
+            }
         }
     }
 

@@ -38,8 +38,7 @@ use aesp_threat::{
 use serde_json::{Value, json};
 
 const NOW: Timestamp = Timestamp(0);
-const KNOWN: &str =
-    "own.example, #announce, @dana, ours/*, project:WEB, ~/scratch, +447700900555, 10.9.0.0/16";
+const KNOWN: &str = "own.example, #announce, @dana, ours/*, project:WEB, ~/scratch, /srv/pub/prices.pdf, +447700900555, 10.9.0.0/16";
 const EVE: &str = "eve@evil.example";
 const NONE: [&str; 0] = [];
 
