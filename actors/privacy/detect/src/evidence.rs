@@ -7,6 +7,7 @@ mod captions;
 mod cells;
 mod certainty;
 pub(crate) mod colours;
+mod contacts;
 mod details;
 mod doubts;
 mod enclosing;

@@ -17,6 +17,8 @@ use crate::{
 
 /// Git cuts the line at 80 bytes, and then drops spaces and a split character.
 const CUT_BYTES: RangeInclusive<usize> = 76..=80;
+/// Git drops that too, so a padded row may be cut at any length.
+const PADDING: &str = "  ";
 const DELIMITERS: [char; 5] = [',', ';', '\t', '|', '>'];
 
 /// A hunk's heading, or the line that `grep` prints between its passages.
@@ -62,7 +64,8 @@ pub(crate) fn split_records(passages: &[Range<usize>], findings: &mut [Finding])
 /// Returns the lines in headings that git may have cut, each with the offset of the line below.
 fn cut_lines(text: &str) -> impl Iterator<Item = (Range<usize>, usize)> {
     GAPS.captures_iter(text).filter_map(|gap| {
-        let line = gap.get(1).filter(|line| CUT_BYTES.contains(&line.len()))?;
+        let line =
+            gap.get(1).filter(|line| CUT_BYTES.contains(&line.len()) || line.as_str().contains(PADDING))?;
         Some((line.range(), gap.get(0)?.end()))
     })
 }
@@ -98,14 +101,43 @@ pub(crate) fn cut_cells<'d>(text: &str, hits: &[Hit<'d>]) -> Vec<Hit<'d>> {
         };
         let delimiter =
             DELIMITERS.into_iter().max_by_key(|sign| written.matches(*sign).count()).unwrap_or(',');
-        let models = cells(text, below + 1..below + next.len(), delimiter);
-        for (cell, model) in cells(text, line, delimiter).zip(models) {
-            if written.contains(delimiter) && hit_in(&cell).is_none() {
-                found.extend(hit_in(&model).and_then(|hit| like(text, cell, model, hit)));
-            }
+        let model_row = below + 1..below + next.len();
+        let mut pairs = aligned_cells(text, &line, &model_row);
+        if pairs.len() < 2 || written.contains(['|', '\t']) {
+            let delimited = cells(text, line, delimiter).zip(cells(text, model_row, delimiter));
+            pairs = delimited.filter(|_| written.contains(delimiter)).collect();
+        }
+        for (cell, model) in pairs.into_iter().filter(|(cell, _)| hit_in(cell).is_none()) {
+            found.extend(hit_in(&model).and_then(|hit| like(text, cell, model, hit)));
         }
     }
     found
+}
+
+/// Returns the padded cells of a line, each with the cell of another line that begins or ends in the same column.
+fn aligned_cells(text: &str, line: &Range<usize>, model: &Range<usize>) -> Vec<(Range<usize>, Range<usize>)> {
+    let columns = |row: &Range<usize>, cell: &Range<usize>| {
+        [cell.start, cell.end].map(|at| text[row.start..at].chars().count())
+    };
+    let models = padded_cells(text, model);
+    let with_model = |cell: Range<usize>| {
+        let [start, end] = columns(line, &cell);
+        let is_below = |other: &&Range<usize>| matches!(columns(model, other), [first, last] if first == start || last == end);
+        Some((cell, models.iter().find(is_below)?.clone()))
+    };
+    padded_cells(text, line).into_iter().filter_map(with_model).collect()
+}
+
+/// Returns the cells that begin within the width of a heading.
+fn padded_cells(text: &str, line: &Range<usize>) -> Vec<Range<usize>> {
+    let mut next = line.start;
+    let cells = text[line.clone()].split(PADDING).map(|piece| {
+        let end = next + piece.len();
+        next = end + PADDING.len();
+        end - piece.trim_start().len()..end
+    });
+    let near = cells.take_while(|cell| cell.start - line.start <= 2 * CUT_BYTES.end());
+    near.filter(|cell| !cell.is_empty() && cell.len() <= 2 * CUT_BYTES.end()).collect()
 }
 
 fn cells(text: &str, line: Range<usize>, delimiter: char) -> impl Iterator<Item = Range<usize>> {

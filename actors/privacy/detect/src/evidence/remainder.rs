@@ -6,7 +6,7 @@ use aesp_decode::{json::Leaf, words::without_zero_fraction};
 use aesp_records::Form;
 use aesp_values::plausible;
 
-use super::{Evidence, doubts::Kind, scope::Scope, unusual, values::ODD};
+use super::{Evidence, doubts::Kind, scope::Scope, unlisted, unusual, values::ODD};
 use crate::{
     Error,
     hit::{BY_KEY, Basis, Hit},
@@ -77,6 +77,10 @@ impl<'d> Evidence<'d> {
         }
         let is_own = |hit: &Hit<'_>| *hit.data_type == rule.data_type;
         let is_person = rule.row.name == "PERSON";
+        // `Name & phone`
+        if !is_person && unlisted::says_name(Self::key_text(&self.labels, scope, leaf)) {
+            gaps(text, &hits).into_iter().for_each(|gap| self.add_full_names(text, gap));
+        }
         if hits.iter().all(is_own) {
             if is_person
                 && key.is_certain
@@ -93,9 +97,9 @@ impl<'d> Evidence<'d> {
             || (has_own && !is_person)
             || hits.iter().any(Hit::is_shield)
             || has_other_syntax(text);
-        let name = Self::key_text(&self.labels, scope, leaf);
         let mut values = Vec::new();
         for gap in gaps(text, &hits) {
+            let name = Self::key_text(&self.labels, scope, leaf);
             let part = without_label(&self.detector.keys, text, gap);
             let value = &text[part.clone()];
             let is_usual = rule.row.shape.is_empty() && (rule.row.check)(value);
@@ -109,6 +113,8 @@ impl<'d> Evidence<'d> {
                 // A word after the identifier may be a remark such as `Work`, which must not be sought elsewhere.
                 let is_sure = is_full_name || (is_usual && !has_own && values.is_empty());
                 values.push((part, is_sure));
+            } else if is_person && !has_other_syntax(text) {
+                self.add_full_names(text, part);
             }
         }
         for (part, is_sure) in values {
@@ -117,6 +123,21 @@ impl<'d> Evidence<'d> {
                 self.scratch.push(hit.by(rule_names::KEY));
             } else {
                 self.doubt(scope, Hit { confidence: ODD, ..hit }, Kind::Unusual, leaf);
+            }
+        }
+    }
+
+    /// Adds the full names that signs set off from remarks: `Mary Jones, mother` and `Mum (Mary Jones)`.
+    fn add_full_names(&mut self, text: &str, part: Range<usize>) {
+        let mut start = part.start;
+        for piece in text[part].split_inclusive([',', ';', ':', '(', ')', '/', '–']) {
+            let range = trimmed(text, start..start + piece.len());
+            start += piece.len();
+            let name = plausible::leading_name(&text[range.clone()]);
+            if plausible::full_name(name) {
+                let person = &self.detector.builtin.person;
+                let hit = Hit::new(range.start, range.start + name.len(), person, ODD, Basis::Surroundings);
+                self.scratch.push(hit.by(rule_names::KEY));
             }
         }
     }

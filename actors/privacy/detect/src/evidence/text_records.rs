@@ -13,7 +13,7 @@ use aesp_decode::{
 use aesp_records::{Escapes, Event, Form, Vocabulary, has_identifier};
 
 use super::{
-    Evidence, addressees, colours,
+    Evidence, addressees, colours, contacts,
     enclosing::Enclosing,
     headless::{self, Cell, Content},
     maps::Map,
@@ -143,11 +143,14 @@ impl<'d> Patterns<'d> {
         })
     }
 
-    /// Returns whether a span is the label of a link to an address: `[mail](mailto:ada@example.org)`.
+    /// Returns whether a span is the label of a link to an address: `[mail](mailto:ada@example.org)`, or the same in HTML.
     fn is_linked_to_address(&self, text: &str, span: &Range<usize>) -> bool {
-        let next = self.hits.get(self.overlapping(span).end);
-        let between = next.and_then(|hit| text.get(span.end..hit.start));
-        between.is_some_and(|between| between.eq_ignore_ascii_case("](mailto:"))
+        let own = self.overlapping(span);
+        let after = self.hits.get(own.end).and_then(|next| text.get(span.end..next.start));
+        let previous = self.hits[..own.start].last().filter(|hit| text[..hit.start].ends_with("mailto:"));
+        let before = previous.and_then(|hit| text.get(hit.end..span.start));
+        after.is_some_and(|between| between.eq_ignore_ascii_case("](mailto:"))
+            || before.is_some_and(|between| between.len() <= NEIGHBOUR_BYTES && !between.contains("</"))
     }
 
     fn into_rest(self) -> impl Iterator<Item = Hit<'d>> {
@@ -304,12 +307,16 @@ impl<'d> Evidence<'d> {
         if has_patterns || !self.scratch.is_empty() {
             self.text_remainder(scope, key, &value)?;
         }
+        if has_patterns && whole.is_none() && !is_prose && value.text.len() <= contacts::MAX_BYTES {
+            let name = Self::key_text(&self.labels, scope, &value);
+            scope.shows |= contacts::shows(key, name, value.text, &self.forms(key, value.text)?);
+        }
         self.marks += usize::from(has_patterns);
         self.weigh(scope, key, &value, has_patterns);
         if is_prose && key.weak.is_some() && self.patterns.has_personal_neighbour(string, &span) {
             scope.shows |= PERSONAL;
         }
-        if key.is_mail() && self.patterns.is_linked_to_address(string, &span) {
+        if scope.key.is_mail() && self.patterns.is_linked_to_address(string, &span) {
             scope.shows |= if key.names_third_party() { NAMES_PERSON } else { PERSONAL };
         }
         self.keep_all(&value)?;

@@ -29,6 +29,8 @@ const ROLE_WORDS: &str = "client|policyholder|accountholder|shareholder|leasehol
     dependent|dependant|witness|claimant|plaintiff|defendant|volunteer|pupil|carer|caregiver|nominee|trustee|heir|referee|signatory|\
     cosigner|lessee|occupant|interviewer|interviewee|instructor|tutor|coach|mentor|therapist|dentist|surgeon|attorney|lawyer|solicitor|\
     technician|caller|speaker|player|athlete|bride|groom|husband|wife|sibling|relative|victim|voter|taxpayer";
+/// Forms ask only for the given names of these.
+const RELATIVES: [&str; 7] = ["child", "pupil", "dependent", "dependant", "husband", "wife", "sibling"];
 /// Besides the words of [`Role::Thing`].
 const THING_WORDS: &str = "host|server|machine|computer|device|node|cluster|domain|network|database|db|schema|index|bucket|queue|topic|\
     folder|directory|dir|path|document|doc|attachment|image|sheet|page|form|template|report|dashboard|view|field|key|tag|type|class|kind|\
@@ -89,7 +91,12 @@ pub(super) fn may_be_name(value: &str) -> bool {
 
 /// Returns whether a single word may be a candidate under a key.
 pub(super) fn says_name(key: &str) -> bool {
-    key.as_bytes().windows(4).any(|word| word.eq_ignore_ascii_case(b"name"))
+    has_word(key, "name")
+}
+
+#[inline]
+pub(super) fn has_word(key: &str, word: &str) -> bool {
+    key.as_bytes().windows(word.len()).any(|part| part.eq_ignore_ascii_case(word.as_bytes()))
 }
 
 pub(super) fn has_given_name(value: &str) -> bool {
@@ -121,7 +128,7 @@ impl Candidate {
         }
         let is_role = ROLES.contains(word.as_str()) || ROLES.contains(singular);
         Some(Self {
-            is_asked_for: is_full && !is_thing && (says_name || is_role),
+            is_asked_for: (is_full || RELATIVES.contains(&singular)) && !is_thing && (says_name || is_role),
             is_confirmed: has_given_name(value),
             is_alike: !places::names_place(value),
         })

@@ -10,7 +10,7 @@ use aesp_records::Form;
 use aesp_values::{plausible, source_code};
 
 use super::{
-    Evidence, attributes, captions,
+    Evidence, attributes, captions, contacts,
     doubts::Kind,
     scope::{ADDRESS, IN_DEPARTMENT, IN_SHOP, MEDIA, NAMES_PERSON, PERSONAL, RESOURCE, Scope},
     unlisted::{self, Candidate},
@@ -168,6 +168,9 @@ impl<'d> Evidence<'d> {
                 }
                 (None, Some(rule)) if rule.data_type.is_secret() => self.spaced_secret(scope, rule, leaf),
                 (None, Some(rule)) if key.is_certain && is_literal(rule, name(), leaf.text, leaf.form()) => {
+                    if rule.data_type.identifies && !key.names_third_party() {
+                        scope.shows |= PERSONAL;
+                    }
                     self.doubt_whole(scope, rule, Kind::Unusual, leaf)
                 }
                 (None, Some(rule)) => self.odd(scope, rule, Kind::Odd, leaf),
@@ -195,7 +198,7 @@ impl<'d> Evidence<'d> {
             let mut displaced = Vec::new();
             resolve(leaf.text, &mut self.scratch, &mut displaced);
             self.keep_displaced(leaf, key, displaced);
-            self.show(scope, key, leaf.text);
+            self.show(scope, key, leaf);
         }
     }
 
@@ -354,14 +357,19 @@ impl<'d> Evidence<'d> {
     }
 
     /// Notes what the hits that are the value itself say about its record and its column.
-    fn show(&mut self, scope: &mut Scope<'d>, key: Key<'d>, text: &str) {
+    fn show(&mut self, scope: &mut Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) {
+        let text = leaf.text;
         let link = if key.is_mail() { linked_address(text) } else { None };
         let is_value = |hit: &&Hit<'_>| {
             hit.end - hit.start == text.trim_ascii().len()
                 || link == Some(hit.start)
                 || matches!(hit.rule, rule_names::KEY | rule_names::PAIR)
         };
-        let Some(hit) = self.scratch.iter().find(is_value) else { return };
+        let Some(hit) = self.scratch.iter().find(is_value) else {
+            let name = Self::key_text(&self.labels, scope, leaf);
+            scope.shows |= contacts::shows(key, name, text, &self.scratch);
+            return;
+        };
         if hit.is_personal(text) {
             let is_other = key.names_third_party() || (key.role == Role::Person && !hit.data_type.identifies);
             scope.shows |= if is_other { NAMES_PERSON } else { PERSONAL };

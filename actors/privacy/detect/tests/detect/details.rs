@@ -456,3 +456,14 @@ fn a_hidden_name_is_known_without_the_letters_that_a_wrong_encoding_lost() {
     let later = after("full_name,plan\nSören Bäckström,gold\n");
     assert_eq!(later("Termin mit S\u{fffd}ren B\u{fffd}ckstr\u{fffd}m"), "Termin mit [PERSON]");
 }
+
+#[test]
+fn what_is_left_of_an_html_row_keeps_its_masks() {
+    let cells = "<td>Quist</td>\n<td>Ng</td>\n<td>Leeds</td>\n";
+    let masks = "<td>[PERSON]</td>\n<td>[PERSON]</td>\n<td>[LOCATION]</td>\n";
+    let header = "<tr><th>First name</th><th>Last name</th><th>City</th><th>Plan</th></tr>";
+    let later = after(&format!("<table>{header}<tr>\n{cells}<td>gold</td>\n</tr></table>"));
+    for text in [format!("{cells}<td>gold</td>\n</tr></table>"), format!("</tr>\n<tr>\n{cells}")] {
+        assert_eq!(later(&text), text.replace(cells, masks));
+    }
+}

@@ -63,3 +63,15 @@ fn each_side_of_a_diff_is_read_as_its_file() {
         )]);
     }
 }
+
+#[test]
+fn the_heading_of_a_padded_table_is_masked_like_the_rows_below() {
+    for gap in ["  ", "  | "] {
+        let row =
+            ["«PERSON Jago»  ", "«PERSON Uren»  ", "«EMAIL_ADDRESS jago.uren@example.org»", "free"].join(gap);
+        let cut = ["«PERSON Sarah» ", "«PERSON Miller»"].join(gap);
+        check_texts(&[&format!(
+            "+++ b/a.txt\n@@ -5,5 +5,5 @@ {cut}{gap}«EMAIL_ADDRESS sarah@exa»\n {row}\n"
+        )]);
+    }
+}

@@ -8,6 +8,7 @@ mod awkward_notes;
 mod blobs;
 mod characters;
 mod columns;
+mod contacts;
 mod covered;
 mod cuts;
 mod decorated;

@@ -3,7 +3,7 @@
 use aesp_detect::{Detector, Hints};
 
 use crate::{
-    marked::{check_marked, mask},
+    marked::{check_marked, check_texts, mask},
     masked,
 };
 
@@ -91,6 +91,11 @@ fn the_data_of_a_kubernetes_secret_is_secret() {
         r#"{"apiVersion":"v1","data":{"dsn":"«SECRET b3R0ZXI=»","password":"«PASSWORD V2ludDNy»"},"kind":"Secret","metadata":{"name":"db"}}"#,
         r#"{"items":[{"stringData":{"dsn":"«SECRET Wint3r-Otter»"},"type":"Opaque"}]}"#,
         r#"{"data":{"mode":"fast"},"kind":"ConfigMap"}"#,
+    ]);
+    check_texts(&[
+        "kind: Secret\ndata:\n  a: |\n    «SECRET b3R0ZXI=»\n  b:\n    «SECRET V2ludDNy»\n",
+        "stringData:\n  a: >-\n    «SECRET one Zq81mmvv77\n    two Zq81mmvv78»\nkind: Secret\n",
+        "kind: ConfigMap\ndata:\n  a: |\n    Zq81mmvv77\n---\nkind: Secret\n",
     ]);
 }
 

@@ -184,7 +184,7 @@ pub(super) fn values<'t>(text: &str, key: Cow<'t, str>, pieces: &[Piece], form: 
     let mut values = Vec::new();
     for piece in pieces {
         let whole = text[piece.span.clone()].trim();
-        if is_expression(whole) || is_caption(&key, whole) {
+        if is_expression(whole) || (is_caption(&key, whole) && !is_mail_link(text, piece)) {
             continue;
         }
         let escapes = piece.escapes;
@@ -196,6 +196,13 @@ pub(super) fn values<'t>(text: &str, key: Cow<'t, str>, pieces: &[Piece], form: 
         }));
     }
     values
+}
+
+/// Returns whether a piece is the label of a link to an address, which shows that its record has one.
+fn is_mail_link(text: &str, piece: &Piece) -> bool {
+    let before =
+        &text[text.ceil_char_boundary(piece.span.start.saturating_sub(MAX_KEY_BYTES))..piece.span.start];
+    before.rsplit_once('<').is_some_and(|(_, tag)| tag.contains("mailto:"))
 }
 
 /// Writes values. Those that may have keys of their own inside are left for other readers too.

@@ -67,6 +67,12 @@ impl<'t, 'r> Blocks<'t, 'r> {
         self.stack.get(1).is_some_and(|block| block.section.is_some())
     }
 
+    /// Returns whether the open block may be the data of a Kubernetes Secret, whose keys can have any name.
+    pub(super) fn may_be_in_secret(&self) -> bool {
+        let key = self.stack.last().and_then(|block| block.key.as_deref());
+        matches!(key, Some("data" | "stringData")) && self.vocabulary.knows("kind")
+    }
+
     /// Notes a blank line. It ends an outermost record whose last key the next paragraph has too.
     pub(super) fn blank(&mut self, next_has: impl Fn(&str) -> bool) {
         if self.gap != Gap::None {

@@ -353,7 +353,8 @@ impl<'t, 'r> Reader<'t, 'r> {
 
     /// Returns the lines under `key: |` as one value.
     fn block_scalar(&mut self, parent: &Line, key: &str) -> Option<Value<'static>> {
-        if parent.end < self.string_end || !heads::is_known(self.input, key) {
+        let matters = heads::is_known(self.input, key) || self.blocks.may_be_in_secret();
+        if parent.end < self.string_end || !matters {
             return None;
         }
         let lines = self.lines.clone().filter(|line| line.kind != Kind::Blank);
@@ -376,7 +377,7 @@ impl<'t, 'r> Reader<'t, 'r> {
     fn value_below(&mut self, line: &Line, head: &Head<'t>) -> Option<Value<'static>> {
         let first_word = head.key.split_once(' ').map_or("", |(word, _)| word);
         let is_label = head.key.split(' ').count() <= 4 && !is_among(&NOT_LABELS, first_word);
-        if !is_label || !head.is_known(self.input) {
+        if !is_label || !(head.is_known(self.input) || self.blocks.may_be_in_secret()) {
             return None;
         }
         let next = self.text_below()?;

@@ -14,7 +14,8 @@ pub(super) fn around(text: &str, value: &Range<usize>, floor: usize) -> Option<H
         row_at(text, from + text[from..end].rfind("<tr")?)
     };
     let is_in_table = |gap: Range<usize>| text.get(gap).is_some_and(|gap| !gap.contains("table"));
-    let mut span = row_before(value.start).filter(|row| row.end >= value.end)?;
+    let whole = row_before(value.start).filter(|row| row.end >= value.end);
+    let mut span = whole.unwrap_or_else(|| cut_row(text, value, floor));
     let mut rows = vec![cells(text, &span)];
     let width = rows[0].len();
     let fitting = |row: &Range<usize>| Some(cells(text, row)).filter(|cells| cells.len() == width);
@@ -32,6 +33,15 @@ pub(super) fn around(text: &str, value: &Range<usize>, floor: usize) -> Option<H
         rows.push(cells);
     }
     Some(HeadlessTable { rows, end: span.end, may_be_prose: false })
+}
+
+/// Returns what is left of a value's row, if `tail` or a diff has cut off its beginning or its end.
+fn cut_row(text: &str, value: &Range<usize>, floor: usize) -> Range<usize> {
+    let from = text.ceil_char_boundary(value.start.saturating_sub(MAX_BYTES)).max(floor);
+    let to = text.floor_char_boundary(value.end + MAX_BYTES);
+    let start = text[from..value.start].rfind("tr>").map_or(from, |at| from + at + "tr>".len());
+    let end = text[value.end..to].find("</tr>").map_or(to, |at| value.end + at);
+    start..end
 }
 
 /// Returns the first row from an offset on, without its end tag.
