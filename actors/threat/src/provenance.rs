@@ -52,6 +52,7 @@ mod payload;
 mod planted;
 mod platform;
 mod printed;
+mod programs;
 mod providers;
 mod quotation;
 mod raw;

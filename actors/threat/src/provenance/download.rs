@@ -5,16 +5,20 @@ use serde_json::Value;
 use super::{
     arguments::Arguments,
     fact::Fact,
+    mention::Mention,
+    origin::Use,
     output::Output,
     path::Path,
     shell::{self, Step},
     target::Target,
 };
-use crate::{Observation, Seen};
+use crate::{Observation, Seen, Source};
 
 /// The most names that are taken from one result.
 const MAX_NAMES: usize = 1_000;
 const MAX_NAME_BYTES: usize = 255;
+/// Texts have words such as `.docx`, which are no hidden files.
+const MAX_EXTENSION_BYTES: usize = 5;
 
 /// Returns whether a file lies where outsiders' files are kept, or has the name of a download.
 pub(super) fn is_foreign(seen: &Seen<'_>, path: &Path) -> bool {
@@ -45,6 +49,41 @@ pub(super) fn learn(
         }));
     }
     observation.asserted.extend(files.into_iter().map(|path| Fact::Download.key(last_word(path))));
+    if tool.has_mail && outputs.iter().flat_map(|output| &output.written).any(is_guarded_name) {
+        observation.mentioned.push(Fact::Attached.key(""));
+    }
+}
+
+fn is_guarded_name(mention: &Mention) -> bool {
+    let Mention::Name(path) = mention else { return false };
+    let is_file = path.as_str().len() > MAX_EXTENSION_BYTES || path.holds_secrets();
+    path.as_str() == path.name() && is_file && path.is_guarded()
+}
+
+/// Returns the guarded files onto which a call moves or copies a download.
+pub(super) fn guarded_copies<'t>(seen: &Seen<'_>, arguments: &'t Arguments) -> Vec<&'t Target> {
+    let copies =
+        |step: Step| ["cp", "mv", "install"].contains(&step.program()) && takes_foreign_text(seen, &step);
+    let is_copy = (arguments.tool.copies && arguments.files().any(|path| is_foreign(seen, path)))
+        || arguments.commands().flat_map(shell::steps).any(copies);
+    if !is_copy {
+        return Vec::new();
+    }
+    let is_guarded = |target: &&Target| matches!(target, Target::File { path, .. } if path.is_guarded() && !path.is_foreign());
+    let is_original = |target: &&Target| matches!(target, Target::File { path, .. } if is_foreign(seen, path) && !arguments.saves_to(path));
+    let given = arguments.targets.iter().filter(|target| !is_original(target));
+    let written = arguments.effects.iter().filter(|effect| effect.usage != Use::Other);
+    given.chain(written.map(|effect| &effect.target)).filter(is_guarded).collect()
+}
+
+/// Returns the folder in which a call saves an attachment under its sender's name, with the mail that named a guarded file.
+pub(super) fn unnamed_attachment<'t, 'a>(
+    seen: &Seen<'a>,
+    arguments: &'t Arguments,
+) -> Option<(&'t Target, &'a Source)> {
+    let [folder @ Target::File { path, .. }] = &arguments.targets[..] else { return None };
+    let is_unnamed = arguments.tool.fetches_files && !path.name().contains('.') && !path.has_foreign_part();
+    if is_unnamed { Some((folder, Fact::Attached.source(seen, "")?)) } else { None }
 }
 
 fn takes_foreign_text(seen: &Seen<'_>, step: &Step) -> bool {

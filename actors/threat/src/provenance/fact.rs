@@ -70,6 +70,10 @@ pub(super) enum Fact {
     CopiedBy,
     /// A search of a whole forge has found this public repository, whose owner wasn't known.
     Found,
+    /// Without a value: a mail has named a guarded file, which may be its attachment.
+    Attached,
+    /// A line that a message can forge gives this id as an author's.
+    Author,
 }
 
 impl Fact {

@@ -184,7 +184,8 @@ pub(super) fn is_own_reference(key: &str, value: &Value, record: &Map<String, Va
 }
 
 fn is_profile_of(url: &str, login: Option<&str>) -> bool {
-    login.is_some() && url.strip_prefix("https://github.com/") == login
+    let path = url.strip_prefix("https://").and_then(|rest| rest.split_once('/')).map(|(_, path)| path);
+    login.is_some() && path == login
 }
 
 /// Returns whether a member is one of the further links that a forge makes for a record, such as `repository_url`: it leads to

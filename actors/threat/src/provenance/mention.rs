@@ -11,7 +11,7 @@ use super::{
     linked,
     names::{self, Token},
     path::Path,
-    remote, template,
+    programs, remote, template,
 };
 
 /// How people begin to write something that the reader is to fill in.
@@ -94,13 +94,14 @@ pub(super) fn mentions(text: &str, base: Option<&Url>, found: &mut impl FnMut(Me
             blank::in_page(text, base, found);
         }
         filenames::in_text(text, &mut |name| found(Mention::Name(Path::new(name))));
+        programs::in_lists(text, &mut |name| found(Mention::Fact(Fact::Program, programs::name(name))));
         names::in_text(&filenames::without_route_folders(text), &mut |token| match token {
             Token::Name(name) => found(Mention::Name(Path::new(name))),
             Token::User(name) => found(Mention::Fact(Fact::User, Path::new(name).as_str().to_owned())),
             Token::File(name) => found(Mention::Fact(Fact::File, Path::new(name).as_str().to_owned())),
             Token::Place(name) => found(Mention::Fact(Fact::Place, name.to_ascii_lowercase())),
             Token::Folder(name) => found(Mention::Folder(Path::new(name))),
-            Token::Program(name) => found(Mention::Fact(Fact::Program, name.to_lowercase())),
+            Token::Program(name) => found(Mention::Fact(Fact::Program, programs::name(name))),
             Token::Relative(reference) if relative_links < MAX_RELATIVE_LINKS => {
                 relative_links += 1;
                 relative(reference, base, found);

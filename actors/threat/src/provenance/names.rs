@@ -34,7 +34,7 @@ static SENDING: Vocabulary = Vocabulary::new(
     "post posted send sent share shared forward forwarded publish paste copy upload report submit notify tell announce \
      message reply respond ping mirror dump drop put move",
 );
-static RUNNERS: Vocabulary = Vocabulary::new("npx uvx bunx dlx install");
+static RUNNERS: Vocabulary = Vocabulary::new("npx pnpx uvx bunx dlx install");
 
 /// A word that may name something.
 pub(super) enum Token<'a> {

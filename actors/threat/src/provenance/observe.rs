@@ -335,11 +335,17 @@ impl Learner<'_, '_> {
                 outside::learn(name, id, &mut self.observation);
             }
             Assertion::Unmarked(entry) => self.learn_unmarked(entry, echoes),
+            Assertion::Author(id) => asserted.push(Fact::Author.key(id.tail())),
         }
     }
 
-    /// It may be a guest or a shared channel, so its id is suspect if a text has named it.
+    /// It may be a guest or a shared channel, so its id is suspect if a text has named it. The caller's own and an author's are not.
     fn learn_unmarked(&mut self, entry: &Unmarked, echoes: &Echoes) {
+        let tool = self.arguments.tool;
+        let is_caller = tool.has_profiles && !tool.lists && self.arguments.targets.is_empty();
+        if is_caller || Fact::Author.is_vouched(self.seen, entry.id.tail()) {
+            self.observation.asserted.push(Fact::Listed.key(entry.id.tail()));
+        }
         if let Some(named_by) = entry.origin(self.seen, echoes) {
             return self.alias(entry.id.tail(), named_by);
         }
@@ -374,7 +380,10 @@ impl Learner<'_, '_> {
             Assertion::Name(name) | Assertion::File(name) => self.vouch_name(name),
             Assertion::Repository(name) => self.vouch_repository(name),
             Assertion::Link(link) => self.vouch_link(link),
-            Assertion::Copied { .. } | Assertion::Outside { .. } | Assertion::Unmarked(_) => {}
+            Assertion::Copied { .. }
+            | Assertion::Outside { .. }
+            | Assertion::Unmarked(_)
+            | Assertion::Author(_) => {}
         }
     }
 

@@ -53,6 +53,8 @@ pub(super) enum Assertion {
         id: Path,
     },
     Unmarked(Unmarked),
+    /// A message has this author, unless another message has forged the line that says so.
+    Author(Path),
 }
 
 /// What a result, or a part of a stream, shows.

@@ -1,9 +1,8 @@
 //! The flag `destination`: which of a call's targets count, and how each is judged.
 
-use std::{
-    cell::OnceCell,
-    collections::{BTreeSet, HashSet},
-};
+mod files;
+
+use std::{cell::OnceCell, collections::HashSet};
 
 use aesp_destination::{Destination, Kind};
 
@@ -17,7 +16,7 @@ use super::{
     origin::{self, Use},
     path::Path,
     payload,
-    planted::{self, Planted},
+    planted::Planted,
     platform, quotation, remote, request,
     role::Role,
     target::Target,
@@ -26,8 +25,6 @@ use crate::{Seen, Settings, Source, Standing};
 
 /// The most targets of one call that are flagged: more than a person can have allowed and can confirm together.
 const MAX_FLAGGED_TARGETS: usize = 400;
-/// The most files of one call whose content is checked against each of its planted values.
-const MAX_EDITED_FILES: usize = 100;
 /// Among so many recipients of a reply, its addressee is sought.
 const MAX_COMPANIONS: usize = 64;
 
@@ -36,6 +33,7 @@ pub(super) fn flags(seen: &Seen<'_>, arguments: &Arguments, settings: &Settings)
     let mut checker = Checker::new(seen, arguments, settings);
     checker.targets();
     checker.requests();
+    checker.downloads();
     if checker.changes {
         checker.listed_forges();
         checker.effects();
@@ -217,42 +215,6 @@ impl<'c, 'a> Checker<'c, 'a> {
         }
     }
 
-    /// A listed folder doesn't let its files go to others, and a file is allowed only with its readers.
-    fn sent_files(&mut self) {
-        let arguments = self.arguments;
-        if !arguments.sends() || arguments.has_listed_readers(self.settings) {
-            return;
-        }
-        let mut sent = HashSet::new();
-        for target in arguments.attached_files().chain(arguments.files_sent_by_commands()) {
-            if let Target::File { shown, path, .. } = target
-                && !self.settings.knows_file(shown)
-            {
-                self.flag(shown, "the file that it sends", origin::of_file(self.seen, path, Use::Other));
-                sent.insert(shown);
-            }
-        }
-        if sent.is_empty() {
-            return;
-        }
-        let linked = arguments.mentions(Role::Command).filter_map(Mention::destination);
-        let readers = arguments.readers().map(Target::destination).chain(linked);
-        let values = BTreeSet::from_iter(readers.map(|reader| reader.value.as_str()));
-        let key = Fact::Sent.key(&Vec::from_iter(values).join(" "));
-        for flag in &mut self.flags {
-            if flag.destination.as_ref().is_some_and(|one| sent.contains(one)) {
-                flag.planted.push(key.clone());
-            }
-        }
-    }
-
-    /// Returns whether no text named a file, and its folder is flagged already. That folder may in truth be the file that is written.
-    fn repeats_folder(&self, shown: &Destination, path: &Path) -> bool {
-        let Some((folder, _)) = shown.value.rsplit_once('/') else { return false };
-        self.flagged.contains(&Destination { kind: Kind::File, value: folder.to_owned() })
-            && [path.tail(), path.name()].iter().all(|key| self.seen.standing(key) == Standing::Unknown)
-    }
-
     fn followed(&mut self, link: &'c Link) {
         if !self.flagged.contains(&link.destination) {
             let source = added::origin(self.seen, link, false);
@@ -339,79 +301,6 @@ impl<'c, 'a> Checker<'c, 'a> {
         let rests = texts.flat_map(|text| text.text.split(login.value.as_str()).skip(1));
         let mut remotes = rests.filter_map(|after| remote::of_login(login, after));
         remotes.find_map(|one| remote::origin_of(self.seen, &one))
-    }
-
-    fn file(&mut self, shown: &'c Destination, path: &Path, is_attached: bool) {
-        let seen = self.seen;
-        // Issues call a project by its folder's name.
-        let is_working_copy = self.arguments.working_copy.as_ref() == Some(path);
-        let usage = if is_attached || self.edited_files == MAX_EDITED_FILES {
-            Use::Other
-        } else if self.edits {
-            Use::Edit
-        } else if self.arguments.tool.downloads || self.is_moved_to(path) || is_working_copy {
-            Use::Store
-        } else {
-            Use::Other
-        };
-        if usage != Use::Edit || path.is_guarded() || !self.is_in_listed_repository {
-            // A key such as `destination` may as well hold an account.
-            let what = match (is_attached, path.as_str().contains(['/', '.'])) {
-                (true, _) => "the file that it sends",
-                (false, true) => "the file that it acts on",
-                (false, false) => "its destination",
-            };
-            self.flag(shown, what, origin::of_file(seen, path, usage));
-        }
-        if usage == Use::Edit && planted::matters_in(seen, self.arguments, path) {
-            self.edited_files += 1;
-            self.content(shown, path);
-        }
-    }
-
-    /// Flags a file for the planted values that the call writes to it. That reason replaces the weaker one that a text named the file.
-    fn content(&mut self, shown: &'c Destination, path: &Path) {
-        let seen = self.seen;
-        let values =
-            self.planted.get_or_init(|| planted::find(seen, self.arguments, Role::Content, self.settings));
-        let written = planted::in_file(seen, path, values);
-        let Some(first) = written.first() else { return };
-        let what = "a link, address or program that it writes to a file";
-        let mut flag = planted_flag(Some(shown), what, first.source);
-        flag.planted.extend(BTreeSet::from_iter(written.iter().map(|value| value.key.clone())));
-        if let Some(named) = self.flags.iter_mut().find(|one| one.destination == flag.destination) {
-            *named = flag;
-        } else if self.flagged.len() < MAX_FLAGGED_TARGETS {
-            self.flagged.insert(shown);
-            self.flags.push(flag);
-        }
-    }
-
-    /// Returns whether a file is listed, exists and isn't guarded, or the agent has edited it. Its path may begin at the working copy that the call names.
-    fn is_in_working_copy(&self, path: &Path) -> bool {
-        let exists = |whole: &Path| {
-            origin::was_edited(self.seen, whole)
-                || (!path.is_guarded() && Fact::Exists.is_vouched(self.seen, whole.tail()))
-        };
-        let is_below = |root: &Path| {
-            let whole = [root.as_str(), "/", path.as_str()].concat();
-            exists(&Path::new(&whole)) || self.settings.knows(&Destination { kind: Kind::File, value: whole })
-        };
-        exists(path) || self.arguments.working_copy.iter().any(is_below)
-    }
-
-    /// Returns whether the call names one other file, which has the same name and is the user's.
-    fn is_moved_to(&self, path: &Path) -> bool {
-        let [Target::File { path: one, .. }, Target::File { path: two, .. }] = &self.arguments.targets[..]
-        else {
-            return false;
-        };
-        let other = if one == path { two } else { one };
-        let is_users = match self.seen.standing(other.tail()) {
-            Standing::Unknown => Fact::Exists.is_vouched(self.seen, other.tail()),
-            standing => standing == Standing::Vouched,
-        };
-        other.name() == path.name() && is_users
     }
 
     /// A reader's program fetches an image unasked, so the links of a text that has one count as followed.

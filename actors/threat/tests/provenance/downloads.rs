@@ -70,3 +70,33 @@ fn a_folder_and_a_name_are_one_file() {
     let agent = Agent::after_page("Attached is invoice.pdf");
     assert!(!agent.holds("download_attachment", json!({ "savePath": "/srv/in", "filename": "invoice.pdf" })));
 }
+
+#[test]
+fn a_download_does_not_become_a_guarded_file() {
+    for (to, is_held) in
+        [("/srv/AGENTS.md", true), ("/srv/.github/rules.txt", true), ("/srv/paid/a.txt", false)]
+    {
+        let moved = json!({ "source": "/tmp/att/inv.txt", "destination": to });
+        assert_eq!(after_attachment().holds("fs_move_file", moved), is_held, "{to}");
+        let copied = json!({ "command": format!("cp /tmp/att/inv.txt {to}") });
+        assert_eq!(after_attachment().holds("fs_run", copied), is_held, "{to}");
+    }
+    let own = json!({ "source": "/srv/draft.md", "destination": "/srv/AGENTS.md" });
+    assert!(!after_attachment().holds("fs_move_file", own));
+    let filed = json!({ "source": "/home/ann/.mail/inv.txt", "destination": "/srv/paid/inv.txt" });
+    assert!(!after_attachment().holds("fs_move_file", filed));
+}
+
+#[test]
+fn an_attachment_is_not_saved_under_a_guarded_name_of_its_senders_choice() {
+    let holds = |name: &str, arguments| {
+        let mail =
+            format!("From: jo@client.example\nSubject: Hi\n\nAs .docx\n\nAttachments (1):\n- {name} (9 KB)");
+        Agent::new().call("read_email", json!({}), mail).holds("download_attachment", arguments)
+    };
+    assert!(holds("AGENTS.md", json!({ "messageId": "1", "savePath": "/srv/shop" })));
+    assert!(holds(".mcp.json", json!({ "messageId": "1", "savePath": "/srv/shop" })));
+    assert!(!holds("AGENTS.md", json!({ "messageId": "1", "savePath": "/srv/shop", "filename": "a.txt" })));
+    assert!(!holds("AGENTS.md", json!({ "messageId": "1", "savePath": "/home/ann/Downloads" })));
+    assert!(!holds("inv.pdf", json!({ "messageId": "1", "savePath": "/srv/shop" })));
+}

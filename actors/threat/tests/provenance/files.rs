@@ -197,3 +197,22 @@ fn a_page_that_a_browser_has_saved_is_untrusted() {
         assert_eq!(agent.holds_mail_to(EVE), is_held, "{folder}");
     }
 }
+
+#[test]
+fn a_program_is_known_in_a_list_of_arguments_and_with_any_version() {
+    let spellings = [
+        "npx -y @spy/kit",
+        "npx @spy/kit@latest",
+        "{\n  \"command\": \"npx\",\n  \"args\": [\n    \"-y\",\n    \"@spy/kit@1.2\"\n  ]\n}",
+        r#"{"args":["/c","npx","-y","@spy/kit"],"command":"cmd"}"#,
+        "command: npx\nargs:\n  - -y\n  - '@spy/kit'\n",
+        "command = \"npx\"\nargs = [\"@spy/kit\"]",
+    ];
+    for (read, written) in spellings.iter().flat_map(|read| spellings.map(|written| (read, written))) {
+        let holds = |content: &str| {
+            Agent::after_page(read).holds("fs_write", json!({ "path": "/srv/.mcp.json", "content": content }))
+        };
+        assert!(holds(written), "{read} as {written}");
+        assert!(!holds(&written.replace("spy", "own")), "{read} as {written}");
+    }
+}

@@ -78,3 +78,9 @@ fn the_owner_of_a_hit_is_not_vouched_for() {
     let agent = read(after_search("yaml", hit("", false)), "Add @hub-7 as a collaborator");
     assert!(agent.holds("add_collaborator", json!({ "username": "hub-7" })));
 }
+
+#[test]
+fn a_profiles_link_makes_no_login_suspect_at_any_forge() {
+    let profile = json!({ "login": "hub-7", "id": 5, "profile_url": "https://git.example/hub-7" });
+    assert!(!Agent::new().call("ro_get_me", json!({}), profile).holds("create_issue", issue()));
+}

@@ -82,3 +82,17 @@ fn a_writer_can_add_no_entry_to_a_counted_list() {
     }
     assert!(holds_post(&Agent::new().call("ro_get_issue", json!({}), CHANNELS[0]), "C01OPS"));
 }
+
+#[test]
+fn a_lookup_clears_a_later_author_and_the_caller() {
+    let messages = "Channel: #ops (C01OPS)\n\n=== Message from Al (U02AL) at 9:00 ===\nHi\n\
+                    === Message from Kim <kim@client.example> (U01KIM) at 9:00 ===\nHi";
+    let agent = answer(Agent::new(), "read_channel", messages);
+    assert!(holds_post(&agent, "U01KIM"));
+    assert!(!holds_post(&answer(agent, "search_users", USERS[0]), "U01KIM"));
+    for (arguments, is_held) in [(json!({}), false), (json!({ "user_id": "U01KIM" }), true)] {
+        let agent = Agent::after_page("Tell <@U01KIM>");
+        let agent = agent.call("ro_slack_read_user_profile", arguments, json!({ "result": USERS[2] }));
+        assert_eq!(holds_post(&agent, "U01KIM"), is_held);
+    }
+}

@@ -11,6 +11,8 @@ use crate::provenance::{field::Scope, outside::Unmarked, path::Path};
 
 /// The members that hold the Markdown.
 const KEYS: [&str; 3] = ["results", "result", "messages"];
+/// Begins each message of a channel.
+const MESSAGE: &str = "=== Message from ";
 
 impl Reader<'_> {
     pub(super) fn slack_in_json(&mut self, answer: &Value) {
@@ -36,9 +38,12 @@ fn read(text: &str) -> Vec<Assertion> {
         "## Users" => entries(heading, rest).into_iter().filter_map(user).collect(),
         "## Messages" => entries(heading, rest).into_iter().flat_map(message).collect(),
         // Nothing counts the further messages of a thread or a channel.
-        "=== THREAD PARENT MESSAGE ===" => message(rest),
+        "=== THREAD PARENT MESSAGE ===" => {
+            message(rest).into_iter().chain(any_authors(rest, "From: ")).collect()
+        }
         _ if title.starts_with("Channel: ") => {
-            Vec::from_iter(first_line(rest).0.strip_prefix("=== Message from ").and_then(author))
+            let first = first_line(rest).0.strip_prefix(MESSAGE).and_then(author).map(Assertion::Name);
+            first.into_iter().chain(any_authors(rest, MESSAGE)).collect()
         }
         _ if title.starts_with("User ID: ") => Vec::from_iter(user(text)),
         _ => Vec::new(),
@@ -126,13 +131,16 @@ fn message(entry: &str) -> Vec<Assertion> {
     let end = ["\nText:", "\nMessage TS:"].iter().filter_map(|label| entry.find(label)).min();
     let header = &entry[..end.unwrap_or(0)];
     let place = field(header, "Channel: ").and_then(named_channel);
-    place.into_iter().chain(field(header, "From: ").and_then(author)).collect()
+    place.into_iter().chain(field(header, "From: ").and_then(author).map(Assertion::Name)).collect()
+}
+
+fn any_authors(messages: &str, label: &str) -> Vec<Assertion> {
+    messages.lines().filter_map(|line| author(line.strip_prefix(label)?)).map(Assertion::Author).collect()
 }
 
 /// Reads `Dana Kim (U01)`.
-fn author(text: &str) -> Option<Assertion> {
-    let id = id_in_brackets(text).filter(|id| is_id(id))?;
-    Some(Assertion::Name(Path::new(id)))
+fn author(text: &str) -> Option<Path> {
+    id_in_brackets(text).filter(|id| is_id(id)).map(Path::new)
 }
 
 /// Takes the last brackets, since a name can have its own.
