@@ -96,7 +96,7 @@ fn reversible_warning(entry: &Value) -> String {
     if entry["reason"] == "unlinked" {
         return format!(
             "The tokens of {count} {data_type} {noun} that may be the subject's can still be reversed: the Host couldn't tell whose they are. \
-             They expire {EXPIRY}. The certificate's unlinked_tokens lists the sessions; to end one, as an administrator or operator \
+             They expire {EXPIRY}. The certificate's unlinked_tokens lists the sessions; to end one that is still open, as an administrator or operator \
              of this tenant and not of the platform: aesp session destroy SESSION"
         );
     }

@@ -34,7 +34,10 @@ pub fn bare(value: &str) -> Option<Bare> {
     }
     let mut inside = value;
     for _ in 0..MAX_WRAPPERS {
-        let Some(next) = unwrapped(inside).or_else(|| before_remark(inside)).or_else(|| unmarked(inside))
+        let Some(next) = without_line(inside)
+            .or_else(|| unwrapped(inside))
+            .or_else(|| before_remark(inside))
+            .or_else(|| unmarked(inside))
         else {
             break;
         };
@@ -52,6 +55,13 @@ pub fn bare(value: &str) -> Option<Bare> {
     };
     let span = start + bare.span.start..start + bare.span.end;
     (!span.is_empty()).then_some(Bare { span, ..bare })
+}
+
+/// Removes what is left of a form's line to write on: `__Ada Byron______`.
+fn without_line(value: &str) -> Option<&str> {
+    let words = value.trim_matches('_');
+    let has_line = value.starts_with("___") || value.ends_with("___");
+    (has_line && words.starts_with(char::is_uppercase)).then_some(words)
 }
 
 fn unwrapped(value: &str) -> Option<&str> {

@@ -36,7 +36,7 @@ pub(crate) fn is_version(keys: &Keys, text: &str, start: usize, end: usize) -> b
     let is_product = matches!(before, [.., b'a'..=b'z' | b'A'..=b'Z', b'/']) && value.ends_with(".0.0");
     let is_required =
         ["==", "~=", "§", "§ "].iter().any(|sign| before.ends_with(sign.as_bytes())) && octets[0] < 100;
-    if is_named || is_product || is_required {
+    if is_named || is_product || is_required || word.ends_with(b"ObjectIdentifier") {
         return true;
     }
     // 10.0.0.0/8 is the commonest private network.

@@ -10,6 +10,7 @@ mod grid;
 mod headless;
 mod html_rows;
 mod lines;
+mod paired;
 mod realign;
 mod series;
 mod shape;

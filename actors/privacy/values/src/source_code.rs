@@ -17,6 +17,8 @@ const NAME_BYTES: usize = 128;
 pub fn is_name(key: &str, value: &str, form: Form) -> bool {
     let key = &key[key.ceil_char_boundary(key.len().saturating_sub(NAME_BYTES))..];
     match form {
+        // The last attribute of a tag in JSX.
+        _ if value.starts_with('{') && (value.ends_with("} /") || value.ends_with("}/")) => true,
         Form::Literal => labels::is_label(key, value.trim()),
         Form::Data => unquoted::is_code(key, value) && !is_generated(value),
         Form::Prose => unquoted::is_code(key, value.split([' ', ',', ';']).next().unwrap_or_default()),

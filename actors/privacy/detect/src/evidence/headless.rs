@@ -44,9 +44,9 @@ pub(super) struct Cell {
     pub(super) content: Content,
 }
 
-/// Returns whether a hit certainly names one person.
+/// Returns whether a hit names one person. As a whole cell, a national phone number is certain enough.
 pub(super) fn is_identifier(hit: &Hit<'_>) -> bool {
-    hit.data_type.identifies && hit.confidence >= WELL_FORMED
+    hit.data_type.identifies && (hit.confidence >= WELL_FORMED || hit.data_type.name == "PHONE_NUMBER")
 }
 
 /// Returns the names, dates of birth and postal addresses in the rows that have no key among a text's records. `identifiers` are in order.
@@ -60,8 +60,9 @@ pub(super) fn personal_cells(text: &str, events: &[Event<'_>], identifiers: &[Hi
     let mut cells = Vec::new();
     let mut floor = 0;
     let mut anchors: Vec<_> = identifiers.iter().map(|hit| hit.start..hit.end).collect();
-    if anchors.is_empty() {
-        anchors = given_names(text);
+    if identifiers.iter().all(|hit| hit.confidence < WELL_FORMED) {
+        anchors.extend(given_names(text));
+        anchors.sort_by_key(|anchor| anchor.start);
     }
     for anchor in anchors.into_iter().filter(|anchor| keyed_ends.binary_search(&anchor.end).is_err()) {
         if anchor.start >= floor

@@ -33,6 +33,8 @@ fn plain_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
         return name;
     }
     match rule {
+        // A form's line to write on.
+        Some(_) if expects_name && text.starts_with("__") => text.split("  ").next().unwrap_or(text),
         None if key.is_serial() => first_word(text),
         _ if key.role == Role::Person && postal::is_address(text) && full_name(text).is_none() => text,
         None => full_name(text).unwrap_or_else(|| first_word(text)),

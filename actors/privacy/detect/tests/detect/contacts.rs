@@ -34,11 +34,18 @@ fn a_full_name_counts_beside_a_relation_and_a_number() {
 }
 
 #[test]
-fn vague_headings_count_in_a_persons_row() {
+fn headings_count_as_forms_and_systems_write_them() {
     check_texts(&[
         "Email,Child's name\n«EMAIL_ADDRESS u@a.example»,«PERSON Elowen»\n",
-        "Email,ID number,License Number,Tax No,Insurance No,HOME_PH\n«EMAIL_ADDRESS u@a.example»,«NATIONAL_ID 8101025009087»,\
-         «US_DRIVER_LICENSE D1234563»,«TAX_ID 12-345-67890»,«HEALTH_INSURANCE_ID A123456789»,«PHONE_NUMBER 4155550132»\n",
-        "Product,ID number,License Number\nEditor,8101025009087,D1234563\n",
+        "Tax No,HOME_PH,GBDAT\n«TAX_ID 12-345-67890»,«PHONE_NUMBER 4155550132»,«DATE_OF_BIRTH 19810102»\n",
+        "Government ID Number,Tax ID No,driving_licence_number,Health Insurance Number\n\
+         «NATIONAL_ID AB998877»,«TAX_ID AB998878»,«US_DRIVER_LICENSE AB998879»,«HEALTH_INSURANCE_ID AB998876»\n",
     ]);
+}
+
+#[test]
+fn a_national_phone_number_makes_lines_a_table() {
+    let rows = ["Siobhan Quillfeather", "Zbigniew Trzcinski", "Anahera Waititi"].into_iter().zip(1..);
+    let row = |(name, at)| format!("{at},«PERSON {name}»,«PHONE_NUMBER 07700 90031{at}»,gold\n");
+    check_texts(&[&String::from_iter(rows.map(row))]);
 }

@@ -19,6 +19,7 @@ mod escaped_labels;
 mod every_format;
 mod exports;
 mod files;
+mod filled_forms;
 mod folded_lines;
 mod formats;
 mod free_text;

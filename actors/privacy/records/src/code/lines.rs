@@ -114,6 +114,7 @@ fn by_keyword(word: &str, rest: &str, last: u8) -> Option<Line> {
             "{",
             "*",
         ]),
+        "data" | "case" | "sealed" if begins(&["class "]) => after.contains(['(', '{']),
         "resource" | "variable" | "provider" | "module" | "data" | "output" => {
             begins(&["\""]) && after.contains('{')
         }

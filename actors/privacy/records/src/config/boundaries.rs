@@ -11,6 +11,7 @@ use super::{
 
 /// How many lines of a paragraph are searched for a key.
 const PARAGRAPH_LINES: usize = 64;
+const HEADING_BYTES: usize = 32;
 
 /// Returns the literals that are records in a list or a stream, and begin on a line without a key.
 pub(super) fn items(input: Input<'_, '_>, literals: &[Range<usize>]) -> Vec<Range<usize>> {
@@ -48,4 +49,15 @@ pub(super) fn paragraph_has(input: Input<'_, '_>, lines: Lines<'_>, key: &str) -
         .filter(|line| line.indent == 0)
         .filter_map(|line| entries::head(entries::statement(input.part(line.content..line.end))))
         .any(|head| head.key == key)
+}
+
+/// Returns the words before the number of a heading such as `Customer #2`, `Result 2:` or `[2]`.
+pub(super) fn numbered_heading(line: &str) -> Option<&str> {
+    let numbered = line.trim_end_matches([':', ']']);
+    let words = numbered.trim_end_matches(|sign: char| sign.is_ascii_digit());
+    let is_heading = words.len() < numbered.len()
+        && words.len() <= HEADING_BYTES
+        && words.ends_with([' ', '#', '['])
+        && words.chars().all(|sign| sign.is_alphabetic() || " #[".contains(sign));
+    is_heading.then_some(words)
 }

@@ -44,6 +44,7 @@ pub(super) fn read<'t>(
         quote_end: 0,
         collection_end: 0,
         title_level: 0,
+        numbered: None,
     };
     let items = boundaries::items(input, literals);
     while let Some(line) = reader.lines.next() {
@@ -75,6 +76,8 @@ struct Reader<'t, 'r> {
     collection_end: usize,
     /// The level of the Markdown heading that names the open record, or 0.
     title_level: usize,
+    /// The words of the last numbered heading.
+    numbered: Option<&'t str>,
 }
 
 impl<'t, 'r> Reader<'t, 'r> {
@@ -85,7 +88,7 @@ impl<'t, 'r> Reader<'t, 'r> {
         if line.kind == Kind::Blank && line.start < self.string_end.max(self.quote_end) {
             return;
         }
-        if line.begins_file || line.kind == Kind::Separator {
+        if line.begins_file || line.kind == Kind::Separator || self.counts_on(&line) {
             self.blocks.separate();
         }
         if line.kind == Kind::Comment {
@@ -101,6 +104,16 @@ impl<'t, 'r> Reader<'t, 'r> {
             self.scan(line.start..line.end);
         }
         self.follows_entry = is_read || (self.follows_entry && line.kind == Kind::Comment);
+    }
+
+    /// Returns whether a line is the next of some numbered headings, with entries below it that aren't indented.
+    fn counts_on(&mut self, line: &Line) -> bool {
+        let text = self.input.text;
+        let Some(words) = boundaries::numbered_heading(&text[line.content..line.end]) else { return false };
+        let is_flush = |next: Line| next.indent == 0 && self.is_entry(&next);
+        let is_heading =
+            line.indent == 0 && self.title_level == 0 && self.lines.clone().next().is_some_and(is_flush);
+        is_heading && self.numbered.replace(words) == Some(words)
     }
 
     /// Begins a record at a Markdown heading that names somebody, and ends it at the next heading that isn't below it.

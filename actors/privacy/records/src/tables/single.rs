@@ -18,7 +18,7 @@ const DIALECT: Dialect =
 pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let line = candidate.line.trim();
     let previous = candidate.previous;
-    let heading = line.between("\"", "\"").unwrap_or(line);
+    let heading = without_bold(line.between("\"", "\"").unwrap_or(line));
     if heading.text.len() > MAX_HEADER_BYTES || !is_heading(heading.text) {
         return None;
     }
@@ -38,7 +38,7 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     let mut table = Table::new(Row { span: line.span(), cells: vec![Cell::plain(heading)] });
     let is_confirmed = |table: &Table<'_>| table.holds_data(candidate.vocabulary);
     while let Some(whole) = next_line(&mut lines, &table, candidate)
-        && let line = whole.trim()
+        && let line = without_bold(whole.trim())
         && (!ends_table(line.text) || is_remark(line.text, &lines, candidate))
         && !begins_wider_table(&Candidate { line: whole, rest: lines.clone(), above: None, ..*candidate })
     {
@@ -50,10 +50,18 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>) -> Option<Table<'t>> {
     if let Some(form) = as_form(&table, candidate) {
         return Some(form);
     }
+    // A bold line above a list is rather its title.
+    if line.text.starts_with("**") {
+        return None;
+    }
     // One word below a title is not a table, unless there is nothing else.
     let is_alone = candidate.line.start <= '\u{feff}'.len_utf8() && lines.is_at_end();
     let is_long_enough = table.rows.len() > 1 || is_alone || is_ruled || heading.text.contains('_');
     (table.rows.len() >= SAMPLE_ROWS || (is_long_enough && is_confirmed(&table))).then_some(table)
+}
+
+fn without_bold(line: Slice<'_>) -> Slice<'_> {
+    line.between("**", "**").unwrap_or(line)
 }
 
 /// Returns whether a text begins with a heading of several words, as an exported column does.

@@ -8,7 +8,7 @@ use aesp_record_model::{
 
 use super::{
     grid::Grid,
-    shape,
+    paired, shape,
     slice::Slice,
     transposed::{self, Transposed},
 };
@@ -217,6 +217,10 @@ impl<'t> Table<'t> {
 
     /// Adds the table's records. Returns `false` for a table that neither its notation nor its keys vouch for.
     pub(super) fn emit(&self, text: &str, vocabulary: &dyn Vocabulary, records: &mut Records<'t>) -> bool {
+        if paired::is_form(self, vocabulary) {
+            paired::emit(self, records);
+            return true;
+        }
         let known = self.known_columns(vocabulary);
         if let Some(grid) = Grid::of(self, vocabulary) {
             grid.emit(vocabulary, records);
