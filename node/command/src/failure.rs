@@ -85,7 +85,9 @@ impl Failure {
 
     /// Returns whether the Host did not accept the credentials.
     pub(crate) fn is_unauthenticated(&self) -> bool {
-        self.exit == PERMISSION && !self.is_denial()
+        use aesp_proto::ErrorCode::{ComplianceViolation, RetentionPolicyViolation, SecurityThreatDetected};
+        let controls = [ComplianceViolation, RetentionPolicyViolation, SecurityThreatDetected];
+        self.exit == PERMISSION && !self.is_denial() && !controls.into_iter().any(|code| self.has_code(code))
     }
 
     /// Returns whether the Host refused with this code.
