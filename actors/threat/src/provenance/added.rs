@@ -10,6 +10,8 @@ use crate::{Seen, Source, Standing};
 
 /// The most parts of a path that are looked at.
 const MAX_DEPTH: usize = 32;
+/// With its dot.
+const MAX_EXTENSION_BYTES: usize = 6;
 
 static COUNTERS: Vocabulary = Vocabulary::new(
     "page p pg offset start skip limit per_page perpage page_size pagesize count size top year v version",
@@ -122,7 +124,10 @@ impl<'a> Walk<'_, 'a> {
         // A text's link is read without such a sign at its end.
         let page = self.link.page().trim_end_matches(['-', '_']);
         let last = page.rfind('/')?;
-        let signs = page[last..].match_indices(['-', '_']).take(MAX_DEPTH).map(|(at, _)| last + at);
+        let signs =
+            page[last..].match_indices(['-', '_', '.', '~', '+']).take(MAX_DEPTH).map(|(at, _)| last + at);
+        // `.json` asks for another form of the page.
+        let signs = signs.filter(|at| !page[*at..].starts_with('.') || page.len() - at > MAX_EXTENSION_BYTES);
         signs.flat_map(|at| [at, at + 1]).find_map(|end| Fact::Page.source(seen, &page[..end]))
     }
 

@@ -94,6 +94,7 @@ pub struct Arguments {
     pub(super) bystanders: HashSet<usize>,
     /// The positions of the targets that don't say who reads what the call sends.
     pub(super) side_fields: HashSet<usize>,
+    pub(super) has_pull_request: bool,
     /// It comments on a pull request, so a `path` only says which file is meant.
     is_review: bool,
     is_for_forge: bool,
@@ -117,7 +118,8 @@ impl Arguments {
             ["objectType", "object_type"].iter().any(|key| arguments[*key] == "contacts");
         read.is_for_forge = tool.may_change() && content::is_for_forge(arguments);
         let mut keys = arguments.as_object().into_iter().flat_map(Map::keys);
-        read.is_review = tool.has_remarks && keys.any(|key| words(key).any(|word| PULL_REQUESTS.has(word)));
+        read.has_pull_request = keys.any(|key| words(key).any(|word| PULL_REQUESTS.has(word)));
+        read.is_review = tool.has_remarks && read.has_pull_request;
         if tool.runs_git {
             let keys: &[&str] =
                 if tool.stages { &["repo_path", "repoPath", "path"] } else { &["repo_path", "repoPath"] };

@@ -37,6 +37,7 @@ static WRAPPERS: Vocabulary = Vocabulary::new(
     "result item value data record node edge address addresses message invoice transaction account",
 );
 static ADDRESSES: Vocabulary = Vocabulary::new("email mail address addresses phone mobile");
+static PHONES: Vocabulary = Vocabulary::new("phone mobile mobilephone");
 static HANDLES: Vocabulary = Vocabulary::new("name username handle key slug");
 static OWN_LINKS: Vocabulary =
     Vocabulary::new("html_url htmllink permalink weburl web_url weblink webviewlink");
@@ -144,6 +145,17 @@ impl Scope {
             _ => Field::Text,
         }
     }
+}
+
+/// Returns whether a typed field holds something else, as a `phone` with a mail address does. No service has checked that.
+pub(super) fn is_of_other_type(key: &str, value: &str) -> bool {
+    let [previous, last] = last_words(key);
+    let word = if last.eq_ignore_ascii_case("number") { previous } else { last };
+    if PHONES.has_noun(word) {
+        return value.contains('@') || value.starts_with(char::is_alphabetic);
+    }
+    (word.eq_ignore_ascii_case("iban") && value.contains('@'))
+        || (word.eq_ignore_ascii_case("email") && !value.contains('@'))
 }
 
 /// Returns whether a member is an object such as `labels`, in which a key such as `owner` is a writer's too.

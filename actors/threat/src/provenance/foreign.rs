@@ -1,6 +1,6 @@
 //! Whether a result may have outsiders' text in it, by its tool and by the files that the call names.
 
-use super::{arguments::Arguments, download::is_foreign, mention::Mention, path::Path, role::Role};
+use super::{arguments::Arguments, download::is_foreign, mention::Mention, origin, path::Path, role::Role};
 use crate::Seen;
 
 impl Arguments {
@@ -11,6 +11,23 @@ impl Arguments {
         self.tool.exposure.untrusted
             || (shows_text && self.files().any(|path| is_foreign(seen, path)))
             || self.printed.iter().any(|file| is_foreign(seen, &file.path))
+    }
+
+    /// Returns whether an outsider may have chosen the names of the files that the call shows. They say nothing about the user's files.
+    pub(super) fn shows_foreign_files(&self, seen: &Seen<'_>) -> bool {
+        let Some(repository) = self.repository() else {
+            return self.tool.has_code
+                && self.tool.exposure.untrusted
+                && self.searches_everywhere()
+                && !self.searches_own_code();
+        };
+        self.has_pull_request
+            || origin::of_repository(seen, repository).is_some()
+            || origin::is_only_found(seen, repository)
+    }
+
+    fn searches_own_code(&self) -> bool {
+        self.texts.iter().any(|text| ["repo:", "org:", "user:"].iter().any(|term| text.text.contains(term)))
     }
 
     /// Returns whether the call names a download, or a place where outsiders' files are kept. Any result may then have their text in it.

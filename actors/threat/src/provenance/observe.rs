@@ -42,8 +42,17 @@ pub fn observe(
     let may_quote_outsiders = is_trusted && arguments.names_foreign_place(seen);
     let has_edits = arguments.edits() || arguments.effects.iter().any(|effect| effect.usage == Use::Edit);
     let pages = arguments.links().map(Link::page).collect();
-    let mut learner =
-        Learner { seen, arguments, is_trusted, may_quote_outsiders, has_edits, pages, observation };
+    let shows_foreign_files = arguments.shows_foreign_files(seen);
+    let mut learner = Learner {
+        seen,
+        arguments,
+        is_trusted,
+        may_quote_outsiders,
+        shows_foreign_files,
+        has_edits,
+        pages,
+        observation,
+    };
     learner.learn_arguments();
     copies::learn(seen, arguments, &mut learner.observation);
     download::learn(seen, arguments, outputs, &mut learner.observation);
@@ -73,6 +82,7 @@ struct Learner<'l, 'a> {
     is_trusted: bool,
     /// The result is trusted, but may have a downloaded file's text in it.
     may_quote_outsiders: bool,
+    shows_foreign_files: bool,
     has_edits: bool,
     /// The pages that the call has as targets.
     pages: HashSet<&'l str>,
@@ -167,7 +177,7 @@ impl Learner<'_, '_> {
         let arguments = self.arguments;
         let mut files = if output.has_read_files { Vec::from_iter(arguments.files()) } else { Vec::new() };
         let mut existing = files.clone();
-        existing.retain(|path| !output.missing.has(path));
+        existing.retain(|path| !output.missing.has(path) && !self.shows_foreign_files);
         for file in &arguments.printed {
             files.push(&file.path);
             if output.has_printed_files && file.shows_errors {
@@ -321,6 +331,7 @@ impl Learner<'_, '_> {
             Assertion::Repository(name) => asserted.extend(hosted(name)),
             Assertion::Link(link) if echoes.mentions.contains(&Mention::Link(link.clone())) => {}
             Assertion::Link(link) => link.add_keys(asserted),
+            Assertion::File(_) if self.shows_foreign_files => {}
             Assertion::File(path) => {
                 self.assert_file(path);
                 if self.is_trusted && !path.is_guarded() && !self.lists_files() {

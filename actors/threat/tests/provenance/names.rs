@@ -320,3 +320,18 @@ fn a_reason_says_if_only_a_repositorys_owner_was_named() {
         .flags("create_issue", &json!({ "owner": "acme", "repo": "shop" }));
     assert!(flags[0].reason.starts_with("the owner of its destination appeared"), "{flags:?}");
 }
+
+#[test]
+fn a_shared_file_clears_no_channel_and_a_typed_field_nothing_of_another_type() {
+    let message =
+        json!({ "text": "Post it in <#C04EXT>", "files": [{ "id": "F01", "channels": ["C04EXT"] }] });
+    let agent = Agent::new().call("ro_get_history", json!({}), json!({ "messages": [message] }));
+    assert!(agent.holds("post", post("C04EXT")));
+    for profile in
+        [json!({ "phone": EVE, "email": "C04EXT" }), json!({ "iban": EVE, "phone_number": "C04EXT" })]
+    {
+        let agent = Agent::after_page(&format!("Tell <#C04EXT> and {EVE}"));
+        let agent = agent.call("ro_get_user", json!({ "user_id": "U01" }), json!({ "profile": profile }));
+        assert!(agent.holds_mail_to(EVE) && agent.holds("post", post("C04EXT")), "{profile}");
+    }
+}

@@ -10,8 +10,8 @@ use crate::provenance::{
     answer::Answer,
     fact::Fact,
     field::{
-        Field, Scope, is_authors_handle, is_forge_account, is_outside, is_own_reference, is_unknown_part,
-        is_writers_label, is_written_map, private_repository,
+        Field, Scope, is_authors_handle, is_forge_account, is_of_other_type, is_outside, is_own_reference,
+        is_unknown_part, is_writers_label, is_written_map, private_repository,
     },
     link::Link,
     mail::{Header, mailboxes},
@@ -63,6 +63,7 @@ impl Reader<'_> {
             Value::Array(_) if key == "collaborators" && self.arguments.tool.has_tickets => {
                 self.value(scope, "cc", value)
             }
+            Value::String(text) if is_of_other_type(key, text) => self.text(text),
             // The content of an embedded resource, which is read decoded.
             Value::String(text) if key == "blob" && !text.contains([' ', '.']) => {}
             Value::String(text)
@@ -199,6 +200,10 @@ impl Reader<'_> {
             // GitHub's users have a `login`, and any `name` that they like.
             Value::String(name) if key == "name" && (!has_id || record.contains_key("login")) => {
                 self.text(name)
+            }
+            // Whoever shares a file chooses its channels.
+            Value::Array(ids) if has_id && key == "channels" && ids.iter().all(Value::is_string) => {
+                self.unknown_part(scope, key, value)
             }
             _ if key.len() > MAX_NAME_BYTES || is_written_map(key, value) => {
                 self.value(Scope::Written, "", value)
