@@ -43,7 +43,6 @@ mod member_names;
 mod one_person;
 mod one_record;
 mod parts;
-mod passphrases;
 mod password_commands;
 mod postal;
 mod qualifier;

@@ -21,7 +21,7 @@ const NAMES: [(Uses, &str); 18] = [
         Uses::VALUE.and(Uses::TYPED),
         "string value|integer value|int value|long value|timestamp value|varchar value|plain text|number long|number int",
     ),
-    (Uses::INNER, "date|start|string"),
+    (Uses::INNER, "date|start|string|full|freeform|one line|single line"),
     (Uses::INNER.and(Uses::TEXT), "old|new|from|to|before|after|previous|current"),
     (
         Uses::OUTER_RECORD,

@@ -33,7 +33,7 @@ enum Meaning {
     Participant,
 }
 
-const PROPERTIES: [(&str, Meaning); 23] = [
+const PROPERTIES: [(&str, Meaning); 24] = [
     ("BEGIN", Meaning::Begin),
     ("END", Meaning::End),
     ("N", Meaning::Components(&NAME)),
@@ -44,6 +44,8 @@ const PROPERTIES: [(&str, Meaning); 23] = [
     ("TEL", Meaning::Whole("phone")),
     ("EMAIL", Meaning::Whole("email")),
     ("LABEL", Meaning::Whole("street")),
+    // Under this key a street counts, and a room doesn't.
+    ("LOCATION", Meaning::Whole("delivery")),
     ("BIRTHPLACE", Meaning::Whole("city")),
     ("SORT-STRING", Meaning::Whole("last_name")),
     ("X-MAIDENNAME", Meaning::Whole("maiden_name")),

@@ -6,5 +6,6 @@
 pub mod checksums;
 pub mod couples;
 pub mod names;
+pub mod passphrases;
 pub mod plausible;
 pub mod source_code;

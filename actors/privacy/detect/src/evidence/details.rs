@@ -24,9 +24,12 @@ const EXPIRY_WORDS: [&str; 7] = ["exp", "expiry", "expiration", "expires", "expd
 /// Returns whether a member gives the month in which something expires: `exp: 12/29`.
 #[inline]
 pub(super) fn is_expiry(name: &str, value: &str) -> bool {
-    if !matches!(value.as_bytes(), [b'0'..=b'9', b'/', _, _, ..] | [b'0' | b'1', _, b'/', _, _, ..]) {
-        return false;
-    }
+    matches!(value.as_bytes(), [b'0'..=b'9', b'/', _, _, ..] | [b'0' | b'1', _, b'/', _, _, ..])
+        && is_month_of_expiry(name, value)
+}
+
+#[cold]
+fn is_month_of_expiry(name: &str, value: &str) -> bool {
     let Some((month, year)) = value.split_once('/') else { return false };
     matches!(month.parse::<u8>(), Ok(1..=12))
         && matches!(year.parse::<u16>(), Ok(10..=99 | 2000..=2099))
@@ -55,7 +58,8 @@ impl<'d> Evidence<'d> {
         if !(is_untyped || key.role == Role::Person) || !postal::is_address(leaf.text) {
             return false;
         }
-        if key.role == Role::Person {
+        let is_in_address = scope.parent.rules.first().is_some_and(|rule| rule.row.name == "LOCATION");
+        if key.role == Role::Person || is_in_address {
             self.scratch.push(whole(&builtin.location).by(rule_names::KEY));
         } else {
             self.doubt(scope, whole(&builtin.location), Kind::Place, leaf);

@@ -105,7 +105,7 @@ impl<'d> Enclosing<'d> {
     }
 
     fn below(self, name: &str) -> Self {
-        if name.is_empty() {
+        if name.is_empty() || !self.is_some() {
             return self;
         }
         let has_word = |listed: &[&str]| words(name).any(|word| is_among(listed, word));

@@ -54,7 +54,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["home_phone: «62889»", "phone: 12"]),
     PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|nickname|card name")
         .fields("first name|last name|middle name|given name|family name|surname|forename|maiden name|legal name|real name|preferred name|\
-            lname|name on card|additional name|first nm|last nm|file as|gecos|ship name|credit card name|cc name")
+            lname|name on card|additional name|first nm|last nm|lst nm|nachn|file as|gecos|ship name|credit card name|cc name")
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
     PERSON.check(couples::name_not_path).fields("full name").examples(&["full_name: «Ann & Bob Polglase»", "full_name: Acme/Hello-World"]),
     // Programs also keep a file's name, a serial number or a driver's under these.
@@ -63,7 +63,7 @@ pub(super) static ROWS: &[Row] = &[
     PERSON.check(couples::full_name_or_couple).fields(PERSONS).examples(&["Patient: «Ada Byron» came in", "To: «Ada Byron» <ada@example.org>", "author: ada", "owner: Example Corp"]),
     LOCATION.check(plausible::place).weak_fields("city|town|locality|suburb|line1|line2|line3|line|house number|apartment")
         .fields("street|street address|street name|address line|addr line|address1|address2|address3|addr1|addr2|addr3|po box|post office box|\
-            home city|work city|business city|office city|other city|postal city|ship city|bill city|place of birth|birthplace")
+            home city|work city|business city|office city|other city|postal city|ship city|bill city|place of birth|birthplace|stras|address full")
         .examples(&["street: «12 St. John Road, Flat 3»", "city: Paris"]),
     LOCATION.check(plausible::street).fields("address|addresses|addr|adr").examples(&["Address: «12 Mill Lane, Leeds»", "address: 0x7ffe12"]),
     LOCATION.check(plausible::postcode).fields("zip|zip code|zip cd|postal code|postal cd|postcode|pincode|eircode|pstlz").examples(&["zip=«78750»", "zip: true"]),
@@ -81,7 +81,7 @@ pub(super) static ROWS: &[Row] = &[
     // The readers of settings and logs take a call for code.
     BIRTH.shape(r"\b(?:19|20)\d\d, ?(?:1[0-2]|0?\d), ?[0-3]?\d").context("dob|birthdate|birthday|birth_date|date_of_birth|dateofbirth")
         .examples(&["saved birth_date=datetime.date(«1981, 12, 24») for 7", "paid=date(1981, 12, 24)"]),
-    BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|bdate|birth dt|brth dt|dob date|date birth|born|born on|gbdat")
+    BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|bdate|birth dt|brth dt|dob date|date birth|born|born on|gbdat|date de naiss")
         .examples(&["dateOfBirth=«19900405»", "dob: unknown"]),
     BIRTH.check(plausible::date_part)
         .fields("birth day|birth month|birth year|day of birth|month of birth|year of birth|dob day|dob month|dob year|birth date day|\

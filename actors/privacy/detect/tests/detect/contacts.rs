@@ -49,3 +49,21 @@ fn a_national_phone_number_makes_lines_a_table() {
     let row = |(name, at)| format!("{at},«PERSON {name}»,«PHONE_NUMBER 07700 90031{at}»,gold\n");
     check_texts(&[&String::from_iter(rows.map(row))]);
 }
+
+#[test]
+fn a_name_or_a_street_counts_below_its_key() {
+    check_json(&[
+        r#"{"email":"«EMAIL_ADDRESS a@x.example»","name":{"full":"«PERSON John Smith»"},"address":{"full":"«LOCATION 12 Fore St, Truro TR1 2AB»"}}"#,
+        r#"{"address":{"oneLine":"«LOCATION 12 Fore St, Truro»","kind":"home"}}"#,
+        r#"{"addresses":[{"location":"«LOCATION 12 Fore St, Truro»"},{"display":"«LOCATION 14 Mill Lane»","label":"Home"}]}"#,
+        r#"{"name":{"full":"Nightly Export"},"dtypes":{"dob":"datetime64[ns]"}}"#,
+    ]);
+    let event = |place: &str| format!("BEGIN:VEVENT\nSUMMARY:Visit\nLOCATION:{place}\nEND:VEVENT\n");
+    let places = [
+        "«LOCATION 14 Larkspur Way\\, Truro»",
+        "Room 12",
+        "Microsoft Teams Meeting",
+        "https://zoom.us/j/123",
+    ];
+    places.iter().for_each(|place| check_texts(&[&event(place)]));
+}

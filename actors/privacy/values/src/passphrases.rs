@@ -1,8 +1,6 @@
 //! Tells a passphrase from the other things that stand under `pass`: a compiler's stage, a test's result, a ticket.
 
-use aesp_values::plausible;
-
-use crate::rule::list;
+use crate::plausible;
 
 const MIN_WORDS: usize = 3;
 const MIN_LETTERS: usize = 3;
@@ -12,11 +10,12 @@ const OTHER_WORDS: &str = "all|analysis|and|block|call|check|code|const|constant
     transform|type|types|unused|verify";
 
 /// Returns whether a value is words with hyphens, as password managers generate them: `maple-otter-canyon`.
-pub(crate) fn is_hyphenated(value: &str) -> bool {
+#[must_use]
+pub fn is_hyphenated(value: &str) -> bool {
     let is_drawn = |word: &str| {
         word.len() >= MIN_LETTERS
             && word.bytes().all(|byte| byte.is_ascii_alphabetic())
-            && !list(OTHER_WORDS).any(|other| other.eq_ignore_ascii_case(word))
+            && !OTHER_WORDS.split('|').any(|other| other.eq_ignore_ascii_case(word))
     };
     value.split('-').count() >= MIN_WORDS && value.split('-').all(is_drawn) && plausible::password(value)
 }
