@@ -16,7 +16,8 @@ use crate::{
 
 /// A name of letters alone that is shorter holds no built-in type.
 const PLAIN_NAME_BYTES: usize = 32;
-const SETS: usize = 1_024;
+/// The results of a few large APIs have some 2,000 names. They must seldom displace each other.
+const SETS: usize = 2_048;
 /// How many names share a set.
 const WAYS: usize = 4;
 /// Its seeds are fixed, so that a stream's findings depend on the text alone. A collision only joins two columns.
