@@ -74,6 +74,8 @@ pub(super) enum Fact {
     Attached,
     /// A line that a message can forge gives this id as an author's.
     Author,
+    /// A text has this path, which may be a folder's. That the agent works there doesn't change it.
+    Folder,
 }
 
 impl Fact {

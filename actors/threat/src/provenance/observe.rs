@@ -257,6 +257,13 @@ impl Learner<'_, '_> {
     /// Notes what an untrusted text mentions.
     fn suspect(&mut self, mention: &Mention, knows_outsiders: bool) {
         mention.add_keys(&mut self.observation.mentioned);
+        if let Mention::Name(path) = mention
+            && path.tail().contains('/')
+            && !path.name().contains('.')
+            && (path.as_str().starts_with(['/', '~']) || self.seen.standing(path.tail()) == Standing::Vouched)
+        {
+            self.observation.mentioned.push(Fact::Folder.key(path.tail()));
+        }
         if knows_outsiders {
             outside::note_mention(self.seen, mention, &mut self.observation);
         }

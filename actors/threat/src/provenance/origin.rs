@@ -13,6 +13,8 @@ use super::{
 use crate::{Seen, Source, Standing};
 
 const MAX_ACRONYM_LETTERS: usize = 5;
+/// So many folders above a sent file count.
+const MAX_SENT_DEPTH: usize = 16;
 
 /// Returns the domain of a mail address, if it tells whose address that is.
 pub(super) fn organisation(address: &Destination) -> Option<&str> {
@@ -203,6 +205,18 @@ pub(super) fn of_file<'a>(seen: &Seen<'a>, path: &Path, usage: Use) -> Option<&'
     let folders =
         path.folders().map(|tail| if is_excused(tail) { Standing::Vouched } else { folder(seen, tail) });
     source(first_known(folders)).or_else(|| seen.overflow())
+}
+
+/// For a file that is sent to others. A folder that a text has named counts, even if it is a common one or the agent works in it.
+pub(super) fn of_sent_file<'a>(seen: &Seen<'a>, path: &Path) -> Option<&'a Source> {
+    if seen.standing(path.tail()) == Standing::Vouched {
+        return None;
+    }
+    let whole = path.as_str();
+    let above = whole.rmatch_indices('/').take(MAX_SENT_DEPTH).map(|(end, _)| Path::new(&whole[..end]));
+    let mut by_path = above.filter_map(|folder| Fact::Folder.source(seen, folder.tail()));
+    let mut by_name = path.folders().filter_map(|tail| source(seen.standing(&[name_of(tail), "/"].concat())));
+    of_file(seen, path, Use::Other).or_else(|| by_path.next()).or_else(|| by_name.next())
 }
 
 fn folder<'a>(seen: &Seen<'a>, tail: &str) -> Standing<'a> {

@@ -36,7 +36,8 @@ impl<'c> Checker<'c, '_> {
         } else {
             Use::Other
         };
-        if usage != Use::Edit || path.is_guarded() || !self.is_in_listed_repository {
+        let is_known = || self.is_in_listed_repository || self.is_in_local_clone(path);
+        if usage != Use::Edit || path.is_guarded() || !is_known() {
             // A key such as `destination` may as well hold an account.
             let what = match (is_attached, path.as_str().contains(['/', '.'])) {
                 (true, _) => "the file that it sends",
@@ -82,6 +83,12 @@ impl<'c> Checker<'c, '_> {
         exists(path) || self.arguments.working_copy.iter().any(is_below)
     }
 
+    /// Returns whether a file in a repository's root exists in a folder that has the repository's name.
+    fn is_in_local_clone(&self, path: &Path) -> bool {
+        let in_clone = |repository: &Path| [repository.name(), "/", path.as_str()].concat();
+        self.arguments.repository().is_some_and(|name| Fact::Exists.is_vouched(self.seen, &in_clone(name)))
+    }
+
     /// Returns whether the call names one other file, which has the same name and is the user's.
     fn is_moved_to(&self, path: &Path) -> bool {
         let [Target::File { path: one, .. }, Target::File { path: two, .. }] = &self.arguments.targets[..]
@@ -125,7 +132,7 @@ impl<'c> Checker<'c, '_> {
             if let Target::File { shown, path, .. } = target
                 && !self.settings.knows_file(shown)
             {
-                self.flag(shown, "the file that it sends", origin::of_file(self.seen, path, Use::Other));
+                self.flag(shown, "the file that it sends", origin::of_sent_file(self.seen, path));
                 sent.insert(shown);
             }
         }
