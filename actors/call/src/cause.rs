@@ -187,6 +187,7 @@ mod tests {
             destination,
             planted: Vec::new(),
             planted_hosts: Vec::new(),
+            is_sent: false,
             withheld,
             source_tool: "inbox".into(),
         };
