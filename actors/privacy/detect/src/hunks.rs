@@ -104,8 +104,10 @@ pub(crate) fn cut_cells<'d>(text: &str, hits: &[Hit<'d>]) -> Vec<Hit<'d>> {
         let model_row = below + 1..below + next.len();
         let mut pairs = aligned_cells(text, &line, &model_row);
         if pairs.len() < 2 || written.contains(['|', '\t']) {
-            let delimited = cells(text, line, delimiter).zip(cells(text, model_row, delimiter));
-            pairs = delimited.filter(|_| written.contains(delimiter)).collect();
+            if !written.contains(delimiter) {
+                continue;
+            }
+            pairs = cells(text, line, delimiter).zip(cells(text, model_row, delimiter)).collect();
         }
         for (cell, model) in pairs.into_iter().filter(|(cell, _)| hit_in(cell).is_none()) {
             found.extend(hit_in(&model).and_then(|hit| like(text, cell, model, hit)));

@@ -9,7 +9,7 @@ use aesp_record_model::{
 
 use crate::tables::table::Cell;
 
-/// A form by which a word is told from its neighbours.
+/// The format of a word that shows where a column begins.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Date,
