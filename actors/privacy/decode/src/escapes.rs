@@ -2,8 +2,9 @@
 
 mod hl7;
 mod mail;
+mod sql;
 
-use aesp_records::{Escapes, shell_apostrophe};
+use aesp_records::{Escapes, raised_suffix, shell_apostrophe};
 
 use crate::{
     folding::{decode_references, is_utf16},
@@ -22,8 +23,9 @@ pub fn decode(written: &str, escapes: Escapes) -> Option<Decoded> {
         Escapes::Doubled(quote) => with(written, quote, |rest| {
             (rest.as_bytes().get(1) == Some(&quote)).then_some((char::from(quote), 2))
         }),
+        Escapes::Sql(notation) => sql::decode(written, notation),
         Escapes::Shell => with(written, b'\'', |rest| Some(('\'', shell_apostrophe(rest.as_bytes())?))),
-        Escapes::References => with(written, b'&', reference),
+        Escapes::References => markup(written),
         Escapes::Percent => with(written, b'%', percent),
         Escapes::Hl7 => hl7::decode(written).map(|text| Decoded { text, shifts: Vec::new() }),
         Escapes::Encoded(encoding) => {
@@ -52,6 +54,34 @@ fn with(written: &str, sign: u8, read: impl Fn(&str) -> Option<(char, usize)>) -
     for at in memchr::memchr_iter(sign, written.as_bytes()) {
         if at >= copied
             && let Some((character, length)) = read(&written[at..])
+        {
+            decoded.text.push_str(&written[copied..at]);
+            copied = at + length;
+            decoded.push(character, copied);
+        }
+    }
+    if copied == 0 {
+        return None;
+    }
+    decoded.text.push_str(&written[copied..]);
+    Some(decoded)
+}
+
+/// Decodes character references, and drops the tags around an ordinal's suffix.
+fn markup(written: &str) -> Option<Decoded> {
+    let mut decoded = Decoded::default();
+    let mut copied = 0;
+    for at in memchr::memchr2_iter(b'&', b'<', written.as_bytes()) {
+        if at < copied {
+            continue;
+        }
+        let rest = &written[at..];
+        if let Some(suffix) = raised_suffix(rest) {
+            decoded.text.extend([&written[copied..at], suffix]);
+            copied = at + suffix.len() + "<sup></sup>".len();
+            decoded.end_escape(copied);
+        } else if rest.starts_with('&')
+            && let Some((character, length)) = reference(rest)
         {
             decoded.text.push_str(&written[copied..at]);
             copied = at + length;

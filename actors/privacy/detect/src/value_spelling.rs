@@ -6,16 +6,20 @@ use aesp_decode::{
     escapes,
     folding::{Folded, may_fold},
 };
-use aesp_records::{Encoding, Escapes};
+use aesp_records::{Encoding, Escapes, SqlNotation};
 
 use crate::{DataType, Finding};
 
-const ESCAPES: [Escapes; 12] = [
+const ESCAPES: [Escapes; 16] = [
     Escapes::Backslash,
     Escapes::Properties,
     Escapes::Doubled(b'"'),
     Escapes::Doubled(b'\''),
     Escapes::Doubled(b'`'),
+    Escapes::Sql(SqlNotation::Joined),
+    Escapes::Sql(SqlNotation::Spaced),
+    Escapes::Sql(SqlNotation::Backslashes),
+    Escapes::Sql(SqlNotation::CodePoints),
     Escapes::Shell,
     Escapes::References,
     Escapes::Percent,

@@ -1,4 +1,4 @@
-//! The encodings in which mail, contacts, calendars and shells carry a value.
+//! The encodings in which mail, contacts, calendars, shells and SQL carry a value.
 
 /// How an apostrophe is written in a shell's single quotes.
 pub const SHELL_APOSTROPHES: [&str; 2] = [r"'\''", r#"'"'"'"#];
@@ -18,4 +18,17 @@ pub enum Encoding {
     QuotedPrintable,
     /// `=?UTF-8?Q?M=C3=BCller?=`, or the same in base64 (RFC 2047).
     Words,
+}
+
+/// What a value of SQL has besides doubled quotes and the joints between its strings. Of several, the later one counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum SqlNotation {
+    /// Nothing: `'O' || chr(39) || 'Dwyer'`.
+    Joined,
+    /// A separator at each joint, which is read as a space: `CONCAT_WS(' ', 'Ann', 'Trew')`.
+    Spaced,
+    /// Escapes such as `\n`, as in MySQL and in `replace('a\nb', '\n', char(10))`.
+    Backslashes,
+    /// Hexadecimal escapes: `U&'Ren\00e9'`, `unistr('a\u000ab')`.
+    CodePoints,
 }

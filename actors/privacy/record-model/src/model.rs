@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, ops::Range};
 
-use crate::{Encoding, titles};
+use crate::{Encoding, SqlNotation, titles};
 
 /// How deep records and lists nest. The values of deeper ones belong to the deepest.
 pub const MAX_NESTING: usize = 64;
@@ -57,6 +57,8 @@ pub enum Escapes {
     Properties,
     /// This quote is doubled, as in CSV and SQL.
     Doubled(u8),
+    /// As strings of SQL, from inside the first to inside the last.
+    Sql(SqlNotation),
     /// In a shell's single quotes, which are closed around each apostrophe.
     Shell,
     /// With character references, as in XML and HTML.

@@ -62,3 +62,13 @@ pub fn ends_with_binding(text: &str) -> bool {
             && [" :", "\t:", "v-bind:", "v-model:"].iter().any(|prefix| before.ends_with(prefix))
     })
 }
+
+/// Returns the suffix of an ordinal that a text begins with, if it is raised: `<sup>th</sup>`.
+#[must_use]
+pub fn raised_suffix(text: &str) -> Option<&str> {
+    let inside = text.strip_prefix("<sup>")?;
+    let suffixes = ["st", "nd", "rd", "th", "er", "e", "º"];
+    suffixes
+        .into_iter()
+        .find(|suffix| inside.strip_prefix(suffix).is_some_and(|rest| rest.starts_with("</sup>")))
+}

@@ -25,11 +25,11 @@ mod snapshot;
 mod tables;
 
 pub use aesp_record_model::{
-    Container, Encoding, Escapes, Event, Form, Key, MAX_NESTING, Records, Value, Vocabulary,
+    Container, Encoding, Escapes, Event, Form, Key, MAX_NESTING, Records, SqlNotation, Value, Vocabulary,
     headings::{SQL_TYPES, is_cast},
     is_generated, shell_apostrophe,
     titles::has_identifier,
-    words::{is_among, is_particle, is_particle_in_name},
+    words::{is_among, is_particle, is_particle_in_name, raised_suffix},
 };
 pub use angle_brackets::in_angle_brackets;
 pub use config::{option_key, password_option};

@@ -34,7 +34,7 @@ mod wrapped;
 use std::ops::Range;
 
 pub use self::headless::{HeadlessTable, table_around};
-pub(crate) use self::slots::assign_cells;
+pub(crate) use self::{slots::assign_cells, sql::ComposedString};
 use aesp_record_model::{Input, Records, Vocabulary};
 
 use self::{

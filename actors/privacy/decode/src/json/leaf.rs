@@ -71,6 +71,12 @@ impl Decoded {
     #[inline]
     pub fn push(&mut self, character: char, encoded: usize) {
         self.text.push(character);
+        self.end_escape(encoded);
+    }
+
+    /// Notes that an escape ends at an offset of the encoded text. Its characters, if it has any, are already added.
+    #[inline]
+    pub fn end_escape(&mut self, encoded: usize) {
         self.shifts.push(Shift { decoded: self.text.len(), encoded });
     }
 }

@@ -27,6 +27,7 @@ mod headers;
 mod headless;
 mod hunks;
 mod irregular;
+mod joined_strings;
 mod json_cells;
 mod layouts;
 mod lookalikes;

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use aesp_record_model::bytes::run_end;
+use aesp_record_model::{bytes::run_end, words::raised_suffix};
 use memchr::{memchr, memmem};
 
 use crate::lines::line_end;
@@ -112,10 +112,19 @@ impl<'t> Tokens<'t> {
             Markup::Cdata { content: self.take_through("]]>") }
         } else if self.take("/") {
             self.end_tag()?
+        } else if self.is_in_ordinal(start) {
+            self.take_through("</sup>");
+            return None;
         } else {
             return self.start_tag(start);
         };
         Some(Token { markup, span: start..self.at })
+    }
+
+    /// Returns whether a tag raises the end of a number, and so is a part of its text: `14<sup>th</sup> March`.
+    fn is_in_ordinal(&self, start: usize) -> bool {
+        let (before, rest) = self.text.split_at(start);
+        before.ends_with(|last: char| last.is_ascii_digit()) && raised_suffix(rest).is_some()
     }
 
     fn end_tag(&mut self) -> Option<Markup<'t>> {

@@ -27,7 +27,7 @@ use super::{
     tokens::{Kind, Token, Tokens},
     unpacking::Targets,
 };
-use crate::option_key;
+use crate::{option_key, tables::ComposedString};
 
 /// A longer string is no key.
 const MAX_KEY_BYTES: usize = 64;
@@ -151,6 +151,7 @@ impl<'t> Reader<'t, '_, '_> {
                 let role = if is_documentation { Role::Documentation } else { Role::Text };
                 return self.passages.push(Passage { range: token.inside.clone(), role });
             }
+            _ if self.language == Language::Sql && self.composed_string(token.start) => {}
             Kind::Word => self.word(token),
             Kind::Number => self.number(token),
             Kind::Text { escapes, is_formatted } => self.string(token, escapes, is_formatted),
@@ -284,6 +285,20 @@ impl<'t> Reader<'t, '_, '_> {
             return;
         }
         self.set_string(string);
+    }
+
+    /// Adds a known key's value if it is joined from several strings of SQL, or has unusual quotes. Returns whether it is.
+    fn composed_string(&mut self, start: usize) -> bool {
+        let Some(key) = self.frame.clause.key() else { return false };
+        let follows_operator = self.input.text[..start].trim_ascii_end().ends_with('=');
+        if !follows_operator || !self.input.vocabulary.knows(key) {
+            return false;
+        }
+        let Some(string) = ComposedString::at(self.input, start) else { return false };
+        self.add(Some(key), string.span, string.escapes);
+        self.tokens.at = string.end;
+        self.frame.clause.set_name(None, false);
+        true
     }
 
     /// Adds a literal if it is a whole value. Returns what follows it in that case.

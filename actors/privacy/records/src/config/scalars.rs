@@ -2,7 +2,10 @@
 
 use std::ops::Range;
 
-use aesp_record_model::{Escapes, Form, Input, Value, words::is_particle};
+use aesp_record_model::{
+    Escapes, Form, Input, Value,
+    words::{is_particle, raised_suffix},
+};
 
 use super::{
     expressions,
@@ -74,7 +77,13 @@ pub(super) fn bare(input: Input<'_, '_>, head: &Head<'_>, limit: usize) -> Optio
         return None;
     }
     let is_encoded = head.sign == Sign::TightEquals && (is_query || follower.starts_with('&'));
-    let escapes = if is_encoded { Escapes::Percent } else { escapes_of(head, value) };
+    let escapes = if is_encoded {
+        Escapes::Percent
+    } else if value.match_indices('<').any(|(at, _)| ends_ordinal(value, at)) {
+        Escapes::References
+    } else {
+        escapes_of(head, value)
+    };
     Some(Value { key: None, span, form, escapes })
 }
 
@@ -161,6 +170,7 @@ fn length(value: &str) -> usize {
         match bytes[at..] {
             [b'"', ..] if is_quoted || value[..at].ends_with(' ') => is_quoted = !is_quoted,
             [..b' ' | b'"' | b'`', ..] | [b'\\', b'n' | b'r' | b't' | b'"', ..] => return at,
+            [b'<', b'/', ..] if ends_ordinal(value, at) => {}
             [b'<', b'/', ..] | [b'<', b'b', b'r', ..] | [b' ', b'<', ..] => return at,
             [b';', b' ', ..] | [b' ', b'|', b' ', ..] | [b'*', b'*'] if at > 0 && bytes[at - 1] != b'*' => {
                 return at;
@@ -173,6 +183,12 @@ fn length(value: &str) -> usize {
         }
     }
     bytes.len()
+}
+
+/// Returns whether the tag at an offset is the last of `14<sup>th</sup>`.
+fn ends_ordinal(value: &str, at: usize) -> bool {
+    let raised = at.checked_sub("<sup>th".len()).and_then(|start| value.get(start..));
+    raised.and_then(raised_suffix).is_some()
 }
 
 /// Removes what stands between a value and the next pair.

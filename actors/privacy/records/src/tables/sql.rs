@@ -3,11 +3,12 @@
 mod lexer;
 mod schema;
 mod statement;
+mod strings;
 mod values;
 
 use std::{borrow::Cow, ops::Range};
 
-use aesp_record_model::{Container, Input, Records};
+use aesp_record_model::{Container, Escapes, Input, Records};
 
 use self::{
     lexer::Lexer,
@@ -34,6 +35,25 @@ pub(super) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) -> Vec<R
     }
     dump.close();
     dump.ranges
+}
+
+/// A value of SQL that is more than one string in ordinary quotes.
+pub(crate) struct ComposedString {
+    pub(crate) span: Range<usize>,
+    pub(crate) escapes: Escapes,
+    /// Where its expression ends.
+    pub(crate) end: usize,
+}
+
+impl ComposedString {
+    /// Reads the one whose expression begins at an offset.
+    pub(crate) fn at(input: Input<'_, '_>, start: usize) -> Option<Self> {
+        let mut lexer = Lexer::new(input, start);
+        let mut depth = 0;
+        let cell = strings::read(&mut lexer, &mut depth)?;
+        let is_composed = depth == 0 && matches!(cell.escapes, Escapes::Sql(_) | Escapes::None);
+        is_composed.then(|| Self { span: cell.content.span(), escapes: cell.escapes, end: lexer.at })
+    }
 }
 
 /// Returns whether a text has the words that introduce rows. `stdin` and `select` are sought without the letter that may be a capital.

@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use aesp_record_model::{
     Escapes, Input,
+    bytes::{closer_of, run_end, window},
     words::{is_among, is_string_prefix},
 };
 
@@ -16,6 +17,8 @@ use crate::tables::{
 const MAX_NAME_BYTES: usize = 128;
 const MAX_COMMENT_BYTES: usize = 1_024;
 const MAX_DAMAGE_BYTES: usize = 512;
+/// How far the end of a string is sought that has a closer of its own choice.
+const MAX_RARE_STRING_BYTES: usize = 4_096;
 /// How far before a statement its line may begin for the margin to be seen.
 const MAX_MARGIN_BYTES: usize = 128;
 
@@ -130,6 +133,14 @@ impl<'t> Lexer<'t> {
         is_next
     }
 
+    /// Takes several signs if they come next.
+    pub(super) fn take_signs(&mut self, signs: &str) -> bool {
+        self.skip_blank();
+        let are_next = self.rest().starts_with(signs.as_bytes());
+        self.at += if are_next { signs.len() } else { 0 };
+        are_next
+    }
+
     /// Returns the word that comes next, which is empty if none does.
     pub(super) fn peek_word(&mut self) -> Slice<'t> {
         self.skip_blank();
@@ -184,7 +195,14 @@ impl<'t> Lexer<'t> {
                 let has_backslashes = self.has_backslashes || word.text.eq_ignore_ascii_case("E");
                 Token::String(self.string(quote, has_backslashes))
             }
+            [b'\'', opener, ..]
+                if is_among(&["q", "nq"], word.text)
+                    && let Some(string) = self.alternative_quotes(opener) =>
+            {
+                string
+            }
             _ if !word.text.is_empty() => Token::Word(word),
+            [b'$', b'A'..=b'Z' | b'a'..=b'z' | b'_', ..] if let Some(string) = self.tagged_quotes() => string,
             [b'$', b'$', ..] => self.enclosed("$$"),
             // The statement is itself in a string of a program.
             [b'\\', b'\'', ..] => self.enclosed("\\'"),
@@ -199,6 +217,28 @@ impl<'t> Lexer<'t> {
             }
             [] => return None,
         })
+    }
+
+    /// Takes Oracle's `q'[…]'`, from its first quote on.
+    fn alternative_quotes(&mut self, opener: u8) -> Option<Token<'t>> {
+        let closer = if b"([{<".contains(&opener) { closer_of(opener) } else { opener };
+        if opener.is_ascii_punctuation() { self.near_string(2, &[closer, b'\'']) } else { None }
+    }
+
+    /// Takes PostgreSQL's `$tag$…$tag$`.
+    fn tagged_quotes(&mut self) -> Option<Token<'t>> {
+        let rest = self.rest();
+        let tag = rest.get(..=run_end(rest, 1, is_word_byte))?;
+        if tag.ends_with(b"$") { self.near_string(tag.len(), tag) } else { None }
+    }
+
+    /// Takes a string after an opener of some length, if its closer is near.
+    fn near_string(&mut self, opener_bytes: usize, closer: &[u8]) -> Option<Token<'t>> {
+        let start = self.at + opener_bytes;
+        let near = &window(self.text.as_bytes(), start, MAX_RARE_STRING_BYTES)[start..];
+        let end = start + memchr::memmem::find(near, closer)?;
+        self.at = end + closer.len();
+        Some(Token::String(Cell::plain(Slice::new(self.text, start..end))))
     }
 
     fn enclosed(&mut self, mark: &str) -> Token<'t> {

@@ -1,8 +1,11 @@
 //! The rows after `VALUES` and `SELECT`, and the literals in them.
 
-use aesp_record_model::words::{has_digit, is_among};
+use aesp_record_model::{bytes::run_end, words::is_among};
 
-use super::lexer::{Lexer, Token};
+use super::{
+    lexer::{Lexer, Token},
+    strings,
+};
 use crate::tables::{
     slice::Slice,
     table::{Cell, Row},
@@ -10,9 +13,9 @@ use crate::tables::{
 
 /// Functions and types whose first argument, if it is a literal, is the column's value in another form.
 #[rustfmt::skip]
-const CONVERSIONS: [&str; 17] = [
-    "cast", "date", "timestamp", "inet", "to_date", "to_timestamp", "str_to_date", "lower", "upper", "trim", "replace", "unistr", "md5", "sha1",
-    "sha2", "crypt", "password",
+const CONVERSIONS: [&str; 15] = [
+    "cast", "date", "timestamp", "inet", "to_date", "to_timestamp", "str_to_date", "lower", "upper", "trim", "md5", "sha1", "sha2",
+    "crypt", "password",
 ];
 
 /// Takes the rows in parentheses.
@@ -125,36 +128,18 @@ fn literal<'t>(lexer: &mut Lexer<'t>, depth: &mut usize) -> Option<Cell<'t>> {
             break;
         }
     }
-    let mut ahead = lexer.clone();
-    let cell = match ahead.token()? {
-        Token::String(cell) if !is_placeholder(cell.text()) => cell,
-        Token::Word(word) if word.text.bytes().all(|byte| byte.is_ascii_digit()) => {
-            let rest = &lexer.text[word.start..];
-            let length = rest.bytes().take_while(|byte| byte.is_ascii_digit() || *byte == b'.').count();
-            ahead.at = word.start + length;
-            Cell::plain(Slice::new(lexer.text, word.start..ahead.at))
-        }
-        _ => return None,
-    };
-    *lexer = ahead;
+    let cell = strings::read(lexer, depth).or_else(|| number(lexer))?;
     let is_operand = b"|+*".iter().any(|sign| lexer.take_sign(*sign));
     (!is_operand).then_some(cell)
 }
 
-/// Returns whether a program fills in a string: `'%s'`, `'{name}'`, `'$name'`, `'" + name + "'`.
-fn is_placeholder(text: &str) -> bool {
-    let is_name = |name: &str| {
-        !name.starts_with(|c: char| c.is_ascii_digit())
-            && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
-    };
-    let is_braced =
-        text.trim_start_matches(['$', '#']).starts_with('{') && text.ends_with('}') && !text.contains(':');
-    let is_format =
-        matches!(text, "%s" | "%d" | "%v" | "?") || (text.starts_with("%(") && text.ends_with(")s"));
-    let is_variable = text.strip_prefix('$').is_some_and(|name| is_name(name) && !has_digit(name));
-    let code = text.trim_matches(['"', '\'', ' ']);
-    let is_spliced = ['+', '.', '&'].iter().any(|sign| code.starts_with(*sign) && code.ends_with(*sign));
-    is_braced || is_format || is_variable || is_spliced
+fn number<'t>(lexer: &mut Lexer<'t>) -> Option<Cell<'t>> {
+    let word = lexer.peek_word();
+    if word.text.is_empty() || !word.text.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    lexer.at = run_end(lexer.text.as_bytes(), word.start, |byte| byte.is_ascii_digit() || byte == b'.');
+    Some(Cell::plain(Slice::new(lexer.text, word.start..lexer.at)))
 }
 
 /// Skips the rest of an item in a list in parentheses, from `depth` inside it. Returns whether another item follows.
