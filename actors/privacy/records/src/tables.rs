@@ -2,6 +2,7 @@
 
 mod aligned;
 mod boxed;
+mod column_lists;
 mod columns;
 mod delimited;
 mod dialect;
@@ -33,7 +34,10 @@ mod wrapped;
 
 use std::ops::Range;
 
-pub use self::headless::{HeadlessTable, table_around};
+pub use self::{
+    column_lists::ColumnLists,
+    headless::{HeadlessTable, table_around},
+};
 pub(crate) use self::{slots::assign_cells, sql::ComposedString};
 use aesp_record_model::{Input, Records, Vocabulary};
 

@@ -2,7 +2,7 @@
 
 use std::mem::take;
 
-use aesp_records::Form;
+use aesp_records::{ColumnLists, Form};
 use aesp_values::source_code;
 
 use super::{Label, Labels, Scope};
@@ -42,6 +42,9 @@ pub(super) struct Items<'d> {
     /// How many begin with any identifier.
     named_rows: usize,
     pairs: Vec<Pair<'d>>,
+    /// The longer lists that begin with a field's name.
+    columns: Vec<Pair<'d>>,
+    column_lists: ColumnLists,
     /// The number of the last item, if it is a list of rows.
     nested_rows: Option<usize>,
     /// Whether it has turned out to be names with their values.
@@ -90,6 +93,15 @@ impl<'d> Items<'d> {
         }
         let Some(first_cell) = first_cell else { return };
         self.pairs.extend(item.items.pair());
+        if item.items.length > 2
+            && is_field(first_cell)
+            && is_heading(first_cell)
+            && let Some(value) = item.items.labels.get(1)
+            && !(is_field(value) && is_heading(value))
+        {
+            self.column_lists.add(&first_cell.text, &value.text);
+            self.columns.push(Pair { label: first_cell.clone(), value: item.number });
+        }
         let follows_title = self.length <= MAX_TITLE_ROWS + 1
             && self.rows == 0
             && self.first_row.len() == 1
@@ -144,7 +156,10 @@ impl<'d> Items<'d> {
 
     /// Notes a list of lists as a table or as pairs. `member` is its own number.
     pub(super) fn close(&mut self, member: usize, found: &mut Labels<'d>) {
-        if self.has_headings() {
+        if self.column_lists.are_columns() && !self.has_keys_across() {
+            self.columns.drain(..).for_each(|column| found.add_table(vec![column.label], 1, [column.value]));
+            self.pairs.drain(..).for_each(|pair| found.add_pair(pair.label, [pair.value]));
+        } else if self.has_headings() {
             let headings = take(&mut self.first_row);
             match self.nested_rows {
                 Some(rows) if self.length == 2 => found.add_table(headings, 0, [rows]),
@@ -158,16 +173,19 @@ impl<'d> Items<'d> {
         }
     }
 
-    fn has_headings(&self) -> bool {
-        let headings = self.first_row.iter().filter(|label| is_heading(label));
+    fn has_keys_across(&self) -> bool {
         // The first column may have words such as `Customer` or `Email`, which are keys too.
-        let has_keys_across = match &self.first_row[..] {
+        match &self.first_row[..] {
             [first, second] => !is_field(first) && is_field(second),
             all => all.iter().skip(1).any(|label| is_field(label) && is_heading(label)),
-        };
+        }
+    }
+
+    fn has_headings(&self) -> bool {
+        let headings = self.first_row.iter().filter(|label| is_heading(label));
         let has_keys_down = 3 * self.keyed_rows >= self.rows;
         if self.rows == 0
-            || (has_keys_down && !has_keys_across)
+            || (has_keys_down && !self.has_keys_across())
             || !headings.clone().any(|label| label.key.matters())
         {
             return false;

@@ -7,6 +7,7 @@ mod ambiguous;
 mod awkward_notes;
 mod blobs;
 mod characters;
+mod column_lists;
 mod columns;
 mod contacts;
 mod covered;
