@@ -9,6 +9,8 @@ use super::{
 
 /// How many spaces a value may end with in a column that is aligned to the right.
 const MAX_TRAILING_SPACES: usize = 2;
+/// How many spaces in a row a value may have there.
+const MAX_INNER_SPACES: usize = 3;
 
 pub(super) struct Columns<'t> {
     /// The whole text.
@@ -188,13 +190,16 @@ fn cells_end_with(heading: Word, rows: &[Vec<Word>]) -> bool {
         && cells.all(|cell| ends_near(*cell, heading))
 }
 
-/// Returns whether each wide gap of the rows begins where a word of the header ends. Empty cells don't disturb that.
+/// Returns whether each wide gap between the rows' cells begins where a word of the header ends. Empty cells don't disturb that.
 fn gaps_follow_headings(header: &[Word], rows: &[Vec<Word>]) -> bool {
     let Some(first) = header.first() else { return false };
     let is_index = |phrase: &Word| phrase.left == 0 && phrase.right < first.left;
-    let phrases = rows.iter().flat_map(|row| words::join(row, Word::touches));
-    let cells: Vec<_> = phrases.filter(|phrase| !is_index(phrase)).collect();
     let ends_alike = |cell: &Word| header.binary_search_by_key(&cell.right, |word| word.right).is_ok();
+    let is_in_cell = |phrase: Word, next: Word| {
+        !is_index(&phrase) && !ends_alike(&phrase) && next.left - phrase.right <= MAX_INNER_SPACES
+    };
+    let joined = rows.iter().flat_map(|row| words::join(&words::join(row, Word::touches), is_in_cell));
+    let cells: Vec<_> = joined.filter(|cell| !is_index(cell)).collect();
     let begins_alike = |cell: &Word| header.binary_search_by_key(&cell.left, |word| word.left).is_ok();
     cells.iter().all(ends_alike) && !cells.iter().all(begins_alike)
 }
