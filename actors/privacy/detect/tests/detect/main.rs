@@ -49,6 +49,7 @@ mod remembered;
 mod rendering;
 mod rules;
 mod sensitive_outputs;
+mod short_rows;
 mod spaced_rows;
 mod sparse_tables;
 mod structures;

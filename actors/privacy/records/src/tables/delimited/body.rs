@@ -2,7 +2,10 @@
 
 use std::{cell::LazyCell, collections::HashSet};
 
-use aesp_record_model::{Vocabulary, words::has_digit};
+use aesp_record_model::{
+    Vocabulary,
+    words::{has_digit, is_among},
+};
 
 use super::{retyped, unquoted::Model};
 use crate::tables::{
@@ -10,11 +13,17 @@ use crate::tables::{
     lines::Lines,
     shape,
     slice::Slice,
+    sort::Sort,
     table::{Cell, Row, SAMPLE_ROWS, Table},
 };
 
 /// How many comments and other lines may stand between two rows.
 const MAX_OTHER_LINES: usize = 8;
+/// What programs and people write directly below a table.
+#[rustfmt::skip]
+const CLOSING_WORDS: [&str; 16] = [
+    "done", "ok", "end", "eof", "total", "success", "finished", "completed", "error", "warning", "exit", "query", "rows", "truncated", "thanks", "regards",
+];
 
 /// What a line below the header is.
 enum Kind {
@@ -137,7 +146,9 @@ impl<'t, 'v> Body<'t, 'v> {
                 Kind::Fragment => {
                     fragments.push(row);
                     others += 1;
-                    gap = Gap::Blank;
+                    if self.known_columns.first() != Some(&true) {
+                        gap = Gap::Blank;
+                    }
                 }
                 Kind::Other => {
                     others += 1;
@@ -187,7 +198,11 @@ impl<'t, 'v> Body<'t, 'v> {
         let first = row.first();
         if row.cells.len() == 1 {
             let is_value = first.starts_with(char::is_alphanumeric) && shape::is_data(first);
-            return if gap == Gap::None && is_value { Kind::Fragment } else { Kind::Other };
+            return match gap {
+                Gap::None if is_value && self.is_like_cell_above(first) => Kind::Row,
+                Gap::None if is_value => Kind::Fragment,
+                _ => Kind::Other,
+            };
         }
         if self.is_next_header(row, gap, rest) {
             return Kind::NextHeader;
@@ -197,7 +212,7 @@ impl<'t, 'v> Body<'t, 'v> {
             !self.dialect.is_spaced && self.dialect.count_delimiters(&rest.text[row.span.clone()]) > 0;
         let has_prose = || row.texts().any(shape::is_prose);
         let is_row = if first.starts_with("# ") || first.starts_with("//") {
-            is_full && is_tight
+            is_tight && (is_full || self.is_short_row(row, rest))
         } else if gap == Gap::Text {
             let is_long = !self.dialect.is_spaced
                 && self.dialect.count_delimiters(&rest.text[row.span.clone()]) >= self.table.width();
@@ -213,6 +228,26 @@ impl<'t, 'v> Body<'t, 'v> {
                 || (gap == Gap::None && !has_prose())
         };
         if is_row { Kind::Row } else { Kind::Other }
+    }
+
+    /// Returns whether a line that begins like a comment has only the delimiters and values of a row.
+    fn is_short_row(&self, row: &Row<'_>, rest: &Lines<'_>) -> bool {
+        let delimiters = self.dialect.count_delimiters(&rest.text[row.span.clone()]);
+        let is_value = |text: &str| shape::is_value(text, self.vocabulary);
+        delimiters + 1 >= row.cells.len()
+            && row.texts().skip(1).any(is_value)
+            && !row.texts().any(shape::is_prose)
+    }
+
+    /// Returns whether a line of one cell continues a first column that has a known key.
+    fn is_like_cell_above(&self, text: &str) -> bool {
+        let is_alike = |above: &Row<'_>| [Sort::Empty, Sort::of(text)].contains(&Sort::of(above.first()));
+        let first_word = text.split([' ', '.', '!']).next().unwrap_or_default();
+        self.known_columns.first() == Some(&true)
+            && self.table.rows.last().is_some_and(is_alike)
+            && !text.contains([':', ',', '\t', '|'])
+            && !is_among(&CLOSING_WORDS, first_word)
+            && !shape::is_key(text, self.vocabulary)
     }
 
     /// Returns whether a row of labels is the real header, below a title or a summary that only looks like a table of pairs.

@@ -16,6 +16,8 @@ use crate::tables::{
 const MAX_CELL_LINES: usize = 64;
 /// Fewer cells fit other columns by chance.
 const MIN_SHIFTED_COLUMNS: usize = 3;
+/// A short row is filled up to this width at most.
+const MAX_SPREAD_COLUMNS: usize = 64;
 
 pub(super) struct Model {
     dialect: Dialect,
@@ -76,7 +78,47 @@ impl Model {
         if self.fits(row) {
             return Vec::new();
         }
-        self.join_lines(row, lines).unwrap_or_else(|| Vec::from_iter(self.shifted(row)))
+        if let Some(others) = self.join_lines(row, lines) {
+            return others;
+        }
+        self.restore_tabs(row).unwrap_or_else(|| Vec::from_iter(self.shifted(row)))
+    }
+
+    /// Moves the cells of a row that has lost the tabs of its empty cells. Returns its other readings, unless it fits as it is.
+    fn restore_tabs<'t>(&self, row: &mut Row<'t>) -> Option<Vec<Row<'t>>> {
+        let width = self.sorts.len();
+        let is_short = row.cells.len() > 1 && row.cells.len() < width && width <= MAX_SPREAD_COLUMNS;
+        if self.dialect.delimiter != b'\t' || !is_short || self.misfits(&row.cells) == 0 {
+            return None;
+        }
+        let first = self.spread(row, row.cells.iter(), 0..width)?;
+        let last = self.spread(row, row.cells.iter().rev(), (0..width).rev())?;
+        let mut readings = vec![first];
+        if !readings[0].texts().eq(last.texts()) {
+            readings.push(last);
+        }
+        // A word may stand for a missing number, but a date or an address is in no column of words.
+        let is_displaced = |(text, sort): (&str, &Sort)| {
+            *sort == Sort::Words && matches!(Sort::of(text), Sort::Number | Sort::Address)
+        };
+        if row.texts().zip(&self.sorts).any(is_displaced) && self.begins_alike(&readings[0]) {
+            *row = readings.remove(0);
+        }
+        Some(readings)
+    }
+
+    /// Puts each of a row's cells into the next of some columns that it fits.
+    fn spread<'a, 't: 'a>(
+        &self,
+        row: &Row<'t>,
+        cells: impl Iterator<Item = &'a Cell<'t>>,
+        mut columns: impl Iterator<Item = usize>,
+    ) -> Option<Row<'t>> {
+        let mut spread = vec![Cell::plain(row.cells[0].content.take(0)); self.sorts.len()];
+        for cell in cells {
+            spread[columns.find(|column| self.differs(*column, cell) == 0)?] = *cell;
+        }
+        Some(Row { span: row.span.clone(), cells: spread })
     }
 
     /// Joins the excess cells of a row in a free column, if the others then fit better.
