@@ -422,7 +422,9 @@ impl<'t, 'r> Reader<'t, 'r> {
                 && head.sign != Sign::Colon;
             let is_address = is_street && (is_aligned || is_locality(&text[next.content..next.end]));
             let is_deeper = next.indent > first.column() || (is_aligned && !is_plural(head.key));
-            let is_plain = is_deeper && self.continues_plain_scalar(head, first, &next);
+            let is_plain = is_deeper
+                && (self.continues_plain_scalar(head, first, &next)
+                    || self.continues_setting(head, is_street, &next));
             if !is_folded && !is_escaped && !is_address && !is_plain {
                 break;
             }
@@ -440,6 +442,14 @@ impl<'t, 'r> Reader<'t, 'r> {
         let is_text = self.input.vocabulary.is_free_text(head.key)
             || !self.input.text[next.content..next.end].contains(['(', '{', '}', ';', '=', '<']);
         head.sign == Sign::Colon && is_yaml && is_text && !head.key.contains(' ') && head.is_known(self.input)
+    }
+
+    /// Returns whether a deeper line continues a value as in INI. Outside a section, only a street goes on.
+    fn continues_setting(&self, head: &Head<'t>, is_street: bool, next: &Line) -> bool {
+        let is_setting = self.blocks.is_in_section() || (is_street && head.sign != Sign::Colon);
+        is_setting
+            && !self.input.text[next.content..next.end].contains(['{', '}', '=', '<'])
+            && head.is_known(self.input)
     }
 }
 
@@ -483,7 +493,7 @@ fn is_block_indicator(value: &str) -> bool {
 
 /// Returns whether a value is the first line of a postal address, which people write on several.
 fn is_street(key: &str, value: &str) -> bool {
-    let is_address = markup::ends_with(key, "address") || markup::ends_with(key, "adresse");
+    let is_address = ["address", "adresse", "street"].iter().any(|word| markup::ends_with(key, word));
     is_address && value.contains(' ') && value.contains(|sign: char| sign.is_ascii_digit())
 }
 
