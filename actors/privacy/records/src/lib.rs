@@ -15,11 +15,16 @@ mod escaped_letters;
 mod forms;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
+mod leaders;
 mod margin;
 mod multipart;
+mod passwd;
 mod php;
+mod phrases;
 mod printed_strings;
 mod read;
+mod redis;
+mod side_by_side;
 mod slots;
 mod snapshot;
 mod tables;

@@ -25,7 +25,8 @@ use self::{
 use crate::{
     blame,
     code::{self, Language, Passage, Role, Syntax},
-    config, database_logs, escaped_json, forms, multipart, php, printed_strings, snapshot, tables,
+    config, database_logs, escaped_json, forms, leaders, multipart, passwd, php, printed_strings, redis,
+    side_by_side, snapshot, tables,
 };
 
 /// How deep texts are read in texts, as in a string in a diff in a code fence. Each level reads its bytes once more.
@@ -267,6 +268,7 @@ fn read_data<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'t>) 
         read_text(input.part(inside), None, depth + 1, records);
     }
     printed_strings::read(input, records);
+    read_printed(input, records);
     ranges.sort_unstable_by_key(|range| range.start);
     let mut at = input.start;
     for range in ranges.into_iter().filter(|range| fills_lines(input, range)) {
@@ -276,6 +278,18 @@ fn read_data<'t>(input: Input<'t, '_>, depth: usize, records: &mut Records<'t>) 
         at = at.max(range.end);
     }
     config::read(input.part(at..text.len()), &literals, records);
+}
+
+/// Reads the layouts of pages and programs that have no sign between a key and its value.
+fn read_printed<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
+    // Most strings of JSON have one line.
+    if memchr::memchr(b'\n', &input.text.as_bytes()[input.start..]).is_none() {
+        return;
+    }
+    leaders::read(input, records);
+    side_by_side::read(input, records);
+    redis::hashes(input, records);
+    passwd::names(input, records);
 }
 
 /// Returns the values that may hold records, without those inside others.

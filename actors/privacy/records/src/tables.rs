@@ -7,6 +7,7 @@ mod columns;
 mod delimited;
 mod dialect;
 mod expanded;
+mod glimpse;
 mod grid;
 mod headless;
 mod html_rows;
@@ -26,6 +27,7 @@ mod table;
 #[cfg(test)]
 #[path = "../tests/unit/tables/mod.rs"]
 mod tests;
+mod titled_border;
 mod transposed;
 pub(crate) mod tuples;
 mod two_lines;
@@ -38,7 +40,11 @@ pub use self::{
     column_lists::ColumnLists,
     headless::{HeadlessTable, table_around},
 };
-pub(crate) use self::{slots::assign_cells, sql::ComposedString};
+pub(crate) use self::{
+    shape::{is_prose, is_value},
+    slots::assign_cells,
+    sql::ComposedString,
+};
 use aesp_record_model::{Input, Records, Vocabulary};
 
 use self::{
@@ -64,7 +70,10 @@ struct Candidate<'t, 'v> {
 impl<'t> Candidate<'t, '_> {
     /// Returns the table of several columns that begins here.
     fn wide_table(&self) -> Option<Table<'t>> {
-        boxed::read(self).or_else(|| delimited::read(self)).or_else(|| aligned::read(self))
+        titled_border::read(self)
+            .or_else(|| boxed::read(self))
+            .or_else(|| delimited::read(self))
+            .or_else(|| aligned::read(self))
     }
 
     /// Returns the table without delimiters that begins here. `name email` may be one heading or two.
@@ -155,7 +164,9 @@ fn read_lines<'t>(
         if previous.is_empty() || previous.starts_with(['{', '}', '<']) {
             continue;
         }
-        if let Some(range) = expanded::read(&candidate, records) {
+        if let Some(range) =
+            expanded::read(&candidate, records).or_else(|| glimpse::read(&candidate, records))
+        {
             read_to = range.end;
             ranges.push(range);
             continue;

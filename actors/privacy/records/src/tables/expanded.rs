@@ -1,4 +1,4 @@
-//! Query results with one field a line: psql's expanded display, and MySQL's `\G`.
+//! Query results with one field a line: the expanded displays of psql, Spark and cqlsh, and MySQL's `\G`.
 
 use std::{borrow::Cow, ops::Range};
 
@@ -8,7 +8,9 @@ use super::{Candidate, shape, slice::Slice, table::Cell};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Client {
+    /// Also Spark.
     Psql,
+    Cqlsh,
     Mysql,
 }
 
@@ -19,14 +21,19 @@ impl Client {
         if line.starts_with("***") {
             return line.trim_matches(['*', ' ']).ends_with(". row").then_some(Self::Mysql);
         }
+        if line.strip_prefix("@ Row ").is_some_and(|number| number.parse::<u32>().is_ok()) {
+            return Some(Self::Cqlsh);
+        }
         let label = line.trim_start_matches(['-', '+', '─', '┌', '├']);
-        (label.len() < line.len() && label.starts_with("[ RECORD ")).then_some(Self::Psql)
+        let is_marker =
+            label.starts_with("[ RECORD ") || (label.starts_with("RECORD ") && label.ends_with('-'));
+        (label.len() < line.len() && is_marker).then_some(Self::Psql)
     }
 
     /// Splits a line into a name and a value. The name is empty if the value continues the one above.
     fn field(self, line: Slice<'_>) -> Option<Field<'_>> {
         let trimmed = line.trim();
-        if self == Self::Psql {
+        if self != Self::Mysql {
             let framed = trimmed.between("| ", "|").or_else(|| trimmed.between("│ ", "│"));
             let inside = framed.unwrap_or(line);
             let (name, value) = inside.text.split_once(shape::is_bar)?;
@@ -69,6 +76,8 @@ pub(super) fn read<'t>(candidate: &Candidate<'t, '_>, records: &mut Records<'t>)
             records.close(end);
             records.open(None, Container::Record, line.start);
             key = Cow::Borrowed("");
+        } else if client == Client::Cqlsh && (line.text.is_empty() || shape::is_rule(line.text)) {
+            continue;
         } else if let Some(field) = client.field(line) {
             if !field.name.text.is_empty() {
                 key = Cell::plain(field.name).key();

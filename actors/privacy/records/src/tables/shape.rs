@@ -49,7 +49,7 @@ fn is_function_word(word: &str) -> bool {
 }
 
 /// Returns whether a text reads as a part of a sentence.
-pub(super) fn is_prose(text: &str) -> bool {
+pub(crate) fn is_prose(text: &str) -> bool {
     let mut count = 0;
     let mut last = "";
     let mut has_function_word = false;
@@ -167,7 +167,7 @@ pub(super) fn count_dashed(rule: &str) -> usize {
 }
 
 /// Returns whether a cell is data, and isn't the name of another field.
-pub(super) fn is_value(text: &str, vocabulary: &dyn Vocabulary) -> bool {
+pub(crate) fn is_value(text: &str, vocabulary: &dyn Vocabulary) -> bool {
     is_data(text) && (has_digit(text) || !is_key(text, vocabulary))
 }
 
