@@ -4,11 +4,10 @@ use std::net::Ipv6Addr;
 
 use aesp_decode::words::{begins_word, is_letter_at, run_end, run_start};
 use aesp_records::Escapes;
-use aesp_values::plausible;
+use aesp_values::{masks::is_masked, plausible};
 
 use crate::{
     hit::{Basis, Hit},
-    masks::is_masked,
     rule::is_among,
     text::Scan,
 };

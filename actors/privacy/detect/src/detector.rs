@@ -6,13 +6,13 @@ use std::{
 };
 
 use aesp_decode::json::{Leaf, Visitor, walk};
+use aesp_values::defaults;
 use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
 use serde_json::Value;
 
 use crate::{
     BINARY, DataType, Error, Finding, Hints, Remembered, TOKEN,
     covered::nested,
-    defaults,
     evidence::{Evidence, Running},
     keys::Keys,
     literals::Literals,

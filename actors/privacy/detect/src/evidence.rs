@@ -20,7 +20,6 @@ mod locales;
 mod maps;
 mod names;
 mod ordinary;
-mod places;
 mod prose;
 mod remainder;
 mod scope;
@@ -28,7 +27,6 @@ mod text_records;
 mod titles;
 mod unlisted;
 mod unusual;
-mod validation;
 mod values;
 
 use std::{

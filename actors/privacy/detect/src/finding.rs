@@ -39,14 +39,6 @@ impl DataType {
     }
 }
 
-pub(crate) const MAX_NAME_BYTES: usize = 48;
-
-pub(crate) fn is_type_name(name: &[u8]) -> bool {
-    name.len() <= MAX_NAME_BYTES
-        && name.first().is_some_and(u8::is_ascii_uppercase)
-        && name.iter().all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'_'))
-}
-
 /// How sensitive data is, in ascending order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(remote = "Self", rename_all = "SCREAMING_SNAKE_CASE")]

@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use aesp_decode::words::without_zero_fraction;
-use aesp_values::plausible;
+use aesp_values::plausible::{self, is_digits};
 use regex::bytes::Regex;
 
 use crate::{
@@ -34,10 +34,6 @@ fn is_date(value: &str) -> bool {
     let unsigned = value.strip_prefix('-').unwrap_or(value);
     let is_number = unsigned.len() >= MIN_DATE_DIGITS && is_digits(unsigned);
     plausible::date(value) && (is_number || DATE.is_match(value.as_bytes()))
-}
-
-pub(crate) fn is_digits(value: &str) -> bool {
-    !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 /// Returns whether a value makes a date of numbers: `datetime.date(1981, 12, 24)`.

@@ -2,11 +2,10 @@
 
 use aesp_decode::words::{run_end, run_start};
 use aesp_records::{Escapes, without_margin};
-use aesp_values::plausible;
+use aesp_values::{masks::is_masked, plausible};
 
 use crate::{
     hit::{Basis, Hit},
-    masks::is_masked,
     text::Scan,
 };
 

@@ -10,11 +10,9 @@ use std::{
     sync::LazyLock,
 };
 
-use crate::{
-    Finding,
-    keys::MAX_KEY_BYTES,
-    qualifier::{hash, next_word},
-};
+use aesp_values::key_words::next_word;
+
+use crate::{Finding, keys::MAX_KEY_BYTES, qualifier::hash};
 
 /// Words of keys that say what a value is, and nothing about whose it is.
 const PLAIN_WORDS: &str = "first last middle full given family maiden display legal preferred name surname forename firstname lastname \

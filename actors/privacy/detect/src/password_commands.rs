@@ -6,9 +6,9 @@ use aesp_decode::{
     shell::{Command, Word, command},
     words::{run_end, run_start},
 };
-use aesp_values::plausible;
+use aesp_values::{defaults, plausible};
 
-use crate::{defaults, text::Scan};
+use crate::text::Scan;
 
 /// Parts of the programs' names, and of the options that make a program read a password.
 pub(crate) const SIGNS: [&str; 13] = [

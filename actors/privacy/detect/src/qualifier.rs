@@ -2,6 +2,8 @@
 
 use std::{cmp::Reverse, ops::Range, sync::LazyLock};
 
+use aesp_values::key_words::next_word;
+
 use crate::{
     Finding,
     keys::{MAX_KEY_BYTES, trie::Trie},
@@ -88,29 +90,6 @@ fn role_of(word: &str) -> Option<usize> {
     let mut role = None;
     ROLE_TRIE.endings(word.as_bytes(), |number, start| role = (start == 0).then_some(number - 1));
     role
-}
-
-/// Returns the words of a key in snake, kebab or camel case.
-pub(crate) fn words(key: &str) -> impl Iterator<Item = &str> {
-    std::iter::successors(next_word(key), |(_, rest)| next_word(rest)).map(|(word, _)| word)
-}
-
-/// Returns the first word, and what follows it.
-pub(crate) fn next_word(text: &str) -> Option<(&str, &str)> {
-    // Most keys are in snake case, which needs no decoding.
-    let text = text.strip_prefix('_').unwrap_or(text);
-    let length = text.bytes().take_while(u8::is_ascii_lowercase).count();
-    if length > 0 && text.as_bytes().get(length).is_none_or(u8::is_ascii) {
-        return Some(text.split_at(length));
-    }
-    let text = text.trim_start_matches(|letter: char| !letter.is_alphabetic());
-    let mut is_after_lower = false;
-    let end = text.find(|letter: char| {
-        let is_end = !letter.is_alphabetic() || (is_after_lower && letter.is_uppercase());
-        is_after_lower = letter.is_lowercase();
-        is_end
-    });
-    (!text.is_empty()).then(|| text.split_at(end.unwrap_or(text.len())))
 }
 
 /// FNV-1a of the letters, in lower case.

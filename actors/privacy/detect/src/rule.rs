@@ -5,7 +5,9 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use regex::bytes::{Regex, RegexBuilder};
+pub(crate) use aesp_records::is_among;
+pub(crate) use aesp_values::patterns::{ascii, list};
+use regex::bytes::Regex;
 
 use crate::{Classification, DataType};
 
@@ -106,20 +108,6 @@ impl Row {
             ..self
         }
     }
-}
-
-pub(crate) fn list(words: &str) -> impl Iterator<Item = &str> {
-    words.split('|').filter(|word| !word.is_empty())
-}
-
-/// Returns whether a list has a word, in any case.
-pub(crate) fn is_among(words: &[&str], word: &str) -> bool {
-    words.iter().any(|listed| listed.eq_ignore_ascii_case(word))
-}
-
-/// Compiles a pattern without Unicode classes, which would send text that is not ASCII to a much slower engine.
-pub(crate) fn ascii(pattern: &str) -> Regex {
-    RegexBuilder::new(pattern).unicode(false).build().expect("literals, which a test compiles")
 }
 
 /// A row with its type. Patterns are compiled when they are first needed.

@@ -2,7 +2,7 @@
 
 use std::{ops::Range, sync::Arc};
 
-use aesp_values::plausible;
+use aesp_values::{masks::is_type_name, plausible};
 use regex::{Regex, RegexBuilder};
 use serde::Deserialize;
 use serde_json::Value;
@@ -10,7 +10,6 @@ use serde_json::Value;
 use crate::{
     Classification, DataType, Detector, Error, MAX_FINDINGS,
     error::Budget,
-    finding::is_type_name,
     hit::{Basis, Hit},
     keys::{Keys, MAX_KEY_BYTES},
     lexicon::Lexicon,

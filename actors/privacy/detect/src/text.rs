@@ -13,16 +13,18 @@ use aesp_decode::{
     words::{begins_word, is_letter_at, run_end, run_start, stands_apart, without_zero_fraction},
 };
 use aesp_records::in_angle_brackets;
+use aesp_values::{
+    defaults,
+    masks::{hashed_length, is_masked},
+};
 
 use crate::{
     Detector, Error,
     addresses::linked_address,
-    defaults,
     detector::Trigger,
     error::Budget,
     hit::{BY_KEY, Basis, Hit, resolve},
     keys::{Key, Role},
-    masks::{hashed_length, is_masked},
     rule::Rule,
     spellings::unfold,
     value_spelling::folded_value,

@@ -3,14 +3,9 @@
 //! INVARIANT: where a unit ends and what it is scanned with depend on the text alone, never on how much of it has arrived.
 
 use aesp_decode::words::is_base64;
+use aesp_values::private_keys::{BODY_OFFSET, KEY_LINE_BYTES};
 
-use crate::{
-    Detector, Error, Finding,
-    credentials::{BODY_OFFSET, KEY_LINE_BYTES},
-    error::Budget,
-    lead::Lead,
-    locate::Known,
-};
+use crate::{Detector, Error, Finding, error::Budget, lead::Lead, locate::Known};
 
 /// Text without a boundary is scanned in windows of this size, of which the first half is a unit.
 const WINDOW_BYTES: usize = 16 << 10;

@@ -1,11 +1,29 @@
 //! Checks whether a single value can be what its key or form suggests. `aesp_detect` finds the values, and weighs their surroundings.
 //!
-//! [`checksums`] verifies identifiers, and [`plausible`] judges values that have no check digit. [`couples`] reads two people's names in one
-//! value, and [`names`] the parts of one name. [`source_code`] recognises what only names or describes a value.
+//! | values | modules |
+//! |---|---|
+//! | identifiers | [`checksums`], and [`plausible`] for all that has no check digit |
+//! | names | [`names`], [`couples`], [`given_names`]; [`places`] and [`things`] for those of no person |
+//! | addresses | [`postal`] |
+//! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passphrases`] |
+//! | what only names, describes or hides a value | [`source_code`], [`captions`], [`validation`], [`masks`] |
 
+pub mod captions;
 pub mod checksums;
 pub mod couples;
+pub mod credentials;
+pub mod defaults;
+pub mod given_names;
+pub mod headers;
+pub mod key_words;
+pub mod masks;
 pub mod names;
 pub mod passphrases;
+pub mod patterns;
+pub mod places;
 pub mod plausible;
+pub mod postal;
+pub mod private_keys;
 pub mod source_code;
+pub mod things;
+pub mod validation;

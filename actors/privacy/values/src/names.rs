@@ -2,7 +2,7 @@
 
 use aesp_records::is_among;
 
-use crate::plausible;
+use crate::{captions, plausible};
 
 #[rustfmt::skip]
 const TITLES: [&str; 29] = [
@@ -70,4 +70,56 @@ pub fn is_chinese(value: &str) -> bool {
     matches!(value.len(), 6 | 9)
         && value.chars().all(|sign| matches!(sign, '\u{4e00}'..='\u{9fff}'))
         && value.starts_with(|first| CHINESE_SURNAMES.contains(first))
+}
+
+/// Returns whether a value begins with a name, though its signs are those of code or a template: `Lee {Byron}`, `Lee[Byron]`.
+pub fn has_signs(value: &str) -> bool {
+    let value = value.trim_start_matches(['[', '(', '*', '_']);
+    let Some(end) = value
+        .find(['{', '<', '\\', '=', '[', ']', '(', '*', '…'])
+        .or(value.find("..."))
+        .or(value.find(" http"))
+    else {
+        return false;
+    };
+    let name = value[..end].trim_end();
+    let is_capitalised = name.starts_with(|first: char| first.is_alphabetic() && !first.is_lowercase());
+    let has_name = is_capitalised && name.len() > 1 && plausible::name(name);
+    // `[REDACTED]` and `[First Name]` have nothing after their bracket.
+    let goes_on = value[end..].contains(char::is_alphabetic);
+    has_name && goes_on && !value.contains("{{") && !name.starts_with("Your")
+}
+
+/// Tells `Smith/Jones` and `SMITH/ANN` from `acme/web` and `N/A`.
+pub fn is_slashed(value: &str) -> bool {
+    let is_name = |part: &str| {
+        let is_long_enough = part.len() > 1;
+        let is_capitalised = part.starts_with(|first: char| first.is_alphabetic() && !first.is_lowercase());
+        is_long_enough && is_capitalised && !part.contains('.') && plausible::name(part)
+    };
+    value.contains('/') && value.split('/').all(is_name)
+}
+
+/// Returns whether a word is a name in a column of names, and else stands for no value.
+pub fn is_keyword_name(value: &str) -> bool {
+    matches!(value, "Null" | "True" | "Nil" | "Nan" | "Na")
+}
+
+/// Returns whether a value is one word that begins in lower case.
+pub fn is_written_as_login(value: &str) -> bool {
+    value.starts_with(|first: char| first.is_ascii_lowercase()) && !value.contains(' ')
+}
+
+/// In source code, one word such as `root`, `TestUserName` or `typing.Any` is a login or an identifier. So is `web-shop`.
+pub fn is_written_as_name(literal: &str) -> bool {
+    if captions::is_slug(literal) || literal == "Default" {
+        return false;
+    }
+    if !literal.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'.') {
+        return true;
+    }
+    let capitals = literal.bytes().filter(u8::is_ascii_uppercase).count();
+    // A name's second capital comes early: `McDonald`, `MaryAnn`.
+    let is_camel_case = literal.bytes().skip("MaryA".len()).any(|byte| byte.is_ascii_uppercase());
+    literal.starts_with(char::is_uppercase) && (literal.contains('.') || (capitals <= 2 && !is_camel_case))
 }

@@ -42,6 +42,12 @@ pub fn has_digit(value: &str) -> bool {
     value.bytes().any(|byte| byte.is_ascii_digit())
 }
 
+/// Returns whether a value is only ASCII digits.
+#[inline]
+pub fn is_digits(value: &str) -> bool {
+    !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_digit())
+}
+
 /// Returns whether another occurrence of a value is likely to mean the same.
 pub fn is_distinctive(value: &str) -> bool {
     let least = if value.contains(char::is_alphabetic) { 3 } else { 5 };

@@ -3,13 +3,13 @@
 use std::ops::Range;
 
 use aesp_records::{Event, Form, is_particle_in_name};
-use aesp_values::plausible;
+use aesp_values::{
+    given_names::{self, letters},
+    places, plausible,
+};
 use ahash::AHashSet;
 
-use super::{
-    headless::{Mailbox, letters},
-    places, unlisted,
-};
+use super::headless::Mailbox;
 use crate::hit::Hit;
 
 pub(super) const CONFIDENCE: f32 = 0.8;
@@ -51,7 +51,7 @@ fn names_near(text: &str, address: Range<usize>) -> Vec<Range<usize>> {
     for run in [before, after].into_iter().filter(has_capital).flat_map(|window| runs(text, window)) {
         let name = candidates(text, &run).find(|name| {
             let value = &text[name.clone()];
-            let is_named = || unlisted::has_given_name(value) || mailbox.beside(value).is_some();
+            let is_named = || given_names::has_given_name(value) || mailbox.beside(value).is_some();
             (is_spelled(&mailbox, value) || (is_tied(name) && is_named())) && is_person(value)
         });
         names.extend(name);

@@ -7,7 +7,7 @@ use super::scope::{
 };
 use crate::{
     keys::trie::{Trie, is_separator},
-    rule::{is_among, list},
+    rule::list,
 };
 
 /// These count at the end of any name: `annual_salary`.
@@ -30,29 +30,6 @@ const PLACE_CONTAINERS: &str = "office|offices|branch|branches|site|sites|venue|
     schools|hospital|hospitals|clinic|clinics|station|stations|buildings|facilities|outlets|suppliers|hosts|servers|cities";
 const NAME_CONTAINERS: &str = "previous names|former names|prior names|other names|alternate names|alternative names|aliases|also known as|\
     children|kids|dependents|dependants|siblings|parents|relatives|grandchildren";
-/// Capitalised words with one of these name a thing, a unit or a job.
-#[rustfmt::skip]
-const NOUNS: [&str; 44] = [
-    "server", "database", "cluster", "node", "gateway", "router", "switch", "proxy", "backup", "storage", "printer", "laptop", "monitor",
-    "desk", "chair", "table", "lamp", "shirt", "shoes", "jacket", "kit", "pack", "project", "report", "policy", "plan", "office", "room",
-    "resources", "operations", "marketing", "engineering", "finance", "engineer", "developer", "manager", "analyst", "director",
-    "assistant", "specialist", "officer", "designer", "senior", "intern",
-];
-/// These begin the names of tasks and of a pipeline's steps.
-#[rustfmt::skip]
-const VERBS: [&str; 42] = [
-    "add", "build", "check", "checkout", "configure", "copy", "create", "delete", "deploy", "disable", "download", "enable", "ensure",
-    "generate", "install", "notify", "publish", "reload", "remove", "restart", "send", "setup", "start", "stop", "update", "upload",
-    "bump", "cache", "clean", "clone", "commit", "fetch", "get", "lint", "merge", "prepare", "push", "release", "set", "sync", "validate", "verify",
-];
-/// A department whose name begins with one of these sells goods.
-#[rustfmt::skip]
-const SHOP_DEPARTMENTS: [&str; 40] = [
-    "apparel", "appliances", "automotive", "baby", "bakery", "beauty", "beverages", "books", "clothing", "computers", "dairy", "deli",
-    "electronics", "frozen", "furniture", "games", "garden", "grocery", "home", "household", "housewares", "jewellery", "jewelry", "kids",
-    "kitchen", "lighting", "meat", "men", "menswear", "movies", "outdoor", "outdoors", "pets", "produce", "shoes", "sports", "stationery",
-    "tools", "toys", "women",
-];
 /// Beside the bits that a word shows.
 const IS_ENDING: u16 = 1;
 
@@ -86,21 +63,6 @@ pub(super) fn shown_by(name: &str) -> u16 {
         }
     });
     shows
-}
-
-/// Returns whether capitalised words are rather a thing's name: `Mail Server`.
-pub(super) fn names_thing(value: &str) -> bool {
-    value.split(' ').any(|word| is_among(&NOUNS, word))
-}
-
-/// Returns whether words say what to do: `Restart Nginx`.
-pub(super) fn names_task(value: &str) -> bool {
-    value.split_once(' ').is_some_and(|(first, _)| is_among(&VERBS, first))
-}
-
-/// Returns whether a department's name is that of a shop's: `Home & Garden`.
-pub(super) fn sells_goods(department: &str) -> bool {
-    department.split([' ', ',', '&', '/', '\'']).next().is_some_and(|word| is_among(&SHOP_DEPARTMENTS, word))
 }
 
 /// Returns whether what a record shows describes a person.

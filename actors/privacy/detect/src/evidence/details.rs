@@ -2,7 +2,7 @@
 
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
-use aesp_values::{names, plausible};
+use aesp_values::{key_words::words, names, plausible, postal};
 
 use super::{
     Evidence,
@@ -13,8 +13,6 @@ use super::{
 use crate::{
     hit::{Basis, Hit},
     keys::{Key, Role},
-    postal,
-    qualifier::words,
     rule::is_among,
     rule_names,
 };

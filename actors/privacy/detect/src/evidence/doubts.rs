@@ -4,12 +4,11 @@ use std::{collections::BTreeMap, mem::take, ops::Range, sync::Arc};
 
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
-use aesp_values::plausible;
+use aesp_values::{given_names, places, plausible, things};
 
 use super::{
     Evidence, attributes, certainty,
     goods::Orders,
-    places,
     scope::{
         ADDRESS, HOLDS_NAMES, NAMES_PERSON, OF_ACCOUNT, OF_OBJECT, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY,
         Scope, THING,
@@ -231,7 +230,7 @@ impl<'d> Doubts<'d> {
 
     fn add_unlisted(&mut self, mut doubt: Doubt<'d>, mut candidate: Candidate, is_personal: bool) {
         if is_personal && !candidate.is_confirmed {
-            candidate.is_confirmed = unlisted::spells(&self.address, &self.values[doubt.value.clone()]);
+            candidate.is_confirmed = given_names::spells(&self.address, &self.values[doubt.value.clone()]);
         }
         self.unlisted.entry(doubt.column).or_default().count(candidate, is_personal);
         doubt.kind = Kind::Unlisted(candidate);
@@ -267,7 +266,7 @@ impl<'d> Doubts<'d> {
         let is_described = doubt.kind == Kind::FullName
             && doubt.shows & (THING | PAIR) == 0
             && attributes::describes_person(doubt.shows)
-            && !attributes::names_thing(&self.values[doubt.value.clone()]);
+            && !things::names_thing(&self.values[doubt.value.clone()]);
         let column = self.columns.entry(doubt.column).or_default();
         if matches!(doubt.kind, Kind::Remembered | Kind::AliasedPlace) {
             column.remembered += 1;
@@ -278,7 +277,7 @@ impl<'d> Doubts<'d> {
         if doubt.may_be_addressee && doubt.kind == Kind::FullName {
             column.addressees += 1;
             let name = &self.values[doubt.value.clone()];
-            column.given_names += usize::from(doubt.form == Form::Data && unlisted::has_given_name(name));
+            column.given_names += usize::from(doubt.form == Form::Data && given_names::has_given_name(name));
             column.has_address |= doubt.shows & ADDRESS != 0;
         }
         column.plausible += usize::from(doubt.kind.is_plausible());

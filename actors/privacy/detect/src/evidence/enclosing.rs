@@ -4,15 +4,18 @@ use std::sync::Arc;
 
 use aesp_decode::json::{Leaf, Member};
 use aesp_records::Form;
-use aesp_values::{checksums::digits, plausible};
+use aesp_values::{
+    checksums::digits,
+    key_words::words,
+    masks::is_masked,
+    plausible::{self, is_digits},
+};
 
 use super::{Evidence, doubts::Kind, scope::Scope};
 use crate::{
-    forms::{has_form, is_digits},
+    forms::has_form,
     hit::{BY_KEY, Basis, Hit},
     keys::{Key, Keys, MAX_KEY_BYTES, Role},
-    masks::is_masked,
-    qualifier::words,
     rule::{Rule, is_among},
     rule_names,
 };

@@ -1,8 +1,9 @@
 //! Tells the products in a list of orders from its buyers, where the column is only called `name`.
 
+use aesp_values::given_names;
 use ahash::AHashMap;
 
-use super::{names::HASHER, unlisted};
+use super::names::HASHER;
 
 /// The names of one column that stand beside an e-mail address and a member such as `price`.
 #[derive(Default)]
@@ -23,7 +24,7 @@ impl Orders {
             self.repeats += 1;
             self.changes += usize::from(earlier != surname);
         }
-        self.people += usize::from(unlisted::has_given_name(name) || unlisted::spells(address, name));
+        self.people += usize::from(given_names::has_given_name(name) || given_names::spells(address, name));
     }
 
     /// Returns whether the names mostly change under one address, and hardly any reads as a person's.

@@ -9,11 +9,13 @@ use std::ops::Range;
 
 use aesp_decode::words::run_start;
 use aesp_records::{Event, HeadlessTable, table_around};
-use aesp_values::plausible;
+use aesp_values::{
+    given_names::{self, letters},
+    plausible, things,
+};
 use ahash::AHashSet;
-use unicode_normalization::UnicodeNormalization;
 
-use super::{attributes, certainty::WELL_FORMED, unlisted};
+use super::{certainty::WELL_FORMED, unlisted};
 use crate::{hit::Hit, rule::is_among};
 
 pub(super) const CONFIDENCE: f32 = 0.85;
@@ -89,7 +91,7 @@ fn given_names(text: &str) -> Vec<Range<usize>> {
 }
 
 fn is_given(value: &str) -> bool {
-    unlisted::may_be_name(value) && unlisted::has_given_name(value)
+    unlisted::may_be_name(value) && given_names::has_given_name(value)
 }
 
 fn may_be_birth_date(value: &str) -> bool {
@@ -118,16 +120,11 @@ struct Table<'t> {
     is_order_evidence: bool,
 }
 
-/// Returns a text's Latin letters, in lower case and without accents.
-pub(super) fn letters(text: &str) -> String {
-    text.nfd().filter(char::is_ascii_alphabetic).map(|letter| letter.to_ascii_lowercase()).collect()
-}
-
 fn is_name(value: &str) -> bool {
     plausible::name(value)
         && plausible::leading_name(value) == value
         && (value.contains(' ') || !value.starts_with(char::is_lowercase))
-        && !attributes::names_thing(value)
+        && !things::names_thing(value)
 }
 
 fn is_amount(value: &str) -> bool {

@@ -6,13 +6,12 @@ use std::sync::Arc;
 
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
-use aesp_values::{plausible, source_code};
+use aesp_values::{key_words::words, plausible, source_code};
 
 use super::{Evidence, scope::Scope};
 use crate::{
     hit::Basis,
     keys::{Key, Keys},
-    qualifier::words,
     rule::{Rule, is_among},
     rule_names,
     text::Scan,

@@ -8,6 +8,7 @@ use aesp_decode::{
     classes::Classes,
     json::{Member, Scalar, Shape, Step},
 };
+use aesp_values::postal;
 
 use super::{
     Evidence, details,
@@ -18,7 +19,6 @@ use super::{
 use crate::{
     keys::{Key, Role},
     member_names::Uses,
-    postal,
     schema::Declared,
     text::{Scan, is_timestamp},
 };

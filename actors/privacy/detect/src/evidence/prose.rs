@@ -1,12 +1,11 @@
 //! Finds where a value ends that only a label begins: `Patient: Ada Byron came in`.
 
 use aesp_decode::words::run_start;
-use aesp_values::{couples, plausible};
+use aesp_values::{couples, given_names, places, plausible, postal};
 
-use super::{colours, places, unlisted};
+use super::colours;
 use crate::{
     keys::{Key, Role},
-    postal,
     rule::Rule,
 };
 
@@ -77,7 +76,7 @@ fn inverted_name(text: &str) -> Option<&str> {
     // After a full name, or before a key of several words, a comma ends the field.
     let is_unclear = surname.split(' ').filter(|word| word.starts_with(char::is_uppercase)).count() > 1
         || rest.starts_with([':', '=']);
-    let is_given = unlisted::has_given_name(given) || !(is_unclear || places::names_place(given));
+    let is_given = given_names::has_given_name(given) || !(is_unclear || places::names_place(given));
     let is_name = plausible::name(field) && plausible::leading_name(field) == field;
     (is_name && is_given && !given.contains(',')).then_some(field)
 }

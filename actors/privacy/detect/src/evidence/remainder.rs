@@ -4,14 +4,13 @@ use std::ops::Range;
 
 use aesp_decode::{json::Leaf, words::without_zero_fraction};
 use aesp_records::Form;
-use aesp_values::plausible;
+use aesp_values::{masks::is_masked, plausible};
 
 use super::{Evidence, doubts::Kind, scope::Scope, unlisted, unusual, values::ODD};
 use crate::{
     Error,
     hit::{BY_KEY, Basis, Hit},
     keys::{Key, Keys, Role},
-    masks::is_masked,
     rule::Rule,
     rule_names,
 };

@@ -3,9 +3,9 @@
 use std::ops::Range;
 
 use aesp_decode::json::Leaf;
-use aesp_values::plausible;
+use aesp_values::{given_names, places, plausible};
 
-use super::{Evidence, places, unlisted};
+use super::{Evidence, unlisted};
 use crate::{
     hit::{Basis, Hit},
     rule::is_among,
@@ -122,5 +122,5 @@ fn name_in(line: &str, identifier: &str) -> Option<Range<usize>> {
 pub(super) fn is_person(name: &str, identifier: &str) -> bool {
     plausible::full_name(name)
         && !places::names_place(name)
-        && (unlisted::has_given_name(name) || unlisted::spells(identifier, name))
+        && (given_names::has_given_name(name) || given_names::spells(identifier, name))
 }

@@ -2,9 +2,9 @@
 
 use aesp_decode::words::without_zero_fraction;
 use aesp_records::Form;
-use aesp_values::{plausible, source_code};
+use aesp_values::{masks::is_masked, names, plausible, source_code};
 
-use crate::{masks::is_masked, rule::Rule};
+use crate::rule::Rule;
 
 pub(super) const MAX_BYTES: usize = 512;
 
@@ -14,7 +14,7 @@ pub(super) fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool
         return false;
     }
     // A repository's `full_name` is its owner's and its own.
-    let is_double_name = key != "full_name" && is_slashed_name(value);
+    let is_double_name = key != "full_name" && names::is_slashed(value);
     if rule.row.name == "PERSON" && (matches!(value, "Na" | "Nan" | "Nil") || is_double_name) {
         return true;
     }
@@ -26,7 +26,7 @@ pub(super) fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool
         value.contains(['{', '<', '\\', '=']) || value.starts_with('$') || value.contains("://");
     let is_code = value.starts_with(char::is_alphabetic) && plausible::is_code(value);
     let is_message = has_space && source_code::is_name("", value, Form::Literal);
-    if rule.row.name == "PERSON" && form == Form::Data && !is_message && is_name_with_signs(value) {
+    if rule.row.name == "PERSON" && form == Form::Data && !is_message && names::has_signs(value) {
         return true;
     }
     if is_template || is_code || is_message {
@@ -42,24 +42,6 @@ pub(super) fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool
     fits && plausible::password(value)
 }
 
-/// Returns whether a value begins with a name, though its signs are those of code or a template: `Lee {Byron}`, `Lee[Byron]`.
-fn is_name_with_signs(value: &str) -> bool {
-    let value = value.trim_start_matches(['[', '(', '*', '_']);
-    let Some(end) = value
-        .find(['{', '<', '\\', '=', '[', ']', '(', '*', '…'])
-        .or(value.find("..."))
-        .or(value.find(" http"))
-    else {
-        return false;
-    };
-    let name = value[..end].trim_end();
-    let is_capitalised = name.starts_with(|first: char| first.is_alphabetic() && !first.is_lowercase());
-    let has_name = is_capitalised && name.len() > 1 && plausible::name(name);
-    // `[REDACTED]` and `[First Name]` have nothing after their bracket.
-    let goes_on = value[end..].contains(char::is_alphabetic);
-    has_name && goes_on && !value.contains("{{") && !name.starts_with("Your")
-}
-
 /// Returns whether a value is a date without a year, which else reads as a version: `12.5.`, `3. 7.`, `5.12`.
 fn is_day_and_month(value: &str) -> bool {
     let Some((first, second)) = value.strip_suffix('.').unwrap_or(value).split_once('.') else {
@@ -67,14 +49,4 @@ fn is_day_and_month(value: &str) -> bool {
     };
     let numbers = [first, second].map(|number| number.trim_ascii().parse::<u8>());
     matches!(numbers, [Ok(1..=31), Ok(1..=12)] | [Ok(1..=12), Ok(1..=31)])
-}
-
-/// Tells `Smith/Jones` and `SMITH/ANN` from `acme/web` and `N/A`.
-fn is_slashed_name(value: &str) -> bool {
-    let is_name = |part: &str| {
-        let is_long_enough = part.len() > 1;
-        let is_capitalised = part.starts_with(|first: char| first.is_alphabetic() && !first.is_lowercase());
-        is_long_enough && is_capitalised && !part.contains('.') && plausible::name(part)
-    };
-    value.contains('/') && value.split('/').all(is_name)
 }

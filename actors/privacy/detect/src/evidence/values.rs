@@ -7,10 +7,14 @@ use aesp_decode::{
     words::{is_base64, without_zero_fraction},
 };
 use aesp_records::Form;
-use aesp_values::{plausible, source_code};
+use aesp_values::{
+    masks::is_masked,
+    names::{is_keyword_name, is_written_as_login, is_written_as_name},
+    plausible, source_code, things,
+};
 
 use super::{
-    Evidence, attributes, captions, contacts,
+    Evidence, captions, contacts,
     doubts::Kind,
     scope::{ADDRESS, IN_DEPARTMENT, IN_SHOP, MEDIA, NAMES_PERSON, PERSONAL, RESOURCE, Scope},
     unlisted::{self, Candidate},
@@ -24,7 +28,6 @@ use crate::{
     hit::{Basis, Hit, resolve},
     keys::{Key, Role},
     labels::Labels,
-    masks::is_masked,
     rule::{Rule, is_among},
     rule_names,
     schema::Declared,
@@ -187,7 +190,7 @@ impl<'d> Evidence<'d> {
         } else if let Some(rule) = key.weak {
             self.weak_beside_link(scope, rule, leaf);
         }
-        if scope.attribute == IN_DEPARTMENT && attributes::sells_goods(leaf.text) {
+        if scope.attribute == IN_DEPARTMENT && things::sells_goods(leaf.text) {
             scope.shows |= IN_SHOP;
         }
         self.declared(scope, leaf);
@@ -214,7 +217,7 @@ impl<'d> Evidence<'d> {
 
     fn weak(&mut self, scope: &Scope<'d>, rule: &'d Rule, leaf: &Leaf<'_>) {
         let settled = scope.parent.settles(&rule.data_type);
-        if settled == Some(false) || (rule.row.name == "PERSON" && attributes::names_task(leaf.text)) {
+        if settled == Some(false) || (rule.row.name == "PERSON" && things::names_task(leaf.text)) {
             return;
         }
         Scan::new(self.detector, leaf.text, &mut self.scratch).value(
@@ -417,29 +420,6 @@ fn is_birth_date(key: Key<'_>) -> bool {
 
 fn is_person(key: Key<'_>) -> bool {
     key.rules.first().map(|rule| &**rule).or(key.weak).is_some_and(|rule| rule.row.name == "PERSON")
-}
-
-/// Returns whether a word is a name in a column of names, and else stands for no value.
-fn is_keyword_name(value: &str) -> bool {
-    matches!(value, "Null" | "True" | "Nil" | "Nan" | "Na")
-}
-
-fn is_written_as_login(value: &str) -> bool {
-    value.starts_with(|first: char| first.is_ascii_lowercase()) && !value.contains(' ')
-}
-
-/// In source code, one word such as `root`, `TestUserName` or `typing.Any` is a login or an identifier. So is `web-shop`.
-fn is_written_as_name(literal: &str) -> bool {
-    if captions::is_slug(literal) || literal == "Default" {
-        return false;
-    }
-    if !literal.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'.') {
-        return true;
-    }
-    let capitals = literal.bytes().filter(u8::is_ascii_uppercase).count();
-    // A name's second capital comes early: `McDonald`, `MaryAnn`.
-    let is_camel_case = literal.bytes().skip("MaryA".len()).any(|byte| byte.is_ascii_uppercase());
-    literal.starts_with(char::is_uppercase) && (literal.contains('.') || (capitals <= 2 && !is_camel_case))
 }
 
 /// Returns whether a value only repeats its key, as a heading or a translation does.

@@ -1,13 +1,10 @@
 //! Recognises the keys and values that count a field: `with_phone`, `missing_dob`.
 
 use aesp_decode::words::without_zero_fraction;
+use aesp_values::{key_words::words, plausible::is_digits};
 
 use super::Key;
-use crate::{
-    forms::{has_form, is_digits},
-    qualifier::words,
-    rule::is_among,
-};
+use crate::{forms::has_form, rule::is_among};
 
 #[rustfmt::skip]
 const COUNTING: [&str; 33] = [

@@ -5,13 +5,12 @@
 use std::{ops::Range, sync::Arc};
 
 use aesp_records::{HeadlessTable, table_around};
-use aesp_values::{names, plausible};
+use aesp_values::{masks::is_masked, names, plausible};
 
 use super::{CONFIDENCE, Index, PERSON, Remembered, is_distinctive, is_stand_in};
 use crate::{
     DataType, Detector, Finding, Fingerprint,
     hit::{Basis, Hit},
-    masks::is_masked,
     rule_names,
 };
 

@@ -2,12 +2,11 @@
 //! and digits, and `{B…}` for base32, so that this file has nothing for a secret scanner to find.
 //! Vendors' formats were checked against the rules of Gitleaks, TruffleHog and Kingfisher, and some against the vendor's documentation.
 
-use aesp_values::{passphrases, plausible};
+use aesp_values::{headers, passphrases, plausible};
 
 use super::SECRET;
 use crate::{
     detector::CERTAIN,
-    headers,
     rule::{Row, row},
 };
 

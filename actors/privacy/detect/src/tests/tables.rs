@@ -2,8 +2,10 @@
 
 use std::{collections::BTreeSet, fmt::Write, fs};
 
+use aesp_values::masks::is_type_name;
+
 use super::drawn;
-use crate::{Detector, Hints, finding::is_type_name, tables};
+use crate::{Detector, Hints, tables};
 
 #[test]
 fn each_example_is_found_and_no_counter_example() {

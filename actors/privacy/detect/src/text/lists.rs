@@ -2,12 +2,11 @@
 
 use std::ops::Range;
 
-use aesp_values::plausible;
+use aesp_values::{masks::is_masked, plausible};
 
 use super::{FIELD_BYTES, MIN_BYTES, MISTYPED, Scan};
 use crate::{
     hit::{BY_KEY, Basis},
-    masks::is_masked,
     rule::Rule,
 };
 

@@ -2,10 +2,9 @@
 
 use std::ops::Range;
 
-use aesp_values::plausible;
+use aesp_values::{plausible, postal};
 
 use super::{Cell, Content, Table};
-use crate::postal;
 
 /// How many columns, such as a second line, a town and a state, stand between a street and its postcode at most.
 const MAX_BETWEEN: usize = 3;

@@ -2,10 +2,9 @@
 
 use std::{ops::Range, sync::LazyLock};
 
-use aesp_values::plausible;
 use regex::bytes::Regex;
 
-use crate::rule::ascii;
+use crate::{patterns::ascii, plausible};
 
 const MAX_BYTES: usize = 160;
 /// How many lines or parts, such as a name and a flat, may stand before a street.
@@ -54,18 +53,18 @@ static LETTERED_POSTCODE: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// Returns whether all of a value has a postcode's form, as many numbers do.
-pub(crate) fn is_postcode(value: &str) -> bool {
+pub fn is_postcode(value: &str) -> bool {
     plausible::postcode(value)
         && (POSTCODE.is_match(value.as_bytes()) || LETTERED_POSTCODE.is_match(value.as_bytes()))
 }
 
 /// Returns whether all of a value is a British or Canadian postcode, whose form little else has.
-pub(crate) fn is_distinct_postcode(value: &str) -> bool {
+pub fn is_distinct_postcode(value: &str) -> bool {
     value.starts_with(char::is_uppercase) && value.contains(' ') && is_postcode(value)
 }
 
 /// Returns whether all of a value is an address that has a street.
-pub(crate) fn is_address(value: &str) -> bool {
+pub fn is_address(value: &str) -> bool {
     if value.len() > MAX_BYTES || !value.contains(' ') || !plausible::has_digit(value) {
         return false;
     }
@@ -82,7 +81,7 @@ fn may_be_line(line: &str) -> bool {
 }
 
 /// Returns the address that follows a name, which ends at `end`, in the same line: `Ann Trew, 12 Fore St, Truro`.
-pub(crate) fn after_name(text: &str, end: usize) -> Option<Range<usize>> {
+pub fn after_name(text: &str, end: usize) -> Option<Range<usize>> {
     let line = text[end..text.floor_char_boundary(end + MAX_BYTES)].lines().next()?;
     let rest =
         line.trim_start_matches(['*', ' ']).strip_prefix([',', ';', '-', '–', '—'])?.trim_ascii_start();
@@ -93,7 +92,7 @@ pub(crate) fn after_name(text: &str, end: usize) -> Option<Range<usize>> {
 }
 
 /// Returns the lines of the address below a value that ends its line at `end`, up to the last with a street or a postcode.
-pub(crate) fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
+pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
     let rest = &text[end..text.floor_char_boundary(end + MAX_BLOCK_LINES * MAX_BYTES)];
     let mut lines = rest.split_inclusive('\n');
     let Some(own) = lines.next().filter(|own| !own.contains(char::is_alphanumeric)) else {

@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use aesp_values::plausible;
+use aesp_records::is_among;
 
-use crate::{masks::is_masked, rule::is_among};
+use crate::{masks::is_masked, plausible};
 
 #[rustfmt::skip]
 const SCHEMES: [&str; 20] = [
@@ -36,7 +36,7 @@ fn is_credential(value: &str) -> bool {
 /// Returns what follows the scheme: one word, or a list of parameters.
 ///
 /// Source: RFC 9110 §11.4.
-pub(crate) fn authorization(value: &str) -> Vec<Range<usize>> {
+pub fn authorization(value: &str) -> Vec<Range<usize>> {
     let Some((scheme, rest)) = value.split_once(' ') else { return Vec::new() };
     let rest = rest.trim_ascii_start();
     let start = value.len() - rest.len();
@@ -55,7 +55,7 @@ pub(crate) fn authorization(value: &str) -> Vec<Range<usize>> {
 /// Returns the values of session cookies, without the other cookies and the attributes.
 ///
 /// Source: RFC 6265 §4.1.1 and §4.2.1.
-pub(crate) fn session_cookies(header: &str) -> Vec<Range<usize>> {
+pub fn session_cookies(header: &str) -> Vec<Range<usize>> {
     let mut values = Vec::new();
     let mut offset = 0;
     for pair in header.split(';') {

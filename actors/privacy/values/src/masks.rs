@@ -2,12 +2,18 @@
 
 use aesp_decode::words::run_end;
 
-use crate::finding::{MAX_NAME_BYTES, is_type_name};
-
 const HASH_DIGITS: usize = 16;
+const MAX_NAME_BYTES: usize = 48;
+
+/// Returns whether a text can be a data type's name.
+pub fn is_type_name(name: &[u8]) -> bool {
+    name.len() <= MAX_NAME_BYTES
+        && name.first().is_some_and(u8::is_ascii_uppercase)
+        && name.iter().all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'_'))
+}
 
 /// Returns the length of `<TYPE_hash>` or `[TYPE:hash]` at the start of a text.
-pub(crate) fn hashed_length(text: &[u8]) -> Option<usize> {
+pub fn hashed_length(text: &[u8]) -> Option<usize> {
     let (separator, close) = if text[0] == b'<' { (b'_', b'>') } else { (b':', b']') };
     let text = &text[..text.len().min(MAX_NAME_BYTES + HASH_DIGITS + 3)];
     let end = run_end(text, 1, |byte| byte.is_ascii_alphanumeric() || byte == b'_' || byte == separator);
@@ -18,7 +24,8 @@ pub(crate) fn hashed_length(text: &[u8]) -> Option<usize> {
 }
 
 /// Returns whether a value is only masks: `[TYPE]`, `************1111`, `a***@example.org`.
-pub(crate) fn is_masked(value: &str) -> bool {
+#[inline]
+pub fn is_masked(value: &str) -> bool {
     let is_mask = |word: &str| {
         let name = word.strip_prefix('[').and_then(|word| word.strip_suffix(']'));
         let local = word.split_once('@').map_or(word, |(local, _)| local);

@@ -2,7 +2,9 @@
 //!
 //! Every word must be a known one, so a message that quotes a value isn't recognised.
 
-use crate::{forms::is_digits, qualifier::words, rule::is_among};
+use aesp_records::is_among;
+
+use crate::{key_words::words, plausible::is_digits};
 
 /// A message has one of these, or one of [`VERBS`].
 const VERDICTS: [&str; 7] = ["required", "invalid", "missing", "mandatory", "expected", "please", "cannot"];
@@ -23,7 +25,7 @@ const OTHER_WORDS: &[&str] = &[
 const MAX_LIMIT_DIGITS: usize = 3;
 
 /// Returns whether a value says what is wrong with the field that `key` names.
-pub(super) fn is_message(key: &str, value: &str) -> bool {
+pub fn is_message(key: &str, value: &str) -> bool {
     let is_known = |word: &str| {
         [&VERDICTS[..], &VERBS, &BOUNDS, OTHER_WORDS].iter().any(|list| is_among(list, word))
             || words(key).any(|own| own.eq_ignore_ascii_case(word))

@@ -2,10 +2,10 @@
 
 use std::sync::LazyLock;
 
+use aesp_records::is_among;
 use ahash::AHashSet;
 
-use super::attributes;
-use crate::rule::{is_among, list};
+use crate::{patterns::list, things};
 
 /// Words that are common surnames, such as `Hall`, `Park` and `Church`, are left out.
 const WORDS: &str = "shop|shops|store|stores|market|supermarket|mart|mall|outlet|boutique|bakery|butchers|grocery|groceries|deli|pharmacy|\
@@ -32,10 +32,10 @@ const FIRST_WORDS: [&str; 33] = [
 static KNOWN: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(WORDS).collect());
 
 /// Returns whether capitalised words rather name a business, a place or a thing: `Corner Bakery`, `Rosa's`, `San Remo`.
-pub(super) fn names_place(value: &str) -> bool {
+pub fn names_place(value: &str) -> bool {
     let lower = value.to_lowercase();
     let is_telling = |word: &str| KNOWN.contains(word) || word.ends_with("'s") || word.ends_with("’s");
     lower.split_once(' ').is_some_and(|(first, _)| is_among(&FIRST_WORDS, first))
         || lower.split([' ', ',', '.', '-', '(', ')']).any(is_telling)
-        || attributes::names_thing(value)
+        || things::names_thing(value)
 }

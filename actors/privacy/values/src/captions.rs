@@ -1,0 +1,108 @@
+//! Recognises values that describe a field or head a group of rows, by their own words.
+
+use aesp_records::{Form, is_among};
+
+use crate::{key_words::next_word, source_code};
+
+/// A longer value is no caption.
+pub const MAX_CAPTION_BYTES: usize = 200;
+/// What a column's name adds to the word for a secret: `pwd_hash`.
+#[rustfmt::skip]
+const COLUMN_WORDS: [&str; 12] =
+    ["hash", "hashed", "digest", "enc", "encrypted", "crypt", "col", "column", "field", "usr", "cust", "user"];
+const SECRET_WORDS: [&str; 9] = ["pw", "pwd", "pass", "passwd", "password", "api", "key", "token", "secret"];
+/// The types of columns in SQL, pandas and Arrow.
+#[rustfmt::skip]
+const COLUMN_TYPES: [&str; 20] = [
+    "varchar", "nvarchar", "varchar2", "char", "varbinary", "bytea", "int16", "int32", "int64", "uint32", "float64", "utf8", "object",
+    "category", "Int16", "Int32", "Int64", "Float64", "datetime64", "datetime64[ns]",
+];
+/// These end the heading of a group of rows, and are nobody's surname.
+#[rustfmt::skip]
+const GROUPS: [&str; 22] = [
+    "office", "offices", "headquarters", "hq", "division", "dept", "region", "warehouse", "engineering", "marketing", "finance", "accounting",
+    "operations", "resources", "management", "employees", "contractors", "interns", "volunteers", "members", "abteilung", "niederlassung",
+];
+/// These begin an error's reason: `invalid address: missing street`.
+const COMPLAINTS: [&str; 5] = ["missing", "invalid", "unknown", "must", "cannot"];
+/// Roles that programs have as well as people.
+const PROGRAM_ROLES: [&str; 5] = ["client", "agent", "driver", "assistant", "profile"];
+/// Words in the names of programs.
+#[rustfmt::skip]
+const PROGRAM_WORDS: [&str; 26] = [
+    "app", "application", "cli", "sdk", "api", "mcp", "oauth", "oidc", "web", "mobile", "desktop", "code", "studio", "browser", "server", "client",
+    "agent", "bot", "plugin", "extension", "integration", "connector", "inspector", "dashboard", "portal", "gateway",
+];
+
+/// Returns whether a value is a column's type: `varchar(40)`.
+pub fn is_column_type(value: &str) -> bool {
+    let is_size = |size: &str| size.strip_suffix(')').is_some_and(|size| size.parse::<u16>().is_ok());
+    match value.split_once('(') {
+        Some((name, size)) => is_size(size) && is_among(&COLUMN_TYPES, name),
+        None => COLUMN_TYPES.contains(&value),
+    }
+}
+
+/// Returns whether a value heads a group of rows: `Berlin office`. More words may have a name among them.
+pub fn is_group(value: &str) -> bool {
+    let (first, last) = value.split_once(' ').unwrap_or(("", value));
+    (is_among(&GROUPS, last) || matches!(last, "branch" | "staff")) && !first.ends_with(',')
+}
+
+/// Returns whether a key such as OAuth's `client_name` has a program's name. In source code, one word is.
+pub fn is_program(name: &str, value: &str, form: Form) -> bool {
+    let has_word = |text: &str, list: &[&str]| {
+        std::iter::successors(next_word(text), |(_, rest)| next_word(rest))
+            .any(|(word, _)| is_among(list, word))
+    };
+    let is_role = name.len() <= MAX_CAPTION_BYTES && has_word(name, &PROGRAM_ROLES);
+    let is_part_of_name = || has_word(name, &["first", "last", "given", "family", "middle", "surname"]);
+    is_role
+        && (is_slug(value)
+            || has_word(value, &PROGRAM_WORDS)
+            || (form == Form::Literal && !value.contains(' ')))
+        && !is_part_of_name()
+}
+
+/// Returns whether a value is words in lower case that `-` or `_` joins.
+pub fn is_slug(value: &str) -> bool {
+    value.contains(['-', '_']) && value.bytes().all(|byte| byte.is_ascii_lowercase() || b"-_".contains(&byte))
+}
+
+/// Returns whether a value is an error's reason: `missing street`.
+pub fn is_complaint(value: &str) -> bool {
+    value.split_once(' ').is_some_and(|(first, _)| COMPLAINTS.contains(&first))
+        && value.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b' ')
+}
+
+/// Returns whether a chart's value says which Secret to use: `tlsSecret: web-tls-2024`.
+pub fn names_kubernetes_secret(key: &str, value: &str) -> bool {
+    let is_reference = key.strip_suffix("Secret").is_some_and(|kind| {
+        kind.starts_with("existing") || ["tls", "pull", "imagePull", "ca", "cert"].contains(&kind)
+    });
+    is_reference && value.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.'))
+}
+
+/// Returns whether a value is the name of a column of secrets: `pwd_hash`.
+pub fn is_secret_column(value: &str) -> bool {
+    let has = |list: &[&str]| value.split('_').any(|word| is_among(list, word));
+    value.split('_').all(|word| is_among(&COLUMN_WORDS, word) || is_among(&SECRET_WORDS, word))
+        && has(&COLUMN_WORDS)
+        && has(&SECRET_WORDS)
+}
+
+/// Returns whether a value begins as a sentence does, in any script.
+pub fn begins_sentence(value: &str) -> bool {
+    value.starts_with(|first: char| first == '¿' || (first.is_alphabetic() && !first.is_lowercase()))
+}
+
+/// Returns whether a value is a sentence that a form shows beside a password: `Mindestens 8 Zeichen sind nötig.`
+pub fn is_hint(name: &str, value: &str) -> bool {
+    if !begins_sentence(value)
+        || value.split(' ').nth(3).is_none()
+        || name.to_ascii_lowercase().contains("phrase")
+    {
+        return false;
+    }
+    value.ends_with(['.', '?']) || source_code::is_name(name, value, Form::Literal)
+}
