@@ -6,7 +6,7 @@ use std::{
 };
 
 use aesp_decode::json::{Leaf, Visitor, walk};
-use aesp_values::defaults;
+use aesp_values::{defaults, password_commands};
 use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
 use serde_json::Value;
 
@@ -17,7 +17,6 @@ use crate::{
     keys::Keys,
     literals::Literals,
     locate::{Known, Locate},
-    password_commands,
     rule::{Rule, ascii, list},
     tables,
     tenant::Tenant,

@@ -40,7 +40,6 @@ mod member_names;
 mod one_person;
 mod one_record;
 mod parts;
-mod password_commands;
 mod qualifier;
 mod references;
 mod remembered;

@@ -1,8 +1,8 @@
-//! Finds the passwords that only their position gives away: in a line of `.pgpass`, and in a data source name of Go's MySQL driver.
+//! Finds the passwords that only their position gives away: in `.pgpass`, in a data source name of Go's MySQL driver, in a command.
 
 use aesp_decode::words::{run_end, run_start};
 use aesp_records::{Escapes, without_margin};
-use aesp_values::{masks::is_masked, plausible};
+use aesp_values::{password_commands, plausible};
 
 use crate::{
     hit::{Basis, Hit},
@@ -51,14 +51,22 @@ impl Scan<'_, '_> {
         }
     }
 
-    pub(crate) fn login_password(&mut self, start: usize, end: usize) {
-        let Some(password) = self.text.get(start..end) else { return };
-        if plausible::password(password) && !is_masked(password) && password != "pass" {
+    /// Looks at the command that has a sign of a password at an offset. Returns the end of the lines of input that it has read.
+    pub(crate) fn password_command(&mut self, sign: usize) -> usize {
+        let passwords = password_commands::read(self.text, sign);
+        for span in passwords.spans {
+            self.add_password(span.start, span.end);
+        }
+        passwords.end
+    }
+
+    fn login_password(&mut self, start: usize, end: usize) {
+        if self.text.get(start..end).is_some_and(plausible::login_password) {
             self.add_password(start, end);
         }
     }
 
-    pub(crate) fn add_password(&mut self, start: usize, end: usize) {
+    fn add_password(&mut self, start: usize, end: usize) {
         let hit = Hit::new(start, end, &self.detector.builtin.password, 0.85, Basis::Surroundings);
         self.hits.push(Hit { escapes: Escapes::Shell, ..hit });
     }

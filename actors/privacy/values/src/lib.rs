@@ -5,7 +5,7 @@
 //! | identifiers | [`checksums`], and [`plausible`] for all that has no check digit |
 //! | names | [`names`], [`couples`], [`given_names`]; [`places`] and [`things`] for those of no person |
 //! | addresses | [`postal`] |
-//! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passphrases`] |
+//! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passphrases`], [`password_commands`] |
 //! | what only names, describes or hides a value | [`source_code`], [`captions`], [`validation`], [`masks`] |
 
 pub mod captions;
@@ -19,6 +19,7 @@ pub mod key_words;
 pub mod masks;
 pub mod names;
 pub mod passphrases;
+pub mod password_commands;
 pub mod patterns;
 pub mod places;
 pub mod plausible;

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 
 use aesp_records::{is_among, is_generated, is_particle, is_particle_in_name};
 
-use crate::{checksums::digits, names, source_code};
+use crate::{checksums::digits, masks::is_masked, names, source_code};
 
 /// What stands in a field that has no value.
 #[rustfmt::skip]
@@ -321,6 +321,11 @@ pub fn is_package_version(value: &str) -> bool {
 fn is_secret_name(words: &str) -> bool {
     let is_words = words.bytes().all(|byte| byte.is_ascii_lowercase() || b"_- ".contains(&byte));
     is_words && ["password", "pass", "pwd", "secret", "token", "key"].iter().any(|name| words.ends_with(name))
+}
+
+/// For the place of a password in a login or a command, where manuals write `pass`.
+pub fn login_password(value: &str) -> bool {
+    password(value) && !is_masked(value) && value != "pass"
 }
 
 /// For `pwd`, which is also the working directory.

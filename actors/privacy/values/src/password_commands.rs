@@ -2,16 +2,17 @@
 //!
 //! Such a command may stand in any format, so it is found by its name. Only a bounded part of the text around that is read.
 
+use std::ops::Range;
+
 use aesp_decode::{
     shell::{Command, Word, command},
     words::{run_end, run_start},
 };
-use aesp_values::{defaults, plausible};
 
-use crate::text::Scan;
+use crate::{defaults, plausible};
 
 /// Parts of the programs' names, and of the options that make a program read a password.
-pub(crate) const SIGNS: [&str; 13] = [
+pub const SIGNS: [&str; 13] = [
     "passwd",
     "newusers",
     "kinit",
@@ -103,16 +104,36 @@ fn is_in_name(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || b"-_.".contains(&byte)
 }
 
-impl<'t> Scan<'_, 't> {
-    /// Looks at the command that has one of the [`SIGNS`] at an offset. Returns the end of the lines of input that it has read.
-    pub(crate) fn password_command(&mut self, sign: usize) -> usize {
+/// The passwords of one command.
+pub struct Passwords {
+    /// Their bytes in the text.
+    pub spans: Vec<Range<usize>>,
+    /// The end of the lines of input that were read.
+    pub end: usize,
+}
+
+/// Reads the command that has one of the [`SIGNS`] at an offset.
+pub fn read(text: &str, sign: usize) -> Passwords {
+    let mut reader = Reader { text, spans: Vec::new() };
+    let end = reader.command(sign);
+    Passwords { spans: reader.spans, end }
+}
+
+struct Reader<'t> {
+    text: &'t str,
+    spans: Vec<Range<usize>>,
+}
+
+impl<'t> Reader<'t> {
+    /// Returns the end of the lines of input that it has read.
+    fn command(&mut self, sign: usize) -> usize {
         let text = self.text;
         let window = &text[..text.floor_char_boundary(sign + COMMAND_BYTES)];
         if let Some(password) = in_statement(window, sign) {
             self.given(password, Input::Passwords);
             return sign;
         }
-        let start = run_start(self.bytes, sign, COMMAND_BYTES, is_in_name);
+        let start = run_start(text.as_bytes(), sign, COMMAND_BYTES, is_in_name);
         let end = run_end(window.as_bytes(), sign, is_in_name);
         let before = &text[text.ceil_char_boundary(start.saturating_sub(COMMAND_BYTES))..start];
         let name = &text[start..end];
@@ -214,7 +235,7 @@ impl<'t> Scan<'_, 't> {
     fn input_line(&mut self, line: Word<'t>, input: Input, is_literal: bool) {
         let Some(password) = password_in(line, input) else { return };
         if let Some(default) = defaults::literal(password.text) {
-            return self.login_password(password.start + default.start, password.start + default.end);
+            return self.add(password.start + default.start..password.start + default.end);
         }
         let is_literal = is_literal || self.text[..password.start].ends_with('\'');
         let is_expanded = password.text.starts_with('`') || (password.text.starts_with('$') && !is_literal);
@@ -222,9 +243,15 @@ impl<'t> Scan<'_, 't> {
         let is_code = password.text.trim() != password.text || password.text.starts_with('+');
         // Elsewhere two letters are too few for a password, but here nothing else can be meant.
         if password.text.len() == 2 && password.text.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
-            self.add_password(password.start, password.end());
+            self.spans.push(password.start..password.end());
         } else if !is_expanded && !is_code && !PLACEHOLDERS.contains(&password.text) {
-            self.login_password(password.start, password.end());
+            self.add(password.start..password.end());
+        }
+    }
+
+    fn add(&mut self, span: Range<usize>) {
+        if self.text.get(span.clone()).is_some_and(plausible::login_password) {
+            self.spans.push(span);
         }
     }
 }
