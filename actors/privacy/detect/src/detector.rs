@@ -17,6 +17,7 @@ use crate::{
     keys::Keys,
     literals::Literals,
     locate::{Known, Locate},
+    rejected_inputs,
     rule::{Rule, ascii, list},
     tables,
     tenant::Tenant,
@@ -34,6 +35,8 @@ pub(crate) enum Trigger {
     Reference,
     /// It is a part of a command that may be given a password.
     Command,
+    /// It stands before the input that a validator has rejected.
+    RejectedInput,
 }
 
 /// The built-in types, which all detectors share.
@@ -91,6 +94,8 @@ impl Builtin {
         triggers.extend(defaults::OPENERS.map(|_| Trigger::Reference));
         literals.extend(password_commands::SIGNS);
         triggers.extend(password_commands::SIGNS.map(|_| Trigger::Command));
+        literals.push(rejected_inputs::SIGN);
+        triggers.push(Trigger::RejectedInput);
         tables::add_words(&mut keys);
         let named = |name| Arc::clone(types.iter().find(|one| one.name == name).expect("in the tables"));
         Self {

@@ -9,6 +9,7 @@ mod certainty;
 pub(crate) mod colours;
 mod contacts;
 mod details;
+mod document_numbers;
 mod doubts;
 mod enclosing;
 mod folded_lines;
@@ -18,6 +19,7 @@ mod listed_keys;
 mod listed_lines;
 mod locales;
 mod maps;
+mod name_forms;
 mod names;
 mod ordinary;
 mod prose;
@@ -25,8 +27,9 @@ mod remainder;
 mod scope;
 mod text_records;
 mod titles;
+mod typed_records;
 mod unlisted;
-mod unusual;
+pub(crate) mod unusual;
 mod values;
 
 use std::{

@@ -1,8 +1,10 @@
 //! Determines what a member's name, a key in text or a column's heading says about its value.
 
+mod copies;
 mod counts;
 pub(crate) mod damaged;
 mod normalised;
+mod stems;
 #[cfg(test)]
 mod tests;
 pub(crate) mod trie;
@@ -11,6 +13,7 @@ use std::sync::Arc;
 
 use aesp_decode::{expressions::columns_in, folding::may_fold, words::run_start};
 
+pub(crate) use self::stems::Stem;
 use self::{
     normalised::Normalised,
     trie::{Trie, is_separator},
@@ -51,6 +54,7 @@ pub(crate) struct Field {
     pub(crate) rules: Vec<Arc<Rule>>,
     pub(crate) weak: Option<Arc<Rule>>,
     pub(crate) role: Role,
+    pub(crate) stem: Option<Stem>,
     pub(crate) is_third_party: bool,
     /// It leaves no doubt about a key's meaning: alone (`surname`), or as a part of `customer_name` or `card_number`.
     pub(crate) is_certain: bool,
@@ -66,6 +70,11 @@ impl Field {
     fn has_type(&self) -> bool {
         !self.rules.is_empty() || self.weak.is_some()
     }
+
+    /// Returns whether it counts only as all of a key. In `National ID Number`, the words before `ID Number` say more.
+    fn stands_alone(&self) -> bool {
+        self.rules.is_empty() && self.weak.as_ref().is_some_and(|rule| rule.data_type.identifies)
+    }
 }
 
 /// The meaning of a key.
@@ -75,6 +84,7 @@ pub(crate) struct Key<'d> {
     /// Applies only in a person's record.
     pub(crate) weak: Option<&'d Rule>,
     pub(crate) role: Role,
+    pub(crate) stem: Option<Stem>,
     pub(crate) is_third_party: bool,
     /// Its value counts in any form.
     pub(crate) is_certain: bool,
@@ -109,6 +119,11 @@ impl Key<'_> {
         self.rules.iter().any(|rule| rule.row.name == "EMAIL_ADDRESS")
     }
 
+    /// Returns whether its value is, or may be, a person's name.
+    pub(crate) fn is_name(&self) -> bool {
+        self.rules.first().map(Arc::as_ref).or(self.weak).is_some_and(|rule| rule.row.name == "PERSON")
+    }
+
     /// Returns whether this key, as the parent's, settles a weak field: `customer.name` and `address.city` count, `product.name` doesn't.
     pub(crate) fn settles(&self, weak: &Arc<DataType>) -> Option<bool> {
         let mut rules = self.rules.iter().map(Arc::as_ref).chain(self.weak);
@@ -139,8 +154,13 @@ struct Reading<'d> {
 impl<'d> Reading<'d> {
     fn key(self) -> Key<'d> {
         let field = self.field;
-        let key =
-            Key { rules: &field.rules, role: field.role, is_certain: self.is_certain, ..Key::default() };
+        let key = Key {
+            rules: &field.rules,
+            role: field.role,
+            stem: field.stem,
+            is_certain: self.is_certain,
+            ..Key::default()
+        };
         match self.owner {
             Owner::Person if field.rules.is_empty() => Key { rules: field.weak.as_slice(), ..key },
             Owner::Unknown | Owner::Person => Key { weak: field.weak.as_deref(), ..key },
@@ -238,6 +258,7 @@ impl Keys {
     }
 
     fn read_name(&self, key: &[u8]) -> Key<'_> {
+        let key = copies::original(key);
         let tail = &key[key.len().saturating_sub(MAX_KEY_BYTES)..];
         if !may_fold(tail) {
             return self.read_normalised(tail);
@@ -379,8 +400,10 @@ impl Keys {
         let mut longest = None;
         self.trie.endings(key, |number, start| {
             let field = &self.fields[number];
-            if begins_word(key, start) || self.ends_compound(field, key, start) {
-                longest = Some(Ending { field, before: &key[..start] });
+            let before = &key[..start];
+            let is_word = begins_word(key, start) || self.ends_compound(field, key, start);
+            if is_word && !(field.stands_alone() && has_letters(before)) {
+                longest = Some(Ending { field, before });
             }
         });
         longest

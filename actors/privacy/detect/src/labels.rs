@@ -4,8 +4,10 @@
 
 mod arguments;
 mod codings;
+mod documents;
 mod lists;
 mod printed;
+mod questions;
 mod records;
 
 use std::{collections::BTreeMap, mem::take};
@@ -15,10 +17,13 @@ use aesp_decode::{
     replay::replay,
 };
 use aesp_records::{Event, Form, Value};
+use aesp_values::plausible::is_digits;
 
 use self::{
     arguments::{Argument, Command},
+    documents::Holder,
     lists::Items,
+    questions::Definitions,
     records::Members,
 };
 use crate::{
@@ -79,6 +84,8 @@ pub(crate) struct Signs {
     has_listed_key: bool,
     /// A key is the value of a member such as `name`.
     has_named_key: bool,
+    /// Such a key names what has a number, as `passport` does.
+    has_numbered_key: bool,
     /// Those of all members.
     uses: Uses,
 }
@@ -89,14 +96,31 @@ impl Signs {
         self.uses = self.uses.and(uses);
     }
 
+    /// Notes the string of a member, or of an item if `name` is empty.
     #[inline]
-    pub(crate) fn note_value(&mut self, keys: &Keys, uses: Uses, is_item: bool, text: &str) {
-        let seen = if is_item { &mut self.has_listed_key } else { &mut self.has_named_key };
-        if !*seen && (is_item || uses.has(NAMING)) && text.len() <= MAX_LABEL_BYTES {
-            *seen = records::may_label(uses, keys.read(text.as_bytes()))
-                || records::is_secret_kind(uses, text)
-                || (is_item && aesp_records::password_option(text).is_some());
+    pub(crate) fn note_value(&mut self, keys: &Keys, uses: Uses, name: &str, text: &str) {
+        let may_be_new = if name.is_empty() {
+            !self.has_listed_key
+        } else if uses.has(NAMING) {
+            !self.has_named_key || documents::is_type(name)
+        } else {
+            !self.has_named_key && name == "text" && text.len() <= questions::MAX_TEXT_BYTES
+        };
+        if may_be_new && text.len() <= MAX_LABEL_BYTES {
+            self.note_key(keys, uses, name, text);
         }
+    }
+
+    fn note_key(&mut self, keys: &Keys, uses: Uses, name: &str, text: &str) {
+        let key = keys.read(codings::key_of_system(text).unwrap_or(text).as_bytes());
+        if name.is_empty() {
+            self.has_listed_key =
+                records::may_label(uses, key) || aesp_records::password_option(text).is_some();
+            return;
+        }
+        let uses = if uses.has(NAMING) { uses } else { Uses::KIND };
+        self.has_named_key |= records::may_label(uses, key) || records::is_secret_kind(uses, text);
+        self.has_numbered_key |= documents::is_numbered(key);
     }
 
     /// Notes a member that is `true` or `false`.
@@ -112,7 +136,7 @@ impl Signs {
 
     pub(crate) fn suggest_labels(&self) -> bool {
         const LABELLED: Uses = Uses::VALUE.and(Uses::TEXT).and(Uses::ROWS).and(Uses::DATA);
-        self.has_listed_key || (self.has_named_key && self.uses.has(LABELLED))
+        self.has_listed_key || self.has_numbered_key || (self.has_named_key && self.uses.has(LABELLED))
     }
 }
 
@@ -126,7 +150,7 @@ pub(crate) struct Labels<'d> {
 
 impl<'d> Labels<'d> {
     pub(crate) fn of_document(keys: &'d Keys, json: &[u8], running: &[Running]) -> Result<Self, Error> {
-        let mut finder = Finder { keys, running, members: 0, found: Self::default() };
+        let mut finder = Finder::new(keys, running);
         let mut root = Scope::default();
         walk(json, &mut finder, &mut root)?;
         finder.close(&mut root, "");
@@ -140,13 +164,18 @@ impl<'d> Labels<'d> {
             let uses = key.as_deref().map(Uses::of).unwrap_or_default();
             signs.note_member(uses);
             if let Event::Value(value) = event {
-                signs.note_value(keys, uses, key.is_none(), &text.text[value.span.clone()]);
+                signs.note_value(
+                    keys,
+                    uses,
+                    key.as_deref().unwrap_or_default(),
+                    &text.text[value.span.clone()],
+                );
                 if matches!(key.as_deref(), Some("code" | "value")) {
                     signs.note_code(&text.text[value.span.clone()]);
                 }
             }
         }
-        let mut finder = Finder { keys, running: &[], members: 0, found: Self::default() };
+        let mut finder = Finder::new(keys, &[]);
         if signs.suggest_labels() {
             replay(events, text, &mut finder, &mut Scope { is_text: true, ..Scope::default() })?;
         }
@@ -192,6 +221,7 @@ struct Finder<'d, 'r> {
     keys: &'d Keys,
     running: &'r [Running],
     members: usize,
+    definitions: Definitions<'d>,
     found: Labels<'d>,
 }
 
@@ -219,6 +249,17 @@ struct Scope<'d> {
     is_coding: bool,
     /// The key that a code in it stands for.
     coded: Option<&'static str>,
+    /// Whether it is a `type`, or spells the one around it.
+    is_type: bool,
+    /// The label that such a type gives to a number.
+    document: Option<Label<'d>>,
+    holder: Option<Holder>,
+    /// Whether it is a record such as `field`, which describes the answer beside it.
+    is_question: bool,
+    /// Whether it is a list such as `fields`, or an item of one.
+    is_definition: bool,
+    /// Whether it is the `id` of a question or of its definition.
+    is_question_id: bool,
     /// Whether it has `"sensitive": true`.
     is_sensitive: bool,
     /// How many words a scalar has, up to a few.
@@ -237,7 +278,31 @@ impl Scope<'_> {
     }
 }
 
-impl<'d> Finder<'d, '_> {
+impl<'d, 'r> Finder<'d, 'r> {
+    fn new(keys: &'d Keys, running: &'r [Running]) -> Self {
+        Self { keys, running, members: 0, definitions: Definitions::default(), found: Labels::default() }
+    }
+
+    /// Keeps the label of a question's definition, or gives it to a question that has only its id.
+    fn join_by_id(&mut self, scope: &mut Scope<'d>) {
+        let Some(id) = scope.members.id.take() else { return };
+        if scope.is_question {
+            scope.label = self.definitions.label(&id).or(scope.label.take());
+        } else if let Some(label) = &scope.label {
+            self.definitions.add(id, label);
+        }
+    }
+
+    /// Returns the label for the path to a field, without the places in lists. A weak key needs the step before it.
+    fn label_of_path(&self, mut steps: Vec<Label<'d>>) -> Option<Label<'d>> {
+        steps.retain(|step| !is_digits(&step.text));
+        let last = steps.pop()?;
+        let Some(parent) = steps.pop() else { return Some(last) };
+        let text = [parent.text, last.text.clone()].join(".");
+        let key = self.keys.read(text.as_bytes());
+        Some(if last.key.rules.is_empty() && key.is_field() { Label { text, key } } else { last })
+    }
+
     fn close(&mut self, scope: &mut Scope<'d>, name: &str) {
         // A key such as `db_password` knows the type better.
         if scope.is_sensitive && !self.keys.read(name.as_bytes()).is_field() {
@@ -245,12 +310,13 @@ impl<'d> Finder<'d, '_> {
             let label = Label { text: "SECRET".into(), key: self.keys.read(b"secret") };
             scope.members.label_values(label, &mut self.found);
         }
-        if let Some(label) = scope.members.close(&mut self.found) {
+        if let Some(label) = scope.members.close(scope.is_question, &mut self.found) {
             scope.label = Some(label);
         }
+        self.join_by_id(scope);
         // Pydantic's errors give the path to a field.
         if name == "loc" && !scope.items.is_empty() {
-            scope.label = scope.items.take_labels().pop();
+            scope.label = self.label_of_path(scope.items.take_labels());
             return;
         }
         if scope.has_names || scope.uses.has(Uses::HEADINGS) {
@@ -278,10 +344,17 @@ impl<'d> Visitor for Finder<'d, '_> {
             _ => None,
         };
         scope.is_asked = uses.has(NAMING)
+            || member.name() == "text"
             || position.is_some_and(|position| lists::asks(position, outer.may_be_headings()));
         scope.has_names = uses.has(Uses::NAMES) || outer.uses.has(Uses::NAMES);
         scope.is_printed = outer.is_text && member.shape == Shape::List && member.name().is_empty();
         scope.is_coding = outer.is_coding || member.name() == "coding";
+        scope.is_type = (uses.has(Uses::KIND) && documents::is_type(member.name()))
+            || (outer.is_type && documents::continues_type(member.name()));
+        scope.is_question = member.shape == Shape::Record && questions::is_question(member.name());
+        scope.is_definition =
+            if position.is_some() { outer.is_definition } else { questions::are_definitions(member.name()) };
+        scope.is_question_id = (outer.is_question || outer.is_definition) && member.name() == "id";
         scope.number = self.members;
         scope.uses = uses;
         scope.position = position;
@@ -298,11 +371,18 @@ impl<'d> Visitor for Finder<'d, '_> {
         if scope.is_coding {
             scope.coded = codings::key_of(leaf.text);
         }
+        if scope.is_type && leaf.text.len() <= MAX_LABEL_BYTES {
+            scope.document = documents::label_of(self.keys, leaf.text);
+        }
+        scope.holder = Holder::of(leaf);
         if scope.uses.has(Uses::TEXT) {
-            scope.words = leaf.text.split_ascii_whitespace().take(records::MAX_WORDS + 1).count();
+            scope.words = records::count_words(leaf.text);
         }
         if scope.is_asked && leaf.text.len() <= MAX_LABEL_BYTES {
             scope.label = Some(Label { text: leaf.text.into(), key: self.keys.read(leaf.text.as_bytes()) });
+        }
+        if questions::is_reference(leaf.name()) {
+            scope.label = self.definitions.label(leaf.text).or(scope.label.take());
         }
         Ok(())
     }
@@ -333,7 +413,14 @@ impl<'d> Visitor for Finder<'d, '_> {
             outer.command.add(take(&mut scope.argument), scope.number, self.keys, &mut self.found);
             outer.items.add(scope, is_scalar);
         } else if !outer.is_text {
-            outer.members.add(scope, member.shape);
+            outer.members.add(scope, member.name(), member.shape);
+        }
+        if let Some(label) = scope.document.take() {
+            if outer.is_type {
+                outer.document.get_or_insert(label);
+            } else {
+                outer.members.add_document(label, scope.number);
+            }
         }
     }
 

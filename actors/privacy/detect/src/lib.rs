@@ -42,6 +42,7 @@ mod one_record;
 mod parts;
 mod qualifier;
 mod references;
+mod rejected_inputs;
 mod remembered;
 mod rule;
 mod rule_names;

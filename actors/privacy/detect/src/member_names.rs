@@ -12,9 +12,13 @@ const NAMES: [(Uses, &str); 18] = [
     (
         Uses::LABEL,
         "name|key|k|label|field|field id|question|variable|parameter|param|attribute|property|setting|column|itemprop|header|loc|\
-         attr|attribute code",
+         attr|attribute code|question id|question text|question title",
     ),
-    (Uses::KIND, "type|kind|system|path|title|id"),
+    (
+        Uses::KIND,
+        "type|kind|system|path|title|id|ref|document type|doc type|id type|id number type|identifier type|identification type|\
+         identity type|identity document type",
+    ),
     (Uses::VALUE, "value|values|val|v|answer|answers|from string|to string|value string|value date"),
     (Uses::TEXT, "text|content|input|response"),
     (

@@ -2,6 +2,7 @@
 
 use std::{ops::Range, sync::LazyLock};
 
+use aesp_records::is_among;
 use regex::bytes::Regex;
 
 use crate::{patterns::ascii, plausible};
@@ -18,7 +19,7 @@ static STREET: LazyLock<Regex> = LazyLock::new(|| {
         r"(?x)^(?:
         \d{1,5}[A-Za-z]?(?:-\d{1,4})?\ (?:[A-Z0-9][^\ ]*\ ){1,4}
             (?i:street|st|road|rd|avenue|ave|lane|ln|boulevard|blvd|drive|dr|court|ct|place|pl|square|sq|terrace|crescent|close|way
-                |parkway|pkwy|highway|hwy|gardens|mews)\.?(?:$|\ [A-Z0-9\#])
+                |parkway|pkwy|highway|hwy|gardens|mews|yard|grove|parade|quay|wharf|circle|trail|alley)\.?(?:$|\ [A-Z0-9\#])
       | (?:[^\ \d]+\ ){0,2}[^\ \d]*
             (?i:stra\xC3\x9Fe|strasse|str\.|weg|gasse|allee|platz|straat|laan|gracht|plein|gata|gatan|veien|vej|gade|katu)\ ?\d{1,4}\ ?[a-zA-Z]?$
       | \d{1,4}(?:\ bis)?\ (?i:rue|avenue|boulevard|chemin|impasse|quai)\ \S
@@ -35,6 +36,17 @@ static STREET_BY_KIND: LazyLock<Regex> = LazyLock::new(|| {
         (?:$|[,/\n]|\ (?:\d|(?i:piso|puerta|apt|appartamento|piano|int\.|m\.|lok\.)))",
     )
 });
+/// A house's number before any capitalised words.
+static HOUSE: LazyLock<Regex> =
+    LazyLock::new(|| ascii(r"^\d{1,5}[A-Za-z]?(?:[-/]\d{1,4})? [A-Z\xC3-\xC5][^ \d]+(?: [^ ]+){0,6}$"));
+static FLAT: LazyLock<Regex> =
+    LazyLock::new(|| ascii(r"^(?i:flat|apartment|apt\.?) #?[A-Z]?\d{1,4}[A-Za-z]?,? "));
+/// A number before one of these counts it.
+#[rustfmt::skip]
+const UNITS: [&str; 18] = [
+    "day", "days", "week", "weeks", "month", "months", "year", "years", "bed", "beds", "bedroom", "bedrooms", "room", "rooms", "people",
+    "countries", "addresses", "locations",
+];
 /// A town with its postcode, as in North America and Australia, Britain, and most of Europe.
 static TOWN: LazyLock<Regex> = LazyLock::new(|| {
     ascii(
@@ -71,7 +83,29 @@ pub fn is_address(value: &str) -> bool {
     let parts = value.split([',', '\n']).map(str::trim_ascii);
     parts.clone().all(may_be_line)
         && (parts.take(MAX_LEADING_PARTS + 1).any(|part| STREET.is_match(part.as_bytes()))
-            || STREET_BY_KIND.is_match(value.as_bytes()))
+            || STREET_BY_KIND.is_match(value.as_bytes())
+            || is_flat_in_house(value))
+}
+
+/// Returns the same where a key asks for an address, so that the street may have any name: `9 Mill Hill`, `Rose Cottage, Truro TR1 2AB`.
+pub fn has_house(value: &str) -> bool {
+    if value.len() > MAX_BYTES {
+        return false;
+    }
+    let parts = value.split([',', '\n']).map(str::trim_ascii);
+    let has_number = parts.clone().take(MAX_LEADING_PARTS + 1).any(is_house);
+    let has_town = parts.clone().skip(1).any(|part| TOWN.is_match(part.as_bytes()));
+    is_address(value) || (parts.clone().all(may_be_line) && (has_number || has_town))
+}
+
+fn is_house(part: &str) -> bool {
+    HOUSE.is_match(part.as_bytes()) && !part.split(' ').any(|word| is_among(&UNITS, word))
+}
+
+/// Returns whether a value begins like `Flat 2, 9 Mill Hill`.
+fn is_flat_in_house(value: &str) -> bool {
+    let Some(flat) = FLAT.find(value.as_bytes()) else { return false };
+    value[flat.end()..].split(',').map(str::trim_ascii).take(MAX_LEADING_PARTS).any(is_house)
 }
 
 fn may_be_line(line: &str) -> bool {

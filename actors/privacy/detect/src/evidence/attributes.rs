@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use super::scope::{
-    HOLDS_NAMES, HOLDS_PLACES, IN_DEPARTMENT, IN_SHOP, OF_ACCOUNT, OF_OBJECT, OF_PERSON, OF_PLACE,
+    HOLDS_NAMES, HOLDS_PLACES, IN_DEPARTMENT, IN_SHOP, OF_ACCOUNT, OF_OBJECT, OF_PERSON, OF_PLACE, OF_SALE,
 };
 use crate::{
     keys::trie::{Trie, is_separator},
@@ -26,12 +26,15 @@ const ACCOUNT_NAMES: &str = "user|shell|sudo|ssh authorized keys|lock passwd";
 const PLACE_NAMES: &str = "opening hours|open hours|business hours|opens|closes|stars|rating|reviews|review count|cuisine|amenities|rooms|\
     seats|capacity|population|industry|employees|founded|place id|store id|store number|store no|shop id|branch id|branch code|hotel id|\
     restaurant id|office id|site id|warehouse id|venue id|business id|school id";
+/// Those of an order, an invoice or a software licence.
+const SALE_NAMES: &str = "product|product name|software|edition|plan|subscription|license key|licence key|activations|vendor|order|order id|\
+    order no|order number|order date|purchase date|invoice|invoice no|invoice number|total|amount";
 const PLACE_CONTAINERS: &str = "office|offices|branch|branches|site|sites|venue|venues|warehouse|warehouses|place|places|locations|school|\
     schools|hospital|hospitals|clinic|clinics|station|stations|buildings|facilities|outlets|suppliers|hosts|servers|cities";
 const NAME_CONTAINERS: &str = "previous names|former names|prior names|other names|alternate names|alternative names|aliases|also known as|\
     children|kids|dependents|dependants|siblings|parents|relatives|grandchildren";
 /// Beside the bits that a word shows.
-const IS_ENDING: u16 = 1;
+const IS_ENDING: u32 = 1;
 
 static TRIE: LazyLock<Trie> = LazyLock::new(|| {
     let mut trie = Trie::new();
@@ -42,22 +45,24 @@ static TRIE: LazyLock<Trie> = LazyLock::new(|| {
         (OF_OBJECT, OBJECT_NAMES),
         (OF_ACCOUNT, ACCOUNT_NAMES),
         (OF_PLACE, PLACE_NAMES),
+        (OF_SALE, SALE_NAMES),
         (HOLDS_PLACES, PLACE_CONTAINERS),
         (HOLDS_NAMES, NAME_CONTAINERS),
     ] {
+        let bits = u16::try_from(bits).expect("the bits that names show are the low ones");
         list(names).for_each(|name| *trie.entry(name.as_bytes()) = bits);
     }
     trie
 });
 
 /// Returns what a member's name shows about its record.
-pub(super) fn shown_by(name: &str) -> u16 {
+pub(super) fn shown_by(name: &str) -> u32 {
     // `Salary (EUR)`
     let noted = name.strip_suffix(')').and_then(|rest| rest.rsplit_once('('));
     let name = noted.map_or(name, |(name, _)| name).as_bytes();
     let mut shows = 0;
     TRIE.endings(name, |bits, start| {
-        let bits = u16::try_from(bits).unwrap_or_default();
+        let bits = u32::try_from(bits).unwrap_or_default();
         if bits & IS_ENDING != 0 || name[..start].iter().rev().all(|byte| is_separator(*byte)) {
             shows = bits & !IS_ENDING;
         }
@@ -66,6 +71,6 @@ pub(super) fn shown_by(name: &str) -> u16 {
 }
 
 /// Returns whether what a record shows describes a person.
-pub(super) fn describes_person(shows: u16) -> bool {
+pub(super) fn describes_person(shows: u32) -> bool {
     shows & OF_OBJECT == 0 && (shows & OF_PERSON != 0 || shows & (IN_DEPARTMENT | IN_SHOP) == IN_DEPARTMENT)
 }

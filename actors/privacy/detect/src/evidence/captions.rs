@@ -9,6 +9,7 @@ use aesp_values::{
     plausible, validation,
 };
 
+use super::name_forms;
 use crate::{
     keys::{Field, Key, Keys, Role},
     rule::{Rule, is_among},
@@ -56,6 +57,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
             || (is_message() && !has_note())
             || (rule.row.name == "PERSON" && is_group(label))
             || (rule.row.name == "PERSON" && is_program(name, value, form))
+            || (rule.row.name == "PERSON" && name_forms::is_caption(keys, name, value))
             || is_complaint(value)
             || is_numbered_column(keys, rule, value);
     }

@@ -9,7 +9,7 @@ use crate::{hit::Hit, keys::Key};
 pub(super) const MAX_BYTES: usize = 160;
 
 /// Returns what a value shows about its record, if its key asks for contact data or it has no other words. The hits don't overlap.
-pub(super) fn shows(key: Key<'_>, name: &str, text: &str, hits: &[Hit<'_>]) -> u16 {
+pub(super) fn shows(key: Key<'_>, name: &str, text: &str, hits: &[Hit<'_>]) -> u32 {
     let is_contact = |hit: &&Hit<'_>| matches!(&*hit.data_type.name, "EMAIL_ADDRESS" | "PHONE_NUMBER");
     let letters = |part: &str| part.bytes().filter(u8::is_ascii_alphanumeric).count();
     if text.len() > MAX_BYTES {

@@ -34,6 +34,12 @@ fn is_month_of_expiry(name: &str, value: &str) -> bool {
         && words(name).any(|word| is_among(&EXPIRY_WORDS, word))
 }
 
+/// Returns whether a key is `home` alone, which may as well have a path, a phone number or a team.
+#[inline]
+pub(super) fn is_home(key: Key<'_>, name: &str) -> bool {
+    key.role == Role::Filler && name.eq_ignore_ascii_case("home")
+}
+
 impl<'d> Evidence<'d> {
     /// Judges a value in which nothing was found. Returns whether it has the form of an address or an expiry.
     pub(super) fn detail(&mut self, scope: &Scope<'d>, key: Key<'d>, leaf: &Leaf<'_>) -> bool {
@@ -53,7 +59,9 @@ impl<'d> Evidence<'d> {
         if is_untyped && self.detector.remembered.is_some() && leaf.form() == Form::Data {
             self.aliased_place(scope, whole(&builtin.location), leaf);
         }
-        if !(is_untyped || key.role == Role::Person) || !postal::is_address(leaf.text) {
+        let is_home = is_home(key, Self::key_text(&self.labels, scope, leaf));
+        let is_address = if is_home { postal::has_house } else { postal::is_address };
+        if !(is_untyped || key.role == Role::Person) || !is_address(leaf.text) {
             return false;
         }
         let is_in_address = scope.parent.rules.first().is_some_and(|rule| rule.row.name == "LOCATION");

@@ -8,16 +8,18 @@ use aesp_values::{given_names, places, plausible, things};
 
 use super::{
     Evidence, attributes, certainty,
+    document_numbers::{self, Needs},
     goods::Orders,
     scope::{
-        ADDRESS, HOLDS_NAMES, NAMES_PERSON, OF_ACCOUNT, OF_OBJECT, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY,
-        Scope, THING,
+        ADDRESS, HOLDS_NAMES, NAMED, NAMES_PERSON, OF_ACCOUNT, OF_OBJECT, OF_PLACE, PAIR, PERSONAL,
+        PERSONAL_KEY, Scope, THING,
     },
     unlisted::{self, Candidate, Tally},
 };
 use crate::{
     DataType,
     hit::{Basis, Hit},
+    keys::Stem,
     remembered, rule_names,
 };
 
@@ -33,6 +35,8 @@ pub(super) enum Kind {
     Login,
     /// Under a weak key: `Leeds`.
     Place,
+    /// Under a weak key: the `X1234567` of `ID number`.
+    Document(Needs),
     /// Under a weak key, and without its form: `Test User`.
     WeakOdd,
     /// Under a key that is settled, and without its form.
@@ -48,7 +52,7 @@ pub(super) enum Kind {
     /// A hidden postcode or town under such a key. Amounts equal some by chance, so most of its column must be hidden too.
     AliasedPlace,
     /// Base64, in a record that has to show this.
-    Binary(u16),
+    Binary(u32),
     /// Capitalised words under a key without a type.
     Unlisted(Candidate),
 }
@@ -67,7 +71,10 @@ impl Kind {
     }
 
     fn is_plausible(self) -> bool {
-        matches!(self, Self::FullName | Self::Name | Self::Word | Self::Login | Self::Place)
+        matches!(
+            self,
+            Self::FullName | Self::Name | Self::Word | Self::Login | Self::Place | Self::Document(_)
+        )
     }
 
     /// Returns whether it is so unlikely to be a finding that it leaves the shape of its record alone.
@@ -85,8 +92,8 @@ impl Kind {
     }
 
     /// Returns whether a record that shows this is about the value's person.
-    fn counts_in(self, shows: u16) -> bool {
-        let has = |any: u16| shows & any != 0;
+    fn counts_in(self, shows: u32) -> bool {
+        let has = |any: u32| shows & any != 0;
         match self {
             Self::FullName | Self::Unlisted(_) | Self::Remembered | Self::AliasedPlace => {
                 has(PERSONAL | NAMES_PERSON)
@@ -96,6 +103,7 @@ impl Kind {
             Self::Name | Self::WeakOdd => has(PERSONAL) && !has(PAIR),
             Self::Word => has(PERSONAL) && !has(PAIR | THING),
             Self::Login => !is_account(shows),
+            Self::Document(needs) => needs.is_met(shows),
             Self::Binary(needed) => has(needed),
             Self::Odd | Self::Unusual | Self::Number | Self::Expiry => false,
         }
@@ -103,7 +111,7 @@ impl Kind {
 }
 
 /// Returns whether a record that shows this is a login's, with nothing of a person.
-fn is_account(shows: u16) -> bool {
+fn is_account(shows: u32) -> bool {
     shows & (OF_ACCOUNT | PERSONAL) == OF_ACCOUNT
 }
 
@@ -116,7 +124,7 @@ struct Doubt<'d> {
     value: Range<usize>,
     column: u64,
     /// What its record showed.
-    shows: u16,
+    shows: u32,
     /// Whether it may be whom an address is for: a name, and neither it nor its record is that of a place or a thing.
     may_be_addressee: bool,
 }
@@ -153,6 +161,9 @@ struct Column<'d> {
 
 impl Column<'_> {
     fn takes(&self, doubt: &Doubt<'_>) -> bool {
+        if let Kind::Document(_) = doubt.kind {
+            return 3 * self.personal >= self.cells && !document_numbers::is_about_thing(doubt.shows);
+        }
         if self.takes_addressee(doubt) {
             return true;
         }
@@ -200,6 +211,8 @@ pub(super) struct Doubts<'d> {
     orders: BTreeMap<u64, Orders>,
     /// The names in orders, which count unless their column turns out to list goods.
     in_orders: Vec<Doubt<'d>>,
+    /// Whether any is of the kind [`Kind::Document`].
+    has_documents: bool,
 }
 
 impl<'d> Doubts<'d> {
@@ -210,6 +223,19 @@ impl<'d> Doubts<'d> {
     pub(super) fn note_address(&mut self, address: &str) {
         address.clone_into(&mut self.address);
         self.is_address_new = true;
+    }
+
+    /// Returns what a record shows, with the name that only a weak key gives if a document's number may depend on it.
+    #[inline]
+    fn shown_by(&self, record: &Scope<'d>) -> u32 {
+        let is_name = |doubt: &Doubt<'d>| {
+            let name = &self.values[doubt.value.clone()];
+            doubt.kind == Kind::FullName
+                && (record.shows & PERSONAL != 0 || given_names::has_given_name(name))
+                && !places::names_place(name)
+        };
+        let is_named = self.has_documents && self.waiting.iter().skip(record.first_doubt).any(is_name);
+        if is_named { record.shows | NAMED } else { record.shows }
     }
 
     fn add_order(&mut self, doubt: Doubt<'d>) {
@@ -311,6 +337,7 @@ impl<'d> Evidence<'d> {
             may_be_addressee: false,
         };
         self.doubts.waiting.push(doubt);
+        self.doubts.has_documents |= matches!(kind, Kind::Document(_));
         self.marks += usize::from(!kind.is_remote());
     }
 
@@ -320,19 +347,22 @@ impl<'d> Evidence<'d> {
         // The record around a child says whether it is a person or a node of a tree.
         let defers =
             record.holds_names && record.shows & (PERSONAL | THING | PAIR | OF_OBJECT | HOLDS_NAMES) == 0;
+        let is_insurance = record.key.stem == Some(Stem::Insurance);
+        let shows = self.doubts.shown_by(record);
         let mut first = record.first_doubt;
         while self.doubts.waiting.len() > first
             && let Some(mut doubt) = self.doubts.waiting.pop()
         {
-            if defers && doubt.kind == Kind::FullName {
+            let is_policy = is_insurance && matches!(doubt.kind, Kind::Document(_));
+            if is_policy || (defers && doubt.kind == Kind::FullName) {
                 self.doubts.waiting.push(doubt);
                 let last = self.doubts.waiting.len() - 1;
                 self.doubts.waiting.swap(first, last);
                 first += 1;
                 continue;
             }
-            doubt.shows = record.shows;
-            let counts = doubt.kind.counts_in(record.shows);
+            doubt.shows = shows;
+            let counts = doubt.kind.counts_in(shows);
             if let Kind::Binary(_) = doubt.kind {
                 self.hits.extend(counts.then_some((doubt.leaf, doubt.hit)));
                 continue;

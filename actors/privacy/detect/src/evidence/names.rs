@@ -85,7 +85,7 @@ pub(super) struct Name<'d> {
     pub(super) key: Key<'d>,
     pub(super) uses: Uses,
     /// What it shows about the enclosing record.
-    pub(super) attribute: u16,
+    pub(super) attribute: u32,
     pub(super) hash: u64,
     pub(super) is_plain: bool,
     /// Whether it is the path to a map's entry, as variables spell one: `PASSWORDS__ADMIN`.

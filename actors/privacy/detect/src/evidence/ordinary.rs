@@ -29,7 +29,7 @@ pub(super) struct Ordinary {
     role: Role,
     uses: Uses,
     /// What it shows about the enclosing record.
-    shows: u16,
+    shows: u32,
 }
 
 impl Ordinary {
@@ -75,7 +75,7 @@ impl<'d> Evidence<'d> {
                     return false;
                 }
                 self.accounts.note_login(name, text);
-                self.signs.note_value(&self.detector.keys, ordinary.uses, false, text);
+                self.signs.note_value(&self.detector.keys, ordinary.uses, name, text);
             }
             self.signs.note_member(ordinary.uses);
             record.shows |= ordinary.shows;

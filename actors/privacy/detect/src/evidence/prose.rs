@@ -35,11 +35,22 @@ fn plain_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
         // A form's line to write on.
         Some(_) if expects_name && text.starts_with("__") => text.split("  ").next().unwrap_or(text),
         None if key.is_serial() => first_word(text),
-        _ if key.role == Role::Person && postal::is_address(text) && full_name(text).is_none() => text,
+        _ if is_address(key, text) => text,
         None => full_name(text).unwrap_or_else(|| first_word(text)),
         Some(rule) if rule.row.parts.is_some() => text,
         Some(rule) if rule.data_type.is_secret() => secret(text),
         Some(rule) => phrase(rule, text),
+    }
+}
+
+/// Returns whether all of a text is an address, under a key that more often has something else: `Ship to`, `Home`.
+fn is_address(key: Key<'_>, text: &str) -> bool {
+    let takes_address = key.rules.iter().any(|rule| rule.row.name == "LOCATION");
+    match key.role {
+        Role::Person if takes_address => postal::has_house(text) && full_name(text).is_none(),
+        Role::Person => postal::is_address(text) && full_name(text).is_none(),
+        Role::Filler => postal::has_house(text),
+        _ => false,
     }
 }
 

@@ -6,13 +6,14 @@ use aesp_decode::{json::Leaf, words::without_zero_fraction};
 use aesp_records::Form;
 use aesp_values::{masks::is_masked, plausible};
 
-use super::{Evidence, doubts::Kind, scope::Scope, unlisted, unusual, values::ODD};
+use super::{Evidence, contacts, doubts::Kind, scope::Scope, unlisted, unusual, values::ODD};
 use crate::{
     Error,
     hit::{BY_KEY, Basis, Hit},
     keys::{Key, Keys, Role},
     rule::Rule,
     rule_names,
+    text::Scan,
 };
 
 const SEPARATORS: &str = ",;:|/-–—•·#*\"(";
@@ -44,6 +45,23 @@ impl<'d> Evidence<'d> {
             self.remainder(scope, key, rule, leaf, forms);
         }
         Ok(())
+    }
+
+    /// Adds the name and the number of a contact that has neither's usual form: `Sarah Jones (sister) 555-0132`.
+    pub(super) fn contact_details(&mut self, key: Key<'d>, leaf: &Leaf<'_>) {
+        let text = leaf.text;
+        let is_short_data = text.len() <= contacts::MAX_BYTES && leaf.form() == Form::Data;
+        if !key.is_name() || !is_short_data || !self.scratch.is_empty() || has_other_syntax(text) {
+            return;
+        }
+        let digit = text.find(|sign: char| sign.is_ascii_digit()).unwrap_or(text.len());
+        self.add_full_names(text, 0..digit);
+        // A number alone may be the contact's id.
+        if self.scratch.is_empty() && !(key.names_third_party() && text.contains([' ', '-'])) {
+            return;
+        }
+        let phone = self.detector.keys.read(b"mobile").rules;
+        Scan::new(self.detector, text, &mut self.scratch).field(phone, 0, text.len());
     }
 
     /// Returns the rule of a certain key or a person's, unless one hit is all of the value.

@@ -12,6 +12,7 @@ use super::{
     enclosing::Enclosing,
     locales,
     maps::Map,
+    name_forms,
     names::{self, HASHER, Name, mixed},
 };
 use crate::{
@@ -23,36 +24,44 @@ use crate::{
 };
 
 /// A value that makes its record a person's.
-pub(super) const PERSONAL: u16 = 1;
+pub(super) const PERSONAL: u32 = 1;
 /// A value of somebody whom the record names, such as its author.
-pub(super) const NAMES_PERSON: u16 = 1 << 1;
-pub(super) const ADDRESS: u16 = 1 << 2;
+pub(super) const NAMES_PERSON: u32 = 1 << 1;
+pub(super) const ADDRESS: u32 = 1 << 2;
 /// The key of an identifier, whatever its value is.
-pub(super) const PERSONAL_KEY: u16 = 1 << 3;
+pub(super) const PERSONAL_KEY: u32 = 1 << 3;
 /// A member such as `price`.
-pub(super) const THING: u16 = 1 << 4;
+pub(super) const THING: u32 = 1 << 4;
 /// A member such as `value`.
-pub(super) const PAIR: u16 = 1 << 5;
-pub(super) const MEDIA: u16 = 1 << 6;
-pub(super) const RESOURCE: u16 = 1 << 7;
+pub(super) const PAIR: u32 = 1 << 5;
+/// A member such as `product` or `total`.
+pub(super) const OF_SALE: u32 = 1 << 6;
+pub(super) const RESOURCE: u32 = 1 << 7;
 /// A member such as `salary`.
-pub(super) const OF_PERSON: u16 = 1 << 8;
+pub(super) const OF_PERSON: u32 = 1 << 8;
 /// A member such as `cpu`, which outweighs one such as `department`.
-pub(super) const OF_OBJECT: u16 = 1 << 9;
+pub(super) const OF_OBJECT: u32 = 1 << 9;
 /// A member such as `department`, which goods have too.
-pub(super) const IN_DEPARTMENT: u16 = 1 << 10;
+pub(super) const IN_DEPARTMENT: u32 = 1 << 10;
 /// That department is a shop's.
-pub(super) const IN_SHOP: u16 = 1 << 11;
+pub(super) const IN_SHOP: u32 = 1 << 11;
 /// A member such as `shell`, which a login has.
-pub(super) const OF_ACCOUNT: u16 = 1 << 12;
+pub(super) const OF_ACCOUNT: u32 = 1 << 12;
 /// A member such as `opening_hours`, or a container such as `offices`.
-pub(super) const OF_PLACE: u16 = 1 << 13;
+pub(super) const OF_PLACE: u32 = 1 << 13;
 /// The name of such a container.
-pub(super) const HOLDS_PLACES: u16 = 1 << 14;
+pub(super) const HOLDS_PLACES: u32 = 1 << 14;
 /// The name of a container such as `children`, which in a person's record holds names.
-pub(super) const HOLDS_NAMES: u16 = 1 << 15;
+pub(super) const HOLDS_NAMES: u32 = 1 << 15;
+pub(super) const MEDIA: u32 = 1 << 16;
+/// The name of the record's own person.
+pub(super) const NAMED: u32 = 1 << 17;
+/// Her date of birth.
+pub(super) const BORN: u32 = 1 << 18;
+/// A `type` such as `Contact`. In Salesforce's `attributes` it is that of the record around them.
+pub(super) const PERSON_TYPE: u32 = 1 << 19;
 /// What a wrapper passes on.
-const ABOUT_PERSON: u16 = PERSONAL | NAMES_PERSON | ADDRESS | PERSONAL_KEY;
+const ABOUT_PERSON: u32 = PERSONAL | NAMES_PERSON | ADDRESS | PERSONAL_KEY | NAMED | BORN;
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 enum Holds {
@@ -95,7 +104,7 @@ pub(crate) struct Scope<'d> {
     pub(super) label: Option<usize>,
     pub(super) uses: Uses,
     /// What its name shows about the enclosing record.
-    pub(super) attribute: u16,
+    pub(super) attribute: u32,
     /// Whether it is, or is an entry of, a member such as `offices`.
     pub(super) is_place: bool,
     /// Whether it is, or is an entry of, a member such as `children`.
@@ -112,7 +121,7 @@ pub(crate) struct Scope<'d> {
     pub(super) column: u64,
     /// Its place, if it is an entry of a list or of a map by ids.
     pub(super) position: Option<usize>,
-    pub(super) shows: u16,
+    pub(super) shows: u32,
     /// How many doubts were waiting for their records when it began.
     pub(super) first_doubt: usize,
     marks_before: usize,
@@ -191,7 +200,10 @@ impl<'d> Scope<'d> {
     /// Returns whether its key may change the key of a member that is neither a field nor a wrapper's value.
     #[inline]
     pub(super) fn lends_key(&self) -> bool {
-        is_attribute(self.key) || is_part_of_birth_date(self.key, "year") || self.key.role == Role::Signer
+        is_attribute(self.key)
+            || is_part_of_birth_date(self.key, "year")
+            || self.key.role == Role::Signer
+            || self.key.stem.is_some()
     }
 
     /// Returns whether it only wraps a value, as `{"S": …}` and `{"name": …, "value": …}` do.
@@ -222,6 +234,7 @@ impl<'d> Scope<'d> {
                 return Source::Name;
             }
             _ if locales::is_translation(self.key, member.name()) => true,
+            _ if self.key.is_name() && name_forms::is_form(member.name()) => true,
             _ if own.role == Role::Filler || uses.has(Uses::VALUE.and(Uses::TEXT).and(Uses::INNER)) => true,
             _ => return Source::Name,
         };
@@ -370,6 +383,10 @@ impl<'d> Evidence<'d> {
             scope.key = self.detector.keys.read(b"apartment");
         } else if outer.key.role == Role::Signer && member.name().eq_ignore_ascii_case("key") {
             scope.key = self.detector.keys.read(b"jwt_key");
+        } else if let Some(stem) = outer.key.stem
+            && let Some(joined) = self.detector.keys.read_below(stem, member.name())
+        {
+            scope.key = Key { is_third_party: outer.key.is_third_party, ..joined };
         }
         scope.uses = name.uses;
         scope.attribute = name.attribute;

@@ -26,7 +26,7 @@ use crate::{
     addresses::is_local_part,
     hit::{BY_KEY, Basis, Hit},
     hunks,
-    keys::{Key, Keys, Role},
+    keys::{Key, Keys, Role, Stem},
     labels::Labels,
     parts::{Part, Relation},
     rule_names,
@@ -63,6 +63,7 @@ impl Vocabulary for KnownKeys<'_> {
         let key = self.keys.read(name.as_bytes());
         key.is_field()
             || key.role == Role::Signer
+            || key.stem == Some(Stem::Birth)
             || Map::of_variable(self.keys, name).is_some()
             || Enclosing::of_path(self.keys, name).is_some()
             || (self.has_hits && key.is_serial())
@@ -303,6 +304,9 @@ impl<'d> Evidence<'d> {
             && !(key.is_serial() && whole.basis == Basis::Form && self.forms(key, value.text)?.is_empty())
         {
             self.scratch.push(whole);
+        }
+        if key.stem == Some(Stem::Contact) && !has_patterns {
+            self.contact_details(key, &value);
         }
         if has_patterns || !self.scratch.is_empty() {
             self.text_remainder(scope, key, &value)?;

@@ -8,7 +8,7 @@ use crate::rule::Rule;
 
 pub(super) const MAX_BYTES: usize = 512;
 
-pub(super) fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool {
+pub(crate) fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool {
     let value = without_zero_fraction(text.trim_ascii());
     if value.len() > MAX_BYTES || form == Form::Prose || is_masked(value) {
         return false;

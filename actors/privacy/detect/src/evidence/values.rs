@@ -16,7 +16,8 @@ use aesp_values::{
 use super::{
     Evidence, captions, contacts,
     doubts::Kind,
-    scope::{ADDRESS, IN_DEPARTMENT, IN_SHOP, MEDIA, NAMES_PERSON, PERSONAL, RESOURCE, Scope},
+    scope::{ADDRESS, BORN, IN_DEPARTMENT, IN_SHOP, MEDIA, NAMED, NAMES_PERSON, PERSONAL, RESOURCE, Scope},
+    typed_records,
     unlisted::{self, Candidate},
     unusual::is_literal,
 };
@@ -26,7 +27,7 @@ use crate::{
     blobs::Content,
     forms::is_date_call,
     hit::{Basis, Hit, resolve},
-    keys::{Key, Role},
+    keys::{Key, Role, Stem},
     labels::Labels,
     rule::{Rule, is_among},
     rule_names,
@@ -73,9 +74,12 @@ impl<'d> Evidence<'d> {
                 self.read_folded_lines(text)?;
             }
             self.credit_key(scope, key);
+            if key.stem == Some(Stem::Contact) {
+                self.contact_details(key, leaf);
+            }
             self.json_remainder(scope, key, leaf);
             self.weigh(scope, key, leaf, false);
-            self.signs.note_value(&self.detector.keys, scope.uses, leaf.name().is_empty(), text);
+            self.signs.note_value(&self.detector.keys, scope.uses, leaf.name(), text);
             if classes.may_have_records() {
                 self.read_records(scope, leaf)?;
             }
@@ -105,7 +109,7 @@ impl<'d> Evidence<'d> {
             Some(_) if is_qualified_name(name, leaf) => true,
             Some(Form::Data | Form::Prose) if is_birth_date(key) && is_date_call(leaf.text) => false,
             Some(Form::Data) if leaf.text.ends_with("<br>") => false,
-            Some(Form::Data) if is_quoted(leaf) || (is_person(key) && is_keyword_name(leaf.text)) => false,
+            Some(Form::Data) if is_quoted(leaf) || (key.is_name() && is_keyword_name(leaf.text)) => false,
             // One word in lower case may be a surname, but under `fullname` it is a module.
             Some(Form::Literal)
                 if key.is_certain
@@ -114,7 +118,7 @@ impl<'d> Evidence<'d> {
             {
                 source_code::is_name(name, leaf.text, Form::Literal)
             }
-            Some(Form::Literal) if is_person(key) && !is_written_as_name(leaf.text) => true,
+            Some(Form::Literal) if key.is_name() && !is_written_as_name(leaf.text) => true,
             Some(Form::Literal) if is_size(key, leaf) => true,
             Some(form) => source_code::is_name(name, leaf.text, form),
         };
@@ -163,6 +167,7 @@ impl<'d> Evidence<'d> {
         if is_open && !is_enclosed && !self.detail(scope, key, leaf) {
             let name = || Self::key_text(&self.labels, scope, leaf);
             match (key.weak, key.rules.first()) {
+                (Some(rule), _) if rule.data_type.identifies => self.document_number(scope, rule, leaf),
                 (Some(rule), _) => {
                     if unlisted::is_first_name(name(), leaf.text) {
                         scope.shows |= PERSONAL;
@@ -325,16 +330,13 @@ impl<'d> Evidence<'d> {
                     .push(Hit { confidence: ODD, ..whole(&builtin.secret, rule_names::KUBERNETES_SECRET) });
             }
             (_, "reference") if refers_to_person(text) => scope.shows |= NAMES_PERSON,
-            (_, "display") if self.scratch.is_empty() && plausible::full_name(text) => {
-                let hit = Hit::new(0, text.len(), &builtin.person, unlisted::CONFIDENCE, Basis::Surroundings);
-                self.doubt(scope, hit, Kind::FullName, leaf);
-            }
+            (_, name) if typed_records::is_display(name) => self.displayed_name(scope, leaf),
             _ if leaf.place == Place::Number || leaf.written.is_some() => {}
             (Declared::Base64, _) | (_, "data" | "blob") => self.blob(scope, leaf),
             (_, "type") if matches!(text, "image" | "audio") => scope.shows |= MEDIA,
             (_, "code") => self.signs.note_code(text),
             (_, "uri") => scope.shows |= RESOURCE,
-            _ => {}
+            (_, name) => scope.shows |= typed_records::shown_by(name, text),
         }
     }
 
@@ -377,8 +379,12 @@ impl<'d> Evidence<'d> {
             let is_other = key.names_third_party() || (key.role == Role::Person && !hit.data_type.identifies);
             scope.shows |= if is_other { NAMES_PERSON } else { PERSONAL };
         }
-        if hit.data_type.name == "EMAIL_ADDRESS" {
-            self.doubts.note_address(&text[hit.start..hit.end]);
+        match hit.data_type.name.as_str() {
+            "EMAIL_ADDRESS" => self.doubts.note_address(&text[hit.start..hit.end]),
+            _ if key.names_third_party() => {}
+            "PERSON" => scope.shows |= NAMED,
+            "DATE_OF_BIRTH" => scope.shows |= BORN,
+            _ => {}
         }
         scope.shows |= if hit.is_location() { ADDRESS } else { 0 };
         let mut types = key.rules.iter().map(|rule| &**rule).chain(key.weak).map(|rule| &rule.data_type);
@@ -418,10 +424,6 @@ fn is_birth_date(key: Key<'_>) -> bool {
     key.rules.first().is_some_and(|rule| rule.row.name == "DATE_OF_BIRTH")
 }
 
-fn is_person(key: Key<'_>) -> bool {
-    key.rules.first().map(|rule| &**rule).or(key.weak).is_some_and(|rule| rule.row.name == "PERSON")
-}
-
 /// Returns whether a value only repeats its key, as a heading or a translation does.
 fn is_echo(key: &str, value: &str) -> bool {
     fn letters(text: &str) -> impl Iterator<Item = u8> {
@@ -438,10 +440,9 @@ fn is_count(key: &str) -> bool {
 /// Returns whether [`Evidence::declared`] acts on a string that has no schema.
 #[inline]
 pub(super) fn is_declared_by_name(name: &str, text: &str) -> bool {
-    matches!(
-        (name, text),
-        ("data" | "blob" | "code" | "uri" | "reference" | "display", _) | ("type", "image" | "audio")
-    )
+    matches!((name, text), ("data" | "blob" | "code" | "uri" | "reference", _) | ("type", "image" | "audio"))
+        || typed_records::is_display(name)
+        || typed_records::shown_by(name, text) != 0
 }
 
 /// Returns whether a reference of FHIR leads to a person, whose name its `display` then is.

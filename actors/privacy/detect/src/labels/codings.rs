@@ -1,4 +1,4 @@
-//! Reads the `type` of FHIR's identifiers: `{"type": {"coding": [{"code": "MR"}]}, "value": …}`.
+//! Reads the `type` and the `system` of FHIR's identifiers: `{"type": {"coding": [{"code": "MR"}]}, "value": …}`.
 
 /// Returns the key for a code of HL7's table 0203.
 pub(super) fn key_of(code: &str) -> Option<&'static str> {
@@ -7,8 +7,24 @@ pub(super) fn key_of(code: &str) -> Option<&'static str> {
         "SS" => Some("ssn"),
         "DL" => Some("drivers_license"),
         "PPN" => Some("passport_number"),
-        "NI" => Some("national_id"),
+        "NI" | "CZ" | "PRC" => Some("national_id"),
+        "TAX" => Some("tax_id"),
         "MA" | "MC" | "MB" | "SN" | "HC" => Some("insurance_id"),
+        _ => None,
+    }
+}
+
+/// Returns the key for a system whose name doesn't end with one.
+#[inline]
+pub(super) fn key_of_system(system: &str) -> Option<&'static str> {
+    if system.starts_with("http://hl7.org/fhir/sid/passport-") {
+        return Some("passport_number");
+    }
+    let arcs = system.strip_prefix("urn:oid:2.16.840.1.113883.4.")?;
+    match arcs.split('.').next()? {
+        "1" => Some("ssn"),
+        "3" => Some("drivers_license"),
+        "330" => Some("passport_number"),
         _ => None,
     }
 }

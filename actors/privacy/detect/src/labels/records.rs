@@ -3,21 +3,32 @@
 use std::mem::take;
 
 use aesp_decode::json::Shape;
+use aesp_values::postal;
 
-use super::{Label, Labels, Note, Scope};
+use super::{Label, Labels, Note, Scope, documents::Document, questions};
 use crate::{
     keys::{Key, Role},
     member_names::Uses,
 };
 
 /// A `text` with more words is prose about its label.
-pub(super) const MAX_WORDS: usize = 8;
+const MAX_WORDS: usize = 8;
 
 /// The member that may be a pair's label.
 struct Naming<'d> {
     label: Label<'d>,
     member: usize,
-    is_kind: bool,
+    source: Source,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Source {
+    /// A member such as `name`.
+    Name,
+    /// A member such as `type` or `title`.
+    Kind,
+    /// A record such as `field`.
+    Question,
 }
 
 struct Value {
@@ -30,6 +41,13 @@ struct Value {
 pub(super) struct Members<'d> {
     naming: Option<Naming<'d>>,
     values: Vec<Value>,
+    /// Its `text`, if that reads as a field's name.
+    text: Option<Naming<'d>>,
+    has_answer: bool,
+    /// The members that are values only beside a question.
+    typed_answers: Vec<usize>,
+    pub(super) id: Option<String>,
+    document: Document<'d>,
     /// Its own or those of a record in it, such as `schema`.
     headings: Vec<Label<'d>>,
     rows: Vec<usize>,
@@ -39,6 +57,12 @@ pub(super) struct Members<'d> {
     has_data_values: bool,
     is_secret: bool,
     data: Vec<usize>,
+}
+
+/// Counts the words of a `text`, up to a few. An address is no prose, however long it is.
+pub(super) fn count_words(text: &str) -> usize {
+    let words = text.split_ascii_whitespace().take(MAX_WORDS + 1).count();
+    if words > MAX_WORDS && postal::has_house(text) { MAX_WORDS } else { words }
 }
 
 /// Returns whether a `kind` or `type` is that of a Kubernetes Secret. The items of a list of them have only the type.
@@ -52,15 +76,15 @@ pub(super) fn may_label(uses: Uses, key: Key<'_>) -> bool {
 }
 
 impl<'d> Members<'d> {
-    pub(super) fn add(&mut self, member: &mut Scope<'d>, shape: Shape) {
+    pub(super) fn add(&mut self, member: &mut Scope<'d>, name: &str, shape: Shape) {
         let uses = member.uses;
-        if (uses.has(Uses::LABEL) || (uses.has(Uses::KIND) && shape == Shape::Scalar))
-            && let Some(label) = member.label.take()
-        {
-            self.is_secret |= is_secret_kind(uses, &label.text);
-            if may_label(uses, label.key) {
-                self.offer(Naming { label, member: member.number, is_kind: uses.has(Uses::KIND) });
-            }
+        self.add_label(member, name, shape);
+        self.has_answer |= name == "answer";
+        if shape == Shape::Scalar && questions::is_typed_answer(name) {
+            self.typed_answers.push(member.number);
+        }
+        if let Some(holder) = member.holder {
+            self.document.add(holder, member.number);
         }
         if uses.has(Uses::VALUE) || (uses.has(Uses::TEXT) && member.words > 0) {
             self.values.push(Value { member: member.number, words: member.words });
@@ -84,9 +108,36 @@ impl<'d> Members<'d> {
         self.rows.append(&mut member.members.rows);
     }
 
+    fn add_label(&mut self, member: &mut Scope<'d>, name: &str, shape: Shape) {
+        let Some(label) = member.label.take() else { return };
+        let uses = member.uses;
+        if member.is_question_id {
+            self.id = Some(label.text.clone());
+        }
+        let source = match shape {
+            _ if member.is_question => Source::Question,
+            _ if uses.has(Uses::LABEL) => Source::Name,
+            Shape::Scalar => Source::Kind,
+            _ => return,
+        };
+        self.is_secret |= is_secret_kind(uses, &label.text);
+        let naming = Naming { label, member: member.number, source };
+        if name == "text" {
+            self.text = may_label(Uses::KIND, naming.label.key).then_some(naming);
+        } else if may_label(uses, naming.label.key) {
+            self.offer(naming);
+        }
+    }
+
+    /// Notes the label that its `type` gives to a number.
+    pub(super) fn add_document(&mut self, label: Label<'d>, member: usize) {
+        self.offer(Naming { label: label.clone(), member, source: Source::Kind });
+        self.document.label = Some(label);
+    }
+
     /// Notes the label that a member's code stands for.
     pub(super) fn add_coded(&mut self, label: Label<'d>, member: usize) {
-        self.offer(Naming { label, member, is_kind: false });
+        self.offer(Naming { label, member, source: Source::Name });
     }
 
     /// Gives its values a label that no member spells, unless a member names their field.
@@ -99,14 +150,14 @@ impl<'d> Members<'d> {
 
     /// Keeps the better label: a field before a serial number, and a `name` before a `type`.
     fn offer(&mut self, naming: Naming<'d>) {
-        let rank = |naming: &Naming<'_>| (naming.label.key.is_field(), !naming.is_kind);
+        let rank = |naming: &Naming<'_>| (naming.label.key.is_field(), naming.source != Source::Kind);
         if self.naming.as_ref().is_none_or(|best| rank(&naming) > rank(best)) {
             self.naming = Some(naming);
         }
     }
 
     /// Notes what it has found. Returns its label if it has no value, as a column's description has none.
-    pub(super) fn close(&mut self, found: &mut Labels<'d>) -> Option<Label<'d>> {
+    pub(super) fn close(&mut self, is_question: bool, found: &mut Labels<'d>) -> Option<Label<'d>> {
         if !self.headings.is_empty() && !self.rows.is_empty() {
             let headings = found.add_headings(take(&mut self.headings), 0);
             let is_frame = self.has_schema && self.has_data_values;
@@ -118,16 +169,33 @@ impl<'d> Members<'d> {
             found.notes.extend(self.data.iter().map(|member| (*member, Note::Secrets)));
             return None;
         }
+        self.document.close(self.values.iter().any(|value| value.words == 0), found);
+        if let Some(text) = self.text.take()
+            && (is_question || self.has_answer)
+        {
+            self.values.retain(|value| value.member != text.member);
+            self.offer(text);
+        }
+        self.close_pair(found)
+    }
+
+    fn close_pair(&mut self, found: &mut Labels<'d>) -> Option<Label<'d>> {
         let naming = self.naming.take()?;
         let is_secret = naming.label.key.rules.iter().any(|rule| rule.data_type.is_secret());
-        let is_sentence =
-            naming.label.text.split(' ').count() > 3 || (naming.is_kind && naming.label.text.contains(' '));
+        let is_sentence = match naming.source {
+            Source::Name => naming.label.text.split(' ').count() > 3,
+            Source::Kind => naming.label.text.contains(' '),
+            Source::Question => false,
+        };
         let most_words = match (is_sentence, is_secret) {
             (true, _) => 0,
             (false, true) => 1,
             (false, false) => MAX_WORDS,
         };
         self.values.retain(|value| value.words <= most_words);
+        if naming.source == Source::Question {
+            self.values.extend(self.typed_answers.drain(..).map(|member| Value { member, words: 0 }));
+        }
         if self.values.is_empty() {
             return Some(naming.label);
         }

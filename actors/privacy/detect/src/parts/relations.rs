@@ -7,9 +7,9 @@ use crate::{
 
 /// What one person has several of, besides the values that have a type. They are singular, and end a key.
 #[rustfmt::skip]
-const DETAILS: [&str; 18] = [
+const DETAILS: [&str; 19] = [
     "billing", "shipping", "mailing", "delivery", "home", "work", "telecom", "identifier", "identitie", "profile", "detail", "method", "device",
-    "passport", "wallet", "location", "credential", "contactpoint",
+    "passport", "wallet", "location", "credential", "contactpoint", "birth",
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -73,9 +73,9 @@ pub(super) static TRANSLATIONS: &[(&str, &str)] = &[
         titulaire du compte|donneur d'ordre|payeur|beneficiario|ordenante|titular|favorecido|pagador|ordinante|intestatario|tegenpartij|\
         begunstigde|rekeninghouder|naam omschrijving|odbiorca|nadawca|kontrahent|mottagare|avsändare|modtager|mottaker|saaja|maksaja|\
         příjemce|плательщик"),
-    ("manager", "Vorgesetzter|Ansprechpartner|Sachbearbeiter|Betreuer|Notfallkontakt|Arzt|Hausarzt|responsable|médecin|gerente|médico|\
-        responsável|responsabile|kierownik|lekarz|yönetici|менеджер|менеджера|руководитель|врач|担当者|上司|緊急連絡先|负责人|经理|紧急联系人|\
-        담당자"),
+    ("manager", "Vorgesetzter|Ansprechpartner|Sachbearbeiter|Betreuer|Arzt|Hausarzt|responsable|médecin|gerente|médico|\
+        responsável|responsabile|kierownik|lekarz|yönetici|менеджер|менеджера|руководитель|врач|担当者|上司|负责人|经理|담당자"),
+    ("emergency contact", "Notfallkontakt|contact d'urgence|contacto de emergencia|contato de emergência|緊急連絡先|紧急联系人"),
     ("shipping", "facturation|livraison|facturación|envío|entrega|cobrança|fatturazione|spedizione|dostawy|teslimat|доставки"),
     ("product", "Produkt|Artikel|Firma|Datei|produit|société|entreprise|fichier|producto|empresa|archivo|produto|prodotto|azienda|ürün|\
         商品|会社|ファイル|产品|公司|文件|파일 이름|상품 이름|제품 이름|회사 이름|프로젝트 이름|그룹 이름"),

@@ -27,6 +27,7 @@ pub(super) static ROWS: &[Row] = &[
     id("US_PASSPORT", "a US passport number", r"[A-Z\d]\d{8}").named("us passport|u.s. passport").examples(&["US passport «A12345678»", "A12345678"]),
     id("US_DRIVER_LICENSE", "a driver's licence number", ANY_NUMBER).check(is_long)
         .named("driver's license|driver’s license|drivers license|driver license|driving license|driver's licence|drivers licence|driver licence|driving licence|dl number|dl no")
+        .weak_fields("license number|license no|license num|license nr|licence number|licence no|licence num|licence nr")
         .examples(&["driver's license «D123-4567-8901»", "driver's license since 2019"]),
     id("UK_NINO", "a UK national insurance number", r"[A-Z]{2} ?\d\d ?\d\d ?\d\d ?[A-D]").alone(0.6, r"[A-CEGHJ-PR-TW-Z][A-CEGHJ-NPR-TW-Z]\d{6}[A-D]")
         .named("nino|national insurance|ni number").examples(&["«AB123456C»", "National Insurance «AB 12 34 56 C»", "DQ123456C"]),
@@ -79,7 +80,10 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["resident registration «971013-2019903»", "971013-2019903"]),
     id("PASSPORT_NUMBER", "a passport number", ANY_NUMBER).check(is_long).named("passport|reisepass|passeport|pasaporte")
         .examples(&["Passport no. «C01X0047»", "passport renewed in 2024"]),
-    id("NATIONAL_ID", "a national identity number", ANY_NUMBER).check(is_long).named("national id|national identity|identity card|government id|citizen id|personalausweis")
+    id("NATIONAL_ID", "a national identity number", ANY_NUMBER).check(is_long).context("national id|national identity|identity card|government id|citizen id|personalausweis")
+        .fields("national id|national identity|identity card|government id|citizen id|personalausweis|id card|residence permit")
+        .weak_fields("id number|id no|id num|id nr|identity number|identity no|identification number|identification no|personal number|\
+            personal id number|document number|document no")
         .examples(&["national_id: «AB-1234567»", "id: AB-1234567"]),
     id("TAX_ID", "a tax number", ANY_NUMBER).check(is_long).named("tax id|taxpayer id|tax number|tax no|tax identification")
         .examples(&["taxId=«12-3456789»", "tax: 123456"]),

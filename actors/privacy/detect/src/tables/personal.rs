@@ -1,7 +1,7 @@
 //! Contact, payment, device and health data.
 //! Names were checked against Presidio's entities, where it has the type.
 
-use aesp_values::{checksums, couples, plausible};
+use aesp_values::{checksums, couples, plausible, postal};
 
 use super::{CARD, CARD_DETAIL, CONTACT, HEALTH, IDENTIFIER, PERSONAL, words::PERSONS};
 use crate::rule::{Row, row};
@@ -44,7 +44,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["«020 7946 0958»", "«06 39 98 12 34»", "«(02) 5550 1234»", "01-02-2024 10", "02134-1234", "(2019) 12-34"]),
     PHONE.shape(r"\+?(?:\(\+?\d{1,5}\)[ .-]?)?\d{1,15}(?:[ ./-]?\(\d{1,5}\) ?\d{1,10})?(?:[ ./-]\d{1,10}){0,6}(?: ?(?:x|ext\.? ?)\d{1,6})?").check(plausible::phone)
         .context("phone|phones|telephone|tel|mobile|cell|cellphone|fax|call me|call us|call him|call her|call them|call on|call at|calling|dial|text me|reach me|\
-            my number|sms|whatsapp|hotline|landline|voicemail|telefon|teléfono|téléphone|telefone|telefono")
+            my number|emergency contact|next of kin|sms|whatsapp|hotline|landline|voicemail|telefon|teléfono|téléphone|telefone|telefono")
         .fields("mobile|cell|tel|fax|pager|landline|msisdn|whatsapp|contact number|contact no|caller id|callback number|telno|telnr|mobileno|\
             mob|ph no|ph num|phn num|phn no|phn nbr|phone day|home ph|work ph|cell ph|mobile ph|bus ph")
         .examples(&["Call me on «5550 1234».", "«555 0132» (mobile)", "cell=«4155550132»", "phone bought 2024-01-15", "'phone': None, 'order': 12345678"]),
@@ -54,7 +54,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["home_phone: «62889»", "phone: 12"]),
     PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|nickname|card name")
         .fields("first name|last name|middle name|given name|family name|surname|forename|maiden name|legal name|real name|preferred name|\
-            lname|name on card|additional name|first nm|last nm|lst nm|nachn|file as|gecos|ship name|credit card name|cc name")
+            lname|name on card|additional name|first nm|last nm|lst nm|nachn|file as|gecos|ship name|credit card name|cc name|unstructured name")
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
     PERSON.check(couples::name_not_path).fields("full name").examples(&["full_name: «Ann & Bob Polglase»", "full_name: Acme/Hello-World"]),
     // Programs also keep a file's name, a serial number or a driver's under these.
@@ -63,9 +63,13 @@ pub(super) static ROWS: &[Row] = &[
     PERSON.check(couples::full_name_or_couple).fields(PERSONS).examples(&["Patient: «Ada Byron» came in", "To: «Ada Byron» <ada@example.org>", "author: ada", "owner: Example Corp"]),
     LOCATION.check(plausible::place).weak_fields("city|town|locality|suburb|line1|line2|line3|line|house number|apartment")
         .fields("street|street address|street name|address line|addr line|address1|address2|address3|addr1|addr2|addr3|po box|post office box|\
-            home city|work city|business city|office city|other city|postal city|ship city|bill city|place of birth|birthplace|stras|address full")
+            home city|work city|business city|office city|other city|postal city|ship city|bill city|place of birth|birthplace|birth location|stras|address full|extended address")
         .examples(&["street: «12 St. John Road, Flat 3»", "city: Paris"]),
     LOCATION.check(plausible::street).fields("address|addresses|addr|adr").examples(&["Address: «12 Mill Lane, Leeds»", "address: 0x7ffe12"]),
+    // These may as well have a country, a building's name or a person.
+    LOCATION.check(postal::has_house)
+        .fields("residence|lives at|living at|resides at|residing at|deliver to|delivered to|ship to|shipped to|bill to|sold to")
+        .examples(&["Lives at: «9 Mill Hill, Leeds»", "residence: France"]),
     LOCATION.check(plausible::postcode).fields("zip|zip code|zip cd|postal code|postal cd|postcode|pincode|eircode|pstlz").examples(&["zip=«78750»", "zip: true"]),
     // Alone they also mean an index and a title.
     LOCATION.check(plausible::postcode).weak_fields("индекс|індекс").examples(&["phone: 555 0132\nИндекс: «101000»\n", "Индекс: 101000"]),
@@ -81,7 +85,7 @@ pub(super) static ROWS: &[Row] = &[
     // The readers of settings and logs take a call for code.
     BIRTH.shape(r"\b(?:19|20)\d\d, ?(?:1[0-2]|0?\d), ?[0-3]?\d").context("dob|birthdate|birthday|birth_date|date_of_birth|dateofbirth")
         .examples(&["saved birth_date=datetime.date(«1981, 12, 24») for 7", "paid=date(1981, 12, 24)"]),
-    BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|bdate|birth dt|brth dt|dob date|date birth|born|born on|gbdat|date de naiss")
+    BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|bdate|birth dt|brth dt|dob date|birth date time|date birth|born|born on|gbdat|date de naiss")
         .examples(&["dateOfBirth=«19900405»", "dob: unknown"]),
     BIRTH.check(plausible::date_part)
         .fields("birth day|birth month|birth year|day of birth|month of birth|year of birth|dob day|dob month|dob year|birth date day|\
@@ -128,6 +132,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["MRN «A-0048213»", "patient_id: 7"]),
     row("HEALTH_INSURANCE_ID", "a health insurance number", HEALTH).shape(ANY_NUMBER).check(is_long)
         .named("health insurance|health plan id|health plan number|insurance id|insurance member id|medicaid|medicaid id|health card|ehic|versichertennummer")
+        .weak_fields("insurance number|insurance no|insurance num|insurance nr|insurance policy number|insurance policy no")
         .examples(&["insurance_id=«XYZ123456789»", "health insurance for 2025"]),
     row("US_MBI", "a Medicare beneficiary identifier", HEALTH)
         .alone(0.6, r"[1-9][AC-HJKMNP-RT-Y][AC-HJKMNP-RT-Y\d]\d-?[AC-HJKMNP-RT-Y][AC-HJKMNP-RT-Y\d]\d-?[AC-HJKMNP-RT-Y]{2}\d\d")

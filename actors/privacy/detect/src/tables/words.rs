@@ -2,7 +2,7 @@
 
 use super::languages::TRANSLATIONS;
 use crate::{
-    keys::{Keys, Role, damaged},
+    keys::{Keys, Role, Stem, damaged},
     rule::list,
 };
 
@@ -36,7 +36,7 @@ const ROLES: [(Role, &str); 7] = [
     ),
     (
         Role::Serial,
-        "id|uuid|guid|sku|ean|upc|gtin|isbn|barcode|order|invoice|tracking|serial|timestamp|time|ts|nonce|hash|sha|seq|sequence|offset|\
+        "id|id number|id no|id num|id nr|uuid|guid|sku|ean|upc|gtin|isbn|barcode|order|invoice|tracking|serial|timestamp|time|ts|nonce|hash|sha|seq|sequence|offset|\
          size|count|amount|balance|total|page token|next token|continuation token|sync token|pagination token|cancellation token|\
          idempotency token|client request token|client token|forward token|backward token|progress token|delta token|skip token|resume token|cursor",
     ),
@@ -46,6 +46,14 @@ const ROLES: [(Role, &str); 7] = [
     ),
     (Role::Signer, "jwt|jwt settings|jwt options|jwt config"),
     (Role::Filler, "number|no|num|nr|nbr|value|home|work|primary|secondary|formatted|raw"),
+];
+
+const STEMS: [(Stem, &str); 5] = [
+    (Stem::Birth, "birth|born"),
+    (Stem::Contact, "contact|emergency|emergency contact|next of kin|guardian"),
+    (Stem::Insurance, "insurance"),
+    (Stem::Postal, "postal"),
+    (Stem::Tax, "tax"),
 ];
 
 /// What systems add to the end of a key, and the words between a field and its owner.
@@ -78,6 +86,9 @@ const HARMLESS: &str = "mem addr|mem address|memory address|base addr|base addre
 pub(crate) fn add_words(keys: &mut Keys) {
     for (role, words) in ROLES {
         list(words).for_each(|word| keys.field(word).role = role);
+    }
+    for (stem, words) in STEMS {
+        list(words).for_each(|word| keys.field(word).stem = Some(stem));
     }
     list(THIRD_PARTIES).for_each(|word| keys.field(word).is_third_party = true);
     list(SUFFIXES).for_each(|word| keys.field(word).is_suffix = true);

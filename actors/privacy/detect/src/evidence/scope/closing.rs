@@ -4,10 +4,11 @@ use std::ops::Range;
 
 use aesp_decode::json::{Extent, Leaf, Member, Shape};
 
-use super::{ABOUT_PERSON, Holds, NAMES_PERSON, Outline, PERSONAL, Scope, Source, is_attribute};
+use super::{ABOUT_PERSON, Holds, NAMES_PERSON, Outline, PERSON_TYPE, PERSONAL, Scope, Source, is_attribute};
 use crate::{
     Place,
     evidence::{Evidence, names::HASHER},
+    keys::Stem,
     layout::{Id, Mark, is_id_key, is_surname_key},
     member_names::Uses,
     one_person::Field,
@@ -67,7 +68,11 @@ impl<'d> Evidence<'d> {
             self.settle_record(scope);
             outer.shows |=
                 if scope.uses.has(Uses::CONTACT) && scope.shows & PERSONAL != 0 { NAMES_PERSON } else { 0 };
-            outer.shows |= if is_attribute(scope.key) { scope.shows & ABOUT_PERSON } else { 0 };
+            let describes_outer = is_attribute(scope.key) || scope.key.stem == Some(Stem::Birth);
+            outer.shows |= if describes_outer { scope.shows & ABOUT_PERSON } else { 0 };
+        }
+        if scope.shows & PERSON_TYPE != 0 && member.name() == "attributes" {
+            outer.shows |= NAMES_PERSON;
         }
         let is_marked = self.marks > scope.marks_before;
         if is_marked {

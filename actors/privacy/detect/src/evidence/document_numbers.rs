@@ -1,0 +1,56 @@
+//! Judges the numbers under a heading such as `ID number` or `License number`, which orders and software have too.
+
+use aesp_decode::json::Leaf;
+
+use super::{
+    Evidence,
+    doubts::Kind,
+    scope::{BORN, NAMED, OF_OBJECT, OF_PLACE, OF_SALE, Scope, THING},
+    unlisted,
+};
+use crate::{
+    Place,
+    hit::{Basis, Hit},
+    keys::Role,
+    rule::Rule,
+    text::Scan,
+};
+
+/// What a record must have for such a number to be its person's.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Needs {
+    NameOrBirthDate,
+    /// Any letter or invoice has a name beside its `Document number`.
+    BirthDate,
+}
+
+impl Needs {
+    pub(super) fn is_met(self, shows: u32) -> bool {
+        let has_name = shows & NAMED != 0 && !is_about_thing(shows);
+        shows & BORN != 0 || (has_name && self == Self::NameOrBirthDate)
+    }
+}
+
+pub(super) fn is_about_thing(shows: u32) -> bool {
+    shows & (THING | OF_SALE | OF_OBJECT | OF_PLACE) != 0
+}
+
+impl<'d> Evidence<'d> {
+    /// Leaves the numbers in a value to their record.
+    pub(super) fn document_number(&mut self, scope: &Scope<'d>, rule: &'d Rule, leaf: &Leaf<'_>) {
+        if scope.parent.role == Role::Thing {
+            return;
+        }
+        let is_any_document = unlisted::has_word(Self::key_text(&self.labels, scope, leaf), "document");
+        let needs = if is_any_document { Needs::BirthDate } else { Needs::NameOrBirthDate };
+        let mut hits = Vec::new();
+        Scan::new(self.detector, leaf.text, &mut hits).value(rule, 0, leaf.text.len(), Basis::Surroundings);
+        hits.retain(|hit| (rule.row.check)(&leaf.text[hit.start..hit.end]));
+        for hit in hits {
+            // A number of JSON is masked as a whole.
+            let whole = Hit { start: 0, end: leaf.text.len(), ..hit };
+            let hit = if leaf.place == Place::Number { whole } else { hit };
+            self.doubt(scope, hit, Kind::Document(needs), leaf);
+        }
+    }
+}

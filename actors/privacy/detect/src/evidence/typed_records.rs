@@ -1,0 +1,50 @@
+//! Finds the people whom a service's record only refers to, or declares by its type: `"manager": {"descriptor": …}`, `"object": "customer"`.
+
+use aesp_decode::json::Leaf;
+use aesp_values::{places, plausible};
+
+use super::{
+    Evidence,
+    doubts::Kind,
+    scope::{NAMES_PERSON, PERSON_TYPE, Scope},
+    unlisted::CONFIDENCE,
+};
+use crate::{
+    hit::{Basis, Hit},
+    keys::Role,
+    rule_names,
+};
+
+/// Returns what a member says about the kind of its record.
+#[inline]
+pub(super) fn shown_by(name: &str, text: &str) -> u32 {
+    match (name, text) {
+        ("object", "customer" | "user" | "person") => NAMES_PERSON,
+        ("@type" | "__typename", "Person" | "Customer" | "Contact") => NAMES_PERSON,
+        ("type", "Contact" | "Lead") => PERSON_TYPE,
+        _ => 0,
+    }
+}
+
+/// Returns whether a member has the name of what its record refers to.
+#[inline]
+pub(super) fn is_display(name: &str) -> bool {
+    matches!(name, "display" | "descriptor")
+}
+
+impl<'d> Evidence<'d> {
+    /// Judges the value of such a member.
+    pub(super) fn displayed_name(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) {
+        if !self.scratch.is_empty() || scope.key.is_field() || !plausible::full_name(leaf.text) {
+            return;
+        }
+        let hit =
+            Hit::new(0, leaf.text.len(), &self.detector.builtin.person, CONFIDENCE, Basis::Surroundings);
+        let is_of_person = scope.parent.role == Role::Person && scope.parent.is_name();
+        if is_of_person && !places::names_place(leaf.text) {
+            self.scratch.push(hit.by(rule_names::PARENT));
+        } else {
+            self.doubt(scope, hit, Kind::FullName, leaf);
+        }
+    }
+}
