@@ -6,18 +6,18 @@ use std::{
 };
 
 use aesp_decode::json::{Leaf, Visitor, walk};
+use aesp_values::{defaults, password_commands};
 use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
 use serde_json::Value;
 
 use crate::{
     BINARY, DataType, Error, Finding, Hints, Remembered, TOKEN,
     covered::nested,
-    defaults,
     evidence::{Evidence, Running},
     keys::Keys,
     literals::Literals,
     locate::{Known, Locate},
-    password_commands,
+    rejected_inputs,
     rule::{Rule, ascii, list},
     tables,
     tenant::Tenant,
@@ -35,6 +35,8 @@ pub(crate) enum Trigger {
     Reference,
     /// It is a part of a command that may be given a password.
     Command,
+    /// It stands before the input that a validator has rejected.
+    RejectedInput,
 }
 
 /// The built-in types, which all detectors share.
@@ -92,6 +94,8 @@ impl Builtin {
         triggers.extend(defaults::OPENERS.map(|_| Trigger::Reference));
         literals.extend(password_commands::SIGNS);
         triggers.extend(password_commands::SIGNS.map(|_| Trigger::Command));
+        literals.push(rejected_inputs::SIGN);
+        triggers.push(Trigger::RejectedInput);
         tables::add_words(&mut keys);
         let named = |name| Arc::clone(types.iter().find(|one| one.name == name).expect("in the tables"));
         Self {

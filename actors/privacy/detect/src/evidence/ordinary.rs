@@ -8,6 +8,7 @@ use aesp_decode::{
     classes::Classes,
     json::{Member, Scalar, Shape, Step},
 };
+use aesp_values::postal;
 
 use super::{
     Evidence, details,
@@ -18,7 +19,6 @@ use super::{
 use crate::{
     keys::{Key, Role},
     member_names::Uses,
-    postal,
     schema::Declared,
     text::{Scan, is_timestamp},
 };
@@ -29,7 +29,7 @@ pub(super) struct Ordinary {
     role: Role,
     uses: Uses,
     /// What it shows about the enclosing record.
-    shows: u16,
+    shows: u32,
 }
 
 impl Ordinary {
@@ -75,7 +75,7 @@ impl<'d> Evidence<'d> {
                     return false;
                 }
                 self.accounts.note_login(name, text);
-                self.signs.note_value(&self.detector.keys, ordinary.uses, false, text);
+                self.signs.note_value(&self.detector.keys, ordinary.uses, name, text);
             }
             self.signs.note_member(ordinary.uses);
             record.shows |= ordinary.shows;

@@ -1,12 +1,11 @@
 //! Finds where a value ends that only a label begins: `Patient: Ada Byron came in`.
 
 use aesp_decode::words::run_start;
-use aesp_values::{couples, plausible};
+use aesp_values::{couples, given_names, places, plausible, postal};
 
-use super::{colours, places, unlisted};
+use super::colours;
 use crate::{
     keys::{Key, Role},
-    postal,
     rule::Rule,
 };
 
@@ -36,11 +35,22 @@ fn plain_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
         // A form's line to write on.
         Some(_) if expects_name && text.starts_with("__") => text.split("  ").next().unwrap_or(text),
         None if key.is_serial() => first_word(text),
-        _ if key.role == Role::Person && postal::is_address(text) && full_name(text).is_none() => text,
+        _ if is_address(key, text) => text,
         None => full_name(text).unwrap_or_else(|| first_word(text)),
         Some(rule) if rule.row.parts.is_some() => text,
         Some(rule) if rule.data_type.is_secret() => secret(text),
         Some(rule) => phrase(rule, text),
+    }
+}
+
+/// Returns whether all of a text is an address, under a key that more often has something else: `Ship to`, `Home`.
+fn is_address(key: Key<'_>, text: &str) -> bool {
+    let takes_address = key.rules.iter().any(|rule| rule.row.name == "LOCATION");
+    match key.role {
+        Role::Person if takes_address => postal::has_house(text) && full_name(text).is_none(),
+        Role::Person => postal::is_address(text) && full_name(text).is_none(),
+        Role::Filler => postal::has_house(text),
+        _ => false,
     }
 }
 
@@ -77,7 +87,7 @@ fn inverted_name(text: &str) -> Option<&str> {
     // After a full name, or before a key of several words, a comma ends the field.
     let is_unclear = surname.split(' ').filter(|word| word.starts_with(char::is_uppercase)).count() > 1
         || rest.starts_with([':', '=']);
-    let is_given = unlisted::has_given_name(given) || !(is_unclear || places::names_place(given));
+    let is_given = given_names::has_given_name(given) || !(is_unclear || places::names_place(given));
     let is_name = plausible::name(field) && plausible::leading_name(field) == field;
     (is_name && is_given && !given.contains(',')).then_some(field)
 }

@@ -2,10 +2,10 @@
 
 use std::{ops::Range, sync::LazyLock};
 
-use aesp_values::plausible;
+use aesp_records::is_among;
 use regex::bytes::Regex;
 
-use crate::rule::ascii;
+use crate::{patterns::ascii, plausible};
 
 const MAX_BYTES: usize = 160;
 /// How many lines or parts, such as a name and a flat, may stand before a street.
@@ -19,7 +19,7 @@ static STREET: LazyLock<Regex> = LazyLock::new(|| {
         r"(?x)^(?:
         \d{1,5}[A-Za-z]?(?:-\d{1,4})?\ (?:[A-Z0-9][^\ ]*\ ){1,4}
             (?i:street|st|road|rd|avenue|ave|lane|ln|boulevard|blvd|drive|dr|court|ct|place|pl|square|sq|terrace|crescent|close|way
-                |parkway|pkwy|highway|hwy|gardens|mews)\.?(?:$|\ [A-Z0-9\#])
+                |parkway|pkwy|highway|hwy|gardens|mews|yard|grove|parade|quay|wharf|circle|trail|alley)\.?(?:$|\ [A-Z0-9\#])
       | (?:[^\ \d]+\ ){0,2}[^\ \d]*
             (?i:stra\xC3\x9Fe|strasse|str\.|weg|gasse|allee|platz|straat|laan|gracht|plein|gata|gatan|veien|vej|gade|katu)\ ?\d{1,4}\ ?[a-zA-Z]?$
       | \d{1,4}(?:\ bis)?\ (?i:rue|avenue|boulevard|chemin|impasse|quai)\ \S
@@ -36,6 +36,17 @@ static STREET_BY_KIND: LazyLock<Regex> = LazyLock::new(|| {
         (?:$|[,/\n]|\ (?:\d|(?i:piso|puerta|apt|appartamento|piano|int\.|m\.|lok\.)))",
     )
 });
+/// A house's number before any capitalised words.
+static HOUSE: LazyLock<Regex> =
+    LazyLock::new(|| ascii(r"^\d{1,5}[A-Za-z]?(?:[-/]\d{1,4})? [A-Z\xC3-\xC5][^ \d]+(?: [^ ]+){0,6}$"));
+static FLAT: LazyLock<Regex> =
+    LazyLock::new(|| ascii(r"^(?i:flat|apartment|apt\.?) #?[A-Z]?\d{1,4}[A-Za-z]?,? "));
+/// A number before one of these counts it.
+#[rustfmt::skip]
+const UNITS: [&str; 18] = [
+    "day", "days", "week", "weeks", "month", "months", "year", "years", "bed", "beds", "bedroom", "bedrooms", "room", "rooms", "people",
+    "countries", "addresses", "locations",
+];
 /// A town with its postcode, as in North America and Australia, Britain, and most of Europe.
 static TOWN: LazyLock<Regex> = LazyLock::new(|| {
     ascii(
@@ -54,25 +65,47 @@ static LETTERED_POSTCODE: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// Returns whether all of a value has a postcode's form, as many numbers do.
-pub(crate) fn is_postcode(value: &str) -> bool {
+pub fn is_postcode(value: &str) -> bool {
     plausible::postcode(value)
         && (POSTCODE.is_match(value.as_bytes()) || LETTERED_POSTCODE.is_match(value.as_bytes()))
 }
 
 /// Returns whether all of a value is a British or Canadian postcode, whose form little else has.
-pub(crate) fn is_distinct_postcode(value: &str) -> bool {
+pub fn is_distinct_postcode(value: &str) -> bool {
     value.starts_with(char::is_uppercase) && value.contains(' ') && is_postcode(value)
 }
 
 /// Returns whether all of a value is an address that has a street.
-pub(crate) fn is_address(value: &str) -> bool {
+pub fn is_address(value: &str) -> bool {
     if value.len() > MAX_BYTES || !value.contains(' ') || !plausible::has_digit(value) {
         return false;
     }
     let parts = value.split([',', '\n']).map(str::trim_ascii);
     parts.clone().all(may_be_line)
         && (parts.take(MAX_LEADING_PARTS + 1).any(|part| STREET.is_match(part.as_bytes()))
-            || STREET_BY_KIND.is_match(value.as_bytes()))
+            || STREET_BY_KIND.is_match(value.as_bytes())
+            || is_flat_in_house(value))
+}
+
+/// Returns the same where a key asks for an address, so that the street may have any name: `9 Mill Hill`, `Rose Cottage, Truro TR1 2AB`.
+pub fn has_house(value: &str) -> bool {
+    if value.len() > MAX_BYTES {
+        return false;
+    }
+    let parts = value.split([',', '\n']).map(str::trim_ascii);
+    let has_number = parts.clone().take(MAX_LEADING_PARTS + 1).any(is_house);
+    let has_town = parts.clone().skip(1).any(|part| TOWN.is_match(part.as_bytes()));
+    is_address(value) || (parts.clone().all(may_be_line) && (has_number || has_town))
+}
+
+fn is_house(part: &str) -> bool {
+    HOUSE.is_match(part.as_bytes()) && !part.split(' ').any(|word| is_among(&UNITS, word))
+}
+
+/// Returns whether a value begins like `Flat 2, 9 Mill Hill`.
+fn is_flat_in_house(value: &str) -> bool {
+    let Some(flat) = FLAT.find(value.as_bytes()) else { return false };
+    value[flat.end()..].split(',').map(str::trim_ascii).take(MAX_LEADING_PARTS).any(is_house)
 }
 
 fn may_be_line(line: &str) -> bool {
@@ -82,7 +115,7 @@ fn may_be_line(line: &str) -> bool {
 }
 
 /// Returns the address that follows a name, which ends at `end`, in the same line: `Ann Trew, 12 Fore St, Truro`.
-pub(crate) fn after_name(text: &str, end: usize) -> Option<Range<usize>> {
+pub fn after_name(text: &str, end: usize) -> Option<Range<usize>> {
     let line = text[end..text.floor_char_boundary(end + MAX_BYTES)].lines().next()?;
     let rest =
         line.trim_start_matches(['*', ' ']).strip_prefix([',', ';', '-', '–', '—'])?.trim_ascii_start();
@@ -93,7 +126,7 @@ pub(crate) fn after_name(text: &str, end: usize) -> Option<Range<usize>> {
 }
 
 /// Returns the lines of the address below a value that ends its line at `end`, up to the last with a street or a postcode.
-pub(crate) fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
+pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
     let rest = &text[end..text.floor_char_boundary(end + MAX_BLOCK_LINES * MAX_BYTES)];
     let mut lines = rest.split_inclusive('\n');
     let Some(own) = lines.next().filter(|own| !own.contains(char::is_alphanumeric)) else {
