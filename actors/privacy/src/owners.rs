@@ -9,6 +9,7 @@
 mod asked;
 mod conflicts;
 mod covers;
+mod entries;
 mod lists;
 mod ownership;
 mod sides;
@@ -123,6 +124,7 @@ impl Owners {
         // A chunk of a stream may be one row of a table.
         if !look_up.is_streamed {
             sole::link(&mut owners.values, raw, &parties);
+            entries::link(&mut owners.values, &parties);
         }
         asked::link(&mut owners.values, &parties, &look_up.subjects, |finding| {
             look_up.types.contains(&finding.data_type.name)

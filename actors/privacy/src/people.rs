@@ -24,7 +24,7 @@ pub(crate) fn whole_name(parts: BTreeSet<&str>) -> String {
 }
 
 /// The words of a person's name, in lower case and without initials.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) struct NameWords(BTreeSet<String>);
 
 impl NameWords {

@@ -51,7 +51,7 @@ pub(super) fn link(
     }
 }
 
-fn add_doubtful(ownership: &mut Ownership, subjects: &[PrincipalId]) {
+pub(super) fn add_doubtful(ownership: &mut Ownership, subjects: &[PrincipalId]) {
     for subject in subjects {
         if ownership.link_to(*subject) == Link::None {
             ownership.add_eraser(*subject);

@@ -40,6 +40,26 @@ async fn numbered_people_keep_their_own_addresses() {
 }
 
 #[tokio::test]
+async fn her_own_entry_in_a_list_of_people_is_erased_with_her_and_a_namesakes_is_not() {
+    let passenger = |name: &str, born: &str, passport: &str| json!({ "full_name": name, "date_of_birth": born, "passport_number": passport });
+    let passengers = [
+        passenger("BYRON ADA", "1984-03-09", "533380006"),
+        passenger("Piet Haverkorn", "1979-11-02", "533380117"),
+        passenger("Ada Byron", "2015-06-21", "533380228"),
+    ];
+    let booking =
+        json!({ "full_name": "Ada Byron", "email": ADA, "dob": "1984-03-09", "passengers": passengers });
+    let fixture = Fixture::new().await;
+    let tokens = fixture.tokenized(SESSION, &booking).await;
+    assert!(fixture.is_one_person(ADA, ADA).await);
+    fixture.erase(ADA).await.unwrap();
+    for (place, is_hers) in [true, false, false].into_iter().enumerate() {
+        let passport = &tokens["passengers"][place]["passport_number"];
+        assert_eq!(fixture.reverses(SESSION, passport).await, !is_hers, "{place}");
+    }
+}
+
+#[tokio::test]
 async fn people_in_an_aggregate_keep_their_own_addresses() {
     let fixture = Fixture::new().await;
     let his = fixture.tokenized(SESSION, &json!({ "email": "piet@example.org" })).await;
