@@ -19,7 +19,10 @@ impl Calls {
         if let Err(unrecorded) = Box::pin(self.record_holding(admitted, &error)).await {
             return unrecorded;
         }
-        let outcome = if is_denial(error.code()) { Outcome::Denied } else { Outcome::Failure };
+        let is_denied = is_denial(error.code());
+        // A held call is no failure of its tool. It isn't charged as a refusal either, since it may yet run.
+        let is_held = error.code() == ErrorCode::ApprovalRequired;
+        let outcome = if is_denied || is_held { Outcome::Denied } else { Outcome::Failure };
         let mut event = self.event_of(admitted, EventType::ToolInvocation, actions::TOOL_INVOKE, outcome);
         decided::by_refusal(&mut event, &error);
         let request = &admitted.request;
@@ -54,7 +57,7 @@ impl Calls {
             event.details.resource = without_uri(&request.tool);
         }
         event.details.fields.extend(error.told("budget").map(|name| ("budget".to_owned(), name.to_owned())));
-        if admitted.priced.is_some() && outcome == Outcome::Denied {
+        if admitted.priced.is_some() && is_denied {
             return Box::pin(self.append_charged(admitted, Ended::Refused, event))
                 .await
                 .err()

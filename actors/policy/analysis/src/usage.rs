@@ -130,8 +130,8 @@ impl Analyser {
                 _ => &mut count.failed,
             } += group.tally.occurrences;
         }
-        // The log also has FAILURE for calls that the Host held or refused, for an approval, a budget or a connection. Only a call
-        // that got past all of the Host's checks has the tool's version in its resource.
+        // The log also has FAILURE for calls that the Host refused for a budget or a connection, and for earlier releases' held calls.
+        // Only a call that got past all of the Host's checks has the tool's version in its resource.
         let resources = failing_resources(&counts, in_service);
         if resources.is_empty() {
             return Ok(counts);

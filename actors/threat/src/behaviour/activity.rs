@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use aesp_audit::SEALED_BECAUSE;
 use aesp_destination::DESTINATIONS;
 use aesp_proto::{
-    PrincipalId, actions,
+    ErrorCode, PrincipalId, actions,
     v1::{AuditEvent, AuditLeaf, EventType, Outcome},
 };
 use aesp_storage::TenantKeys;
@@ -39,6 +39,8 @@ pub(super) struct Activity {
     /// The same for the same action, resource and arguments.
     pub(super) request: Hash,
     pub(super) is_denied: bool,
+    /// It is denied only until somebody decides.
+    pub(super) is_held: bool,
     pub(super) call: Option<Call>,
 }
 
@@ -150,6 +152,7 @@ impl Activity {
             credential: field(CREDENTIAL).map(|token| hasher.hash(token)),
             request: ordered(target, arguments.unwrap_or(0)),
             is_denied: leaf.outcome() == Outcome::Denied,
+            is_held: inside.reason.starts_with(ErrorCode::ApprovalRequired.as_str_name()),
             call,
         })
     }

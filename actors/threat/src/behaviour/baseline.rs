@@ -92,7 +92,7 @@ impl Baseline {
             }
         }
         let before = self.hour.counts;
-        if activity.is_denied {
+        if activity.is_denied && !activity.is_held {
             self.hour.counts[Measure::Denials as usize] += 1;
             self.hour.denied.insert(activity.request, DIFFERENT_DENIALS);
         }

@@ -1,5 +1,5 @@
-// How a request ended, as every page says it. The log has a failure for a call that the Host held, or refused for a budget or a
-// missing account. No tool ran, so the console counts it as denied, as the Host's figures of a tool's use do.
+// How a request ended, as every page says it. The log has a failure for a call that the Host refused for a budget or a missing
+// account, or that an earlier release held. No tool ran, so the console counts it as denied, as the Host's figures of a tool's use do.
 import { badge } from "../ui/layout.js";
 
 const HELD = "APPROVAL_REQUIRED";

@@ -143,6 +143,7 @@ proptest! {
                     credential: Some(varied(5) % 2),
                     request: varied(6),
                     is_denied: sort % 7 == 0,
+                    is_held: false,
                     call: Some(call),
                 };
                 if reloads && n == sort % count {

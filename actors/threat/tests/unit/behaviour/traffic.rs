@@ -137,6 +137,7 @@ impl Traffic {
             credential: Some(session.token),
             request: if self.chance(0.1) { tool } else { self.below(u32::MAX) },
             is_denied,
+            is_held: false,
             call: Some(Call { tool, session: session.id, result_bytes, destinations: Vec::new() }),
         });
         self.log.last_mut().unwrap()

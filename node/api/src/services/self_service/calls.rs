@@ -67,8 +67,8 @@ impl Own {
             if let Ok(maker) = event.principal_id.parse::<PrincipalId>() {
                 call.agent = agent(&view, maker, me);
             }
-            call.requestable =
-                event.outcome() == Outcome::Denied && self.calls.could_request(&view, caller, &call.tool);
+            let is_denied = event.outcome() == Outcome::Denied && awaited(&call).is_none();
+            call.requestable = is_denied && self.calls.could_request(&view, caller, &call.tool);
             calls.push(call);
         }
         Box::pin(self.note_decisions(granted.tenant(), &mut calls)).await?;
