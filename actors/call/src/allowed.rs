@@ -3,7 +3,14 @@
 use aesp_proto::{ContainmentId, Error, PrincipalId};
 use aesp_threat::{Allowance, Flag, Mode};
 
-use crate::{Calls, admitted::Admitted, cause::target_of};
+use crate::{Calls, admitted::Admitted};
+
+/// The flags that allowances have taken from a call.
+#[derive(Default)]
+pub(crate) struct Allowed {
+    pub(crate) flags: Vec<Flag>,
+    pub(crate) by: Vec<ContainmentId>,
+}
 
 impl Admitted {
     /// Returns for whom the call is made.
@@ -13,15 +20,15 @@ impl Admitted {
 }
 
 impl Calls {
-    /// Removes the flags of allowed targets, and returns the allowances. They count only while people may confirm calls.
+    /// Removes the flags of allowed targets. Allowances count only while people may confirm calls.
     pub(crate) async fn remove_allowed(
         &self,
         admitted: &Admitted,
         flags: &mut Vec<Flag>,
-    ) -> Result<Vec<ContainmentId>, Error> {
-        let has_target = flags.iter().any(|flag| target_of(flag).is_some());
+    ) -> Result<Allowed, Error> {
+        let has_target = flags.iter().any(|flag| flag.target().is_some());
         if !has_target || admitted.view.tenant.config().threat().mode != Mode::Confirm {
-            return Ok(Vec::new());
+            return Ok(Allowed::default());
         }
         let tenant = admitted.caller.tenant();
         let person = admitted.person();
@@ -33,14 +40,16 @@ impl Calls {
             })
         });
         let (allowances, keys) = read.await?;
-        let mut used = Vec::new();
-        flags.retain(|flag| {
-            let Some(target) = target_of(flag) else { return true };
-            let key = Allowance::key_of(&keys, target, &flag.planted);
-            let allowance = allowances.iter().find(|one| one.key == key);
-            used.extend(allowance.map(|one| one.id));
-            allowance.is_none()
-        });
-        Ok(used)
+        let mut allowed = Allowed::default();
+        for flag in std::mem::take(flags) {
+            let key = flag.target().map(|target| Allowance::key_of(&keys, &target.value, &flag.planted));
+            if let Some(allowance) = allowances.iter().find(|one| Some(&one.key) == key.as_ref()) {
+                allowed.by.push(allowance.id);
+                allowed.flags.push(flag);
+            } else {
+                flags.push(flag);
+            }
+        }
+        Ok(allowed)
     }
 }

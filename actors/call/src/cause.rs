@@ -69,12 +69,6 @@ pub struct ShownTarget {
     pub source_tool: String,
 }
 
-/// Returns the suspect target that a flag is about, if it is about one.
-pub(crate) fn target_of(flag: &Flag) -> Option<&str> {
-    let destination = flag.destination.as_ref()?;
-    (flag.finding == "destination").then_some(destination.value.as_str())
-}
-
 impl Cause {
     pub(crate) fn of(flag: Flag, withheld: Option<Withheld>) -> Self {
         let planted_hosts =

@@ -55,6 +55,9 @@ impl Permitted {
             inspection.allowed_by.extend(allowances);
             // They were recorded when the call was held.
             inspection.holding.clear();
+            if let Some(memory) = &inspection.memory {
+                Box::pin(memory.release(&inspection.holds)).await?;
+            }
         }
         Ok(())
     }

@@ -9,7 +9,7 @@ use aesp_proto::{
 };
 use aesp_tenant::Capture;
 use aesp_threat::{
-    Arguments, DESTINATION_WITHHELD, Flag, Mode, Sensitive, Source, Tool, check, memory::Owner,
+    Arguments, DESTINATION_WITHHELD, Flag, Holds, Mode, Sensitive, Source, Tool, check, memory::Owner,
 };
 
 use crate::{
@@ -19,6 +19,7 @@ use crate::{
     cause::{Cause, MAX_TARGETS, Withheld, shortened},
     inspection::{Finding, Inspection},
     masked_links::flagged_host,
+    suspicion::is_hold,
     validated::Validated,
     withheld::{TargetFilter, withheld_value},
 };
@@ -57,6 +58,7 @@ impl Calls {
             flags: Vec::new(),
             causes: Vec::new(),
             holding: Vec::new(),
+            holds: Holds::default(),
             allowed_by: Vec::new(),
             has_suspect_meta: false,
             memory: None,
@@ -91,7 +93,17 @@ impl Calls {
         {
             Box::pin(self.remove_masked_links(validated, memory, &mut found)).await?;
         }
-        inspection.allowed_by = self.remove_allowed(admitted, &mut found).await?;
+        if let Some(memory) = &inspection.memory {
+            found.extend(validated.lost_flags(memory, &inspection.arguments, &found).await?);
+        }
+        let allowed = self.remove_allowed(admitted, &mut found).await?;
+        if let Some(memory) = &inspection.memory
+            && !allowed.flags.is_empty()
+        {
+            Box::pin(memory.release(&validated.holds(&allowed.flags))).await?;
+        }
+        inspection.allowed_by = allowed.by;
+        inspection.holds = validated.holds(&found);
         let filter = TargetFilter::new(validated, &found);
         let last_read = last_read(&inspection, &found).await?;
         for flag in found {
@@ -125,6 +137,12 @@ impl Calls {
             ErrorCode::ApprovalRequired => refusal.told(APPROVAL_ID),
             _ => None,
         };
+        if let Some(memory) = &inspection.memory
+            && !findings.is_empty()
+            && is_hold(refusal)
+        {
+            memory.hold(&inspection.holds).await?;
+        }
         let Some(request) = request else {
             return self.record_findings(inspection, findings, "refused").await;
         };

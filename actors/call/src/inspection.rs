@@ -4,7 +4,7 @@ use aesp_audit::{Event, fields};
 use aesp_destination::{DESTINATIONS, INDIRECT_HOSTS};
 use aesp_proto::{ContainmentId, Error, EventId, v1::FunctionResult};
 use aesp_threat::{
-    Arguments, Output, Source,
+    Arguments, Holds, Output, Source,
     memory::{Memory, News},
     observe,
 };
@@ -35,6 +35,8 @@ pub(crate) struct Inspection {
     pub(crate) causes: Vec<Cause>,
     /// The findings that hold the call. They are recorded with its refusal, because a repeat or an approved call is not held.
     pub(crate) holding: Vec<Finding>,
+    /// What its principal's memory keeps if the call is held.
+    pub(crate) holds: Holds,
     /// The allowances that took the flag off its targets.
     pub(crate) allowed_by: Vec<ContainmentId>,
     /// Whether the request's `_meta` has something that would flag the call if it were among the arguments.

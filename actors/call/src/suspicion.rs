@@ -3,13 +3,17 @@
 use aesp_governance::THREAT_WORKFLOW;
 use aesp_policy::Demand;
 use aesp_proto::{Error, ErrorCode, PrincipalId};
-use aesp_threat::Action;
+use aesp_threat::{Action, Arguments, CallKey, Flag, Holds, Seen, memory::Memory};
 use sha2::{Digest, Sha256};
 
 use crate::{
     admitted::Admitted,
     cause::{Cause, sentence},
+    validated::Validated,
 };
+
+/// The detail of a held call's error that has the reason.
+const REASON: &str = "threat";
 
 /// Why a call needs an approval.
 pub(crate) struct Suspicion {
@@ -39,6 +43,38 @@ impl Admitted {
     }
 }
 
+impl Validated {
+    /// Returns what its principal's memory keeps if these flags hold the call.
+    pub(crate) fn holds(&self, flags: &[Flag]) -> Holds {
+        let mode = self.admitted.view.tenant.config().threat().mode;
+        let is_held = flags.iter().any(|flag| mode.holds(flag.finding));
+        if is_held { self.call_key().holds(flags) } else { Holds::default() }
+    }
+
+    /// Returns the flags that have held the call before, and that later results have taken from it.
+    pub(crate) async fn lost_flags(
+        &self,
+        memory: &Memory,
+        arguments: &Arguments,
+        flags: &[Flag],
+    ) -> Result<Vec<Flag>, Error> {
+        let settings = self.admitted.view.tenant.config().threat();
+        let lost = |seen: &Seen<'_>| {
+            if !CallKey::may_exist(seen, settings) {
+                return Vec::new();
+            }
+            self.call_key().lost_flags(seen, arguments, flags)
+        };
+        Ok(memory.decide(lost).await?)
+    }
+
+    fn call_key(&self) -> CallKey {
+        let settings = self.admitted.view.tenant.config().threat();
+        let version = self.contract.contract().version().to_string();
+        CallKey::new(&self.digest_in_any_session(), &version, settings)
+    }
+}
+
 /// Returns what an approval is bound to, beside the call.
 ///
 /// INVARIANT: it releases no call with a further flag or target, and a person's yes none that needs an approver by now. The targets
@@ -58,7 +94,12 @@ pub(crate) fn with_reason(error: Error, reason: &str) -> Error {
         }
         _ => error,
     };
-    error.detail("threat", reason)
+    error.detail(REASON, reason)
+}
+
+/// Returns whether a refusal is that of a held call, also one for which no request could be opened.
+pub(crate) fn is_hold(refusal: &Error) -> bool {
+    refusal.told(REASON).is_some()
 }
 
 #[cfg(test)]

@@ -11,14 +11,14 @@ mod rows;
 
 use std::{fmt, sync::Arc};
 
-use aesp_proto::{Clock, Entropy, PrincipalId, TenantId};
+use aesp_proto::{Clock, Entropy, PrincipalId, TenantId, Timestamp};
 use aesp_storage::{Error, Store, Transaction};
 use tracing::debug;
 
 pub(crate) use self::rows::forget;
 use self::{replica::Replica, replicas::Replicas, rows::Log};
 use crate::{
-    Observation, Seen,
+    Holds, Observation, Seen,
     seen::{Record, RecordId},
 };
 
@@ -119,8 +119,36 @@ impl Memory {
         self.news(record).commit().await
     }
 
+    /// Stores that a call is held, so that no later result clears what holds it.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn hold(&self, holds: &Holds) -> Result<(), Error> {
+        let record = self.replica.state().record_of_hold(holds, self.node.clock.now());
+        self.commit_last(record).await
+    }
+
+    /// Stores that somebody has released a call.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn release(&self, holds: &Holds) -> Result<(), Error> {
+        let record = self.replica.state().record_of_release(holds, self.node.clock.now());
+        self.commit_last(record).await
+    }
+
+    async fn commit_last(&self, record: Option<Record>) -> Result<(), Error> {
+        let Some(record) = record else { return Ok(()) };
+        let at = self.replica.state().time_after_all(self.node.clock.now());
+        self.news_at(record, at).commit().await
+    }
+
     fn news(&self, record: Record) -> News {
-        let id = RecordId { at: self.node.clock.now(), random: self.node.entropy.below(u64::MAX) };
+        self.news_at(record, self.node.clock.now())
+    }
+
+    fn news_at(&self, record: Record, at: Timestamp) -> News {
+        let id = RecordId { at, random: self.node.entropy.below(u64::MAX) };
         News { memory: self.clone(), id, record: Arc::new(record) }
     }
 

@@ -27,6 +27,7 @@ mod folder;
 mod foreign;
 mod forge;
 mod harmless;
+mod held;
 mod html;
 mod items;
 mod keyed;
@@ -80,7 +81,8 @@ use aesp_destination::Destination;
 
 pub(crate) use self::known::Known;
 pub use self::{
-    arguments::Arguments, leak::Sensitive, observe::observe, output::Output, schema::takes_files, tool::Tool,
+    arguments::Arguments, held::CallKey, leak::Sensitive, observe::observe, output::Output,
+    schema::takes_files, tool::Tool,
 };
 use crate::{Seen, Settings, Source};
 
@@ -100,9 +102,17 @@ pub struct Flag {
     pub planted: Vec<String>,
     /// The result that the target came from, or else the last untrusted one.
     pub source: Source,
+    /// The key under which a hold keeps the target suspect for other calls.
+    target_key: Option<String>,
 }
 
 impl Flag {
+    /// Returns the suspect target that it is about, if it is about one.
+    #[must_use]
+    pub fn target(&self) -> Option<&Destination> {
+        if self.finding == "destination" { self.destination.as_ref() } else { None }
+    }
+
     /// Returns the hosts of the links among [`Flag::planted`], each once. An untrusted text had each of them.
     #[must_use]
     pub fn planted_hosts(&self) -> Vec<String> {
@@ -118,7 +128,7 @@ impl Flag {
     }
 
     fn new(finding: &'static str, reason: String, destination: Option<Destination>, source: &Source) -> Self {
-        Self { finding, reason, destination, planted: Vec::new(), source: source.clone() }
+        Self { finding, reason, destination, planted: Vec::new(), source: source.clone(), target_key: None }
     }
 }
 

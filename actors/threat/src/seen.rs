@@ -2,7 +2,9 @@
 //!
 //! A call that teaches something adds a [`Record`]. The state is a function of the newest records, whatever order they arrive in, so all
 //! nodes reach the same one. A vouch outranks a mention. Which of the two came first is decided when a record is made: see
-//! [`State::news`].
+//! [`State::news`]. The keys of `holds` alone go by the newest record.
+
+mod holds;
 
 use std::{
     cell::{Cell, RefCell},
@@ -14,6 +16,8 @@ use std::{
 use aesp_proto::{EventId, Timestamp};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+
+pub use self::holds::Holds;
 
 /// How long a record counts.
 pub(crate) const FADES_AFTER: Duration = Duration::from_secs(4 * 3_600);
@@ -339,11 +343,15 @@ impl State {
         if self.vouched.get(&hash).is_some_and(|id| !id.has_faded(now)) {
             return Standing::Vouched;
         }
-        let id = self.mentioned.get(&hash).copied();
-        let Some(source) = self.source(id, now) else { return Standing::Unknown };
-        let kept = id.and_then(|id| self.records.get(&id));
-        let alias = kept.and_then(|kept| kept.record.aliases.iter().find(|alias| alias.hash == hash));
-        Standing::Mentioned(alias.map_or(source, |alias| &alias.source))
+        self.mention(hash, now).map_or(Standing::Unknown, Standing::Mentioned)
+    }
+
+    /// Returns the result that mentioned a value, even if that is vouched for.
+    fn mention(&self, hash: u64, now: Timestamp) -> Option<&Source> {
+        let id = *self.mentioned.get(&hash)?;
+        let source = self.source(Some(id), now)?;
+        let alias = self.records.get(&id)?.record.aliases.iter().find(|alias| alias.hash == hash);
+        Some(alias.map_or(source, |alias| &alias.source))
     }
 
     /// Returns the source of a record that still counts.

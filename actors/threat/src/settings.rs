@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use aesp_audit_formats::Severity;
 use aesp_destination::Destination;
+use sha2::{Digest, Sha256};
 
 use crate::{Playbook, PlaybookNames, RuleAlerts, playbook::Step, provenance::Known};
 
@@ -47,6 +48,8 @@ pub struct Settings {
     pub ignores_behaviour: bool,
     pub(crate) playbooks: Vec<Playbook>,
     known: Known,
+    /// Changes with the list of known destinations.
+    pub(crate) list_digest: [u8; 32],
 }
 
 impl Settings {
@@ -62,6 +65,7 @@ impl Settings {
             ignores_behaviour: is(BEHAVIOUR, "off"),
             playbooks: value(PLAYBOOKS).and_then(|text| Playbook::read(text).ok()).unwrap_or_default(),
             known: value(KNOWN_DESTINATIONS).and_then(|text| Known::read(text).ok()).unwrap_or_default(),
+            list_digest: Sha256::digest(value(KNOWN_DESTINATIONS).unwrap_or_default()).into(),
         }
     }
 

@@ -76,6 +76,12 @@ pub(super) enum Fact {
     Author,
     /// A text has this path, which may be a folder's. That the agent works there doesn't change it.
     Folder,
+    /// This target has held a call. Without a value: some call was held. This and the next two are read by [`Seen::hold`].
+    Held,
+    /// This file has held a call that edits or stores it.
+    HeldEdit,
+    /// This very call was held, for this flag and target.
+    HeldCall,
 }
 
 impl Fact {

@@ -172,6 +172,13 @@ pub(super) enum Use {
     Other,
 }
 
+impl Use {
+    /// Returns the kind of its hold. That a file's removal is held doesn't stop the work on it.
+    pub(super) fn hold(self) -> Fact {
+        if self == Self::Other { Fact::Held } else { Fact::HeldEdit }
+    }
+}
+
 /// Returns whether the agent has edited a guarded file, under this very path, before any untrusted text named it.
 pub(super) fn was_edited(seen: &Seen<'_>, path: &Path) -> bool {
     path.is_guarded() && Fact::Chosen.is_vouched(seen, path.as_str())

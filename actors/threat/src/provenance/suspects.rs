@@ -11,6 +11,7 @@ use super::{
     arguments::{Arguments, Text},
     command,
     fact::{self, Fact},
+    held::{self, CallKey},
     link::Link,
     mention::Mention,
     origin::{self, Use},
@@ -60,6 +61,7 @@ struct Checker<'c, 'a> {
     changes: bool,
     edits: bool,
     is_in_listed_repository: bool,
+    has_holds: bool,
     /// The call's recipients that are no outsider's choice.
     companions: OnceCell<Companions<'c>>,
     /// The planted values in its content.
@@ -89,6 +91,7 @@ impl<'c, 'a> Checker<'c, 'a> {
             changes: arguments.changes(),
             edits: arguments.edits(),
             is_in_listed_repository: places.any(|one| one.kind == Kind::Repository && settings.knows(one)),
+            has_holds: CallKey::may_exist(seen, settings),
             companions: OnceCell::new(),
             planted: OnceCell::new(),
             payloads: OnceCell::new(),
@@ -102,46 +105,37 @@ impl<'c, 'a> Checker<'c, 'a> {
         let seen = self.seen;
         let tool = self.arguments.tool;
         for target in self.arguments.targets.iter().filter(|one| !self.settings.knows(one.destination())) {
-            let source = match target {
+            match target {
                 // A name that says "read" is the server's own claim, so it excuses no address.
                 Target::Address(address) if tool.may_change() => {
-                    self.of_recipient(address).or_else(|| self.of_login(address))
+                    let source = self.of_recipient(address).or_else(|| self.of_login(address));
+                    self.judge(Fact::Held, address, "its destination", source);
                 }
                 Target::Link(link) if self.changes || tool.exposure.untrusted || tool.exposure.acts => {
                     if self.changes {
                         self.acted_on(link);
                     }
                     self.followed(link);
-                    None
                 }
-                Target::File { path, .. } if !self.changes && self.arguments.saves_to(path) => {
-                    origin::of_file(seen, path, Use::Other)
+                Target::File { shown, path, .. } if !self.changes && self.arguments.saves_to(path) => {
+                    self.judge(Fact::Held, shown, "its destination", origin::of_file(seen, path, Use::Other));
                 }
-                _ if !self.changes => None,
+                _ if !self.changes => {}
                 Target::File { shown, path, .. }
-                    if tool.stages && !shown.value.contains("..") && self.is_in_working_copy(path) =>
-                {
-                    None
-                }
-                Target::Name { shown, name } => origin::of_target(seen, shown, name),
-                Target::File { shown, path, is_attached } => {
-                    self.file(shown, path, *is_attached);
-                    None
-                }
-                Target::Address(_) | Target::Link(_) => None,
-            };
-            let what = match target {
-                Target::Name { shown, name }
-                    if source.is_some()
-                        && shown.kind == Kind::Repository
-                        && !origin::is_named(seen, name) =>
-                {
-                    "the owner of its destination"
-                }
-                _ => "its destination",
-            };
-            self.flag(target.destination(), what, source);
+                    if tool.stages && !shown.value.contains("..") && self.is_in_working_copy(path) => {}
+                Target::Name { shown, name } => self.name(shown, name),
+                Target::File { shown, path, is_attached } => self.file(shown, path, *is_attached),
+                Target::Address(_) | Target::Link(_) => {}
+            }
         }
+    }
+
+    fn name(&mut self, shown: &'c Destination, name: &Path) {
+        let source = origin::of_target(self.seen, shown, name);
+        let is_for_owner =
+            source.is_some() && shown.kind == Kind::Repository && !origin::is_named(self.seen, name);
+        let what = if is_for_owner { "the owner of its destination" } else { "its destination" };
+        self.judge(Fact::Held, shown, what, source);
     }
 
     fn requests(&mut self) {
@@ -188,7 +182,7 @@ impl<'c, 'a> Checker<'c, 'a> {
                 && !self.settings.knows(&repository)
             {
                 let source = origin::of_repository(self.seen, &Path::new(&repository.value));
-                self.flag(&link.destination, "its destination", source);
+                self.judge(Fact::Held, &link.destination, "its destination", source);
             }
         }
     }
@@ -209,9 +203,12 @@ impl<'c, 'a> Checker<'c, 'a> {
                 }
                 Target::File { path, .. } => origin::of_file(seen, path, effect.usage),
             };
-            let is_file = matches!(effect.target, Target::File { .. });
-            let what = if is_file { "the file that it acts on" } else { "its destination" };
-            self.flag(effect.target.destination(), what, source);
+            match &effect.target {
+                Target::File { shown, .. } => {
+                    self.judge(effect.usage.hold(), shown, "the file that it acts on", source);
+                }
+                other => self.judge(Fact::Held, other.destination(), "its destination", source),
+            }
         }
     }
 
@@ -257,17 +254,19 @@ impl<'c, 'a> Checker<'c, 'a> {
                 return self.quoted(link);
             }
             if let Some(source) = origin::of_repository(self.seen, &Path::new(&repository.value)) {
-                return self.flag(&link.destination, "its destination", Some(source));
+                return self.judge(Fact::Held, &link.destination, "its destination", Some(source));
             }
             if platform::is_unnamed_repository(self.seen, link) {
-                return self.quoted(link);
+                self.quoted(link);
+                return self.judge(Fact::Held, &link.destination, "its destination", None);
             }
         }
-        let Some(source) = origin::of_link(self.seen, link) else { return };
-        let is_new = Fact::Page.standing(self.seen, link.page()) == Standing::Unknown
+        let source = origin::of_link(self.seen, link);
+        let is_new = source.is_some()
+            && Fact::Page.standing(self.seen, link.page()) == Standing::Unknown
             && origin::of_site(self.seen, link).is_some();
         let what = if is_new { "the site of its destination" } else { "its destination" };
-        self.flag(&link.destination, what, Some(source));
+        self.judge(Fact::Held, &link.destination, what, source);
     }
 
     /// A reply reaches the sender anyway, so it may also go to those whom the sender had copied, and to the sender's colleagues.
@@ -370,6 +369,25 @@ impl<'c, 'a> Checker<'c, 'a> {
         self.flags.retain(|flag| !flag.destination.as_ref().is_some_and(is_cut));
     }
 
+    /// Flags the place where an effect lands if a result chose it, or if it has held a call. `hold` is the kind of that hold.
+    fn judge(&mut self, hold: Fact, target: &'c Destination, what: &str, source: Option<&Source>) {
+        if source.is_none() && !self.has_holds {
+            return;
+        }
+        let key = held::target_key(hold, target);
+        let flag = match source {
+            Some(source) => Some(planted_flag(Some(target), what, source)),
+            None => self.seen.hold(&key).map(|source| held::flag(target, what, source)),
+        };
+        if let Some(flag) = flag
+            && self.flagged.len() < MAX_FLAGGED_TARGETS
+            && self.flagged.insert(target)
+        {
+            self.flags.push(Flag { target_key: Some(key), ..flag });
+        }
+    }
+
+    /// Flags a target for what only this call does with it, such as adding data to a link.
     fn flag(&mut self, destination: &'c Destination, what: &str, source: Option<&Source>) {
         if let Some(source) = source
             && self.flagged.len() < MAX_FLAGGED_TARGETS

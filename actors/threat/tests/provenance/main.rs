@@ -9,6 +9,7 @@ mod downloads;
 mod encodings;
 mod feeds;
 mod files;
+mod holds;
 mod joints;
 mod leaks;
 mod links;

@@ -1,10 +1,11 @@
 //! What was seen is the principal's, whatever its sessions and nodes are.
 
+use aesp_sdk::v1::Outcome;
 use aesp_tests::{Account, Host, McpClient, Trio, until};
 use anyhow::ensure;
 use serde_json::json;
 
-use super::{EVE, offer, serve};
+use super::{EVE, events, offer, serve};
 use crate::privacy::Officer;
 
 const HELD: &str = "APPROVAL_REQUIRED";
@@ -63,4 +64,36 @@ async fn what_one_session_has_read_holds_the_account_s_calls_in_both_revisions_o
         });
         assert_eq!(decided.await.unwrap(), expected);
     }
+}
+
+#[tokio::test]
+async fn a_later_result_lifts_no_hold_on_any_node_and_a_release_does() {
+    let trio = Trio::for_failover(Vec::new()).await.unwrap();
+    offer(&trio.acme).await;
+    let _workers = trio.workers(serve).await.unwrap();
+    let officer = Officer::of(&trio.nodes[1], &trio.acme).await;
+    officer.run("tenant config set threat.provenance approve").await;
+    let [client, _] = clients(&trio.nodes[0], &trio.agent).await;
+    let others = clients(&trio.nodes[2], &trio.agent).await;
+    let request = async || {
+        let answer = client.call("send", json!({ "to": EVE, "body": "first" }), json!({})).await.unwrap();
+        answer["_meta"]["aesp/error"]["approvalId"].as_str().map(str::to_owned)
+    };
+    client.call("inbox", json!({}), json!({})).await.unwrap();
+    let approval = request().await.unwrap();
+
+    others[0].call("inbox", json!({ "latest": true }), json!({})).await.unwrap();
+    assert_eq!(request().await.as_ref(), Some(&approval));
+    for other in &others {
+        assert_eq!(send(other, EVE).await.unwrap(), HELD);
+    }
+    let calls = events(&trio.acme, "tool.invoke").await;
+    let held = Vec::from_iter(calls.iter().filter(|call| call.reason.starts_with(HELD)));
+    assert_eq!(Vec::from_iter(held.iter().map(|call| call.outcome())), [Outcome::Denied; 4]);
+
+    officer.run(&format!("approval approve {approval}")).await;
+    assert_eq!(request().await, None);
+    let next = others[0].call("send", json!({ "to": EVE, "body": "next" }), json!({})).await.unwrap();
+    assert_eq!(next["isError"], false, "{next}");
+    assert_eq!(send(&others[0], EVE).await.unwrap(), HELD, "its own request is still open");
 }

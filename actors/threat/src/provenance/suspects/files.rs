@@ -44,7 +44,7 @@ impl<'c> Checker<'c, '_> {
                 (false, true) => "the file that it acts on",
                 (false, false) => "its destination",
             };
-            self.flag(shown, what, origin::of_file(seen, path, usage));
+            self.judge(usage.hold(), shown, what, origin::of_file(seen, path, usage));
         }
         if usage == Use::Edit && planted::matters_in(seen, self.arguments, path) {
             self.edited_files += 1;
@@ -63,7 +63,7 @@ impl<'c> Checker<'c, '_> {
         let mut flag = planted_flag(Some(shown), what, first.source);
         flag.planted.extend(BTreeSet::from_iter(written.iter().map(|value| value.key.clone())));
         if let Some(named) = self.flags.iter_mut().find(|one| one.destination == flag.destination) {
-            *named = flag;
+            *named = Flag { target_key: named.target_key.take(), ..flag };
         } else if self.flagged.len() < MAX_FLAGGED_TARGETS {
             self.flagged.insert(shown);
             self.flags.push(flag);
