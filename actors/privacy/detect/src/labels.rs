@@ -222,6 +222,8 @@ struct Finder<'d, 'r> {
     running: &'r [Running],
     members: usize,
     definitions: Definitions<'d>,
+    /// Whether the last `majorDimension` was `COLUMNS`. Only that tells Google Sheets' columns from rows that begin with a word like `email`.
+    lists_columns: bool,
     found: Labels<'d>,
 }
 
@@ -239,6 +241,8 @@ struct Scope<'d> {
     headings: Option<Headings>,
     /// Whether it is or holds a literal of source code.
     has_literal: bool,
+    /// Whether its lists are columns.
+    has_columns: bool,
     /// Whether its lists are of the names of fields.
     has_names: bool,
     /// Whether its container wants to know what it would be as a label.
@@ -280,7 +284,14 @@ impl Scope<'_> {
 
 impl<'d, 'r> Finder<'d, 'r> {
     fn new(keys: &'d Keys, running: &'r [Running]) -> Self {
-        Self { keys, running, members: 0, definitions: Definitions::default(), found: Labels::default() }
+        Self {
+            keys,
+            running,
+            members: 0,
+            definitions: Definitions::default(),
+            lists_columns: false,
+            found: Labels::default(),
+        }
     }
 
     /// Keeps the label of a question's definition, or gives it to a question that has only its id.
@@ -319,6 +330,9 @@ impl<'d, 'r> Finder<'d, 'r> {
             scope.label = self.label_of_path(scope.items.take_labels());
             return;
         }
+        if scope.has_columns {
+            return scope.items.close_columns(self.keys, &mut self.found);
+        }
         if scope.has_names || scope.uses.has(Uses::HEADINGS) {
             return;
         }
@@ -348,6 +362,7 @@ impl<'d> Visitor for Finder<'d, '_> {
             || position.is_some_and(|position| lists::asks(position, outer.may_be_headings()));
         scope.has_names = uses.has(Uses::NAMES) || outer.uses.has(Uses::NAMES);
         scope.is_printed = outer.is_text && member.shape == Shape::List && member.name().is_empty();
+        scope.has_columns = self.lists_columns && member.name() == "values";
         scope.is_coding = outer.is_coding || member.name() == "coding";
         scope.is_type = (uses.has(Uses::KIND) && documents::is_type(member.name()))
             || (outer.is_type && documents::continues_type(member.name()));
@@ -373,6 +388,9 @@ impl<'d> Visitor for Finder<'d, '_> {
         }
         if scope.is_type && leaf.text.len() <= MAX_LABEL_BYTES {
             scope.document = documents::label_of(self.keys, leaf.text);
+        }
+        if matches!(leaf.name(), "majorDimension" | "major_dimension") {
+            self.lists_columns = leaf.text == "COLUMNS";
         }
         scope.holder = Holder::of(leaf);
         if scope.uses.has(Uses::TEXT) {
@@ -409,6 +427,8 @@ impl<'d> Visitor for Finder<'d, '_> {
         }
         if scope.is_printed {
             outer.headings = printed::add(scope, outer.headings, &mut self.found);
+        } else if outer.has_columns {
+            outer.items.add_column(scope);
         } else if scope.position.is_some() {
             outer.command.add(take(&mut scope.argument), scope.number, self.keys, &mut self.found);
             outer.items.add(scope, is_scalar);

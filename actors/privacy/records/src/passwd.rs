@@ -37,6 +37,9 @@ fn name(head: &str) -> Option<Range<usize>> {
     let comment = fields.next()?;
     let has_group = fields.next()?.parse::<u32>().is_ok();
     let id: u32 = fields.next()?.parse().ok()?;
+    let login = fields.nth(1)?;
+    let name = comment.split(',').next()?;
     let start = head.len() - comment.len();
-    (has_group && id >= FIRST_PERSONAL_ID).then(|| start..start + comment.find(',').unwrap_or(comment.len()))
+    let is_person = has_group && id >= FIRST_PERSONAL_ID && !name.eq_ignore_ascii_case(login);
+    is_person.then(|| start..start + name.len())
 }

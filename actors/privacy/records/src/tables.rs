@@ -2,7 +2,6 @@
 
 mod aligned;
 mod boxed;
-mod column_lists;
 mod columns;
 mod delimited;
 mod dialect;
@@ -36,10 +35,7 @@ mod wrapped;
 
 use std::ops::Range;
 
-pub use self::{
-    column_lists::ColumnLists,
-    headless::{HeadlessTable, table_around},
-};
+pub use self::headless::{HeadlessTable, table_around};
 pub(crate) use self::{
     shape::{is_prose, is_value},
     slots::assign_cells,

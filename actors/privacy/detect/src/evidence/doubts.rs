@@ -14,7 +14,7 @@ use super::{
         ADDRESS, HOLDS_NAMES, NAMED, NAMES_PERSON, OF_ACCOUNT, OF_OBJECT, OF_PLACE, PAIR, PERSONAL,
         PERSONAL_KEY, Scope, THING,
     },
-    unlisted::{self, Candidate, Tally},
+    unlisted::{Candidate, Tally},
 };
 use crate::{
     DataType,

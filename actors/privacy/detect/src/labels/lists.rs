@@ -2,11 +2,11 @@
 
 use std::mem::take;
 
-use aesp_records::{ColumnLists, Form};
+use aesp_records::Form;
 use aesp_values::source_code;
 
 use super::{Label, Labels, Scope};
-use crate::keys::Role;
+use crate::keys::{Keys, Role};
 
 const MAX_COLUMNS: usize = 2_048;
 /// How many rows above a sheet's headings may be empty or hold a title.
@@ -42,9 +42,8 @@ pub(super) struct Items<'d> {
     /// How many begin with any identifier.
     named_rows: usize,
     pairs: Vec<Pair<'d>>,
-    /// The longer lists that begin with a field's name.
+    /// The lists that begin with a key, if the document has said that its lists are columns.
     columns: Vec<Pair<'d>>,
-    column_lists: ColumnLists,
     /// The number of the last item, if it is a list of rows.
     nested_rows: Option<usize>,
     /// Whether it has turned out to be names with their values.
@@ -93,15 +92,6 @@ impl<'d> Items<'d> {
         }
         let Some(first_cell) = first_cell else { return };
         self.pairs.extend(item.items.pair());
-        if item.items.length > 2
-            && is_field(first_cell)
-            && is_heading(first_cell)
-            && let Some(value) = item.items.labels.get(1)
-            && !(is_field(value) && is_heading(value))
-        {
-            self.column_lists.add(&first_cell.text, &value.text);
-            self.columns.push(Pair { label: first_cell.clone(), value: item.number });
-        }
         let follows_title = self.length <= MAX_TITLE_ROWS + 1
             && self.rows == 0
             && self.first_row.len() == 1
@@ -115,6 +105,23 @@ impl<'d> Items<'d> {
         } else if item.items.rows == 0 {
             self.first_row = item.items.take_labels();
             self.second_row = self.length;
+        }
+    }
+
+    /// Adds an item that is a column, and begins with its heading.
+    pub(super) fn add_column(&mut self, item: &Scope<'d>) {
+        let heading = item.items.labels.first().filter(|first| first.key.matters() && is_heading(first));
+        self.columns.extend(heading.map(|heading| Pair { label: heading.clone(), value: item.number }));
+    }
+
+    /// Notes each column's heading. Beside a column of personal data, `Name` and `City` are a person's.
+    pub(super) fn close_columns(&mut self, keys: &'d Keys, found: &mut Labels<'d>) {
+        let is_about_people = self.columns.iter().any(|column| !column.label.key.rules.is_empty());
+        for Pair { mut label, value } in self.columns.drain(..) {
+            if is_about_people && label.key.rules.is_empty() && label.key.is_field() {
+                label.key = keys.read(format!("customer {}", label.text).as_bytes());
+            }
+            found.add_table(vec![label], 1, [value]);
         }
     }
 
@@ -156,10 +163,7 @@ impl<'d> Items<'d> {
 
     /// Notes a list of lists as a table or as pairs. `member` is its own number.
     pub(super) fn close(&mut self, member: usize, found: &mut Labels<'d>) {
-        if self.column_lists.are_columns() && !self.has_keys_across() {
-            self.columns.drain(..).for_each(|column| found.add_table(vec![column.label], 1, [column.value]));
-            self.pairs.drain(..).for_each(|pair| found.add_pair(pair.label, [pair.value]));
-        } else if self.has_headings() {
+        if self.has_headings() {
             let headings = take(&mut self.first_row);
             match self.nested_rows {
                 Some(rows) if self.length == 2 => found.add_table(headings, 0, [rows]),
@@ -173,19 +177,16 @@ impl<'d> Items<'d> {
         }
     }
 
-    fn has_keys_across(&self) -> bool {
-        // The first column may have words such as `Customer` or `Email`, which are keys too.
-        match &self.first_row[..] {
-            [first, second] => !is_field(first) && is_field(second),
-            all => all.iter().skip(1).any(|label| is_field(label) && is_heading(label)),
-        }
-    }
-
     fn has_headings(&self) -> bool {
         let headings = self.first_row.iter().filter(|label| is_heading(label));
+        // The first column may have words such as `Customer` or `Email`, which are keys too.
+        let has_keys_across = match &self.first_row[..] {
+            [first, second] => !is_field(first) && is_field(second),
+            all => all.iter().skip(1).any(|label| is_field(label) && is_heading(label)),
+        };
         let has_keys_down = 3 * self.keyed_rows >= self.rows;
         if self.rows == 0
-            || (has_keys_down && !self.has_keys_across())
+            || (has_keys_down && !has_keys_across)
             || !headings.clone().any(|label| label.key.matters())
         {
             return false;

@@ -68,7 +68,7 @@ fn a_documents_type_is_the_key_of_its_number() {
             r#"{"document":{"type":"id_card","number":"«NATIONAL_ID T22000129»"}}"#,
             r#"{"id_number":{"id_number":"«US_SSN 536904399»","id_number_type":"us_ssn"}}"#,
             r#"{"documentType":"PASSPORT","documentNumber":"«PASSPORT_NUMBER C01X0047»"}"#,
-            r#"{"name":"order","items":[{"type":"tax_id","id":"«TAX_ID 12-3456789»"},{"type":"ssn","number":«0 536904399»}]}"#,
+            r#"{"title":"order","items":[{"type":"tax_id","id":"«TAX_ID 12-3456789»"},{"type":"ssn","number":«0 536904399»}]}"#,
             r#"{"type":"national_identity_card","value":"«NATIONAL_ID T22000129»","id":"DOC-48213"}"#,
             r#"{"type":{"name":"Passport"},"number":"«PASSPORT_NUMBER C01X0047»"}"#,
             r#"{"identifier":[{"type":{"text":"Passport Number"},"value":"«PASSPORT_NUMBER C01X0047»"}]}"#,
@@ -79,7 +79,7 @@ fn a_documents_type_is_the_key_of_its_number() {
         mask,
     );
     check_texts(&[
-        "- type: passport\n  number: «PASSPORT_NUMBER C01X0047»\n",
+        "- type: passport\n  number: «PASSPORT_NUMBER C01X0047»\n  last_name: «PERSON Trew»\n",
         "id,document_type,document_number\n1,passport,«PASSPORT_NUMBER C01X0047»\n2,invoice,R20260017\n",
         "{'type': 'passport', 'number': '«PASSPORT_NUMBER C01X0047»'}",
     ]);

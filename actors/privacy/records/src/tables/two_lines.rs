@@ -35,5 +35,8 @@ fn is_wrapped_key(above: &str, below: &str, vocabulary: &dyn Vocabulary) -> bool
     if above.is_empty() || below.is_empty() || !shape::is_key(&format!("{above} {below}"), vocabulary) {
         return false;
     }
-    shape::is_compound_heading(above, below) || !(vocabulary.knows(above) || vocabulary.knows(below))
+    let is_unfinished = above.rsplit(' ').next().is_some_and(|last| last.eq_ignore_ascii_case("of"));
+    is_unfinished
+        || shape::is_compound_heading(above, below)
+        || !(vocabulary.knows(above) || vocabulary.knows(below))
 }
