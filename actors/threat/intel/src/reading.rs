@@ -132,6 +132,9 @@ impl Reading {
         };
         if listed == 0 {
             None
+        } else if is_collapse && self.skipped.count > 0 {
+            let skipped = format!("{} entries are skipped: {}", self.skipped.count, self.skipped.example);
+            Some(format!("it has too few indicators: {listed}, after {before}, and {skipped}; {remedy}"))
         } else if is_collapse {
             Some(format!("it has too few indicators: {listed}, after {before}; {remedy}"))
         } else if min_indicators.is_none() && self.is_notice() {
