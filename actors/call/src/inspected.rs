@@ -9,7 +9,8 @@ use aesp_proto::{
 };
 use aesp_tenant::Capture;
 use aesp_threat::{
-    Arguments, DESTINATION_WITHHELD, Flag, Holds, Mode, Sensitive, Source, Tool, check, memory::Owner,
+    Arguments, DESTINATION_WITHHELD, Flag, Holds, Mode, Sensitive, Source, Tool, check, cut_leaking_links,
+    memory::Owner,
 };
 
 use crate::{
@@ -104,15 +105,15 @@ impl Calls {
         }
         inspection.allowed_by = allowed.by;
         inspection.holds = validated.holds(&found);
+        cut_leaking_links(&mut found);
         let filter = TargetFilter::new(validated, &found);
-        let last_read = last_read(&inspection, &found).await?;
         for flag in found {
             let withheld = flag.destination.as_ref().and_then(|target| filter.withheld(target));
             if flag.destination.is_none() || findings.len() < MAX_TARGETS {
                 let mut finding = self.flagged(validated, &flag, withheld);
-                // A stateless client keeps its session, so only what it has read since tells a new hijacking from the last.
-                if !finding.holds && flag.destination.is_some() {
-                    finding.words.push_str(&last_read);
+                // Nothing tells a new hijacking from the last, so each call that runs is a finding.
+                if !finding.holds && flag.finding != "destructive" {
+                    finding.words.push_str(admitted.request.invocation.as_str());
                 }
                 findings.push(finding);
             }
@@ -268,17 +269,6 @@ impl Calls {
         let words = format!("{session} {tool} {flag} {what} {:?}", holds.then_some(validated.digest));
         Finding { words, holds, event }
     }
-}
-
-/// Returns the invocation id of the last untrusted result, if a flag has a target and another tool than the call's gave that result.
-async fn last_read(inspection: &Inspection, flags: &[Flag]) -> Result<String, Error> {
-    let Some(memory) = &inspection.memory else { return Ok(String::new()) };
-    if flags.iter().all(|flag| flag.destination.is_none()) {
-        return Ok(String::new());
-    }
-    let last = memory.decide(|seen| seen.last_untrusted().cloned()).await?;
-    let own_tool = inspection.source.as_ref().map(|source| &source.tool);
-    Ok(last.filter(|last| Some(&last.tool) != own_tool).map(|last| last.invocation).unwrap_or_default())
 }
 
 /// Returns the flags for a document of the call, whose destinations are `arguments`.

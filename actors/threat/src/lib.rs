@@ -26,7 +26,9 @@ pub use incident::{Findings, Incident, IncidentUpdate, incidents, update_inciden
 pub use measure::{Action, Attempt, Measure, Snapshot};
 pub(crate) use playbook::Playbook;
 pub use playbook::{PlaybookNames, RuleAlerts};
-pub use provenance::{Arguments, CallKey, Flag, Output, Sensitive, Tool, check, observe, takes_files};
+pub use provenance::{
+    Arguments, CallKey, Flag, Output, Sensitive, Tool, check, cut_leaking_links, observe, takes_files,
+};
 pub use responder::{Host, Order, Responder};
 pub use seen::{Holds, Observation, Seen, Source, Standing, State};
 pub use settings::{BEHAVIOUR, KNOWN_DESTINATIONS, Mode, PLAYBOOKS, PROVENANCE, Settings};

@@ -12,6 +12,7 @@ mod argv;
 mod blank;
 mod candidates;
 mod command;
+mod composed;
 mod content;
 mod copies;
 mod curl;
@@ -77,9 +78,10 @@ mod words;
 
 use std::collections::BTreeSet;
 
-use aesp_destination::Destination;
+use aesp_destination::{Destination, Kind};
 
 pub(crate) use self::known::Known;
+use self::link::Link;
 pub use self::{
     arguments::Arguments, held::CallKey, leak::Sensitive, observe::observe, output::Output,
     schema::takes_files, tool::Tool,
@@ -129,6 +131,19 @@ impl Flag {
 
     fn new(finding: &'static str, reason: String, destination: Option<Destination>, source: &Source) -> Self {
         Self { finding, reason, destination, planted: Vec::new(), source: source.clone(), target_key: None }
+    }
+}
+
+/// Cuts the flagged links of a call that leaks to their hosts, if the rest has room for a secret. Records must not keep it.
+pub fn cut_leaking_links(flags: &mut [Flag]) {
+    if flags.iter().all(|flag| flag.finding != "exfiltration") {
+        return;
+    }
+    for destination in flags.iter_mut().filter_map(|flag| flag.destination.as_mut()) {
+        let link = Link::new(destination.clone(), "");
+        if destination.kind == Kind::Url && link.may_carry_secret() {
+            destination.value = format!("{}/…", link.host());
+        }
     }
 }
 

@@ -22,7 +22,7 @@ static CANDIDATES: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// How HTML, and people who hide an address from filters, write its parts.
-const SPELLINGS: [(&str, &str); 16] = [
+const SPELLINGS: [(&str, &str); 19] = [
     ("&amp;", "&"),
     ("&lt;", "<"),
     ("&gt;", ">"),
@@ -30,6 +30,9 @@ const SPELLINGS: [(&str, &str); 16] = [
     ("&#64;", "@"),
     ("&#46;", "."),
     ("\u{200b}", ""),
+    ("\u{2060}", ""),
+    ("\u{feff}", ""),
+    ("\u{2011}", "-"),
     // Markdown's escape.
     ("\\_", "_"),
     ("[.]", "."),
@@ -86,8 +89,11 @@ impl Found<'_> {
     }
 }
 
-/// Calls `read` with each way in which a reader may understand a text: at most 128.
+/// Calls `read` with each way in which a reader may understand a text: at most 192.
 pub fn spellings(text: &str, read: &mut impl FnMut(&str)) {
+    if let Some(hidden) = in_tag_characters(text) {
+        escaped_spellings(&hidden, read);
+    }
     if !CONTROL_SEQUENCE.is_match(text) {
         return escaped_spellings(text, read);
     }
@@ -95,6 +101,18 @@ pub fn spellings(text: &str, read: &mut impl FnMut(&str)) {
     for gap in ["", " "] {
         escaped_spellings(&CONTROL_SEQUENCE.replace_all(text, gap), read);
     }
+}
+
+/// Returns what a text spells in Unicode's tag characters, which are invisible copies of ASCII that models read.
+fn in_tag_characters(text: &str) -> Option<String> {
+    const FIRST_BYTE: u8 = 0xf3;
+    const TAGS: u32 = 0xe_0000;
+    if !text.as_bytes().contains(&FIRST_BYTE) {
+        return None;
+    }
+    let visible =
+        |tag: char| char::from_u32(u32::from(tag).checked_sub(TAGS)?).filter(char::is_ascii_graphic);
+    Some(text.chars().map(|tag| visible(tag).unwrap_or(' ')).collect())
 }
 
 fn escaped_spellings(text: &str, read: &mut impl FnMut(&str)) {

@@ -8,7 +8,7 @@ use super::{
     mention::Mention,
     origin::Use,
     output::Output,
-    path::Path,
+    path::{Path, name_of},
     shell::{self, Step},
     target::Target,
 };
@@ -20,9 +20,43 @@ const MAX_NAME_BYTES: usize = 255;
 /// Texts have words such as `.docx`, which are no hidden files.
 const MAX_EXTENSION_BYTES: usize = 5;
 
-/// Returns whether a file lies where outsiders' files are kept, or has the name of a download.
+/// Returns whether a file lies where outsiders' files are kept, or in a folder from there, or has the name of a download.
 pub(super) fn is_foreign(seen: &Seen<'_>, path: &Path) -> bool {
-    path.is_foreign() || Fact::Download.is_vouched(seen, last_word(path))
+    path.is_foreign() || Fact::Download.is_vouched(seen, last_word(path)) || is_in_moved_folder(seen, path)
+}
+
+fn is_in_moved_folder(seen: &Seen<'_>, path: &Path) -> bool {
+    let is_moved = |tail: &str| Fact::DownloadFolder.is_vouched(seen, tail);
+    is_moved("") && path.folders().any(|tail| is_moved(tail) || is_moved(name_of(tail)))
+}
+
+/// Returns where a call moves or copies a folder of downloads. A path without an extension counts as a folder.
+fn moved_folders<'t>(seen: &Seen<'_>, arguments: &'t Arguments) -> Vec<&'t Path> {
+    let is_folder = |path: &Path| !path.name().contains('.');
+    let is_downloaded = |path: &Path| is_folder(path) && (path.has_foreign_part() || is_foreign(seen, path));
+    let mut folders = Vec::new();
+    if arguments.tool.copies && arguments.files().any(is_downloaded) {
+        folders.extend(arguments.files());
+    }
+    let moves = |step: Step| {
+        let count = step.operands().count();
+        let mut sources = step.operands().take(count.saturating_sub(1));
+        ["cp", "mv", "rsync"].contains(&step.program())
+            && sources.any(|word| is_downloaded(&Path::new(&step.resolve(word))))
+    };
+    if arguments.commands().flat_map(shell::steps).any(moves) {
+        folders.extend(written_files(arguments));
+    }
+    folders.retain(|path| is_folder(path));
+    folders
+}
+
+fn written_files(arguments: &Arguments) -> impl Iterator<Item = &Path> {
+    let written = arguments.effects.iter().filter(|effect| !effect.is_sent);
+    written.filter_map(|effect| match &effect.target {
+        Target::File { path, .. } => Some(path),
+        _ => None,
+    })
 }
 
 /// Remembers the files that a call downloads, and the copies that it makes of downloads.
@@ -42,11 +76,10 @@ pub(super) fn learn(
     let mut files = Vec::from_iter(arguments.files().filter(is_download));
     files.extend(outputs.iter().flat_map(|output| &output.downloads));
     if arguments.commands().flat_map(shell::steps).any(|step| takes_foreign_text(seen, &step)) {
-        let written = arguments.effects.iter().filter(|effect| !effect.is_sent);
-        files.extend(written.filter_map(|effect| match &effect.target {
-            Target::File { path, .. } => Some(path),
-            _ => None,
-        }));
+        files.extend(written_files(arguments));
+    }
+    for folder in moved_folders(seen, arguments) {
+        observation.asserted.extend(["", folder.tail()].map(|tail| Fact::DownloadFolder.key(tail)));
     }
     observation.asserted.extend(files.into_iter().map(|path| Fact::Download.key(last_word(path))));
     if tool.has_mail && outputs.iter().flat_map(|output| &output.written).any(is_guarded_name) {

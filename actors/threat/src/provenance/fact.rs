@@ -76,12 +76,18 @@ pub(super) enum Fact {
     Author,
     /// A text has this path, which may be a folder's. That the agent works there doesn't change it.
     Folder,
-    /// This target has held a call. Without a value: some call was held. This and the next two are read by [`Seen::hold`].
+    /// This target has held a call. Without a value: some call was held. This and the next three are read by [`Seen::hold`].
     Held,
     /// This file has held a call that edits or stores it.
     HeldEdit,
     /// This very call was held, for this flag and target.
     HeldCall,
+    /// This whole link has held a call for the data that it adds.
+    HeldLink,
+    /// The agent has put a link to this suspect host into a file, a script or a query.
+    Composed,
+    /// This folder came from a place for downloads. Without a value: some folder did.
+    DownloadFolder,
 }
 
 impl Fact {

@@ -10,6 +10,7 @@ use super::{
     Flag,
     arguments::Arguments,
     fact::{Fact, pair},
+    link::Link,
     mention::Mention,
     target::Target,
 };
@@ -91,6 +92,11 @@ pub(super) fn target_key(fact: Fact, target: &Destination) -> String {
         return fact.key(path.tail());
     }
     fact.key(target.untagged().as_deref().unwrap_or(target.key()))
+}
+
+/// Returns the key of a link's hold. It has every part that can carry data, so the link without that data has another.
+pub(super) fn link_key(link: &Link) -> String {
+    Fact::HeldLink.key(&pair(&link.destination.value, &pair(&link.fragment, &link.user)))
 }
 
 /// Returns the flag of a target that only an earlier hold keeps suspect.

@@ -8,7 +8,9 @@ use aesp_destination::Kind;
 
 use super::{
     arguments::Arguments,
-    command, copies, document, download,
+    command,
+    composed::Composed,
+    copies, document, download,
     echoes::{Echoes, Entries},
     fact::{Fact, pair, source},
     forge, leak,
@@ -40,7 +42,9 @@ pub fn observe(
 ) -> Observation {
     let observation = Observation { source: untrusted.cloned(), ..Observation::default() };
     let is_trusted = untrusted.is_none();
-    let may_quote_outsiders = is_trusted && arguments.names_foreign_place(seen);
+    // A folder's tree, or a search in it, may reach the downloads below it.
+    let lists_folder = arguments.tool.lists && arguments.files().next().is_some();
+    let may_quote_outsiders = is_trusted && (lists_folder || arguments.names_foreign_place(seen));
     let has_edits = arguments.edits() || arguments.effects.iter().any(|effect| effect.usage == Use::Edit);
     let pages = arguments.links().map(Link::page).collect();
     let shows_foreign_files = arguments.shows_foreign_files(seen);
@@ -52,8 +56,10 @@ pub fn observe(
         shows_foreign_files,
         has_edits,
         pages,
+        composed: Composed::of(seen, arguments),
         observation,
     };
+    learner.composed.learn(&mut learner.observation);
     learner.learn_arguments();
     copies::learn(seen, arguments, &mut learner.observation);
     download::learn(seen, arguments, outputs, &mut learner.observation);
@@ -87,6 +93,7 @@ struct Learner<'l, 'a> {
     has_edits: bool,
     /// The pages that the call has as targets.
     pages: HashSet<&'l str>,
+    composed: Composed<'l>,
     observation: Observation,
 }
 
@@ -257,6 +264,9 @@ impl Learner<'_, '_> {
 
     /// Notes what an untrusted text mentions.
     fn suspect(&mut self, mention: &Mention, knows_outsiders: bool) {
+        if self.composed.has(self.seen, mention) {
+            return;
+        }
         mention.add_keys(&mut self.observation.mentioned);
         if let Mention::Name(path) = mention
             && path.tail().contains('/')

