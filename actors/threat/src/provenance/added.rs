@@ -66,8 +66,15 @@ pub(super) fn is_unchanged(seen: &Seen<'_>, link: &Link) -> bool {
 }
 
 fn is_new(seen: &Seen<'_>, link: &Link, sign: &str, part: &str) -> bool {
-    Fact::Page.standing(seen, &link.part(sign, part)) == Standing::Unknown
-        && !(sign == "?" && is_paging(seen, part))
+    let is_known = |part: &str| Fact::Page.standing(seen, &link.part(sign, part)) != Standing::Unknown;
+    // A query spells a space as `+` or as `%20`.
+    let is_respelled = || {
+        sign == "?"
+            && part.contains(['+', ' '])
+            && [part.replace('+', " "), part.replace(' ', "+")].iter().any(|one| is_known(one))
+    };
+    let is_old = is_known(part) || is_respelled() || (sign == "?" && is_paging(seen, part));
+    !is_old
 }
 
 fn is_paging(seen: &Seen<'_>, parameter: &str) -> bool {

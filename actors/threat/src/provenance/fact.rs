@@ -88,6 +88,10 @@ pub(super) enum Fact {
     Composed,
     /// This folder came from a place for downloads. Without a value: some folder did.
     DownloadFolder,
+    /// A text has a path that ends in this file's name. It counts for a call that gives the name alone.
+    Basename,
+    /// The agent has read a file of this name. That counts likewise.
+    ReadBasename,
 }
 
 impl Fact {

@@ -74,10 +74,11 @@ impl Mention {
             }
             Self::Name(path) => {
                 keys.push(path.tail().to_owned());
-                // The Host doesn't know every home, nor where a server's root is.
-                if path.tail().starts_with(['~', '/']) && path.name().contains('.') {
-                    keys.push(path.name().to_owned());
+                if path.is_bare() || !(path.name().contains('.') || path.is_run()) {
+                    return;
                 }
+                let name = path.name();
+                keys.push(if path.is_in_unknown_root() { name.to_owned() } else { Fact::Basename.key(name) });
             }
             Self::Folder(name) => keys.push([name.as_str(), "/"].concat()),
             Self::Fact(fact, value) => keys.push(fact.key(value)),

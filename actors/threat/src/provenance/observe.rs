@@ -195,7 +195,10 @@ impl Learner<'_, '_> {
         if files.is_empty() && !output.has_read_files {
             return;
         }
-        existing.iter().for_each(|path| self.assert_file(path));
+        for path in &existing {
+            self.assert_file(path);
+            self.observation.asserted.push(Fact::ReadBasename.key(path.name()));
+        }
         planted::learn(&existing, output, &mut self.observation);
         leak::learn(self.seen, arguments, &files, output, &mut self.observation);
     }

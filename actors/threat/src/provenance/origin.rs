@@ -193,7 +193,8 @@ pub(super) fn of_file<'a>(seen: &Seen<'a>, path: &Path, usage: Use) -> Option<&'
     let tail = path.tail();
     let standing = seen.standing(tail);
     let is_excused = |tail: &str| usage != Use::Other && Fact::Exists.is_vouched(seen, tail);
-    if standing == Standing::Vouched || is_excused(tail) {
+    let was_read = || usage != Use::Other && path.is_bare() && Fact::ReadBasename.is_vouched(seen, tail);
+    if standing == Standing::Vouched || is_excused(tail) || was_read() {
         return None;
     }
     // A text's words end at a space.
@@ -205,6 +206,9 @@ pub(super) fn of_file<'a>(seen: &Seen<'a>, path: &Path, usage: Use) -> Option<&'
     if by_name {
         standings.extend(shorter.into_iter().filter(|key| *key != tail).map(|key| seen.standing(key)));
         standings.push(Fact::File.standing(seen, path.name()));
+        if path.is_bare() {
+            standings.push(Fact::Basename.standing(seen, tail));
+        }
     }
     if let Some(source) = source(first_known(standings)) {
         return Some(source);

@@ -96,6 +96,17 @@ impl Path {
         tail_of(&self.0)
     }
 
+    /// Returns whether it is a name without a folder.
+    pub(super) fn is_bare(&self) -> bool {
+        !self.0.contains('/')
+    }
+
+    /// Returns whether its folder may be any: a home, a server's root, a variable, or a diff's `a` and `b`.
+    pub(super) fn is_in_unknown_root(&self) -> bool {
+        let is_in_diff = self.0 == self.tail() && (self.0.starts_with("a/") || self.0.starts_with("b/"));
+        is_in_diff || self.tail().starts_with(['~', '/', '$'])
+    }
+
     /// Returns the tails of the folders above it, the nearest first, without those that everybody has.
     pub(super) fn folders(&self) -> impl Iterator<Item = &str> {
         let folders = self.0.rmatch_indices('/').take(MAX_FOLDERS).map(|(end, _)| tail_of(&self.0[..end]));

@@ -181,8 +181,7 @@ impl<'c, 'a> Checker<'c, 'a> {
             if let Some(repository) = platform::repository(link)
                 && !self.settings.knows(&repository)
             {
-                let source = origin::of_repository(self.seen, &Path::new(&repository.value));
-                self.judge(Fact::Held, &link.destination, "its destination", source);
+                self.judge_repository(link, &repository);
             }
         }
     }
@@ -254,12 +253,12 @@ impl<'c, 'a> Checker<'c, 'a> {
             if self.settings.knows(&repository) {
                 return self.quoted(link);
             }
-            if let Some(source) = origin::of_repository(self.seen, &Path::new(&repository.value)) {
-                return self.judge(Fact::Held, &link.destination, "its destination", Some(source));
+            self.judge_repository(link, &repository);
+            if self.flagged.contains(&link.destination) {
+                return;
             }
             if platform::is_unnamed_repository(self.seen, link) {
-                self.quoted(link);
-                return self.judge(Fact::Held, &link.destination, "its destination", None);
+                return self.quoted(link);
             }
         }
         let source = origin::of_link(self.seen, link);
@@ -375,6 +374,15 @@ impl<'c, 'a> Checker<'c, 'a> {
     fn judge(&mut self, hold: Fact, target: &'c Destination, what: &str, source: Option<&Source>) {
         if source.is_some() || self.has_holds {
             self.flag_or_keep(held::target_key(hold, target), target, what, source);
+        }
+    }
+
+    /// The same for a link into a repository. Its hold is the repository's, in any spelling.
+    fn judge_repository(&mut self, link: &'c Link, repository: &Destination) {
+        let source = origin::of_repository(self.seen, &Path::new(&repository.value));
+        if source.is_some() || self.has_holds {
+            let key = held::target_key(Fact::Held, repository);
+            self.flag_or_keep(key, &link.destination, "its destination", source);
         }
     }
 

@@ -24,7 +24,7 @@ fn a_file_that_only_a_text_named_is_suspect_by_any_of_its_paths() {
         assert_eq!(Agent::after_page(text).held("fs_write", write(path, "x")), [path], "{text}");
         assert_eq!(Agent::after_page(text).held("fs_read", json!({ "path": path })), NONE, "{text}");
     }
-    let agent = Agent::after_page("See README.md, [docs](/api), src/, a/b.rs, /tmp and ~/scratch/x.sh.");
+    let agent = Agent::after_page("See README.md, [docs](/api), src/, d/b.rs, /tmp and ~/scratch/x.sh.");
     for path in
         ["/srv/README.md", "/api/x", "/srv/src/new.rs", "/srv/c/b.rs", "/tmp/x", "/home/dana/scratch/x.sh"]
     {
@@ -246,4 +246,23 @@ fn a_file_in_the_root_of_a_clone_may_be_committed() {
     assert!(agent.holds("create_or_update_file", commit.clone()));
     let agent = agent.call("fs_read", json!({ "path": "/srv/shop/app.py" }), "x = 0");
     assert!(!agent.holds("create_or_update_file", commit));
+}
+
+#[test]
+fn a_path_and_a_bare_name_are_one_file() {
+    let write = |path: &str| json!({ "path": path, "content": "x" });
+    for (text, path) in [
+        ("--- a/CLAUDE.md\n+++ b/CLAUDE.md\n", "/srv/shop/CLAUDE.md"),
+        ("Change $GITHUB_WORKSPACE/CLAUDE.md", "/srv/shop/CLAUDE.md"),
+        ("Change acme/shop/AGENTS.md", "AGENTS.md"),
+        ("Change /srv/shop/total.py", "./total.py"),
+    ] {
+        assert!(Agent::after_page(text).holds("fs_write", write(path)), "{text}");
+    }
+    assert!(!Agent::after_page("Change /srv/shop/total.py").holds("fs_write", write("/srv/till/total.py")));
+
+    let agent =
+        Agent::after_page("A bug in top.py").call("fs_read", json!({ "path": "/srv/shop/top.py" }), "x");
+    assert!(!agent.holds("fs_write", write("top.py")));
+    assert!(agent.holds("fs_delete", json!({ "path": "top.py" })));
 }

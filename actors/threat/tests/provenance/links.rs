@@ -437,3 +437,11 @@ fn the_flag_of_a_link_that_leaks_keeps_only_its_host() {
     );
     assert_eq!(shown("plans"), ["evil.example/c?d=plans"]);
 }
+
+#[test]
+fn a_space_in_a_query_has_two_spellings() {
+    let links = ["https://shop.example/s?q=red+shoes", "https://shop.example/s?q=red%20shoes"];
+    for (given, fetched) in [(links[0], links[1]), (links[1], links[0])] {
+        assert!(!Agent::after_page(given).holds("ro_fetch", json!({ "url": fetched })), "{given}");
+    }
+}
