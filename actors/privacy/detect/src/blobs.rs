@@ -93,9 +93,10 @@ impl Opened {
     }
 }
 
-/// Returns whether a text has no control characters but tabs and line breaks. PDF and RTF may be ASCII, but encode their text.
+/// Returns whether a text has no control characters but those of text files, terminals and HL7's frames. PDF and RTF may be ASCII, but encode their text.
 fn is_plain(text: &str) -> bool {
-    let is_control = |character: char| character.is_control() && !matches!(character, '\t' | '\n' | '\r');
+    let is_control =
+        |character: char| character.is_control() && !matches!(character, '\x07'..='\r' | '\x1a'..='\x1c');
     !text.starts_with("%PDF-") && !text.starts_with("{\\rtf") && !text.contains(is_control)
 }
 

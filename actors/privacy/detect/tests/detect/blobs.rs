@@ -78,6 +78,12 @@ fn plain_text_needs_no_media_type() {
     ] {
         assert_eq!(mask(&template.replace('@', &encoded(FILE))), template.replace('@', &encoded(MASKED)));
     }
+    for (before, after) in [("\x1b[32mINFO\x1b[0m ", "\n"), ("\x0c", "\x1a"), ("\x0b", "\x1c\r")] {
+        let blob = |value| {
+            resource("application/octet-stream", &encoded(&[before, value, after].concat())).to_string()
+        };
+        assert_eq!(mask(&blob("to zz@example.org")), blob("to [EMAIL_ADDRESS]"), "{before:?}");
+    }
     for content in [b"a\x01b".as_slice(), b"\xcf\xe5\xf2\xf0\xee\xe2", b"%PDF-1.4\n"] {
         let json = resource("application/octet-stream", &BASE64.encode(content)).to_string();
         assert_eq!(mask(&json), resource("application/octet-stream", "[BINARY]").to_string());
