@@ -86,6 +86,7 @@ pub(crate) struct Signs {
     has_named_key: bool,
     /// Such a key names what has a number, as `passport` does.
     has_numbered_key: bool,
+    last_type: String,
     /// Those of all members.
     uses: Uses,
 }
@@ -102,13 +103,26 @@ impl Signs {
         let may_be_new = if name.is_empty() {
             !self.has_listed_key
         } else if uses.has(NAMING) {
-            !self.has_named_key || documents::is_type(name)
+            if documents::is_type(name) { self.is_other_type(text) } else { !self.has_named_key }
         } else {
-            !self.has_named_key && name == "text" && text.len() <= questions::MAX_TEXT_BYTES
+            uses.has(Uses::TEXT)
+                && !self.has_named_key
+                && name == "text"
+                && text.len() <= questions::MAX_TEXT_BYTES
         };
         if may_be_new && text.len() <= MAX_LABEL_BYTES {
             self.note_key(keys, uses, name, text);
         }
+    }
+
+    /// A document gives the same type again and again.
+    #[inline]
+    fn is_other_type(&mut self, text: &str) -> bool {
+        let is_other = self.last_type != text && text.len() <= MAX_LABEL_BYTES;
+        if is_other {
+            text.clone_into(&mut self.last_type);
+        }
+        is_other
     }
 
     fn note_key(&mut self, keys: &Keys, uses: Uses, name: &str, text: &str) {
@@ -120,7 +134,8 @@ impl Signs {
         }
         let uses = if uses.has(NAMING) { uses } else { Uses::KIND };
         self.has_named_key |= records::may_label(uses, key) || records::is_secret_kind(uses, text);
-        self.has_numbered_key |= documents::is_numbered(key);
+        self.has_numbered_key |=
+            documents::is_numbered(key) && (documents::is_type(name) || documents::continues_type(name));
     }
 
     /// Notes a member that is `true` or `false`.

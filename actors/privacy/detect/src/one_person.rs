@@ -30,7 +30,7 @@ const MAX_VALUES: usize = 64;
 
 /// The keys that lead to a value, as hashes.
 #[derive(Clone, Copy, Default)]
-struct Path {
+pub(crate) struct Path {
     /// Of all their words.
     field: u32,
     /// Of the words that may name somebody, and the places in lists of records; 0 if there are none.
@@ -44,15 +44,22 @@ pub(crate) struct Field {
     path: Path,
 }
 
-impl Field {
-    pub(crate) fn member(name: &str, span: Range<usize>) -> Self {
+impl Path {
+    /// Returns the step that a member's name makes.
+    pub(crate) fn of(name: &str) -> Self {
         let name = if name.len() > MAX_KEY_BYTES { "unknown" } else { name };
         let words = std::iter::successors(next_word(name), |(_, rest)| next_word(rest));
         let party = words.map(|(word, _)| hash(word)).filter(|word| !PLAIN.contains(word)).fold(0, mix);
         let number = name.bytes().filter(u8::is_ascii_digit).map(u32::from).fold(0, mix);
         let letters = hash(name);
         let party = if number != 0 && counts_people(name) { mix(party, number) } else { party };
-        Self { span, path: Path { field: mix(letters, number), party } }
+        Self { field: mix(letters, number), party }
+    }
+}
+
+impl Field {
+    pub(crate) fn member(path: Path, span: Range<usize>) -> Self {
+        Self { span, path }
     }
 
     /// A row or a cell that says whose it is by an id, of which this is the hash.
@@ -76,7 +83,7 @@ pub(crate) fn counts_people(name: &str) -> bool {
 
 /// Returns whether a key says only what a value is.
 pub(crate) fn is_plain_key(name: &str) -> bool {
-    Field::member(name, 0..0).path.party == 0
+    Path::of(name).party == 0
 }
 
 fn mix(so_far: u32, next: u32) -> u32 {

@@ -69,8 +69,8 @@ pub enum Qualifier {
 }
 
 impl Qualifier {
-    /// Reads a member's name. Only a role extends to the values in a container.
-    pub(crate) fn of(name: &str, is_scalar: bool) -> Self {
+    /// Reads a member's name.
+    pub(crate) fn of(name: &str) -> Self {
         if name.len() > MAX_KEY_BYTES {
             return Self::None;
         }
@@ -80,7 +80,7 @@ impl Qualifier {
         match role {
             Some(SHIPPING) => Self::Shipping,
             Some(number) => Self::Role(number),
-            None if !is_scalar || next_word(after_first).is_none() || is_among(&OWN, first) => Self::None,
+            None if next_word(after_first).is_none() || is_among(&OWN, first) => Self::None,
             None => Self::Prefix { word: hash(first), rest: hash(after_first) },
         }
     }
@@ -135,7 +135,7 @@ mod tests {
 
     #[test]
     fn a_role_is_read_in_any_spelling_and_place() {
-        let of = |name: &str| Qualifier::of(name, true);
+        let of = |name: &str| Qualifier::of(name);
         for name in ["senderIban", "Sender Name", "FROM_EMAIL", "email_from", "ship_from_name"] {
             assert_eq!(of(name), Qualifier::Role(0), "{name}");
         }

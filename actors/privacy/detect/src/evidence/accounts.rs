@@ -16,9 +16,14 @@ pub(super) struct Accounts {
 impl Accounts {
     #[inline]
     pub(super) fn note_login(&mut self, name: &str, value: &str) {
-        if matches!(name, "login" | "username") {
+        if Self::is_login(name) {
             self.logins.insert(HASHER.hash_one(value));
         }
+    }
+
+    #[inline]
+    pub(super) fn is_login(name: &str) -> bool {
+        matches!(name, "login" | "username")
     }
 
     /// Returns whether a certain hit has to wait for the document's logins.

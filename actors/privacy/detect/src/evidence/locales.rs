@@ -19,11 +19,14 @@ pub(super) fn is_translation(outer: Key<'_>, name: &str) -> bool {
 
 /// Returns whether a name is like `en`, `pt_BR`, `zh-Hant-TW`, `id-ID` or `kana`.
 fn is_locale(name: &str) -> bool {
+    if !matches!(name.as_bytes(), [_, _] | [_, _, b'-' | b'_', ..]) {
+        return is_among(&SCRIPTS, name);
+    }
     let mut parts = name.split(['-', '_']);
     let language = parts.next().unwrap_or_default();
     let is_listed =
         || language.len() == 2 && LANGUAGES.split(' ').any(|code| code.eq_ignore_ascii_case(language));
     let is_subtag =
         |part: &str| part.len() == 2 || is_among(&["latn", "cyrl", "arab", "hans", "hant", "419"], part);
-    (is_listed() && parts.all(is_subtag)) || matches!(name, "id-ID" | "id_ID") || is_among(&SCRIPTS, name)
+    (is_listed() && parts.all(is_subtag)) || matches!(name, "id-ID" | "id_ID")
 }

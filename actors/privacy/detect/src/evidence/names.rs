@@ -11,7 +11,10 @@ use super::{attributes, maps::Map, ordinary::Ordinary};
 use crate::{
     Detector,
     keys::{Key, Keys},
+    layout::is_surname_key,
     member_names::Uses,
+    one_person::Path,
+    qualifier::Qualifier,
 };
 
 /// A name of letters alone that is shorter holds no built-in type.
@@ -24,15 +27,57 @@ const WAYS: usize = 4;
 pub(super) const HASHER: RandomState = RandomState::with_seeds(1, 2, 3, 4);
 
 thread_local! {
-    /// By the names' spellings. A new name replaces the oldest in its set.
-    static KEPT: RefCell<Vec<[Kept; WAYS]>> = RefCell::new(vec![[Kept::default(); WAYS]; SETS]);
+    static KEPT: RefCell<Kept> = RefCell::new(Kept::new());
+}
+
+/// The readings by the names' spellings. A new name replaces the oldest in its set.
+///
+/// Most look-ups need only the newest entry of a set. So those lie side by side, apart from the readings, and fit the processor's caches.
+struct Kept {
+    entries: Vec<Entry>,
+    readings: Vec<Reading>,
 }
 
 #[derive(Clone, Copy, Default)]
-struct Kept {
+#[repr(align(64))]
+struct Entry {
     spelling: Spelling,
-    name: Name<'static>,
     ordinary: Option<Ordinary>,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Reading {
+    name: Name<'static>,
+    /// It is read when a member of this name first has a finding.
+    owner: Option<Owner>,
+}
+
+impl Kept {
+    fn new() -> Self {
+        Self { entries: vec![Entry::default(); WAYS * SETS], readings: vec![Reading::default(); WAYS * SETS] }
+    }
+
+    #[inline(always)]
+    fn position(&self, spelling: Spelling) -> Option<usize> {
+        let set = spelling.set();
+        if self.entries[set].spelling == spelling { Some(set) } else { self.older_position(spelling) }
+    }
+
+    #[inline(never)]
+    fn older_position(&self, spelling: Spelling) -> Option<usize> {
+        let set = spelling.set();
+        (1..WAYS).map(|way| way * SETS + set).find(|at| self.entries[*at].spelling == spelling)
+    }
+
+    fn insert(&mut self, entry: Entry, name: Name<'static>) {
+        let set = entry.spelling.set();
+        for at in (1..WAYS).rev().map(|way| way * SETS + set) {
+            self.entries[at] = self.entries[at - SETS];
+            self.readings[at] = self.readings[at - SETS];
+        }
+        self.entries[set] = entry;
+        self.readings[set] = Reading { name, owner: None };
+    }
 }
 
 /// All bytes of a short name, which compare without a call. That of an empty place has no length.
@@ -92,6 +137,28 @@ pub(super) struct Name<'d> {
     pub(super) has_levels: bool,
 }
 
+/// What a member's name says about whose its findings are.
+#[derive(Clone, Copy)]
+pub(super) struct Owner {
+    pub(super) qualifier: Qualifier,
+    pub(super) is_surname: bool,
+    /// Only for a name that is kept. The others are mostly ids and dates, which need none.
+    pub(super) path: Option<Path>,
+}
+
+impl Owner {
+    pub(super) fn of(text: &str) -> Self {
+        let read = || Self { qualifier: Qualifier::of(text), is_surname: is_surname_key(text), path: None };
+        let Some(spelling) = Spelling::of(text.as_bytes()) else { return read() };
+        KEPT.with_borrow_mut(|kept| match kept.position(spelling) {
+            Some(at) => {
+                *kept.readings[at].owner.get_or_insert_with(|| Self { path: Some(Path::of(text)), ..read() })
+            }
+            None => read(),
+        })
+    }
+}
+
 /// Returns whether a name is too plain to hold a built-in type.
 #[inline]
 pub(super) fn is_plain(text: &str) -> bool {
@@ -108,10 +175,9 @@ impl<'d> Name<'d> {
             Some(spelling) if Arc::ptr_eq(&detector.keys, keys) => spelling,
             _ => return reader(&Self::read(&detector.keys, text)),
         };
-        KEPT.with_borrow_mut(|sets| {
-            let set = &mut sets[spelling.set()];
-            if let Some(kept) = set.iter().find(|kept| kept.spelling == spelling) {
-                return reader(&kept.name);
+        KEPT.with_borrow_mut(|kept| {
+            if let Some(at) = kept.position(spelling) {
+                return reader(&kept.readings[at].name);
             }
             // A date or a number is not kept, and has no word to look up.
             if text.starts_with(|first: char| first.is_ascii_digit())
@@ -121,8 +187,7 @@ impl<'d> Name<'d> {
             }
             let name = Name::read(keys, text);
             if name.is_plain {
-                set.rotate_right(1);
-                set[0] = Kept { spelling, name, ordinary: Ordinary::of(&name) };
+                kept.insert(Entry { spelling, ordinary: Ordinary::of(&name, text) }, name);
             }
             reader(&name)
         })
@@ -132,9 +197,9 @@ impl<'d> Name<'d> {
     #[inline]
     pub(super) fn ordinary(text: &str) -> Option<Ordinary> {
         let spelling = Spelling::of(text.as_bytes())?;
-        KEPT.with(|sets| {
-            let sets = sets.borrow();
-            sets[spelling.set()].iter().find(|kept| kept.spelling == spelling)?.ordinary
+        KEPT.with(|kept| {
+            let kept = kept.borrow();
+            kept.entries[kept.position(spelling)?].ordinary
         })
     }
 
@@ -200,6 +265,6 @@ mod tests {
         let address = "ada@example.org";
         is_field(&Detector::builtin(), address);
         let spelling = Spelling::of(address.as_bytes()).unwrap();
-        KEPT.with_borrow(|sets| assert!(sets.iter().flatten().all(|kept| kept.spelling != spelling)));
+        KEPT.with_borrow(|kept| assert!(kept.position(spelling).is_none()));
     }
 }

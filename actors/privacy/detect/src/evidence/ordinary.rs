@@ -11,7 +11,9 @@ use aesp_decode::{
 use aesp_values::postal;
 
 use super::{
-    Evidence, details,
+    Evidence,
+    accounts::Accounts,
+    details,
     names::{self, Name},
     scope::{IN_DEPARTMENT, Scope, THING},
     unlisted, values,
@@ -30,16 +32,19 @@ pub(super) struct Ordinary {
     uses: Uses,
     /// What it shows about the enclosing record.
     shows: u32,
+    /// Whether a rule asks for this very name. Most names need no comparison with those.
+    has_own_rule: bool,
 }
 
 impl Ordinary {
-    pub(super) fn of(name: &Name<'_>) -> Option<Self> {
+    pub(super) fn of(name: &Name<'_>, text: &str) -> Option<Self> {
         let is_special = name.key.is_field()
             || name.has_levels
             || name.uses.has(Uses::VALUE.and(Uses::TYPED).and(Uses::ITEMS))
             || name.attribute == IN_DEPARTMENT;
         let shows = name.attribute | if name.uses.has(Uses::OF_THING) { THING } else { 0 };
-        (!is_special).then_some(Self { role: name.key.role, uses: name.uses, shows })
+        let has_own_rule = values::may_declare(text) || Accounts::is_login(text);
+        (!is_special).then_some(Self { role: name.key.role, uses: name.uses, shows, has_own_rule })
     }
 }
 
@@ -74,7 +79,9 @@ impl<'d> Evidence<'d> {
                 if !self.is_harmless(ordinary, name, text) {
                     return false;
                 }
-                self.accounts.note_login(name, text);
+                if ordinary.has_own_rule {
+                    self.accounts.note_login(name, text);
+                }
                 self.signs.note_value(&self.detector.keys, ordinary.uses, name, text);
             }
             self.signs.note_member(ordinary.uses);
@@ -94,7 +101,7 @@ impl<'d> Evidence<'d> {
     #[inline]
     fn is_harmless(&mut self, ordinary: Ordinary, name: &str, text: &str) -> bool {
         let bytes = text.as_bytes();
-        if values::is_declared_by_name(name, text) {
+        if ordinary.has_own_rule && values::is_declared_by_name(name, text) {
             return false;
         }
         if is_timestamp(bytes) && text.starts_with(|first: char| first.is_ascii_digit()) {

@@ -15,6 +15,11 @@ use crate::{
     rule_names,
 };
 
+/// Returns whether a member is among those of [`shown_by`].
+pub(super) fn is_kind(name: &str) -> bool {
+    matches!(name, "object" | "@type" | "__typename" | "type")
+}
+
 /// Returns what a member says about the kind of its record.
 #[inline]
 pub(super) fn shown_by(name: &str, text: &str) -> u32 {

@@ -437,6 +437,11 @@ fn is_count(key: &str) -> bool {
     key.ends_with(')') && key.split_once('(').is_some_and(|(name, _)| is_among(&["count", "length"], name))
 }
 
+/// Returns whether [`is_declared_by_name`] holds for any string of a member.
+pub(super) fn may_declare(name: &str) -> bool {
+    is_declared_by_name(name, "") || typed_records::is_kind(name)
+}
+
 /// Returns whether [`Evidence::declared`] acts on a string that has no schema.
 #[inline]
 pub(super) fn is_declared_by_name(name: &str, text: &str) -> bool {

@@ -7,11 +7,14 @@ use aesp_decode::json::{Extent, Leaf, Member, Shape};
 use super::{ABOUT_PERSON, Holds, NAMES_PERSON, Outline, PERSON_TYPE, PERSONAL, Scope, Source, is_attribute};
 use crate::{
     Place,
-    evidence::{Evidence, names::HASHER},
+    evidence::{
+        Evidence,
+        names::{HASHER, Owner},
+    },
     keys::Stem,
-    layout::{Id, Mark, is_id_key, is_surname_key},
+    layout::{Id, Mark, is_id_key},
     member_names::Uses,
-    one_person::Field,
+    one_person::{Field, Path},
     parts::{Part, Relation},
     qualifier::{Qualified, Qualifier},
 };
@@ -123,7 +126,12 @@ impl<'d> Evidence<'d> {
             (Source::Pair | Source::Heading, Some(number)) => &self.labels.label(number).text,
             _ => member.name(),
         };
-        let qualifier = Qualifier::of(name, member.shape == Shape::Scalar);
+        let owner = Owner::of(name);
+        // Only a role extends to the values in a container.
+        let qualifier = match owner.qualifier {
+            Qualifier::Prefix { .. } if member.shape != Shape::Scalar => Qualifier::None,
+            qualifier => qualifier,
+        };
         let end = match extent.within {
             Some(within) if member.shape == Shape::Scalar => mailbox_end(within.text, extent.value.clone()),
             _ => extent.value.end,
@@ -132,7 +140,7 @@ impl<'d> Evidence<'d> {
         if qualifier != Qualifier::None {
             self.qualified.push(Qualified { span: span.clone(), qualifier });
         }
-        if is_surname_key(name) {
+        if owner.is_surname {
             self.layout.surnames.push(span.clone());
         }
         if member.shape != Shape::Record && !scope.key.names_third_party() {
@@ -144,7 +152,7 @@ impl<'d> Evidence<'d> {
                 self.fields.push(Field::item(0, span.clone()))
             }
             Some(position) if is_entry => self.fields.push(Field::item(position, span.clone())),
-            _ => self.fields.push(Field::member(name, span.clone())),
+            _ => self.fields.push(Field::member(owner.path.unwrap_or_else(|| Path::of(name)), span.clone())),
         }
         let is_list = scope.holds == Holds::Items;
         let relation = if is_entry {
