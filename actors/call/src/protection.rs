@@ -265,7 +265,8 @@ impl Protection {
         let mut stored = Vec::new();
         for identifier in named {
             let Some(token) = token_in(&identifier) else {
-                self.data.name_subject(&identifier, Action::Record)?;
+                let spelling = who.calls.privacy().subject_spelling(&self.data.scope, &identifier).await?;
+                self.data.name_subject(&spelling, Action::Record)?;
                 continue;
             };
             match self.data.unsaved_value(&token) {

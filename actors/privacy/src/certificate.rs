@@ -174,6 +174,7 @@ pub fn is_certificate_of(statement: &Value, named: &str) -> bool {
     let Some(salt) = statement["salt"].as_str() else { return statement["subject_id"] == named };
     statement["subject_id"] == named
         || statement["subject_sha256"] == salted(salt, named)
+        || statement["subject_sha256"] == salted(salt, &crate::pasted::plain(named))
         || token_in(named).is_some_and(|token| statement["token_sha256"] == salted(salt, &token))
 }
 

@@ -25,6 +25,7 @@ mod mask;
 mod names;
 mod naming;
 mod owners;
+mod pasted;
 mod people;
 mod phone;
 mod placeholder;

@@ -2,12 +2,13 @@
 
 use aesp_detect::Detector;
 use aesp_proto::{
-    Error, ErrorCode, PrincipalId, SessionId, TenantId,
+    Error, ErrorCode, PrincipalId, SessionId, TenantId, Timestamp,
     v1::{Consent, Consents},
 };
 use aesp_storage::{Scan, Store, Transaction, encode};
 
 use crate::{
+    pasted::kept_spelling,
     subject::next_session,
     tokens::{self, TokenRow},
 };
@@ -54,10 +55,16 @@ impl SubjectName {
     ///
     /// # Errors
     /// `NOT_FOUND` for a token that is unknown or was erased; `INVALID_REQUEST` if it needs its session; the store's.
-    pub async fn resolve(store: &Store, tenant: TenantId, named: &str) -> Result<Self, Error> {
+    pub async fn resolve(
+        store: &Store,
+        tenant: TenantId,
+        named: &str,
+        now: Timestamp,
+    ) -> Result<Self, Error> {
         let (text, session) = split_session(named);
         let Some(token) = token_in(text) else {
-            return Ok(Self { identifier: named.to_owned(), token: None });
+            let identifier = kept_spelling(store, tenant, named, now).await?.into_owned();
+            return Ok(Self { identifier, token: None });
         };
         let wanted = token.as_str();
         let found = match session {

@@ -1,6 +1,6 @@
 //! The node's handle: scans documents, and returns the values behind tokens.
 
-use std::{collections::HashMap, sync::Arc};
+use std::{borrow::Cow, collections::HashMap, sync::Arc};
 
 use aesp_detect::{DataType, Finding, Hints};
 use aesp_metrics::Register;
@@ -12,7 +12,7 @@ use prometheus::{IntCounterVec, Registry};
 use quick_cache::sync::Cache;
 use serde_json::Value;
 
-use crate::{CallData, NameModel, Restored, Rules, Scope, rows::ROWS_AT_ONCE, tokens};
+use crate::{CallData, NameModel, Restored, Rules, Scope, pasted, rows::ROWS_AT_ONCE, tokens};
 
 /// A longer document is scanned where no other call waits for it.
 const SHORT_BYTES: usize = 16 << 10;
@@ -127,6 +127,18 @@ impl Privacy {
         let mut findings = found.map_err(|error| unscanned(&error))?;
         data.drop_allowed(rules, json, &mut findings);
         Ok(findings)
+    }
+
+    /// Returns the spelling under which the subject with this identifier is kept.
+    ///
+    /// # Errors
+    /// `INVALID_REQUEST` for a very long identifier; the store's.
+    pub async fn subject_spelling<'a>(
+        &self,
+        scope: &Scope,
+        identifier: &'a str,
+    ) -> Result<Cow<'a, str>, Error> {
+        pasted::kept_spelling(&self.0.store, scope.tenant, identifier, self.0.clock.now()).await
     }
 
     /// Returns the values behind these tokens.

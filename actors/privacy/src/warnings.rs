@@ -24,7 +24,8 @@ const REVIEW: &str = "Review needs_review before you pass the export on. It has 
 /// Returns a warning if a subject is named in a way that misses data: by a person's name, or by one form of a phone number.
 #[must_use]
 pub fn identifier_warning(named: &str) -> Option<String> {
-    let named = named.trim();
+    let plain = crate::pasted::plain(named);
+    let named = plain.trim();
     let is_name_letter = |letter: char| letter.is_alphabetic() || " -.,'’".contains(letter);
     if named.contains(' ') && named.chars().all(is_name_letter) {
         return Some(NAME.to_owned());

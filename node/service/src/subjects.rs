@@ -8,13 +8,13 @@ use super::Base;
 impl Base {
     /// Returns the id of a data subject: the id itself, that of the account with this name, or a customer's pseudonym.
     pub async fn data_subject(&self, tenant: TenantId, named: &str) -> Result<PrincipalId, Error> {
-        let name = SubjectName::resolve(&self.store, tenant, named).await?;
+        let name = SubjectName::resolve(&self.store, tenant, named, self.clock.now()).await?;
         self.subject_id(tenant, &name).await
     }
 
     /// As [`Base::data_subject`], but refuses a name under which a legal hold would protect nothing.
     pub async fn held_subject(&self, tenant: TenantId, named: &str) -> Result<PrincipalId, Error> {
-        let name = SubjectName::resolve(&self.store, tenant, named).await?;
+        let name = SubjectName::resolve(&self.store, tenant, named, self.clock.now()).await?;
         let subject = self.subject_id(tenant, &name).await?;
         name.check_can_be_held(&self.store, tenant, subject).await?;
         Ok(subject)
@@ -68,7 +68,7 @@ impl Base {
         tenant: TenantId,
         named: &str,
     ) -> Result<(PrincipalId, SubjectName), Error> {
-        let name = SubjectName::resolve(&self.store, tenant, named).await?;
+        let name = SubjectName::resolve(&self.store, tenant, named, self.clock.now()).await?;
         Ok((self.customer(tenant, &name.identifier).await?, name))
     }
 }

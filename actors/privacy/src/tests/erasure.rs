@@ -204,16 +204,23 @@ async fn a_token_names_its_subject_until_she_is_erased() {
     let tokens = fixture.tokenized(SessionId::from_bytes([3; 16]), &customers()[0]).await;
     let token = tokens["email"].as_str().unwrap();
     for named in [token, token.trim_matches(['<', '>'])] {
-        let name = SubjectName::resolve(&fixture.store, TENANT, named).await.unwrap();
+        let name = SubjectName::resolve(&fixture.store, TENANT, named, fixture.clock.now()).await.unwrap();
         assert_eq!(name.identifier, "ada@example.org");
     }
     let in_session = |session: [u8; 16]| format!("{token}@{}", SessionId::from_bytes(session));
-    let name = SubjectName::resolve(&fixture.store, TENANT, &in_session([3; 16])).await.unwrap();
+    let name = SubjectName::resolve(&fixture.store, TENANT, &in_session([3; 16]), fixture.clock.now())
+        .await
+        .unwrap();
     assert_eq!((name.identifier.as_str(), name.token.as_deref()), ("ada@example.org", Some(token)));
-    assert!(SubjectName::resolve(&fixture.store, TENANT, &in_session([2; 16])).await.is_err());
+    assert!(
+        SubjectName::resolve(&fixture.store, TENANT, &in_session([2; 16]), fixture.clock.now())
+            .await
+            .is_err()
+    );
     fixture.erase("ada@example.org").await.unwrap();
     for (named, cause) in [(token, "was erased"), ("<EMAIL_ADDRESS_0123>", "mistyped")] {
-        let refusal = SubjectName::resolve(&fixture.store, TENANT, named).await.unwrap_err();
+        let refusal =
+            SubjectName::resolve(&fixture.store, TENANT, named, fixture.clock.now()).await.unwrap_err();
         assert!(refusal.message().contains(cause), "{refusal}");
     }
     assert_eq!(token_in("CUSTOMER_0123456789abcdef"), None);
@@ -232,7 +239,7 @@ async fn a_hold_that_would_protect_nothing_is_refused() {
         ("not.seen.yet@example.org", true),
         (PHONE, true),
     ] {
-        let name = SubjectName::resolve(&fixture.store, TENANT, named).await.unwrap();
+        let name = SubjectName::resolve(&fixture.store, TENANT, named, fixture.clock.now()).await.unwrap();
         let subject = fixture.subject(&name.identifier).await;
         let checked = name.check_can_be_held(&fixture.store, TENANT, subject).await;
         assert_eq!(checked.is_ok(), can_be_held, "{named}");
@@ -295,4 +302,19 @@ async fn an_erasure_that_found_nothing_outranks_earlier_and_undated_grants() {
             .unwrap();
         assert_eq!(fixture.may(ada).await, is_valid, "{granted_at_ms}");
     }
+}
+
+#[tokio::test]
+async fn a_pasted_spelling_stays_the_subject_that_was_stored_under_it() {
+    let fixture = Fixture::new().await;
+    let now = fixture.clock.now();
+    let pasted = "+44\u{a0}20\u{a0}7946\u{a0}0933";
+    let resolved =
+        async || SubjectName::resolve(&fixture.store, TENANT, pasted, now).await.unwrap().identifier;
+    assert_eq!(resolved().await, "+44 20 7946 0933");
+
+    let consent = [Consent { subject: pasted.into(), purpose: "marketing".into(), ..Consent::default() }];
+    let stored = fixture.store.run_borrowing(|tx| Box::pin(put_consents(tx, TENANT, &consent, true, now)));
+    stored.await.unwrap();
+    assert_eq!(resolved().await, pasted);
 }

@@ -105,7 +105,8 @@ impl PrivacyService for Privacy {
         let now = self.base.clock.now();
         let mut asked = entry.message;
         for consent in asked.consents.iter_mut().take(aesp_privacy::MAX_CONSENTS) {
-            let name = SubjectName::resolve(&self.base.store, tenant, &consent.subject).await;
+            let name =
+                SubjectName::resolve(&self.base.store, tenant, &consent.subject, self.base.clock.now()).await;
             consent.subject = self.base.checked(&granted, "consents", name).await?.identifier;
         }
         let asked = Arc::new((asked, granted.clone()));
@@ -295,7 +296,9 @@ impl PrivacyService for Privacy {
         let entry = enter(request)?;
         let granted = self.base.grant(&entry, &entry.message.tenant_id).await?;
         let tenant = granted.tenant();
-        let name = SubjectName::resolve(&self.base.store, tenant, &entry.message.subject).await;
+        let name =
+            SubjectName::resolve(&self.base.store, tenant, &entry.message.subject, self.base.clock.now())
+                .await;
         let name = self.base.checked(&granted, "subject:unknown", name).await?;
         let subject = self.base.subject_id(tenant, &name).await;
         let subject = self.base.checked(&granted, "subject:unknown", subject).await?;

@@ -20,7 +20,7 @@ const EVENTS: usize = 200;
 
 impl Privacy {
     async fn exported_subject(&self, tenant: TenantId, named: &str) -> Result<PrincipalId, Error> {
-        let name = SubjectName::resolve(&self.base.store, tenant, named).await?;
+        let name = SubjectName::resolve(&self.base.store, tenant, named, self.base.clock.now()).await?;
         let subject = self.base.subject_id(tenant, &name).await?;
         name.check_identifies(&self.base.store, tenant, subject).await?;
         Ok(subject)
