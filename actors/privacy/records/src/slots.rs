@@ -1,5 +1,6 @@
 //! Says what surrounds a value in a text, so that another value can be written there without changing what the text means.
 
+mod hl7;
 mod json;
 mod line;
 mod raw;
@@ -37,6 +38,7 @@ pub fn slots(text: &str, spans: &[Range<usize>], vocabulary: &dyn Vocabulary) ->
 
     gaps.assign(0..blank.len(), |span| url::slot(&blank, span));
     sql::assign(&blank, &mut gaps);
+    hl7::assign(&blank, &mut gaps);
     if !line::is_card(&blank) {
         tables::assign_cells(&blank, vocabulary, &mut gaps);
     }

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use super::Outer;
+use super::{Outer, hl7};
 
 const LINE_BREAKS: [char; 2] = ['\n', '\r'];
 
@@ -65,6 +65,8 @@ pub enum Slot {
     Attribute,
     /// A property of a vCard or of iCalendar.
     Card,
+    /// A field of HL7 version 2, or a part of one.
+    Hl7,
     /// A URL's path or query.
     Url,
     /// A URL's user or password.
@@ -88,6 +90,7 @@ impl Slot {
             Self::DoubleQuoted => with_backslashes(value, "\"\\\n\r\t"),
             Self::CommandString => with_backslashes(value, "\"\\"),
             Self::Card => with_backslashes(&value.replace("\r\n", "\n"), "\\,;\n"),
+            Self::Hl7 => hl7::escaped(value),
             Self::Block(indent) => indented(value, indent),
             Self::Element => with_references(value),
             Self::Attribute => with_references(value).replace('"', "&quot;").replace('\'', "&#39;"),
@@ -167,6 +170,7 @@ impl Slot {
             Self::Element => "an element",
             Self::Attribute => "an attribute",
             Self::Card => "a card",
+            Self::Hl7 => "a field of HL7",
             Self::Url => "a URL",
             Self::UrlLogin => "a URL's login",
         }
