@@ -9,16 +9,18 @@ mod lists;
 mod printed;
 mod questions;
 mod records;
+mod signs;
 
 use std::{collections::BTreeMap, mem::take};
 
 use aesp_decode::{
-    json::{Extent, Leaf, Member, Shape, Step, Visitor, walk},
+    json::{Extent, Leaf, Member, Scalar, Shape, Step, Visitor, walk},
     replay::replay,
 };
 use aesp_records::{Event, Form, Value};
 use aesp_values::plausible::is_digits;
 
+pub(crate) use self::signs::Signs;
 use self::{
     arguments::{Argument, Command},
     documents::Holder,
@@ -75,84 +77,6 @@ pub(crate) enum Note {
     /// It has an item for each heading: one row, printed on its own, or a list of columns.
     Row(Headings),
     Secrets,
-}
-
-/// Whether a document may have labels. Most have none, and need no pass for them.
-#[derive(Default)]
-pub(crate) struct Signs {
-    /// A key is an item of a list.
-    has_listed_key: bool,
-    /// A key is the value of a member such as `name`.
-    has_named_key: bool,
-    /// Such a key names what has a number, as `passport` does.
-    has_numbered_key: bool,
-    last_type: String,
-    /// Those of all members.
-    uses: Uses,
-}
-
-impl Signs {
-    #[inline]
-    pub(crate) fn note_member(&mut self, uses: Uses) {
-        self.uses = self.uses.and(uses);
-    }
-
-    /// Notes the string of a member, or of an item if `name` is empty.
-    #[inline]
-    pub(crate) fn note_value(&mut self, keys: &Keys, uses: Uses, name: &str, text: &str) {
-        let may_be_new = if name.is_empty() {
-            !self.has_listed_key
-        } else if uses.has(NAMING) {
-            if documents::is_type(name) { self.is_other_type(text) } else { !self.has_named_key }
-        } else {
-            uses.has(Uses::TEXT)
-                && !self.has_named_key
-                && name == "text"
-                && text.len() <= questions::MAX_TEXT_BYTES
-        };
-        if may_be_new && text.len() <= MAX_LABEL_BYTES {
-            self.note_key(keys, uses, name, text);
-        }
-    }
-
-    /// A document gives the same type again and again.
-    #[inline]
-    fn is_other_type(&mut self, text: &str) -> bool {
-        let is_other = self.last_type != text && text.len() <= MAX_LABEL_BYTES;
-        if is_other {
-            text.clone_into(&mut self.last_type);
-        }
-        is_other
-    }
-
-    fn note_key(&mut self, keys: &Keys, uses: Uses, name: &str, text: &str) {
-        let key = keys.read(codings::key_of_system(text).unwrap_or(text).as_bytes());
-        if name.is_empty() {
-            self.has_listed_key =
-                records::may_label(uses, key) || aesp_records::password_option(text).is_some();
-            return;
-        }
-        let uses = if uses.has(NAMING) { uses } else { Uses::KIND };
-        self.has_named_key |= records::may_label(uses, key) || records::is_secret_kind(uses, text);
-        self.has_numbered_key |=
-            documents::is_numbered(key) && (documents::is_type(name) || documents::continues_type(name));
-    }
-
-    /// Notes a member that is `true` or `false`.
-    #[inline]
-    pub(crate) fn note_flag(&mut self, name: &str) {
-        self.has_named_key |= name == SENSITIVE;
-    }
-
-    /// Notes the value of a member `code`.
-    pub(crate) fn note_code(&mut self, code: &str) {
-        self.has_named_key |= codings::key_of(code).is_some();
-    }
-
-    pub(crate) fn suggest_labels(&self) -> bool {
-        const LABELLED: Uses = Uses::VALUE.and(Uses::TEXT).and(Uses::ROWS).and(Uses::DATA);
-        self.has_listed_key || self.has_numbered_key || (self.has_named_key && self.uses.has(LABELLED))
-    }
 }
 
 /// The labels of one document or text.
@@ -361,9 +285,37 @@ impl<'d, 'r> Finder<'d, 'r> {
     }
 }
 
+/// Returns whether the [`Finder`] asks for a scalar by this name, which has no [`Uses`].
+fn has_own_rule(name: &str) -> bool {
+    matches!(name, SENSITIVE | "coding")
+        || is_dimension(name)
+        || questions::is_reference(name)
+        || questions::is_typed_answer(name)
+}
+
+fn is_dimension(name: &str) -> bool {
+    matches!(name, "majorDimension" | "major_dimension")
+}
+
 impl<'d> Visitor for Finder<'d, '_> {
     type Scope = Scope<'d>;
     type Error = Error;
+
+    fn may_pass(&self, record: &Scope<'d>) -> bool {
+        !record.is_coding && !record.is_type && self.running.is_empty()
+    }
+
+    /// INVARIANT: it passes only a member about which `leaf` and `leave` would note nothing.
+    fn passes(&mut self, _: &mut Scope<'d>, name: &str, value: Scalar<'_>) -> bool {
+        let is_plain = match value {
+            Scalar::String(text) => !documents::may_be_number(text) && !text.starts_with(['{', '[', ' ']),
+            Scalar::Null | Scalar::Boolean => true,
+            Scalar::Number => false,
+        };
+        let is_passed = is_plain && !has_own_rule(name) && Uses::of(name) == Uses::default();
+        self.members += usize::from(is_passed);
+        is_passed
+    }
 
     fn enter(&mut self, scope: &mut Scope<'d>, outer: &mut Scope<'d>, member: &Member<'_>) {
         self.members += 1;
@@ -404,7 +356,7 @@ impl<'d> Visitor for Finder<'d, '_> {
         if scope.is_type && leaf.text.len() <= MAX_LABEL_BYTES {
             scope.document = documents::label_of(self.keys, leaf.text);
         }
-        if matches!(leaf.name(), "majorDimension" | "major_dimension") {
+        if is_dimension(leaf.name()) {
             self.lists_columns = leaf.text == "COLUMNS";
         }
         scope.holder = Holder::of(leaf);

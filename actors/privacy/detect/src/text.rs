@@ -373,13 +373,22 @@ impl<'d, 't> Scan<'d, 't> {
     }
 }
 
-/// Returns the offset of the first of the [`SIGNS`]. Whole blocks are ruled out without a table, so that the compiler can use vectors.
+/// Returns the offset of the first byte from `0` to `@`, or `[`, which include the [`SIGNS`]. It tests eight bytes at once.
 #[inline]
 fn next_sign(bytes: &[u8]) -> Option<usize> {
-    let may_be_sign = |byte: u8| (b'0'..=b'@').contains(&byte) | (byte == b'[');
-    let is_plain = |block: &&[u8; 16]| !block.iter().fold(false, |any, byte| any | may_be_sign(*byte));
-    let skipped = 16 * bytes.as_chunks::<16>().0.iter().take_while(is_plain).count();
-    bytes[skipped..].iter().position(|byte| Classes::of(&[*byte]).has(SIGNS)).map(|at| skipped + at)
+    const ONES: u64 = u64::MAX / 255;
+    const HIGH_BITS: u64 = ONES << 7;
+    let (words, tail) = bytes.as_chunks::<8>();
+    for (index, word) in words.iter().enumerate() {
+        let word = u64::from_le_bytes(*word);
+        let at_least = |limit: u8| (word & !HIGH_BITS) + ONES * u64::from(0x80 - limit);
+        let within = |first: u8, last: u8| at_least(first) & !at_least(last + 1);
+        let signs = (within(b'0', b'@') | within(b'[', b'[')) & !word & HIGH_BITS;
+        if signs != 0 {
+            return Some(index * 8 + signs.trailing_zeros() as usize / 8);
+        }
+    }
+    tail.iter().position(|byte| matches!(byte, b'0'..=b'@' | b'[')).map(|at| words.len() * 8 + at)
 }
 
 /// Checks quickly whether a text can hold a credential or a number. Most URLs and names of things cannot.

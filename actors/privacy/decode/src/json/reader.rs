@@ -51,17 +51,23 @@ impl<'a> Reader<'a> {
     /// Skips white space and returns the next byte.
     #[inline]
     fn peek(&mut self) -> Option<u8> {
-        while let [b' ' | b'\n' | b'\r' | b'\t', ..] = self.rest() {
+        loop {
+            let byte = *self.text.as_bytes().get(self.at)?;
+            // The first test decides for almost every byte.
+            if byte > b' ' || !matches!(byte, b' ' | b'\n' | b'\r' | b'\t') {
+                return Some(byte);
+            }
             self.at += 1;
         }
-        self.rest().first().copied()
     }
 
     #[inline]
     fn eat(&mut self, byte: u8) -> bool {
-        let found = self.peek() == Some(byte);
-        self.at += usize::from(found);
-        found
+        if self.text.as_bytes().get(self.at) != Some(&byte) && self.peek() != Some(byte) {
+            return false;
+        }
+        self.at += 1;
+        true
     }
 
     #[inline]

@@ -1,6 +1,6 @@
 //! Reads a member's name. Tools send the same few hundred names again and again, so each thread keeps its latest readings.
 //!
-//! INVARIANT: a kept reading equals a fresh one. Only plain names are kept, so that no address, number or credential outlives its scan.
+//! INVARIANT: a kept reading equals a fresh one. Only names with few digits and no `@` are kept, so that no address, number or credential outlives its scan.
 
 use std::{cell::RefCell, sync::Arc};
 
@@ -19,6 +19,7 @@ use crate::{
 
 /// A name of letters alone that is shorter holds no built-in type.
 const PLAIN_NAME_BYTES: usize = 32;
+const MAX_KEPT_DIGITS: usize = 2;
 /// The results of a few large APIs have some 2,000 names. They must seldom displace each other.
 const SETS: usize = 2_048;
 /// How many names share a set.
@@ -30,9 +31,9 @@ thread_local! {
     static KEPT: RefCell<Kept> = RefCell::new(Kept::new());
 }
 
-/// The readings by the names' spellings. A new name replaces the oldest in its set.
+/// The readings by the names' spellings. A new name replaces the last in its set.
 ///
-/// Most look-ups need only the newest entry of a set. So those lie side by side, apart from the readings, and fit the processor's caches.
+/// Most look-ups need only the first entry of a set. So those lie side by side, apart from the readings, and fit the processor's caches.
 struct Kept {
     entries: Vec<Entry>,
     readings: Vec<Reading>,
@@ -58,15 +59,19 @@ impl Kept {
     }
 
     #[inline(always)]
-    fn position(&self, spelling: Spelling) -> Option<usize> {
+    fn position(&mut self, spelling: Spelling) -> Option<usize> {
         let set = spelling.set();
         if self.entries[set].spelling == spelling { Some(set) } else { self.older_position(spelling) }
     }
 
+    /// Moves the name to the front of its set, because a document repeats its names.
     #[inline(never)]
-    fn older_position(&self, spelling: Spelling) -> Option<usize> {
+    fn older_position(&mut self, spelling: Spelling) -> Option<usize> {
         let set = spelling.set();
-        (1..WAYS).map(|way| way * SETS + set).find(|at| self.entries[*at].spelling == spelling)
+        let at = (1..WAYS).map(|way| way * SETS + set).find(|at| self.entries[*at].spelling == spelling)?;
+        self.entries.swap(set, at);
+        self.readings.swap(set, at);
+        Some(set)
     }
 
     fn insert(&mut self, entry: Entry, name: Name<'static>) {
@@ -165,6 +170,12 @@ pub(super) fn is_plain(text: &str) -> bool {
     text.len() < PLAIN_NAME_BYTES && Classes::of(text.as_bytes()).is_plain_name()
 }
 
+/// Returns whether a name is like `content-type`, `line1` or `node.js`.
+fn is_made_of_words(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"_-./".contains(&byte))
+        && text.bytes().filter(u8::is_ascii_digit).count() <= MAX_KEPT_DIGITS
+}
+
 impl<'d> Name<'d> {
     /// Lends a name's reading, which is too large to return cheaply.
     #[inline]
@@ -186,8 +197,9 @@ impl<'d> Name<'d> {
                 return reader(&Name { hash: HASHER.hash_one(text), ..Name::default() });
             }
             let name = Name::read(keys, text);
-            if name.is_plain {
-                kept.insert(Entry { spelling, ordinary: Ordinary::of(&name, text) }, name);
+            if name.is_plain || is_made_of_words(text) {
+                let ordinary = Ordinary::of(&name, text).filter(|_| name.is_plain);
+                kept.insert(Entry { spelling, ordinary }, name);
             }
             reader(&name)
         })
@@ -197,9 +209,9 @@ impl<'d> Name<'d> {
     #[inline]
     pub(super) fn ordinary(text: &str) -> Option<Ordinary> {
         let spelling = Spelling::of(text.as_bytes())?;
-        KEPT.with(|kept| {
-            let kept = kept.borrow();
-            kept.entries[kept.position(spelling)?].ordinary
+        KEPT.with_borrow_mut(|kept| {
+            let at = kept.position(spelling)?;
+            kept.entries[at].ordinary
         })
     }
 
@@ -265,6 +277,6 @@ mod tests {
         let address = "ada@example.org";
         is_field(&Detector::builtin(), address);
         let spelling = Spelling::of(address.as_bytes()).unwrap();
-        KEPT.with_borrow(|kept| assert!(kept.position(spelling).is_none()));
+        KEPT.with_borrow_mut(|kept| assert!(kept.position(spelling).is_none()));
     }
 }

@@ -62,6 +62,10 @@ fn is_listed(names: &[&str], name: &str) -> bool {
     names.iter().any(|listed| listed.len() <= name.len() && listed.bytes().eq(letters.clone()))
 }
 
+pub(super) fn may_be_number(value: &str) -> bool {
+    NUMBER_BYTES.contains(&value.len()) && value.bytes().filter(u8::is_ascii_digit).count() >= MIN_DIGITS
+}
+
 /// How a member may hold a document's number.
 #[derive(Clone, Copy)]
 pub(super) enum Holder {
@@ -73,9 +77,7 @@ pub(super) enum Holder {
 impl Holder {
     pub(super) fn of(leaf: &Leaf<'_>) -> Option<Self> {
         let value = leaf.text;
-        if !NUMBER_BYTES.contains(&value.len())
-            || value.bytes().filter(u8::is_ascii_digit).count() < MIN_DIGITS
-        {
+        if !may_be_number(value) {
             return None;
         }
         if is_listed(&NUMBER_MEMBERS, leaf.name()) {

@@ -1,0 +1,82 @@
+//! Notes in the first pass whether a document needs the pass for labels.
+
+use super::{MAX_LABEL_BYTES, NAMING, SENSITIVE, codings, documents, questions, records};
+use crate::{keys::Keys, member_names::Uses};
+
+/// Whether a document may have labels. Most have none, and need no pass for them.
+#[derive(Default)]
+pub(crate) struct Signs {
+    /// A key is an item of a list.
+    has_listed_key: bool,
+    /// A key is the value of a member such as `name`.
+    has_named_key: bool,
+    /// Such a key names what has a number, as `passport` does.
+    has_numbered_key: bool,
+    last_type: String,
+    /// Those of all members.
+    uses: Uses,
+}
+
+impl Signs {
+    #[inline]
+    pub(crate) fn note_member(&mut self, uses: Uses) {
+        self.uses = self.uses.and(uses);
+    }
+
+    /// Notes the string of a member, or of an item if `name` is empty.
+    #[inline]
+    pub(crate) fn note_value(&mut self, keys: &Keys, uses: Uses, name: &str, text: &str) {
+        let may_be_new = if name.is_empty() {
+            !self.has_listed_key
+        } else if uses.has(NAMING) {
+            if documents::is_type(name) { self.is_other_type(text) } else { !self.has_named_key }
+        } else {
+            uses.has(Uses::TEXT)
+                && !self.has_named_key
+                && name == "text"
+                && text.len() <= questions::MAX_TEXT_BYTES
+        };
+        if may_be_new && text.len() <= MAX_LABEL_BYTES {
+            self.note_key(keys, uses, name, text);
+        }
+    }
+
+    /// A document gives the same type again and again.
+    #[inline]
+    fn is_other_type(&mut self, text: &str) -> bool {
+        let is_other = self.last_type != text && text.len() <= MAX_LABEL_BYTES;
+        if is_other {
+            text.clone_into(&mut self.last_type);
+        }
+        is_other
+    }
+
+    fn note_key(&mut self, keys: &Keys, uses: Uses, name: &str, text: &str) {
+        let key = keys.read(codings::key_of_system(text).unwrap_or(text).as_bytes());
+        if name.is_empty() {
+            self.has_listed_key =
+                records::may_label(uses, key) || aesp_records::password_option(text).is_some();
+            return;
+        }
+        let uses = if uses.has(NAMING) { uses } else { Uses::KIND };
+        self.has_named_key |= records::may_label(uses, key) || records::is_secret_kind(uses, text);
+        self.has_numbered_key |=
+            documents::is_numbered(key) && (documents::is_type(name) || documents::continues_type(name));
+    }
+
+    /// Notes a member that is `true` or `false`.
+    #[inline]
+    pub(crate) fn note_flag(&mut self, name: &str) {
+        self.has_named_key |= name == SENSITIVE;
+    }
+
+    /// Notes the value of a member `code`.
+    pub(crate) fn note_code(&mut self, code: &str) {
+        self.has_named_key |= codings::key_of(code).is_some();
+    }
+
+    pub(crate) fn suggest_labels(&self) -> bool {
+        const LABELLED: Uses = Uses::VALUE.and(Uses::TEXT).and(Uses::ROWS).and(Uses::DATA);
+        self.has_listed_key || self.has_numbered_key || (self.has_named_key && self.uses.has(LABELLED))
+    }
+}
