@@ -6,12 +6,14 @@
 
 mod characters;
 mod escapes;
+mod highlights;
+mod letters;
 mod terminal;
 #[cfg(test)]
 mod tests;
 mod utf16;
 
-use std::{borrow::Cow, ops::Range};
+use std::{borrow::Cow, cell::LazyCell, mem::replace, ops::Range};
 
 pub(crate) use self::utf16::is_utf16;
 use crate::{classes::Classes, line_folds::LineFold};
@@ -67,9 +69,37 @@ impl Folded {
 
     /// Returns a text without its terminal control sequences and the NULs of UTF-16, if it has any.
     pub fn without_controls(text: &str) -> Option<Self> {
-        Self::with(text, |text, at| {
-            utf16::fold(text, at).or_else(|| terminal::sequence(&text.as_bytes()[at..]))
+        Self::with(text, control)
+    }
+
+    /// Returns a text as its records are best read, if that differs from it: with plain letters and spaces, and without real control
+    /// sequences. Those that source code spells out are parts of its strings.
+    pub fn for_readers(text: &str) -> Option<Self> {
+        let is_quoted_printable = LazyCell::new(|| text.contains("ncoding: quoted-printable"));
+        Self::with_plain_letters(text, |bytes, at| {
+            letters::soft_break(bytes, at).filter(|_| *is_quoted_printable)
         })
+    }
+
+    /// The same for a value that was read from such a copy, and for all its references. It has a line break only if the copy has lost that.
+    pub fn of_labelled(text: &str) -> Option<Self> {
+        Self::with_plain_letters(text, |bytes, at| match bytes[at] {
+            b'&' => escapes::repeated_reference(&bytes[at..]),
+            _ => letters::soft_break(bytes, at),
+        })
+    }
+
+    #[inline]
+    fn with_plain_letters(text: &str, more: impl Fn(&[u8], usize) -> Option<Fold>) -> Option<Self> {
+        let bytes = text.as_bytes();
+        let has_controls = memchr::memchr2(0x1b, 0, bytes).is_some();
+        let next = |from: usize| memchr::memchr3(b'&', b'=', 0xc2, &bytes[from..]);
+        let read = |text: &str, at: usize| letters::fold(text, at).or_else(|| more(bytes, at));
+        if has_controls {
+            Self::with(text, |text, at| control(text, at).or_else(|| read(text, at)))
+        } else {
+            Self::at_signs(text, next, read)
+        }
     }
 
     /// Returns the plain spelling of one value, if that differs from it. Inside a value, `\n` and `\t` may as well be parts of a path, and stay.
@@ -85,6 +115,14 @@ impl Folded {
             let fold = escape(text.as_bytes(), at).or_else(|| utf16::fold(text, at));
             fold.filter(|fold| !fold.plain.is_some_and(char::is_control))
         })
+    }
+
+    /// Returns a text without the marks of a search's highlights, if it has any.
+    #[inline]
+    pub fn without_highlights(text: &str) -> Option<Self> {
+        let bytes = text.as_bytes();
+        let next = |from: usize| memchr::memchr2(b'<', b'*', &bytes[from..]);
+        Self::at_signs(text, next, |_, at| highlights::fold(&bytes[at..]))
     }
 
     /// Returns some lines of a text without their folds. Its map counts from the first line.
@@ -104,11 +142,22 @@ impl Folded {
     }
 
     fn with(text: &str, read: impl Fn(&str, usize) -> Option<Fold>) -> Option<Self> {
-        let bytes = text.as_bytes();
+        let next =
+            |from: usize| text.as_bytes()[from..].iter().position(|byte| FIRST_BYTES[usize::from(*byte)]);
+        Self::at_signs(text, next, read)
+    }
+
+    /// `next` returns how far from an offset the next fold may begin.
+    #[inline]
+    fn at_signs(
+        text: &str,
+        next: impl Fn(usize) -> Option<usize>,
+        read: impl Fn(&str, usize) -> Option<Fold>,
+    ) -> Option<Self> {
         let mut copy = Self { text: String::new(), edits: Vec::new() };
         let mut copied = 0;
         let mut at = 0;
-        while let Some(skipped) = bytes[at..].iter().position(|byte| FIRST_BYTES[usize::from(*byte)]) {
+        while let Some(skipped) = next(at) {
             at += skipped;
             let Some(fold) = read(text, at) else {
                 at += 1;
@@ -130,9 +179,21 @@ impl Folded {
 
     /// Returns the bytes of the text that a range of the copy stands for, without what was removed before and after it. The range isn't empty.
     pub fn written(&self, range: Range<usize>) -> Range<usize> {
-        let before_start = self.edits.partition_point(|edit| edit.folded.end <= range.start);
         let before_end = self.edits.partition_point(|edit| edit.folded.start < range.end);
-        self.shifted(range.start, before_start)..self.shifted(range.end, before_end)
+        self.written_at(range.start)..self.shifted(range.end, before_end)
+    }
+
+    /// Returns where the character at an offset of the copy begins in the text.
+    pub fn written_at(&self, at: usize) -> usize {
+        self.shifted(at, self.edits.partition_point(|edit| edit.folded.end <= at))
+    }
+
+    /// Splits a range of the copy where something was removed.
+    pub fn pieces(&self, range: Range<usize>) -> Vec<Range<usize>> {
+        let first = self.edits.partition_point(|edit| edit.folded.start <= range.start);
+        let cuts = self.edits[first..].iter().map(|edit| edit.folded.start).take_while(|at| *at < range.end);
+        let mut start = range.start;
+        cuts.chain([range.end]).map(|end| replace(&mut start, end)..end).collect()
     }
 
     fn shifted(&self, at: usize, edits_before: usize) -> usize {
@@ -151,6 +212,10 @@ impl Folded {
 #[inline]
 pub fn may_fold(text: &[u8]) -> bool {
     Classes::of(text).has(Classes::FOLDING)
+}
+
+fn control(text: &str, at: usize) -> Option<Fold> {
+    utf16::fold(text, at).or_else(|| terminal::sequence(&text.as_bytes()[at..]))
 }
 
 fn any_fold(text: &str, at: usize) -> Option<Fold> {

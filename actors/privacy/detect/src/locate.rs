@@ -1,6 +1,6 @@
 //! The second pass over a document: adds the values that are known or were found elsewhere in it, and gives each hit its place.
 
-use std::{collections::HashSet, sync::Arc};
+use std::{collections::HashSet, ops::Range, sync::Arc};
 
 use aesp_decode::{
     folding::Folded,
@@ -19,6 +19,8 @@ use crate::{
     margins, plain_spelling, remembered, rule_names,
     spellings::unfold,
 };
+
+const MIN_HIGHLIGHTED_BYTES: usize = "**A** B".len();
 
 /// The caller's known values.
 pub(crate) struct Known {
@@ -158,6 +160,7 @@ impl<'d> Locate<'d> {
                 self.seek(&folded.text, leaf.place)?;
                 self.scratch[first..].iter_mut().for_each(|hit| unfold(hit, &folded, 0));
             }
+            self.seek_across_highlights(leaf)?;
             if self.scratch.len() > first_sought {
                 cell_borders::split(leaf.text, &mut self.scratch, first_sought);
             }
@@ -177,6 +180,29 @@ impl<'d> Locate<'d> {
         if !self.main.evidence.layout.passages.is_empty() {
             self.scratch.extend(hunks::cut_cells(leaf.text, &self.scratch));
             self.scratch.sort_by_key(|hit| hit.start);
+        }
+        Ok(())
+    }
+
+    /// Adds the pieces of the values that a search's highlights have split. The marks stay, so that they still close.
+    #[inline]
+    fn seek_across_highlights(&mut self, leaf: &Leaf<'_>) -> Result<(), Error> {
+        if leaf.place != Place::Text || leaf.text.len() < MIN_HIGHLIGHTED_BYTES {
+            return Ok(());
+        }
+        let Some(plain) = Folded::without_highlights(leaf.text) else { return Ok(()) };
+        let first = self.scratch.len();
+        self.seek(&plain.text, leaf.place)?;
+        for hit in self.scratch.split_off(first) {
+            for piece in plain.pieces(hit.start..hit.end) {
+                let text = &plain.text[piece.clone()];
+                let start = piece.end - text.trim_start().len();
+                let end = piece.start + text.trim_end().len();
+                if start < end {
+                    let Range { start, end } = plain.written(start..end);
+                    self.scratch.push(Hit { start, end, ..hit });
+                }
+            }
         }
         Ok(())
     }

@@ -19,7 +19,10 @@ const NAMES: [(Uses, &str); 18] = [
         "type|kind|system|path|title|id|ref|document type|doc type|id type|id number type|identifier type|identification type|\
          identity type|identity document type",
     ),
-    (Uses::VALUE, "value|values|val|v|answer|answers|from string|to string|value string|value date"),
+    (
+        Uses::VALUE,
+        "value|values|val|v|answer|answers|answer text|response text|from string|to string|value string|value date",
+    ),
     (Uses::TEXT, "text|content|input|response"),
     (
         Uses::VALUE.and(Uses::TYPED),

@@ -14,6 +14,8 @@ use crate::{
 };
 
 const ID_BYTES: usize = 3;
+/// In formatted text.
+const LINE_BREAK: &str = "\\.br\\";
 /// What logs and strings write in place of the carriage return between segments.
 const WRITTEN_BREAKS: [&str; 4] = ["\\r", "\\n", "<CR>", "&#13;"];
 
@@ -136,9 +138,48 @@ impl Messages<'_, '_, '_> {
         for person in wanted {
             self.person(person.role, person.fields, &fields);
         }
-        // Observations and notes have free text.
-        if !matches!(id, "OBX" | "NTE") {
-            self.writer.mark_read(span);
+        match (id, &fields[..]) {
+            ("OBX", [_, _, kind, name, _, value, ..]) => self.observation(kind, name, value),
+            ("NTE", [_, _, _, comment, ..]) => self.report(comment.clone()),
+            // They may have free text in any field.
+            ("OBX" | "NTE", _) => {}
+            _ => self.writer.mark_read(span),
+        }
+    }
+
+    /// Reads an observation's value by its type, or else under the text of its identifier.
+    fn observation(&mut self, kind: &Range<usize>, name: &Range<usize>, value: &Range<usize>) {
+        let text = self.writer.text;
+        if let Some(data_type) = DataType::of_observation(&text[kind.clone()]) {
+            self.writer.open(Some(Cow::Borrowed("contact")), Container::Record, value.start);
+            for repetition in split(text, value.clone(), self.delimiters.repetition) {
+                self.repetition(data_type, repetition);
+            }
+            return self.writer.close(value.end);
+        }
+        let components = split(text, name.clone(), self.delimiters.component);
+        match (&text[kind.clone()], components.get(1)) {
+            // One word such as `Name` may be a drug's.
+            ("DT" | "DTM" | "TS" | "ST", Some(label)) if text[label.clone()].contains(' ') => {
+                self.writer.field(&text[label.clone()], value.clone(), Escapes::Hl7);
+            }
+            _ => self.report(value.clone()),
+        }
+    }
+
+    /// Gives each line of a text as a value, in which other readers find the labels.
+    fn report(&mut self, span: Range<usize>) {
+        let text = self.writer.text;
+        let lines = split(text, span.clone(), self.delimiters.repetition);
+        if lines.len() == 1 && !text[span].contains(LINE_BREAK) {
+            return;
+        }
+        for repetition in lines {
+            let mut start = repetition.start;
+            for line in text[repetition].split(LINE_BREAK) {
+                self.writer.field("text", start..start + line.len(), Escapes::Hl7);
+                start += line.len() + LINE_BREAK.len();
+            }
         }
     }
 

@@ -49,7 +49,7 @@ impl<'t, 'r> Writer<'t, 'r> {
     }
 
     /// Adds data under a key that the format implies.
-    pub(super) fn field(&mut self, key: &'static str, span: Range<usize>, escapes: Escapes) {
+    pub(super) fn field(&mut self, key: &'t str, span: Range<usize>, escapes: Escapes) {
         self.value(Value { key: Some(Cow::Borrowed(key)), span, form: Form::Data, escapes });
     }
 

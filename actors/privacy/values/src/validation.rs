@@ -22,7 +22,21 @@ const OTHER_WORDS: &[&str] = &[
     "format", "type", "pattern", "character", "characters", "letter", "letters", "digit", "digits", "field", "value", "input", "data", "property",
     "list", "string", "number", "integer", "date", "past", "future", "confirmation", "first", "last", "full", "name", "address", "phone", "code",
 ];
+/// The rules of Laravel and of Go's validator that a list of them has at least one of.
+const RULES: [&str; 6] = ["required", "nullable", "sometimes", "confirmed", "omitempty", "bail"];
 const MAX_LIMIT_DIGITS: usize = 3;
+
+/// Returns whether a value lists a field's rules: `required|min:8|confirmed`.
+pub fn is_rule_list(value: &str) -> bool {
+    let is_rule = |rule: &str| {
+        let name = rule.split([':', '=']).next().unwrap_or_default();
+        !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
+    };
+    let separator = if value.contains('|') { '|' } else { ',' };
+    value.contains(separator)
+        && value.split(separator).any(|rule| RULES.contains(&rule))
+        && value.split(separator).all(is_rule)
+}
 
 /// Returns whether a value says what is wrong with the field that `key` names.
 pub fn is_message(key: &str, value: &str) -> bool {

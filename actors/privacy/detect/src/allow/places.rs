@@ -1,11 +1,14 @@
 //! Marks the findings at allowed pointers. JSON inside a string and the records of a text have pointers of their own, which findings don't
 //! carry.
 
-use aesp_decode::json::{Leaf, Visitor, walk};
+use aesp_decode::{
+    folding::Folded,
+    json::{Leaf, Visitor, walk},
+};
 use aesp_records::{Container, Event, Form, Key, Value, Vocabulary};
 
 use super::{AllowList, Allowance};
-use crate::{Detector, Error, Finding, Place, as_scanned, evidence::colours};
+use crate::{Detector, Error, Finding, Place, as_scanned, evidence::plain_copy};
 
 /// A longer key matches only `*`, which keeps the comparisons short.
 const MAX_KEY_BYTES: usize = 256;
@@ -42,9 +45,9 @@ impl Places<'_> {
 
     /// Reads a string as records, and marks the findings in their values.
     fn mark_records(&mut self, string: &Leaf<'_>) {
-        let plain = colours::removed(string.text);
+        let plain = Folded::for_readers(string.text);
         let records = aesp_records::read(plain.as_ref().map_or(string.text, |plain| &plain.text), self.list);
-        let restored = plain.as_ref().map(|plain| colours::restored(records.events(), plain));
+        let restored = plain.as_ref().map(|plain| plain_copy::restored(records.events(), plain));
         let mut path = Path::default();
         for event in restored.as_deref().unwrap_or(records.events()) {
             match event {

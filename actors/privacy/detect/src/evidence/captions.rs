@@ -42,6 +42,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
     if is_column_type(value)
         || matches!(value, "asc" | "desc" | "ASC" | "DESC")
         || is_version(rule, value)
+        || validation::is_rule_list(value)
         || (!holds_secret && validation::is_message(name, value))
     {
         return true;

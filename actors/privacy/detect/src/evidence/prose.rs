@@ -1,22 +1,21 @@
 //! Finds where a value ends that only a label begins: `Patient: Ada Byron came in`.
 
-use aesp_decode::words::run_start;
+use aesp_decode::{folding::Folded, words::run_start};
 use aesp_values::{couples, given_names, places, plausible, postal};
 
-use super::colours;
 use crate::{
     keys::{Key, Role},
     rule::Rule,
 };
 
-/// How much of a text is searched for colours.
-const COLOURED_BYTES: usize = 512;
+/// How much of a text is read in its plain spelling.
+const FOLDED_BYTES: usize = 512;
 /// How much of a text is searched for the end of a name.
 const NAME_BYTES: usize = 128;
 
 /// Returns the value that a text after a key begins with.
 pub(super) fn leading_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
-    let Some(plain) = colours::removed(&text[..text.floor_char_boundary(COLOURED_BYTES)]) else {
+    let Some(plain) = Folded::of_labelled(&text[..text.floor_char_boundary(FOLDED_BYTES)]) else {
         return plain_value(key, text);
     };
     match plain_value(key, &plain.text).len() {

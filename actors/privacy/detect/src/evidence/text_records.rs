@@ -7,17 +7,18 @@ use std::{
 };
 
 use aesp_decode::{
+    folding::Folded,
     json::{Leaf, Written},
     replay::replay,
 };
 use aesp_records::{Escapes, Event, Form, Vocabulary, has_identifier};
 
 use super::{
-    Evidence, addressees, colours, contacts,
+    Evidence, addressees, contacts,
     enclosing::Enclosing,
     headless::{self, Cell, Content},
     maps::Map,
-    prose,
+    plain_copy, prose,
     scope::{NAMES_PERSON, PERSONAL, Scope},
     values::is_long_number,
 };
@@ -170,10 +171,10 @@ impl<'d> Evidence<'d> {
             return Ok(());
         }
         let vocabulary = KnownKeys::new(&self.detector.keys, string.text, !self.scratch.is_empty());
-        let plain = colours::removed(string.text);
+        let plain = Folded::for_readers(string.text);
         let records =
             aesp_records::read(plain.as_ref().map_or(string.text, |plain| &plain.text), &vocabulary);
-        let restored = plain.as_ref().map(|plain| colours::restored(records.events(), plain));
+        let restored = plain.as_ref().map(|plain| plain_copy::restored(records.events(), plain));
         let events = restored.as_deref().unwrap_or(records.events());
         let is_in_row =
             |hit: &&Hit<'_>| hit.end - hit.start < string.text.len() && headless::is_identifier(hit);

@@ -63,7 +63,8 @@ impl<'t> Groups<'t> {
 
     /// Returns their bytes, unless they are a part of a longer word or number.
     pub(crate) fn range(&self) -> Option<Range<usize>> {
-        let text = if self.is_before_time() { &self.text[..self.end] } else { self.text };
+        let has_extension = matches!(self.text[self.end..], [b'x', b'0'..=b'9', ..]);
+        let text = if self.is_before_time() || has_extension { &self.text[..self.end] } else { self.text };
         let has_bracket = text[..self.start].ends_with(b"(") && text[self.start..self.end].contains(&b')');
         stands_apart(text, self.start, self.end).then(|| self.start - usize::from(has_bracket)..self.end)
     }

@@ -158,7 +158,8 @@ pub(super) static ROWS: &[Row] = &[
     // Passwords in URLs are found in `addresses`.
     PASSWORD.check(plausible::password).fields("password|passwd|pswd|passphrase|passcode|password hash|password digest|security answer|\
             db pass|database pass|smtp pass|mail pass|email pass|user pass|admin pass|root pass|ftp pass|ssh pass|auth pass|login pass|mysql pass|\
-            postgres pass|pg pass|redis pass|redis auth|rediscli auth|mongo pass|default pass|key pass|store pass|require pass|db pw|user pw|admin pw|root pw|bind pw")
+            postgres pass|pg pass|redis pass|redis auth|rediscli auth|mongo pass|default pass|key pass|store pass|require pass|db pw|user pw|admin pw|root pw|bind pw|\
+            bind credential")
         .examples(&["DB_PASSWORD=«hunter22»", "postgres://app:«s3cr@t»@db.example/app", "password = read_password()", "password: ${PASSWORD}", "password: must be long"]),
     PASSWORD.check(plausible::password_not_path).fields("pwd").examples(&["Uid=sa;Pwd=«hunter22»;Db=a", "PWD=/home/ada"]),
     PASSWORD.check(|value| plausible::password_not_count(value) || passphrases::is_hyphenated(value)).fields("pass|pw")

@@ -7,10 +7,10 @@ pub(super) static TRANSLATIONS: &[(&str, &str)] = &[
         下の名前|名字|メイ"),
     ("last name", "Nachname|Familienname|Zuname|Geburtsname|Mädchenname|nom de famille|nom de naissance|nom d'usage|nom de jeune fille|apellido|\
         apellido paterno|apellido materno|sobrenome|apelido|último nome|cognome|achternaam|familienaam|nazwisko|nazwisko panieńskie|efternamn|\
-        efternavn|etternavn|sukunimi|příjmení|priezvisko|vezetéknév|nume de familie|επώνυμο|soyad|soyadı|soyisim|фамилия|прізвище|\
+        meisjesnaam|nazwisko rodowe|efternavn|etternavn|sukunimi|příjmení|priezvisko|vezetéknév|nume de familie|επώνυμο|soyad|soyadı|soyisim|фамилия|прізвище|\
         姓|苗字|姓氏|セイ"),
     ("full name", "vollständiger Name|Kontoinhaber|Karteninhaber|nom complet|nombre completo|nome completo|volledige naam|teljes név|\
-        ονοματεπώνυμο|ФИО|полное имя|ПІБ|氏名|お名前|フリガナ|ふりがな|姓名|全名|성명|이름|성함|\
+        ονοματεπώνυμο|ФИО|полное имя|ПІБ|氏名|お名前|フリガナ|ふりがな|姓名|全名|성명|이름|성함|환자명|고객명|회원명|\
         nome da mãe|nome do pai|nombre de la madre|nombre del padre"),
     ("name", "nom|nombre|nome|naam|namn|navn|nimi|jméno|név|nume|όνομα|ad|adı|isim|имя|ім'я|名|名前|성"),
     ("nickname", "Spitzname|surnom|apodo|soprannome|bijnaam|pseudonim|ニックネーム|昵称|暱稱|닉네임"),
@@ -41,7 +41,8 @@ pub(super) static TRANSLATIONS: &[(&str, &str)] = &[
         電子郵件|이메일"),
     ("password", "Passwort|Kennwort|mot de passe|contraseña|clave de acceso|senha|palavra-passe|parola d'ordine|wachtwoord|hasło|lösenord|\
         passord|adgangskode|salasana|heslo|jelszó|parola|κωδικός πρόσβασης|şifre|şifresi|пароль|пароля|パスワード|暗証番号|密码|密碼|口令|\
-        비밀번호|패스워드|암호"),
+        비밀번호|패스워드|암호|mdp"),
+    ("secret", "密钥|秘钥|密鑰"),
     ("card", "Kreditkarte|Kartennummer|Kreditkartennummer|carte bancaire|carte de crédit|numéro de carte|tarjeta|tarjeta de crédito|cartão|\
         cartão de crédito|carta di credito|numero carta|kaartnummer|numer karty|kortnummer|kart numarası|номер карты|カード番号|卡号|卡號|\
         카드번호"),
@@ -64,7 +65,7 @@ pub(super) static TRANSLATIONS: &[(&str, &str)] = &[
     ("phone", "PhneNb|MobNb|FaxNb"),
 
     ("customer", "Kunde|Kunden|Kundin|cliente|klant|klient|klienta|kund|asiakas|müşteri|клиент|клиента|顧客|お客様|客户|客戶|고객|\
-        Mitarbeiter|Mitarbeiterin|Teilnehmer|Teilnehmerin|Patientin|employé|salarié|empleado|funcionário|dipendente|medewerker|pracownik|pracownika|çalışan|сотрудник|сотрудника|従業員|社員|\
+        Mitarbeiter|Mitarbeiterin|Teilnehmer|Teilnehmerin|Patientin|Patienten|Kindes|Mitarbeiters|employé|salarié|empleado|funcionário|dipendente|medewerker|pracownik|pracownika|çalışan|сотрудник|сотрудника|従業員|社員|\
         员工|직원|paciente|paziente|pacjent|pacjenta|hasta|пациент|пациента|患者|환자|Empfänger|destinataire|destinatario|получатель|\
         получателя|收件人|收货人|Kontakt|contacto|contato|contatto|联系人|会員|会员|회원"),
     // The other party in banks' statements.
@@ -82,3 +83,7 @@ pub(super) static TRANSLATIONS: &[(&str, &str)] = &[
     ("number", "Nummer|numéro|numer|numarası|номер|番号|号码|號碼|번호"),
     ("confirmation", "Bestätigung|bestätigen|wiederholen|privat|geschäftlich|dienstlich|fixe|fijo|fixo|fisso|domicile|確認|確認用|カナ|漢字|확인"),
 ];
+
+/// The words for a password that stand before what it opens: `SENHA_BANCO`, `PASSWORD_DB`.
+pub(super) const LEADING_PASSWORDS: &str = "password|senha|contraseña|clave|mot de passe|mdp|hasło|пароль";
+pub(super) const OPENED: &str = "db|bd|bdd|database|banco|banco de dados|base de datos|base de données|admin|root|smtp|ftp|mysql|postgres|redis";

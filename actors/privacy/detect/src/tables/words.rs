@@ -1,6 +1,6 @@
 //! The words of keys that name no type, but say how the others are read.
 
-use super::languages::TRANSLATIONS;
+use super::languages::{LEADING_PASSWORDS, OPENED, TRANSLATIONS};
 use crate::{
     keys::{Keys, Role, Stem, damaged},
     rule::list,
@@ -13,13 +13,13 @@ pub(super) const PERSONS: &str = "customer|user|author|committer|owner|person|pe
     requester|approver|creator|created by|updated by|signed by|resident|insured|guarantor|borrower|visitor|supervisor|assigned to|modified by|\
     approved by|referred by|next of kin|sales rep|salesperson|emergency contact|nurse|recruiter|reports to|card owner|card member|\
     submitter|remitter|counterparty|consignee|addressee|debtor|creditor|ship to|bill to|sold to|deliver to|\
-    maintainer|project lead|team lead|submitted by|booked by";
+    maintainer|project lead|team lead|submitted by|booked by|watcher";
 
 /// Keys that name somebody else than the person whom a record is about.
 const THIRD_PARTIES: &str = "owner|manager|supervisor|assignee|assigned to|created by|updated by|modified by|approved by|signed by|\
     submitted by|referred by|reports to|creator|approver|reviewer|reporter|emergency|emergency contact|next of kin|doctor|physician|nurse|sales rep|\
     salesperson|rep|representative|agent|advisor|adviser|recruiter|referrer|assistant|spouse|guardian|mother|father|teacher|\
-    guarantor|insured";
+    guarantor|insured|watcher";
 
 const ROLES: [(Role, &str); 7] = [
     (Role::Person, PERSONS),
@@ -97,6 +97,10 @@ pub(crate) fn add_words(keys: &mut Keys) {
     list(CERTAIN).for_each(|word| keys.field(word).is_certain = true);
     for word in list(HARMLESS) {
         keys.field(word);
+    }
+    let password = keys.field("password").clone();
+    for word in list(LEADING_PASSWORDS) {
+        list(OPENED).for_each(|opened| *keys.field(&format!("{word} {opened}")) = password.clone());
     }
     for (english, translations) in TRANSLATIONS {
         let field = keys.field(english).clone();

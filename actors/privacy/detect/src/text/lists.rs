@@ -12,11 +12,14 @@ use crate::{
 
 /// Two items may be a surname and a given name.
 const MIN_JOINED: usize = 3;
+const MIN_PHONE_DIGITS: usize = 8;
 
 impl<'d> Scan<'d, '_> {
     /// Adds the values of a rule's shape in a field's value.
     pub(super) fn listed(&mut self, rule: &'d Rule, field: Range<usize>, basis: Basis) {
-        let value = &self.bytes[field.clone()];
+        let is_any_phone = rule.row.name == "PHONE_NUMBER" && rule.row.shape.starts_with('^');
+        let value = &self.text[field.clone()];
+        let value = if is_any_phone { first_phone(value) } else { value }.as_bytes();
         let mut searched = 0;
         let mut last_end = 0;
         while let Some(found) =
@@ -34,7 +37,7 @@ impl<'d> Scan<'d, '_> {
             }
         }
         // That shape takes almost any digits, so it matches only at the beginning.
-        if rule.row.name == "PHONE_NUMBER" && rule.row.shape.starts_with('^') {
+        if is_any_phone {
             self.further_phones(rule, field.start + last_end..field.end, last_end > 0, basis);
         }
     }
@@ -91,10 +94,10 @@ impl<'d> Scan<'d, '_> {
 
     /// Returns the first match of an anchored shape that begins at any digit, plus or bracket.
     fn next_digits(&self, rule: &Rule, range: Range<usize>) -> Option<Range<usize>> {
-        let end = range.end;
+        let end = self.text.floor_char_boundary(range.end);
         let mut starts = range.filter(|at| matches!(self.bytes[*at], b'0'..=b'9' | b'+' | b'('));
         starts.find_map(|start| {
-            let found = rule.shape().find(&self.bytes[start..end])?;
+            let found = rule.shape().find(first_phone(self.text.get(start..end)?).as_bytes())?;
             Some(start..self.checked(rule, rule.shape(), start, start + found.end())?)
         })
     }
@@ -102,4 +105,14 @@ impl<'d> Scan<'d, '_> {
 
 fn is_separator(gap: &str) -> bool {
     matches!(gap.trim(), "" | "," | ";" | "|" | "/" | "&" | "or" | "and")
+}
+
+/// Returns a text up to a slash between two numbers. After fewer digits, a slash ends an area code: `0171 / 3920012`.
+fn first_phone(text: &str) -> &str {
+    let is_number = |part: &str| part.bytes().filter(u8::is_ascii_digit).count() >= MIN_PHONE_DIGITS;
+    let head = &text[..text.floor_char_boundary(FIELD_BYTES)];
+    match head.split_once('/') {
+        Some((first, rest)) if is_number(first) && is_number(rest) => first.trim_ascii_end(),
+        _ => text,
+    }
 }

@@ -61,3 +61,8 @@ fn the_input_in_a_pydantic_error_has_the_key_of_its_path() {
         "last_name\n  Input should be a valid string [type=string_type, input_value=None, input_type=NoneType]",
     ]);
 }
+
+#[test]
+fn an_answers_text_has_its_questions_text_for_a_key() {
+    check_texts(&[r#"[{"question_text": "Last name", "answer_text": "«PERSON Oldenkamp»"}]"#]);
+}

@@ -67,3 +67,12 @@ fn a_name_or_a_street_counts_below_its_key() {
     ];
     places.iter().for_each(|place| check_texts(&[&event(place)]));
 }
+
+#[test]
+fn a_slash_separates_two_phone_numbers_but_not_an_area_code() {
+    check_texts(&[
+        "phone: «PHONE_NUMBER 020 7946 0001» / «PHONE_NUMBER 020 7946 0002»\n",
+        "phone: «PHONE_NUMBER 0171 / 3920012»\n",
+        "phone: «PHONE_NUMBER 020 7946 0001»\n\nor «PHONE_NUMBER 020 7946 0001»x12\n",
+    ]);
+}

@@ -148,3 +148,10 @@ fn an_unusual_row_does_not_take_the_first_line_of_the_next() {
         "4|«PERSON Webster»|ok|«LOCATION 02134»\n5|«PERSON Campos»|Todo:\n- call\n- refund|«LOCATION TR4 2AB»\n",
     )]);
 }
+
+#[test]
+fn a_merge_inserts_rows() {
+    check_texts(&[
+        "MERGE INTO c t USING s ON t.id = s.id\nWHEN NOT MATCHED THEN INSERT (id, last_name) VALUES (1, '«PERSON Oldenkamp»');",
+    ]);
+}

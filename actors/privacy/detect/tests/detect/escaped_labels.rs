@@ -24,3 +24,24 @@ fn other_signs_still_end_a_key() {
         "id=A9;last_name=«PERSON Trew»",
     ]);
 }
+
+#[test]
+fn a_labelled_value_goes_on_through_its_escapes() {
+    check_texts(&[
+        "<p>Last name: «PERSON O&#39;Dwyer»</p>",
+        "<p>Full name: «PERSON J&uuml;rgen M&uuml;ller»</p>",
+        "<p>Full name: «PERSON Tegan&nbsp;Polglase»</p>",
+        "<p>Address: «LOCATION Hauptstra&szlig;e 5, 10115 Berlin»</p>",
+        "<p>Last name: «PERSON Smith&ndash;Jones»</p><p>Full name: «PERSON Ann &amp; Bob Trew»</p>",
+        "Address: «LOCATION 5 Tom &amp; Jerry Lane, Leeds LS1 4AP»\nPassword: «PASSWORD Xk7&amp;mQ2vLp9»\n",
+        "<p>Last&nbsp;name:&nbsp;«PERSON Polglase»<br>Password:&nbsp;«PASSWORD Xk7mQ2vLp9»</p>",
+        "Full name: «PERSON Jos=C3=A9 Garc=C3=ADa»\nAddress: «LOCATION Hauptstra=C3=9Fe 5»\n",
+        "Content-Transfer-Encoding: quoted-printable\n\nFull name: «PERSON Tegan Pol=\nglase»\nPassword: «PASSWORD Xk7mQ=\n2vLp9»\n",
+    ]);
+}
+
+#[test]
+fn no_break_spaces_align_a_table() {
+    let table = "ID  LAST NAME  TOTAL\n1   «PERSON_Polglase»   12\n2   «PERSON_Oldenkamp»  14\n";
+    check_texts(&[&table.replace(' ', "\u{a0}").replace('_', " ")]);
+}

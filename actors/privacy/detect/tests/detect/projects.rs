@@ -198,3 +198,12 @@ fn a_row_with_another_delimiter_is_read_by_its_header() {
         "Apellido;Tfno.\n«PERSON Ruiz»;«PHONE_NUMBER 612 345 678»\n",
     ]);
 }
+
+#[test]
+fn a_makefile_sets_a_secret_and_a_validator_only_describes_one() {
+    check_texts(&[
+        "DB_PASSWORD := «PASSWORD Xk7mQ2vLp9»\nREDIS_PASSWORD := $(shell cat pw)\n",
+        "SENHA_BANCO=«PASSWORD Xk7mQ2vLp9»\n",
+        "password: required|min:8|confirmed\nphone: nullable|digits:10\n",
+    ]);
+}

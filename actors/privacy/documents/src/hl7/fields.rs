@@ -22,6 +22,17 @@ pub(super) enum DataType {
 }
 
 impl DataType {
+    /// Returns the type that `OBX-2` names, if it is about a person.
+    pub(super) fn of_observation(code: &str) -> Option<Self> {
+        match code {
+            "XPN" | "PN" => Some(Name),
+            "XAD" | "AD" => Some(Address),
+            "XTN" | "TN" => Some(Phone),
+            "XCN" | "CN" => Some(Doctor),
+            _ => None,
+        }
+    }
+
     /// Returns the key of a component. Components count from 1, and `component` returns the text of any of them.
     pub(super) fn key<'t>(self, number: usize, component: impl Fn(usize) -> &'t str) -> Option<&'static str> {
         match (self, number) {

@@ -243,6 +243,10 @@ fn by_statement(line: &str, last: u8) -> Option<Line> {
         return Some(if has_printed_argument(rest) { Line::Data } else { code });
     }
     let operator = rest.trim_ascii_start();
+    let is_make_variable = !path.contains(char::is_lowercase) && !path.starts_with('$') && last != b';';
+    if is_make_variable && operator.starts_with(":= ") {
+        return Some(Line::Either);
+    }
     let is_element = rest.starts_with('[') && rest.contains("] = ") && (path.contains('.') || path == "this");
     if is_element || [":= ", "+= ", "||= "].iter().any(|sign| operator.starts_with(sign)) {
         return Some(code);

@@ -73,7 +73,8 @@ pub(super) fn trim_escape<'t>(before: &str, key: &'t str) -> &'t str {
 /// Removes what stands between a key and its sign.
 pub(super) fn trim_closers(mut text: &str) -> &str {
     let is_closer = |sign| {
-        is_space(sign) || matches!(sign, '"' | '\'' | '`' | '\\' | '*' | '_' | ']' | '.' | '#' | '?' | '+')
+        is_space(sign)
+            || matches!(sign, '"' | '\'' | '`' | '\\' | '*' | '_' | ']' | '】' | '.' | '#' | '?' | '+')
     };
     loop {
         let rest = trim_end_styles(text.trim_end_matches(is_closer));

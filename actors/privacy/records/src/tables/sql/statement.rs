@@ -64,7 +64,8 @@ impl<'t> Statement<'t> {
 
     fn insert(lexer: &mut Lexer<'t>) -> Option<Self> {
         while lexer.take_keyword(&INSERT_MODIFIERS) {}
-        let table = qualified_name(lexer)?;
+        // In a `MERGE`, the table is named before.
+        let table = if lexer.clone().take_sign(b'(') { "rows" } else { qualified_name(lexer)? };
         if lexer.take_keyword(&["as"]) {
             qualified_name(lexer)?;
         }

@@ -94,7 +94,7 @@ impl<'t> Expression<'t> {
         let Token::String(string) = self.lexer.token()? else { return None };
         // One sign between two strings is a separator.
         let is_separator = self.cell.is_some() && string.text().len() == 1;
-        if is_placeholder(string.text()) && !is_separator {
+        if is_filled_in(string.text()) && !is_separator {
             return None;
         }
         if begins_with(written, "U&") {
@@ -203,7 +203,7 @@ impl<'t> Expression<'t> {
 }
 
 /// Returns whether a program fills in a string: `'%s'`, `'{name}'`, `'$name'`, `'" + name + "'`.
-fn is_placeholder(text: &str) -> bool {
+fn is_filled_in(text: &str) -> bool {
     let is_name = |name: &str| {
         !name.starts_with(|c: char| c.is_ascii_digit())
             && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
