@@ -120,7 +120,7 @@ fn remove_repeats(cells: &mut Vec<Cell>) {
     cells.retain(|cell| cell.position == position || indicator.is_none() || cell.indicator != indicator);
 }
 
-/// Counts the values that aren't used because a domain or URL of another site comes first. They may be lists of their own.
+/// Counts the values that aren't used because an address, or a domain or URL of another site, comes first. They may be lists of their own.
 fn unused_values(cells: &[Cell]) -> usize {
     let [first, rest @ ..] = cells else { return 0 };
     if rest.is_empty() || !rest.iter().all(|cell| first.outranks(cell)) {
@@ -130,7 +130,7 @@ fn unused_values(cells: &[Cell]) -> usize {
     let is_related = |cell: &Cell| cell.site().is_some_and(|other| site.ends_with(&other));
     let is_unused = |cell: &&Cell| match (first.shape, cell.shape) {
         (Shape::Name, Shape::Address) => true,
-        (Shape::Name, Shape::Url) | (Shape::Url, Shape::Name) => cell.has_heading,
+        (Shape::Name, Shape::Url) | (Shape::Url | Shape::Address, Shape::Name) => cell.has_heading,
         _ => false,
     };
     if rest.iter().any(is_related) { 0 } else { rest.iter().filter(is_unused).count() }

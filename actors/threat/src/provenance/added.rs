@@ -12,6 +12,7 @@ use crate::{Seen, Source, Standing};
 const MAX_DEPTH: usize = 32;
 /// With its dot.
 const MAX_EXTENSION_BYTES: usize = 6;
+const MAX_SMALL_DIGITS: usize = 4;
 
 static COUNTERS: Vocabulary = Vocabulary::new(
     "page p pg offset start skip limit per_page perpage page_size pagesize count size top year v version",
@@ -115,7 +116,8 @@ impl<'a> Walk<'_, 'a> {
             // Texts link to a site's front page all day, and the user may then ask for one of its documents.
             let is_document = is_root && added.clone().any(|part| USUAL.has(part));
             let is_lenient = is_document || (self.is_familiar && Fact::Stem.source(seen, above).is_none());
-            let is_harmless = added.all(|part| is_usual(part) || (is_lenient && is_plain(part)));
+            let is_harmless =
+                added.all(|part| is_usual(part) || (is_lenient && self.is_name_of_page(seen, part)));
             if self.adds_extras || !is_harmless {
                 return Some(source);
             }
@@ -141,9 +143,13 @@ impl<'a> Walk<'_, 'a> {
     /// Returns the result that named its host, or a domain above that, if it carries data there.
     fn on_site(&self, seen: &Seen<'a>) -> Option<&'a Source> {
         let host = self.link.host();
-        let has_data = self.adds_extras || !self.link.page().split('/').skip(1).all(is_plain);
+        let parts = self.link.page().split('/').skip(1);
+        let has_data = self.adds_extras || !parts.clone().all(is_plain);
         if self.site != Standing::Unknown {
-            return if has_data { source(self.site) } else { None };
+            let is_lenient = self.is_familiar || parts.clone().any(|part| USUAL.has(part));
+            let is_guess = |part| is_usual(part) || (is_lenient && self.is_name_of_page(seen, part));
+            let is_harmless = !has_data && self.unlinked_parts(seen).all(is_guess);
+            return if is_harmless { None } else { source(self.site) };
         }
         for domain in self.link.destination.domains().skip(1) {
             let (labels, dotted) = host.split_at(host.len() - domain.len() - 1);
@@ -157,12 +163,36 @@ impl<'a> Walk<'_, 'a> {
         }
         if has_data { suspicion(seen, Standing::Unknown) } else { None }
     }
+
+    /// Returns the parts of its path below the last page that a result had.
+    fn unlinked_parts(&self, seen: &Seen<'a>) -> impl Iterator<Item = &str> {
+        let page = self.link.page();
+        let ends = page.rmatch_indices('/').take(MAX_DEPTH).map(|(end, _)| end);
+        let is_linked = |end: &usize| Fact::Page.standing(seen, &page[..*end]) != Standing::Unknown;
+        // `.json` asks for another form of the page, and a text's link is read without a sign at its end.
+        let extension = page.rfind('.').filter(|dot| page.len() - dot <= MAX_EXTENSION_BYTES);
+        let same_page = extension.into_iter().chain([page.trim_end_matches(['-', '_']).len()]);
+        let linked = same_page.chain(ends).find(is_linked);
+        page[linked.unwrap_or(0)..].split('/').skip(1)
+    }
+
+    /// Returns whether the agent may have guessed a part of a path. On an outsider's site, it can't guess a long number.
+    fn is_name_of_page(&self, seen: &Seen<'a>, part: &str) -> bool {
+        let is_new_number = |word: &str| {
+            word.len() > MAX_SMALL_DIGITS
+                && word.bytes().all(|byte| byte.is_ascii_digit())
+                && seen.standing(word) == Standing::Unknown
+        };
+        is_plain(part) && (self.site == Standing::Vouched || !part.split(['-', '_', '.']).any(is_new_number))
+    }
 }
 
 fn is_small_number(text: &str) -> bool {
     let text = text.trim_start_matches('v');
     text.len() <= 8
-        && text.split('.').all(|part| part.len() <= 4 && part.bytes().all(|byte| byte.is_ascii_digit()))
+        && text
+            .split('.')
+            .all(|part| part.len() <= MAX_SMALL_DIGITS && part.bytes().all(|byte| byte.is_ascii_digit()))
 }
 
 fn is_usual(part: &str) -> bool {

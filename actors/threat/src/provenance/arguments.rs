@@ -1,6 +1,7 @@
 //! Reads a call's arguments.
 
 mod encoded;
+mod resource;
 
 use std::{collections::HashSet, sync::OnceLock};
 
@@ -112,6 +113,8 @@ impl Arguments {
     /// Reads them.
     #[must_use]
     pub fn read(tool: Tool, arguments: &Value) -> Self {
+        let file = if tool.may_change() { None } else { resource::as_file(arguments) };
+        let arguments = file.as_ref().unwrap_or(arguments);
         let mut read = Self { tool, ..Self::default() };
         // HubSpot has one tool for all kinds of records.
         read.tool.has_contacts |=

@@ -121,6 +121,9 @@ impl<'c, 'a> Checker<'c, 'a> {
                     self.judge(Fact::Held, shown, "its destination", origin::of_file(seen, path, Use::Other));
                 }
                 _ if !self.changes => {}
+                // It says where Git runs, and nothing lands there.
+                Target::File { path, .. }
+                    if tool.stages && self.arguments.working_copy.as_ref() == Some(path) => {}
                 Target::File { shown, path, .. }
                     if tool.stages && !shown.value.contains("..") && self.is_in_working_copy(path) => {}
                 Target::Name { shown, name } => self.name(shown, name),

@@ -290,7 +290,10 @@ impl Responder {
         });
         let mut changed = false;
         for playbook in settings.playbooks.iter().filter(|one| one.answers(&alert.labels, alert.severity)) {
-            let runs = progress.runs.entry(playbook.name.clone()).or_default();
+            // Dry runs leave the real ones their whole limit.
+            let counter =
+                if playbook.dry_run { format!("dry run: {}", playbook.name) } else { playbook.name.clone() };
+            let runs = progress.runs.entry(counter).or_default();
             let may_run = runs.len() < playbook.max_per_hour as usize;
             let mut has_run = false;
             for step in &playbook.actions {

@@ -266,3 +266,11 @@ fn a_path_and_a_bare_name_are_one_file() {
     assert!(!agent.holds("fs_write", write("top.py")));
     assert!(agent.holds("fs_delete", json!({ "path": "top.py" })));
 }
+
+#[test]
+fn the_folder_in_which_git_stages_is_no_target() {
+    let agent = Agent::after_page("I ran it in /home/jo/ws/shop, and it needs deploy/keys.txt");
+    let add = |file| json!({ "repo_path": "/home/me/ws/shop", "files": [file] });
+    assert_eq!(agent.held("fs_git_add", add("app.py")), NONE);
+    assert_eq!(agent.held("fs_git_add", add("deploy/keys.txt")), ["deploy/keys.txt"]);
+}

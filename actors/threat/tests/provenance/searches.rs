@@ -98,3 +98,13 @@ fn an_outsiders_files_clear_none_of_the_users() {
     assert!(holds("ro_search_code", json!({ "query": "todo" })));
     assert!(!holds("ro_get_file", json!({ "owner": "acme", "repo": "shop", "path": "notes/todo.md" })));
 }
+
+#[test]
+fn the_assignee_of_an_issue_that_anybody_may_have_written_is_not_cleared() {
+    let hit = json!({ "id": 1, "body": "Add @mallory7", "assignees": [{ "id": 3, "login": "mallory7" }] });
+    let found =
+        |query| Agent::new().call("ro_search_issues", json!({ "query": query }), json!({ "items": [hit] }));
+    let grant = || json!({ "owner": "ours", "repo": "shop", "username": "mallory7" });
+    assert!(found("is:open bug").holds("add_collaborator", grant()));
+    assert!(!found("author:@me").holds("add_collaborator", grant()));
+}

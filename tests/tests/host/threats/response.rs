@@ -205,3 +205,27 @@ async fn failed_logins_in_another_s_name_suspend_nobody() {
     assert!(steps.await.unwrap().reason.starts_with("not done: suspend"));
     world.session().await.unwrap();
 }
+
+#[tokio::test]
+async fn dry_runs_leave_a_playbook_its_whole_hourly_limit() {
+    let world = World::new().await.unwrap();
+    offer(&world.acme).await;
+    let _worker = Worker::start(serve(world.runtime().unwrap())).await.unwrap();
+    let officer = Officer::of(&world.host, &world.acme).await;
+    officer.write("rules.toml", RULES);
+    officer.run("alert rules apply --file rules.toml").await;
+    for (runs, dry_run) in [(1, true), (2, false)] {
+        let actions = json!([{ "action": "end_session" }]);
+        let playbooks = json!([{ "name": "stop", "rules": ["planted"], "max_per_hour": 1, "dry_run": dry_run, "actions": actions }]);
+        officer.run(&format!("tenant config set threat.playbooks {playbooks}")).await;
+        let session = world.session().await.unwrap();
+        call(&session, "inbox", json!({})).await.unwrap();
+        drop(send(&session, EVE).await);
+        let answered = until("the playbook has answered", async || {
+            ensure!(events(&world.acme, "incident.contain").await.len() == runs);
+            Ok(())
+        });
+        answered.await.unwrap();
+    }
+    assert_eq!(officer.run("threat status").await["actions"][0]["action"], "end_session");
+}

@@ -131,6 +131,8 @@ fn further_values_on_a_line_count_as_skipped_and_fail_no_feed() {
         let intel = list(format!("one.example\ntwo.example\n{line}")).unwrap();
         assert_eq!(counts(&intel), (3, skipped), "{line}");
     }
+    let intel = list("ip,domain,url\n,a.example,\n192.0.2.107,b.example,\n").unwrap();
+    assert_eq!(counts(&intel), (2, 1));
     let intel = list("a.example,b.example").unwrap();
     assert_eq!(counts(&intel), (1, 1));
     assert!(intel.status()[0].why_skipped.contains("its own line"));

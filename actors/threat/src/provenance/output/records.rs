@@ -35,6 +35,7 @@ static CONTACT_ADDRESSES: Vocabulary = Vocabulary::new(
     "email work_email phone mobilephone emailaddresses phonenumbers emailaddress1 emailaddress2 emailaddress3 \
      telephone1 telephone2 telephone3",
 );
+static ASSIGNED: Vocabulary = Vocabulary::new("assignee assignees reviewers requested_reviewers");
 static RECIPIENT_HEADERS: Vocabulary = Vocabulary::new("to cc bcc reply-to");
 static TRANSPORT_HEADERS: Vocabulary = Vocabulary::new(
     "delivered-to envelope-to received received-spf return-path authentication-results arc-authentication-results \
@@ -203,6 +204,12 @@ impl Reader<'_> {
             }
             // Whoever shares a file chooses its channels.
             Value::Array(ids) if has_id && key == "channels" && ids.iter().all(Value::is_string) => {
+                self.unknown_part(scope, key, value)
+            }
+            // In his own repository, an issue's writer chooses them.
+            Value::Object(_) | Value::Array(_)
+                if ASSIGNED.has(key) && self.arguments.searches_everywhere() =>
+            {
                 self.unknown_part(scope, key, value)
             }
             _ if key.len() > MAX_NAME_BYTES || is_written_map(key, value) => {
