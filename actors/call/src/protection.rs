@@ -8,7 +8,7 @@ use std::{
     sync::Arc,
 };
 
-use aesp_catalog::Contract;
+use aesp_catalog::{Contract, Role};
 use aesp_policy::Found;
 use aesp_privacy::{
     Action, CallData, Captured, DataType, Direction, Finding, HiddenValues, Hints, Plan, Restored, Rules,
@@ -19,7 +19,7 @@ use aesp_proto::{
     v1::{FunctionResult, ResultStatus},
 };
 use bytes::Bytes;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 pub(crate) use self::events::remove_content;
 use crate::{
@@ -68,6 +68,8 @@ pub(crate) struct Protection {
     pub(crate) notes: Vec<(String, String)>,
     /// What its session has hidden. A stream's scanner keeps the first that it gets, so the call does too.
     hidden: Option<Arc<HiddenValues>>,
+    /// For a completion, a schema of its result in which the values have their argument's name for a key.
+    completion_schema: Option<Arc<Value>>,
 }
 
 /// A call's payloads without the values that were found in them, as far as they were scanned.
@@ -113,6 +115,7 @@ impl Protection {
             unreversed: BTreeSet::new(),
             notes: Vec::new(),
             hidden: None,
+            completion_schema: None,
         }
     }
 
@@ -148,6 +151,11 @@ impl Protection {
             *document = self.outgoing(who, document, part, restores, &mut released).await?;
         }
         if let Some(compiled) = who.contract {
+            if compiled.role() == Role::Completion {
+                let asked: Value = serde_json::from_slice(&sent).unwrap_or_default();
+                let schema = json!({ "properties": { "values": { "format": asked["argument"] } } });
+                self.completion_schema = Some(Arc::new(schema));
+            }
             let named = subjects_in(compiled.contract(), &request.arguments)?;
             self.name_subjects(who, named).await?;
             self.digest = (!self.data.known.is_empty()).then(|| {
@@ -296,7 +304,9 @@ impl Protection {
         let mut masked = result.clone();
         self.data.hide_parts_in_error(&result.content_json, result.error.is_some());
         let restored = self.data.known.len();
-        if let Some(mut findings) = self.scan(who, &result.content_json, schema).await? {
+        let completion_schema = self.completion_schema.clone();
+        let hints = completion_schema.as_deref().or(schema);
+        if let Some(mut findings) = self.scan(who, &result.content_json, hints).await? {
             self.captured.result = redacted(&result.content_json, &findings);
             findings.retain(|finding| !asks || finding.pointer != STATE);
             masked.content_json = self.mask(who, &result.content_json, &findings, schema)?.into();

@@ -21,7 +21,7 @@ use crate::{classes::Classes, line_folds::LineFold};
 /// The bytes that a fold can begin with: the signs of escapes, and the first bytes of the characters that `characters` knows.
 const FIRST_BYTES: [bool; 256] = {
     let mut table = [false; 256];
-    let bytes = b"\0\\%&=\x1b\xc2\xcd\xd8\xd9\xdb\xe0\xe1\xe2\xe3\xef";
+    let bytes = b"\0\\%&=\x1b\x1e\xc2\xcd\xd8\xd9\xdb\xe0\xe1\xe2\xe3\xef";
     let mut at = 0;
     while at < bytes.len() {
         table[bytes[at] as usize] = true;
@@ -92,7 +92,7 @@ impl Folded {
     #[inline]
     fn with_plain_letters(text: &str, more: impl Fn(&[u8], usize) -> Option<Fold>) -> Option<Self> {
         let bytes = text.as_bytes();
-        let has_controls = memchr::memchr2(0x1b, 0, bytes).is_some();
+        let has_controls = memchr::memchr3(0x1b, 0x1e, 0, bytes).is_some();
         let next = |from: usize| memchr::memchr3(b'&', b'=', 0xc2, &bytes[from..]);
         let read = |text: &str, at: usize| letters::fold(text, at).or_else(|| more(bytes, at));
         if has_controls {

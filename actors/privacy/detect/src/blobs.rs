@@ -13,8 +13,11 @@ use aesp_decode::escapes;
 use aesp_records::Escapes;
 use serde_json::Value;
 
-pub(crate) use self::charset::windows_byte;
 use self::{base64::Dialect, search::MediaType};
+pub(crate) use self::{
+    charset::windows_byte,
+    search::{may_be_blob, may_name_blob},
+};
 use crate::{Error, Finding, evidence::Running};
 
 /// A document whose text blobs are decoded.
@@ -61,7 +64,11 @@ impl Opened {
             opened.json.extend_from_slice(&json[copied..found.span.start]);
             copied = found.span.start;
             let start = opened.json.len();
-            let is_said_to_be_text = found.media_type == MediaType::Text;
+            // A key or a long word is valid base64 too, but not that of UTF-8.
+            if found.may_be_plain && str::from_utf8(&bytes).is_err() {
+                continue;
+            }
+            let is_said_to_be_text = found.media_type == MediaType::Text && !found.may_be_plain;
             if found.is_shallow()
                 && let Some(text) = dialect.text(&bytes)
                 && (is_said_to_be_text || is_plain(&text))

@@ -19,7 +19,7 @@ static STREET: LazyLock<Regex> = LazyLock::new(|| {
         r"(?x)^(?:
         \d{1,5}[A-Za-z]?(?:-\d{1,4})?\ (?:[A-Z0-9][^\ ]*\ ){1,4}
             (?i:street|st|road|rd|avenue|ave|lane|ln|boulevard|blvd|drive|dr|court|ct|place|pl|square|sq|terrace|crescent|close|way
-                |parkway|pkwy|highway|hwy|gardens|mews|yard|grove|parade|quay|wharf|circle|trail|alley)\.?(?:$|\ [A-Z0-9\#])
+                |parkway|pkwy|highway|hwy|gardens|mews|yard|grove|parade|quay|wharf|circle|trail|alley|row|walk|rise)\.?(?:$|\ [A-Z0-9\#])
       | (?:[^\ \d]+\ ){0,2}[^\ \d]*
             (?i:stra\xC3\x9Fe|strasse|str\.|weg|gasse|allee|platz|straat|laan|gracht|plein|gata|gatan|veien|vej|gade|katu)\ ?\d{1,4}\ ?[a-zA-Z]?$
       | \d{1,4}(?:\ bis)?\ (?i:rue|avenue|boulevard|chemin|impasse|quai)\ \S

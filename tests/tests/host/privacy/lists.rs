@@ -49,3 +49,23 @@ async fn lists_show_no_value_and_what_they_name_can_still_be_used() {
     assert_eq!(read["result"]["contents"][0]["text"], "gold", "{read}");
     assert_masked(&read);
 }
+
+#[tokio::test]
+async fn completions_are_judged_by_their_arguments_name() {
+    let world = World::new().await.unwrap();
+    let lists = json!({
+        "prompts/list": { "prompts": [{ "name": "greet", "arguments": [{ "name": "last_name" }, { "name": "tone" }] }] },
+        "completion/complete": { "completion": { "values": ["Warm"] } },
+        "tools/list": { "tools": [{ "name": "ping", "inputSchema": { "type": "object" } }] },
+    });
+    import_stub(&world, &json!({ "capabilities": ["tools", "prompts", "completions"], "lists": lists }))
+        .await;
+    Officer::of(&world.host, &world.acme).await.run("privacy enable --preset gdpr").await;
+    let client = McpClient::new(&world.host, Some(&world.agent.api_key), None).unwrap();
+    let proposed = async |argument: &str| {
+        let asked = json!({ "ref": { "type": "ref/prompt", "name": "greet" }, "argument": { "name": argument, "value": "" } });
+        client.ask("completion/complete", asked).await.unwrap()["result"]["completion"]["values"][0].take()
+    };
+    assert_eq!(proposed("tone").await, "Warm");
+    assert!(proposed("last_name").await.as_str().unwrap().starts_with("<PERSON_"));
+}

@@ -281,17 +281,19 @@ async fn no_planted_value_is_in_the_store_logs_metrics_traces_or_sinks() {
 #[tokio::test]
 async fn a_pasted_identifier_names_the_same_subject_as_a_typed_one() {
     let trio = Trio::new().await.unwrap();
-    let shop = Shop::open(&trio.acme, &MARKETING).await;
-    let _workers = trio.workers(|runtime| shop.serve(runtime)).await.unwrap();
+    let mut contract = Contract::new("sms");
+    contract.0.tags = MARKETING.map(str::to_owned).into();
+    trio.offer(contract).await.unwrap();
+    let _workers = trio.workers(|runtime| runtime.tool("sms", async |_, args| Ok(args))).await.unwrap();
     let officer = Officer::of(&trio.nodes[0], &trio.acme).await;
     let session = trio.session(1).await.unwrap();
-    let mail = |to: &str| json!({ "to": to, "text": "offer" });
+    let offer = |to: &str| json!({ "to": to, "text": "offer" });
     let pasted = "+44\u{2011}20\u{2011}7946\u{2011}0933\u{202c}";
 
     officer.run("privacy consent give --subject +442079460933 --purpose marketing").await;
-    call(&session, "mail", mail(pasted)).await.unwrap();
+    call(&session, "sms", offer(pasted)).await.unwrap();
     officer.run(&format!("privacy consent withdraw --subject {pasted}")).await;
-    refused(call(&session, "mail", mail("+44 20 7946 0933")).await, &[ErrorCode::ComplianceViolation]);
+    refused(call(&session, "sms", offer("+44 20 7946 0933")).await, &[ErrorCode::ComplianceViolation]);
 
     officer.run(&format!("audit hold place --subject {pasted} --reason case")).await;
     assert!(fails(officer.command("privacy erase --subject +442079460933")).await.contains("legal hold"));

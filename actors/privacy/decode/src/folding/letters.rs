@@ -2,13 +2,15 @@
 
 use super::{Fold, characters, escapes};
 
-/// Reads such an escape, or a no-break space. Most signs stay escaped, because they would change the text's structure.
+/// Reads such an escape, a no-break space or the end of a record. Most signs stay escaped, because they would change the text's structure.
 pub(super) fn fold(text: &str, at: usize) -> Option<Fold> {
     let bytes = text.as_bytes();
     let fold = match bytes[at..] {
         [b'&', ..] => escapes::repeated_reference(&bytes[at..])?,
         [b'=', b'C'..=b'F', ..] => escapes::quoted_printable(bytes, at)?,
         [0xc2, 0xa0, ..] => return Some(Fold::to(' ', 2)),
+        // ASCII's record separator.
+        [0x1e, ..] => return Some(Fold::to('\n', 1)),
         _ => return None,
     };
     let is_in_word = || {

@@ -2,7 +2,10 @@
 
 use std::{mem::take, ops::Range};
 
-use aesp_decode::json::{Extent, Leaf, Member, Visitor, walk};
+use aesp_decode::{
+    json::{Extent, Leaf, Member, Visitor, walk},
+    words::is_base64,
+};
 use serde_json::Value;
 
 use crate::{
@@ -42,6 +45,8 @@ pub(super) struct Candidate {
     pub(super) depth: u8,
     /// Whether its name or its schema says that it is base64.
     is_declared: bool,
+    /// Whether its name is also that of plain text, as `content` is.
+    pub(super) may_be_plain: bool,
     pub(super) media_type: MediaType,
 }
 
@@ -87,6 +92,19 @@ fn media_type(media_type: &str) -> MediaType {
     }
 }
 
+#[inline]
+pub(crate) fn may_name_blob(name: &str) -> bool {
+    matches!(name, "content" | "contentBytes" | "raw")
+}
+
+/// Returns whether a member that APIs also use for plain text may be base64.
+#[inline]
+pub(crate) fn may_be_blob(name: &str, text: &str) -> bool {
+    may_name_blob(name)
+        && text.len() >= MIN_DATA_BYTES
+        && text.bytes().all(|byte| is_base64(byte) || b"=\r\n".contains(&byte))
+}
+
 fn names_media_type(name: &str) -> bool {
     let letters = name.bytes().filter(|byte| !b"_-".contains(byte)).map(|byte| byte.to_ascii_lowercase());
     list(MEDIA_TYPE_NAMES).any(|known| known.bytes().eq(letters.clone()))
@@ -109,12 +127,16 @@ struct Scope<'a> {
     members: Vec<Candidate>,
     /// The media type among its members.
     stated_type: MediaType,
+    /// Whether it is, or has, the member `"encoding": "base64"`.
+    states_base64: bool,
 }
 
 impl Search<'_> {
     fn close(&mut self, scope: &mut Scope<'_>) {
         for mut candidate in take(&mut scope.members) {
             candidate.media_type = candidate.media_type.max(scope.stated_type);
+            candidate.is_declared |= scope.states_base64;
+            candidate.may_be_plain &= !scope.states_base64;
             let may_be_text = match candidate.media_type {
                 MediaType::Missing => candidate.is_declared,
                 MediaType::Generic | MediaType::Text => true,
@@ -139,8 +161,13 @@ impl<'a> Visitor for Search<'a> {
         }
         let name = leaf.name();
         let said = |word: &str| scope.schemas.iter().find_map(|schema| schema[word].as_str());
-        let is_declared = name == "blob" || said("contentEncoding").is_some_and(schema::is_base64);
-        if !is_declared && name != "data" {
+        let is_encoded =
+            matches!(name, "blob" | "contentBytes") || said("contentEncoding").is_some_and(schema::is_base64);
+        let may_be_plain = !is_encoded && may_be_blob(name, leaf.text);
+        // Gmail gives a mail's source no type.
+        let is_declared = is_encoded || (may_be_plain && name == "raw");
+        if !is_encoded && !may_be_plain && name != "data" {
+            scope.states_base64 = name == "encoding" && schema::is_base64(leaf.text);
             if names_media_type(name) {
                 scope.media_type = media_type(leaf.text);
             }
@@ -151,8 +178,14 @@ impl<'a> Visitor for Search<'a> {
             Some(stated) if is_declared => media_type(stated),
             _ => MediaType::Missing,
         };
-        let candidate =
-            Candidate { text: leaf.text.into(), span, depth: leaf.depth, is_declared, media_type };
+        let candidate = Candidate {
+            text: leaf.text.into(),
+            span,
+            depth: leaf.depth,
+            is_declared,
+            may_be_plain,
+            media_type,
+        };
         if media_type == MediaType::Text {
             self.found.push(candidate);
         } else {
@@ -161,8 +194,13 @@ impl<'a> Visitor for Search<'a> {
         Ok(())
     }
 
-    fn leave(&mut self, scope: &mut Scope<'a>, outer: &mut Scope<'a>, _: Member<'_>, _: &Extent<'_>) {
+    fn leave(&mut self, scope: &mut Scope<'a>, outer: &mut Scope<'a>, member: Member<'_>, _: &Extent<'_>) {
+        // Gmail has a part's type beside its `body`.
+        if member.name() == "body" && scope.stated_type == MediaType::Missing && !scope.states_base64 {
+            outer.members.extend(scope.members.extract_if(.., |candidate| !candidate.is_declared));
+        }
         self.close(scope);
+        outer.states_base64 |= scope.states_base64 && member.name() == "encoding";
         outer.members.extend(scope.candidate.take());
         outer.stated_type = outer.stated_type.max(scope.media_type);
     }

@@ -1,5 +1,7 @@
 //! Finds a postal address beside a person, an expiry beside a card, and a hidden name, where no key gives their type.
 
+use std::sync::Arc;
+
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
 use aesp_values::{key_words::words, names, plausible, postal};
@@ -11,8 +13,10 @@ use super::{
     unlisted::{self, CONFIDENCE},
 };
 use crate::{
+    DataType,
     hit::{Basis, Hit},
     keys::{Key, Role},
+    member_names::Uses,
     rule::is_among,
     rule_names,
 };
@@ -53,11 +57,15 @@ impl<'d> Evidence<'d> {
         let may_name_person = is_untyped
             || (key.weak.is_some_and(|rule| rule.row.name == "PERSON") && scope.parent.role != Role::Thing);
         if may_name_person && self.is_remembered_name(Self::key_text(&self.labels, scope, leaf), leaf) {
-            self.doubt(scope, whole(&builtin.person), Kind::Remembered, leaf);
+            let kind = if is_untyped { Kind::Remembered } else { Kind::RememberedField };
+            self.doubt(scope, whole(&builtin.person), kind, leaf);
             return false;
         }
         if is_untyped && self.detector.remembered.is_some() && leaf.form() == Form::Data {
             self.aliased_place(scope, whole(&builtin.location), leaf);
+            if let Some(secret) = self.remembered_secret(scope, leaf) {
+                self.doubt(scope, whole(secret), Kind::Aliased, leaf);
+            }
         }
         let is_home = is_home(key, Self::key_text(&self.labels, scope, leaf));
         let is_address = if is_home { postal::has_house } else { postal::is_address };
@@ -84,6 +92,17 @@ impl<'d> Evidence<'d> {
             && !unlisted::is_about_thing(key)
     }
 
+    /// Returns the type of a secret that is a plain word, and was masked in the session. Programs name users and images so too.
+    fn remembered_secret(&self, scope: &Scope<'d>, leaf: &Leaf<'_>) -> Option<&'d Arc<DataType>> {
+        let remembered = self.detector.remembered.as_ref()?;
+        let may_be_alias =
+            leaf.written.is_some() && scope.key.role == Role::None && scope.uses == Uses::default();
+        if !may_be_alias || leaf.text.contains(' ') || !leaf.text.starts_with(char::is_alphabetic) {
+            return None;
+        }
+        remembered.type_of_cell(self.detector, leaf.text).filter(|data_type| data_type.is_secret())
+    }
+
     /// Notes a hidden postcode or town under a key without a type, and the other values of its form in that column.
     fn aliased_place(&mut self, scope: &Scope<'d>, hit: Hit<'d>, leaf: &Leaf<'_>) {
         if !postal::is_postcode(leaf.text) && !unlisted::may_be_name(leaf.text) {
@@ -92,7 +111,7 @@ impl<'d> Evidence<'d> {
         if self.is_remembered_place(&hit, leaf)
             && !unlisted::is_about_thing(Self::key_text(&self.labels, scope, leaf))
         {
-            self.doubt(scope, hit, Kind::AliasedPlace, leaf);
+            self.doubt(scope, hit, Kind::Aliased, leaf);
         } else {
             self.doubts.count_other_place(scope.column);
         }

@@ -49,8 +49,10 @@ pub(super) enum Kind {
     Expiry,
     /// A name that the session has hidden, under a key without a type. `Brown` counts in a person's record, or among other such names.
     Remembered,
-    /// A hidden postcode or town under such a key. Amounts equal some by chance, so most of its column must be hidden too.
-    AliasedPlace,
+    /// A name or a place that the session has hidden, under a weak key of its type. It counts unless its record is a thing's.
+    RememberedField,
+    /// A hidden postcode, town or secret under a key without a type. Amounts equal some by chance, so most of its column must be hidden too.
+    Aliased,
     /// Base64, in a record that has to show this.
     Binary(u32),
     /// Capitalised words under a key without a type.
@@ -79,12 +81,12 @@ impl Kind {
 
     /// Returns whether it is so unlikely to be a finding that it leaves the shape of its record alone.
     fn is_remote(self) -> bool {
-        matches!(
-            self,
-            Self::Remembered
-                | Self::AliasedPlace
-                | Self::Unlisted(Candidate { is_asked_for: false, is_confirmed: false, .. })
-        )
+        self.is_remembered()
+            || matches!(self, Self::Unlisted(Candidate { is_asked_for: false, is_confirmed: false, .. }))
+    }
+
+    fn is_remembered(self) -> bool {
+        matches!(self, Self::Remembered | Self::RememberedField | Self::Aliased)
     }
 
     fn is_weak(self) -> bool {
@@ -95,9 +97,10 @@ impl Kind {
     fn counts_in(self, shows: u32) -> bool {
         let has = |any: u32| shows & any != 0;
         match self {
-            Self::FullName | Self::Unlisted(_) | Self::Remembered | Self::AliasedPlace => {
+            Self::FullName | Self::Unlisted(_) | Self::Remembered | Self::Aliased => {
                 has(PERSONAL | NAMES_PERSON)
             }
+            Self::RememberedField => has(PERSONAL | NAMES_PERSON) || !has(THING | PAIR),
             Self::Place => has(PERSONAL | NAMES_PERSON | ADDRESS),
             // The `name` beside a `value` is a setting's, and that beside a `version` a package's.
             Self::Name | Self::WeakOdd => has(PERSONAL) && !has(PAIR),
@@ -145,9 +148,9 @@ struct Column<'d> {
     described: usize,
     /// The cells that may be an addressee, and read as a full name.
     addressees: usize,
-    /// The cells of the kinds [`Kind::Remembered`] and [`Kind::AliasedPlace`].
+    /// The cells that the session has hidden.
     remembered: usize,
-    /// The cells that have the form of the second, and aren't hidden.
+    /// The cells that have the form of a postcode or town, and aren't hidden.
     other_places: usize,
     /// The addressees that are data and have a common given name.
     given_names: usize,
@@ -294,7 +297,7 @@ impl<'d> Doubts<'d> {
             && attributes::describes_person(doubt.shows)
             && !things::names_thing(&self.values[doubt.value.clone()]);
         let column = self.columns.entry(doubt.column).or_default();
-        if matches!(doubt.kind, Kind::Remembered | Kind::AliasedPlace) {
+        if doubt.kind.is_remembered() {
             column.remembered += 1;
             return;
         }
@@ -391,7 +394,7 @@ impl<'d> Evidence<'d> {
         take(&mut self.doubts.in_orders).iter().for_each(|doubt| self.accept(doubt, rule_names::RECORD));
         let has_card = self.hits.iter().any(|(_, hit)| hit.data_type.name == "CREDIT_CARD");
         for mut doubt in take(&mut self.doubts.unsettled) {
-            if matches!(doubt.kind, Kind::Remembered | Kind::AliasedPlace) {
+            if doubt.kind.is_remembered() {
                 self.settle_remembered(&doubt);
                 continue;
             }
@@ -430,7 +433,7 @@ impl<'d> Evidence<'d> {
 
     fn settle_remembered(&mut self, doubt: &Doubt<'d>) {
         let column = self.doubts.columns.get(&doubt.column);
-        if doubt.kind == Kind::AliasedPlace
+        if doubt.kind == Kind::Aliased
             && column.is_some_and(|column| column.other_places >= column.remembered)
         {
             return;

@@ -24,12 +24,12 @@ use super::{
 use crate::{
     Error, Place,
     addresses::linked_address,
-    blobs::Content,
+    blobs::{self, Content},
     forms::is_date_call,
     hit::{Basis, Hit, resolve},
     keys::{Key, Role, Stem},
     labels::Labels,
-    rule::{Rule, is_among},
+    rule::{Rule, is_among, list},
     rule_names,
     schema::Declared,
     text::Scan,
@@ -181,6 +181,10 @@ impl<'d> Evidence<'d> {
                     }
                     self.doubt_whole(scope, rule, Kind::Unusual, leaf)
                 }
+                // A farm or a hamlet.
+                (None, Some(rule)) if is_address_of_one_word(rule, leaf) => {
+                    self.odd(scope, rule, Kind::Place, leaf)
+                }
                 (None, Some(rule)) => self.odd(scope, rule, Kind::Odd, leaf),
                 (None, None)
                     if leaf.place == Place::Text && !key.is_serial() && is_long_number(leaf.text) =>
@@ -237,7 +241,7 @@ impl<'d> Evidence<'d> {
             (Some(hit), Some(_)) => self.scratch.push(hit.by(rule_names::PARENT)),
             (Some(hit), None) => {
                 if self.is_remembered_place(&hit, leaf) {
-                    self.doubt(scope, hit, Kind::Remembered, leaf);
+                    self.doubt(scope, hit, Kind::RememberedField, leaf);
                 }
                 self.doubt(scope, hit, Kind::of_weak(&hit, &leaf.text[hit.start..hit.end]), leaf)
             }
@@ -333,6 +337,7 @@ impl<'d> Evidence<'d> {
             (_, name) if typed_records::is_display(name) => self.displayed_name(scope, leaf),
             _ if leaf.place == Place::Number || leaf.written.is_some() => {}
             (Declared::Base64, _) | (_, "data" | "blob") => self.blob(scope, leaf),
+            (_, name) if blobs::may_be_blob(name, text) => self.blob(scope, leaf),
             (_, "type") if matches!(text, "image" | "audio") => scope.shows |= MEDIA,
             (_, "code") => self.signs.note_code(text),
             (_, "uri") => scope.shows |= RESOURCE,
@@ -420,6 +425,12 @@ fn is_size(key: Key<'_>, value: &Leaf<'_>) -> bool {
         && (has_unit || (value.text.parse::<u16>().is_ok_and(|number| number < 1_000) && !is_quoted(value)))
 }
 
+fn is_address_of_one_word(rule: &Rule, value: &Leaf<'_>) -> bool {
+    list(rule.row.fields).any(|field| field == "address")
+        && value.form() == Form::Data
+        && unlisted::may_be_name(value.text)
+}
+
 fn is_birth_date(key: Key<'_>) -> bool {
     key.rules.first().is_some_and(|rule| rule.row.name == "DATE_OF_BIRTH")
 }
@@ -439,13 +450,14 @@ fn is_count(key: &str) -> bool {
 
 /// Returns whether [`is_declared_by_name`] holds for any string of a member.
 pub(super) fn may_declare(name: &str) -> bool {
-    is_declared_by_name(name, "") || typed_records::is_kind(name)
+    is_declared_by_name(name, "") || blobs::may_name_blob(name) || typed_records::is_kind(name)
 }
 
 /// Returns whether [`Evidence::declared`] acts on a string that has no schema.
 #[inline]
 pub(super) fn is_declared_by_name(name: &str, text: &str) -> bool {
     matches!((name, text), ("data" | "blob" | "code" | "uri" | "reference", _) | ("type", "image" | "audio"))
+        || blobs::may_be_blob(name, text)
         || typed_records::is_display(name)
         || typed_records::shown_by(name, text) != 0
 }

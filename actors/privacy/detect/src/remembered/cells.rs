@@ -24,12 +24,12 @@ const ENOUGH_CELLS: usize = 3;
 const BY_HEADING: [&str; 4] = [rule_names::KEY, rule_names::PARENT, rule_names::RECORD, rule_names::COLUMN];
 
 impl Remembered {
-    /// Returns the fingerprint of a name, or a value in a text, that only its key gave away, and that is too common to be sought everywhere.
+    /// Returns the fingerprint of a name, a place, or a value in a text, that only its key gave away, and that is too common to be sought everywhere.
     #[must_use]
     pub fn cell_fingerprint(&self, finding: &Finding) -> Option<Fingerprint> {
         let is_common = !finding.is_certain || !is_distinctive(&finding.value);
-        let is_cell =
-            (finding.start > 0 || finding.data_type.name == PERSON) && BY_HEADING.contains(&finding.rule);
+        let is_cell = (finding.start > 0 || matches!(finding.data_type.name.as_str(), PERSON | "LOCATION"))
+            && BY_HEADING.contains(&finding.rule);
         // A day or a month alone equals too many ids and counts.
         let is_small_number = finding.value.len() <= 2 && plausible::has_digit(&finding.value);
         if is_cell && is_common && !is_small_number { self.marked(&finding.value) } else { None }

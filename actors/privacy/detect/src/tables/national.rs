@@ -83,7 +83,7 @@ pub(super) static ROWS: &[Row] = &[
     id("NATIONAL_ID", "a national identity number", ANY_NUMBER).check(is_long).context("national id|national identity|identity card|government id|citizen id|personalausweis")
         .fields("national id|national identity|identity card|government id|citizen id|personalausweis|id card|residence permit")
         .weak_fields("id number|id no|id num|id nr|identity number|identity no|identification number|identification no|personal number|\
-            personal id number|document number|document no")
+            personal id number|document number|document no|rg")
         .examples(&["national_id: «AB-1234567»", "id: AB-1234567"]),
     id("TAX_ID", "a tax number", ANY_NUMBER).check(is_long).named("tax id|taxpayer id|tax number|tax no|tax identification")
         .examples(&["taxId=«12-3456789»", "tax: 123456"]),

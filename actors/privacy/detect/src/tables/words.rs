@@ -42,7 +42,7 @@ const ROLES: [(Role, &str); 7] = [
     ),
     (
         Role::Version,
-        "version|ver|release|build|firmware|oid|section|chapter|clause|appendix|annex|revision|kernel",
+        "version|ver|release|build|firmware|oid|section|chapter|clause|appendix|annex|specification|spec|revision|kernel",
     ),
     (Role::Signer, "jwt|jwt settings|jwt options|jwt config"),
     (Role::Filler, "number|no|num|nr|nbr|value|home|work|primary|secondary|formatted|raw"),

@@ -199,3 +199,24 @@ fn a_chunk_may_have_a_blob_beside_running_text() {
         assert_eq!(masked(&chunks[0].json, &chunks[0].findings), chunk(expected, "to [EMAIL_ADDRESS]"));
     }
 }
+
+#[test]
+fn the_blobs_of_mail_and_forge_apis_are_opened() {
+    let shapes: [fn(String) -> Value; 5] = [
+        |data| json!({ "payload": { "body": { "size": 54, "data": data }, "mimeType": "text/plain" } }),
+        |data| json!({ "contentType": "text/csv", "contentBytes": data }),
+        |data| json!({ "mimeType": "text/csv", "content": data }),
+        |data| json!({ "name": "a.csv", "content": data, "encoding": "base64" }),
+        |data| json!({ "id": "m1", "raw": data }),
+    ];
+    for shape in shapes {
+        assert_eq!(mask(&shape(encoded(FILE)).to_string()), shape(encoded(MASKED)).to_string());
+    }
+}
+
+#[test]
+fn plain_content_that_is_valid_base64_is_scanned_as_it_stands() {
+    let key = ["AKIA", "QX7PLM2RT9VBN4KD"].concat();
+    let json = json!({ "mimeType": "text/plain", "content": key }).to_string();
+    assert_eq!(mask(&json), json!({ "mimeType": "text/plain", "content": "[AWS_ACCESS_KEY]" }).to_string());
+}

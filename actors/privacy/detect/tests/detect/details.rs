@@ -249,7 +249,47 @@ fn a_column_of_hidden_cities_stays_hidden_without_the_rest_of_its_records() {
     let later = after("email,city\na@x.example,Truro\nb@x.example,Leeds\n");
     assert_eq!(later("id,city\n1,Truro\n2,Leeds\n"), "id,city\n1,[LOCATION]\n2,[LOCATION]\n");
     assert_eq!(later("email,city\na@x.example,Truro\n"), "email,city\n[EMAIL_ADDRESS],[LOCATION]\n");
-    assert_eq!(later("{'city': 'Leeds', 'celsius': 9}"), "{'city': 'Leeds', 'celsius': 9}");
+    assert_eq!(later("{'city': 'Leeds', 'celsius': 9}"), "{'city': '[LOCATION]', 'celsius': 9}");
+    assert_eq!(later("{'city': 'York', 'celsius': 9}"), "{'city': 'York', 'celsius': 9}");
+}
+
+#[test]
+fn one_row_keeps_a_hidden_name_of_one_word_under_its_key() {
+    let later = after("name,email\nSuharto,a@x.example\nBrown,b@x.example\n");
+    assert_eq!(later("[{'id': 2, 'name': 'Suharto'}]"), "[{'id': 2, 'name': '[PERSON]'}]");
+    assert_eq!(later("[{'price': 2, 'name': 'Brown'}]"), "[{'price': 2, 'name': 'Brown'}]");
+}
+
+#[test]
+fn a_column_of_hidden_passwords_stays_hidden_under_an_alias() {
+    let later = after("id,password\n1,correcthorse\n2,sunshine\n");
+    assert_eq!(
+        later("id,name,p\n1,,correcthorse\n2,,sunshine\n"),
+        "id,name,p\n1,,[PASSWORD]\n2,,[PASSWORD]\n"
+    );
+    assert_eq!(
+        later("[{'p': 'correcthorse'}, {'p': 'sunshine'}]"),
+        "[{'p': '[PASSWORD]'}, {'p': '[PASSWORD]'}]"
+    );
+}
+
+#[test]
+fn an_address_of_one_word_counts_in_a_persons_record() {
+    check_texts(&[
+        "email,address\n«EMAIL_ADDRESS k@x.example»,«LOCATION Kerbrat»\n",
+        "port,address\n80,Localhost\n",
+    ]);
+}
+
+#[test]
+fn abbreviated_headings_are_known() {
+    check_texts(&[
+        "LAST_NM,ADDR_LN_1,CITY_NM,PH_NBR\n«PERSON Trewin»,«LOCATION Flat 2»,«LOCATION Bodmin»,«PHONE_NUMBER 5550133»\n",
+        "Sobrenome;Data de nasc.;RG\n«PERSON Souza»;«DATE_OF_BIRTH 04/03/1981»;«NATIONAL_ID 12.345.678-9»\n",
+        "Nachname;Geb.-Name;Geb.-Ort\n«PERSON Berg»;«PERSON Jensen»;«LOCATION Kiel»\n",
+        "姓名,联系方式\n«PERSON 王伟»,«PHONE_NUMBER 13812345678»\n",
+        "last_name\x1fdob\x1e«PERSON Hocking»\x1f«DATE_OF_BIRTH 1975-11-30»\x1e«PERSON Trewin»\x1f«DATE_OF_BIRTH 1981-03-04»\x1e",
+    ]);
 }
 
 #[test]

@@ -180,3 +180,11 @@ fn templates_rules_sizes_and_networks_are_no_findings() {
         "C0_NOM=\"«PERSON Lefèvre»\"\nC0_EMAIL=\"«EMAIL_ADDRESS q7@example.org»\"\n",
     ]);
 }
+
+#[test]
+fn classes_icons_and_aggregations_are_code() {
+    check_texts(&[
+        "const styles = { phone: \"text-sm mt-2\", address: \"flex gap-2\" };\nconst icons = { password: \"mdi-lock\" };\n",
+        "import pandas as pd\nout = df.agg({\"last_name\": \"first\", \"first_name\": \"count\"})\n",
+    ]);
+}

@@ -21,6 +21,13 @@ const RULES: [&str; 17] = [
     "min", "max", "size", "unique", "regex", "digits", "digits_between", "between", "exists", "in", "before", "after", "date_format",
     "required_if", "required_with", "required_without", "same",
 ];
+/// What pandas does with a column.
+const AGGREGATIONS: [&str; 5] = ["first", "last", "count", "nunique", "size"];
+/// What the classes of Tailwind, Bootstrap and icon fonts begin with.
+#[rustfmt::skip]
+const CLASS_PREFIXES: [&str; 22] = [
+    "mdi", "fa", "bi", "icon", "text", "font", "bg", "flex", "grid", "gap", "col", "form", "w", "h", "m", "mt", "mb", "mx", "p", "px", "py", "rounded",
+];
 /// A phrase with one of these is a message.
 #[rustfmt::skip]
 const MESSAGE_WORDS: [&str; 25] = [
@@ -46,6 +53,7 @@ const EXTENSIONS: [&str; 27] = [
 ];
 /// No value of a key that ends with one of these is a number of 32 bits.
 const FLAG_WORDS: [&str; 4] = ["key", "token", "secret", "born"];
+const MAX_CLASS_BYTES: usize = 20;
 const MAX_LABEL_BYTES: usize = 400;
 
 pub(super) fn is_label(key: &str, value: &str) -> bool {
@@ -65,6 +73,8 @@ pub(super) fn is_label(key: &str, value: &str) -> bool {
         || ends_with(&key_words, &value_words)
         || is_among(&TERMS, value.split('|').next().unwrap_or_default())
         || is_rule(value)
+        || is_styling(value)
+        || AGGREGATIONS.contains(&value)
         || is_selector(&key_words, value, &value_words)
         || is_flag(key, &key_words, value)
         || is_type(value)
@@ -102,6 +112,18 @@ fn is_selector(key: &[&str], value: &str, words: &[&str]) -> bool {
 /// Returns whether a text is a rule such as `min:8`.
 fn is_rule(value: &str) -> bool {
     value.split_once(':').is_some_and(|(rule, _)| RULES.contains(&rule))
+}
+
+/// Returns whether a text lists classes of CSS, or names an icon: `text-sm mt-2`, `mdi-lock`.
+fn is_styling(value: &str) -> bool {
+    let is_class = |class: &str| {
+        let is_plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
+        class.len() <= MAX_CLASS_BYTES
+            && class.bytes().all(is_plain)
+            && CLASS_PREFIXES.contains(&class.split('-').next().unwrap_or_default())
+    };
+    let is_icon = ["mdi-", "fa-", "bi-", "icon-"].iter().any(|font| value.starts_with(font));
+    value.contains('-') && (is_icon || value.contains(' ')) && value.split(' ').all(is_class)
 }
 
 fn is_file(value: &str) -> bool {
