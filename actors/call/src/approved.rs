@@ -288,12 +288,12 @@ impl Calls {
         let tenant = validated.admitted.caller.tenant();
         let now = self.access().clock.now();
         let digest = artifact.digest;
-        let looked_for = artifact.clone();
-        let found = self.store().run(move |tx| {
-            let artifact = looked_for.clone();
-            Box::pin(
-                async move { Ok::<_, Error>(aesp_governance::call_approval(tx, tenant, &artifact).await?) },
-            )
+        let found = self.store().run_borrowing(|tx| {
+            Box::pin(async {
+                Ok::<_, Error>(
+                    aesp_governance::call_approval(tx, tenant, &artifact, &requirements, now).await?,
+                )
+            })
         });
         if let Some(found) = found.await? {
             let id = found.id;

@@ -40,6 +40,7 @@ mod listed;
 mod loopback;
 mod mail;
 mod margin;
+mod markup;
 mod mention;
 mod missing;
 mod names;

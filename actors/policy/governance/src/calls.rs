@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::{
     Approval, Artifact, Confirmation, Error, NewRequest, Status, Wish,
     rejections::call_key,
-    requests::{file, get, last, put},
+    requests::{covers, file, get, last, put},
     workflows::{Demand, THREAT_WORKFLOW, demanded, demanded_for_threat, is_demanded_by_platform},
 };
 
@@ -33,7 +33,7 @@ pub struct HeldCall {
     pub threat_demand: Option<[u8; 32]>,
 }
 
-/// Returns the last request for the approval of a call.
+/// Returns the last request for the approval of a call, unless it is open and its workflows now demand other approvers.
 ///
 /// # Errors
 /// [`Error::Store`].
@@ -41,8 +41,39 @@ pub async fn call_approval(
     tx: &Transaction,
     tenant: TenantId,
     artifact: &Artifact,
+    requirements: &[String],
+    now: Timestamp,
 ) -> Result<Option<Approval>, Error> {
-    last(tx, tenant, artifact).await
+    let Some(approval) = last(tx, tenant, artifact).await? else { return Ok(None) };
+    let is_open = matches!(approval.status(now), Status::Pending | Status::Approved);
+    // A further requirement gets a request of its own, after this one.
+    if is_open && approval.justification == requirements.join(", ") {
+        let demand = demanded_by_all(tx, tenant, artifact, requirements).await?;
+        return Ok(covers(&approval, &demand).then_some(approval));
+    }
+    Ok(Some(approval))
+}
+
+async fn demanded_by_all(
+    tx: &Transaction,
+    tenant: TenantId,
+    artifact: &Artifact,
+    requirements: &[String],
+) -> Result<Demand, Error> {
+    let mut all: Option<Demand> = None;
+    for requirement in requirements {
+        let demand = if requirement == THREAT_WORKFLOW {
+            demanded_for_threat(tx, tenant, artifact).await?
+        } else {
+            let named = demanded(tx, tenant, artifact, Some(requirement.as_str())).await?;
+            named.unwrap_or_else(|| Demand::anybody(artifact.sort, requirement))
+        };
+        match &mut all {
+            Some(all) => all.add(demand),
+            None => all = Some(demand),
+        }
+    }
+    all.ok_or_else(|| Error::Invalid("no policy wants the call approved".into()))
 }
 
 /// Asks for the approval of a call.
@@ -57,20 +88,7 @@ pub async fn request_call(
     now: Timestamp,
 ) -> Result<Approval, Error> {
     let HeldCall { artifact, content, requester, digest, requirements, confirmation, threat_demand } = call;
-    let mut all: Option<Demand> = None;
-    for requirement in requirements {
-        let demand = if requirement == THREAT_WORKFLOW {
-            demanded_for_threat(tx, tenant, artifact).await?
-        } else {
-            let named = demanded(tx, tenant, artifact, Some(requirement.as_str())).await?;
-            named.unwrap_or_else(|| Demand::anybody(artifact.sort, requirement))
-        };
-        match &mut all {
-            Some(all) => all.add(demand),
-            None => all = Some(demand),
-        }
-    }
-    let demand = all.ok_or_else(|| Error::Invalid("no policy wants the call approved".into()))?;
+    let demand = demanded_by_all(tx, tenant, artifact, requirements).await?;
     let wish = Wish { justification: requirements.join(", "), ..Wish::default() };
     let new = NewRequest { id, artifact, content, requester: *requester, wish: &wish };
     let mut approval = file(tx, tenant, new, demand, now).await?;

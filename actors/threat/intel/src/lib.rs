@@ -38,6 +38,7 @@ mod table;
 mod tests;
 mod text;
 mod urls;
+mod zone;
 
 pub use config::{Column, FeedConfig, FeedKind};
 pub use feeds::{Feeds, Wiring};

@@ -12,7 +12,7 @@ use super::{
     set::ALWAYS,
     table::{self, Table},
     text::{self, DELIMITERS},
-    urls,
+    urls, zone,
 };
 
 /// The lines from which the format is inferred.
@@ -29,6 +29,9 @@ pub(super) fn read(document: &[u8], column: Option<&Column>, reading: &mut Readi
     };
     if records::is_json(first) {
         return records::read(&text, column, reading);
+    }
+    if zone::is_zone(&sample) {
+        return zone::read(&text, reading);
     }
     if column.is_none() && is_joined(&sample) && !text::lines(&text).any(table::is_heading_line) {
         let mut values = text::entries(&text).flat_map(words);

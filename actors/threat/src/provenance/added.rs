@@ -22,7 +22,8 @@ static VIEWS: Vocabulary =
 static CURSORS: Vocabulary = Vocabulary::new("cursor after before next page_token pagetoken starting_after");
 /// What anybody guesses as a part of a site's paths, or as a subdomain.
 static USUAL: Vocabulary = Vocabulary::new(
-    "about api app archive blob blog changelog changelog.md changes commits contact developer developers doc docs \
+    "about-us careers company contact-us customers home impressum imprint jobs partners press products services solutions team \
+     about api app archive blob blog changelog changelog.md changes commits contact developer developers doc docs \
      documentation download downloads en faq features feed getting-started guide guides help index.html install \
      installation issues json latest llms.txt main master news page pricing privacy pull pulls quickstart raw \
      readme readme.md reference release-notes releases robots.txt security sitemap.xml stable status support tag \

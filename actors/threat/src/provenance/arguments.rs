@@ -420,7 +420,7 @@ impl Arguments {
         }
         hosts::of_network_paths(text, &mut self.doubtful_hosts);
         if role == Role::Command {
-            found.extend(command::bare_links(text).into_iter().map(Mention::Link));
+            found.extend(command::fetched_links(text).into_iter().map(Mention::Link));
             command::read_remotes(text, &mut self.targets);
             effect::read(text, &mut self.effects);
             self.printed.extend(printed::files(text));

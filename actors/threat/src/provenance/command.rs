@@ -32,15 +32,16 @@ pub(super) fn only_fetches(command: &str) -> bool {
         && shell::steps(command).iter().all(|step| step.outputs.is_empty() && shows(step))
 }
 
-/// Returns the hosts that a command gives to `curl` or `wget` without a scheme or a path. Elsewhere such a word may be a file.
-pub(super) fn bare_links(command: &str) -> Vec<Link> {
+/// Returns the links for `curl` or `wget` that only the shell's words show: a bare host, which elsewhere may be a file, and a URL with
+/// quoted parts.
+pub(super) fn fetched_links(command: &str) -> Vec<Link> {
     let steps = shell::steps(command);
     let scripts = Vec::from_iter(steps.iter().flat_map(shell::Step::script));
     let fetches = steps.iter().chain(&scripts).filter(|step| ["curl", "wget"].contains(&step.program()));
     fetches
-        .flat_map(shell::Step::positionals)
-        .filter(|word| !word.contains('/'))
-        .filter_map(Link::parse)
+        .flat_map(|step| step.positionals().into_iter().chain(step.long_values("url")))
+        .filter(|word| !word.contains('/') || word.contains([' ', '"', '\'', '<']) || !command.contains(word))
+        .filter_map(|word| Link::parse(&word.replace(' ', "%20")))
         .collect()
 }
 

@@ -143,6 +143,8 @@ fn scan(detector: &Detector, json: &[u8], arguments: &Arguments) -> Option<Vec<F
     let hints = Hints::default();
     let mut findings = detector.scan(json, &hints).ok()?;
     if !arguments.decoded_texts.is_empty() {
+        // A raw mail counts without the random numbers of its ids and boundaries.
+        findings.retain(|finding| finding.opened.is_none() || !finding.pointer.ends_with("/raw"));
         findings.extend(detector.scan_text(&arguments.decoded_texts.join("\n\n"), &hints).ok()?);
     }
     Some(flattened(findings))

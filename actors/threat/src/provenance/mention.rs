@@ -8,7 +8,7 @@ use super::{
     fact::Fact,
     filenames,
     link::{Link, MAX_EXTRAS, split_parameter},
-    linked,
+    linked, markup,
     names::{self, Token},
     path::Path,
     programs, remote, template,
@@ -151,6 +151,7 @@ fn address(one: Found<'_>, found: &mut impl FnMut(Mention)) {
     if let Mention::Link(link) = &mention {
         blank_parameters(link, written, found);
         blank_path(written, after, found);
+        markup::whole_link(before, written, after).map(Mention::Link).into_iter().for_each(&mut *found);
         template::in_link(link, written).into_iter().for_each(&mut *found);
         link.inner().map(Mention::Link).into_iter().for_each(&mut *found);
         linked::names(link, written, found);

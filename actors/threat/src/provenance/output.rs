@@ -225,7 +225,7 @@ impl<'a> Reader<'a> {
             self.text(text);
             return json.iter().for_each(|page| self.remove_own_id(page));
         }
-        if let Some(records) = json.or_else(|| table::read(text)) {
+        if let Some(records) = json.or_else(|| wrapped_json(text)).or_else(|| table::read(text)) {
             self.slack_in_json(&records);
             self.new_record(&records);
             return self.value(self.scope, "", &records);
@@ -324,6 +324,16 @@ impl<'a> Reader<'a> {
 
 fn looks_like_json(text: &str) -> bool {
     text.trim_start().starts_with(['{', '['])
+}
+
+/// Reads a text that is wholly JSON in a code fence, or JSON Lines.
+fn wrapped_json(text: &str) -> Option<Value> {
+    let text = text.trim();
+    if let Some(fenced) = text.strip_prefix("```") {
+        return serde_json::from_str(fenced.trim_start_matches("json").strip_suffix("```")?).ok();
+    }
+    let record = |line: &str| serde_json::from_str(line).ok().filter(Value::is_object);
+    text.starts_with('{').then(|| text.lines().filter(|line| !line.is_empty()).map(record).collect())?
 }
 
 fn page(address: &str) -> Option<Url> {

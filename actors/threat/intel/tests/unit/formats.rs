@@ -274,3 +274,11 @@ fn values_that_are_joined_on_a_line_are_all_used() {
         assert_eq!(counts(&list(&feed).unwrap()), expected, "{feed}");
     }
 }
+
+#[test]
+fn a_response_policy_zone_lists_the_names_that_it_blocks() {
+    let zone = "$TTL 30\n@ SOA rpz.feed.example. admin.feed.example. 1 300 1800 604800 30\n NS localhost.\n;\n\
+        a.example CNAME . ; Malware, see https://feed.example/a\n*.b.example 30 IN CNAME .\nok.example CNAME rpz-passthru.\n\
+        32.1.2.0.192.rpz-ip CNAME .\n";
+    assert_eq!(counts(&list(zone).unwrap()), (2, 1));
+}

@@ -60,7 +60,7 @@ impl<'c> Checker<'c, '_> {
         let written = planted::in_file(seen, path, values);
         let Some(first) = written.first() else { return };
         let what = "a link, address or program that it writes to a file";
-        let mut flag = planted_flag(Some(shown), what, first.source);
+        let mut flag = planted_flag(self.seen, Some(shown), what, first.source);
         flag.planted.extend(BTreeSet::from_iter(written.iter().map(|value| value.key.clone())));
         if let Some(named) = self.flags.iter_mut().find(|one| one.destination == flag.destination) {
             *named = Flag { target_key: named.target_key.take(), ..flag };
