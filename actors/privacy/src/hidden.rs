@@ -177,6 +177,9 @@ impl CallData {
         if finding.place == Place::Continuation {
             return;
         }
+        for fingerprint in hidden.memory.remembered.further_fingerprints(finding) {
+            hidden.add_cell(fingerprint, &finding.data_type.name);
+        }
         if let Some(fingerprint) = hidden.memory.remembered.cell_fingerprint(finding) {
             return hidden.add_cell(fingerprint, &finding.data_type.name);
         }

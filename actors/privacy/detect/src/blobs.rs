@@ -3,21 +3,19 @@
 //! The opened document is the input with each such blob replaced by its text, as an ordinary JSON string. It is scanned like any other, so
 //! keys, records and repeated values reach into a blob and out of it. [`splice`](crate::splice) encodes the masked texts again.
 
-mod base64;
-mod charset;
 mod search;
 
 use std::{borrow::Cow, fmt, ops::Range};
 
-use aesp_decode::escapes;
+use aesp_decode::{
+    base64::{self, Dialect},
+    escapes,
+};
 use aesp_records::Escapes;
 use serde_json::Value;
 
-use self::{base64::Dialect, search::MediaType};
-pub(crate) use self::{
-    charset::windows_byte,
-    search::{may_be_blob, may_name_blob},
-};
+use self::search::MediaType;
+pub(crate) use self::search::{may_be_blob, may_name_blob};
 use crate::{Error, Finding, evidence::Running};
 
 /// A document whose text blobs are decoded.

@@ -48,6 +48,7 @@ impl<'d> Scan<'d, '_> {
         let end = match rule.row.name {
             "PRIVATE_KEY" => key_length(&bytes[to..]).map(|length| to + length),
             "AWS_ACCESS_KEY" if !is_aws_key(bytes, from, to) => None,
+            "IBAN_CODE" => self.text.get(from..to).filter(|value| (rule.row.check)(value)).map(|_| to),
             _ if is_letter_at(bytes, to) || is_placeholder(random) || is_in_encoded_file(bytes, from, to) => {
                 None
             }

@@ -106,6 +106,8 @@ pub struct Finding {
     pub is_surname: bool,
     /// What its key says about which of the record's people it belongs to.
     pub qualifier: Qualifier,
+    /// In a session, the name of its column in delimited text, for [`Remembered`](crate::Remembered).
+    pub column: Option<String>,
     /// The input with its text blobs decoded, if it has any. All findings of one input share it.
     pub opened: Option<Arc<Opened>>,
     /// The findings of other types that lie in it, in order and without overlaps. They must be masked where this one isn't.

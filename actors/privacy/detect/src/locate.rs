@@ -16,7 +16,9 @@ use crate::{
     hunks,
     key_position::{is_in_identifier, is_in_key},
     lexicon::Lexicon,
-    margins, plain_spelling, remembered, rule_names,
+    margins, plain_spelling,
+    remembered::{self, columns::Columns},
+    rule_names,
     spellings::unfold,
 };
 
@@ -165,19 +167,23 @@ impl<'d> Locate<'d> {
                 cell_borders::split(leaf.text, &mut self.scratch, first_sought);
             }
         }
-        if self.scratch.is_empty() {
+        let earlier =
+            self.detector.remembered.as_ref().filter(|_| self.has_sought_values && leaf.place == Place::Text);
+        if self.scratch.is_empty() && earlier.is_none() {
             return Ok(());
         }
         resolve(leaf.text, &mut self.scratch, &mut self.displaced);
-        if let Some(earlier) = &self.detector.remembered
+        if let Some(earlier) = earlier
             && earlier.count() > 0
         {
+            self.scratch.extend(earlier.find_by_shape(self.detector, leaf.text, &self.scratch));
+            self.scratch.sort_by_key(|hit| hit.start);
             self.scratch.extend(earlier.find_columns(self.detector, leaf.text, &self.scratch));
             self.scratch.sort_by_key(|hit| hit.start);
             self.scratch.extend(earlier.find_places(self.detector, leaf.text, &self.scratch));
             self.scratch.sort_by_key(|hit| hit.start);
         }
-        if !self.main.evidence.layout.passages.is_empty() {
+        if !self.scratch.is_empty() && !self.main.evidence.layout.passages.is_empty() {
             self.scratch.extend(hunks::cut_cells(leaf.text, &self.scratch));
             self.scratch.sort_by_key(|hit| hit.start);
         }
@@ -304,6 +310,7 @@ impl Visitor for Locate<'_> {
         if !self.displaced.is_empty() {
             hits = layered(self.detector, leaf.text, &hits, &self.displaced);
         }
+        let mut columns = Columns::default();
         for hit in hits.drain(..).filter(|hit| hit.basis != Basis::Mask) {
             let decoded =
                 self.both_passes().find_map(|pass| pass.evidence.decoded(self.leaves, hit.start..hit.end));
@@ -335,6 +342,7 @@ impl Visitor for Locate<'_> {
                 is_surname: false,
                 is_of_one_person: false,
                 qualifier: Qualifier::None,
+                column: self.detector.remembered.as_ref().and_then(|_| columns.name(leaf.text, &hit)),
                 opened: self.main.evidence.opened.clone(),
                 covered: Vec::new(),
             });

@@ -3,6 +3,7 @@
 //! Each part of a text costs one keyed hash. The parts after it are hashed only where a value begins with it.
 
 mod cells;
+pub(crate) mod columns;
 mod file_names;
 mod longest;
 mod numbers;

@@ -37,7 +37,7 @@ const LOOKAHEAD_BYTES: usize = 256;
 /// Above the built-in types' context and fields: the tenant knows its data.
 const CONFIDENCE: f32 = 0.92;
 
-static FIELD: Row = row("", "", (&[], Classification::Public, false)).check(plausible::present);
+static FIELD: Row = row("", "", (&[], Classification::Public, false)).check(plausible::filled);
 
 /// Returns whether a rule is that of a tenant's `fields`.
 pub(crate) fn is_field(rule: &Rule) -> bool {

@@ -41,4 +41,4 @@ pub use config::{option_key, password_option};
 pub use margin::without_margin;
 pub use read::{is_program, read};
 pub use slots::{Outer, Slot, slots};
-pub use tables::{HeadlessTable, table_around};
+pub use tables::{HeadlessTable, RowShape, table_around};

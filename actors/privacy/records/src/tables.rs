@@ -13,6 +13,7 @@ mod html_rows;
 mod lines;
 mod paired;
 mod realign;
+mod row_shape;
 mod series;
 mod shape;
 mod single;
@@ -35,7 +36,10 @@ mod wrapped;
 
 use std::ops::Range;
 
-pub use self::headless::{HeadlessTable, table_around};
+pub use self::{
+    headless::{HeadlessTable, table_around},
+    row_shape::RowShape,
+};
 pub(crate) use self::{
     shape::{is_prose, is_value},
     slots::assign_cells,

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | identifiers | [`checksums`], and [`plausible`] for all that has no check digit |
 //! | names | [`names`], [`couples`], [`given_names`]; [`places`] and [`things`] for those of no person |
+//! | keys | [`key_words`], [`languages`] |
 //! | addresses | [`postal`] |
 //! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passphrases`], [`password_commands`] |
 //! | what only names, describes or hides a value | [`source_code`], [`captions`], [`validation`], [`masks`] |
@@ -16,6 +17,7 @@ pub mod defaults;
 pub mod given_names;
 pub mod headers;
 pub mod key_words;
+pub mod languages;
 pub mod masks;
 pub mod names;
 pub mod passphrases;

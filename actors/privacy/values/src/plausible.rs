@@ -36,6 +36,13 @@ pub fn present(value: &str) -> bool {
     value.contains(char::is_alphanumeric) && !is_among(&ABSENT, value)
 }
 
+/// Refuses only what stands for a null. Under a key that a tenant lists, `yes` and `unknown` say something.
+pub fn filled(value: &str) -> bool {
+    value.contains(char::is_alphanumeric)
+        && !is_among(&["null", "nil", "n/a", "nan", "undefined", "\\N"], value)
+        && value != "None"
+}
+
 /// Returns whether a value has an ASCII digit.
 #[inline]
 pub fn has_digit(value: &str) -> bool {
@@ -414,7 +421,23 @@ pub fn otp_seed(value: &str) -> bool {
 
 /// For keys such as `token`, which have other meanings too.
 pub fn random_secret(value: &str) -> bool {
-    value.len() >= 12 && secret(value) && has_digit(value) && value.contains(char::is_alphabetic)
+    value.len() >= 12
+        && secret(value)
+        && (has_digit(value) || is_encoded_login(value))
+        && value.contains(char::is_alphabetic)
+}
+
+/// Returns whether a value is the base64 of `login:password`, which need not have a digit.
+fn is_encoded_login(value: &str) -> bool {
+    let is_login = |bytes: &[u8]| bytes.contains(&b':') && bytes.iter().all(u8::is_ascii_graphic);
+    aesp_decode::base64::decode(value).is_some_and(|(bytes, _)| is_login(&bytes))
+}
+
+/// Returns whether a value is the 12 or more words from which a wallet is restored.
+pub fn seed_phrase(value: &str) -> bool {
+    let is_word =
+        |word: &str| (3..=8).contains(&word.len()) && word.bytes().all(|byte| byte.is_ascii_lowercase());
+    value.split(' ').all(is_word) && matches!(value.split(' ').count(), 12 | 15 | 18 | 21 | 24)
 }
 
 /// For keys and salts that a program draws, perhaps from all printable characters.

@@ -210,8 +210,7 @@ async fn a_held_call_is_requested_again_from_the_approvers_of_a_later_workflow()
     let first = request().await;
     officer.run(&format!("approval approve {first}")).await;
 
-    let workflow =
-        "name = \"threat\"\nartifact_types = [\"call\"]\n[[stages]]\nname = \"soc\"\napprovers = [\"role:approver\"]\n";
+    let workflow = "name = \"threat\"\nartifact_types = [\"call\"]\n[[stages]]\nname = \"soc\"\napprovers = [\"role:approver\"]\n";
     officer.write("threat.toml", workflow);
     officer.run("approval workflow apply -f threat.toml").await;
     let second = request().await;

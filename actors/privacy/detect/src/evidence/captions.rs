@@ -13,6 +13,7 @@ use super::name_forms;
 use crate::{
     keys::{Field, Key, Keys, Role},
     rule::{Rule, is_among},
+    tenant,
 };
 
 #[rustfmt::skip]
@@ -32,7 +33,7 @@ const PASSWORD_FIELDS: [&str; 12] = [
 /// Returns whether a value only names or describes its key's field. `name` is the key's text.
 pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, form: Form) -> bool {
     let Some(rule) = key.rules.first().map(|rule| &**rule).or(key.weak) else { return false };
-    if value.len() > MAX_CAPTION_BYTES {
+    if value.len() > MAX_CAPTION_BYTES || tenant::is_field(rule) {
         return false;
     }
     let value = in_angle_brackets(value).unwrap_or(value);

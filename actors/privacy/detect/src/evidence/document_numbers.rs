@@ -20,7 +20,7 @@ use crate::{
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Needs {
     NameOrBirthDate,
-    /// Any letter or invoice has a name beside its `Document number`.
+    /// Any letter has a name beside its `Document number`, and any list beside its `member_id`.
     BirthDate,
 }
 
@@ -41,7 +41,9 @@ impl<'d> Evidence<'d> {
         if scope.parent.role == Role::Thing {
             return;
         }
-        let is_any_document = unlisted::has_word(Self::key_text(&self.labels, scope, leaf), "document");
+        let has = |word| unlisted::has_word(Self::key_text(&self.labels, scope, leaf), word);
+        let is_any_document =
+            ["document", "member", "subscriber", "policy"].into_iter().any(has) && !has("insurance");
         let needs = if is_any_document { Needs::BirthDate } else { Needs::NameOrBirthDate };
         let mut hits = Vec::new();
         Scan::new(self.detector, leaf.text, &mut hits).value(rule, 0, leaf.text.len(), Basis::Surroundings);

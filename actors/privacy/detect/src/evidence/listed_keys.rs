@@ -1,6 +1,7 @@
 //! Makes a finding of each value below a key that a tenant's type lists in its `fields`.
 
 use aesp_decode::json::Leaf;
+use aesp_records::Form;
 use aesp_values::source_code;
 
 use super::{Evidence, scope::Scope};
@@ -21,7 +22,7 @@ impl<'d> Evidence<'d> {
 
     /// Adds their hits to `scratch`.
     pub(super) fn below_listed_keys(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) {
-        if leaf.written.is_some() && source_code::is_name(leaf.name(), leaf.text, leaf.form()) {
+        if leaf.form() != Form::Data && source_code::is_name(leaf.name(), leaf.text, leaf.form()) {
             return;
         }
         let first = self.scratch.len();

@@ -32,6 +32,7 @@ use crate::{
     rule::{Rule, is_among, list},
     rule_names,
     schema::Declared,
+    tenant,
     text::Scan,
 };
 
@@ -104,6 +105,13 @@ impl<'d> Evidence<'d> {
     fn field_for(&self, scope: &Scope<'d>, leaf: &Leaf<'_>) -> Key<'d> {
         let key = scope.key;
         let name = Self::key_text(&self.labels, scope, leaf);
+        // Only a program has anything but values under a key that a tenant lists.
+        if key.rules.iter().any(|rule| tenant::is_field(rule))
+            && leaf.form() == Form::Data
+            && !is_echo(name, leaf.text)
+        {
+            return key;
+        }
         let is_code = match leaf.written.map(|written| written.form) {
             None => false,
             Some(_) if is_qualified_name(name, leaf) => true,

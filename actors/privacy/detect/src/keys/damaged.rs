@@ -1,6 +1,6 @@
 //! Keys of a file that was decoded in the wrong encoding, which left U+FFFD or several signs for each letter beyond ASCII.
 
-use crate::blobs::windows_byte;
+use aesp_decode::charset::windows_byte;
 
 /// Stands for a run of lost letters. No key has this letter, and U+FFFD itself separates words.
 const LOST: char = '\u{294}';

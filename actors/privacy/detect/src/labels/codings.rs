@@ -17,6 +17,9 @@ pub(super) fn key_of(code: &str) -> Option<&'static str> {
 /// Returns the key for a system whose name doesn't end with one.
 #[inline]
 pub(super) fn key_of_system(system: &str) -> Option<&'static str> {
+    if system == "sms" {
+        return Some("mobile");
+    }
     if system.starts_with("http://hl7.org/fhir/sid/passport-") {
         return Some("passport_number");
     }

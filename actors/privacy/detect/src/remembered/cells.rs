@@ -21,7 +21,8 @@ const MAX_BYTES: usize = 128;
 const GAPS: [&str; 4] = [", ", ",", " ", "_"];
 /// So many cells show a column's type, as the lines of context in a diff do.
 const ENOUGH_CELLS: usize = 3;
-const BY_HEADING: [&str; 4] = [rule_names::KEY, rule_names::PARENT, rule_names::RECORD, rule_names::COLUMN];
+pub(super) const BY_HEADING: [&str; 4] =
+    [rule_names::KEY, rule_names::PARENT, rule_names::RECORD, rule_names::COLUMN];
 
 impl Remembered {
     /// Returns the fingerprint of a name, a place, or a value in a text, that only its key gave away, and that is too common to be sought everywhere.
@@ -33,6 +34,22 @@ impl Remembered {
         // A day or a month alone equals too many ids and counts.
         let is_small_number = finding.value.len() <= 2 && plausible::has_digit(&finding.value);
         if is_cell && is_common && !is_small_number { self.marked(&finding.value) } else { None }
+    }
+
+    /// Returns the fingerprints of a finding's column, and of the words of a full name, which are remembered as cells.
+    #[must_use]
+    pub fn further_fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
+        let is_full_name =
+            finding.data_type.name == PERSON && finding.is_certain && finding.value.contains(' ');
+        let is_name = |word: &&str| {
+            word.starts_with(char::is_uppercase)
+                && word.chars().count() > 1
+                && word.chars().all(char::is_alphabetic)
+                && !names::is_title(word)
+        };
+        let words = finding.value.split([' ', ',']).filter(|_| is_full_name).filter(is_name);
+        let column = finding.column.as_deref().and_then(|name| self.fingerprint(name));
+        words.filter_map(|word| self.marked(word)).chain(column).collect()
     }
 
     fn marked(&self, cell: &str) -> Option<Fingerprint> {
@@ -178,6 +195,6 @@ fn is_headless(text: &str, table: &HeadlessTable, hits: &[Hit<'_>]) -> bool {
     !table.may_be_prose && first[0].iter().enumerate().any(is_data)
 }
 
-fn overlaps(hits: &[Hit<'_>], span: &Range<usize>) -> bool {
+pub(super) fn overlaps(hits: &[Hit<'_>], span: &Range<usize>) -> bool {
     hits.get(hits.partition_point(|hit| hit.end <= span.start)).is_some_and(|hit| hit.start < span.end)
 }

@@ -175,6 +175,10 @@ pub(super) static ROWS: &[Row] = &[
             secret string|secure string|secret text|secret key base|preshared key|key material|identity token|registry token|jsessionid|phpsessid|asp.net sessionid|connect.sid")
         .examples(&["client_secret: «{a20}»", "?api_key=«{h32}»&page=2", "api_key: YOUR_API_KEY"]),
     GENERIC.check(plausible::random_secret).fields("token|auth|authorization|credential|session key").examples(&["token=«{h24}»", "token: hello", "next_page_token={h24}"]),
+    GENERIC.check(plausible::seed_phrase).fields("mnemonic|mnemonic phrase|seed phrase|recovery phrase")
+        .examples(&["id: 1\nmnemonic: «legal winner thank year wave sausage worth useful legal winner thank yellow»\n", "mnemonic: mov"]),
+    GENERIC.check(|value| value.len() >= 8 && plausible::has_digit(value) && plausible::secret(value)).fields("recovery code|backup code")
+        .examples(&["recovery_code: «8f3k-2m9x»", "backup_codes: 10"]),
     GENERIC.check(plausible::random_key).fields("app key|application key|auth key|logged in key|nonce key|hmac key|aes key|fernet key|crypt key|\
             cipher key|cookie key|validation key|decryption key|activation key|admin key|service key|service role key|subscription key|\
             webhook key|deploy key|unseal key|openai key|stripe key|sendgrid key|mailgun key|\

@@ -1,7 +1,6 @@
 //! The built-in types, as data. Tests run every row's examples.
 
 mod credentials;
-mod languages;
 mod national;
 mod personal;
 mod words;

@@ -46,7 +46,7 @@ pub(super) static ROWS: &[Row] = &[
         .context("phone|phones|telephone|tel|mobile|cell|cellphone|fax|call me|call us|call him|call her|call them|call on|call at|calling|dial|text me|reach me|\
             my number|emergency contact|next of kin|sms|whatsapp|hotline|landline|voicemail|telefon|teléfono|téléphone|telefone|telefono")
         .fields("mobile|cell|tel|fax|pager|landline|msisdn|whatsapp|contact number|contact no|caller id|callback number|telno|telnr|mobileno|\
-            mob|ph nbr|ph nr|ph no|ph num|phn num|phn no|phn nbr|phone day|home ph|work ph|cell ph|mobile ph|bus ph")
+            from number|to number|caller number|wa id|sms number|mob|ph nbr|ph nr|ph no|ph num|phn num|phn no|phn nbr|phone day|home ph|work ph|cell ph|mobile ph|bus ph")
         .examples(&["Call me on «5550 1234».", "«555 0132» (mobile)", "cell=«4155550132»", "phone bought 2024-01-15", "'phone': None, 'order': 12345678"]),
     // After these words only a number of the usual length counts.
     PHONE.shape(r"[2-9]\d{9}|0[1-9]\d{8,9}").check(plausible::phone).context("call|ring|contact").examples(&["Please call «4155550132».", "call 1705314600"]),
@@ -98,6 +98,8 @@ pub(super) static ROWS: &[Row] = &[
     row("CREDIT_CARD", "", CARD).shape(r"\d{12,19}|\d{4}(?:[ .-]\d{4}){2,3}(?:[ .-]\d{1,3}\b)?|\d{4}[ -]\d{6}[ -]\d{4,5}").check(checksums::luhn)
         .named("card|cc|ccn|pan|maestro|visa|mastercard|amex").fields("card|creditcard|cc|ccn|pan|card id|cardno")
         .examples(&["my card is «501800000009»", "card_number=«4111111111111112»", "my card is 501800000008"]),
+    // The first track of a magnetic stripe.
+    row("CREDIT_CARD", "", CARD).at("%B").alone(0.9, r"%B(?<v>\d{13,19})\^(?<r>)").check(checksums::card).examples(&["%B«4539148803436467»^BYRON/ADA^2912101"]),
     row("CARD_SECURITY_CODE", "a card's security code", CARD_DETAIL).shape(r"\b\d{3,4}").named("cvv|cvc|cvv2|cvc2|card security code")
         .examples(&["CVV «123»", "cvc_check: 123"]),
     row("CARD_EXPIRY", "a card's expiry date", CARD_DETAIL).shape(r"\b[01]\d ?[/-] ?(?:20)?\d\d")
@@ -105,6 +107,9 @@ pub(super) static ROWS: &[Row] = &[
     row("IBAN_CODE", "an IBAN", IDENTIFIER).check(checksums::iban).fields("iban")
         .alone(0.95, r"[A-Za-z]{2}\d\d(?:[A-Za-z0-9]{11,29}|(?:[ -][A-Za-z0-9]{4}){2,7}(?:[ -][A-Za-z0-9]{1,4})?)").shape(r"[A-Za-z]{2}\d\d(?: ?[A-Za-z0-9]){11,29}")
         .examples(&["«DE89370400440532013000»", "«BE68 5390 0754 7034» from May", "DE89370400440532013001"]),
+    // An account in a statement of SWIFT's MT940, with its currency.
+    row("IBAN_CODE", "", IDENTIFIER).at(":25:").alone(0.9, r":25:(?<v>[A-Z]{2}\d\d[A-Z0-9]{11,29})[A-Z]{3}\b(?<r>)").check(checksums::iban)
+        .examples(&[":25:«NL91ABNA0417164300»EUR"]),
     row("US_BANK_NUMBER", "a bank account number", IDENTIFIER).shape(r"\d{6,17}").context("bank account|checking account|savings account|account number|acct")
         .fields("bank account|account number|account no|account num|acct number|acct no|acct num|account nbr|acct nbr").examples(&["bank account «000123456789»", "account 123456789"]),
     row("ABA_ROUTING_NUMBER", "a US bank routing number", PERSONAL).shape(r"\d{9}").check(checksums::us_routing).named("routing|aba")
@@ -134,6 +139,10 @@ pub(super) static ROWS: &[Row] = &[
         .named("health insurance|health plan id|health plan number|insurance id|insurance member id|medicaid|medicaid id|health card|ehic|versichertennummer")
         .weak_fields("insurance number|insurance no|insurance num|insurance nr|insurance policy number|insurance policy no")
         .examples(&["insurance_id=«XYZ123456789»", "health insurance for 2025"]),
+    // A number of digits alone is more likely a row's.
+    row("HEALTH_INSURANCE_ID", "", HEALTH).shape(ANY_NUMBER).check(|value| is_long(value) && value.contains(char::is_alphabetic))
+        .weak_fields("member id|subscriber id|policy number")
+        .examples(&["dob: 1981-01-02\nmember_id: «W123456789»\n", "member_id: W123456789"]),
     row("US_MBI", "a Medicare beneficiary identifier", HEALTH)
         .alone(0.6, r"[1-9][AC-HJKMNP-RT-Y][AC-HJKMNP-RT-Y\d]\d-?[AC-HJKMNP-RT-Y][AC-HJKMNP-RT-Y\d]\d-?[AC-HJKMNP-RT-Y]{2}\d\d")
         .examples(&["«1EG4-TE5-MK73»", "1SG4-TE5-MK73"]),

@@ -1,6 +1,7 @@
 //! The words of keys that name no type, but say how the others are read.
 
-use super::languages::{LEADING_PASSWORDS, OPENED, TRANSLATIONS};
+use aesp_values::languages::{LEADING_PASSWORDS, OPENED, TRANSLATIONS};
+
 use crate::{
     keys::{Keys, Role, Stem, damaged},
     rule::list,
@@ -36,7 +37,7 @@ const ROLES: [(Role, &str); 7] = [
     ),
     (
         Role::Serial,
-        "id|id number|id no|id num|id nr|uuid|guid|sku|ean|upc|gtin|isbn|barcode|order|invoice|tracking|serial|timestamp|time|ts|nonce|hash|sha|seq|sequence|offset|\
+        "id|member id|subscriber id|id number|id no|id num|id nr|uuid|guid|sku|ean|upc|gtin|isbn|barcode|order|invoice|tracking|serial|timestamp|time|ts|nonce|hash|sha|seq|sequence|offset|\
          size|count|amount|balance|total|page token|next token|continuation token|sync token|pagination token|cancellation token|\
          idempotency token|client request token|client token|forward token|backward token|progress token|delta token|skip token|resume token|cursor",
     ),

@@ -103,7 +103,8 @@ fn after(first: &str) -> impl Fn(&str) -> String + use<> {
     let detector = Detector::builtin().remembering(Arc::clone(&remembered));
     for finding in detector.scan_text(first, &Hints::default()).unwrap() {
         let cell = remembered.cell_fingerprint(&finding);
-        for fingerprint in cell.map_or_else(|| remembered.fingerprints(&finding), |cell| vec![cell]) {
+        let own = cell.map_or_else(|| remembered.fingerprints(&finding), |cell| vec![cell]);
+        for fingerprint in own.into_iter().chain(remembered.further_fingerprints(&finding)) {
             remembered.insert(&fingerprint, &finding.data_type.name);
         }
     }
@@ -506,4 +507,42 @@ fn what_is_left_of_an_html_row_keeps_its_masks() {
     for text in [format!("{cells}<td>gold</td>\n</tr></table>"), format!("</tr>\n<tr>\n{cells}")] {
         assert_eq!(later(&text), text.replace(cells, masks));
     }
+}
+
+#[test]
+fn the_rest_of_a_file_stays_hidden_without_its_header() {
+    let later = after(
+        "id,first_name,last_name,dob,ssn,password,plan\n1,Tova,Quist,1975-03-04,536904321,Pw11x7kq!,gold\n",
+    );
+    let masks = "[PERSON],[PERSON],[DATE_OF_BIRTH],[US_SSN],[PASSWORD]";
+    assert_eq!(
+        later(
+            "7,Dmitri,Volkov,1980-02-11,536904320,Pw471325x!,free\r\n8,Ode,,1981-02-11,536904322,123456,free"
+        ),
+        format!("7,{masks},free\r\n8,[PERSON],,[DATE_OF_BIRTH],[US_SSN],[PASSWORD],free")
+    );
+    for other in [
+        "id,item,colour,sold,sku,shelf,kind\n7,Desk,Oak,2024-02-11,536904320,A7,free\n",
+        "7,Desk,Oak,12.50,3,A7,free\n",
+    ] {
+        assert_eq!(later(other), other);
+    }
+}
+
+#[test]
+fn the_words_of_a_hidden_full_name_stay_hidden_beside_each_other_or_a_title() {
+    let later = after("full_name: Tova Hjortsberg\n");
+    assert_eq!(
+        later("Hi Tova, Ms Hjortsberg will call. Hjortsberg, Tova"),
+        "Hi [PERSON], Ms [PERSON] will call. [PERSON], [PERSON]"
+    );
+}
+
+#[test]
+fn the_keys_of_messaging_services_and_registries_are_known() {
+    check_texts(&[
+        r#"{"telecom": [{"system": "sms", "value": "«PHONE_NUMBER 4155550132»"}], "from_number": "«PHONE_NUMBER 4155550133»"}"#,
+        r#"{"auths": {"r.example": {"auth": "«SECRET dXNlcjpaazgybVFwMg==»"}}}"#,
+        "--- a/app.yaml\n+++ b/app.yaml\n@@ -8,2 +8,2 @@ stringData:\n   smtp: «SECRET Xk7mQ2vLp9»\n-  queue: «SECRET Xk7mQ2vLp8»\n+  queue: «SECRET Xk7mQ2vLp7»\n",
+    ]);
 }

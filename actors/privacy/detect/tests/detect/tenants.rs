@@ -56,3 +56,22 @@ fn a_pattern_that_rereads_the_text_for_each_match_runs_out_of_budget() {
     let detector = Detector::with_types(r#"[{"name": "A", "patterns": ["a.*b|a"]}]"#).unwrap();
     assert_eq!(detector.scan_text(&"a".repeat(20_000), &Hints::default()).unwrap_err(), Error::TooMuchWork);
 }
+
+#[test]
+fn every_value_under_a_listed_key_counts() {
+    let types = r#"[{"name": "OWN", "fields": ["hiv_positive", "hba1c", "medication"]}]"#;
+    let detector = Detector::with_types(types).unwrap();
+    for (text, expected) in [
+        (
+            "id,hiv_positive,hba1c\n1,yes,6.5\n2,FALSE,11.2\n3,,NULL\n",
+            "id,hiv_positive,hba1c\n1,[OWN],[OWN]\n2,[OWN],[OWN]\n3,,NULL\n",
+        ),
+        ("id,medication\n7,sertraline(50)\n", "id,medication\n7,[OWN]\n"),
+        ("[{'hba1c': 6.5, 'hiv_positive': 'unknown'}]", "[{'hba1c': [OWN], 'hiv_positive': '[OWN]'}]"),
+        ("import os\nmedication = load(os.environ)\n", "import os\nmedication = load(os.environ)\n"),
+    ] {
+        let findings = detector.scan_text(text, &Hints::default()).unwrap();
+        assert_eq!(crate::masked(text.as_bytes(), &findings), expected);
+    }
+    assert_eq!(detector.scan(br#"{"hba1c": 6.5}"#, &Hints::default()).unwrap().len(), 1);
+}

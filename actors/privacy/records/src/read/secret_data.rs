@@ -5,17 +5,20 @@ use aesp_record_model::{Container, Escapes, Form, Records, Value};
 const MIN_BYTES: usize = 8;
 const ALPHABET: &[u8] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-/// Adds the base64 below `data:` as secrets, if it encodes text or the file is named for secrets. `before` ends with the diff's header.
+/// Adds the base64 below `data:` as secrets, if it encodes text or the file is named for secrets, and all below `stringData:`.
+/// `before` ends with the diff's header.
 pub(super) fn read<'t>(before: &str, hunks: &'t str, records: &mut Records<'t>) {
     let header = before.trim_ascii_end().rsplit('\n').next().unwrap_or_default();
     let is_named = header.starts_with("+++ ") && header.to_ascii_lowercase().contains("secret");
     let mut is_in_data = is_named;
+    let mut is_in_strings = false;
     let mut end = 0;
     for line in hunks.split_inclusive('\n') {
         end += line.len();
         let content = line.trim_ascii();
         if line.starts_with(|first: char| first.is_ascii_alphabetic()) {
-            is_in_data = content == "data:";
+            is_in_strings = content == "stringData:";
+            is_in_data = content == "data:" || is_in_strings;
         } else if is_in_data && let Some((_, written)) = content.split_once(": ") {
             let unquoted = written.trim_start_matches([' ', '"', '\'']);
             let value = unquoted.trim_end_matches(['"', '\'']);
@@ -24,7 +27,9 @@ pub(super) fn read<'t>(before: &str, hunks: &'t str, records: &mut Records<'t>) 
                 value.contains(char::is_uppercase)
                     && value.contains(|sign: char| sign.is_ascii_digit() || sign == '=')
             };
-            if decoded(value).is_some_and(|bytes| is_text(&bytes) || (is_named && is_random())) {
+            let is_encoded =
+                || decoded(value).is_some_and(|bytes| is_text(&bytes) || (is_named && is_random()));
+            if (is_in_strings && !value.is_empty()) || is_encoded() {
                 let span = start..start + value.len();
                 records.open(None, Container::Record, start);
                 records.value(Value {

@@ -108,6 +108,10 @@ impl Separator {
     }
 }
 
+pub(super) fn delimited_cells(text: &str, line: Slice<'_>, delimiter: u8) -> Vec<Range<usize>> {
+    Separator::Delimiter(delimiter).split(text, line)
+}
+
 fn without_margin(line: Slice<'_>) -> Slice<'_> {
     if let Some((_, values)) = line.text.split_once(FAILING_ROW) {
         return line.keep_end(values).take(values.rfind(").").unwrap_or(values.len()));

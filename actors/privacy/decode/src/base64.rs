@@ -6,13 +6,13 @@ use std::borrow::Cow;
 
 use data_encoding::{BASE64, BASE64_NOPAD, BASE64URL, BASE64URL_NOPAD};
 
-use super::charset::Charset;
+use crate::charset::Charset;
 
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 /// What a masked blob keeps of the way in which it was written.
 #[derive(Clone, Copy)]
-pub(super) struct Dialect {
+pub struct Dialect {
     is_url_safe: bool,
     lacks_padding: bool,
     has_byte_order_mark: bool,
@@ -20,7 +20,7 @@ pub(super) struct Dialect {
 }
 
 /// Returns the bytes that a text encodes, if it is base64.
-pub(super) fn decode(text: &str) -> Option<(Vec<u8>, Dialect)> {
+pub fn decode(text: &str) -> Option<(Vec<u8>, Dialect)> {
     let joined: String = text.split(['\r', '\n']).map(str::trim_ascii).collect();
     let digits = joined.trim_end_matches('=');
     // A card number is valid base64.
@@ -39,13 +39,13 @@ pub(super) fn decode(text: &str) -> Option<(Vec<u8>, Dialect)> {
 
 impl Dialect {
     /// Returns the text after the byte order mark, if the bytes are text.
-    pub(super) fn text(self, bytes: &[u8]) -> Option<Cow<'_, str>> {
+    pub fn text(self, bytes: &[u8]) -> Option<Cow<'_, str>> {
         let mark = if self.has_byte_order_mark { self.charset.encode(BYTE_ORDER_MARK).len() } else { 0 };
         self.charset.decode(&bytes[mark..])
     }
 
     /// Encodes a text on one line. The standard alphabet is always padded, because many of its decoders demand that.
-    pub(super) fn encode(self, text: &str) -> String {
+    pub fn encode(self, text: &str) -> String {
         let mark = if self.has_byte_order_mark { BYTE_ORDER_MARK } else { "" };
         let encoding = match (self.is_url_safe, self.lacks_padding) {
             (false, _) => &BASE64,

@@ -13,7 +13,7 @@ const WINDOWS: [char; 32] = [
 const FOREIGN_RUN: usize = 4;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Charset {
+pub(crate) enum Charset {
     Utf8,
     Utf16Le,
     Utf16Be,
@@ -22,7 +22,7 @@ pub(super) enum Charset {
 
 impl Charset {
     /// Returns the likeliest. UTF-16 shows by its byte order mark, or by the NULs of two Latin letters.
-    pub(super) fn of(bytes: &[u8]) -> Self {
+    pub(crate) fn of(bytes: &[u8]) -> Self {
         match bytes {
             [0xff, 0xfe, ..] | [1..=0xff, 0, 1..=0xff, 0, ..] => Self::Utf16Le,
             [0xfe, 0xff, ..] | [0, 1..=0xff, 0, 1..=0xff, ..] => Self::Utf16Be,
@@ -32,7 +32,7 @@ impl Charset {
     }
 
     /// Returns nothing if the bytes are no text in this character set.
-    pub(super) fn decode(self, bytes: &[u8]) -> Option<Cow<'_, str>> {
+    pub(crate) fn decode(self, bytes: &[u8]) -> Option<Cow<'_, str>> {
         let text: Cow<'_, str> = match self {
             Self::Utf8 => str::from_utf8(bytes).ok()?.into(),
             Self::Utf16Le => from_utf16(bytes, u16::from_le_bytes)?.into(),
@@ -43,7 +43,7 @@ impl Charset {
     }
 
     /// A text with a character that Windows-1252 lacks is written as UTF-8, so that nothing is lost.
-    pub(super) fn encode(self, text: &str) -> Vec<u8> {
+    pub(crate) fn encode(self, text: &str) -> Vec<u8> {
         match self {
             Self::Utf8 => text.into(),
             Self::Utf16Le => text.encode_utf16().flat_map(u16::to_le_bytes).collect(),
@@ -68,7 +68,8 @@ fn from_windows(bytes: &[u8]) -> Option<String> {
     (!is_foreign && !is_binary).then(|| bytes.iter().map(character).collect())
 }
 
-pub(crate) fn windows_byte(character: char) -> Option<u8> {
+/// Returns the byte that Windows-1252 has for a character.
+pub fn windows_byte(character: char) -> Option<u8> {
     let own = u8::try_from(character).ok().filter(|byte| !(0x80..0xa0).contains(byte));
     own.or_else(|| (0x80..0xa0).zip(WINDOWS).find_map(|(byte, known)| (known == character).then_some(byte)))
 }

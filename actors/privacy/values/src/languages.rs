@@ -1,7 +1,8 @@
 //! Keys in other languages. Each means what its English key means. Case and accents don't matter, but `ae` for `ä` must be listed.
 
+/// Each English key with its translations.
 #[rustfmt::skip]
-pub(super) static TRANSLATIONS: &[(&str, &str)] = &[
+pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("first name", "Vorname|Vornamen|Rufname|prénom|nombre de pila|primer nombre|segundo nombre|primeiro nome|nome próprio|nome di battesimo|\
         voornaam|voornamen|roepnaam|imię|imiona|förnamn|fornavn|etunimi|křestní jméno|keresztnév|prenume|отчество|по батькові|\
         下の名前|名字|メイ"),
@@ -51,6 +52,7 @@ pub(super) static TRANSLATIONS: &[(&str, &str)] = &[
     ("passport", "Passnummer|passaporte|passaporto|paspoort|paszport|paszportu|pasaport|паспорт|паспорта|パスポート|旅券|护照|護照|여권"),
     ("national id", "Ausweisnummer|carte d'identité|cédula|documento de identidad|carta d'identità|dowód osobisty|rodné číslo|CPR-nummer|\
         kimlik|TCKN|Sozialversicherungsnummer|SV-Nummer|SV-Nr|СНИЛС|マイナンバー|個人番号|身份证|身份证号|身分證字號|주민등록번호|주민번호"),
+    ("health insurance", "KV-Nummer|KV-Nr|KVNR|Krankenversichertennummer"),
     ("tax id", "Steuernummer|numéro fiscal|vergi numarası|ИНН"),
     ("drivers license", "Führerschein|Fuehrerschein|permis de conduire|permiso de conducir|licencia de conducir|rijbewijs|prawo jazdy|\
         運転免許証|驾驶证|운전면허"),
@@ -85,5 +87,6 @@ pub(super) static TRANSLATIONS: &[(&str, &str)] = &[
 ];
 
 /// The words for a password that stand before what it opens: `SENHA_BANCO`, `PASSWORD_DB`.
-pub(super) const LEADING_PASSWORDS: &str = "password|senha|contraseña|clave|mot de passe|mdp|hasło|пароль";
-pub(super) const OPENED: &str = "db|bd|bdd|database|banco|banco de dados|base de datos|base de données|admin|root|smtp|ftp|mysql|postgres|redis";
+pub const LEADING_PASSWORDS: &str = "password|senha|contraseña|clave|mot de passe|mdp|hasło|пароль";
+/// What such a password opens.
+pub const OPENED: &str = "db|bd|bdd|database|banco|banco de dados|base de datos|base de données|admin|root|smtp|ftp|mysql|postgres|redis";

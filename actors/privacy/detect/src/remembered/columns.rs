@@ -1,0 +1,103 @@
+//! Remembers which columns were hidden in rows of a shape. The rest of their file then stays hidden without its header, as from `tail`.
+
+use std::sync::Arc;
+
+use aesp_records::RowShape;
+use aesp_values::{masks::is_masked, plausible};
+use ahash::AHashMap;
+
+use super::{
+    CONFIDENCE, Remembered,
+    cells::{BY_HEADING, overlaps},
+};
+use crate::{
+    DataType, Detector,
+    hit::{Basis, Hit},
+};
+
+/// Returns the text by whose fingerprint a column is remembered. Stored fingerprints depend on it.
+fn name_of(row: &RowShape, column: usize) -> String {
+    format!("aespcolumn {} {column}", row.letters)
+}
+
+/// Names the columns of a text's hits, which come in order.
+#[derive(Default)]
+pub(crate) struct Columns {
+    row: Option<RowShape>,
+    line_end: usize,
+}
+
+impl Columns {
+    /// Returns the name of a hit's column, if the hit is a cell that its heading gave away.
+    pub(crate) fn name(&mut self, text: &str, hit: &Hit<'_>) -> Option<String> {
+        if !BY_HEADING.contains(&hit.rule) {
+            return None;
+        }
+        if hit.start >= self.line_end {
+            let start =
+                text[self.line_end..hit.start].rfind('\n').map_or(self.line_end, |at| self.line_end + at + 1);
+            self.line_end = text[hit.start..].find(['\r', '\n']).map_or(text.len(), |at| hit.start + at);
+            self.row = RowShape::of(text, start..self.line_end).filter(|row| !row.has_only_words());
+        }
+        let row = self.row.as_ref()?;
+        row.cells.iter().position(|cell| *cell == (hit.start..hit.end)).map(|column| name_of(row, column))
+    }
+}
+
+impl Remembered {
+    /// Returns the cells of hidden columns in the tables that have no header, apart from a text's hits, which are in order.
+    pub(crate) fn find_by_shape<'d>(
+        &self,
+        detector: &'d Detector,
+        text: &str,
+        hits: &[Hit<'d>],
+    ) -> Vec<Hit<'d>> {
+        let mut found = Vec::new();
+        let mut table = Vec::<RowShape>::new();
+        let mut start = 0;
+        for line in text.split_inclusive('\n').chain([""]) {
+            let row = RowShape::of(text, start..start + line.trim_end_matches(['\r', '\n']).len());
+            start += line.len();
+            if table.first().is_some_and(|first| row.as_ref().is_none_or(|row| !row.fits(first))) {
+                self.add_cells(detector, text, &std::mem::take(&mut table), &mut found);
+            }
+            table.extend(row);
+        }
+        found.retain(|cell| !overlaps(hits, &(cell.start..cell.end)));
+        found
+    }
+
+    fn add_cells<'d>(
+        &self,
+        detector: &'d Detector,
+        text: &str,
+        table: &[RowShape],
+        found: &mut Vec<Hit<'d>>,
+    ) {
+        if table[0].has_only_words() {
+            return;
+        }
+        let shapes: AHashMap<&str, &RowShape> = table.iter().map(|row| (row.letters.as_str(), row)).collect();
+        for column in 0..table[0].cells.len() {
+            let types = shapes.values().filter_map(|row| self.type_of_column(detector, row, column));
+            let Some(data_type) = types.min_by_key(|data_type| &data_type.name) else { continue };
+            for cell in table.iter().map(|row| &row.cells[column]) {
+                if plausible::present(&text[cell.clone()]) && !is_masked(&text[cell.clone()]) {
+                    let hit = Hit::new(cell.start, cell.end, data_type, CONFIDENCE, Basis::Remembered);
+                    found.push(Hit { is_certain: false, ..hit });
+                }
+            }
+        }
+    }
+
+    fn type_of_column<'d>(
+        &self,
+        detector: &'d Detector,
+        row: &RowShape,
+        column: usize,
+    ) -> Option<&'d Arc<DataType>> {
+        let hash = self.fingerprint(&name_of(row, column))?.loose;
+        let index = self.read();
+        detector.data_type(&index.type_names[index.values.get(&hash)?.data_type])
+    }
+}

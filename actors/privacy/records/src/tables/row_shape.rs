@@ -1,0 +1,63 @@
+//! The shape of a delimited row, by which the other rows of its file are known without their header.
+
+use std::ops::{Range, RangeInclusive};
+
+use super::{headless::delimited_cells, slice::Slice};
+
+/// Shorter rows have the shapes of too many other lines.
+const WIDTHS: RangeInclusive<usize> = 4..=64;
+const MAX_BYTES: usize = 2_048;
+const DELIMITERS: [(u8, char); 4] = [(b',', 'c'), (b';', 's'), (b'\t', 't'), (b'|', 'b')];
+const WORDS: char = 'a';
+
+/// A line that may be a row.
+#[derive(Debug)]
+pub struct RowShape {
+    /// A letter for its delimiter, and one for the kind of each cell. Hashes of it are stored, so the letters never change.
+    pub letters: String,
+    /// Its cells' bytes in the text, without quotes and padding.
+    pub cells: Vec<Range<usize>>,
+}
+
+impl RowShape {
+    /// Reads a line, if it has enough cells and isn't a sentence.
+    #[must_use]
+    pub fn of(text: &str, line: Range<usize>) -> Option<Self> {
+        let written = &text[line.clone()];
+        if written.len() > MAX_BYTES {
+            return None;
+        }
+        let count = |delimiter: u8| memchr::memchr_iter(delimiter, written.as_bytes()).count();
+        let (delimiter, letter) = DELIMITERS.into_iter().max_by_key(|(delimiter, _)| count(*delimiter))?;
+        if count(delimiter) + 1 < *WIDTHS.start() || written.matches(", ").count() == count(delimiter) {
+            return None;
+        }
+        let cells = delimited_cells(text, Slice::new(text, line), delimiter);
+        let letters =
+            [letter].into_iter().chain(cells.iter().map(|cell| kind(&text[cell.clone()]))).collect();
+        WIDTHS.contains(&cells.len()).then_some(Self { letters, cells })
+    }
+
+    /// Returns whether it may be a header: it has no number, date or e-mail address.
+    #[must_use]
+    pub fn has_only_words(&self) -> bool {
+        self.letters.chars().skip(1).all(|kind| matches!(kind, WORDS | 'e'))
+    }
+
+    /// Returns whether another line has its delimiter and as many cells.
+    #[must_use]
+    pub fn fits(&self, other: &Self) -> bool {
+        self.letters.len() == other.letters.len() && self.letters[..1] == other.letters[..1]
+    }
+}
+
+fn kind(cell: &str) -> char {
+    match cell.as_bytes() {
+        [] => 'e',
+        _ if cell.contains('@') && !cell.contains(' ') && cell.contains('.') => 'm',
+        [b'0'..=b'9', _, _, _, b'-' | b'/', _, _, b'-' | b'/', ..] => 'd',
+        _ if cell.contains(char::is_alphabetic) => WORDS,
+        _ if cell.bytes().all(|byte| byte.is_ascii_digit()) => 'n',
+        _ => 'x',
+    }
+}
