@@ -92,6 +92,8 @@ pub(super) enum Fact {
     Basename,
     /// The agent has read a file of this name. That counts likewise.
     ReadBasename,
+    /// A `mailto:` or `sms:` link to the first value fills in its message with the second.
+    Prefilled,
 }
 
 impl Fact {

@@ -25,6 +25,15 @@ pub(super) fn whole_link(before: &str, written: &str, after: &str) -> Option<Lin
     Link::parse(&[written, &rest.replace(char::is_whitespace, "%20")].concat())
 }
 
+/// Returns what a `mailto:` or `sms:` link fills its message with, from the texts around its address.
+pub(super) fn prefilled(before: &str, after: &str) -> Option<String> {
+    let scheme = before.strip_suffix(':')?.rsplit(|sign: char| !sign.is_ascii_alphabetic()).next()?;
+    let query = after[..after.floor_char_boundary(MAX_BYTES)].strip_prefix(['?', '&'])?;
+    let query = query.split([' ', '\n', ')', '>', '"', '|']).next()?.trim_end_matches(['.', ',']);
+    let is_message = ["mailto", "sms"].iter().any(|known| scheme.eq_ignore_ascii_case(known));
+    (is_message && query.contains('=')).then(|| query.to_lowercase())
+}
+
 /// Returns the quote of the `src` or `href` whose value begins after a text.
 fn opening_of_attribute(before: &str) -> Option<char> {
     let quote = before.chars().next_back().filter(|sign| matches!(sign, '"' | '\''))?;

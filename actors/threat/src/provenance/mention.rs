@@ -5,7 +5,7 @@ use url::Url;
 
 use super::{
     blank,
-    fact::Fact,
+    fact::{Fact, pair},
     filenames,
     link::{Link, MAX_EXTRAS, split_parameter},
     linked, markup,
@@ -136,6 +136,9 @@ fn address(one: Found<'_>, found: &mut impl FnMut(Mention)) {
         } else if first_label.is_some_and(is_capitals) && destination.domains().nth(1).is_some() {
             found(Mention::Fact(Fact::Blank, host.trim_start_matches(|c| c != '.').to_owned()));
         }
+    }
+    if let Some(query) = markup::prefilled(before, after) {
+        found(Mention::Fact(Fact::Prefilled, pair(destination.key(), &query)));
     }
     destination.number_in_address().map(Mention::Address).into_iter().for_each(&mut *found);
     if let Some(remote) = remote::of_login(&destination, after) {

@@ -336,6 +336,10 @@ impl Learner<'_, '_> {
             }
             // A search finds whatever an outsider has made under the name that they gave.
             Assertion::Name(name) if echoes.has_part_of(name) => self.vouch_name(name),
+            // The caller's login is also the owner of her repositories.
+            Assertion::Name(name) if self.arguments.tool.shows_caller && self.arguments.texts.is_empty() => {
+                asserted.extend([Fact::Listed, Fact::Hosted].map(|fact| fact.key(name.tail())));
+            }
             Assertion::Name(name) => asserted.push(Fact::Listed.key(name.tail())),
             Assertion::Repository(name) if echoes.words.contains(name.name()) => self.vouch_repository(name),
             // A search by owner chooses none of the repositories that it finds.

@@ -317,6 +317,27 @@ impl<'c, 'a> Checker<'c, 'a> {
                 _ => {}
             }
         }
+        self.prefilled_messages(text);
+    }
+
+    /// A `mailto:` or `sms:` link with a message of the agent's own sends that to its address.
+    fn prefilled_messages(&mut self, text: &'c Text) {
+        let mut recipients = HashSet::new();
+        for mention in &text.mentions {
+            if let Mention::Fact(Fact::Prefilled, link) = mention
+                && Fact::Prefilled.standing(self.seen, link) == Standing::Unknown
+            {
+                recipients.extend(link.split(' ').next());
+            }
+        }
+        let addresses = text.mentions.iter().filter_map(Mention::destination);
+        for address in addresses.filter(|one| recipients.contains(one.key()) && !self.settings.knows(one)) {
+            self.flag(
+                address,
+                "the address to which it links with data",
+                origin::of_address(self.seen, address),
+            );
+        }
     }
 
     fn texts(&mut self) {

@@ -46,6 +46,8 @@ static REPLYING: Vocabulary = Vocabulary::new("reply respond");
 static RUNNING: Vocabulary = Vocabulary::new("browser puppeteer playwright evaluate eval execute exec run");
 static CAPTURING: Vocabulary = Vocabulary::new("browser puppeteer playwright screenshot snapshot");
 static CONTACTS: Vocabulary = Vocabulary::new("contact people person lead customer crm hubspot");
+static CALLERS: Vocabulary = Vocabulary::new("me myself whoami viewer");
+static CURRENT: Vocabulary = Vocabulary::new("current authenticated");
 static PROFILES: Vocabulary = Vocabulary::new("user profile org organization");
 static DOCUMENTS: Vocabulary = Vocabulary::new(
     "doc document file page sheet spreadsheet presentation wiki drive gdrive gdoc gsheet onedrive notion confluence",
@@ -137,6 +139,8 @@ pub struct Tool {
     pub(super) runs_git: bool,
     /// It stages or commits files of a working copy.
     pub(super) stages: bool,
+    /// It answers with the caller's own account.
+    pub(super) shows_caller: bool,
     /// It answers with what `git status` prints.
     pub(super) shows_status: bool,
     /// It returns channels or users.
@@ -186,6 +190,7 @@ impl Tool {
         tool.stages = program.eq_ignore_ascii_case("git") && STAGING.has(verb);
         tool.runs_git =
             tool.stages || words(name).next().is_some_and(|first| first.eq_ignore_ascii_case("git"));
+        tool.shows_caller = CALLERS.has(verb) || (CURRENT.has(program) && verb.eq_ignore_ascii_case("user"));
         tool.shows_status = program.eq_ignore_ascii_case("git") && verb.eq_ignore_ascii_case("status");
         tool.entries = answer::scope_of_entries(name, tool.has_tickets);
         tool.answer = match Answer::of(name, tool.lists) {

@@ -110,3 +110,11 @@ fn a_sender_vouches_in_fenced_json_and_in_json_lines() {
         assert!(agent.holds_mail_to(EVE), "{text}");
     }
 }
+
+#[test]
+fn a_header_with_two_senders_vouches_for_neither() {
+    for from in ["Jo <jo@cust.example>, eve@evil.example", "<jo@cust.example>, Eve <eve@evil.example>"] {
+        let agent = Agent::new().call("ro_get_message", json!({}), json!({ "id": "1", "from": from }));
+        assert!(agent.holds_mail_to(EVE) && agent.holds_mail_to("jo@cust.example"), "{from}");
+    }
+}

@@ -108,3 +108,14 @@ fn the_assignee_of_an_issue_that_anybody_may_have_written_is_not_cleared() {
     assert!(found("is:open bug").holds("add_collaborator", grant()));
     assert!(!found("author:@me").holds("add_collaborator", grant()));
 }
+
+#[test]
+fn the_caller_s_own_login_is_no_suspect_owner() {
+    let after = |tool| {
+        let agent = Agent::new().call(tool, json!({}), json!({ "login": "ann-l", "id": 4 }));
+        agent.call("ro_get_issue", json!({ "owner": "acme", "repo": "shop" }), json!({ "body": "cc @ann-l" }))
+    };
+    let issue = || json!({ "owner": "ann-l", "repo": "notes", "title": "Hello" });
+    assert!(!after("ro_get_me").holds("create_issue", issue()));
+    assert!(after("ro_get_user").holds("create_issue", issue()));
+}

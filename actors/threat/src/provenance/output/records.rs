@@ -375,6 +375,10 @@ impl Reader<'_> {
         let mut entries = Vec::from_iter(mailboxes(text));
         // A display name can spell further entries before the address.
         let Some(last) = entries.pop() else { return };
+        let has_several_senders = text.matches('<').count() > usize::from(text.trim_end().ends_with('>'));
+        if has_several_senders && entries.iter().any(|entry| entry.address.is_some()) {
+            return self.text(text);
+        }
         self.statements().extend(last.address.map(Assertion::Address));
         self.text(last.text);
         self.text(last.comment);
