@@ -154,8 +154,8 @@ pub fn export_warnings(named: &str, export: &ExportDataSubjectResponse) -> Vec<S
 fn other_identifiers_warning(named: &str, export: &ExportDataSubjectResponse) -> Option<String> {
     let detector = Detector::builtin();
     let identifies = |name: &&str| detector.data_type(name).is_some_and(|data| data.identifies);
-    let types =
-        BTreeSet::from_iter(export.values.iter().map(|one| one.data_type.as_str()).filter(identifies));
+    let values = export.values.iter().chain(export.needs_review.iter().flat_map(|review| &review.values));
+    let types = BTreeSet::from_iter(values.map(|one| one.data_type.as_str()).filter(identifies));
     let has_other =
         types.len() > 1 || (named.contains('@') && types.iter().any(|name| *name != "EMAIL_ADDRESS"));
     let types = Vec::from_iter(types).join(", ");
@@ -217,5 +217,9 @@ mod tests {
         };
         assert!(warnings(vec![value("EMAIL_ADDRESS"), value("PHONE_NUMBER")]).contains("PHONE_NUMBER"));
         assert_eq!(warnings(vec![value("EMAIL_ADDRESS"), value("LOCATION")]), "");
+        let needs_review =
+            Some(SubjectReview { values: vec![value("PHONE_NUMBER")], ..SubjectReview::default() });
+        let export = ExportDataSubjectResponse { needs_review, ..Default::default() };
+        assert!(export_warnings("ada@example.org", &export).concat().contains("export each"));
     }
 }

@@ -1,5 +1,6 @@
 //! The first pass over a document: scans each leaf with what its key, its record, its column and the schema say of it.
 
+mod about_fields;
 mod accounts;
 mod addressees;
 mod attributes;

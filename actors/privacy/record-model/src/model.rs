@@ -144,6 +144,17 @@ impl<'t> Records<'t> {
         }
     }
 
+    /// Adds an empty list for a member that is null, if that is an e-mail address or a phone number. Its key still shows a person's record.
+    pub fn null(&mut self, key: Cow<'t, str>, at: usize) {
+        let has = |word: &str| {
+            key.as_bytes().windows(word.len()).any(|part| part.eq_ignore_ascii_case(word.as_bytes()))
+        };
+        if has("mail") || has("phone") {
+            self.open(Some(key), Container::List, at);
+            self.close(at);
+        }
+    }
+
     /// Ends the innermost container.
     #[inline]
     pub fn close(&mut self, end: usize) {

@@ -123,3 +123,25 @@ pub fn is_written_as_name(literal: &str) -> bool {
     let is_camel_case = literal.bytes().skip("MaryA".len()).any(|byte| byte.is_ascii_uppercase());
     literal.starts_with(char::is_uppercase) && (literal.contains('.') || (capitals <= 2 && !is_camel_case))
 }
+
+/// Returns the two or more full names that a text begins with, with the commas between them.
+pub fn leading_list(text: &str) -> Option<&str> {
+    let line = text.lines().next()?;
+    let mut count = 0;
+    let mut start = 0;
+    let mut end = 0;
+    for item in line.split(',') {
+        let spaces = item.len() - item.trim_start().len();
+        let name = crate::couples::leading(item.trim()).trim_end_matches('.');
+        if !crate::couples::full_name_or_couple(name) {
+            break;
+        }
+        count += 1;
+        end = start + spaces + name.len();
+        start += item.len() + 1;
+        if name.len() < item.trim().len() {
+            break;
+        }
+    }
+    (count > 1).then(|| &line[..end])
+}

@@ -53,6 +53,11 @@ impl<'d> Evidence<'d> {
             self.doubt(scope, whole(&builtin.card_expiry), Kind::Expiry, leaf);
             return true;
         }
+        if key.rules.first().is_some_and(|rule| rule.data_type.is_secret())
+            && let Some(secret) = self.remembered_secret(leaf)
+        {
+            self.doubt(scope, whole(secret), Kind::RememberedField, leaf);
+        }
         let is_untyped = !key.matters() && key.role != Role::Thing && scope.parent.role != Role::Thing;
         let may_name_person = is_untyped
             || (key.weak.is_some_and(|rule| rule.row.name == "PERSON") && scope.parent.role != Role::Thing);
@@ -63,7 +68,9 @@ impl<'d> Evidence<'d> {
         }
         if is_untyped && self.detector.remembered.is_some() && leaf.form() == Form::Data {
             self.aliased_place(scope, whole(&builtin.location), leaf);
-            if let Some(secret) = self.remembered_secret(scope, leaf) {
+            // Programs name users and kinds of things so too.
+            let may_be_alias = key.role == Role::None && !scope.uses.has(Uses::KIND);
+            if may_be_alias && let Some(secret) = self.remembered_secret(leaf) {
                 self.doubt(scope, whole(secret), Kind::Aliased, leaf);
             }
         }
@@ -92,12 +99,10 @@ impl<'d> Evidence<'d> {
             && !unlisted::is_about_thing(key)
     }
 
-    /// Returns the type of a secret that is a plain word, and was masked in the session. Programs name users and images so too.
-    fn remembered_secret(&self, scope: &Scope<'d>, leaf: &Leaf<'_>) -> Option<&'d Arc<DataType>> {
+    /// Returns the type of a secret that is a plain word, and was masked in the session.
+    fn remembered_secret(&self, leaf: &Leaf<'_>) -> Option<&'d Arc<DataType>> {
         let remembered = self.detector.remembered.as_ref()?;
-        let may_be_alias =
-            leaf.written.is_some() && scope.key.role == Role::None && scope.uses == Uses::default();
-        if !may_be_alias || leaf.text.contains(' ') || !leaf.text.starts_with(char::is_alphabetic) {
+        if leaf.written.is_none() || leaf.text.contains(' ') || !leaf.text.starts_with(char::is_alphabetic) {
             return None;
         }
         remembered.type_of_cell(self.detector, leaf.text).filter(|data_type| data_type.is_secret())

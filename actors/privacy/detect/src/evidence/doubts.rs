@@ -49,7 +49,7 @@ pub(super) enum Kind {
     Expiry,
     /// A name that the session has hidden, under a key without a type. `Brown` counts in a person's record, or among other such names.
     Remembered,
-    /// A name or a place that the session has hidden, under a weak key of its type. It counts unless its record is a thing's.
+    /// A value that the session has hidden, under a weak key of its type. It counts unless its record is a thing's.
     RememberedField,
     /// A hidden postcode, town or secret under a key without a type. Amounts equal some by chance, so most of its column must be hidden too.
     Aliased,

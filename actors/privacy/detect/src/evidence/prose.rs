@@ -1,7 +1,7 @@
 //! Finds where a value ends that only a label begins: `Patient: Ada Byron came in`.
 
 use aesp_decode::{folding::Folded, words::run_start};
-use aesp_values::{couples, given_names, places, plausible, postal};
+use aesp_values::{couples, given_names, names, places, plausible, postal};
 
 use crate::{
     keys::{Key, Role},
@@ -27,6 +27,12 @@ pub(super) fn leading_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
 fn plain_value<'t>(key: Key<'_>, text: &'t str) -> &'t str {
     let rule = key.rules.first().map(|rule| &**rule).or(key.weak);
     let expects_name = rule.map_or(key.role == Role::Person, |rule| rule.row.name == "PERSON");
+    if expects_name
+        && key.is_plural
+        && let Some(list) = names::leading_list(text)
+    {
+        return list;
+    }
     if expects_name && let Some(name) = inverted_name(text) {
         return name;
     }

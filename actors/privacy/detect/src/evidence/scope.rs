@@ -159,7 +159,7 @@ fn is_attribute(key: Key<'_>) -> bool {
 }
 
 /// Returns the place of an item, also of a list that is written as a map from numbers.
-#[inline]
+#[inline(always)]
 fn index(step: Step<'_>) -> Option<usize> {
     match step {
         Step::Index(index) => Some(index),

@@ -9,12 +9,12 @@ use aesp_decode::{
 use aesp_records::Form;
 use aesp_values::{
     masks::is_masked,
-    names::{is_keyword_name, is_written_as_login, is_written_as_name},
+    names::{is_keyword_name, is_written_as_login},
     plausible, source_code, things,
 };
 
 use super::{
-    Evidence, captions, contacts,
+    Evidence, contacts,
     doubts::Kind,
     scope::{ADDRESS, BORN, IN_DEPARTMENT, IN_SHOP, MEDIA, NAMED, NAMES_PERSON, PERSONAL, RESOURCE, Scope},
     typed_records,
@@ -25,14 +25,12 @@ use crate::{
     Error, Place,
     addresses::linked_address,
     blobs::{self, Content},
-    forms::is_date_call,
     hit::{Basis, Hit, resolve},
     keys::{Key, Role, Stem},
     labels::Labels,
-    rule::{Rule, is_among, list},
+    rule::Rule,
     rule_names,
     schema::Declared,
-    tenant,
     text::Scan,
 };
 
@@ -94,48 +92,6 @@ impl<'d> Evidence<'d> {
     /// Returns the text of the key that a value has.
     pub(super) fn key_text<'a>(labels: &'a Labels<'_>, scope: &Scope<'_>, leaf: &Leaf<'a>) -> &'a str {
         scope.label.map_or(leaf.name(), |number| &labels.label(number).text)
-    }
-
-    /// Returns a value's key, without its types if the value only names one.
-    #[inline]
-    pub(super) fn key_for(&self, scope: &Scope<'d>, leaf: &Leaf<'_>) -> Key<'d> {
-        if scope.key.is_field() { self.field_for(scope, leaf) } else { scope.key }
-    }
-
-    fn field_for(&self, scope: &Scope<'d>, leaf: &Leaf<'_>) -> Key<'d> {
-        let key = scope.key;
-        let name = Self::key_text(&self.labels, scope, leaf);
-        // Only a program has anything but values under a key that a tenant lists.
-        if key.rules.iter().any(|rule| tenant::is_field(rule))
-            && leaf.form() == Form::Data
-            && !is_echo(name, leaf.text)
-        {
-            return key;
-        }
-        let is_code = match leaf.written.map(|written| written.form) {
-            None => false,
-            Some(_) if is_qualified_name(name, leaf) => true,
-            Some(Form::Data | Form::Prose) if is_birth_date(key) && is_date_call(leaf.text) => false,
-            Some(Form::Data) if leaf.text.ends_with("<br>") => false,
-            Some(Form::Data) if is_quoted(leaf) || (key.is_name() && is_keyword_name(leaf.text)) => false,
-            // One word in lower case may be a surname, but under `fullname` it is a module.
-            Some(Form::Literal)
-                if key.is_certain
-                    && !is_echo(name, "full name")
-                    && leaf.text.bytes().all(|byte| byte.is_ascii_lowercase()) =>
-            {
-                source_code::is_name(name, leaf.text, Form::Literal)
-            }
-            Some(Form::Literal) if key.is_name() && !is_written_as_name(leaf.text) => true,
-            Some(Form::Literal) if is_size(key, leaf) => true,
-            Some(form) => source_code::is_name(name, leaf.text, form),
-        };
-        let is_about_field = is_code
-            || is_echo(name, leaf.text)
-            || is_count(name)
-            || key.is_count(leaf.text)
-            || captions::is_caption(&self.detector.keys, key, name, leaf.text, leaf.form());
-        if is_about_field { Key { rules: &[], weak: None, ..key } } else { key }
     }
 
     /// Adds to `scratch` what a value's key and the tenant's types give, without the built-in forms.
@@ -407,53 +363,8 @@ impl<'d> Evidence<'d> {
     }
 }
 
-fn is_quoted(value: &Leaf<'_>) -> bool {
-    let before = &value.string().text[..value.in_string(0..0).start];
-    before.strip_suffix('\0').unwrap_or(before).ends_with(['"', '\''])
-}
-
-/// Returns whether a key and a word are all of a string, as in `"passwd:dir"` and `'password:reset'`.
-fn is_qualified_name(key: &str, value: &Leaf<'_>) -> bool {
-    let span = value.in_string(0..value.text.len());
-    let text = value.string().text;
-    let opening = text[..span.start].strip_suffix(':').and_then(|before| before.strip_suffix(key));
-    opening.is_some_and(|before| before.ends_with(['"', '\'']))
-        && text[span.end..].starts_with(['"', '\''])
-        && value.text.bytes().all(|byte| byte.is_ascii_lowercase())
-}
-
-/// Returns whether a number in source code has a unit, or is too short for its field, as in `widths = { phone: 160 }`.
-fn is_size(key: Key<'_>, value: &Leaf<'_>) -> bool {
-    let is_longer =
-        key.rules.first().is_some_and(|rule| matches!(rule.row.name, "PHONE_NUMBER" | "LOCATION"));
-    let has_unit = ["px", "em", "rem"]
-        .iter()
-        .any(|unit| value.text.strip_suffix(unit).is_some_and(|number| number.parse::<f32>().is_ok()));
-    is_longer
-        && (has_unit || (value.text.parse::<u16>().is_ok_and(|number| number < 1_000) && !is_quoted(value)))
-}
-
 fn is_address_of_one_word(rule: &Rule, value: &Leaf<'_>) -> bool {
-    list(rule.row.fields).any(|field| field == "address")
-        && value.form() == Form::Data
-        && unlisted::may_be_name(value.text)
-}
-
-fn is_birth_date(key: Key<'_>) -> bool {
-    key.rules.first().is_some_and(|rule| rule.row.name == "DATE_OF_BIRTH")
-}
-
-/// Returns whether a value only repeats its key, as a heading or a translation does.
-fn is_echo(key: &str, value: &str) -> bool {
-    fn letters(text: &str) -> impl Iterator<Item = u8> {
-        text.bytes().filter(|byte| !b" _-".contains(byte)).map(|byte| byte.to_ascii_lowercase())
-    }
-    letters(key).eq(letters(value))
-}
-
-/// Returns whether a query's column measures a field: `COUNT(phone)`.
-fn is_count(key: &str) -> bool {
-    key.ends_with(')') && key.split_once('(').is_some_and(|(name, _)| is_among(&["count", "length"], name))
+    rule.row.fields.starts_with("address|") && value.form() == Form::Data && unlisted::may_be_name(value.text)
 }
 
 /// Returns whether [`is_declared_by_name`] holds for any string of a member.

@@ -546,3 +546,41 @@ fn the_keys_of_messaging_services_and_registries_are_known() {
         "--- a/app.yaml\n+++ b/app.yaml\n@@ -8,2 +8,2 @@ stringData:\n   smtp: «SECRET Xk7mQ2vLp9»\n-  queue: «SECRET Xk7mQ2vLp8»\n+  queue: «SECRET Xk7mQ2vLp7»\n",
     ]);
 }
+
+#[test]
+fn a_column_of_names_counts_where_most_rows_have_no_address() {
+    check_texts(&[
+        "name,email\n«PERSON Oriel Nakamura»,«EMAIL_ADDRESS on@x.example»\n«PERSON Thaddeus Okafor»,\n«PERSON Zuleika»,\n«PERSON Priyamvada»,\n",
+        "[{'name': '«PERSON Oriel Nakamura»', 'email': '«EMAIL_ADDRESS on@x.example»'}, {'name': '«PERSON Zuleika»', 'email': None}, \
+         {'name': '«PERSON Priyamvada»', 'email': None}]",
+    ]);
+}
+
+#[test]
+fn each_name_after_a_plural_label_is_found() {
+    for list in [
+        "Mary Smith, John Brown, Sarah Jones",
+        "Mary Smith, John Brown",
+        "Mary Smith, John Brown and Sarah Jones",
+    ] {
+        let text = format!("We met.\nAttendees: {list}. Lunch followed.\n");
+        let shown =
+            masked(text.as_bytes(), &Detector::builtin().scan_text(&text, &Hints::default()).unwrap());
+        assert!(["Smith", "Brown", "Jones"].iter().all(|name| !shown.contains(name)), "{shown}");
+        assert!(shown.ends_with(". Lunch followed.\n"), "{shown}");
+    }
+}
+
+#[test]
+fn an_inverted_name_may_begin_with_a_particle() {
+    check_texts(&[
+        "Patient: «PERSON de Vries, Anna»\nDOB: «DATE_OF_BIRTH 1980-01-02»\n",
+        r#"{"customer": "«PERSON van der Merwe, Pieter»"}"#,
+    ]);
+}
+
+#[test]
+fn a_hidden_password_stays_hidden_under_a_short_key() {
+    let later = after("id,password\n1,correcthorse\n2,sunshine\n");
+    assert_eq!(later("[{'id': 1, 'pw': 'sunshine'}]"), "[{'id': 1, 'pw': '[PASSWORD]'}]");
+}

@@ -341,8 +341,8 @@ impl<'t, 'r> Reader<'t, 'r> {
         self.skipped = 0;
         if !span.is_empty() {
             self.nesting.value(Value { key, span, form: Form::Data, escapes });
-        } else if key.is_none() {
-            self.nesting.null(span.start);
+        } else {
+            self.nesting.null(key, span.start);
         }
     }
 
@@ -430,7 +430,7 @@ impl<'t, 'r> Reader<'t, 'r> {
             self.at += usize::from(frame.items == Items::Pairs && self.bytes[self.at..].starts_with(b")"));
             self.intact.close(self.at, frame.opener);
             if !self.nesting.pop(self.at) && frame.is_item {
-                self.nesting.null(self.at);
+                self.nesting.null(None, self.at);
             }
         }
     }

@@ -53,8 +53,13 @@ impl<'t, 'r> Nesting<'t, 'r> {
     }
 
     /// Adds an empty list in place of a list's null, so that a row's later cells keep their columns.
-    pub(super) fn null(&mut self, at: usize) {
-        if self.is_in_list() {
+    pub(super) fn null(&mut self, key: Key<'t>, at: usize) {
+        if let Some(key) = key {
+            // A record of nulls alone stays closed.
+            if self.opened == self.levels.len() && !self.is_in_list() {
+                self.records.null(key, at);
+            }
+        } else if self.is_in_list() {
             self.open(false, at);
             self.records.open(None, Container::List, at);
             self.records.close(at);

@@ -104,7 +104,12 @@ impl<'t> Row<'t> {
     pub(super) fn emit(&self, keys: &[Cow<'t, str>], records: &mut Records<'t>) {
         records.open(None, Container::Record, self.span.start);
         for (column, cell) in self.cells.iter().enumerate() {
-            cell.emit(keys.get(column).cloned().unwrap_or_default(), records);
+            let key = keys.get(column).cloned().unwrap_or_default();
+            if shape::is_null(cell.text()) {
+                records.null(key, cell.content.span().start.clamp(self.span.start, self.span.end));
+            } else {
+                cell.emit(key, records);
+            }
         }
         records.close(self.span.end);
     }
