@@ -216,14 +216,13 @@ impl Calls {
                 None => ("indicator", hit.indicator.clone()),
             };
             let fields = vec![("feed", hit.feed), ("match", side.into()), named];
-            findings.push(self.finding(
-                validated,
-                actions::THREAT_INDICATOR,
-                "indicator",
-                &hit.indicator,
-                &reason,
-                fields,
-            ));
+            let action = actions::THREAT_INDICATOR;
+            let mut finding = self.finding(validated, action, "indicator", &hit.indicator, &reason, fields);
+            // A listed source is the same for all calls of its session, and a listed destination is chosen anew.
+            if side == "destination" && !finding.holds {
+                finding.words.push_str(validated.admitted.request.invocation.as_str());
+            }
+            findings.push(finding);
             // A request for approval can't be erased, and an indicator may be somebody's address.
             if side == "destination" && inspection.names_hosts {
                 reason = format!("{reason} ({:?})", shortened(&hit.indicator));

@@ -304,7 +304,7 @@ pub async fn update_incident(
     update: IncidentUpdate<'_>,
     event: &mut Event,
     at: Timestamp,
-) -> Result<v1::Incident, Error> {
+) -> Result<Incident, Error> {
     let IncidentUpdate { owner, state, note } = update;
     let mut incident = Incident::load(tx, event.tenant, id).await?;
     let changes = [
@@ -335,5 +335,5 @@ pub async fn update_incident(
         incident.add(Entry { at, kind: kind.into(), text, by, events: vec![event.id.to_string()] });
     }
     tx.put(event.tenant, &id, &incident).await?;
-    Ok(incident.to_wire())
+    Ok(incident)
 }

@@ -154,7 +154,8 @@ impl ThreatService for Threats {
                 })
             })
             .await;
-        Ok(Response::new(Box::pin(self.with_names(&granted, updated?)).await?))
+        let shown = Box::pin(self.with_findings(&granted, &updated?)).await?;
+        Ok(Response::new(Box::pin(self.with_names(&granted, shown)).await?))
     }
 
     async fn contain(

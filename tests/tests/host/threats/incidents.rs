@@ -120,6 +120,13 @@ async fn with_masking_on_a_listed_address_is_withheld_and_a_delivered_link_may_b
     assert!(link.contains("<EMAIL_ADDRESS_"), "{link}");
     open(link).await.unwrap();
     refused(open(&format!("{link}&note=secret")).await, &[ErrorCode::ApprovalRequired]);
+
+    officer.run("tenant config set threat.provenance record").await;
+    let before = events(&world.acme, "threat.indicator").await.len();
+    for page in ["a", "b"] {
+        open(&format!("https://listed.example/{page}")).await.unwrap();
+    }
+    assert_eq!(events(&world.acme, "threat.indicator").await.len(), before + 2, "each call that runs");
 }
 
 #[tokio::test]
@@ -172,7 +179,8 @@ async fn an_incident_tells_its_story_and_a_finding_after_its_closing_opens_anoth
     let shown = table(&["incident", "show", id]).await;
     assert!(shown.contains("destination in send: "), "{shown}");
 
-    officer.run(&format!("incident update {id} --state closed")).await;
+    let closed = officer.run(&format!("incident update {id} --state closed")).await;
+    assert_eq!(targets(&closed), PLANTED[..2]);
     hijack(PLANTED[2]).await;
     let second = incident_with(&officer, "action").await;
     assert_ne!(second["incident_id"], id);
