@@ -145,7 +145,8 @@ async fn a_full_session_refuses_new_values_and_still_masks_the_old_ones() {
     let data = call(&fixture, SESSION, &values, true).await;
     let remembered = data.hidden.as_ref().unwrap().remembered();
     let mut filler = remembered.fingerprint("filler").unwrap();
-    for number in 1..MAX_HIDDEN {
+    // Leaves room for one full name and its two words.
+    for number in 3..MAX_HIDDEN {
         filler.exact = number as u64;
         remembered.insert(&filler, "PERSON");
     }
