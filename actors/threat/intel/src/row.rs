@@ -20,6 +20,8 @@ const AMBIGUOUS: Entry = Entry::Skipped("has several values that may be the indi
 struct Cell {
     position: usize,
     has_heading: bool,
+    /// Whether its heading is `domain`. A `host` beside an address is usually its provider's name for it.
+    is_under_domain: bool,
     shape: Shape,
     indicator: Option<Indicator>,
 }
@@ -53,7 +55,7 @@ pub(super) fn read(
         match role {
             Role::Value => value = value.or(Some(content)),
             Role::Type if !is_withdrawn(content) => kind = content,
-            Role::Typed | Role::Unknown => cells.extend(Cell::new(position, role, content)),
+            Role::Typed | Role::Unknown => cells.extend(Cell::new(position, role, &field.name, content)),
             _ => {}
         }
     }
@@ -82,7 +84,7 @@ pub(super) fn end(role: Role, content: &str) -> u32 {
 }
 
 impl Cell {
-    fn new(position: usize, role: Role, content: &str) -> Option<Self> {
+    fn new(position: usize, role: Role, heading: &str, content: &str) -> Option<Self> {
         if PLACEHOLDERS.iter().any(|placeholder| content.eq_ignore_ascii_case(placeholder)) {
             return None;
         }
@@ -95,7 +97,8 @@ impl Cell {
             Some(_) if content.bytes().all(|byte| byte.is_ascii_hexdigit()) => Shape::Digest,
             Some(_) => Shape::Name,
         };
-        Some(Self { position, has_heading: role == Role::Typed, shape, indicator })
+        let is_under_domain = heading.trim().eq_ignore_ascii_case("domain");
+        Some(Self { position, has_heading: role == Role::Typed, is_under_domain, shape, indicator })
     }
 
     fn site(&self) -> Option<String> {
@@ -130,7 +133,8 @@ fn unused_values(cells: &[Cell]) -> usize {
     let is_related = |cell: &Cell| cell.site().is_some_and(|other| site.ends_with(&other));
     let is_unused = |cell: &&Cell| match (first.shape, cell.shape) {
         (Shape::Name, Shape::Address) => true,
-        (Shape::Name, Shape::Url) | (Shape::Url | Shape::Address, Shape::Name) => cell.has_heading,
+        (Shape::Name, Shape::Url) | (Shape::Url, Shape::Name) => cell.has_heading,
+        (Shape::Address, Shape::Name) => cell.is_under_domain,
         _ => false,
     };
     if rest.iter().any(is_related) { 0 } else { rest.iter().filter(is_unused).count() }
