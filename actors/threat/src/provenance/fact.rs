@@ -94,6 +94,8 @@ pub(super) enum Fact {
     ReadBasename,
     /// A `mailto:` or `sms:` link to the first value fills in its message with the second.
     Prefilled,
+    /// A text has this mail address with a `+tag`.
+    Mailbox,
 }
 
 impl Fact {

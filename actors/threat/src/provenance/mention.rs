@@ -140,6 +140,9 @@ fn address(one: Found<'_>, found: &mut impl FnMut(Mention)) {
     if let Some(query) = markup::prefilled(before, after) {
         found(Mention::Fact(Fact::Prefilled, pair(destination.key(), &query)));
     }
+    if let Some(mailbox) = destination.untagged() {
+        found(Mention::Fact(Fact::Mailbox, mailbox));
+    }
     destination.number_in_address().map(Mention::Address).into_iter().for_each(&mut *found);
     if let Some(remote) = remote::of_login(&destination, after) {
         found(Mention::Fact(Fact::Remote, remote));

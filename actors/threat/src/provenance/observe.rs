@@ -324,6 +324,7 @@ impl Learner<'_, '_> {
                 if echoes.has_address(address) => {}
             Assertion::Address(address) => {
                 asserted.push(address.key().to_owned());
+                asserted.extend(address.untagged().map(|mailbox| Fact::Mailbox.key(&mailbox)));
                 asserted.extend(origin::organisation(address).map(|domain| Fact::MailDomain.key(domain)));
                 if self.is_trusted {
                     asserted.push(Fact::Chosen.key(address.key()));

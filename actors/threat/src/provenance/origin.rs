@@ -41,7 +41,8 @@ pub(super) fn of_address<'a>(seen: &Seen<'a>, address: &Destination) -> Option<&
     let number = address.number_in_address();
     let bare = untagged.as_deref().into_iter().chain(unprefixed).map(|bare| seen.standing(bare));
     let others = bare.chain(domains).chain(number.iter().map(|number| seen.standing(number.key())));
-    source(first_known(others)).or_else(|| seen.overflow())
+    let mailbox = Fact::Mailbox.standing(seen, untagged.as_deref().unwrap_or(address.key()));
+    source(first_known(others.chain([mailbox]))).or_else(|| seen.overflow())
 }
 
 /// For a channel, user or space.
