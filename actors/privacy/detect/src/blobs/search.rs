@@ -31,7 +31,7 @@ const MIN_DATA_BYTES: usize = 16;
 pub(super) enum MediaType {
     #[default]
     Missing,
-    /// `application/octet-stream`, which servers give to every file that they don't know.
+    /// `application/octet-stream`, which servers give to every file that they don't know, or Excel's, which Windows gives to CSV.
     Generic,
     Other,
     Text,
@@ -85,7 +85,7 @@ fn media_type(media_type: &str) -> MediaType {
     let format = subtype.rsplit('+').next().unwrap_or_default().trim_start_matches("x-");
     if kind == "text" || list(TEXT_SUBTYPES).any(|known| known == format) {
         MediaType::Text
-    } else if subtype == "octet-stream" {
+    } else if matches!(subtype, "octet-stream" | "vnd.ms-excel") {
         MediaType::Generic
     } else {
         MediaType::Other

@@ -69,6 +69,12 @@ fn is_field(label: &Label<'_>) -> bool {
     label.key.is_field() && (label.key.role != Role::Person || !label.text.contains(' '))
 }
 
+/// Returns whether a sheet's row has one text at most, which is no key. A row of two cells may be a pair.
+fn is_padded_title(row: &[Label<'_>]) -> bool {
+    let texts = row.iter().filter(|label| !label.text.is_empty());
+    row.len() > 2 && texts.count() <= 1 && !row.iter().any(|label| label.key.matters())
+}
+
 impl<'d> Items<'d> {
     pub(super) fn is_empty(&self) -> bool {
         self.length == 0
@@ -94,7 +100,7 @@ impl<'d> Items<'d> {
         self.pairs.extend(item.items.pair());
         let follows_title = self.length <= MAX_TITLE_ROWS + 1
             && self.rows == 0
-            && self.first_row.len() == 1
+            && (self.first_row.len() == 1 || is_padded_title(&self.first_row))
             && item.items.length > 1;
         if self.second_row > 0 && !follows_title {
             self.rows += 1;

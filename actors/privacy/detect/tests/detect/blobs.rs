@@ -74,6 +74,7 @@ fn plain_text_needs_no_media_type() {
     for template in [
         r#"{"uri":"a:b","mimeType":"application/octet-stream","blob":"@"}"#,
         r#"{"type":"blob","data":"@","mimeType":"application/octet-stream"}"#,
+        r#"{"uri":"a:b","mimeType":"application/vnd.ms-excel","blob":"@"}"#,
         r#"{"uri":"a:b","blob":"@"}"#,
     ] {
         assert_eq!(mask(&template.replace('@', &encoded(FILE))), template.replace('@', &encoded(MASKED)));

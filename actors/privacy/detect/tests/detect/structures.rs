@@ -76,6 +76,8 @@ fn headings_are_the_keys_of_their_rows() {
         r#"{"rows":[{"f":[{"v":"«PERSON Marit»"},{"v":"«EMAIL_ADDRESS m@post.example»"},{"v":"Gold"}]}],"schema":{"fields":[{"name":"name"},{"name":"email"},{"name":"plan"}]}}"#,
         r#"{"manifest":{"schema":{"columns":[{"name":"ssn"},{"name":"total"}]}},"result":{"data_array":[["«US_SSN 536904399»","536904398"]]}}"#,
         r#"{"headers":["order_id","ssn"],"records":[["4111111111111111",«0 536904399»]]}"#,
+        r#"{"values":[["Staff list","",""],["Surname","Plan","Password"],["«PERSON Oldenkamp»","Gold","«PASSWORD otter»"]]}"#,
+        r#"{"values":[["Q3",null,null],["","",""],["Surname","Plan","Password"],["«PERSON Oldenkamp»","Gold","«PASSWORD otter»"]]}"#,
         r#"{"range":"A1:C3","values":[["Surname","Plan","Zip"],["«PERSON Oldenkamp»","Gold","«LOCATION 14467»"],["«PERSON Renner»"]]}"#,
         r#"[["Customer list"],[],["Surname","Plan"],["«PERSON Renner»","Gold"]]"#,
         r#"[["Name","Email"],["«PERSON Marit Oldenkamp»","«EMAIL_ADDRESS m@post.example»"],["«PERSON Tobias Renner»",""]]"#,
