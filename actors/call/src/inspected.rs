@@ -218,7 +218,7 @@ impl Calls {
             let fields = vec![("feed", hit.feed), ("match", side.into()), named];
             let action = actions::THREAT_INDICATOR;
             let mut finding = self.finding(validated, action, "indicator", &hit.indicator, &reason, fields);
-            // A listed source is the same for all calls of its session, and a listed destination is chosen anew.
+            // A listed source is the same for all calls of its session, and each call has its own destination.
             if side == "destination" && !finding.holds {
                 finding.words.push_str(validated.admitted.request.invocation.as_str());
             }
