@@ -206,6 +206,17 @@ impl Incident {
         (self.state == CLOSED).then(|| self.closed_at.unwrap_or_else(|| self.updated_at()))
     }
 
+    /// Refuses to reopen it if a later incident has its subject's findings since.
+    async fn check_is_latest(&self, tx: &Transaction, tenant: TenantId) -> Result<(), Error> {
+        match Self::latest(tx, tenant, &self.subject).await? {
+            Some(Self { id, .. }) if id != self.id => {
+                let message = format!("this incident can't be reopened, because {id} has followed it");
+                Err(Error::invalid(message).remedy(format!("go on there: aesp incident show {id}")))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Notes that it is being closed, and has `event` end its alerts.
     async fn close(&mut self, tx: &Transaction, event: &mut Event, at: Timestamp) -> Result<(), Error> {
         self.closed_at = Some(at);
@@ -328,6 +339,8 @@ pub async fn update_incident(
             }
             if text == CLOSED && incident.state != CLOSED {
                 incident.close(tx, event, at).await?;
+            } else if text != CLOSED && incident.state == CLOSED {
+                incident.check_is_latest(tx, event.tenant).await?;
             }
             incident.state.clone_from(&text);
         }

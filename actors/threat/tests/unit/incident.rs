@@ -132,3 +132,29 @@ fn an_alert_that_fires_after_an_outage_opens_it_at_the_time_of_its_cause() {
     let incident = Incident::open(IncidentId::from_bytes([1; 16]), "principal:ada".into(), &alert, None);
     assert_eq!(incident.to_wire().opened_at_ms, 1_700_000_000_000);
 }
+
+#[tokio::test]
+async fn it_is_reopened_only_until_another_has_followed_it() {
+    const TENANT: TenantId = TenantId::from_bytes([7; 16]);
+    let id = |number: u128| IncidentId::from_bytes(number.to_be_bytes());
+    let store = aesp_storage::Store::for_tests();
+    store.run(|tx| Box::pin(tx.create_tenant_keys(TENANT))).await.unwrap();
+    let checked = store.run(move |tx| {
+        Box::pin(async move {
+            let alert = || FiredAlert {
+                subject: "principal:ada".into(),
+                rule: None,
+                severity: Severity::High,
+                entry: entry("alert", "evt_alert"),
+            };
+            Incident::add_alert(tx, TENANT, id(1), alert()).await?;
+            let first = Incident { state: CLOSED.into(), ..Incident::load(tx, TENANT, id(1)).await? };
+            tx.put(TENANT, &first.id, &first).await?;
+            first.check_is_latest(tx, TENANT).await?;
+            Incident::add_alert(tx, TENANT, id(2), alert()).await?;
+            Ok::<_, Error>(first.check_is_latest(tx, TENANT).await)
+        })
+    });
+    let refusal = checked.await.unwrap().unwrap_err();
+    assert!(refusal.to_string().contains(&id(2).to_string()), "{refusal}");
+}
