@@ -20,7 +20,7 @@ const AMBIGUOUS: Entry = Entry::Skipped("has several values that may be the indi
 struct Cell {
     position: usize,
     has_heading: bool,
-    /// Whether its heading is `domain`. A `host` beside an address is usually its provider's name for it.
+    /// Whether its heading is `domain` or `host`. A `hostname` beside an address is usually its provider's name for it.
     is_under_domain: bool,
     shape: Shape,
     indicator: Option<Indicator>,
@@ -97,7 +97,7 @@ impl Cell {
             Some(_) if content.bytes().all(|byte| byte.is_ascii_hexdigit()) => Shape::Digest,
             Some(_) => Shape::Name,
         };
-        let is_under_domain = heading.trim().eq_ignore_ascii_case("domain");
+        let is_under_domain = ["domain", "host"].iter().any(|name| heading.trim().eq_ignore_ascii_case(name));
         Some(Self { position, has_heading: role == Role::Typed, is_under_domain, shape, indicator })
     }
 
