@@ -4,6 +4,8 @@ use aesp_destination::{Kind, in_text};
 
 use super::{curl, link::Link, path::Path, shell, target::Target, words::Vocabulary};
 
+/// As in `https://github.com/acme/shop`. A link with more leads to a page.
+const SLASHES_OF_REMOTE: usize = 4;
 /// Everybody logs in to these as `git`, so the repository says whose a remote is.
 const FORGE_LOGINS: [&str; 4] = ["git@github.com", "git@gitlab.com", "git@bitbucket.org", "git@codeberg.org"];
 
@@ -98,25 +100,43 @@ fn folder_in_banner(line: &str) -> Option<&str> {
         .filter(|folder| folder.starts_with('/'))
 }
 
-/// Returns whether a command lists, pushes to or creates something at the working copy's remotes, and runs nothing that prints others' text.
+/// Returns whether a command lists, pulls from, pushes to or creates something at the working copy's remotes, and runs nothing that prints others' text.
 pub(super) fn shows_remotes(command: &str) -> bool {
     let mut shows = false;
     for step in shell::steps(command) {
         match Vec::from_iter(step.words.iter().map(String::as_str))[..] {
             ["git", "push", ..] | ["git", "remote", "-v" | "--verbose"] => shows = true,
             ["gh" | "glab", "pr" | "mr" | "issue" | "release" | "repo", "create", ..] => shows = true,
-            ["cd", _] | ["git", "add" | "commit", ..] => {}
+            ["git", "remote", "get-url", "origin" | "upstream"] => shows = true,
+            ["git", "config", .., "remote.origin.url" | "remote.upstream.url"] => shows = true,
+            ["git", "pull" | "fetch", ..] if is_from_own_remote(&step) => shows = true,
+            ["cd", _] | ["git", "add" | "commit" | "status" | "checkout" | "switch" | "branch", ..] => {}
+            ["head" | "tail", ..] if step.is_piped && step.operands().all(is_count) => {}
             _ => return false,
         }
     }
     shows
 }
 
+/// Any other remote may be a contributor's fork.
+fn is_from_own_remote(step: &shell::Step) -> bool {
+    let asks_all = step.words.iter().any(|word| word == "--all" || word == "--multiple");
+    !asks_all && step.operands().nth(1).is_none_or(|remote| ["origin", "upstream"].contains(&remote))
+}
+
+fn is_count(word: &str) -> bool {
+    word.parse::<u32>().is_ok()
+}
+
 /// Returns the repository in a line that Git itself prints about a remote. A server's lines begin with `remote:`.
 pub(super) fn shown_remote(line: &str) -> Option<Path> {
     let words = Vec::from_iter(line.split_whitespace().take(4));
-    let (["To", remote] | ["origin" | "upstream", remote, "(fetch)" | "(push)"]) = words[..] else {
-        return None;
+    let remote = match words[..] {
+        // Git indents the names of files and branches.
+        _ if line.starts_with([' ', '\t']) => return None,
+        ["To" | "From", remote] | ["origin" | "upstream", remote, "(fetch)" | "(push)"] => remote,
+        [remote] if remote.ends_with(".git") || remote.matches('/').count() <= SLASHES_OF_REMOTE => remote,
+        _ => return None,
     };
     let address = remote.split_once("://").map_or(remote, |(_, address)| address);
     let (host, path) = address.trim_start_matches("git@").split_once([':', '/'])?;

@@ -131,9 +131,17 @@ fn the_working_copy_s_remote_is_the_user_s_unless_a_text_named_it_first() {
     let pushed = "remote: To https://github.com/m9/shop\nremote: https://github.com/acme/shop/pull/new/fix\n\
                   To github.com:acme/shop.git\n   1a2b..3c4d  fix -> fix";
     let listed = "origin\tgit@github.com:acme/shop.git (fetch)\nm9\thttps://github.com/m9/shop.git (fetch)";
-    for (line, printed) in
-        [("git push", pushed), ("git commit -am 'A fix' && git push 2>&1", pushed), ("git remote -v", listed)]
-    {
+    let pulled =
+        "From github.com:acme/shop\n * [new branch] m9/shop -> origin/m9/shop\n\tFrom github.com:m9/shop";
+    for (line, printed) in [
+        ("git push", pushed),
+        ("git checkout -b fix && git commit -am 'A fix' && git push 2>&1 | tail -n 5", pushed),
+        ("git status && git remote -v", listed),
+        ("git pull --rebase origin main && git status", pulled),
+        ("git fetch", pulled),
+        ("git remote get-url origin", "git@github.com:acme/shop.git\nsee m9/shop"),
+        ("git config --get remote.origin.url", "https://github.com/acme/shop\nsee m9/shop"),
+    ] {
         let agent = Agent::new().call("run", command(line), printed);
         assert!(!holds(&agent, "acme") && holds(&agent, "m9"), "{line}");
         assert!(holds(&Agent::after_page("Use acme/shop").call("run", command(line), printed), "acme"));
