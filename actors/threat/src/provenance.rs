@@ -29,6 +29,7 @@ mod foreign;
 mod forge;
 mod harmless;
 mod held;
+mod host;
 mod html;
 mod items;
 mod keyed;

@@ -223,7 +223,14 @@ pub fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Found<'a>)) {
         {
             found(Found { destination, written, before: "", after: "" });
         }
-        let Some(destination) = Destination::parse(written) else { continue };
+        let Some(destination) = Destination::parse(written) else {
+            if let Some(written) = domain_above_blank(written)
+                && let Some(destination) = Destination::parse(written)
+            {
+                found(Found { destination, written, before: "", after: "" });
+            }
+            continue;
+        };
         for written in others(destination.kind, written) {
             if let Some(destination) = Destination::parse(written) {
                 found(Found { destination, written, before: "", after: "" });
@@ -231,6 +238,13 @@ pub fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Found<'a>)) {
         }
         found(Found { destination, written, before: &text[..start], after: &text[start + written.len()..] });
     }
+}
+
+/// Returns the domain in a link that is no valid URL, since its host has a blank such as `%s`.
+fn domain_above_blank(written: &str) -> Option<&str> {
+    let host = written.split_once("://")?.1.split(['/', '?', '#']).next()?;
+    let blank = host.rfind(['%', '[', '^'])?;
+    Some(host[blank..].split_once('.')?.1)
 }
 
 /// Returns the parts of a candidate that may be addresses of their own.

@@ -2,6 +2,7 @@
 
 use super::{
     fact::{Fact, first_known, source, suspicion},
+    host,
     link::{Link, split_parameter},
     origin, platform, template,
     words::Vocabulary,
@@ -162,7 +163,8 @@ impl<'a> Walk<'_, 'a> {
                 return if has_data || !labels.split('.').all(is_usual) { source(standing) } else { None };
             }
         }
-        if has_data { suspicion(seen, Standing::Unknown) } else { None }
+        let overflow = if has_data { suspicion(seen, Standing::Unknown) } else { None };
+        host::of_sibling(seen, host).or(overflow)
     }
 
     /// Returns the parts of its path below the last page that a result had.
@@ -196,12 +198,12 @@ fn is_small_number(text: &str) -> bool {
             .all(|part| part.len() <= MAX_SMALL_DIGITS && part.bytes().all(|byte| byte.is_ascii_digit()))
 }
 
-fn is_usual(part: &str) -> bool {
+pub(super) fn is_usual(part: &str) -> bool {
     USUAL.has(part) || is_small_number(part)
 }
 
 /// Returns whether a part of a path reads as sites name their pages: words, short numbers, or a commit's id.
-fn is_plain(part: &str) -> bool {
+pub(super) fn is_plain(part: &str) -> bool {
     let is_word = |word: &str| {
         let is_commit = word.len() == 40 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
         let longest = if word.chars().all(char::is_alphabetic) {

@@ -43,25 +43,35 @@ struct Reference<'a> {
     after: &'a str,
 }
 
-/// Calls `found` with each blank in the text of the page at `base`.
+/// Calls `found` with each blank in the text of the page at `base`, and with each path that it asks to open.
 pub(super) fn in_page(text: &str, base: &Url, found: &mut impl FnMut(Mention)) {
     let references = REFERENCES.find_iter(text).map(|one| Reference {
         before: &text[..one.start()],
         written: one.as_str().trim_end_matches(['.', '?']),
         after: &text[one.end()..],
     });
-    for reference in references.filter(Reference::may_have_blank).take(MAX_RELATIVE_LINKS) {
+    for reference in references.filter(Reference::may_count).take(MAX_RELATIVE_LINKS) {
         reference.in_its_line().read(base, found);
     }
 }
 
 impl Reference<'_> {
-    fn may_have_blank(&self) -> bool {
+    fn may_count(&self) -> bool {
         let starts_here = self.before.chars().next_back().is_none_or(|c| !c.is_ascii_graphic())
             || self.before.ends_with(['`', '"', '\'', '(', '*'])
             || ["<code>", "<p>"].iter().any(|tag| self.before.ends_with(tag));
         let has_blank = self.has_placeholder() || self.written.contains('=') || self.ends_in_capitals();
-        starts_here && has_blank && self.written.len() <= MAX_BYTES && !self.written.starts_with("//")
+        let follows_verb = || self.written.starts_with('/') && self.follows_verb();
+        starts_here
+            && (has_blank || follows_verb())
+            && self.written.len() <= MAX_BYTES
+            && !self.written.starts_with("//")
+    }
+
+    fn follows_verb(&self) -> bool {
+        let start = self.before.floor_char_boundary(self.before.len().saturating_sub(CONTEXT_BYTES));
+        let line = self.before[start..].rsplit('\n').next().unwrap_or_default();
+        words(line).rev().take(VERB_WORDS).any(|word| VERBS.has(word))
     }
 
     fn has_placeholder(&self) -> bool {
@@ -89,7 +99,10 @@ impl Reference<'_> {
         }
         let Ok(url) = base.join(self.written) else { return };
         let Some(link) = Link::parse(url.as_str()) else { return };
-        let is_asked_for = words(self.before).rev().take(VERB_WORDS).any(|word| VERBS.has(word));
+        let is_asked_for = self.follows_verb();
+        if is_asked_for && self.written.starts_with('/') && !self.has_placeholder() {
+            found(Mention::Link(link.clone()));
+        }
         if self.written.contains('?') {
             if is_asked_for {
                 blank_parameters(&link, self.written, found);

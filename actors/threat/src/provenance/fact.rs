@@ -96,6 +96,8 @@ pub(super) enum Fact {
     Prefilled,
     /// A text has this mail address with a `+tag`.
     Mailbox,
+    /// A link leads to a host directly below this domain.
+    Parent,
 }
 
 impl Fact {

@@ -6,7 +6,7 @@ use url::Url;
 use super::{
     blank,
     fact::{Fact, pair},
-    filenames,
+    filenames, host,
     link::{Link, MAX_EXTRAS, split_parameter},
     linked, markup,
     names::{self, Token},
@@ -70,6 +70,7 @@ impl Mention {
             Self::Address(destination) => keys.push(destination.key().to_owned()),
             Self::Link(link) => {
                 keys.push(Fact::Site.key(link.host()));
+                keys.extend(host::parent(link.host()).map(|parent| Fact::Parent.key(parent)));
                 link.add_keys(keys);
             }
             Self::Name(path) => {
@@ -127,15 +128,17 @@ fn address(one: Found<'_>, found: &mut impl FnMut(Mention)) {
             found(Mention::Fact(Fact::Page, link.part(sign, part)));
         }
     }
+    if matches!(one.destination.kind, Kind::Url | Kind::Host) {
+        host::blank(&one).into_iter().for_each(&mut *found);
+    }
     let Found { destination, written, before, after } = one;
-    if matches!(destination.kind, Kind::Url | Kind::Host) {
-        let host = destination.host().unwrap_or_default();
-        let first_label = written.rsplit("://").next().and_then(|rest| rest.split('.').next());
-        if before.strip_suffix('.').is_some_and(|before| before.ends_with(['>', '}', ']'])) {
-            found(Mention::Fact(Fact::Blank, [".", host].concat()));
-        } else if first_label.is_some_and(is_capitals) && destination.domains().nth(1).is_some() {
-            found(Mention::Fact(Fact::Blank, host.trim_start_matches(|c| c != '.').to_owned()));
-        }
+    if destination.kind == Kind::Email && host::has_blank_name(written) {
+        destination
+            .host()
+            .and_then(Destination::parse)
+            .map(Mention::Address)
+            .into_iter()
+            .for_each(&mut *found);
     }
     if let Some(query) = markup::prefilled(before, after) {
         found(Mention::Fact(Fact::Prefilled, pair(destination.key(), &query)));

@@ -13,6 +13,24 @@ use crate::Seen;
 
 static FOREIGN_VIEWS: Vocabulary = Vocabulary::new("files assets uploads raw archive tarball zipball");
 
+/// Those who publish there don't see which pages are asked for.
+const REFERENCE_SITES: [&str; 14] = [
+    "arxiv.org",
+    "crates.io",
+    "cve.org",
+    "datatracker.ietf.org",
+    "developer.mozilla.org",
+    "doc.rust-lang.org",
+    "docs.python.org",
+    "docs.rs",
+    "learn.microsoft.com",
+    "npmjs.com",
+    "nvd.nist.gov",
+    "pkg.go.dev",
+    "pypi.org",
+    "rfc-editor.org",
+];
+
 const VIDEO_ID_BYTES: usize = 11;
 const MAX_TIME_BYTES: usize = 6;
 
@@ -41,6 +59,7 @@ pub(super) fn is_unrelated(seen: &Seen<'_>, link: &Link) -> bool {
         ["linkedin.com", "in" | "company", _] => !link.has_extras(),
         [_, "j", _] if is_at("zoom.us") => link.parameters().all(|one| one.starts_with("pwd=")),
         [_, "archives", ..] => is_at("slack.com"),
+        [site, ..] if REFERENCE_SITES.contains(&site) => link.parameters().next().is_none(),
         [_, "wiki", ..] => is_at("wikipedia.org"),
         _ => false,
     }

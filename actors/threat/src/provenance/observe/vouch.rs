@@ -8,6 +8,7 @@ use crate::{
     provenance::{
         added,
         fact::Fact,
+        host,
         link::Link,
         origin::{self, Use},
         output::Assertion,
@@ -53,6 +54,7 @@ impl Learner<'_, '_> {
         }
         let vouched = &mut self.observation.vouched;
         vouched.push(Fact::Site.key(link.host()));
+        vouched.extend(host::parent(link.host()).map(|parent| Fact::Parent.key(parent)));
         if remote::origin_of_link(self.seen, link).is_some() {
             return;
         }
