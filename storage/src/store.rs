@@ -79,7 +79,9 @@ impl Store {
     #[must_use]
     pub fn for_tests() -> Self {
         let store = Self::memory(MemoryOptions::default(), Arc::new(ThrowAwayKeyProvider::new()));
-        let initialised = store.initialise_once().now_or_never().expect("memory does not wait");
+        // A task that has used up its turn would be made to yield.
+        let initialising = tokio::task::coop::unconstrained(store.initialise_once());
+        let initialised = initialising.now_or_never().expect("memory does not wait");
         initialised.expect("an empty store can be initialised");
         store
     }
