@@ -213,7 +213,7 @@ impl CallData {
     pub(crate) fn note_token(&mut self, restored: &Restored) {
         self.subjects.extend(&restored.owners);
         self.early_subjects.extend(&restored.owners);
-        self.most_owners = self.most_owners.max(restored.subjects.len());
+        self.most_owners = self.most_owners.max(restored.most_owners);
     }
 
     /// Notes whom a value concerns. The audit log captures its document up to the offset `captured_end`.

@@ -12,12 +12,18 @@ use prometheus::{IntCounterVec, Registry};
 use quick_cache::sync::Cache;
 use serde_json::Value;
 
-use crate::{CallData, NameModel, Restored, Rules, Scope, pasted, rows::ROWS_AT_ONCE, tokens};
+use crate::{
+    CallData, NameModel, Restored, Rules, Scope, pasted,
+    rows::ROWS_AT_ONCE,
+    tokens::{self, shared},
+};
 
 /// A longer document is scanned where no other call waits for it.
 const SHORT_BYTES: usize = 16 << 10;
 /// A call's intent lists them, and has to fit one value of the store.
 const MAX_RESTORED: usize = 1_000;
+/// Each token that records share takes a page of rows.
+const SHARED_AT_ONCE: usize = 20;
 const WRITTEN_ROWS: usize = 200_000;
 
 /// What [`Privacy`] works with.
@@ -152,23 +158,41 @@ impl Privacy {
             ))
             .remedy("send only the part that changes, as an edit does, or split the call"));
         }
+        let restored = self.restore_known(scope, wanted).await?;
+        if let Some(token) = wanted.iter().find(|token| !restored.contains_key(**token)) {
+            return Err(Error::invalid(format!(
+                "the token {token} is not of this session, or its value was erased"
+            ))
+            .remedy("read the data again in this session, and pass the token exactly as it came")
+            .detail("token", token));
+        }
+        Ok(restored)
+    }
+
+    /// Returns the values and owners of those tokens that the session has.
+    async fn restore_known(
+        &self,
+        scope: &Scope,
+        wanted: &[&str],
+    ) -> Result<HashMap<String, Restored>, Error> {
         let tenant = scope.tenant;
         let session = scope.session;
         let mut restored = HashMap::new();
+        let by_token = |one: Restored| (one.token.clone(), one);
         for some in wanted.chunks(ROWS_AT_ONCE) {
             let found = self.0.store.run_borrowing(|tx| {
                 Box::pin(try_join_all(some.iter().map(|token| tokens::restore(tx, tenant, session, token))))
             });
-            for (token, value) in some.iter().zip(found.await?) {
-                let unknown = || {
-                    Error::invalid(format!(
-                        "the token {token} is not of this session, or its value was erased"
-                    ))
-                    .remedy("read the data again in this session, and pass the token exactly as it came")
-                    .detail("token", token)
-                };
-                restored.insert((*token).to_owned(), value.ok_or_else(unknown)?);
-            }
+            restored.extend(found.await?.into_iter().flatten().map(by_token));
+        }
+        let certain = &shared::certain_subjects(&restored);
+        let ambiguous = Vec::from_iter(restored.values().filter(|one| one.is_shared).cloned());
+        for some in ambiguous.chunks(SHARED_AT_ONCE) {
+            let found = self.0.store.run_borrowing(|tx| {
+                let reading = some.iter().map(|one| shared::with_owners(tx, tenant, session, one, certain));
+                Box::pin(try_join_all(reading))
+            });
+            restored.extend(found.await?.into_iter().map(by_token));
         }
         Ok(restored)
     }
@@ -178,15 +202,9 @@ impl Privacy {
     /// # Errors
     /// The store's.
     pub async fn note_tokens(&self, data: &mut CallData, passed: &[&str]) -> Result<(), Error> {
-        let tenant = data.scope.tenant;
-        let session = data.scope.session;
-        for some in passed.chunks(ROWS_AT_ONCE).take(MAX_RESTORED / ROWS_AT_ONCE) {
-            let found = self.0.store.run_borrowing(|tx| {
-                Box::pin(try_join_all(some.iter().map(|token| tokens::restore(tx, tenant, session, token))))
-            });
-            for restored in found.await?.into_iter().flatten() {
-                data.note_token(&restored);
-            }
+        let passed = &passed[..passed.len().min(MAX_RESTORED)];
+        for restored in self.restore_known(&data.scope, passed).await?.values() {
+            data.note_token(restored);
         }
         Ok(())
     }

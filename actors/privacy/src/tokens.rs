@@ -3,6 +3,8 @@
 //! So a value that returns after its erasure gets its old token. A generation in the hash would change everybody's tokens with each
 //! erasure, and a list of erased tokens would have to be read before every result is masked.
 
+pub(crate) mod shared;
+
 use std::collections::HashSet;
 
 use aesp_proto::{Error, PrincipalId, SessionId, TenantId, v1::SubjectValue};
@@ -141,6 +143,12 @@ pub struct Restored {
     pub(crate) owners: Vec<PrincipalId>,
     /// Those of them whose value it is.
     pub(crate) subjects: Vec<PrincipalId>,
+    /// The most of these that one record has.
+    pub(crate) most_owners: usize,
+    /// The subject whom the value itself names.
+    identifier: Option<PrincipalId>,
+    /// Whether records with other owners have the value too.
+    pub(crate) is_shared: bool,
 }
 
 impl Restored {
@@ -199,7 +207,10 @@ pub(crate) async fn restore(
         let rows = tx.scan::<TokenRow>(tenant, scan).await?;
         // The type in the text is what the policy was asked about.
         for (key, row) in rows.iter().filter(|(_, row)| row.data_type == data_type) {
-            if let Some(value) = row.value.open(tx, tenant, &encode(key)).await? {
+            if let Some(value) = row.value.open::<String>(tx, tenant, &encode(key)).await? {
+                let subjects = row.owners()?;
+                let keys = tx.tenant_keys(tenant).await?;
+                let identifier = pseudonym(&keys, &value).ok().filter(|own| subjects.contains(own));
                 let spelling = match &row.spelling {
                     Some(spelling) => spelling.open(tx, tenant, &encode(key)).await?,
                     None => None,
@@ -210,7 +221,10 @@ pub(crate) async fn restore(
                     token: token.to_owned(),
                     spelling,
                     owners: row.value.owners()?,
-                    subjects: row.owners()?,
+                    most_owners: subjects.len(),
+                    subjects,
+                    identifier,
+                    is_shared: rows.len() > 1,
                 }));
             }
         }

@@ -332,3 +332,25 @@ async fn a_number_that_may_be_either_persons_is_reviewed() {
         assert!(doubtful.iter().all(|one| one.value != "bob@example.org"), "{file}");
     }
 }
+
+#[tokio::test]
+async fn a_shared_token_concerns_the_person_whom_the_other_tokens_name() {
+    const BEN: &str = "ben@example.org";
+    let fixture = Fixture::new().await;
+    let family = json!([ADA, BEN].map(|email| json!({ "email": email, "last_name": "Smitham" })));
+    let tokens = fixture.tokenized(SESSION, &family).await;
+    let token = |row: usize, key: &str| tokens[row][key].as_str().unwrap();
+    let concerned = async |passed: &[&str]| {
+        let mut data = fixture.call(SESSION).await;
+        fixture.privacy.note_tokens(&mut data, passed).await.unwrap();
+        data.subjects.remove(&AGENT);
+        (Vec::from_iter(data.subjects), data.most_owners)
+    };
+    let mut both = vec![fixture.subject(ADA).await, fixture.subject(BEN).await];
+    let surname = token(0, "last_name");
+    for (row, subject) in both.iter().enumerate() {
+        assert_eq!(concerned(&[token(row, "email"), surname]).await, (vec![*subject], 1));
+    }
+    both.sort();
+    assert_eq!(concerned(&[surname]).await, (both, 1));
+}
