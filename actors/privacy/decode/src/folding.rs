@@ -77,7 +77,8 @@ impl Folded {
     pub fn for_readers(text: &str) -> Option<Self> {
         let is_quoted_printable = LazyCell::new(|| text.contains("ncoding: quoted-printable"));
         Self::with_plain_letters(text, |bytes, at| {
-            letters::soft_break(bytes, at).filter(|_| *is_quoted_printable)
+            let soft_break = letters::soft_break(bytes, at)?;
+            is_quoted_printable.then_some(soft_break)
         })
     }
 

@@ -167,8 +167,8 @@ impl<'d> Locate<'d> {
                 cell_borders::split(leaf.text, &mut self.scratch, first_sought);
             }
         }
-        let earlier =
-            self.detector.remembered.as_ref().filter(|_| self.has_sought_values && leaf.place == Place::Text);
+        let may_have_rows = self.has_sought_values && leaf.place == Place::Text;
+        let earlier = if may_have_rows { self.detector.remembered.as_ref() } else { None };
         if self.scratch.is_empty() && earlier.is_none() {
             return Ok(());
         }
@@ -244,7 +244,7 @@ impl<'d> Locate<'d> {
         let mut add = |hit: Hit<'d>| {
             let is_key = hit.rule != rule_names::KNOWN
                 && (is_in_key(text, place, &hit) || is_in_identifier(text, &hit));
-            if !is_key && (place != Place::Number || hit.end - hit.start == text.len()) {
+            if !is_key && (place != Place::Number || may_mask_number(text, &hit)) {
                 hits.push(hit);
             }
         };
@@ -284,6 +284,11 @@ impl<'d> Locate<'d> {
         }
         Ok(())
     }
+}
+
+/// A masked number becomes `0`, which nobody can tell from a real one. Ids and totals equal a postcode by chance, so that needs a key.
+fn may_mask_number(number: &str, hit: &Hit<'_>) -> bool {
+    hit.end - hit.start == number.len() && (hit.rule == rule_names::KNOWN || !hit.is_location())
 }
 
 /// Returns how many code points lie before an offset, given that count for another offset.

@@ -4,9 +4,9 @@ const PARTICLES: [&str; 14] =
     ["van", "von", "der", "den", "de", "del", "della", "di", "da", "dos", "la", "le", "bin", "al"];
 /// Many of these are everyday words too.
 #[rustfmt::skip]
-const FURTHER_PARTICLES: [&str; 30] = [
+const FURTHER_PARTICLES: [&str; 35] = [
     "do", "das", "du", "des", "dei", "degli", "dalla", "las", "los", "y", "e", "te", "ten", "ter", "het", "'t", "op", "vom", "zu", "zum", "zur", "dem",
-    "af", "av", "el", "ben", "ibn", "bint", "binti", "binte",
+    "af", "av", "el", "ben", "ibn", "bint", "binti", "binte", "s/o", "d/o", "w/o", "a/l", "a/p",
 ];
 
 /// Returns whether a list has a word, in any case.

@@ -10,7 +10,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
         apellido paterno|apellido materno|sobrenome|apelido|último nome|cognome|achternaam|familienaam|nazwisko|nazwisko panieńskie|efternamn|\
         meisjesnaam|nazwisko rodowe|efternavn|etternavn|sukunimi|příjmení|priezvisko|vezetéknév|nume de familie|επώνυμο|soyad|soyadı|soyisim|фамилия|прізвище|\
         姓|苗字|姓氏|セイ"),
-    ("full name", "vollständiger Name|Kontoinhaber|Karteninhaber|nom complet|nombre completo|nome completo|volledige naam|teljes név|\
+    ("full name", "vollständiger Name|Kontoinhaber|Karteninhaber|nom complet|nombre completo|nome completo|cognome e nome|sobrenome e nome|surname and name|surname and first name|volledige naam|teljes név|\
         ονοματεπώνυμο|ФИО|полное имя|ПІБ|氏名|お名前|フリガナ|ふりがな|姓名|全名|성명|이름|성함|환자명|고객명|회원명|\
         nome da mãe|nome do pai|nombre de la madre|nombre del padre"),
     ("name", "nom|nombre|nome|naam|namn|navn|nimi|jméno|név|nume|όνομα|ad|adı|isim|имя|ім'я|名|名前|성"),
@@ -37,7 +37,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("phone", "Telefon|Rufnummer|Festnetz|Mobilnummer|Handynummer|téléphone|teléfono|tfno|tlfno|tlf|telf|telefone|telemóvel|celular|cellulare|telefoon|telefonu|\
         telefon komórkowy|puhelin|puhelinnumero|telefonszám|τηλέφωνο|телефон|телефона|телефону|電話|携帯|电话|手机|手機|手机号|전화|휴대폰|\
         핸드폰|연락처|联系方式|聯絡方式"),
-    ("mobile", "Handy|mobil|Telefax|portable|móvil|mobiel|GSM|komórka|мобильный|тел|факс"),
+    ("mobile", "Handy|mobil|Telefax|portable|móvil|mobiel|GSM|komórka|мобильный|моб|сотовый|тел|факс|cel"),
     ("email", "courriel|correo|correo electrónico|posta elettronica|e-posta|e-post|sähköposti|почта|メール|メールアドレス|邮箱|电子邮件|\
         電子郵件|이메일"),
     ("password", "Passwort|Kennwort|mot de passe|contraseña|clave de acceso|senha|palavra-passe|parola d'ordine|wachtwoord|hasło|lösenord|\

@@ -67,7 +67,7 @@ pub fn name(value: &str) -> bool {
         |sign: char| sign.is_ascii_alphabetic() || !sign.is_ascii() || " .,'-()\"".contains(sign);
     let words = value.split([' ', ',', '.']).filter(|word| !word.is_empty());
     value.len() <= 128
-        && value.chars().all(is_in_name)
+        && value.split(' ').all(|word| word.chars().all(is_in_name) || is_particle_in_name(word))
         && present(value)
         && words.enumerate().all(|(at, word)| at < 8 && !is_among(&NOT_IN_NAMES, word))
 }

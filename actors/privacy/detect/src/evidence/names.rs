@@ -198,7 +198,7 @@ impl<'d> Name<'d> {
             }
             let name = Name::read(keys, text);
             if name.is_plain || is_made_of_words(text) {
-                let ordinary = Ordinary::of(&name, text).filter(|_| name.is_plain);
+                let ordinary = if name.is_plain { Ordinary::of(&name, text) } else { None };
                 kept.insert(Entry { spelling, ordinary }, name);
             }
             reader(&name)

@@ -47,7 +47,8 @@ impl Remembered {
                 && word.chars().all(char::is_alphabetic)
                 && !names::is_title(word)
         };
-        let words = finding.value.split([' ', ',']).filter(|_| is_full_name).filter(is_name);
+        let full_name = if is_full_name { finding.value.as_str() } else { "" };
+        let words = full_name.split([' ', ',']).filter(is_name);
         let column = finding.column.as_deref().and_then(|name| self.fingerprint(name));
         words.filter_map(|word| self.marked(word)).chain(column).collect()
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use aesp_records::RowShape;
 use aesp_values::{masks::is_masked, plausible};
-use ahash::AHashMap;
+use ahash::AHashSet;
 
 use super::{
     CONFIDENCE, Remembered,
@@ -16,8 +16,8 @@ use crate::{
 };
 
 /// Returns the text by whose fingerprint a column is remembered. Stored fingerprints depend on it.
-fn name_of(row: &RowShape, column: usize) -> String {
-    format!("aespcolumn {} {column}", row.letters)
+fn name_of(shape: &str, column: usize) -> String {
+    format!("aespcolumn {shape} {column}")
 }
 
 /// Names the columns of a text's hits, which come in order.
@@ -40,7 +40,10 @@ impl Columns {
             self.row = RowShape::of(text, start..self.line_end).filter(|row| !row.has_only_words());
         }
         let row = self.row.as_ref()?;
-        row.cells.iter().position(|cell| *cell == (hit.start..hit.end)).map(|column| name_of(row, column))
+        row.cells
+            .iter()
+            .position(|cell| *cell == (hit.start..hit.end))
+            .map(|column| name_of(&row.letters, column))
     }
 }
 
@@ -77,9 +80,10 @@ impl Remembered {
         if table[0].has_only_words() {
             return;
         }
-        let shapes: AHashMap<&str, &RowShape> = table.iter().map(|row| (row.letters.as_str(), row)).collect();
+        let filled = table[0].when_filled();
+        let shapes: AHashSet<&String> = table.iter().map(|row| &row.letters).chain(&filled).collect();
         for column in 0..table[0].cells.len() {
-            let types = shapes.values().filter_map(|row| self.type_of_column(detector, row, column));
+            let types = shapes.iter().filter_map(|shape| self.type_of_column(detector, shape, column));
             let Some(data_type) = types.min_by_key(|data_type| &data_type.name) else { continue };
             for cell in table.iter().map(|row| &row.cells[column]) {
                 if plausible::present(&text[cell.clone()]) && !is_masked(&text[cell.clone()]) {
@@ -93,10 +97,10 @@ impl Remembered {
     fn type_of_column<'d>(
         &self,
         detector: &'d Detector,
-        row: &RowShape,
+        shape: &str,
         column: usize,
     ) -> Option<&'d Arc<DataType>> {
-        let hash = self.fingerprint(&name_of(row, column))?.loose;
+        let hash = self.fingerprint(&name_of(shape, column))?.loose;
         let index = self.read();
         detector.data_type(&index.type_names[index.values.get(&hash)?.data_type])
     }

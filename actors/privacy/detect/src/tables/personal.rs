@@ -48,6 +48,8 @@ pub(super) static ROWS: &[Row] = &[
         .fields("mobile|cell|tel|fax|pager|landline|msisdn|whatsapp|contact number|contact no|caller id|callback number|telno|telnr|mobileno|\
             from number|to number|caller number|wa id|sms number|mob|ph nbr|ph nr|ph no|ph num|phn num|phn no|phn nbr|phone day|home ph|work ph|cell ph|mobile ph|bus ph")
         .examples(&["Call me on «5550 1234».", "«555 0132» (mobile)", "cell=«4155550132»", "phone bought 2024-01-15", "'phone': None, 'order': 12345678"]),
+    PHONE.shape(r"0[1-9]\d{1,4} / \d{2,8}(?:[ -]\d{1,4}){0,3}").check(plausible::phone).context("phone|telephone|tel|mobile|mobil|fax|telefon|telefax")
+        .examples(&["Tel. «0171 / 555 01 23»", "Tel.: «0171 / 555 01 23»", "Fax «030 / 123 456 79»", "page 030 / 123 456 79"]),
     // After these words only a number of the usual length counts.
     PHONE.shape(r"[2-9]\d{9}|0[1-9]\d{8,9}").check(plausible::phone).context("call|ring|contact").examples(&["Please call «4155550132».", "call 1705314600"]),
     PHONE.shape(r"^[+(]*\d[\d ()./-]{2,24}\d(?: ?(?:x|ext\.? ?)\d{1,6})?").fields("phone|telephone|cellphone|mobilephone|phoneno")

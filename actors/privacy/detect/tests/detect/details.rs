@@ -521,6 +521,7 @@ fn the_rest_of_a_file_stays_hidden_without_its_header() {
         ),
         format!("7,{masks},free\r\n8,[PERSON],,[DATE_OF_BIRTH],[US_SSN],[PASSWORD],free")
     );
+    assert_eq!(later("8,Ode,,,536904322,rainbow,free"), "8,[PERSON],,,[US_SSN],[PASSWORD],free");
     for other in [
         "id,item,colour,sold,sku,shelf,kind\n7,Desk,Oak,2024-02-11,536904320,A7,free\n",
         "7,Desk,Oak,12.50,3,A7,free\n",
@@ -583,4 +584,18 @@ fn an_inverted_name_may_begin_with_a_particle() {
 fn a_hidden_password_stays_hidden_under_a_short_key() {
     let later = after("id,password\n1,correcthorse\n2,sunshine\n");
     assert_eq!(later("[{'id': 1, 'pw': 'sunshine'}]"), "[{'id': 1, 'pw': '[PASSWORD]'}]");
+}
+
+#[test]
+fn names_and_headings_count_as_other_countries_write_them() {
+    check_texts(&[
+        "Cognome e nome;Importo\n«PERSON Brambilla Ottavia»;3\n",
+        "Nome,Cel\n«PERSON Otávia Brandão»,«PHONE_NUMBER 11912345678»\n",
+        "name,email\n«PERSON Ravi s/o Kumar»,«EMAIL_ADDRESS a1@example.org»\n",
+    ]);
+}
+
+#[test]
+fn a_backslash_before_a_word_makes_no_pattern_of_a_password() {
+    check_texts(&[r#"db.connect(password=r"«PASSWORD Tr0ub\dor&3»")"#, r#"check(password=r"\d{4}\w+")"#]);
 }

@@ -362,3 +362,10 @@ fn a_number_of_an_unusual_form_is_remembered() {
         assert!(!masked.contains(char::is_numeric), "{masked}");
     }
 }
+
+#[test]
+fn a_hidden_postcode_leaves_an_equal_number_alone() {
+    let detector = after(&json!({ "last_name": "Rao", "postcode": "110001", "phone": "4155550132" }));
+    let masked = mask_with(&detector, r#"{"total":110001,"p":4155550132}"#, &Hints::default());
+    assert_eq!(masked, r#"{"total":110001,"p":[PHONE_NUMBER]}"#);
+}

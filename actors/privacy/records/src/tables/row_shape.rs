@@ -9,6 +9,10 @@ const WIDTHS: RangeInclusive<usize> = 4..=64;
 const MAX_BYTES: usize = 2_048;
 const DELIMITERS: [(u8, char); 4] = [(b',', 'c'), (b';', 's'), (b'\t', 't'), (b'|', 'b')];
 const WORDS: char = 'a';
+const EMPTY: char = 'e';
+/// The kinds of a cell that isn't empty.
+const KINDS: [&str; 5] = ["a", "m", "d", "n", "x"];
+const MAX_EMPTY_CELLS: usize = 2;
 
 /// A line that may be a row.
 #[derive(Debug)]
@@ -41,7 +45,22 @@ impl RowShape {
     /// Returns whether it may be a header: it has no number, date or e-mail address.
     #[must_use]
     pub fn has_only_words(&self) -> bool {
-        self.letters.chars().skip(1).all(|kind| matches!(kind, WORDS | 'e'))
+        self.letters.chars().skip(1).all(|kind| matches!(kind, WORDS | EMPTY))
+    }
+
+    /// Returns the letters that it may have with its empty cells filled, if it has one or two.
+    #[must_use]
+    pub fn when_filled(&self) -> Vec<String> {
+        let empty = self.letters.matches(EMPTY).count();
+        if !(1..=MAX_EMPTY_CELLS).contains(&empty) {
+            return Vec::new();
+        }
+        let mut shapes = vec![self.letters.clone()];
+        for _ in 0..empty {
+            shapes =
+                shapes.iter().flat_map(|shape| KINDS.map(|kind| shape.replacen(EMPTY, kind, 1))).collect();
+        }
+        shapes
     }
 
     /// Returns whether another line has its delimiter and as many cells.
@@ -53,7 +72,7 @@ impl RowShape {
 
 fn kind(cell: &str) -> char {
     match cell.as_bytes() {
-        [] => 'e',
+        [] => EMPTY,
         _ if cell.contains('@') && !cell.contains(' ') && cell.contains('.') => 'm',
         [b'0'..=b'9', _, _, _, b'-' | b'/', _, _, b'-' | b'/', ..] => 'd',
         _ if cell.contains(char::is_alphabetic) => WORDS,

@@ -90,8 +90,14 @@ pub(super) fn is_constant(text: &str, is_formatted: bool, quote: u8, language: L
         _ => false,
     };
     let is_pattern = (text.starts_with('^') && text.ends_with('$'))
-        || (text.contains(['\\', '[', '(']) && PATTERN_MARKS.iter().any(|mark| text.contains(mark)));
+        || (text.contains(['\\', '[', '(']) && PATTERN_MARKS.iter().any(|mark| has_mark(text, mark)));
     (!is_pattern || *randomness >= RANDOM_PATTERN) && !(0..bytes.len()).any(is_replaced)
+}
+
+/// Returns whether a string has a regular expression's mark. The `\d` of `Tr0ub\dor` begins a word instead.
+fn has_mark(text: &str, mark: &str) -> bool {
+    let begins_word = |rest: &str| rest.bytes().take(2).filter(u8::is_ascii_lowercase).count() == 2;
+    text.split(mark).skip(1).any(|rest| !mark.starts_with('\\') || !begins_word(rest))
 }
 
 /// Counts the signs of a random word: each digit beside a letter, and each kind of sign that templates seldom have.
