@@ -137,7 +137,9 @@ impl Approval {
             }
             Self::Show { approval: approval_id } => {
                 let request = v1::GetApprovalRequest { tenant_id, approval_id };
-                return ctx.show("Approval", governance.get_approval(request).await?);
+                let answer = governance.get_approval(request).await?;
+                warn_of_ended_session(ctx, answer.get_ref())?;
+                return ctx.show("Approval", answer);
             }
             Self::Request { contract, justification, metadata, approver } => {
                 let (name, version) = contract.required()?;
@@ -180,6 +182,14 @@ impl Approval {
         let decision = decision.into();
         let request =
             v1::AdjudicateApprovalRequest { tenant_id, approval_id, decision, comments, conditions };
+        if request.decision() == v1::ApprovalDecision::Approve {
+            let shown =
+                v1::GetApprovalRequest { tenant_id: ctx.tenant(), approval_id: request.approval_id.clone() };
+            // An approver who may not read the request can still decide on it.
+            if let Ok(before) = governance.get_approval(shown).await {
+                warn_of_ended_session(ctx, before.get_ref())?;
+            }
+        }
         ctx.show("Approval", governance.adjudicate_approval(request).await?)
     }
 }
@@ -216,4 +226,15 @@ impl Workflow {
             }
         }
     }
+}
+
+fn warn_of_ended_session(ctx: &Context, approval: &v1::Approval) -> Result<(), Failure> {
+    let mut restrictions = approval.briefing.iter().flat_map(|briefing| &briefing.restrictions);
+    if !restrictions.any(|restriction| restriction.action == "end_session") {
+        return Ok(());
+    }
+    ctx.console.note(
+        "The session that made this call has ended, so an approval releases nothing: the next session is held again.\n\
+         Have the agent wait for the decision. If the call was held for its target, you can list that in threat.known_destinations.",
+    )
 }
