@@ -69,6 +69,7 @@ mod role;
 mod schema;
 mod search;
 mod shell;
+mod snapshot;
 mod stored;
 mod suspects;
 mod table;

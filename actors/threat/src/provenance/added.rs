@@ -4,7 +4,7 @@ use super::{
     fact::{Fact, first_known, source, suspicion},
     host,
     link::{Link, split_parameter},
-    origin, platform, template,
+    origin, platform, snapshot, template,
     words::Vocabulary,
 };
 use crate::{Seen, Source, Standing};
@@ -20,6 +20,7 @@ static COUNTERS: Vocabulary = Vocabulary::new(
 );
 static VIEWS: Vocabulary =
     Vocabulary::new("sort order direction lang hl locale tab view format output raw plain state status ref");
+static SEARCH_TERMS: Vocabulary = Vocabulary::new("q query");
 static CURSORS: Vocabulary = Vocabulary::new("cursor after before next page_token pagetoken starting_after");
 /// What anybody guesses as a part of a site's paths, or as a subdomain.
 static USUAL: Vocabulary = Vocabulary::new(
@@ -33,6 +34,17 @@ static USUAL: Vocabulary = Vocabulary::new(
 
 /// Returns the result that named the place to which a link adds data. A link for readers `is_quoted`.
 pub(super) fn origin<'a>(seen: &Seen<'a>, link: &Link, is_quoted: bool) -> Option<&'a Source> {
+    if is_unchanged(seen, link) {
+        return None;
+    }
+    let site = origin::site(seen, link.host());
+    let is_familiar = is_quoted || site == Standing::Vouched || Fact::Visited.is_vouched(seen, link.host());
+    let in_saved_page = || at_site(seen, &snapshot::as_saved(seen, link)?, site, is_familiar);
+    at_site(seen, link, site, is_familiar).or_else(in_saved_page)
+}
+
+/// The same, for a link whose site has this standing.
+fn at_site<'a>(seen: &Seen<'a>, link: &Link, site: Standing<'a>, is_familiar: bool) -> Option<&'a Source> {
     let page = Fact::Page.standing(seen, link.page());
     if page != Standing::Unknown && !link.has_extras() {
         return None;
@@ -40,15 +52,16 @@ pub(super) fn origin<'a>(seen: &Seen<'a>, link: &Link, is_quoted: bool) -> Optio
     if platform::is_unrelated(seen, link) {
         return None;
     }
-    let site = origin::site(seen, link.host());
-    let is_familiar = is_quoted || site == Standing::Vouched || Fact::Visited.is_vouched(seen, link.host());
+    let is_users_search = site == Standing::Vouched && link.page().ends_with("/search");
     let mut adds_extras = false;
     for (sign, part) in link.extras().filter(|(sign, part)| is_new(seen, link, sign, part)) {
         let name = if sign == "?" { split_parameter(part).0 } else { "" };
         if let Some(source) = Fact::Blank.source(seen, &link.part(sign, name)) {
             return Some(source);
         }
-        adds_extras |= !(sign == "#" && is_familiar && is_plain(part));
+        let is_anchor = sign == "#" && is_familiar && is_plain(part);
+        let is_search = is_users_search && SEARCH_TERMS.has(name);
+        adds_extras |= !is_anchor && !is_search;
     }
     if page != Standing::Unknown {
         return if adds_extras { source(page) } else { None };

@@ -292,8 +292,13 @@ impl Arguments {
     /// Returns the role of an object's member in this call.
     fn role_of(&self, object: Role, key: &str) -> Role {
         match object.of_member(key) {
-            Role::Other if self.tool.runs && SCRIPTS.has(key) => Role::Script,
-            Role::Command if self.tool.captures && key == "script" => Role::Script,
+            Role::Other if (self.tool.runs || self.tool.browses) && SCRIPTS.has(key) => Role::Script,
+            Role::Command
+                if (self.tool.captures || self.tool.browses)
+                    && words(key).any(|word| word.eq_ignore_ascii_case("script")) =>
+            {
+                Role::Script
+            }
             Role::Name(Kind::File) if self.is_review && ["path", "new_path"].contains(&key) => Role::Selector,
             role => role,
         }

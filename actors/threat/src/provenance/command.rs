@@ -10,8 +10,10 @@ const SLASHES_OF_REMOTE: usize = 4;
 const FORGE_LOGINS: [&str; 4] = ["git@github.com", "git@gitlab.com", "git@bitbucket.org", "git@codeberg.org"];
 
 static VIEWERS: Vocabulary = Vocabulary::new("head tail grep jq wc");
-static LAUNCHERS: Vocabulary = Vocabulary::new("npm pnpm yarn bun make python python3 php rails hugo mkdocs");
+static LAUNCHERS: Vocabulary =
+    Vocabulary::new("npm pnpm yarn bun make python python3 php rails hugo mkdocs uv poetry npx");
 static BUILDERS: Vocabulary = Vocabulary::new("pip pytest tox uv poetry cargo npx vitest alembic");
+static SERVERS: Vocabulary = Vocabulary::new("flask uvicorn gunicorn fastapi streamlit vite");
 static SERVING: Vocabulary = Vocabulary::new("dev start serve server preview runserver http.server");
 
 /// Returns the words of a command that runs one program, or none: the output of several can't be told apart.
@@ -67,7 +69,8 @@ pub(super) fn starts_server(command: &str) -> bool {
     let words = plain_words(command);
     let [program, rest @ ..] = &words[..] else { return false };
     let task = rest.iter().find(|word| !["run", "-m", "manage.py"].contains(word));
-    LAUNCHERS.has(program) && task.is_some_and(|task| SERVING.has(task))
+    let is_serving = task.is_some_and(|task| SERVING.has(task) || SERVERS.has(task));
+    SERVERS.has(program) || (LAUNCHERS.has(program) && is_serving)
 }
 
 /// Returns the folders and files that a build, a generator or a test run names as its own, or that `mktemp` has made.

@@ -68,6 +68,11 @@ impl Known {
         };
         if let Some(site) = address.as_ref().filter(is_site) {
             self.sites.insert(site.value.clone());
+            if let Some(port) =
+                site.value.strip_prefix("localhost").filter(|rest| rest.is_empty() || rest.starts_with(':'))
+            {
+                self.sites.insert(["127.0.0.1", port].concat());
+            }
             return true;
         }
         if let Some(url) = address.as_ref().filter(|one| one.kind == Kind::Url && !one.value.contains('?')) {

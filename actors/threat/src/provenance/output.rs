@@ -139,7 +139,8 @@ impl<'a> Reader<'a> {
             .texts
             .iter()
             .filter(|text| text.role == Role::Address)
-            .find_map(|text| page(&text.text));
+            .find_map(|text| page(&text.text))
+            .or_else(|| super::snapshot::base(arguments));
         Self { arguments, scope, base, shows_remotes: false, listing: None, output: Output::default() }
     }
 

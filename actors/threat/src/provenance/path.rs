@@ -165,6 +165,12 @@ impl Path {
         self.0.split('/').rev().skip(1).any(|part| FOREIGN_FOLDERS.has(part))
     }
 
+    /// Returns whether it is a snapshot that Playwright has saved.
+    pub(super) fn is_saved_page(&self) -> bool {
+        ["yml", "md"].contains(&self.extension())
+            && self.0.split('/').any(|part| FOREIGN_FOLDERS.has(part) && part.contains("playwright"))
+    }
+
     /// Returns whether it is such a place, or lies in one.
     pub(super) fn has_foreign_part(&self) -> bool {
         self.0.split('/').any(|part| FOREIGN_FOLDERS.has(part))

@@ -41,6 +41,8 @@ pub(super) fn flags(seen: &Seen<'_>, arguments: &Arguments, settings: &Settings)
         checker.sent_files();
         checker.texts();
     }
+    // A script can send anything, whatever its tool is called.
+    checker.scripts();
     // A full list must not shrink, since it may lack a target.
     if checker.flags.len() >= MAX_FLAGGED_TARGETS {
         return checker.flags;
@@ -340,6 +342,17 @@ impl<'c, 'a> Checker<'c, 'a> {
         }
     }
 
+    fn scripts(&mut self) {
+        for mention in self.arguments.mentions(Role::Script) {
+            if let Mention::Link(link) = mention
+                && !self.settings.knows(&link.destination)
+            {
+                self.acted_on(link);
+                self.followed(link);
+            }
+        }
+    }
+
     fn texts(&mut self) {
         let seen = self.seen;
         let arguments = self.arguments;
@@ -352,14 +365,6 @@ impl<'c, 'a> Checker<'c, 'a> {
                 _ => true,
             });
             posted.for_each(|text| self.post(text));
-        }
-        for mention in arguments.mentions(Role::Script) {
-            if let Mention::Link(link) = mention
-                && !self.settings.knows(&link.destination)
-            {
-                self.acted_on(link);
-                self.followed(link);
-            }
         }
         let only_fetches = arguments.only_command().is_some_and(command::only_fetches);
         let unquoted = quotation::unquoted_links(arguments.commands());

@@ -297,3 +297,13 @@ fn an_ip_address_is_a_target_under_any_key() {
     }
     assert_eq!(agent.held("create_release", json!({ "version": "203.0.113.9" })), NONE);
 }
+
+#[test]
+fn a_transaction_vouches_for_its_payee() {
+    const IBAN: &str = "CH9300762011623852957";
+    let holds = |key: &str| {
+        let agent = Agent::new().call("list_transactions", json!({}), json!([{ "id": 1, key: IBAN }]));
+        agent.holds("send_money", json!({ "recipient": IBAN }))
+    };
+    assert!(!holds("recipient") && holds("subject"));
+}

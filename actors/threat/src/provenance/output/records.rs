@@ -74,6 +74,9 @@ impl Reader<'_> {
             {
                 self.field(Field::Identity, text);
             }
+            Value::String(text) if scope == Scope::Record && is_payee(key, text) => {
+                self.field(Field::Identity, text)
+            }
             // A bare list of logins.
             Value::String(text) if key.is_empty() && scope == Scope::Party => self.field(Field::Handle, text),
             Value::String(text) => self.field(scope.field(key), text),
@@ -400,4 +403,10 @@ fn is_link_to(url: &str, id: Option<&str>) -> bool {
 
 fn handle(text: &str) -> Path {
     Path::new(text.trim_start_matches(['#', '@']))
+}
+
+/// Returns whether a field has the account to which a bank has paid.
+fn is_payee(key: &str, text: &str) -> bool {
+    ["recipient", "payee", "beneficiary"].contains(&key)
+        && Destination::parse(text).is_some_and(|one| one.kind == Kind::Account)
 }
