@@ -2,13 +2,10 @@
 
 use aesp_catalog::{Contract, default_visible};
 use aesp_node_as_code::contract::draft_of;
-use aesp_proto::{Error, ErrorCode, v1};
+use aesp_proto::{Error, v1};
 use clap::Args;
 
-use super::{context::Context, failure::Failure};
-
-/// How many later patch versions may be taken already.
-const MAX_TAKEN: u64 = 100;
+use super::{context::Context, failure::Failure, next_patch};
 
 #[derive(Args, Debug)]
 pub(crate) struct Expose {
@@ -41,44 +38,6 @@ impl Expose {
                 "name another with --argument POINTER=TYPE",
             ));
         }
-        let tenant_id = &before.owner_tenant_id;
-        let from = exposed.version();
-        for step in 1..=MAX_TAKEN {
-            draft.version = format!("{}.{}.{}", from.major, from.minor, from.patch.saturating_add(step));
-            let request = v1::CreateContractRequest {
-                tenant_id: tenant_id.clone(),
-                draft: Some(draft.clone()),
-                replace_draft: false,
-            };
-            // The same content again is no change, so the command can be repeated once it is approved.
-            let stored = match catalog.create_contract(request).await {
-                Ok(stored) if stored.get_ref().approval_status() != v1::ContractStatus::Retired => {
-                    stored.into_inner()
-                }
-                Err(status) if Error::from_status(&status).code() != ErrorCode::StateConflict => {
-                    return Err(status.into());
-                }
-                _ => continue,
-            };
-            let request = v1::ActivateContractRequest {
-                tenant_id: tenant_id.clone(),
-                name: stored.name,
-                version: stored.contract_version,
-                expected_digest: stored.digest,
-                share_percent: 0,
-            };
-            let activated = catalog.activate_contract(request).await?;
-            if before.approval_status() == v1::ContractStatus::Active {
-                ctx.console.note(&format!(
-                    "{} {from} stays in service until you retire it: aesp tool retire",
-                    before.name
-                ))?;
-            }
-            return ctx.show("EnterpriseToolContract", activated);
-        }
-        Err(Failure::local(
-            format!("the {MAX_TAKEN} versions after {from} are taken"),
-            "start from a later one: --contract",
-        ))
+        next_patch::activate(ctx, &before, draft).await
     }
 }

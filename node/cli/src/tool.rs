@@ -75,6 +75,8 @@ pub(crate) enum Tool {
     Activate(Activate),
     /// Activate a contract's next patch version, with its scalar and string-list arguments visible to policies.
     Expose(super::expose::Expose),
+    /// Activate a contract's next patch version, with other tags or another classification.
+    Tag(super::tag::Tag),
     /// Run a version's security tests in a sandbox tenant, where the tool can do no harm.
     Check {
         #[command(flatten)]
@@ -198,6 +200,7 @@ impl Tool {
             }
             Self::Import(import) => return import.run(ctx).await,
             Self::Expose(expose) => return expose.run(ctx).await,
+            Self::Tag(tag) => return tag.run(ctx).await,
             Self::Try { contract, args, toolset } => {
                 let (name, version) = contract.optional()?;
                 return call::try_once(ctx, name, version, &args, toolset.as_deref()).await;

@@ -261,3 +261,18 @@ async fn a_role_grants_tools_by_prefix() {
     let said = fails(aesp_for(&world, &["role", "create", "s", "--grant", "tool.invoke=tool:*_log"])).await;
     assert!(said.contains("can never match"), "{said}");
 }
+
+#[tokio::test]
+async fn tags_are_changed_in_the_next_free_version_and_a_repeat_changes_nothing() {
+    let world = World::new().await.unwrap();
+    let _worker = world.echo().await.unwrap();
+    let first = ["tool", "tag", "echo", "--add", "results:record"];
+    assert_eq!(run(&world, &first).await["contract_version"], "1.0.1");
+    let second = ["tool", "tag", "echo", "--add", "team:crm", "--classification", "confidential"];
+    assert_eq!(run(&world, &second).await["security_classification"], "CONFIDENTIAL");
+    let repeated = run(&world, &first).await;
+    assert_eq!(repeated["contract_version"], "1.0.2");
+    assert_eq!(repeated["compliance_tags"], json!(["results:record", "team:crm"]));
+    let removed = run(&world, &["tool", "tag", "echo", "--remove", "results:record"]).await;
+    assert_eq!(removed["compliance_tags"], json!(["team:crm"]));
+}
