@@ -154,7 +154,7 @@ impl Privacy {
     pub async fn restore(&self, scope: &Scope, wanted: &[&str]) -> Result<HashMap<String, Restored>, Error> {
         if wanted.len() > MAX_RESTORED {
             return Err(Error::invalid(format!(
-                "the arguments have more than {MAX_RESTORED} different tokens"
+                "the arguments have more than {MAX_RESTORED} different tokens, which is too many for one call: edit a file in parts"
             ))
             .remedy("send only the part that changes, as an edit does, or split the call"));
         }

@@ -102,7 +102,9 @@ fn reversible_warning(entry: &Value) -> String {
         );
     }
     let why = match entry["reason"].as_str() {
-        Some("other_record") => "also in a record that seems to be somebody else's",
+        Some("other_record") => {
+            "also in a record without this identifier; if that is the subject's too, erase by the identifier that it has"
+        }
         Some("legal_hold") => "kept by a legal hold on somebody else (aesp audit hold list)",
         Some("other_identifier") => "held only under the subject's other identifiers, so erase those too",
         _ => "see the certificate",

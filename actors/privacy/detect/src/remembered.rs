@@ -6,6 +6,7 @@ mod cells;
 pub(crate) mod columns;
 mod file_names;
 mod longest;
+mod middle_names;
 mod numbers;
 mod places;
 mod sketches;
@@ -256,6 +257,7 @@ impl Remembered {
             if index.sketches.is_none() {
                 drop(index);
                 self.find_name_pairs(text, &mut found);
+                self.find_middle_names(text, &mut found);
                 index = self.read();
             }
             for stem in file_names::stems(text) {

@@ -64,13 +64,19 @@ impl Remembered {
         detector.data_type(&index.type_names[value.data_type])
     }
 
+    fn is_name_in_cell(&self, word: &str) -> bool {
+        self.marked(word).is_some_and(|cell| self.read().is_person(cell.loose)) && !is_stand_in(word)
+    }
+
+    pub(super) fn is_hidden_name(&self, word: &str) -> bool {
+        self.is_name_in_cell(word)
+            || self.fingerprint(word).is_some_and(|one| self.read().is_person(one.loose))
+    }
+
     /// Reports the names that are remembered only as cells, where they stand beside another hidden name or a title: `Mark Brown`, `Mr Price`.
     pub(super) fn find_name_pairs(&self, text: &str, found: &mut impl FnMut(Range<usize>, &str)) {
-        let is_person = |fingerprint: Option<Fingerprint>| {
-            fingerprint.is_some_and(|one| self.read().is_person(one.loose))
-        };
-        let is_cell = |word: &str| is_person(self.marked(word)) && !is_stand_in(word);
-        let is_name = |word: &str| is_cell(word) || is_person(self.fingerprint(word));
+        let is_cell = |word: &str| self.is_name_in_cell(word);
+        let is_name = |word: &str| self.is_hidden_name(word);
         let mut previous = 0..0;
         let mut start = 0;
         for (end, sign) in text.match_indices(|sign: char| !sign.is_alphanumeric()).chain([(text.len(), "")])

@@ -54,8 +54,10 @@ pub(super) static ROWS: &[Row] = &[
     PHONE.shape(r"[2-9]\d{9}|0[1-9]\d{8,9}").check(plausible::phone).context("call|ring|contact").examples(&["Please call «4155550132».", "call 1705314600"]),
     PHONE.shape(r"^[+(]*\d[\d ()./-]{2,24}\d(?: ?(?:x|ext\.? ?)\d{1,6})?").fields("phone|telephone|cellphone|mobilephone|phoneno")
         .examples(&["home_phone: «62889»", "phone: 12"]),
+    // Alone it also measures acidity.
+    PHONE.check(|value| plausible::phone(value) && !value.contains(char::is_alphabetic)).fields("ph").examples(&["Ph: «4155550132»", "ph: 7.4"]),
     PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|nickname|card name")
-        .fields("first name|last name|middle name|given name|family name|surname|forename|maiden name|legal name|real name|preferred name|\
+        .fields("first name|last name|middle name|given name|christian name|family name|surname|forename|maiden name|legal name|real name|preferred name|\
             lname|name on card|additional name|first nm|frst nm|last nm|lst nm|middle nm|mid nm|nachn|file as|gecos|ship name|credit card name|cc name|unstructured name")
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
     PERSON.check(couples::name_not_path).fields("full name").examples(&["full_name: «Ann & Bob Polglase»", "full_name: Acme/Hello-World"]),
@@ -64,8 +66,8 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["MAIDEN: «Byron»", "sn: «Byron»", "sn: ABCDEF", "fname='notes'", "fname='Notes.txt'", "driver_name: sqlite"]),
     PERSON.check(couples::full_name_or_couple).fields(PERSONS).examples(&["Patient: «Ada Byron» came in", "To: «Ada Byron» <ada@example.org>", "author: ada", "owner: Example Corp"]),
     LOCATION.check(plausible::place).weak_fields("city|city nm|cty|cty nm|town|town nm|locality|suburb|line1|line2|line3|line|house number|apartment")
-        .fields("street|street address|street name|address line|addr line|address ln|addr ln|adr line|adr ln|address1|address2|address3|addr1|addr2|addr3|po box|post office box|\
-            home city|work city|business city|office city|other city|postal city|ship city|bill city|place of birth|birthplace|birth location|stras|address full|extended address")
+        .fields("street|street address|street name|address line|address line one|address line two|address line three|addr line|address ln|addr ln|adr line|adr ln|address1|address2|address3|addr1|addr2|addr3|po box|post office box|\
+            home city|work city|business city|office city|other city|postal city|ship city|bill city|place of birth|city of birth|town of birth|birthplace|birth location|stras|address full|extended address")
         .examples(&["street: «12 St. John Road, Flat 3»", "city: Paris"]),
     LOCATION.check(plausible::street).fields("address|addresses|addr|adr").examples(&["Address: «12 Mill Lane, Leeds»", "address: 0x7ffe12"]),
     // These may as well have a country, a building's name or a person.
@@ -89,6 +91,8 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["saved birth_date=datetime.date(«1981, 12, 24») for 7", "paid=date(1981, 12, 24)"]),
     BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|bdate|birth dt|brth dt|dob date|birth date time|date birth|born|born on|gbdat|date de naiss")
         .examples(&["dateOfBirth=«19900405»", "dob: unknown"]),
+    BIRTH.check(plausible::is_date).weak_fields("birth|naissance|nacimiento|nascita|nascimento")
+        .examples(&["phone: 555 0132\nbirth: «14/03/1981»\n", "Birth: 2024-01-15"]),
     BIRTH.check(plausible::date_part)
         .fields("birth day|birth month|birth year|day of birth|month of birth|year of birth|dob day|dob month|dob year|birth date day|\
             birth date month|birth date year|birthday day|birthday month|birthday year|geburtsmonat|geburtsjahr")

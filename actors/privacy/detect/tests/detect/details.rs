@@ -599,3 +599,21 @@ fn names_and_headings_count_as_other_countries_write_them() {
 fn a_backslash_before_a_word_makes_no_pattern_of_a_password() {
     check_texts(&[r#"db.connect(password=r"«PASSWORD Tr0ub\dor&3»")"#, r#"check(password=r"\d{4}\w+")"#]);
 }
+
+#[test]
+fn a_hidden_name_stays_hidden_with_a_middle_name() {
+    let later = after("customer_name,plan\nJohn Smith,gold\nLowenna Kitto,free\n");
+    assert_eq!(
+        later("Call John A. Smith, John Adam Smith or Lowenna M Kitto."),
+        "Call [PERSON], [PERSON] or [PERSON]."
+    );
+    assert_eq!(later("Ask John A. Baker"), "Ask John A. Baker");
+}
+
+#[test]
+fn headings_count_in_their_less_usual_words() {
+    check_texts(&[
+        "Christian Name,birth,Ph,Address Line One,Secret Answer,Email\n«PERSON Ottokar»,«DATE_OF_BIRTH 02/11/1977»,\
+        «PHONE_NUMBER 4155550133»,«LOCATION The Old Forge»,«PASSWORD marmalade»,«EMAIL_ADDRESS q2@a.example»\n",
+    ]);
+}
