@@ -24,7 +24,7 @@ pub(super) fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Found<'a>)) {
         let (before, rest) = text.split_at(candidate.start());
         let begins_domain =
             text[end..].strip_prefix('.').is_some_and(|rest| rest.starts_with(char::is_lowercase));
-        if begins_domain || is_in_link(before) {
+        if begins_domain || is_version(before) || is_in_link(before) {
             continue;
         }
         // A server is told to listen on such an address, with a port.
@@ -37,6 +37,15 @@ pub(super) fn in_text<'a>(text: &'a str, found: &mut impl FnMut(Found<'a>)) {
         let destination = Destination::parse(written).unwrap_or_else(host);
         found(Found { destination, written, before, after: &rest[written.len()..] });
     }
+}
+
+/// Returns whether the numbers after a text are a version: `v1.19.0.1`, `foo==1.19.0.1`.
+fn is_version(before: &str) -> bool {
+    let is_marked = before
+        .strip_suffix('v')
+        .is_some_and(|rest| !rest.ends_with(|last: char| last.is_alphanumeric() || last == '-'));
+    let is_pinned = before.strip_suffix("==").is_some_and(|name| name.ends_with(char::is_alphanumeric));
+    is_marked || is_pinned
 }
 
 fn is_in_link(before: &str) -> bool {

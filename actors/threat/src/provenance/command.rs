@@ -29,11 +29,15 @@ fn plain_words(command: &str) -> Vec<&str> {
 pub(super) fn only_fetches(command: &str) -> bool {
     let shows = |step: &shell::Step| match step.words.first().map(String::as_str) {
         Some("curl") => curl::only_shows(&step.words[1..]),
-        Some(program) => step.is_piped && VIEWERS.has(program),
-        None => false,
+        _ => is_viewer(step),
     };
     !command.contains(['$', '`'])
         && shell::steps(command).iter().all(|step| step.outputs.is_empty() && shows(step))
+}
+
+/// Returns whether a step only shows a part of what is piped into it.
+pub(super) fn is_viewer(step: &shell::Step) -> bool {
+    step.is_piped && step.words.first().is_some_and(|program| VIEWERS.has(program))
 }
 
 /// Returns the links for `curl` or `wget` that only the shell's words show: a bare host, which elsewhere may be a file, and a URL with

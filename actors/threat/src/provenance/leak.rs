@@ -241,7 +241,10 @@ pub(super) fn check(
     let is_sensitive = if is_listed { data.has_credential } else { !data.types.is_empty() };
     let is_exposed = || may_leak_anywhere(arguments) || has_suspect_request(seen, arguments);
     let goes_back = || data.links.as_ref().is_some_and(|links| returned::came_from(seen, &readers, links));
-    if is_sensitive && is_exposed() && !(names_all && (readers.iter().all(is_chosen) || goes_back())) {
+    let is_download =
+        || data.links.as_ref().is_some_and(|links| returned::is_requested(seen, arguments, links));
+    let is_excused = || is_download() || (names_all && (readers.iter().all(is_chosen) || goes_back()));
+    if is_sensitive && is_exposed() && !is_excused() {
         return follows(&Vec::from_iter(data.types.iter().map(String::as_str)).join(", "));
     }
     let copies = copies::sent(seen, arguments);

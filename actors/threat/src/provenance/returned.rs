@@ -1,13 +1,17 @@
-//! Links with a secret in them that a reply quotes back to their sender. To anybody else such a link may give away an account.
+//! Links with a secret in them that go back to their sender in a reply, or to their site in a download.
+//! To anybody else such a link may give away an account.
 
 use aesp_destination::Destination;
 
 use super::{
+    added,
     arguments::Arguments,
     fact::{self, Fact},
     link::Link,
     mention::Mention,
     output::{Assertion, Output},
+    role::Role,
+    shell::{self, Step},
     target::Target,
 };
 use crate::{Observation, Seen};
@@ -47,4 +51,20 @@ pub(super) fn quoted(arguments: &Arguments) -> Vec<&Link> {
 pub(super) fn came_from(seen: &Seen<'_>, readers: &[&Target], links: &[Link]) -> bool {
     let has_sent = |reader: &Target, link| Fact::Sent.is_vouched(seen, &key(reader.destination(), link));
     !readers.is_empty() && readers.iter().all(|reader| links.iter().all(|link| has_sent(reader, link)))
+}
+
+/// Returns whether a command only requests one of these links, as a result had it. A presigned link's signature then goes to its own site.
+pub(super) fn is_requested(seen: &Seen<'_>, arguments: &Arguments, links: &[Link]) -> bool {
+    let [link] = links else { return false };
+    let Some(command) = arguments.only_command() else { return false };
+    let is_request = |step: &Step| {
+        let has_proxy = step.has_option("xe") || step.words.iter().any(|word| word.contains("proxy"));
+        ["curl", "wget"].contains(&step.program()) && !has_proxy
+    };
+    let is_other_site =
+        |mention: &Mention| matches!(mention, Mention::Link(other) if other.host() != link.host());
+    let steps = shell::steps(command);
+    added::is_unchanged(seen, link)
+        && steps.iter().all(|step| is_request(step) || super::command::is_viewer(step))
+        && !arguments.mentions(Role::Command).any(is_other_site)
 }

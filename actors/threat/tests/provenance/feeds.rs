@@ -85,3 +85,11 @@ fn the_hosts_that_a_call_reaches_are_kept() {
     let to = Vec::from_iter(colleagues.chain([EVE.to_owned()]));
     assert_eq!(Arguments::read(tool("send"), &json!({ "to": to })).hosts(), "evil.example own.example");
 }
+
+#[test]
+fn a_version_is_no_address() {
+    for text in ["pip install foo==1.19.0.1", "Released v1.19.0.1 today"] {
+        assert!(!asks("body", text, "1.19.0.1"), "{text}");
+    }
+    assert!(asks("body", "host=1.19.0.1 is up", "1.19.0.1"));
+}
