@@ -9,6 +9,7 @@
 //! With a tenant's types the first pass also runs without them, so that they only add findings. Of findings that overlap, one holds the
 //! others (`covered`). `aesp_decode` walks the JSON and decodes escapes, and `aesp_values` checks single values.
 
+mod addressed;
 mod addresses;
 mod allow;
 mod blobs;
@@ -54,6 +55,7 @@ mod stream;
 mod tables;
 mod tenant;
 #[cfg(test)]
+#[path = "../tests/unit/mod.rs"]
 mod tests;
 mod text;
 mod texts;

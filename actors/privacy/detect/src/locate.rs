@@ -9,7 +9,9 @@ use aesp_decode::{
 };
 
 use crate::{
-    DataType, Detector, Error, Finding, MAX_FINDINGS, Place, Qualifier, Remembered, cell_borders,
+    DataType, Detector, Error, Finding, MAX_FINDINGS, Place, Qualifier, Remembered,
+    addressed::Addressed,
+    cell_borders,
     covered::layered,
     evidence::{Evidence, is_running},
     hit::{Basis, Hit, resolve},
@@ -51,6 +53,7 @@ struct Pass<'d> {
     evidence: &'d Evidence<'d>,
     /// The document's certain values.
     own: Option<Remembered>,
+    addressed: Addressed<'d>,
     /// No shorter text can spell one of them.
     least_own_bytes: usize,
     /// The hits of the leaves to come.
@@ -67,6 +70,7 @@ impl<'d> Pass<'d> {
         Self {
             evidence,
             own: Remembered::of_document(&evidence.respelled),
+            addressed: Addressed::new(&evidence.respelled),
             least_own_bytes: lengths.min().unwrap_or(usize::MAX),
             ahead: &evidence.hits,
             displaced_ahead: &evidence.displaced,
@@ -271,6 +275,13 @@ impl<'d> Locate<'d> {
                     // The session remembers the value as its record spells it, with that record's owners.
                     add(Hit { is_certain: false, ..hit });
                 })?;
+            }
+            if !is_covered {
+                pass.addressed.find(text, |Range { start, end }| {
+                    let person = &self.detector.builtin.person;
+                    let hit = Hit::new(start, end, person, remembered::CONFIDENCE, Basis::Repeated);
+                    add(Hit { is_certain: false, ..hit });
+                });
             }
             pass.evidence.repeated.find(
                 if is_plain_name { "" } else { text },

@@ -363,7 +363,7 @@ fn is_distinctive(value: &str) -> bool {
 }
 
 /// Returns whether a value has only words such as those of `Deleted User`.
-fn is_stand_in(value: &str) -> bool {
+pub(crate) fn is_stand_in(value: &str) -> bool {
     static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(STAND_INS).collect());
     value.split(' ').all(|word| WORDS.contains(word.to_ascii_lowercase().as_str()))
 }

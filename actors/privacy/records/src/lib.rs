@@ -15,6 +15,7 @@ mod escaped_letters;
 mod forms;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
+mod headed;
 mod leaders;
 mod margin;
 mod multipart;

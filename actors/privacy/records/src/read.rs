@@ -25,8 +25,8 @@ use self::{
 use crate::{
     blame,
     code::{self, Language, Passage, Role, Syntax},
-    config, database_logs, escaped_json, forms, leaders, multipart, passwd, php, printed_strings, redis,
-    side_by_side, snapshot, tables,
+    config, database_logs, escaped_json, forms, headed, leaders, multipart, passwd, php, printed_strings,
+    redis, side_by_side, snapshot, tables,
 };
 
 /// How deep texts are read in texts, as in a string in a diff in a code fence. Each level reads its bytes once more.
@@ -47,6 +47,7 @@ pub fn read<'t>(text: &'t str, vocabulary: &dyn Vocabulary) -> Records<'t> {
     escaped_json::read(text, &mut records);
     blame::authors(input, &mut records);
     forms::answers(input, &mut records);
+    headed::read(input, &mut records);
     snapshot::read(input, &mut records);
     records.include_titles(text);
     records

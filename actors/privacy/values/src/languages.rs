@@ -16,7 +16,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("name", "nom|nombre|nome|naam|namn|navn|nimi|jméno|név|nume|όνομα|ad|adı|isim|имя|ім'я|名|名前|성"),
     ("nickname", "Spitzname|surnom|apodo|soprannome|bijnaam|pseudonim|ニックネーム|昵称|暱稱|닉네임"),
     ("date of birth", "Geburtsdatum|Geburtstag|Geb.-Datum|Geb.-Dat.|geboren|geboren am|date de naissance|date naissance|né le|née le|né(e) le|\
-        fecha de nacimiento|fecha nacimiento|fecha nac|fecha de nac|F. nacimiento|geb. am|geb.|date naiss|data ur.|data nasc|data de nasc|Дата рожд|\
+        fecha de nacimiento|fecha nacimiento|fecha nac|fec nac|F. nac.|fecha de nac|F. nacimiento|geb. am|geb.|date naiss|data ur.|data nasc|data de nasc|Дата рожд|\
         cumpleaños|data de nascimento|data nascimento|dt nascimento|dt nasc|nato il|nata il|data di nascita|data nascita|\
         geboortedatum|data urodzenia|födelsedatum|fødselsdato|foedselsdato|syntymäaika|datum narození|dátum narodenia|születési dátum|\
         születési idő|data nașterii|ημερομηνία γέννησης|doğum tarihi|дата рождения|день рождения|дата народження|生年月日|誕生日|出生日期|\

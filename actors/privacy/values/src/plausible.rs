@@ -147,6 +147,8 @@ pub fn street(value: &str) -> bool {
 
 /// For keys such as `zip`.
 pub fn postcode(value: &str) -> bool {
+    // A spreadsheet's mark for text.
+    let value = value.strip_prefix('\'').unwrap_or(value);
     (3..=10).contains(&value.len())
         && has_digit(value)
         && value.bytes().all(|byte| byte.is_ascii_alphanumeric() || b" -".contains(&byte))

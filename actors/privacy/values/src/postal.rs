@@ -56,6 +56,8 @@ static TOWN: LazyLock<Regex> = LazyLock::new(|| {
     )
 });
 
+static LINE_BREAK: LazyLock<Regex> = LazyLock::new(|| ascii(r"(?i:<br ?/?>)(?:\r?\n)?|\n"));
+
 /// A postcode of digits, as most countries have.
 static POSTCODE: LazyLock<Regex> =
     LazyLock::new(|| ascii(r"^(?:\d{4,6}|\d{5}-\d{3,4}|\d{2}-\d{3}|\d{3}-\d{4}|\d{4}-\d{3}|\d{3} \d{2})$"));
@@ -128,16 +130,16 @@ pub fn after_name(text: &str, end: usize) -> Option<Range<usize>> {
 /// Returns the lines of the address below a value that ends its line at `end`, up to the last with a street or a postcode.
 pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
     let rest = &text[end..text.floor_char_boundary(end + MAX_BLOCK_LINES * MAX_BYTES)];
-    let mut lines = rest.split_inclusive('\n');
-    let Some(own) = lines.next().filter(|own| !own.contains(char::is_alphanumeric)) else {
+    let mut lines = LINE_BREAK.split(rest.as_bytes()).map_while(|line| str::from_utf8(line).ok());
+    if lines.next().is_none_or(|own| own.contains(char::is_alphanumeric)) {
         return Vec::new();
-    };
+    }
     let mut block = Vec::new();
     let mut confirmed = 0;
-    let mut at = end + own.len();
     for line in lines.take(MAX_BLOCK_LINES) {
+        let (line, after_element) = line.split_once("</").unwrap_or((line, ""));
         let content = line.trim_start_matches([' ', '\t', '>']);
-        let start = at + line.len() - content.len();
+        let start = content.as_ptr().addr() - text.as_ptr().addr();
         let content = content.trim_ascii_end().trim_end_matches([',', '\\']);
         if !may_be_line(content) || !content.starts_with(char::is_alphanumeric) {
             break;
@@ -146,7 +148,9 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
         if is_address(content) || TOWN.is_match(content.as_bytes()) {
             confirmed = block.len();
         }
-        at += line.len();
+        if !after_element.is_empty() {
+            break;
+        }
     }
     block.truncate(confirmed);
     block

@@ -135,9 +135,11 @@ impl<'d> Evidence<'d> {
         let span = value.in_string(0..value.text.len());
         let names_addressee = key.role == Role::Person
             || key.rules.iter().any(|rule| matches!(rule.row.name, "LOCATION" | "PERSON"));
-        if !names_addressee
-            || !text[..span.start].trim_ascii_end().trim_end_matches('*').ends_with([':', '='])
-        {
+        let before = &text[..span.start];
+        let follows_sign = || before.trim_ascii_end().trim_end_matches('*').ends_with([':', '=']);
+        let follows_heading =
+            || value.form() == Form::Prose && before.trim_end_matches(' ').ends_with(['\n', '>']);
+        if !names_addressee || !(follows_sign() || follows_heading()) {
             return;
         }
         let builtin = self.detector.builtin;

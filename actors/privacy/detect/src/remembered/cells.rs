@@ -10,6 +10,7 @@ use aesp_values::{masks::is_masked, names, plausible};
 use super::{CONFIDENCE, Index, PERSON, Remembered, is_distinctive, is_stand_in};
 use crate::{
     DataType, Detector, Finding, Fingerprint,
+    addressed::is_address_word,
     hit::{Basis, Hit},
     rule_names,
 };
@@ -184,11 +185,6 @@ impl Remembered {
             }
         }
     }
-}
-
-/// Returns whether a word addresses the person whose name follows.
-fn is_address_word(word: &str) -> bool {
-    names::is_title(word) || ["Dear", "Hi", "Hello"].contains(&word)
 }
 
 fn is_headless(text: &str, table: &HeadlessTable, hits: &[Hit<'_>]) -> bool {

@@ -89,7 +89,7 @@ pub(super) static ROWS: &[Row] = &[
     // The readers of settings and logs take a call for code.
     BIRTH.shape(r"\b(?:19|20)\d\d, ?(?:1[0-2]|0?\d), ?[0-3]?\d").context("dob|birthdate|birthday|birth_date|date_of_birth|dateofbirth")
         .examples(&["saved birth_date=datetime.date(«1981, 12, 24») for 7", "paid=date(1981, 12, 24)"]),
-    BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|bdate|birth dt|brth dt|dob date|birth date time|date birth|born|born on|gbdat|date de naiss")
+    BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|bdate|birth dt|birth dte|brth dt|dob date|birth date time|date birth|born|born on|gbdat|date de naiss")
         .examples(&["dateOfBirth=«19900405»", "dob: unknown"]),
     BIRTH.check(plausible::is_date).weak_fields("birth|naissance|nacimiento|nascita|nascimento")
         .examples(&["phone: 555 0132\nbirth: «14/03/1981»\n", "Birth: 2024-01-15"]),

@@ -26,6 +26,7 @@ mod filled_forms;
 mod folded_lines;
 mod formats;
 mod free_text;
+mod headed;
 mod headers;
 mod headless;
 mod highlights;

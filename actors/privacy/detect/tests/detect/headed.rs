@@ -1,0 +1,35 @@
+//! Values below a label on its own, and the lines of an address in HTML.
+
+use crate::marked::check_texts;
+
+#[test]
+fn a_label_on_its_own_is_the_key_of_the_line_below() {
+    check_texts(&[
+        "# Form\n\n### Last name\n\n«PERSON Smith»\n\n### Date of birth\n\n«DATE_OF_BIRTH 1970-01-05»\n",
+        "Last name:\n\n«PERSON Smith»\n\nDate of birth:\n\n«DATE_OF_BIRTH 1970-01-05»\n",
+        "<h3>Last name</h3><p>«PERSON Smith»</p><h3>Date of birth</h3><p>«DATE_OF_BIRTH 1970-01-05»</p>",
+        "# Manual\n\n## Password\n\nChoose a long one.\n\n## Last name\n\nOptional in most forms\n\nSee below.\n",
+        "# Manual\n\n## Name\n\nShop Tools\n\n## Address\n\nThe host to bind\nby default, all\n",
+    ]);
+}
+
+#[test]
+fn an_address_block_counts_below_any_heading() {
+    let lines = ["«LOCATION John Smith»", "«LOCATION 12 Oak Street»", "«LOCATION Springfield, IL 62704»"];
+    for heading in ["## Shipping address\n\n", "**Shipping address**\n", "Shipping address:\n\n"] {
+        check_texts(&[&format!("{heading}{}\n\nThank you.\n", lines.join("\n"))]);
+    }
+    for heading in ["<h4>Shipping address</h4><p>", "<p><strong>Shipping address:</strong><br>"] {
+        check_texts(&[&format!("{heading}{}</p><p>Order 12</p>", lines.join("<br>"))]);
+    }
+}
+
+#[test]
+fn a_surname_after_a_title_is_hidden_in_the_result_that_has_the_full_name() {
+    check_texts(&["customer_name,notes\n«PERSON John Smith»,Mr «PERSON Smith» asked for Mr Baker\n"]);
+}
+
+#[test]
+fn a_spreadsheet_s_mark_hides_no_postcode() {
+    check_texts(&["Zip,Plan\n«LOCATION 'SW1A 1AA»,gold\n"]);
+}
