@@ -7,6 +7,8 @@ use ahash::AHashSet;
 
 use crate::{DataType, remembered::is_stand_in};
 
+const MAX_TITLE_BYTES: usize = "Hello".len();
+
 /// The words of a document's full names. Few documents address anybody, so they are collected when one does.
 pub(crate) struct Addressed<'d> {
     values: &'d [(&'d Arc<DataType>, String)],
@@ -21,12 +23,14 @@ impl<'d> Addressed<'d> {
 
     #[inline]
     pub(crate) fn find(&self, text: &str, mut found: impl FnMut(Range<usize>)) {
-        if !self.has_names {
+        if !self.has_names || text.len() < "Mr Li".len() {
             return;
         }
         for space in memchr::memchr_iter(b' ', text.as_bytes()) {
             let after = &text[space + 1..];
-            if !after.starts_with(char::is_uppercase) || !ends_with_address_word(&text[..space]) {
+            if !matches!(after.as_bytes(), [b'A'..=b'Z' | 0xc3.., ..])
+                || !ends_with_address_word(&text[..space])
+            {
                 continue;
             }
             let word = after.split(|sign: char| !sign.is_alphabetic() && sign != '-').next().unwrap_or(after);
@@ -47,8 +51,11 @@ fn full_names<'d>(values: &'d [(&'d Arc<DataType>, String)]) -> impl Iterator<It
 
 fn ends_with_address_word(text: &str) -> bool {
     let text = text.strip_suffix('.').unwrap_or(text);
-    let word = text.rsplit(|sign: char| !sign.is_alphabetic()).next().unwrap_or(text);
-    is_address_word(word)
+    let letters = text.bytes().rev().take(MAX_TITLE_BYTES + 1).take_while(u8::is_ascii_alphabetic).count();
+    let word = &text[text.len() - letters..];
+    (2..=MAX_TITLE_BYTES).contains(&letters)
+        && word.starts_with(|first: char| first.is_ascii_uppercase())
+        && is_address_word(word)
 }
 
 /// Returns whether a word addresses the person whose name follows.

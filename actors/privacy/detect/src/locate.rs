@@ -276,7 +276,7 @@ impl<'d> Locate<'d> {
                     add(Hit { is_certain: false, ..hit });
                 })?;
             }
-            if !is_covered {
+            if !is_covered && place == Place::Text {
                 pass.addressed.find(text, |Range { start, end }| {
                     let person = &self.detector.builtin.person;
                     let hit = Hit::new(start, end, person, remembered::CONFIDENCE, Basis::Repeated);

@@ -31,7 +31,8 @@ struct Answer<'t> {
 /// Adds each as a record of its own.
 pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
     let text = input.text;
-    if text.len() < "<h1>Name</h1>".len() {
+    // Most strings of JSON have one line and no markup.
+    if memchr::memchr2(b'\n', b'<', text.as_bytes()).is_none() {
         return;
     }
     let mut answers = in_lines(input);

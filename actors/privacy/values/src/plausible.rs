@@ -65,9 +65,12 @@ pub fn is_distinctive(value: &str) -> bool {
 pub fn name(value: &str) -> bool {
     let is_in_name =
         |sign: char| sign.is_ascii_alphabetic() || !sign.is_ascii() || " .,'-()\"".contains(sign);
+    // `Ravi s/o Kumar`
+    let has_relation =
+        || value.split(' ').all(|word| word.chars().all(is_in_name) || is_particle_in_name(word));
     let words = value.split([' ', ',', '.']).filter(|word| !word.is_empty());
     value.len() <= 128
-        && value.split(' ').all(|word| word.chars().all(is_in_name) || is_particle_in_name(word))
+        && (value.chars().all(is_in_name) || has_relation())
         && present(value)
         && words.enumerate().all(|(at, word)| at < 8 && !is_among(&NOT_IN_NAMES, word))
 }
