@@ -272,10 +272,11 @@ impl<'d> Evidence<'d> {
     fn repeat(&mut self, hit: Hit<'d>, value: &str) {
         let value = plain_spelling(hit.data_type, value);
         self.repeated.insert(&value, (hit.data_type, hit.confidence.min(REPEATED)));
-        if Arc::ptr_eq(hit.data_type, &self.detector.builtin.person)
-            && let Some(name) = aesp_values::names::bare(&value)
-        {
-            self.respelled.push((hit.data_type, name.into()));
+        if Arc::ptr_eq(hit.data_type, &self.detector.builtin.person) {
+            let bare = aesp_values::names::bare(&value);
+            let usual = aesp_values::names::in_running_text(bare.unwrap_or(&value));
+            let spellings = bare.map(String::from).into_iter().chain(usual);
+            self.respelled.extend(spellings.map(|name| (hit.data_type, name)));
         }
         // An e-mail address has its form in any letter case.
         if !Arc::ptr_eq(hit.data_type, &self.detector.builtin.mail) {

@@ -37,9 +37,12 @@ pub(crate) fn is_in_identifier(text: &str, hit: &Hit<'_>) -> bool {
     let from = text.ceil_char_boundary(start.saturating_sub(CODE_BYTES));
     let before = text[from..start].rsplit('\n').next().unwrap_or_default();
     let after = &near[end..];
+    // A closing tag of JSX begins no comment.
+    let before = before.strip_suffix('/').filter(|rest| rest.ends_with('<')).unwrap_or(before);
     let is_used = end - start > hit.end - hit.start
         || after.starts_with(['(', '.', '[', ')', '<', ':', ';'])
         || after.starts_with(" =")
+        || before.starts_with("import {")
         || before.ends_with(['.', '(', '<', '['])
         || ["class ", "struct ", "import ", "new ", "return ", "-> ", "= "]
             .iter()

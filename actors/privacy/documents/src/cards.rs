@@ -61,6 +61,16 @@ const PROPERTIES: [(&str, Meaning); 24] = [
     ("X-MS-OLK-SENDER", Meaning::Participant),
 ];
 
+/// Returns whether a line is a property of a card or a calendar. Its semicolons part no cells.
+#[must_use]
+pub fn is_card_property(line: &str) -> bool {
+    let is_known = |name| PROPERTIES.iter().any(|(known, _)| *known == name);
+    let is_no_label = |(head, value): (&str, &str)| {
+        head.contains('=') || !(head.contains([',', ' ']) || value.starts_with(' '))
+    };
+    property::name(line).is_some_and(is_known) && line.split_once(':').is_some_and(is_no_label)
+}
+
 pub(super) fn read(writer: &mut Writer<'_, '_>, range: Range<usize>) {
     let text = writer.text;
     if memchr2(b':', b';', &text.as_bytes()[range.clone()]).is_none() {

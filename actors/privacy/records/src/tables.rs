@@ -161,7 +161,10 @@ fn read_lines<'t>(
         let candidate = Candidate { line, rest, previous, above, vocabulary: input.vocabulary };
         above = Some(line);
         previous = line.text.trim_ascii();
-        if previous.is_empty() || previous.starts_with(['{', '}', '<']) {
+        if previous.is_empty()
+            || previous.starts_with(['{', '}', '<'])
+            || aesp_documents::is_card_property(previous)
+        {
             continue;
         }
         if let Some(range) =

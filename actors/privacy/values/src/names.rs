@@ -53,6 +53,22 @@ pub fn bare(value: &str) -> Option<&str> {
     (name.len() < value.len() && is_whole(name)).then_some(name)
 }
 
+/// Returns a name as running text has it, if that differs: `Ann Trew` for `Trew, Ann` and for `Ann Jane Trew`.
+#[must_use]
+pub fn in_running_text(name: &str) -> Option<String> {
+    let (given, surname) = match name.split_once(", ") {
+        Some((surname, given)) => (given.split(' ').next()?, surname),
+        None => {
+            let (given, rest) = name.split_once(' ')?;
+            let (middle, surname) = rest.split_once(' ')?;
+            middle.starts_with(char::is_uppercase).then_some((given, surname))?
+        }
+    };
+    let is_name =
+        |word: &str| word.len() > 1 && !is_title(word) && !is_among(&SUFFIXES, word.trim_end_matches('.'));
+    (is_name(given) && is_name(surname)).then(|| [given, " ", surname].concat())
+}
+
 /// Returns whether a name has several words in any letter case, or several letters of a script without spaces.
 #[must_use]
 pub fn is_whole(name: &str) -> bool {

@@ -129,7 +129,10 @@ impl Remembered {
         for range in previous.into_iter().chain(next) {
             let word = &text[range.clone()];
             if word.starts_with(char::is_uppercase)
-                && self.marked(word).is_some_and(|cell| index.is_person(cell.loose))
+                && [self.marked(word), self.fingerprint(word)]
+                    .into_iter()
+                    .flatten()
+                    .any(|one| index.is_person(one.loose))
                 && !is_stand_in(word)
             {
                 found(range, PERSON);

@@ -617,3 +617,40 @@ fn headings_count_in_their_less_usual_words() {
         «PHONE_NUMBER 4155550133»,«LOCATION The Old Forge»,«PASSWORD marmalade»,«EMAIL_ADDRESS q2@a.example»\n",
     ]);
 }
+
+#[test]
+fn a_name_is_found_in_its_usual_order_in_the_same_result() {
+    check_texts(&[
+        "customer_name,notes\n\"«PERSON Polglase, Tamsin»\",«PERSON Tamsin Polglase» asked\n",
+        "customer_name,notes\n«PERSON Tamsin Jane Polglase»,«PERSON Tamsin Polglase» asked\n",
+    ]);
+}
+
+#[test]
+fn a_short_name_in_capitals_stays_hidden_beside_a_surname_of_several_words() {
+    let later = after("first_name,last_name\nMarit,van der Berg\n");
+    assert_eq!(later("It was MARIT VAN DER BERG then"), "It was [PERSON] [PERSON] then");
+}
+
+#[test]
+fn a_hidden_surname_is_no_component_of_jsx() {
+    let code = "import { Button } from \"ui\";\n\nexport default function Save() {\n  return <Button onClick={save}>Save</Button>;\n}\n";
+    assert_eq!(after("last_name,plan\nButton,gold\n")(code), code);
+}
+
+#[test]
+fn each_card_of_a_file_is_one_record() {
+    for lines in [
+        "FN:Ann Trew@\r\nEMAIL:a@@v.example\r\nADR:;;1 Fore Street;Truro;;TR1 2AB;",
+        "N:Trew@;Ann;;;\r\nitem1.EMAIL;type=INTERNET:a@@v.example\r\nTEL;type=CELL:+44 20 7946 0958\r\nBDAY;value=date:1971-01-02\r\n\
+         item2.ADR;type=HOME:;;1 Fore Street;Truro;;TR1 2AB;",
+    ] {
+        let card =
+            |mark| format!("BEGIN:VCARD\r\nVERSION:3.0\r\n{}\r\nEND:VCARD\r\n", lines.replacen('@', mark, 2));
+        let text = ["a", "e", "i", "o", "u"].map(card).concat();
+        for finding in Detector::builtin().scan_text(&text, &Hints::default()).unwrap() {
+            let start = finding.span.start / card("a").len() * card("a").len();
+            assert_eq!(finding.record_span, start..start + card("a").trim_end().len(), "{finding:?}");
+        }
+    }
+}

@@ -100,6 +100,9 @@ fn margin_length(line: &str) -> Option<usize> {
 fn prefix_length(line: &str) -> Option<usize> {
     let head = &line[..line.floor_char_boundary(MAX_PREFIX_BYTES)];
     let mark = memchr::memrchr3(b':', b'>', b'[', head.as_bytes())?;
+    if aesp_documents::is_card_property(line) {
+        return None;
+    }
     let (prefix, rest) = line.split_at(mark + 1);
     if let Some(before) = prefix.strip_suffix("BEGIN:").or(prefix.strip_suffix("-[")) {
         return (!before.trim_ascii().is_empty()).then_some(before.len());
