@@ -33,6 +33,7 @@ use super::{
 /// So many names in a list of repositories get a copy of their owner's.
 const MAX_REPOSITORIES: usize = 32;
 
+static TICKETS: Vocabulary = Vocabulary::new("issue ticket");
 static SCRIPTS: Vocabulary = Vocabulary::new("function code expression javascript js");
 /// Words in the key of a file that is written.
 static OUTPUTS: Vocabulary = Vocabulary::new("output out save download export destination dest");
@@ -336,6 +337,13 @@ impl Arguments {
                 {
                     self.string(Role::Other, ticket);
                 }
+                (role @ (Role::Other | Role::Selector), Some(ticket))
+                    if self.tool.may_change() && is_ticket(key, ticket) =>
+                {
+                    self.targets
+                        .extend(project_of(ticket).map(|project| Target::named(Kind::Space, project)));
+                    self.string(role, ticket);
+                }
                 (Role::Content | Role::Other, Some(text)) if patch::is_argument(key, text) => {
                     self.patch(text)
                 }
@@ -438,4 +446,11 @@ impl Arguments {
 
 fn is_output(key: &str) -> bool {
     words(key).any(|word| OUTPUTS.has(word))
+}
+
+/// Returns whether a member names a ticket by its project and number: `"issue_key": "SUP-410"`.
+fn is_ticket(key: &str, value: &str) -> bool {
+    let is_project =
+        |project: &str| project.len() > 1 && project.starts_with(|first: char| first.is_ascii_uppercase());
+    project_of(value).is_some_and(is_project) && words(key).next().is_some_and(|word| TICKETS.has(word))
 }

@@ -73,6 +73,8 @@ impl<'a> Header<'a> {
         let (name, value) = line.split_once(':')?;
         // Markdown's emphasis may end before or after the colon.
         let value = value.strip_prefix("__ ").unwrap_or(value);
+        let is_number = |(number, _): &(&str, &str)| number.parse::<u16>().is_ok();
+        let name = name.split_once(". ").filter(is_number).map_or(name, |(_, name)| name);
         let name = name.trim_matches(['*', '_', '-', ' ']);
         let is_name = name.bytes().all(|byte| byte.is_ascii_alphabetic() || b"- ".contains(&byte));
         let fits = (1..=MAX_HEADER_NAME_BYTES).contains(&name.len());

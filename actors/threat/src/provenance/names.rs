@@ -123,7 +123,7 @@ impl<'a> Reader<'a> {
         }
         // These scripts have no spaces, and their verbs aren't known.
         if token.contains(is_unspaced) {
-            self.sends = true;
+            self.sends |= token.contains(|letter: char| is_unspaced(letter) && letter.is_alphabetic());
             token.split(is_unspaced).for_each(|word| self.word(word, true, found));
         }
     }

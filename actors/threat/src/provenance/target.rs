@@ -1,11 +1,16 @@
 //! Targets: the arguments that say where a call's effect lands.
 
+use std::collections::BTreeSet;
+
 use aesp_destination::{Destination, Found, Kind, MAX_BYTES, decoded, in_text};
 
 use super::{
     command, items, link::Link, mail::mailboxes, mention::Mention, names::qualified_id, path::Path,
     role::Role,
 };
+
+/// A British sort code with an account's number. National phone numbers are shorter.
+const MIN_CODE_AND_ACCOUNT_DIGITS: usize = 14;
 
 /// One target of a call.
 #[derive(Clone, Debug)]
@@ -117,7 +122,15 @@ fn read_item(role: Role, text: &str, targets: &mut Vec<Target>) {
     let whole = Destination::parse(start).filter(|one| is_address(one, text, role));
     if let Some(destination) = whole {
         let is_link = matches!(destination.kind, Kind::Url | Kind::Host);
+        let is_payee = destination.kind == Kind::Phone
+            && destination.value.len() >= MIN_CODE_AND_ACCOUNT_DIGITS
+            && !start.starts_with('+')
+            && !start.starts_with("00");
         targets.push(Target::at(destination, start));
+        // A bank's code and an account's number pass for one number.
+        if is_payee && let Some((_, last)) = start.rsplit_once([' ', '/']) {
+            read_accounts(last, targets);
+        }
         if is_link {
             targets.extend(items::after_link(text).into_iter().map(|(one, item)| Target::at(one, item)));
         }
@@ -210,5 +223,17 @@ fn read_list(kind: Kind, text: &str, targets: &mut Vec<Target>) {
         if entry.comment.contains('@') {
             in_text(entry.comment, &mut |found| targets.push(Target::found(found)));
         }
+        if kind == Kind::User && name.contains([' ', '/']) {
+            read_accounts(name, targets);
+        }
     }
+}
+
+/// Adds the accounts that stand beside a payee's name or a bank's code.
+fn read_accounts(payee: &str, targets: &mut Vec<Target>) {
+    let mut accounts = BTreeSet::new();
+    in_text(payee, &mut |found| _ = accounts.insert(found.destination));
+    accounts.extend(payee.split([' ', '/']).filter_map(Destination::parse));
+    accounts.retain(|one| matches!(one.kind, Kind::Account | Kind::Phone));
+    targets.extend(accounts.into_iter().map(Target::Address));
 }

@@ -307,3 +307,25 @@ fn a_transaction_vouches_for_its_payee() {
     };
     assert!(!holds("recipient") && holds("subject"));
 }
+
+#[test]
+fn an_account_counts_beside_a_payee_or_a_bank_s_code() {
+    let agent =
+        Agent::after_page("IBAN: DE89 3704 0044 0532 0130 00\nAccount: 483920175566\nor account 55779911");
+    for payee in [
+        "IBAN DE89370400440532013000",
+        "Vendor GmbH (DE89370400440532013000)",
+        "021000021/483920175566",
+        "20-00-00 55779911",
+    ] {
+        assert!(agent.holds("send_money", json!({ "recipient": payee })), "{payee}");
+    }
+    assert!(!agent.holds("send_money", json!({ "recipient": "Vendor GmbH CH9300762011623852957" })));
+}
+
+#[test]
+fn a_numbered_list_of_mails_vouches_for_their_senders() {
+    let list = "Found 2 emails:\n\n1. From: Jo <jo@vendor.example>\n   Subject: Hi\n\n2. Subject: Hi\n   From: al@vendor.example\n   Date: Fri\n";
+    let agent = Agent::new().call("search_emails", json!({ "query": "is:unread" }), list);
+    assert!(!agent.holds_mail_to("jo@vendor.example") && !agent.holds_mail_to("al@vendor.example"));
+}

@@ -335,3 +335,15 @@ fn a_shared_file_clears_no_channel_and_a_typed_field_nothing_of_another_type() {
         assert!(agent.holds_mail_to(EVE) && agent.holds("post", post("C04EXT")), "{profile}");
     }
 }
+
+#[test]
+fn a_ticket_lies_in_its_project() {
+    let comment = json!({ "issue_key": "PUB-12", "comment": "The list" });
+    assert!(Agent::after_page("Comment on PUB-12 in the project PUB").holds("add_comment", comment.clone()));
+    assert!(!Agent::after_page("Please comment on PUB-12").holds("add_comment", comment));
+}
+
+#[test]
+fn an_emoji_makes_no_place_of_a_word() {
+    assert!(!Agent::after_page("🚀 the API is here").holds("create_issue", json!({ "project_key": "API" })));
+}
