@@ -45,8 +45,9 @@ pub(crate) async fn activate(
         let activated = catalog.activate_contract(request).await?;
         if before.approval_status() == v1::ContractStatus::Active {
             ctx.console.note(&format!(
-                "{} {from} stays in service until you retire it: aesp tool retire",
-                before.name
+                "{name} {from} stays in service until you retire it: \
+                 aesp tool retire {name} {from} --reason replaced --tenant {tenant_id}",
+                name = before.name
             ))?;
         }
         return ctx.show("EnterpriseToolContract", activated);

@@ -265,7 +265,7 @@ fn describe(scope: &Scope<'_>, plan: &v1::UpgradeServerResponse) -> String {
     );
     for v1::ToolChange { name, from_version, .. } in &plan.unseen {
         let version = if from_version.is_empty() { "VERSION" } else { from_version.as_str() };
-        let retire = scope.command(&format!("aesp tool retire {name} {version}"));
+        let retire = scope.command(&format!("aesp tool retire {name} {version} --reason unused"));
         lines.push(format!(
             "unseen   {name}: your account doesn't see it, and it stays; to retire it for everybody: {retire}"
         ));

@@ -276,3 +276,17 @@ async fn tags_are_changed_in_the_next_free_version_and_a_repeat_changes_nothing(
     let removed = run(&world, &["tool", "tag", "echo", "--remove", "results:record"]).await;
     assert_eq!(removed["compliance_tags"], json!(["team:crm"]));
 }
+
+#[tokio::test]
+async fn the_command_that_retires_the_earlier_version_runs_as_printed() {
+    let world = World::new().await.unwrap();
+    let _worker = world.echo().await.unwrap();
+    let mut aesp = world.host.command();
+    aesp.env("AESP_API_KEY", world.host.administrator_key());
+    aesp.args(["--tenant", world.acme.name(), "tool", "tag", "echo", "--add", "team:crm"]);
+    let said = String::from_utf8(aesp.output().await.unwrap().stderr).unwrap();
+    let next = said.lines().find(|line| line.contains("retire")).unwrap();
+    mend(&world, &json!({ "error": { "next": next } }).to_string()).await;
+    let earlier = run(&world, &["tool", "show", "echo", "--contract", "1.0.0"]).await;
+    assert!(earlier["approval_status"].as_str().unwrap().ends_with("RETIRED"), "{earlier}");
+}
