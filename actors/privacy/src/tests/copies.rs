@@ -130,5 +130,5 @@ async fn the_certificate_and_the_warnings_name_what_can_still_be_reversed() {
     let warnings = erasure_warnings(ADA, &statement);
     let [birth, surname] = &warnings[..] else { panic!("{warnings:?}") };
     assert!(birth.contains("1 DATE_OF_BIRTH") && birth.contains("other identifiers"), "{birth}");
-    assert!(surname.contains("1 PERSON") && surname.contains("somebody else's"), "{surname}");
+    assert!(surname.contains("1 PERSON") && surname.contains("without this identifier"), "{surname}");
 }

@@ -436,5 +436,5 @@ fn a_value_in_two_columns_is_one_indicator() {
                  192.0.2.77,08 February 2026,c2.example,https\n";
     let intel = list(table).unwrap();
     assert_matches(&intel, &["192.0.2.75", "192.0.2.76", "192.0.2.77"], &[], table);
-    assert_eq!(counts(&intel), (3, 0));
+    assert_eq!(counts(&intel), (3, 1), "the name under `Host` is reported as unused");
 }
