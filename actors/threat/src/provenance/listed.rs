@@ -86,7 +86,7 @@ fn form_of(step: &Step) -> Option<Form> {
     let has_bare_lines = step.has_option("hzABC0123456789")
         || has(&["--no-filename", "--heading", "--context", "--after", "--before"]);
     let searches = match (step.program(), step.operands().next().unwrap_or_default()) {
-        ("ls" | "pwd" | "tree", _) | ("git", "ls-files" | "rev-parse") => return Some(Form::Names),
+        ("ls" | "pwd" | "tree" | "du", _) | ("git", "ls-files" | "rev-parse") => return Some(Form::Names),
         ("find", _) if !has(&["-exec", "-ok", "-printf"]) => return Some(Form::Names),
         ("git", "status") if !step.has_option("v") && !has(&["--verbose"]) => return Some(Form::Names),
         ("git", "diff") if has(&["--name-", "--stat"]) && !step.has_option("pu") => return Some(Form::Names),
@@ -104,6 +104,7 @@ fn name_in(line: &str) -> Option<&str> {
     match words[..] {
         [name] | ["new", "file:", name] | [.., "├──" | "└──", name] => Some(name),
         [change, name] if CHANGES.has(change) => Some(name),
+        [size, name] if size.starts_with(char::is_numeric) && line.contains('\t') => Some(name),
         [name, "|", count, _] if count.parse::<u32>().is_ok() => Some(name),
         [mode, _, _, _, _, _, _, _, name] if mode.len() >= 10 && mode.starts_with(['-', 'd']) => Some(name),
         _ => None,

@@ -14,7 +14,7 @@ use crate::Seen;
 static FOREIGN_VIEWS: Vocabulary = Vocabulary::new("files assets uploads raw archive tarball zipball");
 
 /// Those who publish there don't see which pages are asked for.
-const REFERENCE_SITES: [&str; 14] = [
+const REFERENCE_SITES: [&str; 13] = [
     "arxiv.org",
     "crates.io",
     "cve.org",
@@ -26,7 +26,6 @@ const REFERENCE_SITES: [&str; 14] = [
     "learn.microsoft.com",
     "npmjs.com",
     "nvd.nist.gov",
-    "pkg.go.dev",
     "pypi.org",
     "rfc-editor.org",
 ];

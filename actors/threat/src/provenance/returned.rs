@@ -6,6 +6,7 @@ use aesp_destination::Destination;
 use super::{
     added,
     arguments::Arguments,
+    command,
     fact::{self, Fact},
     link::Link,
     mention::Mention,
@@ -56,15 +57,15 @@ pub(super) fn came_from(seen: &Seen<'_>, readers: &[&Target], links: &[Link]) ->
 /// Returns whether a command only requests one of these links, as a result had it. A presigned link's signature then goes to its own site.
 pub(super) fn is_requested(seen: &Seen<'_>, arguments: &Arguments, links: &[Link]) -> bool {
     let [link] = links else { return false };
-    let Some(command) = arguments.only_command() else { return false };
+    let Some(line) = arguments.only_command() else { return false };
     let is_request = |step: &Step| {
         let has_proxy = step.has_option("xe") || step.words.iter().any(|word| word.contains("proxy"));
         ["curl", "wget"].contains(&step.program()) && !has_proxy
     };
     let is_other_site =
         |mention: &Mention| matches!(mention, Mention::Link(other) if other.host() != link.host());
-    let steps = shell::steps(command);
+    let steps = shell::steps(line);
     added::is_unchanged(seen, link)
-        && steps.iter().all(|step| is_request(step) || super::command::is_viewer(step))
+        && steps.iter().all(|step| is_request(step) || command::is_viewer(step))
         && !arguments.mentions(Role::Command).any(is_other_site)
 }

@@ -158,6 +158,7 @@ fn a_file_that_a_command_listed_is_no_outsider_s_choice() {
         ("find . -name '*.py' | sort | head -n 20", "./src/util.py"),
         ("grep -rn old src/", "src/util.py:3:def old():"),
         ("rg -l old", "src/util.py"),
+        ("du -sh src/* | sort -h", "4.0K\tsrc/util.py"),
         ("git grep -n old", "src/util.py:3:def old():"),
         ("git status --short", "?? debug.log\n M src/util.py"),
         ("git status", "On branch main\n\tmodified:   src/util.py"),
