@@ -283,7 +283,17 @@ async fn the_command_that_retires_the_earlier_version_runs_as_printed() {
     let _worker = world.echo().await.unwrap();
     let mut aesp = world.host.command();
     aesp.env("AESP_API_KEY", world.host.administrator_key());
-    aesp.args(["--tenant", world.acme.name(), "tool", "tag", "echo", "--add", "team:crm"]);
+    aesp.args([
+        "--output",
+        "table",
+        "--tenant",
+        world.acme.name(),
+        "tool",
+        "tag",
+        "echo",
+        "--add",
+        "team:crm",
+    ]);
     let said = String::from_utf8(aesp.output().await.unwrap().stderr).unwrap();
     let next = said.lines().find(|line| line.contains("retire")).unwrap();
     mend(&world, &json!({ "error": { "next": next } }).to_string()).await;
