@@ -65,7 +65,9 @@ impl Columns {
         if column.is_none() {
             infer(&mut profiles, rows, starts_with_provider);
         }
-        if let Some(row) = sample.first()
+        // A good row would not show what is wrong.
+        let is_odd = |row: &&Vec<Field<'_>>| row.iter().all(|field| Indicator::parse(&field.text).is_none());
+        if let Some(row) = sample.iter().find(is_odd).or(sample.first())
             && span.is_none()
             && !profiles.iter().any(|profile| profile.role.may_hold_indicators())
         {

@@ -3,6 +3,8 @@
 //! A comparison is dropped only if it restates or describes the value that is kept. If it narrows the value in a way that no call shows,
 //! as a subject narrows a sender, the whole conjunction is skipped.
 //!
+//! MISP's objects are the exception. It joins their attributes with `AND`, though each is marked for detection on its own.
+//!
 //! Source: STIX 2.1 §6, and the patterns that misp-stix writes (`misp2stix/misp_to_stix2.py`).
 
 use super::{
@@ -80,7 +82,43 @@ enum Role {
     Unknown,
 }
 
+/// What `AND` means in a pattern.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Joint {
+    /// All conditions hold, as STIX says.
+    Conditions,
+    /// They are the attributes of one of MISP's objects.
+    Attributes,
+}
+
 struct Conjunction<'a>(Vec<(Role, &'a str)>);
+
+/// Returns the entries that a conjunction stands for.
+pub(super) fn entries(comparisons: &[Comparison<'_>], joint: Joint) -> Vec<Entry> {
+    let attributes = if joint == Joint::Attributes { attributes(comparisons) } else { Vec::new() };
+    if attributes.is_empty() { vec![entry(comparisons)] } else { attributes }
+}
+
+/// Reads an object's values one by one, as those of MISP's own format are read. Returns none if it has a URL, a port or a digest, which
+/// the rest only describes.
+fn attributes(comparisons: &[Comparison<'_>]) -> Vec<Entry> {
+    let is_narrower = |role| {
+        matches!(role, Role::Value(Type::Url | Type::Digest) | Role::UrlPart | Role::Port | Role::SourcePort)
+    };
+    let is_mail = comparisons.iter().any(|comparison| comparison.path.starts_with("email-message:"));
+    if !is_mail && comparisons.iter().any(|comparison| is_narrower(comparison.role())) {
+        return Vec::new();
+    }
+    let read = |comparison: &Comparison<'_>| match comparison.role() {
+        _ if comparison.is_recipient() => Some(Entry::Other),
+        Role::Value(_) | Role::Source => Some(entry(&[*comparison])),
+        _ if comparison.path == "domain-name:resolves_to_refs.value" => {
+            Some(Entry::of(Type::Name.read(comparison.value)))
+        }
+        _ => None,
+    };
+    comparisons.iter().filter_map(read).collect()
+}
 
 pub(super) fn entry(comparisons: &[Comparison<'_>]) -> Entry {
     let all =
@@ -111,6 +149,11 @@ pub(super) fn entry(comparisons: &[Comparison<'_>]) -> Entry {
 }
 
 impl Comparison<'_> {
+    fn is_recipient(&self) -> bool {
+        let property = self.path.strip_prefix("email-message:");
+        matches!(property, Some("to_refs.value" | "cc_refs.value" | "bcc_refs.value"))
+    }
+
     fn role(&self) -> Role {
         let (object, property) = self.path.split_once(':').unwrap_or((self.path, ""));
         let is_digest =

@@ -8,7 +8,7 @@ use std::{
 };
 
 use super::{
-    conjunction::{self, Comparison},
+    conjunction::{self, Comparison, Joint},
     entry::{Entry, Type},
 };
 
@@ -39,14 +39,17 @@ struct Parser<'a> {
 }
 
 /// Returns an entry for each alternative of a pattern. A pattern with any other operator, or with a qualifier, is one entry.
-pub(super) fn entries(pattern: &str) -> Vec<Entry> {
+pub(super) fn entries(pattern: &str, joint: Joint) -> Vec<Entry> {
     let Some(tokens) = tokens(pattern) else { return vec![UNSUPPORTED] };
     let copies_left = tokens.len() * COPIES_PER_TOKEN;
     let mut parser = Parser { rest: &tokens, depth: 0, is_in_observation: false, copies_left };
     if let Some(alternatives) = parser.disjunction()
         && parser.rest.is_empty()
     {
-        return alternatives.iter().map(|comparisons| conjunction::entry(comparisons)).collect();
+        return alternatives
+            .iter()
+            .flat_map(|comparisons| conjunction::entries(comparisons, joint))
+            .collect();
     }
     let paths = Vec::from_iter(tokens.iter().filter_map(|token| match token {
         Token::Path(path) => Some(Comparison { path, value: "" }),

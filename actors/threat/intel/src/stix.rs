@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::{
+    conjunction::Joint,
     entry::Entry,
     pattern,
     reading::Reading,
@@ -51,7 +52,7 @@ struct Version {
     revoked: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     indicator_types: Option<Vec<String>>,
-    /// STIX 2.0 has the types here.
+    /// STIX 2.0 has the types here, and MISP the name of an object.
     #[serde(skip_serializing_if = "Option::is_none")]
     labels: Option<Vec<String>>,
     pattern: Option<String>,
@@ -79,7 +80,7 @@ pub(super) fn read(document: &[u8], reading: &mut Reading) -> Result<(), String>
         match (version.validity(), &version.pattern) {
             _ if !is_stix => reading.add(Entry::Other, &ALWAYS, &format_args!("{language} {id}"))?,
             (Some(valid), Some(text)) => {
-                for entry in pattern::entries(text) {
+                for entry in pattern::entries(text, version.joint()) {
                     reading.add(entry, &valid, text)?;
                 }
             }
@@ -93,6 +94,11 @@ pub(super) fn read(document: &[u8], reading: &mut Reading) -> Result<(), String>
 }
 
 impl Version {
+    fn joint(&self) -> Joint {
+        let is_object = self.labels.iter().flatten().any(|label| label.starts_with("misp:name="));
+        if is_object { Joint::Attributes } else { Joint::Conditions }
+    }
+
     fn validity(&self) -> Option<Validity> {
         let is_benign = self
             .indicator_types

@@ -130,19 +130,14 @@ impl Table {
         // A lone row of words may be an error message.
         let is_table =
             start.len() > position + 1 || first.iter().any(|cell| Role::of(cell).names_indicators());
-        if is_table && first.iter().all(is_heading) {
+        let in_comment = headings_in_comment(text, delimiter, first.len());
+        let is_clear = |row: &StringRecord| are_clear_headings(&Vec::from_iter(row));
+        // Below a comment with clear headings, a row of other words is a damaged entry.
+        let is_entry = in_comment.as_ref().is_some_and(is_clear) && !is_clear(first);
+        if is_table && !is_entry && first.iter().all(is_heading) {
             return Self { csv, headings: names(first), heading_row: Some(position) };
         }
-        let comments = Vec::from_iter(text::lines(text).take_while(|line| !text::is_entry(line)));
-        let filled = comments.into_iter().rev().filter(|line| !line.is_empty());
-        let mut rows = filled.take(HEADING_COMMENTS).filter_map(|line| comment_row(line, delimiter));
-        let is_no_sentence = |row: &StringRecord| {
-            row.iter().all(|cell| count_words(cell) <= HEADING_WORDS)
-                || are_clear_headings(&Vec::from_iter(row))
-        };
-        let headings =
-            rows.find(|row| row.len() == first.len() && row.iter().all(is_heading) && is_no_sentence(row));
-        Self { csv, headings: headings.as_ref().map(names).unwrap_or_default(), heading_row: None }
+        Self { csv, headings: in_comment.as_ref().map(names).unwrap_or_default(), heading_row: None }
     }
 
     pub(super) fn has_headings(&self) -> bool {
@@ -258,6 +253,17 @@ impl Csv {
     }
 }
 
+/// Returns the nearest comment above the first row that has a heading for each column.
+fn headings_in_comment(text: &str, delimiter: char, columns: usize) -> Option<StringRecord> {
+    let comments = Vec::from_iter(text::lines(text).take_while(|line| !text::is_entry(line)));
+    let filled = comments.into_iter().rev().filter(|line| !line.is_empty());
+    let mut rows = filled.take(HEADING_COMMENTS).filter_map(|line| comment_row(line, delimiter));
+    let is_no_sentence = |row: &StringRecord| {
+        row.iter().all(|cell| count_words(cell) <= HEADING_WORDS) || are_clear_headings(&Vec::from_iter(row))
+    };
+    rows.find(|row| row.len() == columns && row.iter().all(is_heading) && is_no_sentence(row))
+}
+
 /// Returns the cells of a comment such as `# id,url` or `# Fields: id,url`.
 fn comment_row(line: &str, delimiter: char) -> Option<StringRecord> {
     let content = line.trim_start_matches(['#', ';', '!', '/']);
@@ -277,6 +283,7 @@ fn is_heading(cell: &str) -> bool {
     !cell.starts_with(|c: char| c.is_ascii_digit())
         && cell.chars().all(|c| c.is_alphanumeric() || " _-./()#%?:".contains(c))
         && Indicator::parse(cell).is_none()
+        && (count_words(cell) < 2 || cell.split_whitespace().any(|word| Indicator::parse(word).is_none()))
 }
 
 fn names(headings: &StringRecord) -> Vec<String> {

@@ -150,3 +150,33 @@ fn a_benign_indicator_of_stix_2_0_is_ignored() {
         bundle(&[labelled(1, "good.example", "benign"), labelled(2, "bad.example", "malicious-activity")]);
     assert_matches(&intel, &["bad.example"], &["good.example"], "the labels");
 }
+
+#[test]
+fn each_attribute_of_one_of_misp_s_objects_counts() {
+    let check = |pattern: &str, hits: &[&str], misses: &[&str]| {
+        let intel = bundle(&[indicator(1, pattern, json!({ "labels": ["misp:name=\"any\""] }))]);
+        assert_eq!(intel.status()[0].skipped, 0, "{pattern}");
+        assert_matches(&intel, hits, misses, pattern);
+    };
+    check(
+        &format!(
+            "[{NAME} AND domain-name:x_misp_hostname = 'x.a.example' \
+             AND domain-name:resolves_to_refs[*].value = '192.0.2.1']"
+        ),
+        &["a.example", "x.a.example", "192.0.2.1"],
+        &[],
+    );
+    check(
+        "[email-message:to_refs[0].value = 'bob@b.example' AND email-message:from_ref.value = 'eve@a.example' \
+         AND email-message:subject = 'Invoice']",
+        &["eve@a.example"],
+        &["bob@b.example"],
+    );
+    check(&format!("[({FROM}) AND ({TO})]"), &["192.0.2.1", "192.0.2.9"], &[]);
+    check(&format!("[{TO} AND network-traffic:dst_port = '81']"), &["192.0.2.1:81"], &["192.0.2.1"]);
+    check(
+        "[url:value = 'a.example/x' AND url:x_misp_domain = 'a.example']",
+        &["a.example/x"],
+        &["a.example"],
+    );
+}

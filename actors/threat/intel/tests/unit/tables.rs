@@ -438,3 +438,18 @@ fn a_value_in_two_columns_is_one_indicator() {
     assert_matches(&intel, &["192.0.2.75", "192.0.2.76", "192.0.2.77"], &[], table);
     assert_eq!(counts(&intel), (3, 1), "the name under `Host` is reported as unused");
 }
+
+#[test]
+fn an_odd_first_row_is_not_taken_for_the_headings() {
+    let good = "a.example,Possible C2\nb.example,Possible C2\nc.example,Possible C2\n";
+    for start in ["#domain,ioc\nx.example y.example", "x.example y.example", "#domain,ioc\nunknown"] {
+        let intel = list(format!("{start},Possible C2\n{good}")).unwrap();
+        assert_matches(&intel, &["a.example", "c.example"], &[], start);
+    }
+}
+
+#[test]
+fn a_table_without_a_clear_column_quotes_a_row_that_has_no_indicator() {
+    let error = list("a.example,1\nsorry,2\nlater,3\nagain,4\n").err().unwrap();
+    assert!(error.contains("sorry"), "{error}");
+}
