@@ -10,6 +10,7 @@ mod asked;
 mod conflicts;
 mod covers;
 mod entries;
+mod events;
 mod lists;
 mod ownership;
 mod sides;
@@ -125,6 +126,7 @@ impl Owners {
         if !look_up.is_streamed {
             sole::link(&mut owners.values, raw, &parties);
             entries::link(&mut owners.values, &parties);
+            events::link(&mut owners.values, raw, &parties);
         }
         asked::link(&mut owners.values, &parties, &look_up.subjects, |finding| {
             look_up.types.contains(&finding.data_type.name)

@@ -80,3 +80,41 @@ async fn whole_records_leave_nothing_to_count() {
     let found = unlinked_values(&fixture.store, TENANT, fixture.subject(ADA).await).await.unwrap();
     assert!(found.omission().is_none() && found.sessions.is_empty(), "{found:?}");
 }
+
+#[tokio::test]
+async fn an_event_s_description_goes_with_those_who_take_part() {
+    let event = |attendee: &str, day: u8| {
+        format!(
+            "BEGIN:VEVENT\r\nORGANIZER:mailto:desk@example.org\r\nATTENDEE:mailto:{attendee}\r\n\
+             DESCRIPTION:Date of birth: 1961-03-{day}\r\nEND:VEVENT\r\n"
+        )
+    };
+    let calendar =
+        format!("BEGIN:VCALENDAR\r\n{}{}END:VCALENDAR\r\n", event(ADA, 14), event("bob@example.org", 15));
+    assert_eq!(
+        left_after_her_erasure(&calendar).await,
+        ["1961-03-15", "bob@example.org", "desk@example.org"]
+    );
+}
+
+#[tokio::test]
+async fn the_values_below_headings_go_with_the_only_address() {
+    let form =
+        format!("# Form\n\n## Email\n\n{ADA}\n\n## Last name\n\nByron\n\n## Date of birth\n\n1961-03-14\n");
+    assert_eq!(left_after_her_erasure(&form).await, [""; 0]);
+}
+
+/// Returns the values of a text whose tokens can be reversed after Ada's erasure, in alphabetical order.
+async fn left_after_her_erasure(text: &str) -> Vec<String> {
+    let fixture = Fixture::new().await;
+    let seen = fixture.tokenized(SESSION, &json!({ "text": text })).await;
+    fixture.erase(ADA).await.unwrap();
+    let seen = seen["text"].as_str().unwrap();
+    let mut left = std::collections::BTreeSet::new();
+    for (start, _) in seen.match_indices('<') {
+        let token = seen[start..].split_inclusive('>').next().unwrap();
+        let restored = fixture.restored(SESSION, json!(token).to_string().as_bytes()).await;
+        left.extend(restored.ok().map(|value| value.as_str().unwrap().to_owned()));
+    }
+    Vec::from_iter(left)
+}

@@ -194,6 +194,11 @@ impl Hold {
                 if let Some(warning) = aesp_privacy::identifier_warning(&subject) {
                     ctx.console.note(&warning)?;
                 }
+                if !subject.is_empty() {
+                    ctx.console.note(
+                        "The hold keeps whole results. Until it is released, it blocks the erasure of everybody who is in one with this subject.",
+                    )?;
+                }
                 let request = v1::PlaceLegalHoldRequest {
                     tenant_id,
                     principal_id: principal,
