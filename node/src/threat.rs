@@ -140,9 +140,12 @@ impl Host for Node {
         incident: Option<v1::Incident>,
     ) -> Result<(), Error> {
         let v1::Incident { incident_id, title, severity, subject, .. } = incident.unwrap_or_default();
+        let view = self.propagation.views.get(tenant).await?;
+        let id = subject.strip_prefix("principal:").and_then(|id| id.parse().ok());
+        let principal_name = id.and_then(|id| view.identity.principal(id)).map(|one| one.name.to_string());
         let document = json!({
             "action_id": measure.id, "tenant_id": tenant, "by": measure.by,
-            "incident_id": incident_id, "severity": severity, "subject": subject,
+            "incident_id": incident_id, "severity": severity, "subject": subject, "principal_name": principal_name,
         });
         let message = DirectMessage {
             to: String::new(),

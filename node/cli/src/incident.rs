@@ -91,17 +91,13 @@ impl Incident {
 }
 
 fn show(ctx: &Context, incident: &v1::Incident) -> Result<(), Failure> {
-    let mut shown = render::to_json("Incident", incident)?;
     if ctx.console.format == Format::Json {
-        return ctx.console.value(&shown);
+        return ctx.console.value(&render::to_json("Incident", incident)?);
     }
+    let told = v1::Incident { timeline: story(incident), ..incident.clone() };
+    let mut shown = render::to_json("Incident", &told)?;
     insert_names(&mut shown, &incident.names);
-    let mut timeline = shown["timeline"].take();
-    for (row, entry) in timeline.as_array_mut().into_iter().flatten().zip(&incident.timeline) {
-        if let Some(text) = describe_finding(entry, &incident.findings) {
-            row["text"] = text.into();
-        }
-    }
+    let timeline = shown["timeline"].take();
     let mut findings = shown["findings"].take();
     if let Some(fields) = shown.as_object_mut() {
         fields.retain(|name, _| !["timeline", "findings", "findings_note", "names"].contains(&name.as_str()));
@@ -121,19 +117,37 @@ fn show(ctx: &Context, incident: &v1::Incident) -> Result<(), Failure> {
     ctx.console.table(timeline.as_array().map_or(&[], Vec::as_slice), TIMELINE)
 }
 
-/// Says what was found, if the entry is one of the findings. The stored timeline names no tool or target, since it outlives erasure.
-fn describe_finding(entry: &v1::IncidentEntry, findings: &[v1::IncidentFinding]) -> Option<String> {
-    if entry.kind != "finding" {
-        return None;
-    }
-    let found = findings.iter().find(|found| entry.event_ids.contains(&found.event_id))?;
+/// Returns the timeline with a row for each finding. The stored one names no tool or target, since it outlives erasure.
+fn story(incident: &v1::Incident) -> Vec<v1::IncidentEntry> {
+    let is_told = |entry: &v1::IncidentEntry| {
+        entry.kind == "finding"
+            && incident.findings.iter().any(|found| entry.event_ids.contains(&found.event_id))
+    };
+    let mut rows = Vec::from_iter(incident.findings.iter().map(|found| v1::IncidentEntry {
+        at_ms: found.at_ms,
+        kind: "finding".into(),
+        text: describe_finding(found),
+        by: String::new(),
+        event_ids: vec![found.event_id.clone()],
+    }));
+    rows.extend(incident.timeline.iter().filter(|entry| !is_told(entry)).cloned());
+    rows.sort_by_key(|row| row.at_ms);
+    rows
+}
+
+/// Says what was found, and what became of the call.
+fn describe_finding(found: &v1::IncidentFinding) -> String {
     let mut text = found.finding.clone();
     for (word, value) in [(" in ", &found.tool), (": ", &found.target)] {
         if !value.is_empty() {
             text.extend([word, value.as_str()]);
         }
     }
-    Some(text)
+    match found.reason.split_once(": ") {
+        Some(("the call is flagged", _)) => format!("{text} (this didn't hold the call)"),
+        Some((fate, _)) if fate.starts_with("the call is ") => format!("{text} ({fate})"),
+        _ => text,
+    }
 }
 
 /// Replaces the id of each incident's principal with its name, if the caller may read that.
@@ -162,5 +176,41 @@ fn insert_names(value: &mut Value, names: &HashMap<String, String>) {
         Value::Array(items) => items.iter_mut().for_each(|item| insert_names(item, names)),
         Value::Object(fields) => fields.values_mut().for_each(|field| insert_names(field, names)),
         _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_finding_has_one_row_that_says_what_became_of_its_call() {
+        let finding = |at_ms: i64, fate: &str| v1::IncidentFinding {
+            event_id: format!("evt_{at_ms}"),
+            at_ms,
+            finding: "destination".into(),
+            tool: "send".into(),
+            target: "eve@evil.example".into(),
+            reason: format!("the call is {fate}: a mail named it"),
+            ..Default::default()
+        };
+        let entry = |at_ms, kind: &str, event: &str| v1::IncidentEntry {
+            at_ms,
+            kind: kind.into(),
+            text: kind.into(),
+            event_ids: vec![event.into()],
+            ..Default::default()
+        };
+        let incident = v1::Incident {
+            findings: vec![finding(1, "held"), finding(3, "flagged")],
+            timeline: vec![entry(2, "alert", "evt_1"), entry(3, "finding", "evt_3")],
+            ..Default::default()
+        };
+        let expected = [
+            "destination in send: eve@evil.example (the call is held)",
+            "alert",
+            "destination in send: eve@evil.example (this didn't hold the call)",
+        ];
+        assert_eq!(Vec::from_iter(story(&incident).into_iter().map(|row| row.text)), expected);
     }
 }
