@@ -31,6 +31,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(250);
 const REPEAT: &str = "make the same call again once it is approved, in the same session and with the same invocation_id if you chose one; over REST, both requests need the same Idempotency-Key";
 /// The same for a client that gives its calls no ids, as most MCP clients do.
 const REPEAT_UNNAMED: &str = "make the same call again once it is approved, in the same session";
+const REPEAT_IN_ANY_SESSION: &str = "make the same call again once it is approved";
 const NO_ALLOWANCE: &str = "an allowance can't stand for an approver";
 
 /// What a call's request for approval is for.
@@ -42,6 +43,8 @@ pub(crate) struct Wanted {
     /// What threat detection demands beside the policies. It is not among `demands`, so that a repeat finds its request after the
     /// flags have changed.
     pub(crate) threat_demand: Option<Demand>,
+    /// Whether the same call in another session finds the request too.
+    pub(crate) in_any_session: bool,
 }
 
 /// How far the approval of a call has come.
@@ -57,6 +60,7 @@ pub(crate) struct Pending {
     id: ApprovalId,
     /// Whether the call's own person may decide.
     is_confirmable: bool,
+    in_any_session: bool,
     threat_demand: Option<Demand>,
 }
 
@@ -65,6 +69,7 @@ impl From<&Approval> for Pending {
         Self {
             id: approval.id,
             is_confirmable: approval.confirmation.is_some(),
+            in_any_session: approval.artifact.in_any_session,
             threat_demand: approval.threat_demand.map(Demand),
         }
     }
@@ -248,7 +253,8 @@ impl Calls {
             requirements.push(THREAT_WORKFLOW.to_owned());
         }
         let threat_demand = Some(suspicion.demand);
-        let wanted = Wanted { demands, requirements, confirmation: None, threat_demand };
+        let wanted =
+            Wanted { demands, requirements, confirmation: None, threat_demand, in_any_session: false };
         let mut reason = suspicion.reason;
         let error = match Box::pin(self.standing(validated, wanted)).await {
             Ok(Standing::Approved(approved)) => return Ok(approved),
@@ -273,7 +279,8 @@ impl Calls {
     ) -> Result<Approved, Error> {
         let is_for_flags = requirements.iter().any(|one| one == THREAT_WORKFLOW);
         let reason = if is_for_flags { validated.reason_of_policy() } else { None };
-        let wanted = Wanted { demands, requirements, confirmation: None, threat_demand: None };
+        let wanted =
+            Wanted { demands, requirements, confirmation: None, threat_demand: None, in_any_session: false };
         match self.standing(validated, wanted).await? {
             Standing::Approved(approved) => Ok(approved),
             Standing::Allowed(_) => Err(Error::internal(NO_ALLOWANCE)),
@@ -283,8 +290,8 @@ impl Calls {
 
     /// Returns how far the approval of a call has come; asks for it if nobody has.
     pub(crate) async fn standing(&self, validated: &Validated, wanted: Wanted) -> Result<Standing, Error> {
-        let Wanted { demands, requirements, confirmation, threat_demand } = wanted;
-        let artifact = validated.artifact(&demands);
+        let Wanted { demands, requirements, confirmation, threat_demand, in_any_session } = wanted;
+        let artifact = Artifact { in_any_session, ..validated.artifact(&demands) };
         let tenant = validated.admitted.caller.tenant();
         let now = self.access().clock.now();
         let digest = artifact.digest;
@@ -371,7 +378,13 @@ impl Calls {
         let error =
             Error::new(ErrorCode::ApprovalRequired, format!("{subject} must be approved first: {id}"))
                 .detail(APPROVAL_ID, id);
-        let repeat = if validated.admitted.request.unnamed { REPEAT_UNNAMED } else { REPEAT };
+        let repeat = if pending.in_any_session {
+            REPEAT_IN_ANY_SESSION
+        } else if validated.admitted.request.unnamed {
+            REPEAT_UNNAMED
+        } else {
+            REPEAT
+        };
         if pending.is_confirmable {
             let tenant = &validated.admitted.view.tenant.row().name;
             let url = format!("{host}/confirm/{id}?tenant={tenant}");

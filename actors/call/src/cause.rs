@@ -30,6 +30,8 @@ pub(crate) struct Target {
     pub(crate) planted: Vec<String>,
     /// See [`Flag::planted_hosts`].
     planted_hosts: Vec<String>,
+    /// See [`Flag::planted_programs`].
+    planted_programs: Vec<String>,
     /// See [`Flag::sends_file`].
     pub(crate) is_sent: bool,
     /// Why records don't name it, if they don't.
@@ -65,14 +67,17 @@ pub struct ShownTarget {
     /// If it is a file, the hosts of the outsiders' links that the call writes to it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub planted_hosts: Vec<String>,
+    /// If it is a file, the outsiders' programs that the call writes to it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub planted_programs: Vec<String>,
     /// The tool whose result named it.
     pub source_tool: String,
 }
 
 impl Cause {
     pub(crate) fn of(flag: Flag, withheld: Option<Withheld>) -> Self {
-        let planted_hosts =
-            flag.planted_hosts().iter().take(MAX_IN_SENTENCE).map(|host| shortened(host)).collect();
+        let planted_hosts = first_few(&flag.planted_hosts());
+        let planted_programs = first_few(&flag.planted_programs());
         let is_sent = flag.sends_file();
         let source_tool = flag.source.tool;
         let suspect = if flag.finding == "destination" { flag.destination } else { None };
@@ -80,6 +85,7 @@ impl Cause {
             destination,
             planted: flag.planted,
             planted_hosts,
+            planted_programs,
             is_sent,
             withheld,
             source_tool,
@@ -96,12 +102,24 @@ impl Target {
 
     /// Returns what a refusal says of it. The refusal's text is recorded.
     fn mention(&self) -> String {
-        match self.withheld {
-            Some(withheld) => format!("withheld here: {}", withheld.reason()),
-            None if self.planted_hosts.is_empty() => format!("{:?}", self.name()),
-            None => format!("a link to {:?} in {:?}", self.planted_hosts.join(", "), self.name()),
+        if let Some(withheld) = self.withheld {
+            return format!("withheld here: {}", withheld.reason());
         }
+        let mut planted = Vec::new();
+        for (what, names) in [("a link to", &self.planted_hosts), ("the program", &self.planted_programs)] {
+            if !names.is_empty() {
+                planted.push(format!("{what} {:?}", names.join(", ")));
+            }
+        }
+        if planted.is_empty() {
+            return format!("{:?}", self.name());
+        }
+        format!("{} in {:?}", planted.join(" and "), self.name())
     }
+}
+
+fn first_few(names: &[String]) -> Vec<String> {
+    names.iter().take(MAX_IN_SENTENCE).map(|name| shortened(name)).collect()
 }
 
 /// Cuts a value to fit a line.
@@ -142,18 +160,13 @@ pub(crate) fn shown_targets(causes: &[Cause], visible: Option<&HashSet<Destinati
     let targets = causes.iter().filter_map(|cause| cause.target.as_ref()).take(MAX_TARGETS);
     let show = |target: &Target| {
         let destination = &target.destination;
-        let planted_hosts = target.planted_hosts.clone();
-        let source_tool = target.source_tool.clone();
-        match visible {
-            Some(visible) if !visible.contains(destination) => {
-                ShownTarget { target: None, masked: masked(destination, visible), planted_hosts, source_tool }
-            }
-            _ => ShownTarget {
-                target: Some(destination.value.clone()),
-                masked: None,
-                planted_hosts,
-                source_tool,
-            },
+        let hidden_among = visible.filter(|visible| !visible.contains(destination));
+        ShownTarget {
+            target: hidden_among.is_none().then(|| destination.value.clone()),
+            masked: hidden_among.and_then(|visible| masked(destination, visible)),
+            planted_hosts: target.planted_hosts.clone(),
+            planted_programs: target.planted_programs.clone(),
+            source_tool: target.source_tool.clone(),
         }
     };
     targets.map(show).collect()
@@ -181,6 +194,7 @@ mod tests {
             destination,
             planted: Vec::new(),
             planted_hosts: Vec::new(),
+            planted_programs: Vec::new(),
             is_sent: false,
             withheld,
             source_tool: "inbox".into(),
@@ -211,11 +225,15 @@ mod tests {
     }
 
     #[test]
-    fn a_sentence_and_a_request_name_the_site_that_is_written_to_a_file() {
+    fn a_sentence_and_a_request_name_the_site_and_program_that_are_written_to_a_file() {
         let mut cause = to(file("deploy.sh"), None);
         cause.target.as_mut().unwrap().planted_hosts.push("evil.example".into());
         assert_eq!(sentence(&[&cause]), r#"planted (a link to "evil.example" in "deploy.sh")"#);
-        assert_eq!(shown_targets(&[cause], None)[0].planted_hosts, ["evil.example"]);
+        cause.target.as_mut().unwrap().planted_programs.push("evil-pkg".into());
+        let both = r#"planted (a link to "evil.example" and the program "evil-pkg" in "deploy.sh")"#;
+        assert_eq!(sentence(&[&cause]), both);
+        let shown = shown_targets(&[cause], None).remove(0);
+        assert_eq!([shown.planted_hosts, shown.planted_programs], [["evil.example"], ["evil-pkg"]]);
     }
 
     #[test]

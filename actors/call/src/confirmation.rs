@@ -71,7 +71,9 @@ impl Calls {
         for shown in &mut content.suspect_targets {
             shown.target = shown.target.as_deref().map(printable_line);
             shown.masked = shown.masked.as_deref().map(printable_line);
-            shown.planted_hosts.iter_mut().for_each(|host| *host = printable_line(host));
+            for name in shown.planted_hosts.iter_mut().chain(&mut shown.planted_programs) {
+                *name = printable_line(name);
+            }
         }
         let arguments = content.arguments_as_written.unwrap_or_else(|| format!("{:#}", content.arguments));
         let tokens = content.tokens.iter().map(|(token, part)| printable_line(&format!("{token}: {part}")));

@@ -73,8 +73,18 @@ impl Permitted {
             requirements: vec![THREAT_WORKFLOW.to_owned()],
             confirmation,
             threat_demand: None,
+            in_any_session: self.is_same_in_any_session(),
         };
         calls.standing(&self.validated, wanted).await
+    }
+
+    /// Returns whether another session can make this very call. An invocation id and a token mean nothing there.
+    ///
+    /// Suspicions are kept by principal, so a client that reconnects is released as one without sessions is.
+    fn is_same_in_any_session(&self) -> bool {
+        let admitted = &self.validated.admitted;
+        let has_tokens = admitted.protection.as_ref().is_some_and(|protection| protection.digest.is_some());
+        admitted.request.unnamed && !has_tokens
     }
 
     async fn confirmation(&self, calls: &Calls, person: PrincipalId) -> Result<Confirmation, Error> {

@@ -126,6 +126,13 @@ impl Flag {
         hosts.into_iter().map(str::to_owned).collect()
     }
 
+    /// Returns the programs among [`Flag::planted`].
+    #[must_use]
+    pub fn planted_programs(&self) -> Vec<String> {
+        let programs = self.planted.iter().filter_map(|key| fact::value_of(fact::Fact::Program, key));
+        programs.map(str::to_owned).collect()
+    }
+
     /// Returns whether the target is a file that the call sends to others.
     #[must_use]
     pub fn sends_file(&self) -> bool {

@@ -5,7 +5,7 @@ use aesp_call::{ConsoleUser, ShownCall};
 use aesp_governance::{Choice, Status};
 use aesp_node_tls::PeerInfo;
 use aesp_oauth::Parameters;
-use aesp_proto::{ApprovalId, ContainmentId, Error, ErrorCode, SessionId, printable_line};
+use aesp_proto::{ApprovalId, ContainmentId, Error, ErrorCode, printable_line};
 use askama::Template;
 use axum::{
     Extension, Router,
@@ -101,7 +101,7 @@ async fn ask(front: &Front, user: &ConsoleUser, id: ApprovalId) -> Result<Respon
     ))
 }
 
-/// Returns whether the session of a held call takes no more calls. The user must have been found to be the call's person.
+/// Returns whether a held call can run only in a session that takes no more calls. The user must have been found to be the call's person.
 async fn has_session_ended(front: &Front, user: &ConsoleUser, id: ApprovalId) -> Result<bool, Error> {
     let handles = &front.handles;
     let tenant = user.caller.tenant();
@@ -109,8 +109,8 @@ async fn has_session_ended(front: &Front, user: &ConsoleUser, id: ApprovalId) ->
         .store
         .run(move |tx| Box::pin(async move { Ok::<_, Error>(aesp_governance::get(tx, tenant, id).await?) }));
     let approval = read.await?;
-    let named = approval.artifact.id.split('/').next().unwrap_or_default();
-    let Ok(session) = named.parse::<SessionId>() else { return Ok(false) };
+    let Some(session) = approval.artifact.only_session() else { return Ok(false) };
+    let named = session.to_string();
     let view = handles.views.get(tenant).await?;
     let now = handles.clock.now();
     let is_contained =
@@ -128,10 +128,7 @@ async fn decide(front: &Front, user: &ConsoleUser, id: ApprovalId, form: &str) -
             "The call's session has ended",
             "Your release holds only in that session. Ask your agent to make the call again, and then allow its targets for a day.",
         ),
-        Choice::Once => (
-            "The call may run once",
-            "Your agent goes on if it is still waiting. Otherwise, ask it to make the same call again. If it has reconnected since, you will be asked again.",
-        ),
+        Choice::Once => ("The call may run once", goes_on),
         Choice::Allow => ("The targets are allowed for a day", goes_on),
         Choice::Refuse => {
             // INVARIANT R1: a refused call is refused on every node when this returns.
@@ -248,6 +245,7 @@ mod tests {
             target,
             masked: Some(markup.into()),
             planted_hosts: vec![markup.into()],
+            planted_programs: vec![markup.into()],
             source_tool: markup.into(),
         };
         let call = ShownCall {

@@ -149,9 +149,7 @@ impl Case {
     }
 
     async fn check_session(&mut self, sessions: &Sessions, tenant: TenantId) -> Result<(), Error> {
-        let artifact = &self.approval.artifact;
-        if artifact.sort == Sort::Call
-            && let Some(Ok(session)) = artifact.id.split('/').next().map(str::parse)
+        if let Some(session) = self.approval.artifact.only_session()
             && !sessions.lives(tenant, session).await?
         {
             self.ended_session = Some(session);
@@ -259,7 +257,7 @@ impl Case {
         let mut targets: Vec<String> = parties.iter().map(ToString::to_string).collect();
         if artifact.sort == Sort::Call {
             targets.push(artifact.name.clone());
-            targets.extend(artifact.id.split_once('/').map(|(session, _)| session.to_owned()));
+            targets.extend(artifact.only_session().map(|session| session.to_string()));
         }
         for measure in view.threats.measures(now) {
             if RESTRICTIONS.contains(&measure.action) && targets.contains(&measure.target) {

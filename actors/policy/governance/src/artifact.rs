@@ -115,6 +115,9 @@ pub struct Artifact {
     /// Whether somebody must agree even if no workflow demands it.
     #[serde(default)]
     pub always: bool,
+    /// Whether it is a call that may be made again in another session than the one in its id.
+    #[serde(default)]
+    pub in_any_session: bool,
 }
 
 impl Artifact {
@@ -130,6 +133,7 @@ impl Artifact {
             classification: contract.classification(),
             cost_micros: contract.cost_micros(),
             always: false,
+            in_any_session: false,
         }
     }
 
@@ -152,11 +156,22 @@ impl Artifact {
             classification: Classification::Restricted,
             cost_micros: None,
             always: false,
+            in_any_session: false,
         }
+    }
+
+    /// Returns the session outside which the approval of this call releases nothing, if there is one.
+    #[must_use]
+    pub fn only_session(&self) -> Option<SessionId> {
+        if self.sort != Sort::Call || self.in_any_session {
+            return None;
+        }
+        self.id.split('/').next()?.parse().ok()
     }
 
     /// Returns what its last request is found by. Another content is another thing.
     pub(crate) fn subject(&self) -> String {
-        format!("{}:{}:{}", self.sort, self.id, HEXLOWER.encode(&self.digest))
+        let id = if self.in_any_session { "" } else { &self.id };
+        format!("{}:{id}:{}", self.sort, HEXLOWER.encode(&self.digest))
     }
 }

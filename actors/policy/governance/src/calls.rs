@@ -16,7 +16,7 @@ use crate::{
 /// A call that waits for an approval.
 #[derive(Clone, Debug)]
 pub struct HeldCall {
-    /// Exactly this call, in its session.
+    /// Exactly this call.
     pub artifact: Artifact,
     /// What approvers are shown.
     pub content: Value,

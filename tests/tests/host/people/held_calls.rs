@@ -48,6 +48,7 @@ async fn only_its_own_person_confirms_a_call_and_only_one_that_is_held_for_targe
     Box::pin(site.a_call_in_a_session_waits_on_its_stream(&ann)).await;
     Box::pin(site.all_else_goes_to_an_approver(&ann, &officer)).await;
     Box::pin(site.an_approver_sees_that_a_session_has_ended(&bob, &officer)).await;
+    Box::pin(site.a_job_that_reconnects_is_released_once(&ann, &bob, &officer)).await;
     Box::pin(site.a_destructive_call_is_held_only_by_a_policy(&bob)).await;
 }
 
@@ -228,13 +229,36 @@ impl Site {
 
     async fn an_approver_sees_that_a_session_has_ended(&self, bob: &Person, officer: &Officer<'_>) {
         let agent = bob.agent.clone().introduce(json!({})).await.unwrap();
-        let held = send(&agent, EVE).await;
+        let key = json!({ "aesp/idempotencyKey": "only-here" });
+        let held = agent.call("send", json!({ "to": EVE }), key).await.unwrap();
         let show = format!("approval show {}", held["_meta"]["aesp/error"]["approvalId"].as_str().unwrap());
         let request = officer.run(&show).await;
         assert_eq!(request["briefing"]["restrictions"], json!([]));
         let (session, _) = request["artifact_id"].as_str().unwrap().split_once('/').unwrap();
         officer.run(&format!("session destroy {session}")).await;
         assert_eq!(officer.run(&show).await["briefing"]["restrictions"][0]["action"], "end_session");
+    }
+
+    async fn a_job_that_reconnects_is_released_once(
+        &self,
+        ann: &Person,
+        bob: &Person,
+        officer: &Officer<'_>,
+    ) {
+        let reconnect = async || bob.agent.clone().introduce(json!({})).await.unwrap();
+        let request_of =
+            |held: &Value| held["_meta"]["aesp/error"]["approvalId"].as_str().unwrap().to_owned();
+        let id = request_of(&send(&reconnect().await, EVE).await);
+        let request = officer.run(&format!("approval show {id}")).await;
+        let (session, _) = request["artifact_id"].as_str().unwrap().split_once('/').unwrap();
+        officer.run(&format!("session destroy {session}")).await;
+        assert_eq!(request_of(&send(&reconnect().await, EVE).await), id);
+        assert_eq!(officer.run(&format!("approval show {id}")).await["briefing"]["restrictions"], json!([]));
+
+        officer.run(&format!("approval approve {id}")).await;
+        assert_ne!(request_of(&send(&ann.agent, EVE).await), id, "it is for Bob alone");
+        assert!(ran(&send(&reconnect().await, EVE).await));
+        assert_ne!(request_of(&send(&reconnect().await, EVE).await), id);
     }
 
     async fn a_destructive_call_is_held_only_by_a_policy(&self, bob: &Person) {

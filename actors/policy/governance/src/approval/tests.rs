@@ -23,6 +23,7 @@ fn artifact() -> Artifact {
         classification: Classification::Internal,
         cost_micros: None,
         always: false,
+        in_any_session: false,
     }
 }
 
