@@ -33,7 +33,7 @@ pub fn decode(text: &str) -> Option<(Vec<u8>, Dialect)> {
     let lacks_padding = !joined.len().is_multiple_of(4);
     let charset = Charset::of(&bytes);
     let has_byte_order_mark =
-        charset != Charset::Windows1252 && bytes.starts_with(&charset.encode(BYTE_ORDER_MARK));
+        !matches!(charset, Charset::Legacy(_)) && bytes.starts_with(&charset.encode(BYTE_ORDER_MARK));
     Some((bytes, Dialect { is_url_safe, lacks_padding, has_byte_order_mark, charset }))
 }
 

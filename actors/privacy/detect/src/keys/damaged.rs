@@ -1,6 +1,6 @@
 //! Keys of a file that was decoded in the wrong encoding, which left U+FFFD or several signs for each letter beyond ASCII.
 
-use aesp_decode::charset::windows_byte;
+use aesp_decode::charset::windows_bytes;
 
 /// Stands for a run of lost letters. No key has this letter, and U+FFFD itself separates words.
 const LOST: char = '\u{294}';
@@ -15,7 +15,7 @@ pub(super) fn mended(key: &[u8]) -> Option<String> {
     if key.is_ascii() {
         return None;
     }
-    String::from_utf8(key.chars().map(windows_byte).collect::<Option<_>>()?).ok()
+    String::from_utf8(windows_bytes(key)?).ok()
 }
 
 /// Returns what such a file leaves of a word in Latin letters, if the word loses any.

@@ -85,7 +85,7 @@ fn plain_text_needs_no_media_type() {
         };
         assert_eq!(mask(&blob("to zz@example.org")), blob("to [EMAIL_ADDRESS]"), "{before:?}");
     }
-    for content in [b"a\x01b".as_slice(), b"\xcf\xe5\xf2\xf0\xee\xe2", b"%PDF-1.4\n"] {
+    for content in [b"a\x01b".as_slice(), b"\xcf\xe5\x02\xf0\xee\xe2", b"%PDF-1.4\n"] {
         let json = resource("application/octet-stream", &BASE64.encode(content)).to_string();
         assert_eq!(mask(&json), resource("application/octet-stream", "[BINARY]").to_string());
     }
@@ -127,9 +127,29 @@ fn a_blob_keeps_its_character_set() {
 }
 
 #[test]
-fn text_in_another_character_set_is_binary() {
+fn a_blob_in_a_national_character_set_is_read_in_it() {
+    for (label, heading, name) in [
+        ("windows-1250", "Nazwisko;Miejscowość", "Wąsik;Łódź"),
+        ("windows-1251", "Фамилия;Город", "Иванов;Москва"),
+        ("shift_jis", "氏名;住所", "山田太郎;東京都千代田区1-2"),
+        ("gbk", "姓名;地址", "王小明;北京市朝阳区建国路1号"),
+        ("windows-1252", "Nachname;Straße", "Müller;Hauptstraße 5"),
+        ("windows-1252", "Apellido;Dirección", "Muñoz;Calle Mayor 5"),
+    ] {
+        let encoding = encoding_rs::Encoding::for_label(label.as_bytes()).unwrap();
+        let blob = |text: &str| resource("text/csv", &BASE64.encode(&encoding.encode(text).0)).to_string();
+        let file = blob(&format!("{heading};email\r\n{name};j@example.org\r\n"));
+        assert_eq!(scan(&file)[0].value, name.split(';').next().unwrap(), "{label}");
+        assert_eq!(mask(&file), blob(&format!("{heading};email\r\n[PERSON];[LOCATION];[EMAIL_ADDRESS]\r\n")));
+    }
+}
+
+#[test]
+fn text_in_an_unknown_character_set_is_binary() {
     let utf32: Vec<u8> = "ada@example.org".bytes().flat_map(|byte| [byte, 0, 0, 0]).collect();
-    for blob in [BASE64.encode(&utf32), BASE64URL_NOPAD.encode(b"surname\n\xcf\xe5\xf2\xf0\xee\xe2\n")] {
+    for blob in
+        [BASE64.encode(&utf32), BASE64URL_NOPAD.encode(b"\xa2\xa4\x99\x95\x81\x94\x85\x15\xc1\x84\x81\x15")]
+    {
         for name in ["blob", "data"] {
             let json = json!({ "mimeType": "text/csv", name: blob }).to_string();
             assert_eq!(mask(&json), json.replace(&blob, "[BINARY]"));
