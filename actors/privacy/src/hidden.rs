@@ -111,6 +111,16 @@ impl Hidden {
         &self.memory.remembered
     }
 
+    pub(crate) fn has_owners(&self) -> bool {
+        !self.memory.owners().is_empty()
+    }
+
+    /// Returns the owners that a value had when it was hidden.
+    pub(crate) fn owners_of(&self, value: &str) -> Option<Ownership> {
+        let original = self.memory.remembered.original(value)?;
+        self.memory.owners().get(&original).cloned()
+    }
+
     pub(crate) fn has_unsaved(&self) -> bool {
         !self.unsaved.is_empty()
     }
@@ -149,15 +159,13 @@ impl Hidden {
 impl CallData {
     /// Adds the owners that a value had when it was hidden, where it comes back without its own record. Their erasure then reaches it.
     pub(crate) fn with_earlier_owners(&self, finding: &Finding, mut ownership: Ownership) -> Ownership {
-        let Some(Hidden { memory, .. }) = &self.hidden else { return ownership };
+        let Some(hidden) = &self.hidden else { return ownership };
         let is_owned = ownership != Ownership::default();
         if is_owned && finding.rule != REMEMBERED {
             return ownership;
         }
-        let Some(original) = memory.remembered.original(&finding.value) else { return ownership };
-        let earlier = memory.owners().get(&original).cloned();
-        let Some(earlier) = earlier else {
-            return if is_owned { ownership } else { memory.shared_ownership(finding) };
+        let Some(earlier) = hidden.owners_of(&finding.value) else {
+            return if is_owned { ownership } else { hidden.memory.shared_ownership(finding) };
         };
         if !is_owned {
             return earlier;

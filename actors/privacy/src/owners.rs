@@ -9,6 +9,7 @@
 mod asked;
 mod conflicts;
 mod covers;
+mod earlier;
 mod entries;
 mod events;
 mod lists;
@@ -63,6 +64,8 @@ impl FindingKey {
 pub(crate) struct Owners {
     values: HashMap<FindingKey, Ownership>,
     records: HashMap<u32, Vec<PrincipalId>>,
+    /// Of the records that have only the name of a person whom the session knows.
+    named_earlier: HashMap<u32, Ownership>,
     /// The identifiers of the person whom the call looked up.
     looked_up: Vec<PrincipalId>,
     /// Whether the document is about that person alone.
@@ -137,6 +140,23 @@ impl Owners {
 
     pub(crate) fn of(&self, finding: &Finding) -> Ownership {
         self.values.get(&FindingKey::of(finding)).cloned().unwrap_or_default()
+    }
+
+    /// Notes the records that have no identifier, but a full name whose owners `owners_of` knows.
+    pub(crate) fn add_earlier(
+        &mut self,
+        findings: &[Finding],
+        owners_of: impl Fn(&str) -> Option<Ownership>,
+    ) {
+        self.named_earlier = earlier::by_name(findings, owners_of);
+    }
+
+    /// Gives a value that is nobody's to the person whose name its record has.
+    pub(crate) fn or_named_earlier(&self, finding: &Finding, ownership: Ownership) -> Ownership {
+        match self.named_earlier.get(&finding.record) {
+            Some(earlier) if ownership == Ownership::default() && !finding.is_third_party => earlier.clone(),
+            _ => ownership,
+        }
     }
 
     /// Has a value that is nobody's erased with the person whom the call looked up.

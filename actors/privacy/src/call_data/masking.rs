@@ -135,14 +135,20 @@ impl CallData {
         for inner in &finding.covered {
             ownership.erase_with(&self.ownership(owners, inner));
         }
-        owners.or_looked_up(ownership)
+        owners.or_named_earlier(finding, owners.or_looked_up(ownership))
     }
 
     fn owners_of(&self, scanned: &[u8], findings: &[Finding], direction: Direction) -> Owners {
         let named = if let [only] = self.named[..] { Some(only) } else { None };
         let nobody = LookUp::default();
         let look_up = if direction == Direction::Results { &self.look_up } else { &nobody };
-        Owners::new(&self.keys, scanned, findings, named, look_up)
+        let mut owners = Owners::new(&self.keys, scanned, findings, named, look_up);
+        if let Some(hidden) = &self.hidden
+            && hidden.has_owners()
+        {
+            owners.add_earlier(findings, |name| hidden.owners_of(name));
+        }
+        owners
     }
 
     /// Returns why the document that was just masked may not be passed on.

@@ -213,3 +213,22 @@ async fn a_later_mention_on_another_node_leaves_a_value_the_subjects() {
     assert!(found.certain.iter().any(|one| one.value == "Marit Oldenkamp"));
     assert!(found.doubtful.is_empty());
 }
+
+#[tokio::test]
+async fn an_erasure_reaches_a_later_row_with_the_parts_of_her_name() {
+    let fixture = Fixture::new().await;
+    let values = HiddenValues::default();
+    answer(&fixture, &values, &customer(), Action::Tokenize).await;
+    let rows = json!([
+        { "last_name": "Oldenkamp", "first_name": "Marit", "dob": "1958-05-06" },
+        { "last_name": "Vondrak", "first_name": "Casper", "dob": "1959-06-07" },
+    ]);
+    let seen = answer(&fixture, &values, &rows, Action::Tokenize).await;
+    fixture.erase("marit@example.org").await.unwrap();
+    for key in ["last_name", "first_name", "dob"] {
+        let restored =
+            async |row: usize| fixture.restored(SESSION, seen[row][key].to_string().as_bytes()).await;
+        assert!(restored(0).await.is_err(), "{key}");
+        assert_eq!(restored(1).await.unwrap(), rows[1][key]);
+    }
+}
