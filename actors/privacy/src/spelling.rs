@@ -199,7 +199,7 @@ pub(crate) fn unindented(restored: &Restored, slot: Slot, token: &Finding) -> St
     let known = restored.spelling.as_ref().and_then(|spelling| spelling.indent);
     let indent = match (slot, known) {
         // An edit of the block may begin at the token.
-        (Slot::Plain, _) if token.depth <= 1 => return value.to_owned(),
+        (Slot::Plain | Slot::Edit, _) if token.depth <= 1 => return value.to_owned(),
         // A value from a stream has no known place, and most likely returns to its own.
         (_, Some(indent)) | (Slot::Block(indent), None) => indent,
         _ => return value.to_owned(),

@@ -10,6 +10,7 @@ mod printed;
 mod questions;
 mod records;
 mod signs;
+mod web_keys;
 
 use std::{collections::BTreeMap, mem::take};
 
@@ -27,6 +28,7 @@ use self::{
     lists::Items,
     questions::Definitions,
     records::Members,
+    web_keys::WebKey,
 };
 use crate::{
     Error, Place,
@@ -208,6 +210,7 @@ struct Scope<'d> {
     /// How many words a scalar has, up to a few.
     words: usize,
     members: Members<'d>,
+    web_key: WebKey,
     items: Items<'d>,
     argument: Argument<'d>,
     command: Command<'d>,
@@ -263,6 +266,7 @@ impl<'d, 'r> Finder<'d, 'r> {
         if let Some(label) = scope.members.close(scope.is_question, &mut self.found) {
             scope.label = Some(label);
         }
+        scope.web_key.close(self.keys, &mut self.found);
         self.join_by_id(scope);
         // Pydantic's errors give the path to a field.
         if name == "loc" && !scope.items.is_empty() {
@@ -287,7 +291,8 @@ impl<'d, 'r> Finder<'d, 'r> {
 
 /// Returns whether the [`Finder`] asks for a scalar by this name, which has no [`Uses`].
 fn has_own_rule(name: &str) -> bool {
-    matches!(name, SENSITIVE | "coding")
+    matches!(name, SENSITIVE | "coding" | web_keys::KEY_TYPE)
+        || web_keys::is_private_part(name)
         || is_dimension(name)
         || questions::is_reference(name)
         || questions::is_typed_answer(name)
@@ -401,6 +406,7 @@ impl<'d> Visitor for Finder<'d, '_> {
             outer.items.add(scope, is_scalar);
         } else if !outer.is_text {
             outer.members.add(scope, member.name(), member.shape);
+            outer.web_key.add(member.name(), scope.number);
         }
         if let Some(label) = scope.document.take() {
             if outer.is_type {

@@ -169,15 +169,17 @@ impl Remembered {
         self.key.fingerprint(value)
     }
 
-    /// Returns the fingerprints of a finding's value, of that as a file in Windows-1252 has it when it is read as UTF-8, and of a name
-    /// without its title, suffix or remark.
+    /// Returns the fingerprints of a finding's value, of that as a file in Windows-1252 has it when it is read as UTF-8, of a name
+    /// without its title, suffix or remark, and of an address on one line.
     #[must_use]
     pub fn fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
         let bare = if finding.data_type.name == PERSON { names::bare(&finding.value) } else { None };
         let is_lost = |letter: char| matches!(letter, 'À'..='ÿ');
         let damaged = finding.value.contains(is_lost).then(|| finding.value.replace(is_lost, "\u{fffd}"));
-        let values =
-            [Some(finding.value.as_str()), bare.filter(|name| is_distinctive(name)), damaged.as_deref()];
+        let has_lines = finding.data_type.name == "LOCATION" && finding.value.contains('\n');
+        let joined = has_lines.then(|| on_one_line(&finding.value));
+        let bare = bare.filter(|name| is_distinctive(name));
+        let values = [Some(finding.value.as_str()), bare, damaged.as_deref(), joined.as_deref()];
         values.into_iter().flatten().filter_map(|value| self.fingerprint(value)).collect()
     }
 
@@ -331,6 +333,11 @@ impl Remembered {
         let mut hashes = previous.into_iter().chain(next).map(plain_hash);
         hashes.any(|hash| hash != own && index.is_person(hash))
     }
+}
+
+fn on_one_line(address: &str) -> String {
+    let lines = address.lines().map(|line| line.trim().trim_end_matches(','));
+    Vec::from_iter(lines.filter(|line| !line.is_empty())).join(", ")
 }
 
 /// Returns whether a document's name goes on with this text, up to its extension.

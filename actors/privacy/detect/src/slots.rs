@@ -7,6 +7,9 @@ use aesp_records::{Slot, Vocabulary};
 
 use crate::{Detector, Error, Finding, Place, as_scanned, keys::Keys};
 
+/// The arguments in which tools that edit files take the new text.
+const NEW_TEXTS: [&str; 4] = ["/newText", "/new_text", "/new_string", "/new_str"];
+
 /// The slots of a document's findings. The document is read when the first one is needed.
 pub struct Slots<'a> {
     json: &'a [u8],
@@ -25,6 +28,9 @@ impl<'a> Slots<'a> {
     #[must_use]
     pub fn of(&self, finding: &Finding) -> Slot {
         let is_whole = finding.start == 0 && self.json.get(finding.span.end) == Some(&b'"');
+        if is_whole && NEW_TEXTS.iter().any(|ending| finding.pointer.ends_with(ending)) {
+            return Slot::Edit;
+        }
         if is_whole || finding.place != Place::Text {
             return Slot::Plain;
         }

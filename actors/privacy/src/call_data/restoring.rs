@@ -103,6 +103,7 @@ impl CallData {
 /// Doesn't say which character is the cause, because that is a part of the value.
 fn does_not_fit(token: &str, slot: Slot) -> Error {
     let remedy = match slot {
+        Slot::Edit => "give the whole line as the old and as the new text",
         Slot::InCell(_) => "put the whole cell in double quotes",
         Slot::SqlCode => "put the token in single quotes",
         Slot::SingleQuoted | Slot::SqlPiece => {

@@ -386,3 +386,15 @@ async fn a_file_keeps_its_bytes_whatever_was_read_before() {
         assert_eq!(fixture.write(&seen).await, file);
     }
 }
+
+#[tokio::test]
+async fn an_edit_of_nothing_but_a_token_takes_no_value_that_may_need_escapes() {
+    let fixture = Fixture::new().await;
+    let edit = async |address: &str| {
+        let seen = fixture.read(&format!("address,plan\n\"{address}\",gold\n"), Action::Tokenize).await;
+        fixture.restored(SESSION, json!({ "newText": first_token(&seen) }).to_string().as_bytes()).await
+    };
+    assert_eq!(edit("1 High St").await.unwrap()["newText"], "1 High St");
+    let refusal = edit("1 High St, Bath").await.unwrap_err().to_string();
+    assert!(refusal.contains("an edit that has nothing but the token"), "{refusal}");
+}

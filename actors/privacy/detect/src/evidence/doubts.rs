@@ -23,6 +23,9 @@ use crate::{
     remembered, rule_names,
 };
 
+/// So many common given names beside a price show buyers, and not goods.
+const MIN_BUYERS: usize = 3;
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
     /// Under a weak key: `Ada Byron`.
@@ -128,7 +131,7 @@ struct Doubt<'d> {
     column: u64,
     /// What its record showed.
     shows: u32,
-    /// Whether it may be whom an address is for: a name, and neither it nor its record is that of a place or a thing.
+    /// Whether it may be whom an address is for: a name, and neither it nor its record is that of a place or a machine.
     may_be_addressee: bool,
 }
 
@@ -191,8 +194,13 @@ impl Column<'_> {
             Kind::FullName => 2 * self.addressees >= self.cells,
             _ => doubt.form != Form::Prose && 3 * self.addressees >= 2 * self.cells,
         };
-        let has_given_names = 3 * self.given_names >= self.cells;
-        (self.has_address || has_given_names) && doubt.may_be_addressee && is_of_people
+        let is_shown = if doubt.shows & THING == 0 {
+            self.has_address || 3 * self.given_names >= self.cells
+        } else {
+            // Some goods are named after people.
+            3 * self.given_names >= 2 * self.cells && (self.has_address || self.given_names >= MIN_BUYERS)
+        };
+        is_shown && doubt.may_be_addressee && is_of_people
     }
 }
 
@@ -209,6 +217,8 @@ pub(super) struct Doubts<'d> {
     unlisted: BTreeMap<u64, Tally>,
     /// The latest mail address that was all of a value.
     address: String,
+    /// The one before it, unless an order lies between them. A row may have a seller's address beside its buyer's.
+    earlier_address: String,
     /// Whether no order has had that address yet.
     is_address_new: bool,
     orders: BTreeMap<u64, Orders>,
@@ -224,6 +234,10 @@ impl<'d> Doubts<'d> {
     }
 
     pub(super) fn note_address(&mut self, address: &str) {
+        if !self.is_address_new {
+            self.address.clear();
+        }
+        std::mem::swap(&mut self.address, &mut self.earlier_address);
         address.clone_into(&mut self.address);
         self.is_address_new = true;
     }
@@ -246,7 +260,7 @@ impl<'d> Doubts<'d> {
             self.orders
                 .entry(doubt.column)
                 .or_default()
-                .add(&self.address, &self.values[doubt.value.clone()]);
+                .add([&self.earlier_address, &self.address], &self.values[doubt.value.clone()]);
         }
         self.in_orders.push(doubt);
     }
@@ -282,11 +296,11 @@ impl<'d> Doubts<'d> {
     fn may_be_addressee(&self, doubt: &Doubt<'d>) -> bool {
         let is_name = match doubt.kind {
             Kind::FullName => true,
-            Kind::Name | Kind::Word => doubt.shows & ADDRESS != 0,
+            Kind::Name | Kind::Word => doubt.shows & (ADDRESS | THING) == ADDRESS,
             _ => false,
         };
         is_name
-            && doubt.shows & (THING | PAIR | OF_OBJECT | OF_PLACE) == 0
+            && doubt.shows & (PAIR | OF_OBJECT | OF_PLACE) == 0
             && !places::names_place(&self.values[doubt.value.clone()])
     }
 

@@ -8,7 +8,7 @@ use super::names::HASHER;
 /// The names of one column that stand beside an e-mail address and a member such as `price`.
 #[derive(Default)]
 pub(super) struct Orders {
-    /// By the hash of an address, that of its latest name's last word.
+    /// By the hash of a row's addresses, that of their latest name's last word.
     surnames: AHashMap<u64, u64>,
     /// The further rows of an address, and those of them with another last word.
     repeats: usize,
@@ -18,13 +18,14 @@ pub(super) struct Orders {
 }
 
 impl Orders {
-    pub(super) fn add(&mut self, address: &str, name: &str) {
+    pub(super) fn add(&mut self, addresses: [&str; 2], name: &str) {
         let surname = HASHER.hash_one(name.rsplit(' ').next().unwrap_or(name).to_lowercase());
-        if let Some(earlier) = self.surnames.insert(HASHER.hash_one(address), surname) {
+        if let Some(earlier) = self.surnames.insert(HASHER.hash_one(addresses), surname) {
             self.repeats += 1;
             self.changes += usize::from(earlier != surname);
         }
-        self.people += usize::from(given_names::has_given_name(name) || given_names::spells(address, name));
+        let is_spelled = addresses.iter().any(|address| given_names::spells(address, name));
+        self.people += usize::from(given_names::has_given_name(name) || is_spelled);
     }
 
     /// Returns whether the names mostly change under one address, and hardly any reads as a person's.

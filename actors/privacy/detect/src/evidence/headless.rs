@@ -179,7 +179,10 @@ impl<'t> Table<'t> {
             found.rows.into_iter().map(|cells| Row::new(text, cells, identifiers)).collect();
         let has_header = rows[0].may_be_header(text);
         rows.drain(..usize::from(has_header));
-        Self { text, rows, is_order_evidence: !has_header && !found.may_be_prose }
+        let has_name = |row: &Row| row.cells.iter().any(|cell| is_given(&text[cell.clone()]));
+        let is_list =
+            rows.len() > 1 && rows.iter().all(|row| row.identifier.is_some()) && rows.iter().any(has_name);
+        Self { text, rows, is_order_evidence: !has_header && (is_list || !found.may_be_prose) }
     }
 
     fn cell(&self, row: &Row, column: usize) -> &'t str {

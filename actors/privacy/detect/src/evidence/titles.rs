@@ -5,7 +5,7 @@ use std::ops::Range;
 use aesp_decode::json::Leaf;
 use aesp_values::{given_names, places, plausible};
 
-use super::{Evidence, unlisted};
+use super::{Evidence, headless, unlisted};
 use crate::{
     hit::{Basis, Hit},
     rule::is_among,
@@ -115,7 +115,18 @@ fn name_in(line: &str, identifier: &str) -> Option<Range<usize>> {
         return None;
     }
     let name = rest.split(['*', '_', '(', ',', '—', '–']).next()?.split(" - ").next()?.trim_end();
-    is_person(name, identifier).then_some(start..start + name.len())
+    let is_name = is_person(name, identifier) || (line.starts_with('#') && has_initials(name, identifier));
+    is_name.then_some(start..start + name.len())
+}
+
+/// Returns whether an e-mail address has only the initials of a full name before its `@`.
+fn has_initials(name: &str, address: &str) -> bool {
+    let Some((local, _)) = address.split_once('@') else { return false };
+    let initials: String = name.split(' ').filter_map(|word| word.chars().next()).collect();
+    given_names::letters(local) == given_names::letters(&initials)
+        && plausible::full_name(name)
+        && !places::names_place(name)
+        && !headless::Mailbox::of(address).is_some_and(|mailbox| mailbox.is_role())
 }
 
 /// Returns whether words without a key are a person's name. The identifier may be empty.

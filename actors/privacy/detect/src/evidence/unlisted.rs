@@ -1,7 +1,7 @@
 //! Finds the names of people under keys that no table lists: `Witness Name`, `Policyholder`.
 //!
 //! Products and places are capitalised too. So besides an identifier in its record, a value needs a key that asks for a name, a common given
-//! name, or a mail address that spells it.
+//! name, or a mail address that spells it. Without an identifier, most of its column needs common given names.
 
 use std::sync::LazyLock;
 
@@ -16,13 +16,15 @@ use crate::{
 pub(super) const CONFIDENCE: f32 = 0.85;
 const MAX_BYTES: usize = 64;
 const MAX_WORDS: usize = 5;
+/// So many common given names show a column of people without any identifier.
+const MIN_COMMON_NAMES: usize = 2;
 /// Words of a key that don't say whose name it is.
 const FILLERS: [&str; 8] = ["name", "names", "s", "full", "display", "printed", "text", "value"];
 /// Words that mostly stand for a person. A value of a firm's form still doesn't count.
 const ROLE_WORDS: &str = "client|policyholder|accountholder|shareholder|leaseholder|keyholder|homeowner|parent|child|tenant|landlord|donor|\
     dependent|dependant|witness|claimant|plaintiff|defendant|volunteer|pupil|carer|caregiver|nominee|trustee|heir|referee|signatory|\
     cosigner|lessee|occupant|interviewer|interviewee|instructor|tutor|coach|mentor|therapist|dentist|surgeon|attorney|lawyer|solicitor|\
-    technician|caller|speaker|player|athlete|bride|groom|husband|wife|sibling|relative|victim|voter|taxpayer";
+    technician|driver|caller|speaker|player|athlete|bride|groom|husband|wife|sibling|relative|victim|voter|taxpayer";
 /// Forms ask only for the given names of these.
 const RELATIVES: [&str; 7] = ["child", "pupil", "dependent", "dependant", "husband", "wife", "sibling"];
 /// Besides the words of [`Role::Thing`].
@@ -137,8 +139,9 @@ impl Tally {
     pub(super) fn takes(&self, candidate: Candidate, is_personal: bool) -> bool {
         let is_of_people =
             3 * self.confirmed >= self.cells || (candidate.is_asked_for && 3 * self.alike >= 2 * self.cells);
+        let is_of_common_names = self.confirmed >= MIN_COMMON_NAMES && 3 * self.confirmed >= 2 * self.cells;
         candidate.is_alike
-            && (is_personal || 2 * self.personal >= self.cells)
+            && (is_personal || 2 * self.personal >= self.cells || is_of_common_names)
             && (candidate.is_confirmed || is_of_people)
     }
 }

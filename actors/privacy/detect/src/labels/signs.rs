@@ -1,6 +1,6 @@
 //! Notes in the first pass whether a document needs the pass for labels.
 
-use super::{MAX_LABEL_BYTES, NAMING, SENSITIVE, codings, documents, questions, records};
+use super::{MAX_LABEL_BYTES, NAMING, SENSITIVE, codings, documents, questions, records, web_keys};
 use crate::{keys::Keys, member_names::Uses};
 
 /// Whether a document may have labels. Most have none, and need no pass for them.
@@ -12,6 +12,7 @@ pub(crate) struct Signs {
     has_named_key: bool,
     /// Such a key names what has a number, as `passport` does.
     has_numbered_key: bool,
+    has_web_key: bool,
     last_type: String,
     /// Those of all members.
     uses: Uses,
@@ -26,6 +27,7 @@ impl Signs {
     /// Notes the string of a member, or of an item if `name` is empty.
     #[inline]
     pub(crate) fn note_value(&mut self, keys: &Keys, uses: Uses, name: &str, text: &str) {
+        self.has_web_key |= name == web_keys::KEY_TYPE;
         let may_be_new = if name.is_empty() {
             !self.has_listed_key
         } else if uses.has(NAMING) {
@@ -77,6 +79,9 @@ impl Signs {
 
     pub(crate) fn suggest_labels(&self) -> bool {
         const LABELLED: Uses = Uses::VALUE.and(Uses::TEXT).and(Uses::ROWS).and(Uses::DATA);
-        self.has_listed_key || self.has_numbered_key || (self.has_named_key && self.uses.has(LABELLED))
+        self.has_listed_key
+            || self.has_numbered_key
+            || self.has_web_key
+            || (self.has_named_key && self.uses.has(LABELLED))
     }
 }

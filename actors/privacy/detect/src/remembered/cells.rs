@@ -97,11 +97,13 @@ impl Remembered {
             let gap = &text[previous.end..word.start];
             let pair = [std::mem::replace(&mut previous, word.clone()), word];
             let [first, second] = pair.clone().map(|word| &text[word]);
-            let is_month_cell = gap == "," && [first, second].into_iter().any(plausible::date_part);
+            let is_between_cells = is_cell_border(gap);
+            let is_month_cell = is_between_cells && [first, second].into_iter().any(plausible::date_part);
             if matches!(gap, " " | ". ") && is_address_word(first) && is_cell(second) {
                 found(pair[1].clone(), PERSON);
             }
-            if GAPS.contains(&gap) && !is_month_cell && first != second && is_name(first) && is_name(second) {
+            let is_adjacent = GAPS.contains(&gap) || is_between_cells;
+            if is_adjacent && !is_month_cell && first != second && is_name(first) && is_name(second) {
                 pair.into_iter().for_each(|word| found(word, PERSON));
             }
         }
@@ -188,6 +190,12 @@ impl Remembered {
             }
         }
     }
+}
+
+/// Returns whether a text is all that stands between two cells of a row.
+fn is_cell_border(gap: &str) -> bool {
+    let delimiter = gap.trim_matches([' ', '"', '\'']);
+    gap != ", " && [",", ";", "\t", "|", "│", "</td><td>"].contains(&delimiter)
 }
 
 fn is_headless(text: &str, table: &HeadlessTable, hits: &[Hit<'_>]) -> bool {

@@ -157,7 +157,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["> Cookie: theme=dark; sid=«{a20}»; _ga=GA1.2.{d10}.{d10}", "Set-Cookie: shop=«{a32}»; Path=/; HttpOnly", "Cookie: session=<id>; lang=en"]),
     // Passwords in URLs are found in `addresses`.
     PASSWORD.check(plausible::password).fields("password|passwd|pswd|passphrase|passcode|password hash|password digest|security answer|secret answer|\
-            db pass|database pass|smtp pass|mail pass|email pass|user pass|admin pass|root pass|ftp pass|ssh pass|auth pass|login pass|mysql pass|\
+            db pass|database pass|smtp pass|mail pass|email pass|user pass|admin pass|root pass|ftp pass|ssh pass|sudo pass|become pass|vault pass|auth pass|login pass|mysql pass|\
             postgres pass|pg pass|redis pass|redis auth|rediscli auth|mongo pass|default pass|key pass|store pass|require pass|db pw|user pw|admin pw|root pw|bind pw|\
             bind credential")
         .examples(&["DB_PASSWORD=«hunter22»", "postgres://app:«s3cr@t»@db.example/app", "password = read_password()", "password: ${PASSWORD}", "password: must be long"]),

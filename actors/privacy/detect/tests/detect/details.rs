@@ -654,3 +654,53 @@ fn each_card_of_a_file_is_one_record() {
         }
     }
 }
+
+#[test]
+fn rows_in_a_box_or_in_single_quotes_keep_their_masks() {
+    for (start, border, end) in [("│ ", " │ ", " │"), ("│ '", "' │ '", "' │"), ("'", "','", "'")]
+    {
+        let row = |cells: [&str; 4]| format!("{start}{}{end}\n", cells.join(border));
+        let known = row(["5", "Brown", "b@example.org", "orchid"]);
+        let header = row(["id", "last_name", "email", "password"]).replace("│ '", "│ ").replace("' │", " │");
+        let later = after(&format!("{header}{known}"));
+        let masked = row(["5", "[PERSON]", "[EMAIL_ADDRESS]", "[PASSWORD]"]);
+        assert_eq!(later(&known), masked);
+        assert_eq!(later(&row(["5", "Wu", "w@example.org", "walrus"])), masked);
+    }
+}
+
+#[test]
+fn two_short_names_stay_hidden_in_neighbouring_cells() {
+    let later = after("first_name,last_name\nMark,Brown\n");
+    for row in
+        [r#""Mark","Brown",3"#, "(1, 'Mark', 'Brown')", "<td>Mark</td><td>Brown</td>", "| Mark | Brown |"]
+    {
+        assert_eq!(later(row), row.replace("Mark", "[PERSON]").replace("Brown", "[PERSON]"));
+    }
+}
+
+#[test]
+fn an_address_of_two_lines_stays_hidden_on_one() {
+    let later = after("address,plan\n\"507 Alder Ave\nApt. 2A\",gold\n");
+    for address in ["507 Alder Ave, Apt. 2A", "507 Alder Ave Apt. 2A"] {
+        assert_eq!(later(&format!("It went to {address} today")), "It went to [LOCATION] today");
+    }
+}
+
+#[test]
+fn a_bar_in_a_password_stays_in_its_cell() {
+    check_texts(&["id|last_name|password|status\n1|«PERSON Thornquist»|«PASSWORD plumtree»|ok\n\
+        2|«PERSON Pughe»|«PASSWORD x|y9Kq»|ok\n3|«PERSON Aasen»|«PASSWORD tulip99»|ok\n"]);
+}
+
+#[test]
+fn short_rows_and_rows_with_a_link_keep_the_masks_of_their_shape() {
+    let later = after("first_name,last_name,dob\nOriel,Tregarthen,1980-01-02\n");
+    assert_eq!(later("Denzil,Penhale,1982-01-02\n"), "[PERSON],[PERSON],[DATE_OF_BIRTH]\n");
+    let later = after("name,url,username,password\nshop,https://a.example/,oriel,Pw0x!kzq\n");
+    assert_eq!(
+        later("bank,https://b.example/,oriel,Pw4y!mzq\n"),
+        "bank,https://b.example/,oriel,[PASSWORD]\n"
+    );
+    assert_eq!(later("red,green,blue,black\n"), "red,green,blue,black\n");
+}

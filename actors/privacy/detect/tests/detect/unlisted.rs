@@ -52,3 +52,41 @@ fn common_given_names_show_that_first_and_last_are_names() {
         "Line,First,Last\n1,Morden,Edgware\n2,Brixton,Walthamstow\n",
     ]);
 }
+
+#[test]
+fn a_column_of_common_names_needs_no_identifier() {
+    check_texts(&[
+        "[{'rep': '«PERSON Andrew Fuller»', 'n': 1}, {'rep': '«PERSON Nancy Davolio»', 'n': 4}, {'rep': '«PERSON Emeka Hollis»', 'n': 2}]",
+        "[{'rep': 'Peter Pan', 'n': 1}, {'rep': 'Blue Heron', 'n': 4}]",
+        "[{'book': 'Peter Pan', 'n': 1}, {'book': 'David Copperfield', 'n': 4}]",
+    ]);
+}
+
+#[test]
+fn a_heading_is_a_name_if_the_address_below_has_its_initials() {
+    check_texts(&[
+        "## «PERSON Henrike Sandoval»\n\n- Email: «EMAIL_ADDRESS hs1@post.example»\n- Desk: 4\n",
+        "## Human Resources\n\n- Email: «EMAIL_ADDRESS hr@post.example»\n- Desk: 4\n",
+    ]);
+}
+
+#[test]
+fn buyers_are_told_from_goods() {
+    check_texts(&[
+        "Name,Email,Agent Email,Price\n«PERSON Adaeze Okonkwo»,«EMAIL_ADDRESS a@post.example»,«EMAIL_ADDRESS sam@shop.example»,10\n\
+         «PERSON Wiebke Oltmanns»,«EMAIL_ADDRESS w@post.example»,«EMAIL_ADDRESS sam@shop.example»,12\n",
+        "Name,Address,Quantity\n«PERSON John Smith»,«LOCATION 4 Wesley Place»,1\n«PERSON Mary Jones»,«LOCATION 9 Ash Road»,2\n",
+        "Name,Room,Price\n«PERSON John Smith»,12,100\n«PERSON Mary Jones»,14,100\n«PERSON Sarah Miller»,15,100\n",
+        "Name,Price\nPeter Pan,3\nJack Daniels,4\nGarden Hose,5\nSteel Kettle,6\n",
+        "Driver,DOB\n«PERSON Oriel Tregarthen»,«DATE_OF_BIRTH 1981-04-12»\n«PERSON Jago Bolitho»,«DATE_OF_BIRTH 1990-05-03»\n",
+    ]);
+}
+
+#[test]
+fn a_list_of_contacts_may_have_a_space_after_its_commas() {
+    for bullet in ["", "- "] {
+        check_texts(&[&format!(
+            "{bullet}«PERSON John Smith», «EMAIL_ADDRESS js77@post.example»\n{bullet}«PERSON Mary Jones», «EMAIL_ADDRESS sunny@post.example»\n"
+        )]);
+    }
+}

@@ -11,6 +11,8 @@ const LINE_BREAKS: [char; 2] = ['\n', '\r'];
 pub enum Slot {
     /// Prose, or nothing.
     Plain,
+    /// All of an edit's new text, which doesn't show what will surround it in the file.
+    Edit,
     /// All of a cell without quotes, in a table with this delimiter.
     Cell(char),
     /// A part of such a cell.
@@ -103,6 +105,7 @@ impl Slot {
     fn takes(self, value: &str) -> bool {
         match self {
             Self::InCell(delimiter) => !value.contains([delimiter, '"', '\n', '\r']),
+            Self::Edit => !value.contains([',', ';', '\t', '|', '"', '\'', '\\', '&', '<']),
             Self::MarkdownCell => !value.contains(LINE_BREAKS),
             // MySQL reads a backslash as an escape, and the standard doesn't.
             Self::SqlString(_) => !value.contains('\\'),
@@ -144,6 +147,7 @@ impl Slot {
     pub fn name(self) -> &'static str {
         match self {
             Self::Plain => "plain text",
+            Self::Edit => "an edit that has nothing but the token",
             Self::Cell(_) => "a cell",
             Self::InCell(_) => "a cell without quotes",
             Self::QuotedCell(_) => "a cell in quotes",

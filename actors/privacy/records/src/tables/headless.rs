@@ -16,6 +16,8 @@ use super::{
 /// How PostgreSQL shows the row that violates a constraint.
 const FAILING_ROW: &str = "Failing row contains (";
 
+const BOX_LINES: [char; 3] = ['│', '┃', '║'];
+
 /// Lines that follow each other and have the same number of cells.
 #[derive(Debug)]
 pub struct HeadlessTable {
@@ -30,6 +32,8 @@ pub struct HeadlessTable {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Separator {
     Delimiter(u8),
+    /// The line between the cells of a box.
+    Line,
     /// Two or more spaces.
     Gap,
 }
@@ -89,8 +93,16 @@ impl Separator {
         if before.ends_with(", \"") || after.starts_with("\", ") {
             return None;
         }
-        let previous = before.trim_end_matches([' ', '"']).bytes().next_back();
-        let next = after.trim_start_matches([' ', '"']).bytes().next();
+        let is_listed = before.ends_with(", '") || after.starts_with("', ");
+        let is_quoted = before.ends_with('\'') && after.starts_with('\'') && !is_listed;
+        let padding = [' ', if is_quoted { '\'' } else { '"' }];
+        let previous = before.trim_end_matches(padding);
+        let next = after.trim_start_matches(padding);
+        if previous.ends_with(BOX_LINES) || next.starts_with(BOX_LINES) {
+            return Some(Self::Line);
+        }
+        let previous = previous.bytes().next_back();
+        let next = next.bytes().next();
         let delimiter = next.into_iter().chain(previous).find(|byte| b",;\t|".contains(byte));
         let follows_gap = before.ends_with("  ") && previous.is_some_and(|byte| byte != b'\n');
         delimiter.map(Self::Delimiter).or((follows_gap || after.starts_with("  ")).then_some(Self::Gap))
@@ -98,14 +110,43 @@ impl Separator {
 
     fn split(self, text: &str, line: Slice<'_>) -> Vec<Range<usize>> {
         let row = without_margin(line);
-        let Self::Delimiter(delimiter) = self else {
-            let phrases = words::join(&Measure::Characters.words(row), Word::touches);
-            return phrases.iter().map(|phrase| phrase.start..phrase.end).collect();
-        };
-        let dialect = Dialect { delimiter, quote: b'"', is_spaced: false, width: None, max_breaks: 0 };
-        let cells = dialect.row(row, &mut Lines::new(text, row.end(), Margin::None)).cells;
-        cells.iter().map(|cell| cell.content.span()).collect()
+        match self {
+            Self::Delimiter(delimiter) => {
+                let quote = if has_single_quotes(row.text, delimiter) { b'\'' } else { b'"' };
+                let dialect = Dialect { delimiter, quote, is_spaced: false, width: None, max_breaks: 0 };
+                let cells = dialect.row(row, &mut Lines::new(text, row.end(), Margin::None)).cells;
+                cells.iter().map(|cell| cell.content.span()).collect()
+            }
+            Self::Line => boxed_cells(row),
+            Self::Gap => {
+                let phrases = words::join(&Measure::Characters.words(row), Word::touches);
+                phrases.iter().map(|phrase| phrase.start..phrase.end).collect()
+            }
+        }
     }
+}
+
+/// Returns whether a row has its strings in single quotes, as `sqlite3 -quote` prints them.
+fn has_single_quotes(row: &str, delimiter: u8) -> bool {
+    let has = |pair: [u8; 2]| memchr::memmem::find(row.as_bytes(), &pair).is_some();
+    (has([delimiter, b'\'']) || has([b'\'', delimiter])) && !has([delimiter, b'"']) && !row.starts_with('"')
+}
+
+/// Returns the cells between the lines of a box. Node's `console.table` has its strings in quotes.
+fn boxed_cells(row: Slice<'_>) -> Vec<Range<usize>> {
+    let mut cells = Vec::new();
+    let mut start = 0;
+    for (end, line) in row.text.match_indices(BOX_LINES).chain([(row.text.len(), "")]) {
+        let cell = row.take(end).skip(start).trim();
+        cells.push(cell.between("'", "'").unwrap_or(cell).span());
+        start = end + line.len();
+    }
+    cells
+}
+
+/// Returns the cells of a line, if it is a row of a box.
+pub(super) fn cells_of_box(text: &str, line: Slice<'_>) -> Option<Vec<Range<usize>>> {
+    line.text.trim_end().ends_with(BOX_LINES).then(|| Separator::Line.split(text, line))
 }
 
 pub(super) fn delimited_cells(text: &str, line: Slice<'_>, delimiter: u8) -> Vec<Range<usize>> {

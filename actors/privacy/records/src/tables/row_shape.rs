@@ -2,12 +2,17 @@
 
 use std::ops::{Range, RangeInclusive};
 
-use super::{headless::delimited_cells, slice::Slice};
+use super::{
+    headless::{cells_of_box, delimited_cells},
+    slice::Slice,
+};
 
-/// Shorter rows have the shapes of too many other lines.
-const WIDTHS: RangeInclusive<usize> = 4..=64;
+/// Shorter rows have the shapes of too many other lines. So do the shortest, without a date or an e-mail address.
+const WIDTHS: RangeInclusive<usize> = 3..=64;
 const MAX_BYTES: usize = 2_048;
 const DELIMITERS: [(u8, char); 4] = [(b',', 'c'), (b';', 's'), (b'\t', 't'), (b'|', 'b')];
+/// A box's lines count as bars.
+const BOX: char = 'b';
 const WORDS: char = 'a';
 const EMPTY: char = 'e';
 /// The kinds of a cell that isn't empty.
@@ -21,6 +26,7 @@ pub struct RowShape {
     pub letters: String,
     /// Its cells' bytes in the text, without quotes and padding.
     pub cells: Vec<Range<usize>>,
+    has_link: bool,
 }
 
 impl RowShape {
@@ -31,21 +37,30 @@ impl RowShape {
         if written.len() > MAX_BYTES {
             return None;
         }
+        let line = Slice::new(text, line);
+        if let Some(cells) = cells_of_box(text, line) {
+            return Self::with_cells(text, BOX, cells);
+        }
         let count = |delimiter: u8| memchr::memchr_iter(delimiter, written.as_bytes()).count();
         let (delimiter, letter) = DELIMITERS.into_iter().max_by_key(|(delimiter, _)| count(*delimiter))?;
         if count(delimiter) + 1 < *WIDTHS.start() || written.matches(", ").count() == count(delimiter) {
             return None;
         }
-        let cells = delimited_cells(text, Slice::new(text, line), delimiter);
-        let letters =
-            [letter].into_iter().chain(cells.iter().map(|cell| kind(&text[cell.clone()]))).collect();
-        WIDTHS.contains(&cells.len()).then_some(Self { letters, cells })
+        Self::with_cells(text, letter, delimited_cells(text, line, delimiter))
     }
 
-    /// Returns whether it may be a header: it has no number, date or e-mail address.
+    fn with_cells(text: &str, letter: char, cells: Vec<Range<usize>>) -> Option<Self> {
+        let texts = || cells.iter().map(|cell| &text[cell.clone()]);
+        let letters: String = [letter].into_iter().chain(texts().map(kind)).collect();
+        let has_link = texts().any(|cell| cell.contains("://"));
+        let is_telling = cells.len() > *WIDTHS.start() || letters.contains(['d', 'm']);
+        (WIDTHS.contains(&cells.len()) && is_telling).then_some(Self { letters, cells, has_link })
+    }
+
+    /// Returns whether it may be a header: it has no number, date, link or e-mail address.
     #[must_use]
     pub fn has_only_words(&self) -> bool {
-        self.letters.chars().skip(1).all(|kind| matches!(kind, WORDS | EMPTY))
+        !self.has_link && self.letters.chars().skip(1).all(|kind| matches!(kind, WORDS | EMPTY))
     }
 
     /// Returns the letters that it may have with its empty cells filled, if it has one or two.

@@ -75,6 +75,9 @@ impl Model {
             return vec![second];
         }
         self.join_excess(row, lines.text);
+        if let Some(reading) = self.with_bars_in_code(row, lines.text) {
+            return vec![reading];
+        }
         if self.fits(row) {
             return Vec::new();
         }
@@ -141,6 +144,24 @@ impl Model {
             let span = row.cells[column].content.start..row.cells[column + excess].content.end();
             row.cells.splice(column..=column + excess, [Cell::plain(Slice::new(text, span))]);
         }
+    }
+
+    /// Returns a row with its excess bars in a known column of letters and digits, such as a password's, if it then fits.
+    fn with_bars_in_code<'t>(&self, row: &Row<'t>, text: &'t str) -> Option<Row<'t>> {
+        let width = self.sorts.len();
+        let Some(excess @ 1..) = row.cells.len().checked_sub(width) else { return None };
+        if self.dialect.delimiter != b'|' || width > MAX_SPREAD_COLUMNS {
+            return None;
+        }
+        let mut columns =
+            (0..width).filter(|column| !self.free[*column] && self.sorts[*column] == Sort::Mixed);
+        columns.find_map(|column| {
+            let last = column + excess;
+            let content = Slice::new(text, row.cells[column].content.start..row.cells[last].content.end());
+            let cells = [&row.cells[..column], &[Cell::plain(content)], &row.cells[last + 1..]].concat();
+            let fits = !content.text.contains(' ') && self.misfits(&cells) == 0;
+            fits.then(|| Row { span: row.span.clone(), cells })
+        })
     }
 
     /// Cuts a line of two rows, whose line break is lost, after the first. Returns the second. Both get the cell in which they meet.
