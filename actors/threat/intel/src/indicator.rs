@@ -116,7 +116,7 @@ impl Indicator {
             text.split_once('/').map_or((&*text, None), |(start, rest)| (start, Some(rest)));
         let is_length =
             |rest: &str| !rest.is_empty() && rest.bytes().all(|byte| b"0123456789.".contains(&byte));
-        if let Ok(address) = address.parse()
+        if let Some(address) = self::address(address)
             && length.is_none_or(is_length)
         {
             let network = length
@@ -168,6 +168,14 @@ impl Indicator {
         let destination = if matches!(self, Self::Exact(_)) { Destination::parse(&text) } else { None };
         destination.as_ref().and_then(Destination::host).map_or(text, str::to_owned)
     }
+}
+
+/// Reads an address. Tables pad the octets so that they sort, as in `192.000.002.000`.
+pub(super) fn address(text: &str) -> Option<IpAddr> {
+    text.parse().ok().or_else(|| {
+        let octets: Vec<u8> = text.split('.').map(|octet| octet.parse().ok()).collect::<Option<_>>()?;
+        <[u8; 4]>::try_from(octets).ok().map(IpAddr::from)
+    })
 }
 
 /// Returns whether a URL's fragment may name one item on a shared site. Destinations have no fragments, so all of that site would match.

@@ -6,7 +6,7 @@ use std::{mem::discriminant, net::IpAddr};
 use super::{
     Column,
     entry::Entry,
-    indicator::Indicator,
+    indicator::{Indicator, address},
     reading::Reading,
     records,
     set::ALWAYS,
@@ -53,7 +53,7 @@ pub(super) fn read(document: &[u8], column: Option<&Column>, reading: &mut Readi
         if column.is_some() || table.has_headings() || !starts_with_value {
             let columns = columns?;
             if column.is_none() && !table.has_headings() && columns.span.is_none() {
-                reading.further_values += text::entries(&text).map(further_addresses).sum::<usize>();
+                text::entries(&text).for_each(|line| reading.add_further(further_addresses(line), &line));
             }
             return table.read(&columns, reading);
         }
@@ -64,7 +64,7 @@ pub(super) fn read(document: &[u8], column: Option<&Column>, reading: &mut Readi
             Some(names) => names.map(|name| Entry::of(Indicator::parse(name))).try_for_each(add)?,
             None => {
                 add(entry(line, delimiter))?;
-                reading.further_values += further_values(line, delimiter);
+                reading.add_further(further_values(line, delimiter), &line);
             }
         }
     }
@@ -87,7 +87,7 @@ fn words(line: &str) -> impl Iterator<Item = &str> {
 
 /// Counts the addresses that directly follow a row's first.
 fn further_addresses(line: &str) -> usize {
-    words(line).take_while(|word| word.parse::<IpAddr>().is_ok()).skip(1).count()
+    words(line).take_while(|word| address(word).is_some()).skip(1).count()
 }
 
 fn holds_for_most(sample: &[&str], condition: impl Fn(&str) -> bool) -> bool {
@@ -173,7 +173,7 @@ fn first_column(line: &str, delimiter: Option<char>) -> Option<(&str, &str)> {
     };
     // In `URL, URL`, the comma is no part of the first.
     let value = if rest.starts_with(' ') { value.trim_end_matches(DELIMITERS) } else { value };
-    let is_address = |text: &str| text.parse::<IpAddr>().is_ok();
+    let is_address = |text: &str| address(text).is_some();
     let second = rest.split(|c| is_separator(c) || "-\"".contains(c)).find(|field| !field.is_empty());
     let is_range = is_address(value) && second.is_some_and(is_address);
     // An error message may start with the name of its server.

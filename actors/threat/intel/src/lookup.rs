@@ -113,14 +113,10 @@ impl Feed {
         let set = reading.next.finish();
         let mut status = self.status();
         status.indicators = set.len();
-        status.skipped = reading.skipped.count + reading.further_values;
-        status.why_skipped = match reading.skipped.count {
-            0 if reading.further_values > 0 => {
-                "follows another value on its line; give each value its own line, or add the feed again with that `column`"
-            }
-            _ => reading.skipped.why,
-        };
-        status.first_skipped = reading.skipped.example;
+        status.skipped = reading.skipped.count + reading.further_values.count;
+        let first = if reading.skipped.count > 0 { reading.skipped } else { reading.further_values };
+        status.why_skipped = first.why;
+        status.first_skipped = first.example;
         status.ignored = reading.ignored.count;
         self.set.store(Arc::new(set));
         self.generation.fetch_add(1, Ordering::Release);

@@ -12,6 +12,7 @@ use super::{
 
 /// A smaller feed may lose any share of its indicators, if nothing is skipped.
 const SMALL_FEED: usize = 20;
+const FURTHER_VALUE: &str = "follows another value on its line; give each value its own line, or add the feed again with that `column`";
 /// A notice has at most so many links or addresses for each line of text.
 const LINKS_PER_LINE: usize = 3;
 
@@ -26,7 +27,7 @@ pub(super) struct Reading {
     /// Entries that should list something, but can't be used.
     pub(super) skipped: Unused,
     /// Values that follow the first on a line. They are reported as skipped, but fail no feed.
-    pub(super) further_values: usize,
+    pub(super) further_values: Unused,
     /// Entries that are withdrawn, or of a type that no call carries.
     pub(super) ignored: Unused,
     /// The indicators of the current set that withdrawn entries name.
@@ -64,12 +65,19 @@ impl Reading {
             next: Set::default(),
             used: 0,
             skipped: Unused::default(),
-            further_values: 0,
+            further_values: Unused::default(),
             ignored: Unused::default(),
             listed: 0,
             withdrawn: 0,
             repeats_current: false,
             is_only_comments: false,
+        }
+    }
+
+    /// Counts the values that follow the first in an entry.
+    pub(super) fn add_further(&mut self, count: usize, text: &dyn Display) {
+        for _ in 0..count {
+            self.further_values.add(text, FURTHER_VALUE);
         }
     }
 

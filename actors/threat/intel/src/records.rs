@@ -29,6 +29,8 @@ const LISTS: [&str; 13] = [
     "results",
     "urls",
 ];
+/// The keys under which a value that is given in parts stands whole, as in Elastic's `url.full` and `email.address`.
+const WHOLE_VALUES: [&str; 3] = ["full", "original", "address"];
 const ERROR_KEYS: [&str; 4] = ["detail", "error", "errors", "message"];
 /// With one of these, an object that holds records is a record too, and no mere envelope.
 const IDENTITIES: [&str; 4] = ["id", "uuid", "name", "title"];
@@ -202,9 +204,14 @@ fn fields<'a>(record: &'a str, column: Option<&Column>) -> Vec<Field<'a>> {
     }
     let Some(object) = Object::parse(record) else { return Vec::new() };
     let chosen = nested(&object, column);
-    let members =
-        object.0.into_iter().map(|(key, value)| Field { name: key.into(), text: json::scalar(value) });
-    chosen.into_iter().chain(members).collect()
+    chosen.into_iter().chain(object.0.into_iter().map(|(key, value)| field(key, value))).collect()
+}
+
+fn field(key: String, value: &str) -> Field<'_> {
+    let has_parts = value.starts_with('{') && Role::of(&key).names_indicators();
+    let parts = if has_parts { Object::parse(value) } else { None };
+    let whole = parts.and_then(|parts| WHOLE_VALUES.iter().find_map(|key| parts.get(key)));
+    Field { name: key.into(), text: json::scalar(whole.unwrap_or(value)) }
 }
 
 /// Returns the field at the dotted path or JSON pointer that `column` gives.

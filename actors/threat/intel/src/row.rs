@@ -64,7 +64,7 @@ pub(super) fn read(
         (None, Some(value)) => Entry::of_record(kind, value),
         (None, None) => {
             remove_repeats(&mut cells);
-            reading.further_values += unused_values(&cells);
+            reading.add_further(unused_values(&cells), whole);
             choose(cells)
         }
     };

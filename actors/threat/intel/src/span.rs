@@ -1,12 +1,12 @@
 //! Networks that a table gives in two columns: the first address, and the last one or the prefix length.
 
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::Ipv4Addr;
 
 use super::{
     columns::Field,
     entry::Entry,
     headings::{is_among, words},
-    indicator::{Indicator, Network},
+    indicator::{Indicator, Network, address},
     text::compact,
 };
 
@@ -60,14 +60,6 @@ impl Span {
         // Beside any other address, a prefix length describes the network in which that address lies.
         (network.first() == start).then(|| vec![network])
     }
-}
-
-/// Reads an address. Tables pad the octets so that they sort, as in `192.000.002.000`.
-fn address(text: &str) -> Option<IpAddr> {
-    text.parse().ok().or_else(|| {
-        let octets: Vec<u8> = text.split('.').map(|octet| octet.parse().ok()).collect::<Option<_>>()?;
-        <[u8; 4]>::try_from(octets).ok().map(IpAddr::from)
-    })
 }
 
 /// Returns `24` for `255.255.255.0`.

@@ -453,3 +453,23 @@ fn a_table_without_a_clear_column_quotes_a_row_that_has_no_indicator() {
     let error = list("a.example,1\nsorry,2\nlater,3\nagain,4\n").err().unwrap();
     assert!(error.contains("sorry"), "{error}");
 }
+
+#[test]
+fn padded_addresses_are_decimal() {
+    let table = "203.000.113.139\t9\t3\n198.051.100.010\t10\t5\n";
+    assert_matches(&list(table).unwrap(), &["203.0.113.139", "198.51.100.10"], &["198.41.100.8"], table);
+}
+
+#[test]
+fn a_value_that_is_given_in_parts_counts_whole() {
+    let lines = r#"{"threat":{"indicator":{"type":"ipv4-addr","ip":"203.0.113.132"}}}
+{"threat":{"indicator":{"type":"url","url":{"domain":"a.example","full":"https://a.example/x"}}}}"#;
+    assert_matches(&list(lines).unwrap(), &["203.0.113.132", "a.example/x"], &["a.example"], lines);
+}
+
+#[test]
+fn the_status_quotes_the_first_row_with_an_unused_value() {
+    let intel = list("#domain,ioc,ip\na.example,C2,192.0.2.1\nb.example,C2,192.0.2.2\n").unwrap();
+    let first = &intel.status()[0].first_skipped;
+    assert!(first.contains("192.0.2.1") && first.contains("`column`"), "{first}");
+}
