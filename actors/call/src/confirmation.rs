@@ -212,12 +212,14 @@ impl Decision {
         let tenant = self.granted.tenant();
         let person = self.granted.caller().principal_id();
         let approval = aesp_governance::confirm(tx, tenant, self.id, person, self.choice, self.at).await?;
-        let mut events = vec![self.event()];
+        let mut events = vec![self.event(self.id)];
         if self.choice != Choice::Allow {
             return Ok(events);
         }
         let mut allowances = Vec::new();
-        for target in approval.confirmation.map(|confirmation| confirmation.targets).unwrap_or_default() {
+        for target in
+            approval.confirmation.clone().map(|confirmation| confirmation.targets).unwrap_or_default()
+        {
             let allowance = Allowance {
                 id: ContainmentId::timed(self.at, &self.entropy),
                 person,
@@ -233,12 +235,16 @@ impl Decision {
             allowances.push(allowance);
         }
         aesp_threat::allow(tx, tenant, &allowances).await?;
+        let in_force = aesp_threat::allowances_of(tx, tenant, person, self.at).await?;
+        let allowed = Vec::from_iter(in_force.into_iter().map(|allowance| allowance.key));
+        let others = aesp_governance::settle_allowed(tx, tenant, &approval, &allowed, self.at).await?;
+        events.extend(others.into_iter().map(|id| self.event(id)));
         Ok(events)
     }
 
     /// Returns the record of the decision, which is that of an approver's with the choice added.
-    fn event(&self) -> Event {
-        let resource = format!("approval:{}", self.id);
+    fn event(&self, id: ApprovalId) -> Event {
+        let resource = format!("approval:{id}");
         let mut event = self.granted.event(EventType::ConfigurationChange, Outcome::Success, resource);
         event.action = actions::APPROVAL_DECIDE.into();
         let decision = match self.choice.verdict() {

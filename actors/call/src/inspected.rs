@@ -113,7 +113,7 @@ impl Calls {
                 let mut finding = self.flagged(validated, &flag, withheld);
                 // Nothing tells a new hijacking from the last, so each call that runs is a finding.
                 if !finding.holds && flag.finding != "destructive" {
-                    finding.words.push_str(admitted.request.invocation.as_str());
+                    finding.scope.push_str(admitted.request.invocation.as_str());
                 }
                 findings.push(finding);
             }
@@ -148,7 +148,7 @@ impl Calls {
             return self.record_findings(inspection, findings, "refused").await;
         };
         for finding in &mut findings {
-            finding.words.push_str(request);
+            request.clone_into(&mut finding.scope);
             finding.event.details.fields.push(("approval".into(), request.into()));
         }
         self.record_findings(inspection, findings, "held").await
@@ -162,18 +162,18 @@ impl Calls {
         fate: &str,
     ) -> Result<(), Error> {
         let memory = inspection.memory.as_ref();
-        findings.retain(|one| !memory.is_some_and(|memory| memory.is_recorded(&one.words)));
+        findings.retain(|one| !memory.is_some_and(|memory| memory.is_recorded(&one.key())));
         if findings.is_empty() {
             return Ok(());
         }
-        let (words, mut events): (Vec<_>, Vec<_>) =
-            findings.into_iter().map(|one| (one.words, one.event)).unzip();
+        let (keys, mut events): (Vec<_>, Vec<_>) =
+            findings.into_iter().map(|one| (one.key(), one.event)).unzip();
         for event in &mut events {
             event.details.reason = format!("the call is {fate}: {}", event.details.reason);
         }
         self.recorder().append(events).await?;
         if let Some(memory) = memory {
-            words.iter().for_each(|words| memory.mark_recorded(words));
+            keys.iter().for_each(|key| memory.mark_recorded(key));
         }
         Ok(())
     }
@@ -220,7 +220,7 @@ impl Calls {
             let mut finding = self.finding(validated, action, "indicator", &hit.indicator, &reason, fields);
             // A listed source is the same for all calls of its session, and each call has its own destination.
             if side == "destination" && !finding.holds {
-                finding.words.push_str(validated.admitted.request.invocation.as_str());
+                finding.scope.push_str(validated.admitted.request.invocation.as_str());
             }
             findings.push(finding);
             // A request for approval can't be erased, and an indicator may be somebody's address.
@@ -246,7 +246,7 @@ impl Calls {
         self.finding(validated, actions::THREAT_PROVENANCE, flag.finding, destination, &flag.reason, fields)
     }
 
-    /// A finding is recorded once in a session for each tool, and once for each call that it holds. Not once for the principal: a
+    /// A finding is recorded once in a session for each tool, and once for each request that it leads to. Not once for the principal: a
     /// playbook that has ended a session must answer the same finding in the next one.
     fn finding(
         &self,
@@ -265,8 +265,8 @@ impl Calls {
         event.details.reason = reason.into();
         event.details.fields.extend(fields.into_iter().map(|(name, value)| (name.to_owned(), value)));
         let session = validated.admitted.session.id;
-        let words = format!("{session} {tool} {flag} {what} {:?}", holds.then_some(validated.digest));
-        Finding { words, holds, event }
+        let scope = format!("{session} {:?}", holds.then_some(validated.digest));
+        Finding { words: format!("{tool} {flag} {what}"), scope, holds, event }
     }
 }
 

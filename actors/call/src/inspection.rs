@@ -17,12 +17,21 @@ const MAX_ALLOWANCES: usize = 20;
 /// Something to put on record.
 #[derive(Clone, Debug)]
 pub(crate) struct Finding {
-    /// Distinguishes it from others of its principal.
+    /// What was found.
     pub(crate) words: String,
+    /// Within what it is recorded once: a session, a call, or a request for approval.
+    pub(crate) scope: String,
     /// Whether its flag holds the call.
     pub(crate) holds: bool,
     /// Its reason doesn't say yet what became of the call.
     pub(crate) event: Event,
+}
+
+impl Finding {
+    /// Returns what distinguishes it from others of its principal.
+    pub(crate) fn key(&self) -> String {
+        format!("{} {}", self.scope, self.words)
+    }
 }
 
 /// A call's destinations and flags.

@@ -218,7 +218,9 @@ fn held(error: Error, when: &str, repeat: &str) -> Failure {
         return error.into();
     }
     let who = if error.told("confirmable").is_some() { "your user" } else { "an approver" };
-    let next = format!("ask {who} to decide at {url} and {when}, run as the same account: {repeat}");
+    let next = format!(
+        "ask {who} to decide at {url} and {when}, run as the same account (add your --token, if you gave one): {repeat}"
+    );
     Failure::from(error).with_next(&next)
 }
 

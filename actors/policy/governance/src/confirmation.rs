@@ -3,13 +3,14 @@
 use std::time::Duration;
 
 use aesp_proto::{ApprovalId, PrincipalId, TenantId, Timestamp};
-use aesp_storage::{Blind, Transaction};
+use aesp_storage::{Blind, Scan, Transaction};
 use serde::{Deserialize, Serialize};
 
 use crate::{
     Approval, Error, Status, Verdict,
     rejections::note_decision,
-    requests::{get, put},
+    requests::{MAX_OPEN, get, put},
+    rows::OpenRow,
 };
 
 /// How long a person has to decide before the approvers are notified.
@@ -118,4 +119,33 @@ pub async fn confirm(
         note_decision(tx, tenant, &approval, now).await?;
     }
     Ok(approval)
+}
+
+/// Uses up the other requests of an approval's requester that wait for nothing but targets which its person has allowed. Returns their ids.
+///
+/// # Errors
+/// [`Error::Store`].
+pub async fn settle_allowed(
+    tx: &Transaction,
+    tenant: TenantId,
+    decided: &Approval,
+    allowed: &[Blind],
+    now: Timestamp,
+) -> Result<Vec<ApprovalId>, Error> {
+    let Some(person) = decided.confirmation.as_ref().map(|own| own.person) else { return Ok(Vec::new()) };
+    let is_allowed = |confirmation: &Confirmation| {
+        confirmation.person == person
+            && !confirmation.targets.is_empty()
+            && confirmation.targets.iter().all(|target| allowed.contains(&target.key))
+    };
+    let open = tx.scan::<OpenRow>(tenant, Scan { limit: MAX_OPEN, ..Scan::default() }).await?;
+    let mut settled = Vec::new();
+    for (id, _) in open.into_iter().filter(|(_, row)| row.requester == decided.requester) {
+        let other = get(tx, tenant, id).await?;
+        if other.status(now) == Status::Pending && other.confirmation.as_ref().is_some_and(is_allowed) {
+            confirm(tx, tenant, id, person, Choice::Allow, now).await?;
+            settled.push(id);
+        }
+    }
+    Ok(settled)
 }

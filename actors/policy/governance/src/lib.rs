@@ -47,7 +47,7 @@ pub use approval::{Approval, Decider, NewVote, Status, Verdict, Vote};
 pub use artifact::{Artifact, Sort};
 pub use call_summary::{CallSummary, call_summary};
 pub use calls::{HeldCall, call_approval, give_back, request_call, take_call};
-pub use confirmation::{Choice, Confirmation, HeldTarget, confirm};
+pub use confirmation::{Choice, Confirmation, HeldTarget, confirm, settle_allowed};
 pub use delegation::{Delegation, delegate, delegations, delegators};
 pub use emergency::{Override, Review, Scope};
 pub use entitlement::{Entitlement, grants_tool, is_role_of_tool};

@@ -161,11 +161,15 @@ impl Site {
         let link = asked["inputRequests"]["aesp/confirm"]["params"]["url"].as_str().unwrap();
         params["requestState"] = asked["requestState"].clone();
         params["inputResponses"] = json!({ "aesp/confirm": { "action": "accept" } });
+        let other = ann.agent.call("send", json!({ "to": MAX, "count": 2 }), json!({})).await.unwrap();
+        let other = other["_meta"]["aesp/error"]["approvalId"].as_str().unwrap();
         let (answer, chosen) =
             join(ann.agent.ask("tools/call", params), self.choose(link, &ann.cookie, "allow")).await;
         let answer = answer.unwrap();
         assert_eq!(chosen, StatusCode::OK);
         assert!(ran(&answer["result"]), "{link} was confirmed: {answer}");
+        let other = officer.run(&format!("approval show {other}")).await;
+        assert!(other.to_string().contains("allowed its targets for a day"), "{other}");
 
         assert!(ran(&ann.agent.call("send", json!({ "to": MAX, "count": 2 }), json!({})).await.unwrap()));
         assert!(!ran(&send(&bob.agent, MAX).await), "it is allowed for Ann alone");
@@ -253,6 +257,8 @@ impl Site {
         let (session, _) = request["artifact_id"].as_str().unwrap().split_once('/').unwrap();
         officer.run(&format!("session destroy {session}")).await;
         assert_eq!(request_of(&send(&reconnect().await, EVE).await), id);
+        let findings = officer.run("audit search --action threat.provenance --limit 500").await;
+        assert_eq!(findings.to_string().matches(&id).count(), 1, "a retry is no new finding");
         assert_eq!(officer.run(&format!("approval show {id}")).await["briefing"]["restrictions"], json!([]));
 
         officer.run(&format!("approval approve {id}")).await;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use aesp_call::Granted;
 use aesp_governance::{Approval, Status, Verdict};
-use aesp_proto::{ApprovalId, Error, Timestamp, actions, v1};
+use aesp_proto::{ApprovalId, Error, TenantId, Timestamp, actions, v1};
 use aesp_threat::Incident;
 
 use super::Threats;
@@ -45,12 +45,24 @@ impl Threats {
             if let Some(approval) = read.await? {
                 finding.approval_state = approval.status(self.base.clock.now()).as_str().into();
                 if added.insert(id) {
-                    add_decisions(&mut shown.timeline, &approval, self.base.clock.now());
+                    let is_allowed = self.are_targets_allowed(tenant, &approval).await?;
+                    add_decisions(&mut shown.timeline, &approval, is_allowed, self.base.clock.now());
                 }
             }
         }
         self.base.was_read(&querying, format!("incident:{}", shown.incident_id), failure).await?;
         Ok(shown)
+    }
+
+    /// Returns whether the person for whom a request was made has all its targets allowed now.
+    async fn are_targets_allowed(&self, tenant: TenantId, approval: &Approval) -> Result<bool, Error> {
+        let Some(confirmation) = &approval.confirmation else { return Ok(false) };
+        let person = confirmation.person;
+        let now = self.base.clock.now();
+        let read =
+            self.base.store.run(move |tx| Box::pin(aesp_threat::allowances_of(tx, tenant, person, now)));
+        let allowances = read.await?;
+        Ok(confirmation.targets.iter().all(|target| allowances.iter().any(|one| one.key == target.key)))
     }
 
     pub(super) async fn with_names(
@@ -66,7 +78,12 @@ impl Threats {
 }
 
 /// Adds who decided on a held call, and when it was released.
-fn add_decisions(timeline: &mut Vec<v1::IncidentEntry>, approval: &Approval, now: Timestamp) {
+fn add_decisions(
+    timeline: &mut Vec<v1::IncidentEntry>,
+    approval: &Approval,
+    is_allowed: bool,
+    now: Timestamp,
+) {
     let mut add = |at: Timestamp, by: String, text: String| {
         let entry =
             v1::IncidentEntry { at_ms: at.0, kind: "approval".into(), text, by, event_ids: Vec::new() };
@@ -83,7 +100,10 @@ fn add_decisions(timeline: &mut Vec<v1::IncidentEntry>, approval: &Approval, now
     {
         // Allowing the targets uses the request up at once, without a call.
         match approval.votes.last().filter(|vote| vote.at == at && approval.is_confirmable_by(vote.by)) {
-            Some(vote) => add(at, vote.by.to_string(), format!("allowed the targets of {id} for a day")),
+            Some(vote) => {
+                let end = if is_allowed { "" } else { "; that has ended" };
+                add(at, vote.by.to_string(), format!("allowed the targets of {id} for a day{end}"));
+            }
             None => add(at, approval.requester.to_string(), format!("made the call that {id} released")),
         }
     }
