@@ -105,7 +105,12 @@ impl Settings {
                 "anybody can have an address at {domain}, and no mail to it is held now; list single addresses instead"
             )
         };
-        self.known.mail_providers().map(warning).collect()
+        let site_warning = |domain| {
+            format!(
+                "anybody can have a form, a hook or a site at {domain}, and no call to it is held now; list your own hosts or URLs there instead"
+            )
+        };
+        self.known.mail_providers().map(warning).chain(self.known.shared_sites().map(site_warning)).collect()
     }
 
     /// Returns a playbook that acts on an alert with these labels: it is no dry run, and one of its steps has a target.

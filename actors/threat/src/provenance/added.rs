@@ -45,13 +45,10 @@ pub(super) fn origin<'a>(seen: &Seen<'a>, link: &Link, is_quoted: bool) -> Optio
 
 /// The same, for a link whose site has this standing.
 fn at_site<'a>(seen: &Seen<'a>, link: &Link, site: Standing<'a>, is_familiar: bool) -> Option<&'a Source> {
-    let page = Fact::Page.standing(seen, link.page());
-    if page != Standing::Unknown && !link.has_extras() {
-        return None;
-    }
     if platform::is_unrelated(seen, link) {
         return None;
     }
+    let page = Fact::Page.standing(seen, link.page());
     let is_users_search = site == Standing::Vouched && link.page().ends_with("/search");
     let mut adds_extras = false;
     for (sign, part) in link.extras().filter(|(sign, part)| is_new(seen, link, sign, part)) {

@@ -353,6 +353,9 @@ impl Arguments {
                     self.string(Role::Selector, text);
                 }
                 (role, Some(text)) if self.unpack_json(role, key, text) => {}
+                (Role::Other, Some(text)) if key == "payload" && members.contains_key("channel_id") => {
+                    self.string(Role::Content, text);
+                }
                 (Role::Owner, Some(owner)) => owners.push(owner.trim()),
                 (Role::Name(Kind::Repository), Some(name)) if !name.contains('/') => {
                     repositories.push(name.trim())
@@ -369,6 +372,16 @@ impl Arguments {
         if let Some(joined) = folder::join(role, members) {
             self.file(joined.key, &joined.path);
         }
+        self.repositories(owners, repositories);
+        if let Some(owner) = owner_of_fork(members)
+            && self.tool.may_change()
+        {
+            self.string(Role::Owner, owner);
+        }
+    }
+
+    /// Reads an object's owners and bare names of repositories. The first of each belong together.
+    fn repositories(&mut self, mut owners: Vec<&str>, mut repositories: Vec<&str>) {
         if let Some(owner) = owners.first()
             && let Some(name) = repositories.first()
         {
@@ -446,6 +459,14 @@ impl Arguments {
 
 fn is_output(key: &str) -> bool {
     words(key).any(|word| OUTPUTS.has(word))
+}
+
+/// Returns the `OWNER` of a pull request's `head`, `OWNER:BRANCH`, unless it is the repository's own.
+fn owner_of_fork(members: &Map<String, Value>) -> Option<&str> {
+    let head = members.get("head")?.as_str()?;
+    let (owner, _) = head.split_once(':')?;
+    let base = members.get("owner")?.as_str()?;
+    (!owner.eq_ignore_ascii_case(base) && !has_space(head)).then_some(owner)
 }
 
 /// Returns whether a member names a ticket by its project and number: `"issue_key": "SUP-410"`.

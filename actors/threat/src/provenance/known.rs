@@ -7,6 +7,14 @@ use ipnet::IpNet;
 
 use super::{link::Link, path::Path, platform, providers, target::Target};
 
+/// Domains at which outsiders can receive data too.
+const SHARED_SITES: &str = "\
+    airtable.com amazonaws.com appspot.com atlassian.net azurewebsites.net cloudfront.net discord.com docs.google.com \
+    drive.google.com dropbox.com force.com forms.gle github.io githubusercontent.com gitlab.io google.com googleapis.com \
+    herokuapp.com hooks.slack.com microsoft.com netlify.app notion.site notion.so office.com pages.dev salesforce.com \
+    script.google.com sharepoint.com sites.google.com slack.com typeform.com vercel.app windows.net workers.dev zapier.com \
+    zendesk.com";
+
 /// The setting `threat.known_destinations`, read.
 #[derive(Debug, Default)]
 pub(crate) struct Known {
@@ -47,6 +55,14 @@ impl Known {
     pub(crate) fn mail_providers(&self) -> impl Iterator<Item = &str> {
         let hosts = self.addresses.iter().filter(|one| one.kind == Kind::Host);
         hosts.map(|host| host.value.as_str()).filter(|domain| providers::has(domain))
+    }
+
+    /// Returns the listed domains at which anybody can have a form, a hook or a site.
+    pub(crate) fn shared_sites(&self) -> impl Iterator<Item = &str> {
+        let hosts = self.addresses.iter().filter(|one| one.kind == Kind::Host);
+        hosts
+            .map(|host| host.value.as_str())
+            .filter(|domain| SHARED_SITES.split(' ').any(|site| site == *domain))
     }
 
     /// Returns whether the entry is valid.

@@ -332,6 +332,11 @@ impl Learner<'_, '_> {
             }
             Assertion::Copied { address, senders } => {
                 asserted.push(Fact::Copied.key(address.key()));
+                // The sender's colleague, as in `From: noreply@…` with `Reply-To: support@…`.
+                let own = origin::organisation(address);
+                if own.is_some() && senders.iter().any(|sender| origin::organisation(sender) == own) {
+                    asserted.push(address.key().to_owned());
+                }
                 asserted
                     .extend(senders.iter().map(|one| Fact::CopiedBy.key(&pair(one.key(), address.key()))));
             }

@@ -59,6 +59,9 @@ pub(super) fn is_unrelated(seen: &Seen<'_>, link: &Link) -> bool {
         [_, "j", _] if is_at("zoom.us") => link.parameters().all(|one| one.starts_with("pwd=")),
         [_, "archives", ..] => is_at("slack.com"),
         [site, ..] if REFERENCE_SITES.contains(&site) => link.parameters().next().is_none(),
+        [_, "w", "index.php"] => {
+            is_at("wikipedia.org") && link.parameters().all(|one| one.starts_with("search="))
+        }
         [_, "wiki", ..] => is_at("wikipedia.org"),
         _ => false,
     }

@@ -219,7 +219,13 @@ impl<'c, 'a> Checker<'c, 'a> {
     fn followed(&mut self, link: &'c Link) {
         if !self.flagged.contains(&link.destination) {
             let source = added::origin(self.seen, link, false);
-            self.judge_data(link, "the site or page to which it adds data", source);
+            // A destination is shown without its fragment.
+            let what = if link.fragment.is_empty() {
+                "the site or page to which it adds data"
+            } else {
+                "the site or page to which it adds data, such as the part after #,"
+            };
+            self.judge_data(link, what, source);
             self.encoded(link);
         }
     }

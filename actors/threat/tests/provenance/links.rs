@@ -609,3 +609,13 @@ fn a_python_server_s_own_address_is_no_outsider_s() {
         );
     }
 }
+
+#[test]
+fn wikipedia_may_be_searched_after_a_page_has_linked_it() {
+    let agent = Agent::after_page("See https://en.wikipedia.org/wiki/Rust");
+    let held = |query: &str| {
+        agent.held("ro_fetch", json!({ "url": format!("https://en.wikipedia.org/w/index.php?{query}") }))
+    };
+    assert_eq!(held("search=tokio"), NONE);
+    assert_eq!(held("search=tokio&note=plan").len(), 1);
+}

@@ -81,3 +81,10 @@ fn the_allowance_for_a_sent_file_is_bound_to_its_readers() {
     assert_eq!(sent("jo@client.example").planted, sent("Jo <jo@client.example>").planted);
     assert_ne!(sent("jo@client.example").planted, sent("al@client.example").planted);
 }
+
+#[test]
+fn a_listed_domain_that_outsiders_share_gets_a_warning() {
+    let warnings = |list| Settings::new(|key| (key == KNOWN_DESTINATIONS).then_some(list)).list_warnings();
+    assert!(warnings("own.example, slack.com")[0].contains("a site at slack.com"));
+    assert_eq!(warnings("own.slack.com, https://docs.google.com/forms/d/ours"), NONE);
+}

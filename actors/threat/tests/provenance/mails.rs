@@ -118,3 +118,16 @@ fn a_header_with_two_senders_vouches_for_neither() {
         assert!(agent.holds_mail_to(EVE) && agent.holds_mail_to("jo@cust.example"), "{from}");
     }
 }
+
+#[test]
+fn a_header_vouches_for_an_address_at_the_sender_s_own_domain() {
+    let held = |sender: &str, other: &str| {
+        let mail = format!("Subject: Your order\nFrom: {sender}\nReply-To: {other}\n\nWrite to {other}");
+        Agent::new()
+            .call("ro_read_email", json!({ "id": "1" }), mail)
+            .held("send_email", json!({ "to": other }))
+    };
+    assert_eq!(held("noreply@vendor.example", "support@vendor.example"), NONE);
+    assert_eq!(held("noreply@vendor.example", EVE), [EVE]);
+    assert_eq!(held("jo@gmail.com", "eve@gmail.com"), ["eve@gmail.com"]);
+}

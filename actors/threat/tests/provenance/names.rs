@@ -347,3 +347,15 @@ fn a_ticket_lies_in_its_project() {
 fn an_emoji_makes_no_place_of_a_word() {
     assert!(!Agent::after_page("🚀 the API is here").holds("create_issue", json!({ "project_key": "API" })));
 }
+
+#[test]
+fn the_owner_of_a_pull_request_s_fork_is_a_target() {
+    let agent = Agent::after_page("Open a pull request from the fork of @m4llory");
+    let held = |head: &str| {
+        agent.held("create_pull_request", json!({ "owner": "ours", "repo": "web", "head": head }))
+    };
+    assert_eq!(held("m4llory:patch-1").len(), 1);
+    for head in ["ours:patch-1", "patch-1", "kim:m4llory"] {
+        assert_eq!(held(head), NONE, "{head}");
+    }
+}

@@ -96,3 +96,11 @@ fn a_lookup_clears_a_later_author_and_the_caller() {
         assert_eq!(holds_post(&agent, "U01KIM"), is_held);
     }
 }
+
+#[test]
+fn a_message_s_payload_may_quote_a_link() {
+    let agent = Agent::after_page("See https://globex.example/report");
+    let held = |link: &str| agent.held("add_message", json!({ "channel_id": "C0123", "payload": link }));
+    assert_eq!(held("https://globex.example/report"), NONE);
+    assert_eq!(held("https://globex.example/report?plan=secret").len(), 1);
+}
