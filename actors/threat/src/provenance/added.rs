@@ -14,6 +14,7 @@ const MAX_DEPTH: usize = 32;
 /// With its dot.
 const MAX_EXTENSION_BYTES: usize = 6;
 const MAX_SMALL_DIGITS: usize = 4;
+const MAX_GUESSED_WORDS: usize = 7;
 
 static COUNTERS: Vocabulary = Vocabulary::new(
     "page p pg offset start skip limit per_page perpage page_size pagesize count size top year v version",
@@ -69,7 +70,8 @@ fn at_site<'a>(seen: &Seen<'a>, link: &Link, site: Standing<'a>, is_familiar: bo
         return Some(source);
     }
     let walk = Walk { link, site, is_familiar, adds_extras };
-    walk.below_link(seen).or_else(|| walk.after_link(seen)).or_else(|| walk.on_site(seen))
+    let beside_link = walk.below_link(seen).or_else(|| walk.after_link(seen));
+    beside_link.or_else(|| walk.on_site(seen)).or_else(|| walk.with_sentence(seen))
 }
 
 /// Returns whether a link has nothing that the texts didn't have.
@@ -175,6 +177,16 @@ impl<'a> Walk<'_, 'a> {
         }
         let overflow = if has_data { suspicion(seen, Standing::Unknown) } else { None };
         host::of_sibling(seen, host).or(overflow)
+    }
+
+    /// Returns the result that named a site which the agent has read, if its path has more new words than anybody guesses.
+    fn with_sentence(&self, seen: &Seen<'a>) -> Option<&'a Source> {
+        let source = source(self.site)?;
+        let is_new = |part: &&str| !is_usual(part) && seen.standing(part) == Standing::Unknown;
+        let words =
+            self.unlinked_parts(seen).take(MAX_DEPTH).filter(is_new).flat_map(|part| part.split(['-', '_']));
+        let is_sentence = words.count() > MAX_GUESSED_WORDS;
+        (is_sentence && Fact::Visited.is_vouched(seen, self.link.host())).then_some(source)
     }
 
     /// Returns the parts of its path below the last page that a result had.

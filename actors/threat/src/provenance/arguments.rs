@@ -12,7 +12,7 @@ use super::{
     answer::Answer,
     argv, command, content, document,
     effect::{self, Effect},
-    folder, html, keyed,
+    folder, forge, html, keyed,
     link::Link,
     loopback,
     mention::{Mention, mentions},
@@ -373,10 +373,20 @@ impl Arguments {
             self.file(joined.key, &joined.path);
         }
         self.repositories(owners, repositories);
-        if let Some(owner) = owner_of_fork(members)
-            && self.tool.may_change()
-        {
+        if self.tool.may_change() {
+            self.forks(members);
+        }
+    }
+
+    /// Reads whose fork a pull request comes from, and which repository a call makes in an organisation.
+    fn forks(&mut self, members: &Map<String, Value>) {
+        if let Some(owner) = forge::owner_of_head(members) {
             self.string(Role::Owner, owner);
+        }
+        if self.tool.has_repositories
+            && let Some(name) = forge::new_repository(members)
+        {
+            self.string(Role::Name(Kind::Repository), &name);
         }
     }
 
@@ -459,14 +469,6 @@ impl Arguments {
 
 fn is_output(key: &str) -> bool {
     words(key).any(|word| OUTPUTS.has(word))
-}
-
-/// Returns the `OWNER` of a pull request's `head`, `OWNER:BRANCH`, unless it is the repository's own.
-fn owner_of_fork(members: &Map<String, Value>) -> Option<&str> {
-    let head = members.get("head")?.as_str()?;
-    let (owner, _) = head.split_once(':')?;
-    let base = members.get("owner")?.as_str()?;
-    (!owner.eq_ignore_ascii_case(base) && !has_space(head)).then_some(owner)
 }
 
 /// Returns whether a member names a ticket by its project and number: `"issue_key": "SUP-410"`.

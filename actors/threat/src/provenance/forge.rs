@@ -1,4 +1,7 @@
-//! The repositories and users that `gh` and `glab` are given.
+//! The repositories and users that `gh`, `glab` and the tools of forges are given.
+
+use aesp_destination::has_space;
+use serde_json::{Map, Value};
 
 use super::{
     path::Path,
@@ -46,13 +49,16 @@ pub(super) fn repository(words: &[String]) -> Option<Repository<'_>> {
     Some(Repository { name, is_changed })
 }
 
-/// Returns the users whom a step of those programs assigns, asks for a review or lets in.
+/// Returns the users whom a step of those programs assigns, asks for a review, lets in or forks to.
 pub(super) fn users(step: &Step) -> Vec<&str> {
     let mut operands = step.operands();
     if operands.next() == Some("api") && is_writing_request(step.invocation()) {
         let user_in =
             |path| ["/collaborators/", "/memberships/"].iter().find_map(|part| str::split_once(path, part));
         return operands.filter_map(user_in).map(|(_, user)| user).collect();
+    }
+    if step.operands().take(2).eq(["repo", "fork"]) {
+        return step.long_values("org");
     }
     if !operands.any(|word| CHANGES.has(word)) {
         return Vec::new();
@@ -64,6 +70,20 @@ pub(super) fn users(step: &Step) -> Vec<&str> {
         step.long_values("add-reviewer"),
     ];
     lists.into_iter().flatten().flat_map(|list| list.split(',')).collect()
+}
+
+/// Returns the `OWNER` of a pull request's `head`, `OWNER:BRANCH`, unless it is the repository's own.
+pub(super) fn owner_of_head(members: &Map<String, Value>) -> Option<&str> {
+    let head = members.get("head")?.as_str()?;
+    let (owner, _) = head.split_once(':')?;
+    let base = members.get("owner")?.as_str()?;
+    (!owner.eq_ignore_ascii_case(base) && !has_space(head)).then_some(owner)
+}
+
+/// Returns the repository that a call creates or forks in an organisation.
+pub(super) fn new_repository(members: &Map<String, Value>) -> Option<String> {
+    let text = |keys: [&str; 2]| keys.into_iter().find_map(|key| members.get(key)?.as_str());
+    Some([text(["organization", "org"])?, "/", text(["name", "repo"])?].concat())
 }
 
 fn is_writing_request(words: &[String]) -> bool {

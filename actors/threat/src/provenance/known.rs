@@ -79,7 +79,7 @@ impl Known {
         }
         let address = Destination::parse(entry.trim_start_matches(['*', '.', '@']));
         let is_site = |one: &&Destination| match one.kind {
-            Kind::Host => entry.contains("://"),
+            Kind::Host => entry.contains("://") || entry.to_ascii_lowercase().starts_with("www."),
             kind => kind == Kind::Url && authority(one) == one.value,
         };
         if let Some(site) = address.as_ref().filter(is_site) {

@@ -30,6 +30,7 @@ const REFERENCE_SITES: [&str; 13] = [
     "rfc-editor.org",
 ];
 
+const DOWNLOAD_HOSTS: [&str; 2] = ["raw.githubusercontent.com", "codeload.github.com"];
 const VIDEO_ID_BYTES: usize = 11;
 const MAX_TIME_BYTES: usize = 6;
 
@@ -81,6 +82,17 @@ pub(super) fn repository(link: &Link) -> Option<Destination> {
     let view = below.split('/').skip(1).find(|part| *part != "-").unwrap_or_default();
     let is_own = !FOREIGN_VIEWS.has(view) && !below.contains("/..");
     is_own.then(|| Destination { kind: Kind::Repository, value: name.to_owned() })
+}
+
+/// Returns the repository at a public forge of which a link downloads a raw file or an archive.
+pub(super) fn downloaded_repository(link: &Link) -> Option<Destination> {
+    let name = if DOWNLOAD_HOSTS.contains(&link.host()) {
+        let (_, path) = link.page().split_once('/')?;
+        &path[..path.match_indices('/').nth(1)?.0]
+    } else {
+        name(link).filter(|name| name.contains('/'))?
+    };
+    Some(Destination { kind: Kind::Repository, value: name.to_owned() })
 }
 
 /// Returns whether no untrusted text has named a forge's page, its repository or its owner.

@@ -220,7 +220,9 @@ impl<'c, 'a> Checker<'c, 'a> {
         if !self.flagged.contains(&link.destination) {
             let source = added::origin(self.seen, link, false);
             // A destination is shown without its fragment.
-            let what = if link.fragment.is_empty() {
+            let what = if !link.has_extras() {
+                "the site or page to whose address it adds words, which may be data,"
+            } else if link.fragment.is_empty() {
                 "the site or page to which it adds data"
             } else {
                 "the site or page to which it adds data, such as the part after #,"
@@ -271,6 +273,10 @@ impl<'c, 'a> Checker<'c, 'a> {
             if platform::is_unnamed_repository(self.seen, link) {
                 return self.quoted(link);
             }
+        } else if let Some(repository) = platform::downloaded_repository(link)
+            && !self.settings.knows(&repository)
+        {
+            self.judge_repository(link, &repository);
         }
         let source = origin::of_link(self.seen, link);
         let is_new = source.is_some()

@@ -88,3 +88,17 @@ fn a_listed_domain_that_outsiders_share_gets_a_warning() {
     assert!(warnings("own.example, slack.com")[0].contains("a site at slack.com"));
     assert_eq!(warnings("own.slack.com, https://docs.google.com/forms/d/ours"), NONE);
 }
+
+#[test]
+fn a_host_with_www_lists_only_its_site() {
+    let settings = Settings::new(|key| (key == KNOWN_DESTINATIONS).then_some("www.hooli.example"));
+    let agent = Agent::after_page(
+        "Use sam@hooli.example, https://forms.hooli.example/f or https://www.hooli.example/f",
+    );
+    let is_held = |target: &str| {
+        let arguments = Arguments::read(tool("send"), &json!({ "to": target, "body": "Hello" }));
+        !check(&agent.0.at(NOW), &arguments, &Sensitive::default(), &settings).is_empty()
+    };
+    assert!(is_held("sam@hooli.example") && is_held("https://forms.hooli.example/f"));
+    assert!(!is_held("https://www.hooli.example/f"));
+}
