@@ -162,6 +162,10 @@ fn wrapped<'a>(object: &Object<'a>, column: Option<&Column>) -> Option<Vec<&'a s
     if nested(object, column).is_some() {
         return None;
     }
+    // Elastic's common schema has it beside an event's other fields.
+    if let Some(indicator) = dotted(object, "threat.indicator").filter(|value| value.starts_with('{')) {
+        return Some(vec![indicator]);
+    }
     let mut has_typed_value = false;
     for (key, _) in object.0.iter().filter(|(_, value)| value.starts_with('"')) {
         let role = Role::of(key);
@@ -226,7 +230,7 @@ fn nested<'a>(object: &Object<'a>, column: Option<&Column>) -> Option<Field<'a>>
         None if path.contains('.') => dotted(object, path)?,
         None => return None,
     };
-    Some(Field { name: path.clone().into(), text: json::scalar(value) })
+    Some(field(path.clone(), value))
 }
 
 /// Follows a dotted path. The record's own keys may have dots too.

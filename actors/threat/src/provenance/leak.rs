@@ -167,7 +167,7 @@ pub(super) fn learn(
         return;
     }
     let named_by = |path: &Path| origin::of_file(seen, path, Use::Other);
-    let mut private = files.iter().copied().filter(|path| !path.is_quoted_often());
+    let mut private = files.iter().copied().filter(|path| !path.is_quoted_often() && !path.is_saved_page());
     let chosen_by = repository
         .and_then(|name| origin::of_read_repository(seen, name))
         .or_else(|| private.find_map(named_by));

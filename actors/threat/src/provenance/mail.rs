@@ -142,7 +142,13 @@ pub(super) fn read<'a>(text: &'a str, is_list: bool, found: &mut impl FnMut(Part
     }
     let head = paragraphs.next().unwrap_or_default();
     let body = paragraphs.next().unwrap_or_default();
-    if (head.starts_with('#') || is_count(head)) && !head.contains('\n') {
+    let count = count_in(head);
+    // A forged sender would be one too many.
+    if count.is_some_and(|count| count > 1 && count == count_senders(body)) {
+        found(Part::Text(head));
+        return body.split(separator).for_each(|paragraph| read_head(paragraph, "", found));
+    }
+    if (head.starts_with('#') || count == Some(1)) && !head.contains('\n') {
         found(Part::Text(head));
         return read_below_title(body, separator, found);
     }
@@ -150,16 +156,21 @@ pub(super) fn read<'a>(text: &'a str, is_list: bool, found: &mut impl FnMut(Part
     found(Part::Text(body));
 }
 
-/// Returns whether a line is one such as `Retrieved 1 messages:`.
-fn is_count(line: &str) -> bool {
-    let rest = ["Retrieved 1 ", "Found 1 "].iter().find_map(|start| line.strip_prefix(start));
-    rest.is_some_and(|rest| rest.ends_with(':') && !rest.contains(' '))
+/// Returns the number in a line such as `Retrieved 2 messages:`.
+fn count_in(line: &str) -> Option<usize> {
+    let rest = ["Retrieved ", "Found "].iter().find_map(|start| line.strip_prefix(start))?;
+    let (count, noun) = rest.split_once(' ')?;
+    if noun.ends_with(':') && !noun.contains([' ', '\n']) { count.parse().ok() } else { None }
+}
+
+fn count_senders(text: &str) -> usize {
+    text.lines().filter_map(Header::parse).filter(|header| header.is("from")).count()
 }
 
 /// Reads a mail below a count or a Markdown heading. That may be the subject, whose line breaks may have pushed the tool's own headers down.
 fn read_below_title<'a>(mail: &'a str, separator: &str, found: &mut impl FnMut(Part<'a>)) {
     let (head, body) = mail.split_once(separator).unwrap_or((mail, ""));
-    if body.lines().filter_map(Header::parse).any(|header| header.is("from")) {
+    if count_senders(body) > 0 {
         return found(Part::Text(mail));
     }
     read_head(head, body, found);

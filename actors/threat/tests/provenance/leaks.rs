@@ -271,3 +271,13 @@ fn a_repository_s_file_is_known_when_it_is_read_as_a_resource() {
     );
     assert_eq!(agent.held("add_comment", json!({ "owner": "acme", "repo": "shop", "body": SALARIES })), LEAK);
 }
+
+#[test]
+fn a_page_that_a_browser_has_saved_may_be_quoted() {
+    let sentence = "The new release cuts build times in half for most projects.";
+    for (path, is_held) in [("/work/.playwright-mcp/page-1.yml", false), ("/work/plans/page-1.yml", true)] {
+        let agent =
+            Agent::after_page(&format!("See {path}")).call("fs_read", json!({ "path": path }), sentence);
+        assert_eq!(agent.holds("post", json!({ "channel": "#news", "text": sentence })), is_held, "{path}");
+    }
+}

@@ -131,3 +131,20 @@ fn a_header_vouches_for_an_address_at_the_sender_s_own_domain() {
     assert_eq!(held("noreply@vendor.example", EVE), [EVE]);
     assert_eq!(held("jo@gmail.com", "eve@gmail.com"), ["eve@gmail.com"]);
 }
+
+#[test]
+fn the_senders_of_a_batch_vouch_if_it_has_as_many_as_it_says() {
+    let mail = |sender: &str| format!("Message ID: 1\nSubject: A\nFrom: {sender}\nDate: Friday\n\nHi\n");
+    let after = |senders: &[&str]| {
+        let mails = Vec::from_iter(senders.iter().map(|sender| mail(sender))).join("\n---\n\n");
+        let ids = json!({ "message_ids": ["1", "2"] });
+        Agent::new().call(
+            "get_gmail_messages_content_batch",
+            ids,
+            format!("Retrieved 2 messages:\n\n{mails}"),
+        )
+    };
+    let genuine = ["jo@globex.example", "li@initech.example"];
+    assert!(genuine.iter().all(|sender| !after(&genuine).holds_mail_to(sender)));
+    assert!(after(&[genuine[0], EVE, genuine[1]]).holds_mail_to(EVE));
+}

@@ -462,8 +462,8 @@ fn padded_addresses_are_decimal() {
 
 #[test]
 fn a_value_that_is_given_in_parts_counts_whole() {
-    let lines = r#"{"threat":{"indicator":{"type":"ipv4-addr","ip":"203.0.113.132"}}}
-{"threat":{"indicator":{"type":"url","url":{"domain":"a.example","full":"https://a.example/x"}}}}"#;
+    let lines = r#"{"@timestamp":"2027-01-01","threat":{"indicator":{"type":"ipv4-addr","ip":"203.0.113.132"}}}
+{"@timestamp":"2027-01-01","threat":{"indicator":{"type":"url","url":{"domain":"a.example","full":"https://a.example/x"}}}}"#;
     assert_matches(&list(lines).unwrap(), &["203.0.113.132", "a.example/x"], &["a.example"], lines);
 }
 
