@@ -94,8 +94,8 @@ fn show(ctx: &Context, incident: &v1::Incident) -> Result<(), Failure> {
     if ctx.console.format == Format::Json {
         return ctx.console.value(&render::to_json("Incident", incident)?);
     }
-    let told = v1::Incident { timeline: story(incident), ..incident.clone() };
-    let mut shown = render::to_json("Incident", &told)?;
+    let with_findings = v1::Incident { timeline: story(incident), ..incident.clone() };
+    let mut shown = render::to_json("Incident", &with_findings)?;
     insert_names(&mut shown, &incident.names);
     let timeline = shown["timeline"].take();
     let mut findings = shown["findings"].take();
@@ -119,7 +119,7 @@ fn show(ctx: &Context, incident: &v1::Incident) -> Result<(), Failure> {
 
 /// Returns the timeline with a row for each finding. The stored one names no tool or target, since it outlives erasure.
 fn story(incident: &v1::Incident) -> Vec<v1::IncidentEntry> {
-    let is_told = |entry: &v1::IncidentEntry| {
+    let has_finding = |entry: &v1::IncidentEntry| {
         entry.kind == "finding"
             && incident.findings.iter().any(|found| entry.event_ids.contains(&found.event_id))
     };
@@ -130,7 +130,7 @@ fn story(incident: &v1::Incident) -> Vec<v1::IncidentEntry> {
         by: String::new(),
         event_ids: vec![found.event_id.clone()],
     }));
-    rows.extend(incident.timeline.iter().filter(|entry| !is_told(entry)).cloned());
+    rows.extend(incident.timeline.iter().filter(|entry| !has_finding(entry)).cloned());
     rows.sort_by_key(|row| row.at_ms);
     rows
 }

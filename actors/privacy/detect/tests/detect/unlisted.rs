@@ -71,7 +71,7 @@ fn a_heading_is_a_name_if_the_address_below_has_its_initials() {
 }
 
 #[test]
-fn buyers_are_told_from_goods() {
+fn buyers_are_distinguished_from_goods() {
     check_texts(&[
         "Name,Email,Agent Email,Price\n«PERSON Adaeze Okonkwo»,«EMAIL_ADDRESS a@post.example»,«EMAIL_ADDRESS sam@shop.example»,10\n\
          «PERSON Wiebke Oltmanns»,«EMAIL_ADDRESS w@post.example»,«EMAIL_ADDRESS sam@shop.example»,12\n",
