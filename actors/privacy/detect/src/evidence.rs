@@ -40,6 +40,7 @@ use std::{
 };
 
 use aesp_decode::json::{Extent, Leaf, Member, Scalar, Shift, Step, Visitor, walk};
+use aesp_fingerprint::whole_number;
 use aesp_records::Escapes;
 use serde_json::Value;
 
@@ -49,7 +50,6 @@ use self::{
 use crate::{
     DataType, Detector, Error, Finding, MAX_FINDINGS, Opened, Place,
     error::Budget,
-    fingerprint::whole_number,
     hit::{Basis, Hit},
     keys::Key,
     labels::{Labels, Signs},

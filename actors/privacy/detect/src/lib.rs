@@ -20,7 +20,6 @@ mod detector;
 mod error;
 mod evidence;
 mod finding;
-mod fingerprint;
 mod forms;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
@@ -67,6 +66,7 @@ pub use aesp_decode::{
     folding::decode_references,
     json::{MAX_DEPTH, MAX_NESTING, Place},
 };
+pub use aesp_fingerprint::Fingerprint;
 pub use aesp_records::{Outer, Slot};
 pub use allow::{AllowList, Allowance};
 pub use blobs::{Opened, as_scanned, escaped, with_blobs_decoded};
@@ -74,7 +74,6 @@ pub use covered::{flattened, with_covered};
 pub use detector::Detector;
 pub use error::{Error, MAX_FINDINGS, MAX_HELD_BYTES};
 pub use finding::{BINARY, Classification, DataType, Finding, Hints, REMEMBERED, REPEATED, TOKEN};
-pub use fingerprint::Fingerprint;
 pub use one_record::{calendar_entries, is_one_record};
 pub use qualifier::Qualifier;
 pub use remembered::Remembered;

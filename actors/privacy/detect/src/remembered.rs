@@ -19,16 +19,12 @@ use std::{
 };
 
 use aesp_decode::words::stands_apart;
+use aesp_fingerprint::{HashKey, next_part, plain_part, whole_number};
 use aesp_values::{names, plausible};
 use ahash::{AHashMap, AHashSet};
 
 use self::{file_names::People, sketches::Sketches};
-use crate::{
-    DataType, Detector, Error, Finding, Fingerprint, Hints, Place,
-    error::Budget,
-    fingerprint::{HashKey, next_part, plain_part, whole_number},
-    rule::list,
-};
+use crate::{DataType, Detector, Error, Finding, Fingerprint, Hints, Place, error::Budget, rule::list};
 
 /// Below that of any other evidence, which then names the type.
 pub(crate) const CONFIDENCE: f32 = 0.4;

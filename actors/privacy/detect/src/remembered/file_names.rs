@@ -4,10 +4,10 @@
 
 use std::ops::Range;
 
+use aesp_fingerprint::HashKey;
 use unicode_normalization::char::is_combining_mark;
 
 use super::{Index, begins_with_extension};
-use crate::fingerprint::HashKey;
 
 /// How much of a file name is read, before its extension.
 const STEM_BYTES: usize = 128;

@@ -3,9 +3,9 @@
 use std::ops::Range;
 
 use aesp_decode::words::{begins_word, run_end};
+use aesp_fingerprint::Groups;
 
 use super::{LOCKED_BYTES, Remembered};
-use crate::fingerprint::Groups;
 
 impl Remembered {
     /// Reports the longest number at each group of digits, with the name of its type.

@@ -1,8 +1,7 @@
 //! Rules out most words without a keyed hash. A sketch shows a word's first letters, so only a document's own values have them.
 
+use aesp_fingerprint::{next_part, plain_part};
 use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
-
-use crate::fingerprint::{next_part, plain_part};
 
 const BITS: usize = 1 << 15;
 const IS_ALPHANUMERIC: [bool; 256] = {

@@ -3,8 +3,7 @@
 use std::borrow::Cow;
 
 use aesp_decode::escapes;
-
-use crate::fingerprint::next_part;
+use aesp_fingerprint::next_part;
 
 /// How many backslashes stand before a sign in a string, and in a string within a string.
 pub(super) const BACKSLASHES: [usize; 2] = [1, 3];

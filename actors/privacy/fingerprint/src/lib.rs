@@ -13,7 +13,7 @@ use std::{hash::Hasher, ops::Range};
 use serde::{Deserialize, Serialize};
 use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
 
-pub(crate) use self::{
+pub use self::{
     numbers::{Groups, whole_number},
     plain::plain_part,
 };
@@ -31,48 +31,54 @@ pub struct Fingerprint {
     /// The hash of its parts, which its other spellings share.
     pub loose: u64,
     /// The hash of its first part.
-    pub(crate) first: u64,
-    pub(crate) parts: u8,
+    pub first: u64,
+    /// How many parts it has.
+    pub parts: u8,
     /// The bytes of separators before its first part.
-    pub(crate) lead: u8,
+    pub lead: u8,
     /// The bytes of separators after its last part.
-    pub(crate) trail: u8,
+    pub trail: u8,
     /// Set if it is a long number or a date.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) digits: Option<Digits>,
+    pub digits: Option<Digits>,
     /// Set if its plain spelling has other parts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) plain: Option<Plain>,
+    pub plain: Option<Plain>,
     /// Set if it has commas between its parts: its plain spelling without them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) without_commas: Option<Plain>,
+    pub without_commas: Option<Plain>,
 }
 
 impl Fingerprint {
     /// Returns the spellings whose parts differ from its own.
-    pub(crate) fn other_spellings(&self) -> impl Iterator<Item = Plain> {
+    pub fn other_spellings(&self) -> impl Iterator<Item = Plain> {
         self.plain.into_iter().chain(self.without_commas)
     }
 }
 
 /// The parts of a value's plain spelling, which `Großmann` shares with `GROSSMANN`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Plain {
-    pub(crate) loose: u64,
-    pub(crate) first: u64,
-    pub(crate) parts: u8,
+pub struct Plain {
+    /// The hash of all parts.
+    pub loose: u64,
+    /// The hash of the first.
+    pub first: u64,
+    /// Their number.
+    pub parts: u8,
 }
 
 /// What all groupings of a number share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Digits {
-    pub(crate) hash: u64,
-    pub(crate) count: u8,
+pub struct Digits {
+    /// The hash of the digits alone.
+    pub hash: u64,
+    /// Their number.
+    pub count: u8,
 }
 
 /// The key of one session's fingerprints.
 #[derive(Clone, Copy)]
-pub(crate) struct HashKey(pub(crate) [u8; 16]);
+pub struct HashKey(pub [u8; 16]);
 
 impl HashKey {
     #[expect(
@@ -84,7 +90,8 @@ impl HashKey {
         std::hash::SipHasher::new_with_keys(key as u64, (key >> 64) as u64)
     }
 
-    pub(crate) fn exact(self, value: &str) -> u64 {
+    /// Returns the hash of a value's bytes.
+    pub fn exact(self, value: &str) -> u64 {
         let mut hasher = self.hasher();
         hasher.write(&u64::MAX.to_le_bytes());
         hasher.write(value.as_bytes());
@@ -92,7 +99,7 @@ impl HashKey {
     }
 
     /// Returns the hash of the parts so far and one more. The hash of no parts is 0.
-    pub(crate) fn step(self, before: u64, part: &str) -> u64 {
+    pub fn step(self, before: u64, part: &str) -> u64 {
         let mut hasher = self.hasher();
         hasher.write(&before.to_le_bytes());
         if part.is_ascii() {
@@ -113,7 +120,7 @@ impl HashKey {
     }
 
     /// Returns nothing for a value without parts, or with too many.
-    pub(crate) fn fingerprint(self, value: &str) -> Option<Fingerprint> {
+    pub fn fingerprint(self, value: &str) -> Option<Fingerprint> {
         let mut part = next_part(value, 0)?;
         let lead = u8::try_from(part.start).ok()?;
         let first = self.step(0, &value[part.clone()]);
@@ -164,7 +171,8 @@ impl HashKey {
 }
 
 /// Returns the first part from an offset on.
-pub(crate) fn next_part(text: &str, from: usize) -> Option<Range<usize>> {
+#[inline]
+pub fn next_part(text: &str, from: usize) -> Option<Range<usize>> {
     let mut start = from;
     while let Some(length) = separator_length(&text[start..]) {
         start += length;

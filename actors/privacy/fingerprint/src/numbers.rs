@@ -10,7 +10,7 @@ const DIGITS: RangeInclusive<usize> = 8..=20;
 const MAX_GAP_BYTES: usize = 3;
 
 /// The digits of the groups that were read so far.
-pub(crate) struct Groups<'t> {
+pub struct Groups<'t> {
     text: &'t [u8],
     start: usize,
     end: usize,
@@ -20,12 +20,12 @@ pub(crate) struct Groups<'t> {
 
 impl<'t> Groups<'t> {
     /// `start` is the offset of a digit.
-    pub(crate) fn new(text: &'t str, start: usize) -> Self {
+    pub fn new(text: &'t str, start: usize) -> Self {
         Self { text: text.as_bytes(), start, end: start, digits: [0; *DIGITS.end()], count: 0 }
     }
 
     /// Reads one more group, and returns whether there was one.
-    pub(crate) fn advance(&mut self) -> bool {
+    pub fn advance(&mut self) -> bool {
         let rest = &self.text[self.end..];
         let gap = rest.iter().take(MAX_GAP_BYTES).take_while(|byte| b" -./()".contains(byte)).count();
         let group = &rest[gap..];
@@ -44,11 +44,13 @@ impl<'t> Groups<'t> {
         true
     }
 
-    pub(crate) fn count(&self) -> usize {
+    /// Returns how many digits they have.
+    pub fn count(&self) -> usize {
         self.count
     }
 
-    pub(crate) fn digits(&self) -> &str {
+    /// Returns their digits, without the gaps.
+    pub fn digits(&self) -> &str {
         str::from_utf8(&self.digits[..self.count]).unwrap_or_default()
     }
 
@@ -62,7 +64,7 @@ impl<'t> Groups<'t> {
     }
 
     /// Returns their bytes, unless they are a part of a longer word or number.
-    pub(crate) fn range(&self) -> Option<Range<usize>> {
+    pub fn range(&self) -> Option<Range<usize>> {
         let has_extension = matches!(self.text[self.end..], [b'x', b'0'..=b'9', ..]);
         let text = if self.is_before_time() || has_extension { &self.text[..self.end] } else { self.text };
         let has_bracket = text[..self.start].ends_with(b"(") && text[self.start..self.end].contains(&b')');
@@ -71,7 +73,8 @@ impl<'t> Groups<'t> {
 }
 
 /// Returns the groups of a value that is only a long number, or a date with a time.
-pub(crate) fn whole_number(value: &str) -> Option<Groups<'_>> {
+#[inline]
+pub fn whole_number(value: &str) -> Option<Groups<'_>> {
     let value = value.trim_start_matches(['+', '(']);
     if !value.starts_with(|first: char| first.is_ascii_digit()) {
         return None;

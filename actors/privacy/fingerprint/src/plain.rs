@@ -13,7 +13,7 @@ const MAX_JOINED_LETTERS: usize = 32;
 
 /// Returns a part's plain spelling, which is owned if it differs, and its end. An escaped apostrophe takes the next parts along.
 #[inline]
-pub(crate) fn plain_part(text: &str, part: Range<usize>) -> (Cow<'_, str>, usize) {
+pub fn plain_part(text: &str, part: Range<usize>) -> (Cow<'_, str>, usize) {
     let part = with_ligatures(text, part);
     let written = &text[part.clone()];
     if let Some(length) = apostrophe_length(&text[part.start..])
