@@ -6,6 +6,7 @@
 //!
 //! The detector also gives a value plain spaces, hyphens and digits. Those aren't escapes, so every place gets the ones that were read.
 
+mod mail;
 mod numbers;
 
 use std::ops::Range;
@@ -13,7 +14,7 @@ use std::ops::Range;
 use aesp_detect::{Finding, Outer, Place, Slot, escaped, exact_value, is_spelling};
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::numbers::quote_for_number;
+pub(crate) use self::{mail::Mail, numbers::quote_for_number};
 use crate::Restored;
 
 /// How far before a token the name of its member may end.
@@ -209,11 +210,18 @@ pub(crate) fn unindented(restored: &Restored, slot: Slot, token: &Finding) -> St
     if is_indented { value.replace(&format!("\n{margin}"), "\n") } else { value.to_owned() }
 }
 
+/// Returns the last line of a JSON string's text, with its escapes.
+fn last_line(before: &[u8]) -> String {
+    let before = String::from_utf8_lossy(&before[before.len().saturating_sub(LOOK_BACK_BYTES)..]);
+    let line = before.rsplit("\\n").next().unwrap_or_default();
+    let opening = line.rmatch_indices('"').find(|(at, _)| !line[..*at].ends_with('\\'));
+    line[opening.map_or(0, |(at, _)| at + 1)..].to_owned()
+}
+
 /// Returns whether the last line of a JSON string's text begins like `ADR;TYPE=home:` or `item1.ADR:`.
 fn is_in_card_line(before: &[u8]) -> bool {
-    let before = String::from_utf8_lossy(&before[before.len().saturating_sub(LOOK_BACK_BYTES)..]);
-    let text = before.rsplit('"').next().unwrap_or_default();
-    let line = text.rsplit("\\n").next().unwrap_or_default();
+    let line = last_line(before);
+    let line = line.rsplit('"').next().unwrap_or_default();
     let Some((head, value)) = line.split_once(':') else { return false };
     let grouped = head.split(';').next().unwrap_or_default();
     let property = grouped.rsplit('.').next().unwrap_or_default();

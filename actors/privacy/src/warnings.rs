@@ -163,8 +163,8 @@ fn other_identifiers_warning(named: &str, export: &ExportDataSubjectResponse) ->
     let types = Vec::from_iter(types).join(", ");
     has_other.then(|| {
         format!(
-            "The export has several identifiers of this person ({types}). A call that had only one of them is recorded under that one, \
-             with its recipients, so export each."
+            "The export has several identifiers ({types}); those in needs_review may be somebody else's. A call that had only one \
+             is recorded under that one, with its recipients, so export each that is this person's."
         )
     })
 }

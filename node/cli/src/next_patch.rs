@@ -45,7 +45,7 @@ pub(crate) async fn activate(
         let activated = catalog.activate_contract(request).await?;
         if before.approval_status() == v1::ContractStatus::Active {
             ctx.console.note(&format!(
-                "{name} {from} stays in service until you retire it: \
+                "{name} {from} stays active until you retire it, though a bridge may serve only the new one: \
                  aesp tool retire {name} {from} --reason replaced --tenant {tenant_id}",
                 name = before.name
             ))?;

@@ -56,6 +56,7 @@ pub fn line_folds(text: &str) -> Vec<LineFold> {
     let mut folds = Vec::<LineFold>::new();
     let mut head: Option<Head> = None;
     let mut is_in_card = false;
+    let mut is_in_diff = false;
     let mut last = Line { start: 0, indent: 0, text: "" };
     let mut start = 0;
     for whole in text.split_inclusive('\n') {
@@ -64,7 +65,10 @@ pub fn line_folds(text: &str) -> Vec<LineFold> {
             Line { start, indent: whole.len() - content.len(), text: content.trim_end_matches(['\r', '\n']) };
         start += whole.len();
         is_in_card |= line.text.starts_with("BEGIN:V");
-        if head.is_none() && line.indent > last.indent {
+        is_in_diff |= line.text.starts_with("@@ -");
+        // The space before a line of context is a margin.
+        let follows_change = is_in_diff && line.indent == 1;
+        if head.is_none() && line.indent > last.indent && !follows_change {
             head = head_of(&last, is_in_card);
         }
         head = head.filter(|head| continues(*head, &line));

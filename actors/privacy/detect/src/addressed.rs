@@ -1,47 +1,54 @@
-//! Finds a part of a document's full name after a title or a greeting: `Mr Smith`, where `John Smith` is hidden.
+//! Finds a part of a document's full name in its sentences: `Smith`, where `John Smith` is hidden. An everyday word needs a title or a
+//! greeting: `Mr Price`.
 
 use std::{cell::OnceCell, ops::Range, sync::Arc};
 
 use aesp_values::names;
-use ahash::AHashSet;
+use ahash::AHashMap;
 
-use crate::{DataType, remembered::is_stand_in};
+use crate::{
+    DataType,
+    remembered::{is_stand_in, parts},
+};
 
 const MAX_TITLE_BYTES: usize = "Hello".len();
 
-/// The words of a document's full names. Few documents address anybody, so they are collected when one does.
+/// The words of a document's full names. They are collected when a sentence has a capitalised word.
 pub(crate) struct Addressed<'d> {
     values: &'d [(&'d Arc<DataType>, String)],
     has_names: bool,
-    words: OnceCell<AHashSet<&'d str>>,
+    /// The full names by their words.
+    names: OnceCell<AHashMap<&'d str, &'d str>>,
 }
 
 impl<'d> Addressed<'d> {
     pub(crate) fn new(values: &'d [(&'d Arc<DataType>, String)]) -> Self {
-        Self { values, has_names: full_names(values).next().is_some(), words: OnceCell::new() }
+        Self { values, has_names: full_names(values).next().is_some(), names: OnceCell::new() }
     }
 
     #[inline]
     pub(crate) fn find(&self, text: &str, mut found: impl FnMut(Range<usize>)) {
-        if !self.has_names || text.len() < "Mr Li".len() {
+        let bytes = text.as_bytes();
+        if !self.has_names || text.len() < "Mr Li".len() || !bytes.contains(&b' ') {
             return;
         }
-        for space in memchr::memchr_iter(b' ', text.as_bytes()) {
-            let after = &text[space + 1..];
-            if !matches!(after.as_bytes(), [b'A'..=b'Z' | 0xc3.., ..])
-                || !ends_with_address_word(&text[..space])
-            {
-                continue;
-            }
-            let word = after.split(|sign: char| !sign.is_alphabetic() && sign != '-').next().unwrap_or(after);
-            let words = self
-                .words
-                .get_or_init(|| full_names(self.values).flat_map(|name| name.split([' ', ','])).collect());
-            if words.contains(word) && !names::is_title(word) && !is_stand_in(word) {
-                found(space + 1..space + 1 + word.len());
+        let may_be_capital = |at: &usize| matches!(bytes[*at], b'A'..=b'Z' | 0xc3..=0xd4);
+        let is_in_word = |sign: char| sign.is_alphanumeric() || sign == '-';
+        for start in (0..bytes.len()).filter(may_be_capital).filter(|at| !text[..*at].ends_with(is_in_word)) {
+            let after = &text[start..];
+            let word = after.split(|sign| !is_in_word(sign)).next().unwrap_or(after);
+            let Some(name) = self.names.get_or_init(|| by_words(self.values)).get(word) else { continue };
+            let is_addressed =
+                || text[..start].strip_suffix(' ').is_some_and(ends_with_address_word) && !is_stand_in(word);
+            if parts::is_telling_word(name, word) || is_addressed() {
+                found(start..start + word.len());
             }
         }
     }
+}
+
+fn by_words<'d>(values: &'d [(&'d Arc<DataType>, String)]) -> AHashMap<&'d str, &'d str> {
+    full_names(values).flat_map(|name| parts::words_of_name(name).map(move |word| (word, name))).collect()
 }
 
 fn full_names<'d>(values: &'d [(&'d Arc<DataType>, String)]) -> impl Iterator<Item = &'d str> {

@@ -2,6 +2,7 @@
 //!
 //! The opened document is the input with each such blob replaced by its text, as an ordinary JSON string. It is scanned like any other, so
 //! keys, records and repeated values reach into a blob and out of it. [`splice`](crate::splice) encodes the masked texts again.
+//! A part of a mail's source is opened in the same way, amid its string.
 
 mod search;
 
@@ -10,6 +11,7 @@ use std::{borrow::Cow, fmt, ops::Range};
 use aesp_decode::{
     base64::{self, Dialect},
     escapes,
+    mime::Wrapping,
 };
 use aesp_records::Escapes;
 use serde_json::Value;
@@ -35,6 +37,7 @@ pub(crate) struct Blob {
     /// How many JSON strings enclose it.
     depth: u8,
     dialect: Dialect,
+    wrapping: Option<Wrapping>,
 }
 
 /// What a string of an opened document is.
@@ -74,7 +77,13 @@ impl Opened {
                 opened.json.extend_from_slice(escaped(&text, found.depth).as_bytes());
                 copied = found.span.end;
                 let decoded = start..opened.json.len();
-                opened.blobs.push(Blob { encoded: found.span, decoded, depth: found.depth, dialect });
+                opened.blobs.push(Blob {
+                    encoded: found.span,
+                    decoded,
+                    depth: found.depth,
+                    dialect,
+                    wrapping: found.wrapping,
+                });
             } else if is_said_to_be_text && found.is_surely_base64() {
                 opened.unreadable.push(start);
             }
@@ -121,7 +130,11 @@ impl Blob {
                 text = decoded.text;
             }
         }
-        self.dialect.encode(&text)
+        let encoded = self.dialect.encode(&text);
+        match self.wrapping {
+            Some(wrapping) => escaped(&wrapping.apply(&encoded), self.depth),
+            None => encoded,
+        }
     }
 }
 

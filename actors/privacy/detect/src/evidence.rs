@@ -29,6 +29,7 @@ mod scope;
 mod text_records;
 mod titles;
 mod typed_records;
+mod unkeyed;
 mod unlisted;
 pub(crate) mod unusual;
 mod values;

@@ -6,7 +6,7 @@ use std::{
     sync::LazyLock,
 };
 
-use aesp_values::plausible;
+use aesp_values::{passwords, plausible};
 use regex::Regex;
 
 use crate::{
@@ -24,6 +24,11 @@ const DELIMITERS: [char; 5] = [',', ';', '\t', '|', '>'];
 /// A hunk's heading, or the line that `grep` prints between its passages.
 static GAPS: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\n(?:@@ -[0-9, +]+@@ ?([^\r\n]*)|--)\r?\n").expect("the pattern is valid"));
+
+/// The `value` of a pair, with the marks of YAML, JSON or XML.
+static VALUE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"^[ +-]\s*(?:"?value"?: *["']?|<value>)([^\s"'<]+)"#).expect("the pattern is valid")
+});
 
 /// Returns the runs of lines that follow each other in the original too, if a text has several.
 pub(crate) fn passages(text: &str) -> Vec<Range<usize>> {
@@ -80,6 +85,18 @@ pub(crate) fn cut_passwords(text: &str) -> impl Iterator<Item = Range<usize>> {
         let is_port = !password.contains(char::is_alphabetic);
         let start = line.end - rest.len();
         (is_open && !is_port && plausible::password(password)).then_some(start..start + password.len())
+    })
+}
+
+/// Returns what looks like a password in the passages that begin below a pair's name.
+pub(crate) fn nameless_values<'a>(
+    text: &'a str,
+    passages: &'a [Range<usize>],
+) -> impl Iterator<Item = Range<usize>> {
+    passages.iter().skip(1).filter_map(|passage| {
+        let value = VALUE.captures(text[passage.clone()].lines().next()?)?.get(1)?;
+        passwords::is_mixed(value.as_str())
+            .then(|| passage.start + value.start()..passage.start + value.end())
     })
 }
 

@@ -8,6 +8,7 @@ mod file_names;
 mod longest;
 mod middle_names;
 mod numbers;
+pub(crate) mod parts;
 mod places;
 mod sketches;
 mod unescaped;
@@ -166,7 +167,7 @@ impl Remembered {
     }
 
     /// Returns the fingerprints of a finding's value, of that as a file in Windows-1252 has it when it is read as UTF-8, of a name
-    /// without its title, suffix or remark, and of an address on one line.
+    /// without its title, suffix or remark, of an address on one line, and of the distinctive parts of both.
     #[must_use]
     pub fn fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
         let bare = if finding.data_type.name == PERSON { names::bare(&finding.value) } else { None };
@@ -176,7 +177,8 @@ impl Remembered {
         let joined = has_lines.then(|| on_one_line(&finding.value));
         let bare = bare.filter(|name| is_distinctive(name));
         let values = [Some(finding.value.as_str()), bare, damaged.as_deref(), joined.as_deref()];
-        values.into_iter().flatten().filter_map(|value| self.fingerprint(value)).collect()
+        let parts = parts::of(finding).filter(|part| parts::is_sought_alone(finding, part));
+        values.into_iter().flatten().chain(parts).filter_map(|value| self.fingerprint(value)).collect()
     }
 
     /// Returns [`Fingerprint::loose`] of the value that a text stands for. A file name may have joined or reordered its words, and a

@@ -1,6 +1,6 @@
 //! Says what surrounds each finding in its string: a cell, a string of SQL, a URL.
 
-use std::cell::OnceCell;
+use std::{cell::OnceCell, collections::HashSet};
 
 use aesp_decode::json::{Leaf, Visitor, walk};
 use aesp_records::{Slot, Vocabulary};
@@ -9,33 +9,48 @@ use crate::{Detector, Error, Finding, Place, as_scanned, keys::Keys};
 
 /// The arguments in which tools that edit files take the new text.
 const NEW_TEXTS: [&str; 4] = ["/newText", "/new_text", "/new_string", "/new_str"];
+const OLD_TEXTS: [&str; 4] = ["/oldText", "/old_text", "/old_string", "/old_str"];
 
 /// The slots of a document's findings. The document is read when the first one is needed.
 pub struct Slots<'a> {
     json: &'a [u8],
     findings: &'a [Finding],
     found: OnceCell<Vec<Slot>>,
+    /// The values in the old texts of edits.
+    replaced: OnceCell<HashSet<&'a str>>,
 }
 
 impl<'a> Slots<'a> {
     /// Takes a JSON document and its findings. In plain text every slot is [`Slot::Plain`].
     #[must_use]
     pub fn new(json: &'a [u8], findings: &'a [Finding]) -> Self {
-        Self { json: as_scanned(json, findings), findings, found: OnceCell::new() }
+        Self { json: as_scanned(json, findings), findings, found: OnceCell::new(), replaced: OnceCell::new() }
     }
 
     /// Returns the slot of one of the findings.
     #[must_use]
     pub fn of(&self, finding: &Finding) -> Slot {
         let is_whole = finding.start == 0 && self.json.get(finding.span.end) == Some(&b'"');
-        if is_whole && NEW_TEXTS.iter().any(|ending| finding.pointer.ends_with(ending)) {
+        if is_whole && is_in(&NEW_TEXTS, finding) {
             return Slot::Edit;
+        }
+        if is_whole && is_in(&OLD_TEXTS, finding) {
+            return Slot::Sought;
         }
         if is_whole || finding.place != Place::Text {
             return Slot::Plain;
         }
         let index = self.findings.partition_point(|other| other.span.start < finding.span.start);
         self.found.get_or_init(|| self.read()).get(index).copied().unwrap_or(Slot::Plain)
+    }
+
+    /// Returns whether an edit's old text has a finding's value, which the edited file then has too.
+    #[must_use]
+    pub fn is_in_edited_file(&self, finding: &Finding) -> bool {
+        let old = self.findings.iter().filter(|other| is_in(&OLD_TEXTS, other));
+        self.replaced
+            .get_or_init(|| old.map(|other| other.value.as_str()).collect())
+            .contains(finding.value.as_str())
     }
 
     fn read(&self) -> Vec<Slot> {
@@ -45,6 +60,10 @@ impl<'a> Slots<'a> {
         let _ = walk(self.json, &mut reader, &mut ());
         reader.slots
     }
+}
+
+fn is_in(arguments: &[&str], finding: &Finding) -> bool {
+    arguments.iter().any(|ending| finding.pointer.ends_with(ending))
 }
 
 /// Returns whether a key says that its value is somebody else's than the record's person's, as `manager_email` does.

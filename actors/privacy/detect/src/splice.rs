@@ -39,18 +39,21 @@ pub fn splice(
     out
 }
 
+/// Returns the edits that overlap a part.
 fn within<'e>(edits: &'e [Edit], part: &Range<usize>) -> &'e [Edit] {
-    let first = edits.partition_point(|edit| edit.span.start < part.start);
+    let first = edits.partition_point(|edit| edit.span.start < part.start && edit.span.end <= part.start);
     &edits[first..edits.partition_point(|edit| edit.span.start < part.end)]
 }
 
-/// Copies a part of a document with the edits in it.
+/// Copies a part of a document with the edits in it. One that crosses the edge of a mail's part has its text where it begins.
 fn copy(document: &[u8], part: Range<usize>, edits: &[Edit], out: &mut Vec<u8>) {
     let mut copied = part.start;
     for edit in within(edits, &part) {
-        out.extend_from_slice(&document[copied..edit.span.start]);
-        out.extend_from_slice(edit.text.as_bytes());
-        copied = edit.span.end;
+        if edit.span.start >= part.start {
+            out.extend_from_slice(&document[copied..edit.span.start]);
+            out.extend_from_slice(edit.text.as_bytes());
+        }
+        copied = edit.span.end.min(part.end);
     }
     out.extend_from_slice(&document[copied..part.end]);
 }

@@ -6,7 +6,11 @@ use aesp_detect::{Finding, Place, Slot, Slots, escaped};
 use aesp_proto::Error;
 
 use super::{CallData, Reversed};
-use crate::{Direction, Restored, report::DETOKENIZE, spelling::unindented};
+use crate::{
+    Direction, Restored,
+    report::DETOKENIZE,
+    spelling::{Mail, unindented},
+};
 
 /// How much the values behind tokens may add to a document: as much as arguments may have.
 const MAX_RESTORED_BYTES: usize = 1 << 20;
@@ -16,6 +20,7 @@ pub(super) struct Restoring<'a> {
     scanned: &'a [u8],
     slots: &'a Slots<'a>,
     values: &'a HashMap<String, Restored>,
+    mail: Mail<'a>,
     bytes: usize,
     /// Why the first value that doesn't fit its place can't be written.
     refusal: Option<Error>,
@@ -27,7 +32,7 @@ impl<'a> Restoring<'a> {
         slots: &'a Slots<'a>,
         values: &'a HashMap<String, Restored>,
     ) -> Self {
-        Self { scanned, slots, values, bytes: 0, refusal: None }
+        Self { scanned, slots, values, mail: Mail::new(scanned), bytes: 0, refusal: None }
     }
 
     /// Returns the findings with the quotes that the tokens of numbers got, so that these are replaced too.
@@ -60,7 +65,12 @@ impl<'a> Restoring<'a> {
             spelling.suits(slot, token, restored.exact_value())
                 || spelling.suits_card_line(self.scanned, token)
         });
-        if let Some(spelled) = spelling.and_then(|spelling| spelling.at(self.scanned, token)) {
+        let spelling = spelling.filter(|spelling| {
+            !self.mail.would_garble(spelling, &restored.value, token) || self.slots.is_in_edited_file(token)
+        });
+        if slot != Slot::Sought
+            && let Some(spelled) = spelling.and_then(|spelling| spelling.at(self.scanned, token))
+        {
             return call.note_restored(token, restored).then_some(spelled);
         }
         let Some(written) = slot.write(&unindented(restored, slot, token)) else {
@@ -103,7 +113,7 @@ impl CallData {
 /// Doesn't say which character is the cause, because that is a part of the value.
 fn does_not_fit(token: &str, slot: Slot) -> Error {
     let remedy = match slot {
-        Slot::Edit => "give the whole line as the old and as the new text",
+        Slot::Edit | Slot::Sought => "give the whole line as the old and as the new text",
         Slot::InCell(_) => "put the whole cell in double quotes",
         Slot::SqlCode => "put the token in single quotes",
         Slot::SingleQuoted | Slot::SqlPiece => {
@@ -119,10 +129,9 @@ fn does_not_fit(token: &str, slot: Slot) -> Error {
         Slot::CommandString | Slot::Variable => "put the token in single quotes",
         _ => "pass the token as an argument or a parameter of its own",
     };
-    let place = slot.name();
-    Error::invalid(format!(
-        "the value of the token {token} has a character that can't be written safely in {place}"
-    ))
-    .remedy(remedy)
-    .detail("token", token)
+    let cause = match slot {
+        Slot::Sought => "may also stand elsewhere in the file, so an edit of nothing but the token may change the wrong place".into(),
+        _ => format!("has a character that can't be written safely in {}", slot.name()),
+    };
+    Error::invalid(format!("the value of the token {token} {cause}")).remedy(remedy).detail("token", token)
 }

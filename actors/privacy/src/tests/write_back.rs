@@ -398,3 +398,43 @@ async fn an_edit_of_nothing_but_a_token_takes_no_value_that_may_need_escapes() {
     let refusal = edit("1 High St, Bath").await.unwrap_err().to_string();
     assert!(refusal.contains("an edit that has nothing but the token"), "{refusal}");
 }
+
+#[tokio::test]
+async fn an_old_text_needs_more_than_a_token() {
+    let fixture = Fixture::new().await;
+    let seen = fixture.read("team,first_name\nMarketing,Mark\n", Action::Tokenize).await;
+    let token = first_token(&seen);
+    let edit =
+        async |old: &str| fixture.restored(SESSION, json!({ "oldText": old }).to_string().as_bytes()).await;
+    let refusal = edit(token).await.unwrap_err().to_string();
+    assert!(refusal.contains("may change the wrong place"), "{refusal}");
+    assert_eq!(edit(&format!("Marketing,{token}")).await.unwrap()["oldText"], "Marketing,Mark");
+}
+
+#[tokio::test]
+async fn the_encodings_of_mail_stay_in_mails() {
+    let fixture = Fixture::new().await;
+    for mail in [
+        "From: =?UTF-8?Q?Ren=C3=A9e_Sch=C3=A4fer?= <rs@post.example>\nSubject: Refund\n\nHello\n",
+        "Content-Transfer-Encoding: quoted-printable\n\nFull name: Ren=C3=A9e Sch=C3=A4fer\n",
+    ] {
+        let seen = fixture.read(mail, Action::Tokenize).await;
+        let token = first_token(&seen);
+        assert_eq!(fixture.write(&seen).await, mail);
+        assert_eq!(
+            fixture.write(&format!("Dear {token},\nthank you")).await,
+            "Dear Renée Schäfer,\nthank you"
+        );
+        assert_eq!(fixture.write(&format!("customer: {token}\n")).await, "customer: Renée Schäfer\n");
+    }
+}
+
+#[tokio::test]
+async fn a_mail_in_base64_comes_back_byte_for_byte() {
+    let fixture = Fixture::new().await;
+    let mail = "Content-Type: text/plain\nContent-Transfer-Encoding: base64\n\n\
+        TmFtZTogQW5uIFRyZXcKRW1haWw6IGFubi50cmV3QGV4YW1wbGUub3JnClNTTjogNTM2LTkwLTQz\nOTkK\n";
+    let seen = fixture.read(mail, Action::Tokenize).await;
+    assert!(!seen.contains("QW5uIFRyZXc"), "{seen}");
+    assert_eq!(fixture.write(&seen).await, mail);
+}

@@ -43,6 +43,20 @@ pub fn is_column_type(value: &str) -> bool {
     }
 }
 
+/// Returns whether a value names a column by its number: `col_12`.
+pub fn is_column_number(value: &str) -> bool {
+    let word = value.trim_end_matches(|sign: char| sign.is_ascii_digit());
+    (1..=3).contains(&(value.len() - word.len()))
+        && is_among(&["col", "column", "field", "fld", "attr"], word.trim_end_matches(['_', ' ']))
+}
+
+/// Returns whether a value stands on a button beside a password: `"forgot_password": "Forgot?"`.
+pub fn is_button(key: &str, value: &str) -> bool {
+    next_word(key).is_some_and(|(first, _)| is_among(&["forgot", "show", "hide", "lost"], first))
+        && begins_sentence(value)
+        && !value.contains(char::is_numeric)
+}
+
 /// Returns whether a value heads a group of rows: `Berlin office`. More words may have a name among them.
 pub fn is_group(value: &str) -> bool {
     let (first, last) = value.split_once(' ').unwrap_or(("", value));
@@ -80,7 +94,10 @@ pub fn names_kubernetes_secret(key: &str, value: &str) -> bool {
     let is_reference = key.strip_suffix("Secret").is_some_and(|kind| {
         kind.starts_with("existing") || ["tls", "pull", "imagePull", "ca", "cert"].contains(&kind)
     });
-    is_reference && value.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.'))
+    let has_ending =
+        ["-tls", "-cert", "-certs", "-creds", "-credentials"].iter().any(|ending| value.ends_with(ending));
+    (is_reference || (key == "secret" && has_ending))
+        && value.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.'))
 }
 
 /// Returns whether a value is the name of a column of secrets: `pwd_hash`.

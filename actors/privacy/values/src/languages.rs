@@ -50,7 +50,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("bank account", "Kontonummer|Kto-Nr|Konto-Nr|numéro de compte|número de cuenta|número da conta|numero di conto|rekeningnummer|numer konta|\
         hesap numarası|номер счёта|口座番号|银行账号|계좌번호"),
     ("passport", "Passnummer|passaporte|passaporto|paspoort|paszport|paszportu|pasaport|паспорт|паспорта|パスポート|旅券|护照|護照|여권"),
-    ("national id", "Ausweisnummer|carte d'identité|cédula|documento de identidad|carta d'identità|dowód osobisty|rodné číslo|CPR-nummer|\
+    ("national id", "Ausweisnummer|N° SS|Nº SS|No SS|Num SS|numéro SS|carte d'identité|cédula|documento de identidad|carta d'identità|dowód osobisty|rodné číslo|CPR-nummer|\
         kimlik|TCKN|Sozialversicherungsnummer|SV-Nummer|SV-Nr|СНИЛС|マイナンバー|個人番号|身份证|身份证号|身分證字號|주민등록번호|주민번호"),
     ("health insurance", "KV-Nummer|KV-Nr|KVNR|Krankenversichertennummer"),
     ("tax id", "Steuernummer|numéro fiscal|vergi numarası|ИНН"),

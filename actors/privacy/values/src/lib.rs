@@ -6,7 +6,7 @@
 //! | names | [`names`], [`couples`], [`given_names`]; [`places`] and [`things`] for those of no person |
 //! | keys | [`key_words`], [`languages`] |
 //! | addresses | [`postal`] |
-//! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passphrases`], [`password_commands`] |
+//! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passwords`], [`passphrases`], [`password_commands`] |
 //! | what only names, describes or hides a value | [`source_code`], [`captions`], [`validation`], [`masks`] |
 
 pub mod captions;
@@ -22,6 +22,7 @@ pub mod masks;
 pub mod names;
 pub mod passphrases;
 pub mod password_commands;
+pub mod passwords;
 pub mod patterns;
 pub mod places;
 pub mod plausible;

@@ -5,13 +5,14 @@ use std::{ops::Range, sync::LazyLock};
 use aesp_records::is_among;
 use regex::bytes::Regex;
 
-use crate::{patterns::ascii, plausible};
+use crate::{given_names, names, patterns::ascii, places, plausible};
 
 const MAX_BYTES: usize = 160;
 /// How many lines or parts, such as a name and a flat, may stand before a street.
 const MAX_LEADING_PARTS: usize = 2;
 const MAX_BLOCK_LINES: usize = 6;
 const MAX_LINE_WORDS: usize = 9;
+const MAX_NAME_BYTES: usize = 48;
 
 /// A street with its number, as English, French and Germanic languages write it.
 static STREET: LazyLock<Regex> = LazyLock::new(|| {
@@ -154,4 +155,75 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
     }
     block.truncate(confirmed);
     block
+}
+
+/// A name with a postal address below it, as on a letter.
+pub struct AddressedBlock {
+    /// The addressee.
+    pub name: Range<usize>,
+    /// The lines of the address.
+    pub lines: Vec<Range<usize>>,
+}
+
+/// Returns the blocks of a text that begin with a line that has nothing but a person's name.
+pub fn addressed_blocks(text: &str) -> Vec<AddressedBlock> {
+    let mut blocks = Vec::new();
+    let mut start = 0;
+    let mut floor = 0;
+    for end in memchr::memchr_iter(b'\n', text.as_bytes()) {
+        let line = &text[std::mem::replace(&mut start, end + 1)..end];
+        let indented = line.trim_ascii_start();
+        let name = indented.trim_ascii_end().trim_end_matches([',', '\\']);
+        if end < floor || name.len() > MAX_NAME_BYTES || !plausible::full_name(name) {
+            continue;
+        }
+        let name_start = end - indented.len();
+        let span = name_start..name_start + name.len();
+        let lines = block_below(text, span.end);
+        let Some(last) = lines.last() else { continue };
+        floor = last.end;
+        if is_addressed(name, &Vec::from_iter(lines.iter().map(|line| &text[line.clone()]))) {
+            blocks.push(AddressedBlock { name: span, lines });
+        }
+    }
+    blocks
+}
+
+/// A name that may be a firm's needs both a street and a postcode. A year before a word reads as the latter.
+fn is_addressed(name: &str, lines: &[&str]) -> bool {
+    let has_title = name.split(' ').next().is_some_and(names::is_title);
+    let has_street = lines.iter().any(|line| is_address(line));
+    let has_town = lines.iter().any(|line| TOWN.is_match(line.as_bytes()));
+    let is_person = has_title || given_names::has_given_name(name);
+    let is_address = (has_street && (has_town || is_person)) || (has_town && is_person && lines.len() > 1);
+    is_address && (has_title || !places::names_place(name))
+}
+
+/// Returns the address that a sentence goes on with: `12 Fore St, Truro TR1 2AB` before ` by Friday.`
+pub fn leading_address(text: &str) -> Vec<Range<usize>> {
+    let rest = text.trim_start_matches([' ', ':']);
+    let start = text.len() - rest.len();
+    let near = &rest[..rest.floor_char_boundary(MAX_BYTES)];
+    let line = near.split(['!', '?', '"', ';', '}', ']', '|', '\t']).next().unwrap_or_default();
+    let words = line.split_inclusive(' ').take_while(|word| !word.starts_with(char::is_lowercase));
+    let ends = words.scan(0, |end, word| {
+        *end += word.len();
+        Some(*end)
+    });
+    let cuts = ends.map(|end| line[..end].trim_end_matches([' ', ',', '.', ')', '\'']));
+    let addresses: Vec<_> = cuts.filter(|cut| is_address(cut)).collect();
+    let has_town = |address: &&&str| {
+        address.rsplit(", ").next().is_some_and(|last| TOWN.is_match(last.as_bytes()))
+            || TOWN.is_match(address.as_bytes())
+    };
+    let address = addresses.iter().find(has_town).or(addresses.first());
+    Vec::from_iter(address.map(|address| start..start + address.len()))
+}
+
+/// Returns the parts of an address of one line or several: its street, its town, its postcode.
+pub fn parts(address: &str) -> impl Iterator<Item = &str> {
+    address
+        .split([',', '\n'])
+        .map(str::trim_ascii)
+        .filter(move |part| !part.is_empty() && part.len() < address.len())
 }

@@ -39,6 +39,9 @@ enum Preset {
     Pci,
 }
 
+const DETECTION_LIMITS: &str = "Values are found by their keys and forms, and nothing reports a miss. Names in prose pass unless \
+    their tool is in name_tools. To check what a tool returns: aesp privacy scan";
+
 impl Enable {
     pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
         let file = self.file.as_deref().map(read_rules).transpose()?;
@@ -66,6 +69,7 @@ impl Enable {
         let wanted = if self.shadow { "SHADOW" } else { "ENFORCE" };
         if mode.value != wanted && !self.only_adds_placeholder_tools() {
             set(ctx, MODE, wanted.into(), mode.version).await?;
+            ctx.console.note(DETECTION_LIMITS)?;
         }
         Ok(())
     }

@@ -4,6 +4,7 @@ use std::{mem::take, ops::Range};
 
 use aesp_decode::{
     json::{Extent, Leaf, Member, Visitor, walk},
+    mime::{self, Wrapping},
     words::is_base64,
 };
 use serde_json::Value;
@@ -37,7 +38,7 @@ pub(super) enum MediaType {
     Text,
 }
 
-/// A string that may be base64.
+/// A string, or a part of a mail, that may be base64.
 pub(super) struct Candidate {
     pub(super) text: String,
     /// Its bytes in the input, without quotes.
@@ -48,6 +49,8 @@ pub(super) struct Candidate {
     /// Whether its name is also that of plain text, as `content` is.
     pub(super) may_be_plain: bool,
     pub(super) media_type: MediaType,
+    /// Set if it is a part of a mail's source, and not all of a string.
+    pub(super) wrapping: Option<Wrapping>,
 }
 
 impl Candidate {
@@ -132,6 +135,19 @@ struct Scope<'a> {
 }
 
 impl Search<'_> {
+    fn add_mail_parts(&mut self, mail: &Leaf<'_>) {
+        let parts = mime::encoded_parts(mail.text).into_iter().map(|part| Candidate {
+            span: mail.in_input(part.body.start)..mail.in_input(part.body.end),
+            text: mail.text[part.body].into(),
+            depth: mail.depth,
+            is_declared: true,
+            may_be_plain: false,
+            media_type: media_type(part.media_type),
+            wrapping: Some(part.wrapping),
+        });
+        self.found.extend(parts.filter(|part| part.media_type != MediaType::Other));
+    }
+
     fn close(&mut self, scope: &mut Scope<'_>) {
         for mut candidate in take(&mut scope.members) {
             candidate.media_type = candidate.media_type.max(scope.stated_type);
@@ -157,6 +173,10 @@ impl<'a> Visitor for Search<'a> {
 
     fn leaf(&mut self, scope: &mut Scope<'a>, leaf: &Leaf<'_>) -> Result<(), Error> {
         if leaf.place != Place::Text {
+            return Ok(());
+        }
+        if mime::may_have_parts(leaf.text) {
+            self.add_mail_parts(leaf);
             return Ok(());
         }
         let name = leaf.name();
@@ -185,6 +205,7 @@ impl<'a> Visitor for Search<'a> {
             is_declared,
             may_be_plain,
             media_type,
+            wrapping: None,
         };
         if media_type == MediaType::Text {
             self.found.push(candidate);

@@ -72,7 +72,7 @@ fn is_qualified_name(key: &str, value: &Leaf<'_>) -> bool {
 /// Returns whether a number in source code has a unit, or is too short for its field, as in `widths = { phone: 160 }`.
 fn is_size(key: Key<'_>, value: &Leaf<'_>) -> bool {
     let is_longer =
-        key.rules.first().is_some_and(|rule| matches!(rule.row.name, "PHONE_NUMBER" | "LOCATION"));
+        key.rules.first().is_some_and(|rule| rule.data_type.identifies || rule.row.name == "LOCATION");
     let has_unit = ["px", "em", "rem"]
         .iter()
         .any(|unit| value.text.strip_suffix(unit).is_some_and(|number| number.parse::<f32>().is_ok()));

@@ -3,8 +3,8 @@
 use aesp_records::{Form, in_angle_brackets};
 use aesp_values::{
     captions::{
-        MAX_CAPTION_BYTES, begins_sentence, is_column_type, is_complaint, is_group, is_hint, is_program,
-        is_secret_column, names_kubernetes_secret,
+        MAX_CAPTION_BYTES, begins_sentence, is_button, is_column_number, is_column_type, is_complaint,
+        is_group, is_hint, is_program, is_secret_column, names_kubernetes_secret,
     },
     plausible, validation,
 };
@@ -43,6 +43,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
     if is_column_type(value)
         || matches!(value, "asc" | "desc" | "ASC" | "DESC")
         || is_version(rule, value)
+        || (!rule.data_type.is_secret() && (is_column_number(value) || is_numbered_column(keys, rule, value)))
         || validation::is_rule_list(value)
         || (!holds_secret && validation::is_message(name, value))
     {
@@ -60,8 +61,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
             || (rule.row.name == "PERSON" && is_group(label))
             || (rule.row.name == "PERSON" && is_program(name, value, form))
             || (rule.row.name == "PERSON" && name_forms::is_caption(keys, name, value))
-            || is_complaint(value)
-            || is_numbered_column(keys, rule, value);
+            || is_complaint(value);
     }
     if !rule.data_type.is_secret() || rule.row.parts.is_some() || is_variable {
         return false;
@@ -70,6 +70,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
     PASSWORD_FIELDS.contains(&value)
         || is_secret_column(value)
         || names_kubernetes_secret(name, value)
+        || is_button(name, value)
         || (is_capitalised_once && is_label(keys, rule, value.trim_end_matches(':')))
         || is_message()
         || (form != Form::Prose && is_hint(name, value))

@@ -2,7 +2,7 @@
 
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
-use aesp_values::{names, plausible, source_code};
+use aesp_values::{names, passwords, plausible, source_code};
 
 use crate::{
     hit::{Basis, Hit},
@@ -98,6 +98,7 @@ fn is_name(value: &str, form: Form) -> bool {
 fn is_secret(value: &str, form: Form) -> bool {
     match form {
         _ if value.bytes().all(|byte| byte.is_ascii_digit()) => form != Form::Literal,
+        _ if passwords::is_unspeakable(value) => true,
         Form::Prose if is_word(value) => false,
         _ if !is_identifier(value) => true,
         Form::Data if is_plain_word(value) => false,

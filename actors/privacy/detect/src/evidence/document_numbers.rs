@@ -1,6 +1,7 @@
 //! Judges the numbers under a heading such as `ID number` or `License number`, which orders and software have too.
 
 use aesp_decode::json::Leaf;
+use aesp_values::plausible;
 
 use super::{
     Evidence,
@@ -35,7 +36,19 @@ pub(super) fn is_about_thing(shows: u32) -> bool {
     shows & (THING | OF_SALE | OF_OBJECT | OF_PLACE) != 0
 }
 
+/// Returns whether a number stands under `Account`. That key is in no table, because it may as well have a name.
+#[inline]
+pub(super) fn is_account(key: &str, value: &str) -> bool {
+    key.eq_ignore_ascii_case("account") && plausible::is_digits(value)
+}
+
 impl<'d> Evidence<'d> {
+    pub(super) fn account_number(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) {
+        if let Some(rule) = self.detector.keys.read(b"acct").weak {
+            self.document_number(scope, rule, leaf);
+        }
+    }
+
     /// Leaves the numbers in a value to their record.
     pub(super) fn document_number(&mut self, scope: &Scope<'d>, rule: &'d Rule, leaf: &Leaf<'_>) {
         if scope.parent.role == Role::Thing {

@@ -56,6 +56,8 @@ pub(super) enum Kind {
     RememberedField,
     /// A hidden postcode, town or secret under a key without a type. Amounts equal some by chance, so most of its column must be hidden too.
     Aliased,
+    /// A word under `pass`, which counts in a login's record.
+    Password,
     /// Base64, in a record that has to show this.
     Binary(u32),
     /// Capitalised words under a key without a type.
@@ -78,7 +80,13 @@ impl Kind {
     fn is_plausible(self) -> bool {
         matches!(
             self,
-            Self::FullName | Self::Name | Self::Word | Self::Login | Self::Place | Self::Document(_)
+            Self::FullName
+                | Self::Name
+                | Self::Word
+                | Self::Login
+                | Self::Place
+                | Self::Document(_)
+                | Self::Password
         )
     }
 
@@ -110,6 +118,7 @@ impl Kind {
             Self::Word => has(PERSONAL) && !has(PAIR | THING),
             Self::Login => !is_account(shows),
             Self::Document(needs) => needs.is_met(shows),
+            Self::Password => has(OF_ACCOUNT | PERSONAL),
             Self::Binary(needed) => has(needed),
             Self::Odd | Self::Unusual | Self::Number | Self::Expiry => false,
         }
@@ -255,6 +264,13 @@ impl<'d> Doubts<'d> {
         if is_named { record.shows | NAMED } else { record.shows }
     }
 
+    /// Returns whether several members of a record have values that the session has hidden.
+    #[inline]
+    fn has_hidden_cells(&self, record: &Scope<'d>) -> bool {
+        let doubts = self.waiting.iter().skip(record.first_doubt);
+        doubts.filter(|doubt| doubt.kind.is_remembered()).nth(1).is_some()
+    }
+
     fn add_order(&mut self, doubt: Doubt<'d>) {
         if take(&mut self.is_address_new) {
             self.orders
@@ -366,6 +382,7 @@ impl<'d> Evidence<'d> {
             record.holds_names && record.shows & (PERSONAL | THING | PAIR | OF_OBJECT | HOLDS_NAMES) == 0;
         let is_insurance = record.key.stem == Some(Stem::Insurance);
         let shows = self.doubts.shown_by(record);
+        let is_hidden_row = self.doubts.has_hidden_cells(record);
         let mut first = record.first_doubt;
         while self.doubts.waiting.len() > first
             && let Some(mut doubt) = self.doubts.waiting.pop()
@@ -378,7 +395,7 @@ impl<'d> Evidence<'d> {
                 first += 1;
                 continue;
             }
-            doubt.shows = shows;
+            doubt.shows = if is_hidden_row && doubt.kind.is_remembered() { shows | PERSONAL } else { shows };
             let counts = doubt.kind.counts_in(shows);
             if let Kind::Binary(_) = doubt.kind {
                 self.hits.extend(counts.then_some((doubt.leaf, doubt.hit)));

@@ -1,17 +1,18 @@
 //! Finds the names in rows without a header, by the identifiers beside them.
 //!
 //! Products and places are capitalised too. So a column counts only if the rows' mail addresses spell it, if it has full names where a
-//! list of contacts has them, or if it has common given names.
+//! list of contacts has them, if it has common given names, or if dates of birth or streets follow it.
 
 mod addresses;
+mod details;
 
 use std::ops::Range;
 
-use aesp_decode::words::run_start;
+use aesp_decode::words::{run_end, run_start};
 use aesp_records::{Event, HeadlessTable, table_around};
 use aesp_values::{
     given_names::{self, letters},
-    plausible, things,
+    passwords, plausible, things,
 };
 use ahash::AHashSet;
 
@@ -33,17 +34,9 @@ const ROLES: [&str; 22] = [
     "press", "marketing", "finance", "noreply", "security", "jobs", "shop",
 ];
 
-/// What a cell holds.
-#[derive(Clone, Copy)]
-pub(super) enum Content {
-    Name,
-    BirthDate,
-    Address,
-}
-
 pub(super) struct Cell {
     pub(super) span: Range<usize>,
-    pub(super) content: Content,
+    pub(super) data_type: &'static str,
 }
 
 /// Returns whether a hit names one person. As a whole cell, a national phone number is certain enough.
@@ -51,7 +44,7 @@ pub(super) fn is_identifier(hit: &Hit<'_>) -> bool {
     hit.data_type.identifies && (hit.confidence >= WELL_FORMED || hit.data_type.name == "PHONE_NUMBER")
 }
 
-/// Returns the names, dates of birth and postal addresses in the rows that have no key among a text's records. `identifiers` are in order.
+/// Returns the personal values and passwords in the rows that have no key among a text's records. `identifiers` are in order.
 pub(super) fn personal_cells(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -> Vec<Cell> {
     let keyed_end = |event: &Event<'_>| match event {
         Event::Value(value) if value.key.as_ref().is_some_and(|key| !key.is_empty()) => Some(value.span.end),
@@ -63,7 +56,7 @@ pub(super) fn personal_cells(text: &str, events: &[Event<'_>], identifiers: &[Hi
     let mut floor = 0;
     let mut anchors: Vec<_> = identifiers.iter().map(|hit| hit.start..hit.end).collect();
     if identifiers.iter().all(|hit| hit.confidence < WELL_FORMED) {
-        anchors.extend(given_names(text));
+        anchors.extend(telling_cells(text));
         anchors.sort_by_key(|anchor| anchor.start);
     }
     for anchor in anchors.into_iter().filter(|anchor| keyed_ends.binary_search(&anchor.end).is_err()) {
@@ -77,17 +70,26 @@ pub(super) fn personal_cells(text: &str, events: &[Event<'_>], identifiers: &[Hi
     cells
 }
 
-/// Returns the cells that end at a delimiter and have a common given name.
-fn given_names(text: &str) -> Vec<Range<usize>> {
+/// Returns the cells that may be a name and end at a delimiter, and those that may be a password and end their line.
+fn telling_cells(text: &str) -> Vec<Range<usize>> {
     let bytes = text.as_bytes();
     let is_in_name = |byte: u8| byte.is_ascii_alphabetic() || byte == b' ' || !byte.is_ascii();
-    let cell_before = |delimiter: usize| {
-        let end = delimiter - usize::from(bytes[..delimiter].ends_with(b"\""));
+    let name_before = |delimiter: usize| {
+        let end = delimiter - usize::from(matches!(bytes[..delimiter], [.., b'"' | b'\'' | b' ']));
         let cell = text.get(run_start(bytes, end, MAX_NAME_BYTES, is_in_name)..end)?.trim_start();
-        is_given(cell).then_some(end - cell.len()..end)
+        unlisted::may_be_name(cell).then_some(end - cell.len()..end)
+    };
+    let password_after = |delimiter: usize| {
+        let rest = &bytes[delimiter + 1..bytes.len().min(delimiter + 1 + passwords::MAX_BYTES)];
+        let length = run_end(rest, 0, |byte| byte.is_ascii_graphic() && byte != bytes[delimiter]);
+        let cell = delimiter + 1..delimiter + 1 + length;
+        let ends_line = matches!(bytes.get(cell.end), None | Some(b'\r' | b'\n'));
+        (ends_line && passwords::is_mixed(&text[cell.clone()])).then_some(cell)
     };
     let is_tight = |at: &usize| bytes.get(at + 1).is_some_and(|next| !next.is_ascii_whitespace());
-    memchr::memchr3_iter(b',', b';', b'\t', bytes).filter(is_tight).filter_map(cell_before).collect()
+    let delimiters = memchr::memchr3_iter(b',', b';', b'\t', bytes).filter(is_tight);
+    let bars = memchr::memchr_iter(b'|', bytes);
+    delimiters.chain(bars).filter_map(|at| name_before(at).or_else(|| password_after(at))).collect()
 }
 
 fn is_given(value: &str) -> bool {
@@ -198,26 +200,38 @@ impl<'t> Table<'t> {
     }
 
     /// Returns the cells of a column that pass a test.
-    fn cells(&self, column: usize, test: fn(&str) -> bool, content: Content) -> impl Iterator<Item = Cell> {
+    fn cells(
+        &self,
+        column: usize,
+        test: fn(&str) -> bool,
+        data_type: &'static str,
+    ) -> impl Iterator<Item = Cell> {
         let spans = self.rows.iter().map(move |row| row.cells[column].clone());
-        spans.filter(move |span| test(&self.text[span.clone()])).map(move |span| Cell { span, content })
+        spans.filter(move |span| test(&self.text[span.clone()])).map(move |span| Cell { span, data_type })
     }
 
     fn personal_cells(&self) -> Vec<Cell> {
-        let names = self.name_columns();
-        if names.is_empty() {
+        if self.rows.is_empty() {
             return Vec::new();
         }
+        let mut names = self.name_columns();
+        if names.is_empty() {
+            names = self.columns_before_details();
+        }
+        let mut cells = self.password_cells(!names.is_empty());
+        if names.is_empty() {
+            return cells;
+        }
         let address = self.address_columns();
-        let mut cells = Vec::new();
+        cells.extend(self.phone_cells());
         for column in names.into_iter().filter(|column| !address.has(*column)) {
-            cells.extend(self.cells(column, is_name, Content::Name));
+            cells.extend(self.cells(column, is_name, "PERSON"));
         }
         let births = (0..self.width()).find(|column| self.has_mostly(*column, may_be_birth_date));
         if let Some(column) = births
             && self.is_order_evidence
         {
-            cells.extend(self.cells(column, plausible::is_date, Content::BirthDate));
+            cells.extend(self.cells(column, plausible::is_date, "DATE_OF_BIRTH"));
         }
         cells.extend(self.address_cells(&address));
         cells

@@ -14,9 +14,9 @@ use aesp_decode::{
 use aesp_records::{Escapes, Event, Form, Vocabulary, has_identifier};
 
 use super::{
-    Evidence, addressees, contacts,
+    Evidence, contacts,
     enclosing::Enclosing,
-    headless::{self, Cell, Content},
+    headless,
     maps::Map,
     plain_copy, prose,
     scope::{NAMES_PERSON, PERSONAL, Scope},
@@ -25,12 +25,10 @@ use super::{
 use crate::{
     Error,
     addresses::is_local_part,
-    hit::{BY_KEY, Basis, Hit},
-    hunks,
+    hit::{Basis, Hit},
     keys::{Key, Keys, Role, Stem},
     labels::Labels,
     parts::{Part, Relation},
-    rule_names,
     schema::Declared,
     tenant,
     text::Scan,
@@ -188,63 +186,13 @@ impl<'d> Evidence<'d> {
             self.scratch.extend(take(&mut self.patterns).into_rest());
         }
         let has_lines = string.text.contains('\n');
-        if has_lines {
-            self.read_hunks(string);
-        }
-        if !identifiers.is_empty() {
-            self.add_addressees(string.text, events, &identifiers);
-        }
-        if !identifiers.is_empty() || has_lines {
-            self.add_headless_cells(string.text, events, &identifiers);
+        if has_lines || !identifiers.is_empty() {
+            self.read_unkeyed(string, has_lines, events, &identifiers);
         }
         if !self.scratch.is_empty() && has_lines {
             self.add_lines(events, string);
         }
         Ok(())
-    }
-
-    /// Notes the passages of a diff, and adds the passwords that its headings cut to `scratch`.
-    fn read_hunks(&mut self, string: &Leaf<'_>) {
-        let passages = hunks::passages(string.text);
-        if !passages.is_empty()
-            && let Some(password) = self.detector.data_type("PASSWORD")
-        {
-            let hit =
-                |span: Range<usize>| Hit::new(span.start, span.end, password, BY_KEY, Basis::Surroundings);
-            self.scratch.extend(hunks::cut_passwords(string.text).map(hit));
-        }
-        self.layout
-            .passages
-            .extend(passages.iter().map(|span| string.in_input(span.start)..string.in_input(span.end)));
-    }
-
-    /// Adds the names near mail addresses to `scratch`.
-    fn add_addressees(&mut self, text: &str, events: &[Event<'_>], identifiers: &[Hit<'d>]) {
-        let person = &self.detector.builtin.person;
-        for name in addressees::names(text, events, identifiers) {
-            self.scratch.push(Hit::new(
-                name.start,
-                name.end,
-                person,
-                addressees::CONFIDENCE,
-                Basis::Surroundings,
-            ));
-        }
-    }
-
-    /// Adds the personal values in rows without a header to `scratch`, which stays in order.
-    fn add_headless_cells(&mut self, text: &str, events: &[Event<'_>], identifiers: &[Hit<'d>]) {
-        let builtin = self.detector.builtin;
-        for Cell { span, content } in headless::personal_cells(text, events, identifiers) {
-            let data_type = match content {
-                Content::Name => &builtin.person,
-                Content::BirthDate => &builtin.birth_date,
-                Content::Address => &builtin.location,
-            };
-            let hit = Hit::new(span.start, span.end, data_type, headless::CONFIDENCE, Basis::Surroundings);
-            self.scratch.push(hit.by(rule_names::COLUMN));
-        }
-        self.scratch.sort_by_key(|hit| hit.start);
     }
 
     fn judge_events(

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use aesp_decode::json::Leaf;
-use aesp_values::{given_names, places, plausible};
+use aesp_values::{given_names, places, plausible, things};
 
 use super::{Evidence, headless, unlisted};
 use crate::{
@@ -17,6 +17,7 @@ const MAX_DISTANCE_BYTES: usize = 512;
 /// How many lines without a label a signature has below its name: a job, a department and a company.
 const MAX_JOB_LINES: usize = 3;
 const MAX_JOB_BYTES: usize = 80;
+const MAX_LEVEL: usize = 6;
 /// What stands between a person's name and her own details.
 #[rustfmt::skip]
 const SUBHEADINGS: [&str; 10] = [
@@ -28,6 +29,8 @@ struct Title {
     name: Range<usize>,
     /// Where the first labelled line below it has its colon.
     first_label: usize,
+    /// Whether anything but its form says that it is a person's name.
+    is_confirmed: bool,
 }
 
 impl<'d> Evidence<'d> {
@@ -35,23 +38,46 @@ impl<'d> Evidence<'d> {
     pub(super) fn add_titles(&mut self, string: &Leaf<'_>, identifiers: &[Hit<'d>], first_part: usize) {
         let title = |hit| heading_above(string.text, hit).or_else(|| title_above(string.text, hit));
         let mut titles: Vec<_> = identifiers.iter().filter_map(title).collect();
-        titles.dedup_by_key(|title| title.name.start);
+        titles.dedup_by(|next, first| {
+            let is_same = next.name.start == first.name.start;
+            first.is_confirmed |= is_same && next.is_confirmed;
+            is_same
+        });
+        // The other headings of a list of people are names too.
+        let confirmed = titles.iter().filter(|title| title.is_confirmed).count();
+        if 3 * confirmed < titles.len() {
+            titles.retain(|title| title.is_confirmed);
+        }
         let mut heads = Vec::new();
-        for Title { name, first_label } in titles {
+        let mut ends = Vec::new();
+        for Title { name, first_label, .. } in titles {
             let person = &self.detector.builtin.person;
             let hit = Hit::new(name.start, name.end, person, unlisted::CONFIDENCE, Basis::Surroundings);
             let hit = Hit { is_certain: true, ..hit.by(rule_names::RECORD) };
             heads.push(string.in_input(name.start)..string.in_input(first_label));
+            ends.push(string.in_input(section_end(string.text, name.start)));
             self.keep(self.leaves, hit, &string.text[name]);
         }
         for part in &mut self.parts[first_part..] {
             let next = heads.partition_point(|head| head.end <= part.span.start);
             if let Some(head) = heads.get(next).filter(|head| head.contains(&part.span.start)) {
                 part.first = part.first.min(head.start);
-                part.span.start = head.start;
+                part.span = head.start..part.span.end.max(ends[next]);
             }
         }
     }
+}
+
+/// Returns where the section of Markdown ends whose heading has a name, with its subsections. Any other name has none.
+fn section_end(text: &str, name: usize) -> usize {
+    let marks = text[..name].trim_end_matches(' ');
+    let level = marks.len() - marks.trim_end_matches('#').len();
+    if !(1..=MAX_LEVEL).contains(&level) {
+        return name;
+    }
+    let is_next = |at: &usize| text[at + 1..].bytes().take_while(|byte| *byte == b'#').count() <= level;
+    let mut headings = text[name..].match_indices("\n#").map(|(at, _)| name + at);
+    text[..headings.find(is_next).unwrap_or(text.len())].trim_end().len()
 }
 
 /// Returns the line above the labelled ones that an identifier stands in, if that line is a person's name.
@@ -62,11 +88,18 @@ fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
     let mut job_lines = 0;
     for line in text[floor..identifier.start].split_inclusive('\n').rev() {
         start -= line.len();
-        let name = name_in(line, &text[identifier.start..identifier.end]);
-        if let Some(name) = name
-            && let Some(first_label) = first_label
+        if let Some(first_label) = first_label
+            && let Some(name) = name_in(line)
         {
-            return Some(Title { name: start + name.start..start + name.end, first_label });
+            let name = start + name.start..start + name.end;
+            let address = &text[identifier.start..identifier.end];
+            let is_heading = line.starts_with('#') && !is_subheading(line);
+            let is_confirmed = is_person(&text[name.clone()], address)
+                || (is_heading
+                    && (has_part_of(&text[name.clone()], address) || has_birth_date(&text[name.end..])));
+            if is_confirmed || is_heading {
+                return Some(Title { name, first_label, is_confirmed });
+            }
         }
         let has_words = line.contains(char::is_alphanumeric);
         match line.find([':', '=']) {
@@ -99,7 +132,7 @@ fn heading_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
     let start = before[..end].rfind('>')? + 1;
     let first_label = floor + end + before[end..].find(':')?;
     let is_name = is_person(&before[start..end], &text[identifier.start..identifier.end]);
-    is_name.then_some(Title { name: floor + start..floor + end, first_label })
+    is_name.then_some(Title { name: floor + start..floor + end, first_label, is_confirmed: true })
 }
 
 fn is_subheading(line: &str) -> bool {
@@ -107,7 +140,8 @@ fn is_subheading(line: &str) -> bool {
         && is_among(&SUBHEADINGS, line.trim_matches(|sign: char| !sign.is_alphabetic()))
 }
 
-fn name_in(line: &str, identifier: &str) -> Option<Range<usize>> {
+/// Returns the words that a line begins with, if they have the form of a person's name.
+fn name_in(line: &str) -> Option<Range<usize>> {
     let rest = line.trim_start_matches(|sign: char| sign.is_ascii_digit() || "#*_-. [\"".contains(sign));
     let start = line.len() - rest.len();
     let rest = rest.trim_ascii_end().trim_end_matches([':', ']', '"']);
@@ -115,18 +149,26 @@ fn name_in(line: &str, identifier: &str) -> Option<Range<usize>> {
         return None;
     }
     let name = rest.split(['*', '_', '(', ',', '—', '–']).next()?.split(" - ").next()?.trim_end();
-    let is_name = is_person(name, identifier) || (line.starts_with('#') && has_initials(name, identifier));
+    let is_name = plausible::full_name(name) && !places::names_place(name) && !things::names_task(name);
     is_name.then_some(start..start + name.len())
 }
 
-/// Returns whether an e-mail address has only the initials of a full name before its `@`.
-fn has_initials(name: &str, address: &str) -> bool {
-    let Some((local, _)) = address.split_once('@') else { return false };
+/// Returns whether an e-mail address has a word of a name before its `@`, or only its initials.
+fn has_part_of(name: &str, address: &str) -> bool {
+    let Some(mailbox) = headless::Mailbox::of(address).filter(|mailbox| !mailbox.is_role()) else {
+        return false;
+    };
+    let local = address.split('@').next().unwrap_or_default();
     let initials: String = name.split(' ').filter_map(|word| word.chars().next()).collect();
-    given_names::letters(local) == given_names::letters(&initials)
-        && plausible::full_name(name)
-        && !places::names_place(name)
-        && !headless::Mailbox::of(address).is_some_and(|mailbox| mailbox.is_role())
+    given_names::letters(local) == given_names::letters(&initials) || mailbox.beside(name).is_some()
+}
+
+/// Returns whether the lines below a heading have a label of a date of birth.
+fn has_birth_date(below: &str) -> bool {
+    let section =
+        below[..below.floor_char_boundary(MAX_DISTANCE_BYTES)].split("\n#").next().unwrap_or_default();
+    let mut labels = section.lines().filter_map(|line| Some(line.split_once(':')?.0));
+    labels.any(|label| ["birth", "born", "dob", "geburt"].iter().any(|word| unlisted::has_word(label, word)))
 }
 
 /// Returns whether words without a key are a person's name. The identifier may be empty.

@@ -14,7 +14,7 @@ use aesp_values::{
 };
 
 use super::{
-    Evidence, contacts,
+    Evidence, contacts, document_numbers,
     doubts::Kind,
     scope::{ADDRESS, BORN, IN_DEPARTMENT, IN_SHOP, MEDIA, NAMED, NAMES_PERSON, PERSONAL, RESOURCE, Scope},
     typed_records,
@@ -28,7 +28,7 @@ use crate::{
     hit::{Basis, Hit, resolve},
     keys::{Key, Role, Stem},
     labels::Labels,
-    rule::Rule,
+    rule::{Rule, is_among},
     rule_names,
     schema::Declared,
     text::Scan,
@@ -138,6 +138,9 @@ impl<'d> Evidence<'d> {
                     }
                     self.weak(scope, rule, leaf)
                 }
+                (None, Some(rule)) if rule.data_type.is_secret() && is_word_under_pass(name(), leaf) => {
+                    self.doubt_whole(scope, rule, Kind::Password, leaf)
+                }
                 (None, Some(rule)) if rule.data_type.is_secret() => self.spaced_secret(scope, rule, leaf),
                 (None, Some(rule)) if key.is_certain && is_literal(rule, name(), leaf.text, leaf.form()) => {
                     if rule.data_type.identifies && !key.names_third_party() {
@@ -150,6 +153,9 @@ impl<'d> Evidence<'d> {
                     self.odd(scope, rule, Kind::Place, leaf)
                 }
                 (None, Some(rule)) => self.odd(scope, rule, Kind::Odd, leaf),
+                (None, None) if document_numbers::is_account(name(), leaf.text) => {
+                    self.account_number(scope, leaf)
+                }
                 (None, None)
                     if leaf.place == Place::Text && !key.is_serial() && is_long_number(leaf.text) =>
                 {
@@ -361,6 +367,15 @@ impl<'d> Evidence<'d> {
             self.doubts.count_finding(scope.column, hit.data_type);
         }
     }
+}
+
+fn is_word_under_pass(key: &str, value: &Leaf<'_>) -> bool {
+    is_among(&["pass", "pw"], key)
+        && value.form() == Form::Data
+        && value.text.len() >= "secret".len()
+        && value.text.bytes().all(|byte| byte.is_ascii_alphabetic())
+        && !is_among(&["passed", "failed", "skipped", "pending"], value.text)
+        && plausible::password(value.text)
 }
 
 fn is_address_of_one_word(rule: &Rule, value: &Leaf<'_>) -> bool {

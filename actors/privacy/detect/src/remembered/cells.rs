@@ -7,7 +7,7 @@ use std::{ops::Range, sync::Arc};
 use aesp_records::{HeadlessTable, table_around};
 use aesp_values::{masks::is_masked, names, plausible};
 
-use super::{CONFIDENCE, Index, PERSON, Remembered, is_distinctive, is_stand_in};
+use super::{CONFIDENCE, Index, PERSON, Remembered, is_distinctive, is_stand_in, parts};
 use crate::{
     DataType, Detector, Finding, Fingerprint,
     addressed::is_address_word,
@@ -37,21 +37,12 @@ impl Remembered {
         if is_cell && is_common && !is_small_number { self.marked(&finding.value) } else { None }
     }
 
-    /// Returns the fingerprints of a finding's column, and of the words of a full name, which are remembered as cells.
+    /// Returns the fingerprints of a finding's column, and of those parts of a name or an address that are remembered as cells.
     #[must_use]
     pub fn further_fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
-        let is_full_name =
-            finding.data_type.name == PERSON && finding.is_certain && finding.value.contains(' ');
-        let is_name = |word: &&str| {
-            word.starts_with(char::is_uppercase)
-                && word.chars().count() > 1
-                && word.chars().all(char::is_alphabetic)
-                && !names::is_title(word)
-        };
-        let full_name = if is_full_name { finding.value.as_str() } else { "" };
-        let words = full_name.split([' ', ',']).filter(is_name);
+        let cells = parts::of(finding).filter(|part| !parts::is_sought_alone(finding, part));
         let column = finding.column.as_deref().and_then(|name| self.fingerprint(name));
-        words.filter_map(|word| self.marked(word)).chain(column).collect()
+        cells.filter_map(|cell| self.marked(cell)).chain(column).collect()
     }
 
     fn marked(&self, cell: &str) -> Option<Fingerprint> {

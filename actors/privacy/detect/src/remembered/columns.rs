@@ -15,6 +15,9 @@ use crate::{
     hit::{Basis, Hit},
 };
 
+/// How many of a row's numbers are tried in another grouping.
+const MAX_REGROUPED: usize = 8;
+
 /// Returns the text by whose fingerprint a column is remembered. Stored fingerprints depend on it.
 fn name_of(shape: &str, column: usize) -> String {
     format!("aespcolumn {shape} {column}")
@@ -80,8 +83,9 @@ impl Remembered {
         if table[0].has_only_words() {
             return;
         }
-        let filled = table[0].when_filled();
-        let shapes: AHashSet<&String> = table.iter().map(|row| &row.letters).chain(&filled).collect();
+        let mut similar = table[0].when_filled();
+        similar.extend(table[0].when_regrouped().take(MAX_REGROUPED));
+        let shapes: AHashSet<&String> = table.iter().map(|row| &row.letters).chain(&similar).collect();
         for column in 0..table[0].cells.len() {
             let types = shapes.iter().filter_map(|shape| self.type_of_column(detector, shape, column));
             let Some(data_type) = types.min_by_key(|data_type| &data_type.name) else { continue };

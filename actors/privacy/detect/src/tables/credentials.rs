@@ -2,7 +2,7 @@
 //! and digits, and `{B…}` for base32, so that this file has nothing for a secret scanner to find.
 //! Vendors' formats were checked against the rules of Gitleaks, TruffleHog and Kingfisher, and some against the vendor's documentation.
 
-use aesp_values::{headers, passphrases, plausible};
+use aesp_values::{headers, passphrases, passwords, plausible};
 
 use super::SECRET;
 use crate::{
@@ -170,6 +170,11 @@ pub(super) static ROWS: &[Row] = &[
     PASSWORD.check(plausible::pin).fields("pin").examples(&["PIN: «4921»", "reset_pin: 13", "pin: latest"]),
     PASSWORD.at("password is|--password ").alone(0.7, r#"(?i:password is:?|--password) ["']?(?<v>[^\s"']{5,}[^\s"'.,])(?<r>)"#).check(plausible::password_not_word)
         .examples(&["My password is «hunter22».", "The password is incorrect."]),
+    PASSWORD.at("password for |password to ").check(plausible::password_not_count)
+        .alone(0.7, r#"(?i:password (?:for|to) )[^:\n]{1,48}?(?::| is:?| =) +["'`]?(?<v>[^\s"'`]{5,}[^\s"'`.,])(?<r>)"#)
+        .examples(&["Password for Xero: «Heron2026x»", "The password for the zip is «Hq82mmZp».", "Password for user ada: authentication failed"]),
+    // It also means any key or code.
+    PASSWORD.check(passwords::is_mixed).fields("clave").examples(&["clave: «Kx9trew22»", "clave: A1234-MX"]),
     GENERIC.check(plausible::secret).fields("secret|secret key|api key|access key|private key|signing key|encryption key|master key|account key|license key|\
             access token|refresh token|auth token|api token|session token|id token|bearer token|bot token|client key data|session cookie|\
             secret string|secure string|secret text|secret key base|preshared key|key material|identity token|registry token|jsessionid|phpsessid|asp.net sessionid|connect.sid")

@@ -74,6 +74,8 @@ pub(super) static ROWS: &[Row] = &[
     LOCATION.check(postal::has_house)
         .fields("residence|lives at|living at|resides at|residing at|deliver to|delivered to|ship to|shipped to|bill to|sold to")
         .examples(&["Lives at: «9 Mill Hill, Leeds»", "residence: France"]),
+    LOCATION.at("ship to |ship it to |send it to |deliver to |deliver it to |live at |lives at |moved to |address is ").parts(postal::leading_address)
+        .examples(&["Ship to «12 Fore Street, Truro, TR1 2AB» by Friday.", "I live at «9 Ash Road». Thanks", "moved to 12 Other Files"]),
     LOCATION.check(plausible::postcode).fields("zip|zip code|zip cd|postal code|postal cd|postcode|pincode|eircode|pstlz").examples(&["zip=«78750»", "zip: true"]),
     // Alone they also mean an index and a title.
     LOCATION.check(plausible::postcode).weak_fields("индекс|індекс").examples(&["phone: 555 0132\nИндекс: «101000»\n", "Индекс: 101000"]),
@@ -117,7 +119,8 @@ pub(super) static ROWS: &[Row] = &[
     row("IBAN_CODE", "", IDENTIFIER).at(":25:").alone(0.9, r":25:(?<v>[A-Z]{2}\d\d[A-Z0-9]{11,29})[A-Z]{3}\b(?<r>)").check(checksums::iban)
         .examples(&[":25:«NL91ABNA0417164300»EUR"]),
     row("US_BANK_NUMBER", "a bank account number", IDENTIFIER).shape(r"\d{6,17}").context("bank account|checking account|savings account|account number|acct")
-        .fields("bank account|account number|account no|account num|acct number|acct no|acct num|account nbr|acct nbr").examples(&["bank account «000123456789»", "account 123456789"]),
+        .fields("bank account|account number|account no|account num|acct number|acct no|acct num|account nbr|acct nbr")
+        .weak_fields("acct|konto|kto|compte|cuenta|conta|conto|rekening").examples(&["bank account «000123456789»", "account 123456789"]),
     row("ABA_ROUTING_NUMBER", "a US bank routing number", PERSONAL).shape(r"\d{9}").check(checksums::us_routing).named("routing|aba")
         .examples(&["routing number «110000000»", "routing 110000001"]),
     CRYPTO.alone(0.9, "bc1[02-9ac-hj-np-z]{39,59}").check(checksums::bech32)

@@ -14,13 +14,13 @@ pub(super) const PERSONS: &str = "customer|user|author|committer|owner|person|pe
     requester|approver|creator|created by|updated by|signed by|resident|insured|guarantor|borrower|visitor|supervisor|assigned to|modified by|\
     approved by|referred by|next of kin|sales rep|salesperson|emergency contact|nurse|recruiter|reports to|card owner|card member|\
     submitter|remitter|counterparty|consignee|addressee|debtor|creditor|ship to|bill to|sold to|deliver to|\
-    maintainer|project lead|team lead|submitted by|booked by|watcher";
+    maintainer|project lead|team lead|submitted by|booked by|watcher|nok|mgr";
 
 /// Keys that name somebody else than the person whom a record is about.
 const THIRD_PARTIES: &str = "owner|manager|supervisor|assignee|assigned to|created by|updated by|modified by|approved by|signed by|\
     submitted by|referred by|reports to|creator|approver|reviewer|reporter|emergency|emergency contact|next of kin|doctor|physician|nurse|sales rep|\
     salesperson|rep|representative|agent|advisor|adviser|recruiter|referrer|assistant|spouse|guardian|mother|father|teacher|\
-    guarantor|insured|watcher";
+    guarantor|insured|watcher|nok|mgr";
 
 const ROLES: [(Role, &str); 7] = [
     (Role::Person, PERSONS),

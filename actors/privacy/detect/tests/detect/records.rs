@@ -229,3 +229,16 @@ fn a_form_with_labels_is_one_record() {
     let bare = form.replace("<form>\n", "").replace("</form>\n", "");
     check(&[(form, "aa"), (&bare, "aa")], |text| json!(text).to_string());
 }
+
+#[test]
+fn a_section_under_a_name_is_her_record_with_its_subsections() {
+    let section = |name: &str, mail: &str| {
+        format!(
+            "## {name}\n\n- Email: {mail}\n\n- Born: 1981-01-02\n\n### Delivery\n\n- Street: 1 Elm Rd\n- Phone: +44 20 7946 0958\n\n"
+        )
+    };
+    let two = section("Ann Trew", "a@x.org") + &section("Bob Nance", "b@x.org");
+    let with_other = section("Ann Trew", "a@x.org")
+        + "### Referred\n\n- Email: c@x.org\n\n## Office\n\n- Phone: +44 20 7946 0001\n";
+    check(&[(&two, "aaaaabbbbb"), (&with_other, "aaaaabc")], |text| json!(text).to_string());
+}

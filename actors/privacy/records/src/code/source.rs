@@ -92,6 +92,8 @@ enum Items {
     Pair,
     /// Two of anything, of which the first may be a key.
     Tuple,
+    /// A user and her password.
+    Login,
     /// Keys and values in turns.
     Pairs,
     /// The key of a subscript.
@@ -309,7 +311,7 @@ impl<'t> Reader<'t, '_, '_> {
         let is_whole = match (self.frame.items, next) {
             (_, Next::Operator) => false,
             (_, Next::Colon) => clause.is_conditional || clause.is_control(),
-            (Items::Sole | Items::Pair, _) if is_positional => next == Next::Closer,
+            (Items::Sole | Items::Pair | Items::Login, _) if is_positional => next == Next::Closer,
             (Items::Tuple, _) if is_positional => {
                 next == Next::Closer && self.input.text[token.inside.clone()].contains(char::is_numeric)
             }
@@ -353,6 +355,7 @@ impl<'t> Reader<'t, '_, '_> {
                 Clause::of(key.filter(|key| knows(key)).or(frame.subject).or(key))
             }
             Items::Tuple if frame.commas == 1 => Clause::of(key.filter(|key| knows(key))),
+            Items::Login if frame.commas == 1 => Clause::of(Some("password")),
             Items::Pairs if frame.commas % 2 == 1 => Clause::of(key),
             _ => Clause::default(),
         };

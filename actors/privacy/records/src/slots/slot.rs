@@ -13,6 +13,8 @@ pub enum Slot {
     Plain,
     /// All of an edit's new text, which doesn't show what will surround it in the file.
     Edit,
+    /// All of an edit's old text. The value may also stand elsewhere in the file, where it wasn't masked: `Mark` in `Marketing`.
+    Sought,
     /// All of a cell without quotes, in a table with this delimiter.
     Cell(char),
     /// A part of such a cell.
@@ -106,6 +108,7 @@ impl Slot {
         match self {
             Self::InCell(delimiter) => !value.contains([delimiter, '"', '\n', '\r']),
             Self::Edit => !value.contains([',', ';', '\t', '|', '"', '\'', '\\', '&', '<']),
+            Self::Sought => false,
             Self::MarkdownCell => !value.contains(LINE_BREAKS),
             // MySQL reads a backslash as an escape, and the standard doesn't.
             Self::SqlString(_) => !value.contains('\\'),
@@ -148,6 +151,7 @@ impl Slot {
         match self {
             Self::Plain => "plain text",
             Self::Edit => "an edit that has nothing but the token",
+            Self::Sought => "an edit's old text",
             Self::Cell(_) => "a cell",
             Self::InCell(_) => "a cell without quotes",
             Self::QuotedCell(_) => "a cell in quotes",

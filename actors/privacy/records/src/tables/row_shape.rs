@@ -78,6 +78,13 @@ impl RowShape {
         shapes
     }
 
+    /// Returns the letters that it would have with one number grouped in another way, as phone numbers are.
+    pub fn when_regrouped(&self) -> impl Iterator<Item = String> {
+        self.letters.match_indices(['n', 'x']).map(|(at, kind)| {
+            [&self.letters[..at], if kind == "n" { "x" } else { "n" }, &self.letters[at + 1..]].concat()
+        })
+    }
+
     /// Returns whether another line has its delimiter and as many cells.
     #[must_use]
     pub fn fits(&self, other: &Self) -> bool {

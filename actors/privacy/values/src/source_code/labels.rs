@@ -74,6 +74,7 @@ pub(super) fn is_label(key: &str, value: &str) -> bool {
         || is_among(&TERMS, value.split('|').next().unwrap_or_default())
         || is_rule(value)
         || is_styling(value)
+        || is_icon(value)
         || AGGREGATIONS.contains(&value)
         || is_selector(&key_words, value, &value_words)
         || is_flag(key, &key_words, value)
@@ -124,6 +125,13 @@ fn is_styling(value: &str) -> bool {
     };
     let is_icon = ["mdi-", "fa-", "bi-", "icon-"].iter().any(|font| value.starts_with(font));
     value.contains('-') && (is_icon || value.contains(' ')) && value.split(' ').all(is_class)
+}
+
+fn is_icon(value: &str) -> bool {
+    let has_ending = ["Icon", "-icon", "-outline", "-outlined", "Outlined", "-filled"]
+        .iter()
+        .any(|ending| value.ends_with(ending));
+    has_ending && is_letters_and(value, b"-")
 }
 
 fn is_file(value: &str) -> bool {

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use aesp_values::{plausible, postal};
 
-use super::{Cell, Content, Table};
+use super::{Cell, Table};
 
 /// How many columns, such as a second line, a town and a state, stand between a street and its postcode at most.
 const MAX_BETWEEN: usize = 3;
@@ -57,7 +57,7 @@ impl Table<'_> {
     }
 
     /// Returns whether a quarter of a column's values have a street's usual form.
-    fn has_usual_streets(&self, column: usize) -> bool {
+    pub(super) fn has_usual_streets(&self, column: usize) -> bool {
         let usual = self.values(column).filter(|value| postal::is_address(value)).count();
         usual > 0 && 4 * usual >= self.values(column).count()
     }
@@ -76,7 +76,7 @@ impl Table<'_> {
             } else {
                 |value| postal::is_address(value) || postal::is_distinct_postcode(value)
             };
-            cells.extend(self.cells(column, test, Content::Address));
+            cells.extend(self.cells(column, test, "LOCATION"));
         }
         cells
     }

@@ -43,6 +43,7 @@ impl<'t> Reader<'t, '_, '_> {
         frame.subject = clause.assigned.filter(|name| self.input.vocabulary.knows(name));
         match frame.closer {
             b')' if is_applied => frame = self.call(opener, frame),
+            b')' if key == Some("auth") => frame.items = Items::Login,
             b')' if key.is_none() => frame.items = Items::Tuple,
             b']' if is_applied => frame.items = Items::Index,
             b']' if key.is_some() && is_searched(text.as_bytes(), opener) => key = None,
@@ -114,6 +115,7 @@ impl<'t> Reader<'t, '_, '_> {
             Call::Sets(field) if knows(field) => sole(Some(field)),
             Call::Lists if clause.target.is_some_and(knows) => Frame { items: Items::Values, ..frame },
             Call::Pairs => Frame { items: Items::Pair, ..frame },
+            Call::LogsIn => Frame { items: Items::Login, ..frame },
             Call::Maps => Frame { items: Items::Pairs, ..frame },
             Call::Sets(_) | Call::Lists | Call::Unknown => frame,
         }

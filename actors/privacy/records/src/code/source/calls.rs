@@ -21,6 +21,8 @@ pub(super) enum Call<'t> {
     Pairs,
     /// It takes any number of keys, each with its value: `Map.of("a", "x", "b", "y")`.
     Maps,
+    /// It takes a user and her password: `login("ada", "x")`.
+    LogsIn,
     Unknown,
 }
 
@@ -36,6 +38,11 @@ const PAIR_SETTERS: [&str; 37] = [
     "setParameter", "setItem", "setdefault", "setenv", "Setenv", "putenv", "set_var", "SetEnvironmentVariable", "AddWithValue", "header",
     "setHeader", "addHeader", "param", "where", "eq", "fill", "get", "getenv", "getEnv", "get_env", "env", "fetch", "getProperty",
     "getOrDefault", "config",
+];
+#[rustfmt::skip]
+const LOGINS: [&str; 17] = [
+    "login", "Login", "logIn", "signIn", "sign_in", "auth", "basic", "basicAuth", "basic_auth", "BasicAuth", "SetBasicAuth", "setBasicAuth",
+    "HTTPBasicAuth", "HTTPDigestAuth", "NetworkCredential", "PasswordAuthentication", "UsernamePasswordCredentials",
 ];
 const MAX_PATH_BYTES: usize = 64;
 
@@ -73,6 +80,7 @@ pub(super) fn call(path: &str) -> Call<'_> {
             Call::Defaults
         }
         "equals" | "Equals" | "equalsIgnoreCase" => Call::Compares,
+        _ if LOGINS.contains(&name) => Call::LogsIn,
         _ if PAIR_SETTERS.contains(&name) => Call::Pairs,
         // An assertion of TAP and AVA, whose argument is a message.
         "pass" => Call::Unknown,

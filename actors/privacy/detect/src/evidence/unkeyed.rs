@@ -1,0 +1,90 @@
+//! Adds the values of a text that have no key, and that its layout gives away.
+
+use std::ops::Range;
+
+use aesp_decode::{json::Leaf, mime};
+use aesp_records::Event;
+use aesp_values::{passwords, postal};
+
+use super::{Evidence, addressees, headless};
+use crate::{
+    hit::{BY_KEY, Basis, Hit},
+    hunks, rule_names,
+};
+
+/// What notes put between a login and its password.
+const LOGIN_SEPARATORS: [&str; 2] = [" / ", ":"];
+
+impl<'d> Evidence<'d> {
+    /// Adds them to `scratch`, which stays in order. `identifiers` are the text's.
+    pub(super) fn read_unkeyed(
+        &mut self,
+        string: &Leaf<'_>,
+        has_lines: bool,
+        events: &[Event<'_>],
+        identifiers: &[Hit<'d>],
+    ) {
+        let text = string.text;
+        if has_lines {
+            self.may_have_blob |= mime::may_have_parts(text);
+            self.read_hunks(string);
+            self.add_letters(text);
+        }
+        if !identifiers.is_empty() {
+            self.add_found("PERSON", addressees::CONFIDENCE, addressees::names(text, events, identifiers));
+            self.add_found(
+                "PASSWORD",
+                BY_KEY,
+                identifiers.iter().filter_map(|login| password_after(text, login)),
+            );
+        }
+        for cell in headless::personal_cells(text, events, identifiers) {
+            let hit = self.hit_of(cell.data_type, headless::CONFIDENCE, cell.span);
+            self.scratch.extend(hit.map(|hit| hit.by(rule_names::COLUMN)));
+        }
+        self.scratch.sort_by_key(|hit| hit.start);
+    }
+
+    /// Notes the passages of a diff, and adds the passwords that lost their keys at the edges.
+    fn read_hunks(&mut self, string: &Leaf<'_>) {
+        let passages = hunks::passages(string.text);
+        if passages.is_empty() {
+            return;
+        }
+        self.add_found("PASSWORD", BY_KEY, hunks::cut_passwords(string.text));
+        self.add_found("PASSWORD", BY_KEY, hunks::nameless_values(string.text, &passages));
+        let in_input = |span: &Range<usize>| string.in_input(span.start)..string.in_input(span.end);
+        self.layout.passages.extend(passages.iter().map(in_input));
+    }
+
+    /// Adds the addresses of letters and parcels.
+    fn add_letters(&mut self, text: &str) {
+        for block in postal::addressed_blocks(text) {
+            self.add_found("PERSON", addressees::CONFIDENCE, [block.name]);
+            self.add_found("LOCATION", addressees::CONFIDENCE, block.lines);
+        }
+    }
+
+    fn add_found(&mut self, data_type: &str, confidence: f32, spans: impl IntoIterator<Item = Range<usize>>) {
+        for span in spans {
+            let hit = self.hit_of(data_type, confidence, span);
+            self.scratch.extend(hit);
+        }
+    }
+
+    fn hit_of(&self, data_type: &str, confidence: f32, span: Range<usize>) -> Option<Hit<'d>> {
+        let data_type = self.detector.data_type(data_type)?;
+        Some(Hit::new(span.start, span.end, data_type, confidence, Basis::Surroundings))
+    }
+}
+
+/// Returns the password after an e-mail address: `ada@example.org / Heron2026x`.
+fn password_after(text: &str, login: &Hit<'_>) -> Option<Range<usize>> {
+    let rest = LOGIN_SEPARATORS.iter().find_map(|separator| text[login.end..].strip_prefix(separator))?;
+    let start = text.len() - rest.len();
+    let word =
+        rest[..rest.floor_char_boundary(passwords::MAX_BYTES + 1)].split(char::is_whitespace).next()?;
+    let word = word.trim_end_matches([',', '.', ')', '`', '"', '\'']);
+    (login.data_type.name == "EMAIL_ADDRESS" && passwords::is_mixed(word))
+        .then_some(start..start + word.len())
+}

@@ -1,0 +1,46 @@
+//! The parts of a full name or a postal address, which later texts have alone.
+
+use aesp_values::{names, places, postal};
+
+use super::{PERSON, is_distinctive};
+use crate::Finding;
+
+/// A shorter name is also an abbreviation or a word of another language.
+const MIN_NAME_LETTERS: usize = 4;
+
+/// Returns the words of a certain full name, or what the commas of a certain address divide.
+pub(super) fn of(finding: &Finding) -> impl Iterator<Item = &str> {
+    let whole = |data_type: &str| {
+        let is_whole =
+            finding.data_type.name == data_type && finding.is_certain && finding.value.contains(' ');
+        if is_whole { finding.value.as_str() } else { "" }
+    };
+    words_of_name(whole(PERSON)).chain(postal::parts(whole("LOCATION")))
+}
+
+/// Returns whether a part is sought everywhere. Any other is remembered as a cell.
+pub(super) fn is_sought_alone(finding: &Finding, part: &str) -> bool {
+    if finding.data_type.name == PERSON {
+        is_telling_word(&finding.value, part)
+    } else {
+        postal::is_address(part)
+    }
+}
+
+pub(crate) fn words_of_name(name: &str) -> impl Iterator<Item = &str> {
+    name.split([' ', ',']).filter(|word| {
+        word.starts_with(char::is_uppercase)
+            && word.chars().count() > 1
+            && word.chars().all(|sign| sign.is_alphabetic() || matches!(sign, '-' | '\''))
+            && !names::is_title(word)
+    })
+}
+
+/// Returns whether a word of a name means its person also where it stands alone. A firm's words and a remark's don't.
+pub(crate) fn is_telling_word(name: &str, word: &str) -> bool {
+    let name = names::bare(name).unwrap_or(name);
+    word.chars().count() >= MIN_NAME_LETTERS
+        && name.contains(word)
+        && is_distinctive(word)
+        && !places::names_place(name)
+}

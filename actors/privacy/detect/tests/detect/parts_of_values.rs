@@ -1,0 +1,57 @@
+//! A hidden value stays hidden in parts, and in rows that differ a little.
+
+use crate::{
+    details::after,
+    marked::{check_marked, check_texts},
+};
+
+#[test]
+fn the_words_of_a_full_name_are_found_alone() {
+    let later = after("name,email\nHedra Angove,h7@post.example\nMax Price,m8@post.example\n");
+    check_marked(
+        &[
+            "«PERSON Angove» rang; «PERSON Hedra» wants a refund.",
+            "«PERSON Angove»_invoice_1001.pdf",
+            "Price on request",
+        ],
+        later,
+    );
+    check_texts(&[
+        "customer_name,note\n«PERSON Hedra Angove»,«PERSON Hedra» wants a refund\n«PERSON Max Price»,Price was too high\n",
+    ]);
+}
+
+#[test]
+fn an_address_is_found_on_several_lines_and_by_its_street() {
+    let later = after("id,address\n1,\"12 Fore St, Truro, TR1 2AB\"\n");
+    let texts = [
+        "«LOCATION 12 Fore St»\n«LOCATION Truro»\n«LOCATION TR1 2AB»\n",
+        "Parcel for «LOCATION 12 Fore St» came back.",
+        "Truro is far",
+    ];
+    check_marked(&texts, later);
+}
+
+#[test]
+fn one_row_of_hidden_cells_is_found_under_aliases() {
+    let later = after(
+        "[{'first_name': 'Mark', 'last_name': 'Brown', 'city': 'Potsdam', 'zip': '14467', 'email': 'm@post.example'}]",
+    );
+    let rows = [
+        "[{'fn': '«PERSON Mark»', 'ln': '«PERSON Brown»'}]",
+        "[{'c': '«LOCATION Potsdam»', 'z': '«LOCATION 14467»'}]",
+        "[{'colour': 'Brown'}]",
+    ];
+    check_marked(&rows, later);
+}
+
+#[test]
+fn a_password_of_random_letters_is_found_again() {
+    check_marked(&["it was «PASSWORD xkqjvbnwpt» before"], after("DB_PASSWORD=xkqjvbnwpt\n"));
+}
+
+#[test]
+fn later_rows_may_group_a_number_in_another_way() {
+    let later = after("id,last_name,phone,password\n1,Nance,7700900457,rainbow\n");
+    check_marked(&["2,«PERSON Trew»,«PHONE_NUMBER 7700-900458»,«PASSWORD sunflower»\n"], later);
+}

@@ -1,0 +1,95 @@
+//! Values that have no key, or one with other meanings, and that their layout gives away.
+
+use crate::marked::check_texts;
+
+#[test]
+fn a_first_diff_hides_rare_names_phone_numbers_and_passwords() {
+    check_texts(&[
+        "@@ -3,2 +3,3 @@\n «PERSON Ysolde»,«PERSON Nance»,«DATE_OF_BIRTH 1981-04-12»,«PHONE_NUMBER 07700900452»,«PASSWORD Kx2trew22»\n \
+         «PERSON Hedra»,«PERSON Trew»,«DATE_OF_BIRTH 1981-04-13»,«PHONE_NUMBER 07700900453»,«PASSWORD sunflower»\n\
+         +«PERSON Jowan»,«PERSON Penhale»,«DATE_OF_BIRTH 1993-05-05»,«PHONE_NUMBER 07700900463»,«PASSWORD Qm4xx81Lp»\n",
+        "«PERSON Jowan»,«PERSON Carlyon»,«LOCATION 4 Mill Rd»,Penryn,«PASSWORD Hq82mmZp»\n«PERSON Hedra»,«PERSON Trew»,«LOCATION 6 Ash Road»,Newlyn,«PASSWORD Zq7pw22aa»\n",
+        "@@ -9 +9 @@\n | «PERSON Hedra Angove» | «DATE_OF_BIRTH 1981-04-12» | «PHONE_NUMBER 07700900452» |\n\
+         +| «PERSON Jowan Trew» | «DATE_OF_BIRTH 1979-01-02» | «PHONE_NUMBER 07700900453» |\n",
+        "INSERT INTO t VALUES (1,'«PERSON Jowan»','«PERSON Nance»','«DATE_OF_BIRTH 1981-04-12»'),(2,'«PERSON Hedra»','«PERSON Trew»','«DATE_OF_BIRTH 1979-01-02»');\n",
+        "ledger.example,tp,«PASSWORD Heron2026x»\nmail.example,jn,«PASSWORD k9#mPq2vLx»\n",
+    ]);
+}
+
+#[test]
+fn ids_films_and_goods_stay() {
+    check_texts(&[
+        "1,Blade Runner,1982-06-25,Warner\n2,Brief Encounter,1945-11-13,Cineguild\n",
+        "2,Toaster,Pending,2026-07-19\n3,Lamp,Returned,2026-07-20\n",
+        "7,«EMAIL_ADDRESS a7@post.example»,cus_NffrFeUfNV2Hib,Report2024.pdf\n8,«EMAIL_ADDRESS b8@post.example»,cus_Kq2rFeUfNV9Xya,Report2025.pdf\n",
+        "build,ok,Release2024a\ntest,ok,Release2024b\n",
+    ]);
+}
+
+#[test]
+fn a_hunk_may_begin_below_the_name_of_a_pair() {
+    check_texts(&[
+        "+++ b/k.yaml\n@@ -3,3 +3,3 @@ env:\n     value: «PASSWORD Kx9trew22»\n   - name: A\n-    value: b\n+    value: c\n",
+        "+++ b/k.yaml\n@@ -3,3 +3,3 @@ env:\n     value: production\n   - name: A\n-    value: b\n+    value: c\n",
+    ]);
+}
+
+#[test]
+fn the_margin_of_a_diff_is_no_fold() {
+    check_texts(&[
+        "@@ -1,4 +1,4 @@\n BEGIN:VEVENT\n-SUMMARY:Review\n+SUMMARY:Retro\n ORGANIZER:mailto:«EMAIL_ADDRESS tp@post.example»\n SEQUENCE:1\n",
+    ]);
+}
+
+#[test]
+fn a_letter_has_its_addressee_and_her_address() {
+    check_texts(&[
+        "«PERSON Mr John Smith»\n«LOCATION 8 Heron Lane»\n«LOCATION Truro»\n«LOCATION TR1 2AB»\n\nDear Mr «PERSON Smith»,\n",
+        "Parcel 4\r\n\r\n  «PERSON Hedra Angove»\r\n  «LOCATION Hauptstraße 5»\r\n  «LOCATION 10115 Berlin»\r\n",
+        "[{'body': 'Ship to «LOCATION 12 Fore Street, Truro, TR1 2AB»'}]",
+        "Corner Bakery\n8 Heron Lane\nTruro TR1 2AB\n",
+        "Annual Summary\n2024 Edition\n",
+    ]);
+}
+
+#[test]
+fn a_heading_is_a_name_above_a_date_of_birth_or_among_other_names() {
+    check_texts(&[
+        "## «PERSON Jowan Polglase»\n\n- Phone: «PHONE_NUMBER +44 20 7946 0959»\n- Born: «DATE_OF_BIRTH 1975-11-30»\n",
+        "## «PERSON Hedra Quarshie»\n- Email: «EMAIL_ADDRESS hedra@post.example»\n\n## «PERSON Jowan Polglase»\n- Email: «EMAIL_ADDRESS x7@post.example»\n",
+        "## Getting Started\n- Email: «EMAIL_ADDRESS x7@post.example»\n",
+    ]);
+}
+
+#[test]
+fn passwords_stand_beside_their_logins() {
+    check_texts(&[
+        "- Ledger: «EMAIL_ADDRESS tp@post.example» / «PASSWORD Heron2026x»\n",
+        "Write to «EMAIL_ADDRESS tp@post.example» / Accounting",
+        "import smtplib\ns = smtplib.SMTP(host)\ns.login(user, \"«PASSWORD Kx9trew22»\")\n",
+        "s.login(\"bob\", \"«PASSWORD Kx9trew22»\")\n",
+        "requests.get(u, auth=(\"bob\", \"«PASSWORD Hq82mmZp»\"))\n",
+        "s.login(user, password)\nlogin(request, user, backend=\"accounts.Backend\")\n",
+        "db:\n  user: app\n  pass: «PASSWORD sunshine»\n",
+        "stage:\n  pass: inlining\n",
+    ]);
+}
+
+#[test]
+fn short_headings_count_in_the_rows_of_people() {
+    check_texts(&[
+        "Last name,Konto,Account\n«PERSON Trew»,«US_BANK_NUMBER 12345678»,«US_BANK_NUMBER 87654321»\n",
+        "Konto,Account,Saldo\n12345678,87654321,12.50\n",
+        "Surname,NOK,Line Mgr\n«PERSON Polglase»,«PERSON Jowan Nance»,«PERSON Hedra Carlyon»\n",
+        "Nom;Prénom;N° SS\n«PERSON Lefèvre»;«PERSON Maëlle»;«NATIONAL_ID 2 81 04 75 123 456 78»\n",
+    ]);
+}
+
+#[test]
+fn maps_of_columns_widths_and_icons_have_no_values() {
+    check_texts(&[
+        "const widths = {\"ssn\": 110, \"dob\": 90};\nconst icons = { firstName: \"UserIcon\", password: \"lock-outline\" };\n",
+        "columns:\n  dob: COL_7\n  phone: TEL1\n  ssn: field12\n",
+        "forgot_password: Forgot?\nsecret: app-tls\n",
+    ]);
+}

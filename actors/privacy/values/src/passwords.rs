@@ -1,0 +1,37 @@
+//! Recognises a password by its own characters, where no key names it.
+
+use std::ops::RangeInclusive;
+
+use crate::{masks::is_masked, plausible};
+
+/// A longer word is no password that its characters give away.
+pub const MAX_BYTES: usize = 64;
+const LENGTHS: RangeInclusive<usize> = 8..=MAX_BYTES;
+/// Few words and names of programs have more consonants in a row.
+const MAX_CONSONANTS: usize = 5;
+
+/// Returns whether a word mixes characters as the rules for passwords demand, and isn't an address, a path or an id with a prefix.
+pub fn is_mixed(word: &str) -> bool {
+    if !LENGTHS.contains(&word.len()) || !word.bytes().all(|byte| byte.is_ascii_graphic()) {
+        return false;
+    }
+    let has = |test: fn(&u8) -> bool| word.as_bytes().iter().any(test);
+    let has_sign = has(|byte| b"!#$%&*?^@".contains(byte));
+    let kinds = [has(u8::is_ascii_uppercase), has(u8::is_ascii_digit), has_sign];
+    let is_structured = word.contains(['/', ':', '(', '<', '{', '[', '=', '\\', '"'])
+        || word.rsplit_once('.').is_some_and(|(_, last)| last.bytes().all(|byte| byte.is_ascii_alphabetic()));
+    let has_prefix = !has_sign && word.find(['_', '-']).is_some_and(|at| at <= "price".len());
+    has(u8::is_ascii_lowercase)
+        && kinds.into_iter().filter(|kind| *kind).count() >= 2
+        && !is_structured
+        && !has_prefix
+        && !is_masked(word)
+        && plausible::password(word)
+}
+
+/// Returns whether letters can't be spoken, and so were drawn at random.
+pub fn is_unspeakable(letters: &str) -> bool {
+    letters.bytes().all(|byte| byte.is_ascii_lowercase())
+        && LENGTHS.contains(&letters.len())
+        && letters.split(['a', 'e', 'i', 'o', 'u', 'y']).any(|consonants| consonants.len() > MAX_CONSONANTS)
+}
