@@ -79,7 +79,9 @@ pub fn erasure_warnings(named: &str, statement: &Value) -> Vec<String> {
         warnings.push(OTHER_SPELLING.to_owned());
     }
     let reversible = statement["still_reversible"].as_array().into_iter().flatten();
-    warnings.extend(reversible.map(reversible_warning));
+    let (unlinked, linked): (Vec<_>, Vec<_>) = reversible.partition(|entry| entry["reason"] == "unlinked");
+    warnings.extend(linked.into_iter().map(reversible_warning));
+    warnings.extend(unlinked_warning(&unlinked));
     let exports = statement["open_export_requests"].as_array().into_iter().flatten();
     for id in exports.filter_map(Value::as_str) {
         warnings.push(format!(
@@ -89,18 +91,25 @@ pub fn erasure_warnings(named: &str, statement: &Value) -> Vec<String> {
     warnings
 }
 
-/// Returns the warning about one entry of a certificate's `still_reversible`.
-fn reversible_warning(entry: &Value) -> String {
+/// Returns how many values an entry of a certificate's `still_reversible` has: `2 PERSON values`.
+fn counted(entry: &Value) -> String {
     let count = entry["values"].as_u64().unwrap_or_default();
     let noun = if count == 1 { "value" } else { "values" };
-    let data_type = entry["data_type"].as_str().unwrap_or_default();
-    if entry["reason"] == "unlinked" {
-        return format!(
-            "The tokens of {count} {data_type} {noun} that may be the subject's can still be reversed: the Host couldn't tell whose they are. \
+    format!("{count} {} {noun}", entry["data_type"].as_str().unwrap_or_default())
+}
+
+fn unlinked_warning(entries: &[&Value]) -> Option<String> {
+    let values = Vec::from_iter(entries.iter().copied().map(counted)).join(", ");
+    (!entries.is_empty()).then(|| {
+        format!(
+            "The tokens of {values} that may be the subject's can still be reversed: the Host couldn't tell whose they are. \
              They expire {EXPIRY}. The certificate's unlinked_tokens lists the sessions; to end one that is still open, as an administrator or operator \
              of this tenant and not of the platform: aesp session destroy SESSION"
-        );
-    }
+        )
+    })
+}
+
+fn reversible_warning(entry: &Value) -> String {
     let why = match entry["reason"].as_str() {
         Some("other_record") => {
             "also in a record without this identifier; if that is the subject's too, erase by the identifier that it has"
@@ -109,7 +118,7 @@ fn reversible_warning(entry: &Value) -> String {
         Some("other_identifier") => "held only under the subject's other identifiers, so erase those too",
         _ => "see the certificate",
     };
-    format!("The tokens of {count} {data_type} {noun} linked to the subject can still be reversed: {why}.")
+    format!("The tokens of {} linked to the subject can still be reversed: {why}.", counted(entry))
 }
 
 /// Returns the warnings about a whole export.

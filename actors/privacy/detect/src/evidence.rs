@@ -45,6 +45,7 @@ use aesp_fingerprint::whole_number;
 use aesp_records::Escapes;
 use serde_json::Value;
 
+pub use self::headless::is_role_address;
 use self::{
     accounts::Accounts, doubts::Doubts, listed_lines::ListedLines, scope::Scope, text_records::Patterns,
 };

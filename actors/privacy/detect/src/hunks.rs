@@ -25,9 +25,10 @@ const DELIMITERS: [char; 5] = [',', ';', '\t', '|', '>'];
 static GAPS: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\n(?:@@ -[0-9, +]+@@ ?([^\r\n]*)|--)\r?\n").expect("the pattern is valid"));
 
-/// The `value` of a pair, with the marks of YAML, JSON or XML.
+/// The `value` of a pair, with the marks of YAML, JSON or XML, or an indented word of a block.
 static VALUE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"^[ +-]\s*(?:"?value"?: *["']?|<value>)([^\s"'<]+)"#).expect("the pattern is valid")
+    Regex::new(r#"^[ +-]\s*(?:"?value"?: *["']?|<value>|  )([^\s"'<]+)(?:["'<]|$)"#)
+        .expect("the pattern is valid")
 });
 
 /// Returns the runs of lines that follow each other in the original too, if a text has several.
@@ -88,7 +89,7 @@ pub(crate) fn cut_passwords(text: &str) -> impl Iterator<Item = Range<usize>> {
     })
 }
 
-/// Returns what looks like a password in the passages that begin below a pair's name.
+/// Returns what looks like a password in the passages that begin below a pair's name or a block's key.
 pub(crate) fn nameless_values<'a>(
     text: &'a str,
     passages: &'a [Range<usize>],

@@ -53,7 +53,7 @@ const EVERYDAY: &str = "april|art|august|bank|banks|bar|base|bath|bell|best|bill
 const STAND_INS: &str = "account|admin|administrator|anon|anonymised|anonymized|anonymous|archived|billing|blank|business|buyer|client|\
     company|contact|customer|default|deleted|demo|disabled|dummy|duplicate|employee|empty|erased|error|example|fake|finance|former|guest|\
     hidden|inactive|info|internal|invalid|invoice|item|lead|manager|member|merged|missing|model|name|new|nobody|office|online|operator|\
-    order|orders|other|owner|patient|payment|pending|person|placeholder|private|product|redacted|removed|sales|sample|seller|service|shop|\
+    order|orders|other|owner|patient|payment|pending|person|placeholder|private|product|redacted|recipient|removed|sales|sample|seller|sender|service|shop|\
     staff|store|student|supplier|support|system|team|temp|test|tester|testing|unassigned|undefined|unknown|unnamed|user|vendor|visitor|withheld";
 
 /// The fingerprints of one session's hidden values. Values may be added while scans run.

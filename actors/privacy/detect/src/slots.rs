@@ -16,8 +16,8 @@ pub struct Slots<'a> {
     json: &'a [u8],
     findings: &'a [Finding],
     found: OnceCell<Vec<Slot>>,
-    /// The values in the old texts of edits.
-    replaced: OnceCell<HashSet<&'a str>>,
+    /// The values in the old texts of edits, with the names of their slots.
+    replaced: OnceCell<HashSet<(&'a str, &'static str)>>,
 }
 
 impl<'a> Slots<'a> {
@@ -44,13 +44,14 @@ impl<'a> Slots<'a> {
         self.found.get_or_init(|| self.read()).get(index).copied().unwrap_or(Slot::Plain)
     }
 
-    /// Returns whether an edit's old text has a finding's value, which the edited file then has too.
+    /// Returns whether an edit's old text has a finding's value in the same kind of place. The edited file then has it as it was read.
     #[must_use]
     pub fn is_in_edited_file(&self, finding: &Finding) -> bool {
         let old = self.findings.iter().filter(|other| is_in(&OLD_TEXTS, other));
+        let placed = old.map(|other| (other.value.as_str(), self.of(other).name()));
         self.replaced
-            .get_or_init(|| old.map(|other| other.value.as_str()).collect())
-            .contains(finding.value.as_str())
+            .get_or_init(|| placed.collect())
+            .contains(&(finding.value.as_str(), self.of(finding).name()))
     }
 
     fn read(&self) -> Vec<Slot> {

@@ -62,11 +62,10 @@ impl<'a> Restoring<'a> {
         }
         let slot = self.slots.of(token);
         let spelling = restored.spelling.as_ref().filter(|spelling| {
-            spelling.suits(slot, token, restored.exact_value())
-                || spelling.suits_card_line(self.scanned, token)
-        });
-        let spelling = spelling.filter(|spelling| {
-            !self.mail.would_garble(spelling, &restored.value, token) || self.slots.is_in_edited_file(token)
+            let suits = spelling.suits(slot, token, restored.exact_value())
+                || spelling.suits_card_line(self.scanned, token);
+            (suits && !self.mail.would_garble(spelling, &restored.value, token))
+                || self.slots.is_in_edited_file(token)
         });
         if slot != Slot::Sought
             && let Some(spelled) = spelling.and_then(|spelling| spelling.at(self.scanned, token))
@@ -124,7 +123,9 @@ fn does_not_fit(token: &str, slot: Slot) -> Error {
             "put the whole value in double quotes; in Markdown, begin the item with *"
         }
         Slot::ConnectionString => "put the token in the quotes that the connection string's driver reads",
-        Slot::RawString | Slot::AtString => "put the token in double quotes without a prefix",
+        Slot::RawString | Slot::AtString | Slot::Template => {
+            "put the token in double quotes without a prefix"
+        }
         Slot::Property => "put the token in double quotes, if the file's format has them",
         Slot::CommandString | Slot::Variable => "put the token in single quotes",
         _ => "pass the token as an argument or a parameter of its own",

@@ -31,7 +31,9 @@ pub(super) fn has_conflict(members: &[Member<'_>]) -> bool {
 /// Returns whether a value joins a name for each of several addresses, as `group_concat` does: `Byron,Hosken`.
 pub(super) fn has_joined_names(members: &[Member<'_>]) -> bool {
     let addresses = members.iter().filter(|member| is_address(member.finding)).count();
-    let is_joined = |name: &str| !name.contains(", ") && name.split(',').count() == addresses;
+    // `Byron, Ada` is one name.
+    let is_list = |name: &str| !name.contains(", ") || name.split(", ").all(|item| item.contains(' '));
+    let is_joined = |name: &str| is_list(name) && name.split(',').count() == addresses;
     addresses > 1 && names_of(members).into_iter().any(is_joined)
 }
 

@@ -354,3 +354,25 @@ async fn a_shared_token_concerns_the_person_whom_the_other_tokens_name() {
     both.sort();
     assert_eq!(concerned(&[surname]).await, (both, 1));
 }
+
+#[tokio::test]
+async fn a_row_that_joins_full_names_is_nobodys_record() {
+    let fixture = Fixture::new().await;
+    let team = json!({ "full_name": "Ada Byron, Piet Haverkorn", "emails": [ADA, "piet@example.org"] });
+    let tokens = fixture.tokenized(SESSION, &team).await;
+    fixture.erase(ADA).await.unwrap();
+    assert!(!fixture.reverses(SESSION, &tokens["full_name"]).await);
+    assert!(fixture.reverses(SESSION, &tokens["emails"][1]).await);
+}
+
+#[tokio::test]
+async fn the_body_of_her_mail_to_a_function_is_erased_with_her() {
+    let fixture = Fixture::new().await;
+    let mail =
+        format!("From: Ada Byron <{ADA}>\nTo: support@shop.example\nSubject: Refund\n\nPhone: {PHONE}\n");
+    let seen = fixture.tokenized(SESSION, &json!({ "text": mail })).await;
+    let phone = json!(seen["text"].as_str().unwrap().rsplit(' ').next().unwrap().trim());
+    assert!(fixture.reverses(SESSION, &phone).await);
+    fixture.erase(ADA).await.unwrap();
+    assert!(!fixture.reverses(SESSION, &phone).await);
+}

@@ -438,3 +438,29 @@ async fn a_mail_in_base64_comes_back_byte_for_byte() {
     assert!(!seen.contains("QW5uIFRyZXc"), "{seen}");
     assert_eq!(fixture.write(&seen).await, mail);
 }
+
+#[tokio::test]
+async fn an_edit_of_a_folded_line_has_the_bytes_of_the_file() {
+    let fixture = Fixture::new().await;
+    let line = "ATTENDEE;PARTSTAT=ACCEPTED;CN=Zofia K\r\n aczmarek:mailto:zk91@post.example";
+    let event = format!("BEGIN:VCALENDAR\r\nBEGIN:VEVENT\r\n{line}\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n");
+    let seen = fixture.read(&event, Action::Tokenize).await;
+    let edit = |line: &str| json!({ "oldText": line, "newText": line.replace("ACCEPTED", "DECLINED") });
+    let sent = edit(seen.lines().nth(2).unwrap()).to_string();
+    assert_eq!(fixture.restored(SESSION, sent.as_bytes()).await.unwrap(), edit(line));
+}
+
+#[tokio::test]
+async fn a_password_is_refused_where_a_program_would_expand_it() {
+    let fixture = Fixture::new().await;
+    let seen = fixture.read(r"password: Xy7$k9\Lm2", Action::Tokenize).await;
+    for line in [
+        "const pw = `TOKEN`;",
+        "my $password = \"TOKEN\";",
+        "val password = \"TOKEN\"",
+        "DB_PASSWORD := TOKEN",
+    ] {
+        let sent = json!({ "text": line.replace("TOKEN", first_token(&seen)) }).to_string();
+        assert!(fixture.restored(SESSION, sent.as_bytes()).await.is_err(), "{line}");
+    }
+}

@@ -237,7 +237,7 @@ pub fn international_phone(value: &str) -> bool {
     };
     // `+12.3456789` is a coordinate, and `+44.2079460958` how registrars write phone numbers.
     let is_fraction = number.split_once('.').is_some_and(|(_, rest)| rest.len() < 9 && !rest.contains('.'));
-    lengths.contains(&digits.len()) && !is_fraction
+    lengths.contains(&digits.len()) && !is_fraction && !is_date(number.trim_start_matches('+'))
 }
 
 /// A national number in groups, with a trunk prefix or an area code in brackets.
@@ -252,6 +252,20 @@ pub fn national_phone(value: &str) -> bool {
         && !is_citation
         && !is_other
         && phone(value)
+}
+
+/// A national number with its leading zero, and nothing but spaces between its digits.
+pub fn plain_national_phone(value: &str) -> bool {
+    matches!(value.as_bytes(), [b'0', b'1'..=b'9', ..])
+        && (10..=12).contains(&value.bytes().filter(u8::is_ascii_digit).count())
+        && value.bytes().all(|byte| byte.is_ascii_digit() || byte == b' ')
+}
+
+/// Returns whether a value is a URL or a host's name.
+pub fn is_site(value: &str) -> bool {
+    let is_host = value.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'.' | b'-'))
+        && value.rsplit_once('.').is_some_and(|(_, last)| last.starts_with(char::is_alphabetic));
+    is_host || value.starts_with("https://") || value.starts_with("http://")
 }
 
 /// Refuses references to a secret, and what documentation writes in its place. A default such as `changeme` passes: systems run with it.

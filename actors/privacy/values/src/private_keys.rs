@@ -84,5 +84,15 @@ pub fn key_tail(before: &[u8]) -> Option<usize> {
         }
         first = start + line.start();
     }
-    (first < before.len()).then_some(first)
+    (first < before.len()).then_some(first).or_else(|| short_last_line(before))
+}
+
+/// Returns where a key's last line begins, if nothing else of the key precedes its end label.
+fn short_last_line(before: &[u8]) -> Option<usize> {
+    if before.len() > BODY_OFFSET + KEY_LINE_BYTES {
+        return None;
+    }
+    let line = before.trim_ascii();
+    let is_encoded = line.iter().all(|byte| byte.is_ascii_alphanumeric() || b"+/=".contains(byte));
+    (is_encoded && is_mixed(line)).then(|| before.len() - before.trim_ascii_start().len())
 }

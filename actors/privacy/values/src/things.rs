@@ -36,6 +36,14 @@ pub fn names_task(value: &str) -> bool {
     value.split_once(' ').is_some_and(|(first, _)| is_among(&VERBS, first))
 }
 
+/// Returns whether a word is a site's name with a common ending. A login such as `ann.lee` has none.
+pub fn names_site(value: &str) -> bool {
+    value
+        .rsplit_once('.')
+        .is_some_and(|(_, ending)| ["com", "org", "net", "io", "uk", "de"].contains(&ending))
+        && !value.contains([' ', '@'])
+}
+
 /// Returns whether a department's name is that of a shop's: `Home & Garden`.
 pub fn sells_goods(department: &str) -> bool {
     department.split([' ', ',', '&', '/', '\'']).next().is_some_and(|word| is_among(&SHOP_DEPARTMENTS, word))

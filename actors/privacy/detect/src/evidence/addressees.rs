@@ -20,7 +20,7 @@ const MAX_NAME_WORDS: usize = 4;
 const LEADS: [&str; 9] = ["(", "[", "-", "–", "—", "](mailto:", "\n", "\r\n", "<br>"];
 const TRAILS: [&str; 4] = ["(", "|", "\">", "'>"];
 
-/// Returns the names near those addresses that are no fields of a text's records.
+/// Returns the names near those addresses and phone numbers that are no fields of a text's records.
 pub(super) fn names(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -> Vec<Range<usize>> {
     let field = |event: &Event<'_>| match event {
         Event::Value(value) if value.key.is_some() && value.form != Form::Prose => Some(value.span.clone()),
@@ -28,7 +28,20 @@ pub(super) fn names(text: &str, events: &[Event<'_>], identifiers: &[Hit<'_>]) -
     };
     let fields: AHashSet<_> = events.iter().filter_map(field).collect();
     let addresses = identifiers.iter().map(|hit| hit.start..hit.end).filter(|span| !fields.contains(span));
-    addresses.flat_map(|address| names_near(text, address)).collect()
+    let names = |span: Range<usize>| {
+        names_near(text, span.clone()).into_iter().chain(name_as_label(text, span.start))
+    };
+    addresses.flat_map(names).collect()
+}
+
+/// Returns the name that labels an identifier in a list of contacts: `Ann Trew: 020 7946 0958`.
+fn name_as_label(text: &str, identifier: usize) -> Option<Range<usize>> {
+    let label = [": ", " - ", " – "].iter().find_map(|sign| text[..identifier].strip_suffix(sign))?;
+    let near = label.ceil_char_boundary(label.len().saturating_sub(MAX_DISTANCE_BYTES));
+    let name = label[near..].rsplit('\n').next()?.trim_start_matches([' ', '-', '*']);
+    let start = label.len() - name.len();
+    let name = name.trim_end_matches('*');
+    (is_person(name) && given_names::has_given_name(name)).then_some(start..start + name.len())
 }
 
 /// Returns the full names that an address spells, and one that is tied to it, if that has a common given name or a word of the address.

@@ -13,7 +13,7 @@ use crate::{
     Place,
     hit::{Basis, Hit},
     keys::Role,
-    rule::Rule,
+    rule::{Rule, is_among},
     text::Scan,
 };
 
@@ -36,15 +36,25 @@ pub(super) fn is_about_thing(shows: u32) -> bool {
     shows & (THING | OF_SALE | OF_OBJECT | OF_PLACE) != 0
 }
 
-/// Returns whether a number stands under `Account`. That key is in no table, because it may as well have a name.
+/// Returns the weak key that a heading stands for above such a number. The headings are in no table, because they have other values too.
 #[inline]
-pub(super) fn is_account(key: &str, value: &str) -> bool {
-    key.eq_ignore_ascii_case("account") && plausible::is_digits(value)
+pub(super) fn implied_key(heading: &str, value: &str) -> Option<&'static str> {
+    if !value.starts_with(|first: char| first.is_ascii_digit()) {
+        return None;
+    }
+    let asks_for_phone =
+        || is_among(&["number", "nummer", "num"], heading) || unlisted::has_word(heading, "reach");
+    if heading.eq_ignore_ascii_case("account") && plausible::is_digits(value) {
+        Some("acct")
+    } else {
+        (plausible::plain_national_phone(value) && asks_for_phone()).then_some("phn")
+    }
 }
 
 impl<'d> Evidence<'d> {
-    pub(super) fn account_number(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) {
-        if let Some(rule) = self.detector.keys.read(b"acct").weak {
+    pub(super) fn implied_number(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) {
+        let key = implied_key(Self::key_text(&self.labels, scope, leaf), leaf.text).unwrap_or_default();
+        if let Some(rule) = self.detector.keys.read(key.as_bytes()).weak {
             self.document_number(scope, rule, leaf);
         }
     }

@@ -134,6 +134,12 @@ fn is_amount(value: &str) -> bool {
     matches!(number, [.., b'.' | b',', _, _]) && !plausible::is_date(value)
 }
 
+/// Returns whether an e-mail address is that of a function, such as `support@`.
+#[must_use]
+pub fn is_role_address(address: &str) -> bool {
+    Mailbox::of(address).is_some_and(|mailbox| mailbox.is_role())
+}
+
 impl Mailbox {
     pub(super) fn of(address: &str) -> Option<Self> {
         let (local, domain) = address.split_once('@')?;

@@ -20,6 +20,7 @@ use super::{
     maps::Map,
     plain_copy, prose,
     scope::{NAMES_PERSON, PERSONAL, Scope},
+    unkeyed::contact_block_end,
     values::is_long_number,
 };
 use crate::{
@@ -168,6 +169,7 @@ impl<'d> Evidence<'d> {
         if string.text.len() < MIN_BYTES || !matches!(scope.declared, Declared::Nothing | Declared::Type(_)) {
             return Ok(());
         }
+        self.drop_diff_marks(string.text)?;
         let vocabulary = KnownKeys::new(&self.detector.keys, string.text, !self.scratch.is_empty());
         let plain = Folded::for_readers(string.text);
         let records =
@@ -319,12 +321,12 @@ impl<'d> Evidence<'d> {
         self.judge_events(scope, aesp_records::read(value.text, &vocabulary).events(), value)
     }
 
-    /// Makes a record of each line whose hits lie in no other record.
+    /// Makes a record of each line or block of contact details whose hits lie in no other record.
     fn add_lines(&mut self, events: &[Event<'_>], string: &Leaf<'_>) {
         let bytes = string.text.as_bytes();
         let mut covered = covered(events).into_iter().peekable();
         let mut done = 0;
-        for hit in &self.scratch {
+        for (index, hit) in self.scratch.iter().enumerate() {
             while let Some(record) = covered.next_if(|record| record.start <= hit.start) {
                 done = done.max(record.end);
             }
@@ -333,6 +335,7 @@ impl<'d> Evidence<'d> {
             }
             let start = memchr::memrchr(b'\n', &bytes[done..hit.start]).map_or(done, |at| done + at + 1);
             done = memchr::memchr(b'\n', &bytes[hit.end..]).map_or(bytes.len(), |at| hit.end + at);
+            done = contact_block_end(string.text, start..done, &self.scratch[index..]).unwrap_or(done);
             self.parts.push(Part::line(string.in_input(start)..string.in_input(done)));
         }
     }

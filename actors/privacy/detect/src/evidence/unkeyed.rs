@@ -8,12 +8,17 @@ use aesp_values::{passwords, postal};
 
 use super::{Evidence, addressees, headless};
 use crate::{
+    Error,
     hit::{BY_KEY, Basis, Hit},
-    hunks, rule_names,
+    hunks,
+    keys::Key,
+    rule_names,
 };
 
 /// What notes put between a login and its password.
 const LOGIN_SEPARATORS: [&str; 2] = [" / ", ":"];
+/// A longer paragraph is no block of one person's details.
+const MAX_BLOCK_BYTES: usize = 400;
 
 impl<'d> Evidence<'d> {
     /// Adds them to `scratch`, which stays in order. `identifiers` are the text's.
@@ -43,6 +48,29 @@ impl<'d> Evidence<'d> {
             self.scratch.extend(hit.map(|hit| hit.by(rule_names::COLUMN)));
         }
         self.scratch.sort_by_key(|hit| hit.start);
+    }
+
+    /// Judges again the phone numbers in `scratch` whose plus is the mark of an added line.
+    pub(super) fn drop_diff_marks(&mut self, text: &str) -> Result<(), Error> {
+        let begins_line =
+            |hit: &Hit<'_>| text[hit.start..].starts_with('+') && text[..hit.start].ends_with('\n');
+        if !self.scratch.iter().any(begins_line) {
+            return Ok(());
+        }
+        let Some(hunk) = text.find("@@ -") else { return Ok(()) };
+        let is_marked =
+            |hit: &mut Hit<'_>| hit.start > hunk && begins_line(hit) && hit.data_type.name == "PHONE_NUMBER";
+        for marked in Vec::from_iter(self.scratch.extract_if(.., is_marked)) {
+            let start = marked.start + 1;
+            let own = self.forms(Key::default(), &text[start..marked.end])?;
+            self.scratch.extend(own.into_iter().map(|hit| Hit {
+                start: start + hit.start,
+                end: start + hit.end,
+                ..hit
+            }));
+        }
+        self.scratch.sort_by_key(|hit| hit.start);
+        Ok(())
     }
 
     /// Notes the passages of a diff, and adds the passwords that lost their keys at the edges.
@@ -87,4 +115,21 @@ fn password_after(text: &str, login: &Hit<'_>) -> Option<Range<usize>> {
     let word = word.trim_end_matches([',', '.', ')', '`', '"', '\'']);
     (login.data_type.name == "EMAIL_ADDRESS" && passwords::is_mixed(word))
         .then_some(start..start + word.len())
+}
+
+/// Returns where the details end that follow a line with nothing but a name. `hits` are in order, from that name on.
+pub(super) fn contact_block_end(text: &str, line: Range<usize>, hits: &[Hit<'_>]) -> Option<usize> {
+    let (name, later) = hits.split_first()?;
+    if name.data_type.name != "PERSON" || text[line.clone()].trim_ascii() != &text[name.start..name.end] {
+        return None;
+    }
+    let below = &text[line.end..text.floor_char_boundary(line.end + MAX_BLOCK_BYTES)];
+    let blank = ["\n\n", "\n\r\n"].iter().filter_map(|blank| below.find(blank)).min();
+    let limit = line.end + blank.unwrap_or(below.len());
+    let mut addresses = 0;
+    let own = later.iter().take_while(|hit| {
+        addresses += usize::from(hit.data_type.name == "EMAIL_ADDRESS");
+        hit.end <= limit && addresses <= 1 && (hit.data_type.name != "PERSON" || hit.start < line.end)
+    });
+    own.last().map(|last| last.end.max(line.end))
 }

@@ -153,8 +153,8 @@ impl<'d> Evidence<'d> {
                     self.odd(scope, rule, Kind::Place, leaf)
                 }
                 (None, Some(rule)) => self.odd(scope, rule, Kind::Odd, leaf),
-                (None, None) if document_numbers::is_account(name(), leaf.text) => {
-                    self.account_number(scope, leaf)
+                (None, None) if document_numbers::implied_key(name(), leaf.text).is_some() => {
+                    self.implied_number(scope, leaf)
                 }
                 (None, None)
                     if leaf.place == Place::Text && !key.is_serial() && is_long_number(leaf.text) =>
@@ -196,7 +196,9 @@ impl<'d> Evidence<'d> {
 
     fn weak(&mut self, scope: &Scope<'d>, rule: &'d Rule, leaf: &Leaf<'_>) {
         let settled = scope.parent.settles(&rule.data_type);
-        if settled == Some(false) || (rule.row.name == "PERSON" && things::names_task(leaf.text)) {
+        if settled == Some(false)
+            || (rule.row.name == "PERSON" && (things::names_task(leaf.text) || things::names_site(leaf.text)))
+        {
             return;
         }
         Scan::new(self.detector, leaf.text, &mut self.scratch).value(

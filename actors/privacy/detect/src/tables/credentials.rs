@@ -173,6 +173,8 @@ pub(super) static ROWS: &[Row] = &[
     PASSWORD.at("password for |password to ").check(plausible::password_not_count)
         .alone(0.7, r#"(?i:password (?:for|to) )[^:\n]{1,48}?(?::| is:?| =) +["'`]?(?<v>[^\s"'`]{5,}[^\s"'`.,])(?<r>)"#)
         .examples(&["Password for Xero: «Heron2026x»", "The password for the zip is «Hq82mmZp».", "Password for user ada: authentication failed"]),
+    PASSWORD.at("login: |credentials: |creds: ").check(passwords::is_mixed).alone(0.7, r"(?i:[a-z]+): +[\w.-]{1,64} ?/ ?(?<v>[^\s`]{7,}[^\s`.,])(?<r>)")
+        .examples(&["Login: admin / «Stag1ng!2026»", "login: accounts/sign-in"]),
     // It also means any key or code.
     PASSWORD.check(passwords::is_mixed).fields("clave").examples(&["clave: «Kx9trew22»", "clave: A1234-MX"]),
     GENERIC.check(plausible::secret).fields("secret|secret key|api key|access key|private key|signing key|encryption key|master key|account key|license key|\

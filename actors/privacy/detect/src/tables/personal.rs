@@ -55,7 +55,7 @@ pub(super) static ROWS: &[Row] = &[
     PHONE.shape(r"^[+(]*\d[\d ()./-]{2,24}\d(?: ?(?:x|ext\.? ?)\d{1,6})?").fields("phone|telephone|cellphone|mobilephone|phoneno")
         .examples(&["home_phone: «62889»", "phone: 12"]),
     // Alone it also measures acidity.
-    PHONE.check(|value| plausible::phone(value) && !value.contains(char::is_alphabetic)).fields("ph").examples(&["Ph: «4155550132»", "ph: 7.4"]),
+    PHONE.check(|value| plausible::phone(value) && !value.contains(char::is_alphabetic)).fields("ph").weak_fields("phn").examples(&["Ph: «4155550132»", "ph: 7.4"]),
     PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|nickname|card name")
         .fields("first name|last name|middle name|given name|christian name|family name|surname|forename|maiden name|legal name|real name|preferred name|\
             lname|name on card|additional name|first nm|frst nm|last nm|lst nm|middle nm|mid nm|nachn|file as|gecos|ship name|credit card name|cc name|unstructured name")

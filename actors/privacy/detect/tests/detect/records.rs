@@ -242,3 +242,9 @@ fn a_section_under_a_name_is_her_record_with_its_subsections() {
         + "### Referred\n\n- Email: c@x.org\n\n## Office\n\n- Phone: +44 20 7946 0001\n";
     check(&[(&two, "aaaaabbbbb"), (&with_other, "aaaaabc")], |text| json!(text).to_string());
 }
+
+#[test]
+fn a_block_of_contact_details_is_one_record() {
+    let blocks = "Maria Sattler\n31 Heron Lane\nEly CB7 4AB\nw@x.org\n\nJohn Smith\nj@x.org\n+44 20 7946 0958\n\n+44 20 7946 0001\n";
+    check(&[(blocks, "aaaabbbc")], |text| json!(text).to_string());
+}

@@ -93,3 +93,25 @@ fn maps_of_columns_widths_and_icons_have_no_values() {
         "forgot_password: Forgot?\nsecret: app-tls\n",
     ]);
 }
+
+#[test]
+fn the_plus_of_an_added_line_begins_no_phone_number() {
+    check_texts(&[
+        "@@ -1,2 +1,2 @@\n date,item\n-2026-03-16,Paper\n+2026-03-16,Ink\n",
+        "@@ -7 +7 @@\n-4410023688,Paper\n+4410023688,Ink\n",
+        "@@ -7 +7,2 @@\n+«PHONE_NUMBER +44 20 7946 0958»,Ink\n+«PHONE_NUMBER 415-555-0132»,Ink\n",
+        "Call\n«PHONE_NUMBER +44 20 7946 0958»\n",
+    ]);
+}
+
+#[test]
+fn notes_have_names_numbers_and_passwords_without_usual_keys() {
+    check_texts(&[
+        "«PERSON John Smith»: «PHONE_NUMBER (415) 555-0184»\n- «PERSON Mary Jones» - «PHONE_NUMBER (415) 555-0185»\nFront Desk: «PHONE_NUMBER (415) 555-0186»\n",
+        "name,Number\n«PERSON Hanna Vogelsang»,«PHONE_NUMBER 07700900412»\n",
+        "product,Number,price\nKettle,07700900412,12.00\n",
+        "+++ b/db.yaml\n@@ -3,3 +3,3 @@\n     «PASSWORD Gartenzwerg2019»\n   host: a\n-  pool: 2\n+  pool: 3\n",
+        "name,username,password\nnetflix.com,«EMAIL_ADDRESS ann@post.example»,«PASSWORD Kx9trew22»\n",
+        "«PRIVATE_KEY {a22}==\n-----END PRIVATE KEY-----»",
+    ]);
+}

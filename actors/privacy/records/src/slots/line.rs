@@ -16,6 +16,9 @@ const PROGRAMS: [&str; 12] =
 const DECLARATIONS: [&str; 8] =
     ["export ", "declare -x ", "declare ", "readonly ", "local ", "env ", "ENV ", "ARG "];
 
+/// How Perl and Kotlin declare a variable. Their double quotes expand `$`.
+const INTERPOLATING: [&str; 5] = ["my $", "our $", "val ", "const val ", "private val "];
+
 fn content(text: &str) -> &str {
     text.trim_start_matches(['\u{feff}', ' ', '\r', '\n'])
 }
@@ -123,10 +126,25 @@ impl Kind {
             Some(name) if !name.contains(char::is_lowercase) && statement.contains(" -") => Self::Command,
             Some(name) if !name.contains(char::is_lowercase) => Self::Variable,
             Some(_) if !statement.ends_with(',') => Self::Assignment,
-            _ if has_sigil => Self::Assignment,
+            _ if has_sigil || INTERPOLATING.iter().any(|word| statement.starts_with(word)) => {
+                Self::Assignment
+            }
+            _ if is_variable_of_make(line) => Self::Variable,
             _ => Self::Other,
         }
     }
+}
+
+fn is_variable_of_make(line: &str) -> bool {
+    let mut words = line.split(' ').filter(|word| !word.is_empty());
+    words.next().is_some_and(|name| name.bytes().all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'_')))
+        && matches!(words.next(), Some(":=" | "?=" | "+="))
+}
+
+/// Returns whether a backtick before a value opens a string of a program, and not code in Markdown.
+fn opens_template(before: &str) -> bool {
+    let near = &before[before.ceil_char_boundary(before.len().saturating_sub(TAG_BYTES))..];
+    near.rsplit_once('`').is_some_and(|(code, _)| code.ends_with("= ") || code.ends_with(['(', '=']))
 }
 
 fn assigned_name(statement: &str) -> Option<&str> {
@@ -186,6 +204,7 @@ impl<'t> Line<'t> {
             Some(_) => Slot::DoubleQuoted,
             None if self.kind == Kind::Command => Slot::Command,
             None if self.kind == Kind::Variable => Slot::Variable,
+            None if opens_template(&self.text[..span.start]) => Slot::Template,
             None if span.end == self.text.len() => setting(&self.text[..span.start]).unwrap_or(Slot::Plain),
             None => Slot::Plain,
         }

@@ -33,6 +33,8 @@ pub enum Slot {
     RawString,
     /// `@"…"`, which has escapes in Objective-C and none in C#.
     AtString,
+    /// A string in backticks, which is a template in JavaScript and raw in Go.
+    Template,
     /// A string in single quotes, whose escapes differ from language to language.
     SingleQuoted,
     /// The same in what may be a piece of a statement of SQL, such as one row of an `INSERT`.
@@ -135,6 +137,7 @@ impl Slot {
             // In Python, a last backslash would keep the string open.
             Self::RawString => !value.contains(['"', '\n', '\r']) && !value.ends_with('\\'),
             Self::AtString => !value.contains(['"', '\\', '\n', '\r']),
+            Self::Template => !value.contains(['`', '\\']) && !value.contains("${"),
             Self::Command => value.chars().all(|sign| sign.is_alphanumeric() || "@%+=:,./_-".contains(sign)),
             // The same line may be a string of another language, which doesn't know `\$`.
             Self::CommandString => !value.contains(['$', '`', '!', '\n', '\r']),
@@ -169,6 +172,7 @@ impl Slot {
             Self::Flow => "brackets without quotes",
             Self::RawString => "a raw string",
             Self::AtString => "a string after @",
+            Self::Template => "backticks",
             Self::Property => "a property without quotes",
             Self::Command => "a command without quotes",
             Self::CommandString => "a command's double quotes",

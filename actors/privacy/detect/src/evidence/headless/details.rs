@@ -1,13 +1,8 @@
 //! Judges the columns of rows without a header by what people's records have: dates of birth, phone numbers and passwords.
 
-use std::ops::RangeInclusive;
-
 use aesp_values::{masks::is_masked, passwords, places, plausible};
 
 use super::{Cell, Table, is_amount, is_name, may_be_birth_date};
-
-/// The digits of a national phone number, with its leading zero.
-const PHONE_DIGITS: RangeInclusive<usize> = 10..=12;
 
 impl Table<'_> {
     /// Returns the columns of rare names that stand before dates of birth or streets. Films have a date too, so a full name needs a street or a phone.
@@ -24,23 +19,28 @@ impl Table<'_> {
             if later.any(is_detail) { vec![first, first + 1] } else { Vec::new() }
         } else {
             let is_full = self.has_mostly(first, plausible::full_name);
-            let is_detail =
-                |column: usize| self.has_usual_streets(column) || self.has_mostly(column, is_national_phone);
+            let is_detail = |column: usize| {
+                self.has_usual_streets(column) || self.has_mostly(column, plausible::plain_national_phone)
+            };
             Vec::from_iter((is_full && later.any(is_detail)).then_some(first))
         }
     }
 
     /// Returns the phone numbers without separators, which elsewhere are any numbers.
     pub(super) fn phone_cells(&self) -> Vec<Cell> {
-        let columns = (1..self.width()).filter(|column| self.has_mostly(*column, is_national_phone));
-        columns.flat_map(|column| self.cells(column, is_national_phone, "PHONE_NUMBER")).collect()
+        let columns =
+            (1..self.width()).filter(|column| self.has_mostly(*column, plausible::plain_national_phone));
+        columns
+            .flat_map(|column| self.cells(column, plausible::plain_national_phone, "PHONE_NUMBER"))
+            .collect()
     }
 
     /// Returns the passwords in rows of people or of logins. A first column has ids, which may look the same.
     pub(super) fn password_cells(&self, has_names: bool) -> Vec<Cell> {
         let has_logins = || {
             self.rows.iter().all(|row| row.mailbox.is_some())
-                || (self.rows.len() > 1 && (0..self.width()).any(|column| self.has_mostly(column, is_site)))
+                || (self.rows.len() > 1
+                    && (0..self.width()).any(|column| self.has_mostly(column, plausible::is_site)))
         };
         let has_passwords = |column: &usize| {
             let mixed = self.values(*column).filter(|value| passwords::is_mixed(value)).count();
@@ -61,18 +61,4 @@ fn is_person(value: &str) -> bool {
 
 fn is_one_word(value: &str) -> bool {
     !value.contains(' ') || value.starts_with(char::is_lowercase)
-}
-
-fn is_national_phone(value: &str) -> bool {
-    let digits = value.bytes().filter(u8::is_ascii_digit).count();
-    matches!(value.as_bytes(), [b'0', b'1'..=b'9', ..])
-        && PHONE_DIGITS.contains(&digits)
-        && value.bytes().all(|byte| byte.is_ascii_digit() || byte == b' ')
-}
-
-/// Returns whether a value is a URL or a host's name.
-fn is_site(value: &str) -> bool {
-    let is_host = value.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'.' | b'-'))
-        && value.rsplit_once('.').is_some_and(|(_, last)| last.starts_with(char::is_alphabetic));
-    is_host || value.starts_with("https://") || value.starts_with("http://")
 }
