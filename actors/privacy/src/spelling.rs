@@ -238,6 +238,7 @@ fn exact_in(raw: &[u8], finding: &Finding, slot: Option<Slot>) -> Option<String>
             | Slot::SqlString(_)
             | Slot::SqlPiece
             | Slot::SingleQuoted
+            | Slot::QuotedSetting
             | Slot::DoubleQuoted,
         ) => fills_quotes(raw, finding),
         _ => false,

@@ -26,6 +26,7 @@ pub(crate) mod plain_copy;
 mod prose;
 mod remainder;
 mod scope;
+mod sections;
 mod text_records;
 mod titles;
 mod typed_records;
@@ -45,7 +46,6 @@ use aesp_fingerprint::whole_number;
 use aesp_records::Escapes;
 use serde_json::Value;
 
-pub use self::headless::is_role_address;
 use self::{
     accounts::Accounts, doubts::Doubts, listed_lines::ListedLines, scope::Scope, text_records::Patterns,
 };

@@ -2,12 +2,13 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    ops::{Range, RangeInclusive},
-    sync::LazyLock,
+    ops::Range,
 };
 
-use aesp_values::{passwords, plausible};
-use regex::Regex;
+use aesp_values::{
+    diffs::{CUT_BYTES, PADDING, cut_lines},
+    plausible,
+};
 
 use crate::{
     Finding,
@@ -15,31 +16,7 @@ use crate::{
     rule_names,
 };
 
-/// Git cuts the line at 80 bytes, and then drops spaces and a split character.
-const CUT_BYTES: RangeInclusive<usize> = 76..=80;
-/// Git drops that too, so a padded row may be cut at any length.
-const PADDING: &str = "  ";
 const DELIMITERS: [char; 5] = [',', ';', '\t', '|', '>'];
-
-/// A hunk's heading, or the line that `grep` prints between its passages.
-static GAPS: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\n(?:@@ -[0-9, +]+@@ ?([^\r\n]*)|--)\r?\n").expect("the pattern is valid"));
-
-/// The `value` of a pair, with the marks of YAML, JSON or XML, or an indented word of a block.
-static VALUE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"^[ +-]\s*(?:"?value"?: *["']?|<value>|  )([^\s"'<]+)(?:["'<]|$)"#)
-        .expect("the pattern is valid")
-});
-
-/// Returns the runs of lines that follow each other in the original too, if a text has several.
-pub(crate) fn passages(text: &str) -> Vec<Range<usize>> {
-    let mut ends: Vec<_> = GAPS.find_iter(text).flat_map(|gap| [gap.start(), gap.end()]).collect();
-    if !ends.is_empty() {
-        ends.push(text.len());
-    }
-    let mut start = 0;
-    ends.into_iter().map(|end| std::mem::replace(&mut start, end)..end).collect()
-}
 
 /// Ends each record with its passage, since the next may show somebody else's. The passages are in order.
 pub(crate) fn split_records(passages: &[Range<usize>], findings: &mut [Finding]) {
@@ -65,40 +42,6 @@ pub(crate) fn split_records(passages: &[Range<usize>], findings: &mut [Finding])
             *span = span.start.max(passages[index].start)..span.end.min(passages[index].end);
         }
     }
-}
-
-/// Returns the lines in headings that git may have cut, each with the offset of the line below.
-fn cut_lines(text: &str) -> impl Iterator<Item = (Range<usize>, usize)> {
-    GAPS.captures_iter(text).filter_map(|gap| {
-        let line =
-            gap.get(1).filter(|line| CUT_BYTES.contains(&line.len()) || line.as_str().contains(PADDING))?;
-        Some((line.range(), gap.get(0)?.end()))
-    })
-}
-
-/// Returns the passwords of the URLs that are cut before their hosts.
-pub(crate) fn cut_passwords(text: &str) -> impl Iterator<Item = Range<usize>> {
-    cut_lines(text).filter_map(|(line, _)| {
-        let (_, login) = text[line.clone()].rsplit_once("://")?;
-        let (user, rest) = login.split_once(':')?;
-        let password = rest.trim_end_matches('@');
-        let is_open = ![user, password].iter().any(|part| part.contains(['/', '@', ' ', '"', '\'']));
-        let is_port = !password.contains(char::is_alphabetic);
-        let start = line.end - rest.len();
-        (is_open && !is_port && plausible::password(password)).then_some(start..start + password.len())
-    })
-}
-
-/// Returns what looks like a password in the passages that begin below a pair's name or a block's key.
-pub(crate) fn nameless_values<'a>(
-    text: &'a str,
-    passages: &'a [Range<usize>],
-) -> impl Iterator<Item = Range<usize>> {
-    passages.iter().skip(1).filter_map(|passage| {
-        let value = VALUE.captures(text[passage.clone()].lines().next()?)?.get(1)?;
-        passwords::is_mixed(value.as_str())
-            .then(|| passage.start + value.start()..passage.start + value.end())
-    })
 }
 
 /// Returns the cells of cut rows that stand above a hit. The hits are in order.

@@ -303,7 +303,7 @@ impl Keys {
                 reading = self.words(heading).filter(|heading| heading.field.has_type()).or(reading);
             }
         }
-        let Some(reading) = reading else { return Key::default() };
+        let Some(reading) = reading.or_else(|| self.vendor_key(key)) else { return Key::default() };
         let is_personal = reading.field.has_type() || reading.field.role == Role::Person;
         let is_third_party = reading.field.is_third_party || (is_personal && self.has_third_party(key));
         let may_count = reading.field.has_type() && counts::has_counting_word(key);
@@ -311,6 +311,15 @@ impl Keys {
             && matches!(trimmed(key), [.., b's' | b'S'])
             && self.longest(trimmed(key)).is_none();
         Key { is_third_party, may_count, is_plural, ..reading.key() }
+    }
+
+    /// Reads a variable such as `MAPS_KEY`, which is named after the service that it opens.
+    fn vendor_key(&self, key: &[u8]) -> Option<Reading<'_>> {
+        let vendor = str::from_utf8(key.strip_suffix(b"_KEY")?).ok()?;
+        let is_public = vendor
+            .split('_')
+            .any(|word| ["PUBLIC", "PUB", "PUBLISHABLE", "SITE", "GPG", "CACHE"].contains(&word));
+        if is_public { None } else { self.words(b"third party key") }
     }
 
     /// Reads a key from its end, past the numbers and words that add nothing. Each call takes a shorter key.

@@ -73,7 +73,6 @@ pub use blobs::{Opened, as_scanned, escaped, with_blobs_decoded};
 pub use covered::{flattened, with_covered};
 pub use detector::Detector;
 pub use error::{Error, MAX_FINDINGS, MAX_HELD_BYTES};
-pub use evidence::is_role_address;
 pub use finding::{BINARY, Classification, DataType, Finding, Hints, REMEMBERED, REPEATED, TOKEN};
 pub use one_record::{calendar_entries, is_one_record};
 pub use qualifier::Qualifier;

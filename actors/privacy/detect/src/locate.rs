@@ -182,6 +182,8 @@ impl<'d> Locate<'d> {
         {
             self.scratch.extend(earlier.find_by_shape(self.detector, leaf.text, &self.scratch));
             self.scratch.sort_by_key(|hit| hit.start);
+            self.scratch.extend(earlier.find_by_line(self.detector, leaf.text, &self.scratch));
+            self.scratch.sort_by_key(|hit| hit.start);
             self.scratch.extend(earlier.find_columns(self.detector, leaf.text, &self.scratch));
             self.scratch.sort_by_key(|hit| hit.start);
             self.scratch.extend(earlier.find_places(self.detector, leaf.text, &self.scratch));

@@ -5,6 +5,7 @@
 mod cells;
 pub(crate) mod columns;
 mod file_names;
+mod lines;
 mod longest;
 mod middle_names;
 mod numbers;
@@ -260,7 +261,8 @@ impl Remembered {
                 self.find_middle_names(text, &mut found);
                 index = self.read();
             }
-            for stem in file_names::stems(text) {
+            let folders = index.sketches.is_none().then(|| file_names::folders(text));
+            for stem in file_names::stems(text).chain(folders.into_iter().flatten()) {
                 let people = People { key: self.key, index: &index };
                 for name in people.find(&text[stem.clone()]) {
                     found(stem.start + name.start..stem.start + name.end, PERSON);

@@ -118,7 +118,7 @@ fn does_not_fit(token: &str, slot: Slot) -> Error {
         Slot::SingleQuoted | Slot::SqlPiece => {
             "put the token in double quotes; in SQL, send the whole statement"
         }
-        Slot::Setting | Slot::Flow | Slot::Command => "put the token in double quotes",
+        Slot::Setting | Slot::QuotedSetting | Slot::Flow | Slot::Command => "put the token in double quotes",
         Slot::Item | Slot::InSetting => {
             "put the whole value in double quotes; in Markdown, begin the item with *"
         }

@@ -2,7 +2,8 @@
 
 use std::collections::{HashMap, HashSet};
 
-use aesp_detect::{REMEMBERED, TOKEN, is_role_address};
+use aesp_detect::{REMEMBERED, TOKEN};
+use aesp_values::mailbox::is_role_address;
 
 use super::{FindingKey, MAX_OF_ONE, Member, Ownership, Party, Shape, is_address, is_mention};
 

@@ -42,7 +42,7 @@ async fn the_certificate_counts_the_pieces_of_her_record_and_says_when_they_expi
         fixture.store.run_borrowing(move |tx| Box::pin(certificate(tx, erasure, erased, 1))).await.unwrap();
     assert_eq!(statement["unlinked_tokens"]["session_ids"], json!([SESSION.to_string()]));
     let warnings = erasure_warnings(ADA, &statement);
-    assert!(warnings[1].contains("1 PERSON") && warnings[1].contains("24 hours"), "{warnings:?}");
+    assert!(warnings[0].contains("1 PERSON") && warnings[0].contains("24 hours"), "{warnings:?}");
 }
 
 #[tokio::test]

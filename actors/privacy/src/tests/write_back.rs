@@ -464,3 +464,11 @@ async fn a_password_is_refused_where_a_program_would_expand_it() {
         assert!(fixture.restored(SESSION, sent.as_bytes()).await.is_err(), "{line}");
     }
 }
+
+#[tokio::test]
+async fn the_escapes_of_python_stay_out_of_yaml() {
+    let fixture = Fixture::new().await;
+    let seen = fixture.read(r"[{'password': 'Xk2\\9sLq'}]", Action::Tokenize).await;
+    let sent = json!({ "text": format!("password: '{}'\n", first_token(&seen)) }).to_string();
+    assert!(fixture.restored(SESSION, sent.as_bytes()).await.is_err());
+}

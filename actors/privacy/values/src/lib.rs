@@ -3,10 +3,10 @@
 //! | values | modules |
 //! |---|---|
 //! | identifiers | [`checksums`], and [`plausible`] for all that has no check digit |
-//! | names | [`names`], [`couples`], [`given_names`]; [`places`] and [`things`] for those of no person |
+//! | names | [`names`], [`couples`], [`given_names`], [`mailbox`]; [`places`] and [`things`] for those of no person |
 //! | keys | [`key_words`], [`languages`] |
 //! | addresses | [`postal`] |
-//! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passwords`], [`passphrases`], [`password_commands`] |
+//! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passwords`], [`passphrases`], [`password_commands`], [`diffs`] |
 //! | what only names, describes or hides a value | [`source_code`], [`captions`], [`validation`], [`masks`] |
 
 pub mod captions;
@@ -14,10 +14,12 @@ pub mod checksums;
 pub mod couples;
 pub mod credentials;
 pub mod defaults;
+pub mod diffs;
 pub mod given_names;
 pub mod headers;
 pub mod key_words;
 pub mod languages;
+pub mod mailbox;
 pub mod masks;
 pub mod names;
 pub mod passphrases;

@@ -7,6 +7,7 @@ use crate::{masks::is_masked, plausible};
 /// A longer word is no password that its characters give away.
 pub const MAX_BYTES: usize = 64;
 const LENGTHS: RangeInclusive<usize> = 8..=MAX_BYTES;
+const MIN_KEY_BYTES: usize = 20;
 /// Few words and names of programs have more consonants in a row.
 const MAX_CONSONANTS: usize = 5;
 
@@ -34,4 +35,19 @@ pub fn is_unspeakable(letters: &str) -> bool {
     letters.bytes().all(|byte| byte.is_ascii_lowercase())
         && LENGTHS.contains(&letters.len())
         && letters.split(['a', 'e', 'i', 'o', 'u', 'y']).any(|consonants| consonants.len() > MAX_CONSONANTS)
+}
+
+/// Returns whether a value is random, and as long as the keys that services give out.
+pub fn is_long_key(value: &str) -> bool {
+    value.len() >= MIN_KEY_BYTES
+        && plausible::random_secret(value)
+        && !value.contains(['/', ':'])
+        && !has_words(value)
+}
+
+/// Returns whether most of a value is words between signs.
+fn has_words(value: &str) -> bool {
+    let words =
+        value.split(['_', '-', '.']).filter(|word| word.bytes().all(|byte| byte.is_ascii_alphabetic()));
+    2 * words.map(str::len).sum::<usize>() > value.len()
 }

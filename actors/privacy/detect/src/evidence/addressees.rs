@@ -5,11 +5,11 @@ use std::ops::Range;
 use aesp_records::{Event, Form, is_particle_in_name};
 use aesp_values::{
     given_names::{self, letters},
+    mailbox::Mailbox,
     places, plausible,
 };
 use ahash::AHashSet;
 
-use super::headless::Mailbox;
 use crate::hit::Hit;
 
 pub(super) const CONFIDENCE: f32 = 0.8;

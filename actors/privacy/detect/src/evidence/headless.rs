@@ -12,28 +12,20 @@ use aesp_decode::words::{run_end, run_start};
 use aesp_records::{Event, HeadlessTable, table_around};
 use aesp_values::{
     given_names::{self, letters},
+    mailbox::Mailbox,
     passwords, plausible, things,
 };
 use ahash::AHashSet;
 
 use super::{certainty::WELL_FORMED, unlisted};
-use crate::{hit::Hit, rule::is_among};
+use crate::hit::Hit;
 
 pub(super) const CONFIDENCE: f32 = 0.85;
-/// A shorter word begins or ends an address by chance.
-const MIN_LETTERS: usize = 3;
 /// In fewer rows, the values of any column may all differ.
 const MIN_DISTINCT_ROWS: usize = 3;
 const MAX_NAME_BYTES: usize = 48;
 /// A later date is more likely that of an order or a contract.
 const BIRTH_YEARS: Range<u16> = 1900..2010;
-/// The addresses of a function, which stand beside companies, offices and products.
-#[rustfmt::skip]
-const ROLES: [&str; 22] = [
-    "info", "sales", "support", "contact", "office", "billing", "order", "orders", "hello", "help", "admin", "service", "team", "legal", "hr",
-    "press", "marketing", "finance", "noreply", "security", "jobs", "shop",
-];
-
 pub(super) struct Cell {
     pub(super) span: Range<usize>,
     pub(super) data_type: &'static str,
@@ -101,13 +93,6 @@ fn may_be_birth_date(value: &str) -> bool {
     plausible::is_date(value) && value.split(['-', '.', '/']).any(is_year)
 }
 
-/// A mail address, in lower case.
-pub(super) struct Mailbox {
-    /// The letters before its `@`.
-    local: String,
-    domain: String,
-}
-
 struct Row {
     cells: Vec<Range<usize>>,
     /// The column of its first identifier.
@@ -132,32 +117,6 @@ fn is_name(value: &str) -> bool {
 fn is_amount(value: &str) -> bool {
     let number = value.trim_matches(|sign: char| !sign.is_ascii_digit()).as_bytes();
     matches!(number, [.., b'.' | b',', _, _]) && !plausible::is_date(value)
-}
-
-/// Returns whether an e-mail address is that of a function, such as `support@`.
-#[must_use]
-pub fn is_role_address(address: &str) -> bool {
-    Mailbox::of(address).is_some_and(|mailbox| mailbox.is_role())
-}
-
-impl Mailbox {
-    pub(super) fn of(address: &str) -> Option<Self> {
-        let (local, domain) = address.split_once('@')?;
-        Some(Self { local: letters(local), domain: domain.to_ascii_lowercase() })
-    }
-
-    pub(super) fn is_role(&self) -> bool {
-        is_among(&ROLES, &self.local)
-    }
-
-    /// Returns the other letters, if a word of a name begins or ends the local part. A company's name is in the domain too.
-    pub(super) fn beside(&self, name: &str) -> Option<&str> {
-        let mut words = name.split([' ', '-', ',']).map(letters).filter(|word| word.len() >= MIN_LETTERS);
-        words.find_map(|word| {
-            let rest = self.local.strip_prefix(&word).or_else(|| self.local.strip_suffix(&word))?;
-            (!self.is_role() && !self.domain.contains(&word)).then_some(rest)
-        })
-    }
 }
 
 impl Row {

@@ -20,7 +20,7 @@ use super::{
     maps::Map,
     plain_copy, prose,
     scope::{NAMES_PERSON, PERSONAL, Scope},
-    unkeyed::contact_block_end,
+    sections::{self, contact_block_end, item_end},
     values::is_long_number,
 };
 use crate::{
@@ -179,12 +179,14 @@ impl<'d> Evidence<'d> {
         let is_in_row =
             |hit: &&Hit<'_>| hit.end - hit.start < string.text.len() && headless::is_identifier(hit);
         let identifiers: Vec<_> = self.scratch.iter().filter(is_in_row).copied().collect();
+        let mut heads = Vec::new();
         if !events.is_empty() {
             let hits = take(&mut self.scratch);
             self.patterns = Patterns { states: vec![State::Free; hits.len()], hits };
             let first_part = self.parts.len();
             self.judge_events(scope, events, string)?;
-            self.add_titles(string, &identifiers, first_part);
+            heads = self.add_titles(string, &identifiers, first_part);
+            sections::join(&mut self.parts[first_part..], &mut sections::of_bullets(string, &identifiers));
             self.scratch.extend(take(&mut self.patterns).into_rest());
         }
         let has_lines = string.text.contains('\n');
@@ -192,7 +194,7 @@ impl<'d> Evidence<'d> {
             self.read_unkeyed(string, has_lines, events, &identifiers);
         }
         if !self.scratch.is_empty() && has_lines {
-            self.add_lines(events, string);
+            self.add_lines(covered(events, heads), string);
         }
         Ok(())
     }
@@ -322,9 +324,9 @@ impl<'d> Evidence<'d> {
     }
 
     /// Makes a record of each line or block of contact details whose hits lie in no other record.
-    fn add_lines(&mut self, events: &[Event<'_>], string: &Leaf<'_>) {
+    fn add_lines(&mut self, covered: Vec<Range<usize>>, string: &Leaf<'_>) {
         let bytes = string.text.as_bytes();
-        let mut covered = covered(events).into_iter().peekable();
+        let mut covered = covered.into_iter().peekable();
         let mut done = 0;
         for (index, hit) in self.scratch.iter().enumerate() {
             while let Some(record) = covered.next_if(|record| record.start <= hit.start) {
@@ -336,7 +338,8 @@ impl<'d> Evidence<'d> {
             let start = memchr::memrchr(b'\n', &bytes[done..hit.start]).map_or(done, |at| done + at + 1);
             done = memchr::memchr(b'\n', &bytes[hit.end..]).map_or(bytes.len(), |at| hit.end + at);
             done = contact_block_end(string.text, start..done, &self.scratch[index..]).unwrap_or(done);
-            self.parts.push(Part::line(string.in_input(start)..string.in_input(done)));
+            let end = item_end(string.text, start..done);
+            self.parts.push(Part::line(string.in_input(start)..string.in_input(end)));
         }
     }
 }
@@ -369,10 +372,9 @@ fn with_spaces(key: Key<'_>, value: &Leaf<'_>) -> Option<String> {
     (is_encoded && has_spaces).then(|| pluses_as_spaces(value.text))
 }
 
-/// Returns the spans of the containers that hold values themselves or are named by an identifier, by their starts.
-fn covered(events: &[Event<'_>]) -> Vec<Range<usize>> {
+/// Returns the spans of the containers that hold values themselves or are named by an identifier, with other `spans`, by their starts.
+fn covered(events: &[Event<'_>], mut spans: Vec<Range<usize>>) -> Vec<Range<usize>> {
     let mut open = Vec::new();
-    let mut spans = Vec::new();
     for event in events {
         match event {
             Event::Open { key, start, .. } => open.push((*start, key.as_deref().is_some_and(has_identifier))),

@@ -3,9 +3,13 @@
 use std::ops::Range;
 
 use aesp_decode::json::Leaf;
-use aesp_values::{given_names, places, plausible, things};
+use aesp_values::{given_names, mailbox::Mailbox, places, plausible, things};
 
-use super::{Evidence, headless, unlisted};
+use super::{
+    Evidence,
+    sections::{self, Section},
+    unlisted,
+};
 use crate::{
     hit::{Basis, Hit},
     rule::is_among,
@@ -14,10 +18,11 @@ use crate::{
 
 /// How far above an identifier its heading begins at most.
 const MAX_DISTANCE_BYTES: usize = 512;
-/// How many lines without a label a signature has below its name: a job, a department and a company.
+/// How many lines without a label a signature has below its name: a job, a company or an address.
 const MAX_JOB_LINES: usize = 3;
 const MAX_JOB_BYTES: usize = 80;
 const MAX_LEVEL: usize = 6;
+const CARD_ENDS: [&str; 9] = ["</div", "</section", "</article", "</td", "<h1", "<h2", "<h3", "<h4", "<h5"];
 /// What stands between a person's name and her own details.
 #[rustfmt::skip]
 const SUBHEADINGS: [&str; 10] = [
@@ -31,45 +36,82 @@ struct Title {
     first_label: usize,
     /// Whether anything but its form says that it is a person's name.
     is_confirmed: bool,
+    /// Where the last identifier below it begins.
+    last_identifier: usize,
+    /// How many of its identifiers are e-mail addresses.
+    addresses: usize,
+}
+
+impl Title {
+    fn new(name: Range<usize>, first_label: usize, is_confirmed: bool, identifier: &Hit<'_>) -> Self {
+        let addresses = usize::from(identifier.data_type.name == "EMAIL_ADDRESS");
+        Self { name, first_label, is_confirmed, last_identifier: identifier.start, addresses }
+    }
 }
 
 impl<'d> Evidence<'d> {
     /// Adds the names above a text's identifiers as findings of their records, which are among the parts from `first_part` on.
-    pub(super) fn add_titles(&mut self, string: &Leaf<'_>, identifiers: &[Hit<'d>], first_part: usize) {
-        let title = |hit| heading_above(string.text, hit).or_else(|| title_above(string.text, hit));
-        let mut titles: Vec<_> = identifiers.iter().filter_map(title).collect();
-        titles.dedup_by(|next, first| {
-            let is_same = next.name.start == first.name.start;
-            first.is_confirmed |= is_same && next.is_confirmed;
-            is_same
-        });
-        // The other headings of a list of people are names too.
-        let confirmed = titles.iter().filter(|title| title.is_confirmed).count();
-        if 3 * confirmed < titles.len() {
-            titles.retain(|title| title.is_confirmed);
-        }
+    /// Returns the lines that those records have gained.
+    pub(super) fn add_titles(
+        &mut self,
+        string: &Leaf<'_>,
+        identifiers: &[Hit<'d>],
+        first_part: usize,
+    ) -> Vec<Range<usize>> {
+        let mut sections = Vec::new();
         let mut heads = Vec::new();
-        let mut ends = Vec::new();
-        for Title { name, first_label, .. } in titles {
+        for Title { name, first_label, last_identifier, addresses, .. } in titles(string.text, identifiers) {
+            let own_end = if addresses <= 1 { last_identifier + 1 } else { first_label };
+            sections.push(Section {
+                head: string.in_input(name.start)..string.in_input(first_label),
+                own_end: string.in_input(own_end),
+                end: string.in_input(section_end(string.text, name.start)),
+                has_record: false,
+            });
+            heads.push(name.start..first_label);
             let person = &self.detector.builtin.person;
             let hit = Hit::new(name.start, name.end, person, unlisted::CONFIDENCE, Basis::Surroundings);
-            let hit = Hit { is_certain: true, ..hit.by(rule_names::RECORD) };
-            heads.push(string.in_input(name.start)..string.in_input(first_label));
-            ends.push(string.in_input(section_end(string.text, name.start)));
-            self.keep(self.leaves, hit, &string.text[name]);
+            self.keep(
+                self.leaves,
+                Hit { is_certain: true, ..hit.by(rule_names::RECORD) },
+                &string.text[name],
+            );
         }
-        for part in &mut self.parts[first_part..] {
-            let next = heads.partition_point(|head| head.end <= part.span.start);
-            if let Some(head) = heads.get(next).filter(|head| head.contains(&part.span.start)) {
-                part.first = part.first.min(head.start);
-                part.span = head.start..part.span.end.max(ends[next]);
-            }
-        }
+        sections::join(&mut self.parts[first_part..], &mut sections);
+        heads
+            .into_iter()
+            .zip(sections)
+            .filter_map(|(head, section)| section.has_record.then_some(head))
+            .collect()
     }
 }
 
-/// Returns where the section of Markdown ends whose heading has a name, with its subsections. Any other name has none.
+fn titles(text: &str, identifiers: &[Hit<'_>]) -> Vec<Title> {
+    let title = |hit| heading_above(text, hit).or_else(|| title_above(text, hit));
+    let mut titles: Vec<_> = identifiers.iter().filter_map(title).collect();
+    titles.dedup_by(|next, first| {
+        let is_same = next.name.start == first.name.start;
+        if is_same {
+            first.is_confirmed |= next.is_confirmed;
+            first.last_identifier = next.last_identifier;
+            first.addresses += next.addresses;
+        }
+        is_same
+    });
+    // The other headings of a list of people are names too.
+    let confirmed = titles.iter().filter(|title| title.is_confirmed).count();
+    if 3 * confirmed < titles.len() {
+        titles.retain(|title| title.is_confirmed);
+    }
+    titles
+}
+
+/// Returns where the section ends whose heading has a name: in Markdown with its subsections, in HTML with its container. Any other name has none.
 fn section_end(text: &str, name: usize) -> usize {
+    if text[..name].ends_with('>') {
+        let below = &text[name..text.floor_char_boundary(name + 2 * MAX_DISTANCE_BYTES)];
+        return name + CARD_ENDS.iter().filter_map(|tag| below.find(tag)).min().unwrap_or(below.len());
+    }
     let marks = text[..name].trim_end_matches(' ');
     let level = marks.len() - marks.trim_end_matches('#').len();
     if !(1..=MAX_LEVEL).contains(&level) {
@@ -98,7 +140,7 @@ fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
                 || (is_heading
                     && (has_part_of(&text[name.clone()], address) || has_birth_date(&text[name.end..])));
             if is_confirmed || is_heading {
-                return Some(Title { name, first_label, is_confirmed });
+                return Some(Title::new(name, first_label, is_confirmed, identifier));
             }
         }
         let has_words = line.contains(char::is_alphanumeric);
@@ -115,7 +157,9 @@ fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
 /// Returns whether a line is short, and neither a sentence nor a heading.
 fn is_job(line: &str) -> bool {
     let words = line.trim_matches([' ', '*', '_', '\r', '\n']);
-    words.len() <= MAX_JOB_BYTES && words.starts_with(char::is_uppercase) && !words.ends_with([',', '!', '?'])
+    words.len() <= MAX_JOB_BYTES
+        && words.starts_with(|first: char| first.is_uppercase() || first.is_ascii_digit())
+        && !words.ends_with([',', '!', '?'])
 }
 
 /// Returns the last heading of HTML before a labelled identifier, if it is a person's name.
@@ -132,7 +176,7 @@ fn heading_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
     let start = before[..end].rfind('>')? + 1;
     let first_label = floor + end + before[end..].find(':')?;
     let is_name = is_person(&before[start..end], &text[identifier.start..identifier.end]);
-    is_name.then_some(Title { name: floor + start..floor + end, first_label, is_confirmed: true })
+    is_name.then(|| Title::new(floor + start..floor + end, first_label, true, identifier))
 }
 
 fn is_subheading(line: &str) -> bool {
@@ -155,7 +199,7 @@ fn name_in(line: &str) -> Option<Range<usize>> {
 
 /// Returns whether an e-mail address has a word of a name before its `@`, or only its initials.
 fn has_part_of(name: &str, address: &str) -> bool {
-    let Some(mailbox) = headless::Mailbox::of(address).filter(|mailbox| !mailbox.is_role()) else {
+    let Some(mailbox) = Mailbox::of(address).filter(|mailbox| !mailbox.is_role()) else {
         return false;
     };
     let local = address.split('@').next().unwrap_or_default();

@@ -4,21 +4,18 @@ use std::ops::Range;
 
 use aesp_decode::{json::Leaf, mime};
 use aesp_records::Event;
-use aesp_values::{passwords, postal};
+use aesp_values::{diffs, passwords, postal};
 
 use super::{Evidence, addressees, headless};
 use crate::{
     Error,
     hit::{BY_KEY, Basis, Hit},
-    hunks,
     keys::Key,
     rule_names,
 };
 
 /// What notes put between a login and its password.
 const LOGIN_SEPARATORS: [&str; 2] = [" / ", ":"];
-/// A longer paragraph is no block of one person's details.
-const MAX_BLOCK_BYTES: usize = 400;
 
 impl<'d> Evidence<'d> {
     /// Adds them to `scratch`, which stays in order. `identifiers` are the text's.
@@ -75,12 +72,12 @@ impl<'d> Evidence<'d> {
 
     /// Notes the passages of a diff, and adds the passwords that lost their keys at the edges.
     fn read_hunks(&mut self, string: &Leaf<'_>) {
-        let passages = hunks::passages(string.text);
+        let passages = diffs::passages(string.text);
         if passages.is_empty() {
             return;
         }
-        self.add_found("PASSWORD", BY_KEY, hunks::cut_passwords(string.text));
-        self.add_found("PASSWORD", BY_KEY, hunks::nameless_values(string.text, &passages));
+        self.add_found("PASSWORD", BY_KEY, diffs::cut_passwords(string.text));
+        self.add_found("PASSWORD", BY_KEY, diffs::nameless_values(string.text, &passages));
         let in_input = |span: &Range<usize>| string.in_input(span.start)..string.in_input(span.end);
         self.layout.passages.extend(passages.iter().map(in_input));
     }
@@ -115,21 +112,4 @@ fn password_after(text: &str, login: &Hit<'_>) -> Option<Range<usize>> {
     let word = word.trim_end_matches([',', '.', ')', '`', '"', '\'']);
     (login.data_type.name == "EMAIL_ADDRESS" && passwords::is_mixed(word))
         .then_some(start..start + word.len())
-}
-
-/// Returns where the details end that follow a line with nothing but a name. `hits` are in order, from that name on.
-pub(super) fn contact_block_end(text: &str, line: Range<usize>, hits: &[Hit<'_>]) -> Option<usize> {
-    let (name, later) = hits.split_first()?;
-    if name.data_type.name != "PERSON" || text[line.clone()].trim_ascii() != &text[name.start..name.end] {
-        return None;
-    }
-    let below = &text[line.end..text.floor_char_boundary(line.end + MAX_BLOCK_BYTES)];
-    let blank = ["\n\n", "\n\r\n"].iter().filter_map(|blank| below.find(blank)).min();
-    let limit = line.end + blank.unwrap_or(below.len());
-    let mut addresses = 0;
-    let own = later.iter().take_while(|hit| {
-        addresses += usize::from(hit.data_type.name == "EMAIL_ADDRESS");
-        hit.end <= limit && addresses <= 1 && (hit.data_type.name != "PERSON" || hit.start < line.end)
-    });
-    own.last().map(|last| last.end.max(line.end))
 }

@@ -9,6 +9,7 @@ use ahash::AHashSet;
 use super::{
     CONFIDENCE, Remembered,
     cells::{BY_HEADING, overlaps},
+    lines,
 };
 use crate::{
     DataType, Detector,
@@ -31,11 +32,16 @@ pub(crate) struct Columns {
 }
 
 impl Columns {
-    /// Returns the name of a hit's column, if the hit is a cell that its heading gave away.
+    /// Returns the name of a hit's column or else, for a plain password, of its line, if the hit is a cell that its key gave away.
     pub(crate) fn name(&mut self, text: &str, hit: &Hit<'_>) -> Option<String> {
         if !BY_HEADING.contains(&hit.rule) {
             return None;
         }
+        let is_plain_secret = hit.data_type.is_secret() && !hit.is_certain;
+        self.column(text, hit).or_else(|| if is_plain_secret { lines::name(text, hit) } else { None })
+    }
+
+    fn column(&mut self, text: &str, hit: &Hit<'_>) -> Option<String> {
         if hit.start >= self.line_end {
             let start =
                 text[self.line_end..hit.start].rfind('\n').map_or(self.line_end, |at| self.line_end + at + 1);
@@ -87,7 +93,8 @@ impl Remembered {
         similar.extend(table[0].when_regrouped().take(MAX_REGROUPED));
         let shapes: AHashSet<&String> = table.iter().map(|row| &row.letters).chain(&similar).collect();
         for column in 0..table[0].cells.len() {
-            let types = shapes.iter().filter_map(|shape| self.type_of_column(detector, shape, column));
+            let types =
+                shapes.iter().filter_map(|shape| self.type_of_place(detector, &name_of(shape, column)));
             let Some(data_type) = types.min_by_key(|data_type| &data_type.name) else { continue };
             for cell in table.iter().map(|row| &row.cells[column]) {
                 if plausible::present(&text[cell.clone()]) && !is_masked(&text[cell.clone()]) {
@@ -98,13 +105,8 @@ impl Remembered {
         }
     }
 
-    fn type_of_column<'d>(
-        &self,
-        detector: &'d Detector,
-        shape: &str,
-        column: usize,
-    ) -> Option<&'d Arc<DataType>> {
-        let hash = self.fingerprint(&name_of(shape, column))?.loose;
+    pub(super) fn type_of_place<'d>(&self, detector: &'d Detector, name: &str) -> Option<&'d Arc<DataType>> {
+        let hash = self.fingerprint(name)?.loose;
         let index = self.read();
         detector.data_type(&index.type_names[index.values.get(&hash)?.data_type])
     }

@@ -30,6 +30,22 @@ pub(super) fn stems(text: &str) -> impl Iterator<Item = Range<usize>> {
     })
 }
 
+/// Returns the names of folders that join words or digits, in paths and in the filesystem server's listings.
+pub(super) fn folders(text: &str) -> impl Iterator<Item = Range<usize>> {
+    let is_in_name = |sign: char| is_letter(sign) || sign.is_ascii_digit();
+    let before_slashes = memchr::memchr2_iter(b'/', b'\\', text.as_bytes())
+        .map(move |slash| text[..slash].trim_end_matches(is_in_name).len()..slash);
+    let listed = text.match_indices("[DIR] ").map(move |(at, mark)| {
+        at + mark.len()..text.len() - text[at + mark.len()..].trim_start_matches(is_in_name).len()
+    });
+    let is_joined = |name: &str| {
+        name.starts_with(char::is_uppercase) && name.chars().skip(1).any(|sign| !sign.is_lowercase())
+    };
+    before_slashes
+        .chain(listed)
+        .filter(move |name| name.len() <= STEM_BYTES && is_joined(&text[name.clone()]))
+}
+
 fn is_letter(sign: char) -> bool {
     sign.is_alphabetic() || (!sign.is_ascii() && is_combining_mark(sign))
 }

@@ -12,7 +12,7 @@ const MIN_NAME_LETTERS: usize = 4;
 pub(super) fn of(finding: &Finding) -> impl Iterator<Item = &str> {
     let whole = |data_type: &str| {
         let is_whole =
-            finding.data_type.name == data_type && finding.is_certain && finding.value.contains(' ');
+            finding.data_type.name == data_type && finding.is_certain && finding.value.contains([' ', ',']);
         if is_whole { finding.value.as_str() } else { "" }
     };
     words_of_name(whole(PERSON)).chain(postal::parts(whole("LOCATION")))

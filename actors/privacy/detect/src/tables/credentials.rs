@@ -182,6 +182,7 @@ pub(super) static ROWS: &[Row] = &[
             secret string|secure string|secret text|secret key base|preshared key|key material|identity token|registry token|jsessionid|phpsessid|asp.net sessionid|connect.sid")
         .examples(&["client_secret: «{a20}»", "?api_key=«{h32}»&page=2", "api_key: YOUR_API_KEY"]),
     // Other providers' keys for S3 and the like have other forms.
+    GENERIC.check(passwords::is_long_key).fields("third party key").examples(&["MAPS_KEY=«{h32}»", "SITE_KEY={h32}", "SORT_KEY=customer_name_and_order_date_2"]),
     GENERIC.check(plausible::random_secret).fields("secret access key|aws secret key|dd api key|dd app key|datadog api key")
         .examples(&["R2_SECRET_ACCESS_KEY=«{h64}»", "secretAccessKey: «{a31}»", "AWS_SECRET_ACCESS_KEY=YOUR_KEY"]),
     GENERIC.check(plausible::random_secret).fields("token|auth|authorization|credential|session key").examples(&["token=«{h24}»", "token: hello", "next_page_token={h24}"]),

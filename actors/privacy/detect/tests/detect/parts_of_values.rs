@@ -55,3 +55,25 @@ fn later_rows_may_group_a_number_in_another_way() {
     let later = after("id,last_name,phone,password\n1,Nance,7700900457,rainbow\n");
     check_marked(&["2,«PERSON Trew»,«PHONE_NUMBER 7700-900458»,«PASSWORD sunflower»\n"], later);
 }
+
+#[test]
+fn a_plain_password_is_hidden_where_its_line_comes_back() {
+    let later = after("login,password\nbob,tulip\ncarl,dragon\n");
+    check_marked(
+        &[
+            "@@ -2,2 +2,2 @@\n bob,«PASSWORD tulip»\n-carl,«PASSWORD dragon»\n+karl,«PASSWORD dragon»\n",
+            "rose,tulip\n",
+        ],
+        later,
+    );
+    check_marked(&["  bob: «PASSWORD tulip»\n", "flower: tulip\n"], after("passwords:\n  bob: tulip\n"));
+}
+
+#[test]
+fn joined_names_are_found_alone_and_in_folders() {
+    let later = after("[{'group_concat(last_name)': 'Oldenkamp,Whitlock'}]");
+    check_marked(
+        &["Chase «PERSON Oldenkamp».", "[DIR] «PERSON Whitlock»2024", "/clients/«PERSON Whitlock»2024/notes"],
+        later,
+    );
+}

@@ -248,3 +248,14 @@ fn a_block_of_contact_details_is_one_record() {
     let blocks = "Maria Sattler\n31 Heron Lane\nEly CB7 4AB\nw@x.org\n\nJohn Smith\nj@x.org\n+44 20 7946 0958\n\n+44 20 7946 0001\n";
     check(&[(blocks, "aaaabbbc")], |text| json!(text).to_string());
 }
+
+#[test]
+fn a_card_and_a_bullet_are_one_record_with_their_lines() {
+    let two =
+        |entry: &str| entry.to_owned() + &entry.replace("Greta Sandoval", "John Smith").replace("g@", "j@");
+    let labelled = two("Greta Sandoval\n12 Fore St\nTruro TR1 2AB\nEmail: g@x.org\n\n");
+    let card =
+        two("<div><h3>Greta Sandoval</h3>\n<p>Phone: +44 20 7946 0958</p>\n<p>Email: g@x.org</p></div>\n");
+    let bullet = two("- Greta Sandoval <g@x.org>\n  - DOB: 1981-01-02\n");
+    check(&[(&labelled, "aaaabbbb"), (&card, "aaabbb"), (&bullet, "aaabbb")], |text| json!(text).to_string());
+}

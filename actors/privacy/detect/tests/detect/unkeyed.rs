@@ -12,6 +12,7 @@ fn a_first_diff_hides_rare_names_phone_numbers_and_passwords() {
         "@@ -9 +9 @@\n | «PERSON Hedra Angove» | «DATE_OF_BIRTH 1981-04-12» | «PHONE_NUMBER 07700900452» |\n\
          +| «PERSON Jowan Trew» | «DATE_OF_BIRTH 1979-01-02» | «PHONE_NUMBER 07700900453» |\n",
         "INSERT INTO t VALUES (1,'«PERSON Jowan»','«PERSON Nance»','«DATE_OF_BIRTH 1981-04-12»'),(2,'«PERSON Hedra»','«PERSON Trew»','«DATE_OF_BIRTH 1979-01-02»');\n",
+        "| Ledger | app | «PASSWORD Lp02zRt7» |\n| Mail | post | «PASSWORD Zebra7714» |\n| Shop | root | «PASSWORD k9#mPq2vLx» |\n",
         "ledger.example,tp,«PASSWORD Heron2026x»\nmail.example,jn,«PASSWORD k9#mPq2vLx»\n",
     ]);
 }

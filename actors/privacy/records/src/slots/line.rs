@@ -197,6 +197,7 @@ impl<'t> Line<'t> {
             Some(b'"') if self.is_nested && expands => Slot::InCommandString,
             Some(b'\'') if json::begins_member(&self.text[..span.start], "\"") => self.json_slot(),
             Some(_) if self.is_nested => Slot::Nested,
+            Some(b'\'') if self.is_quoted_setting(&span) => Slot::QuotedSetting,
             Some(b'\'') => Slot::SingleQuoted,
             Some(_) if self.prefix == Prefix::At => Slot::AtString,
             Some(_) if self.prefix != Prefix::None => Slot::RawString,
@@ -208,6 +209,11 @@ impl<'t> Line<'t> {
             None if span.end == self.text.len() => setting(&self.text[..span.start]).unwrap_or(Slot::Plain),
             None => Slot::Plain,
         }
+    }
+
+    fn is_quoted_setting(&self, span: &Range<usize>) -> bool {
+        let key = self.text[..span.start].strip_suffix('\'');
+        self.text.get(span.end..) == Some("'") && key.and_then(setting) == Some(Slot::Setting)
     }
 
     /// Returns the slot of a member's string in single quotes.

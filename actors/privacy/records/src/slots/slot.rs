@@ -37,6 +37,8 @@ pub enum Slot {
     Template,
     /// A string in single quotes, whose escapes differ from language to language.
     SingleQuoted,
+    /// The same as all of a setting's value, which YAML and TOML read without backslash escapes.
+    QuotedSetting,
     /// The same in what may be a piece of a statement of SQL, such as one row of an `INSERT`.
     SqlPiece,
     /// A string of JSON inside another format.
@@ -117,7 +119,9 @@ impl Slot {
             // The double quotes may hold a statement or a command, whose own quotes aren't followed.
             Self::JsonIn(Outer::DoubleQuotes) => Self::Nested.takes(value),
             Self::SqlCode => is_exact_integer(value),
-            Self::SingleQuoted | Self::SqlPiece => !value.contains(['\'', '\\', '\n', '\r']),
+            Self::SingleQuoted | Self::QuotedSetting | Self::SqlPiece => {
+                !value.contains(['\'', '\\', '\n', '\r'])
+            }
             Self::Nested => !value.contains(['\'', '"', '\\', '\n', '\r']),
             Self::ConnectionString => Self::Nested.takes(value) && !value.contains(';'),
             // A properties file reads a backslash as an escape, and an INI file doesn't.
@@ -164,6 +168,7 @@ impl Slot {
             Self::SqlCode => "SQL without quotes",
             Self::DoubleQuoted => "double quotes",
             Self::SingleQuoted | Self::SqlPiece => "single quotes",
+            Self::QuotedSetting => "a setting's single quotes",
             Self::Nested => "quotes inside quotes",
             Self::ConnectionString => "a connection string",
             Self::Setting => "a setting without quotes",

@@ -1,8 +1,9 @@
 //! Judges the columns of rows without a header by what people's records have: dates of birth, phone numbers and passwords.
 
 use aesp_values::{masks::is_masked, passwords, places, plausible};
+use ahash::AHashSet;
 
-use super::{Cell, Table, is_amount, is_name, may_be_birth_date};
+use super::{Cell, MIN_DISTINCT_ROWS, Table, is_amount, is_name, may_be_birth_date};
 
 impl Table<'_> {
     /// Returns the columns of rare names that stand before dates of birth or streets. Films have a date too, so a full name needs a street or a phone.
@@ -35,6 +36,16 @@ impl Table<'_> {
             .collect()
     }
 
+    /// Returns whether several rows end in mixed words that begin differently, as the ids and versions of one kind don't.
+    fn ends_in_passwords(&self) -> bool {
+        let Some(last) = (1..self.width()).rfind(|column| self.values(*column).next().is_some()) else {
+            return false;
+        };
+        let mixed = self.values(last).filter(|value| passwords::is_mixed(value));
+        let beginnings: AHashSet<_> = mixed.map(|value| &value[..2]).collect();
+        beginnings.len() >= MIN_DISTINCT_ROWS && 2 * beginnings.len() > self.rows.len()
+    }
+
     /// Returns the passwords in rows of people or of logins. A first column has ids, which may look the same.
     pub(super) fn password_cells(&self, has_names: bool) -> Vec<Cell> {
         let has_logins = || {
@@ -46,7 +57,7 @@ impl Table<'_> {
             let mixed = self.values(*column).filter(|value| passwords::is_mixed(value)).count();
             mixed > 0 && 2 * mixed >= self.values(*column).count() && self.most_differ(*column)
         };
-        if !self.is_order_evidence || !(has_names || has_logins()) {
+        if !self.is_order_evidence || !(has_names || has_logins() || self.ends_in_passwords()) {
             return Vec::new();
         }
         let columns = (1..self.width()).filter(has_passwords);

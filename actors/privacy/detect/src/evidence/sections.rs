@@ -1,0 +1,93 @@
+//! Makes one record of what a person's heading, bullet or first line has below it. The readers give each of its blocks a record.
+
+use std::ops::Range;
+
+use aesp_decode::json::Leaf;
+
+use crate::{hit::Hit, parts::Part};
+
+/// A longer paragraph is no block of one person's details.
+const MAX_BLOCK_BYTES: usize = 400;
+
+/// The lines about one person. Offsets are the input's.
+pub(super) struct Section {
+    /// Its beginning. A part that begins there is her record.
+    pub(super) head: Range<usize>,
+    /// Parts that begin before this are hers, whatever they have.
+    pub(super) own_end: usize,
+    pub(super) end: usize,
+    pub(super) has_record: bool,
+}
+
+/// Puts the parts of each section into its record. The sections are in order.
+pub(super) fn join(parts: &mut [Part], sections: &mut [Section]) {
+    if sections.is_empty() {
+        return;
+    }
+    let around = |sections: &[Section], part: &Part| {
+        sections.partition_point(|section| section.head.start <= part.span.start).checked_sub(1)
+    };
+    for part in &mut *parts {
+        let Some(index) = around(sections, part) else { continue };
+        let section = &mut sections[index];
+        if section.head.contains(&part.span.start) {
+            section.has_record = true;
+            part.first = part.first.min(section.head.start);
+            part.span = section.head.start..part.span.end.max(section.end);
+        }
+    }
+    for part in parts {
+        let Some(section) = around(sections, part).map(|index| &sections[index]) else { continue };
+        if section.has_record && (section.head.end..section.end).contains(&part.span.start) {
+            part.span.end = part.span.end.min(section.end);
+            part.position = part.position.filter(|_| part.span.start >= section.own_end);
+        }
+    }
+}
+
+/// Returns the bullets that have a mailbox, and lines below them: `- Ann Trew <ann@example.org>`.
+pub(super) fn of_bullets(string: &Leaf<'_>, identifiers: &[Hit<'_>]) -> Vec<Section> {
+    let text = string.text;
+    let of_mailbox = |address: &Hit<'_>| {
+        let end = text.len() - text[address.end..].strip_prefix('>')?.trim_start_matches('\r').len();
+        let near = text.ceil_char_boundary(address.start.saturating_sub(MAX_BLOCK_BYTES));
+        let start = text[near..address.start].rfind('\n').map_or(near, |at| near + at + 1);
+        let last = if text[end..].starts_with('\n') { item_end(text, start..end) } else { end };
+        (last > end).then(|| Section {
+            head: string.in_input(start)..string.in_input(end),
+            own_end: string.in_input(end),
+            end: string.in_input(last),
+            has_record: false,
+        })
+    };
+    identifiers.iter().filter_map(of_mailbox).collect()
+}
+
+/// Returns where the details end that follow a line with nothing but a name. `hits` are in order, from that name on.
+pub(super) fn contact_block_end(text: &str, line: Range<usize>, hits: &[Hit<'_>]) -> Option<usize> {
+    let (name, later) = hits.split_first()?;
+    if name.data_type.name != "PERSON" || text[line.clone()].trim_ascii() != &text[name.start..name.end] {
+        return None;
+    }
+    let below = &text[line.end..text.floor_char_boundary(line.end + MAX_BLOCK_BYTES)];
+    let blank = ["\n\n", "\n\r\n"].iter().filter_map(|blank| below.find(blank)).min();
+    let limit = line.end + blank.unwrap_or(below.len());
+    let mut addresses = 0;
+    let own = later.iter().take_while(|hit| {
+        addresses += usize::from(hit.data_type.name == "EMAIL_ADDRESS");
+        hit.end <= limit && addresses <= 1 && (hit.data_type.name != "PERSON" || hit.start < line.end)
+    });
+    own.last().map(|last| last.end.max(line.end))
+}
+
+/// Returns where a line ends, with the lines that are indented below it if it is a bullet.
+pub(super) fn item_end(text: &str, line: Range<usize>) -> usize {
+    let indent = |line: &str| line.len() - line.trim_start_matches([' ', '\t']).len();
+    let own = &text[line.clone()];
+    if !matches!(own.as_bytes()[indent(own)..], [b'-' | b'*', b' ', ..]) {
+        return line.end;
+    }
+    let below = text[line.end..text.floor_char_boundary(line.end + MAX_BLOCK_BYTES)].split('\n').skip(1);
+    let children = below.take_while(|child| indent(child) > indent(own));
+    line.end + children.map(|child| child.len() + 1).sum::<usize>()
+}

@@ -1,0 +1,49 @@
+//! What an e-mail address says about whose it is.
+
+use aesp_records::is_among;
+
+use crate::given_names::letters;
+
+/// A shorter word begins or ends an address by chance.
+const MIN_LETTERS: usize = 3;
+/// The addresses of a function, which stand beside companies, offices and products.
+#[rustfmt::skip]
+const ROLES: [&str; 22] = [
+    "info", "sales", "support", "contact", "office", "billing", "order", "orders", "hello", "help", "admin", "service", "team", "legal", "hr",
+    "press", "marketing", "finance", "noreply", "security", "jobs", "shop",
+];
+
+/// A mail address, in lower case.
+pub struct Mailbox {
+    /// The letters before its `@`.
+    local: String,
+    domain: String,
+}
+
+/// Returns whether an e-mail address is that of a function, such as `support@`.
+#[must_use]
+pub fn is_role_address(address: &str) -> bool {
+    Mailbox::of(address).is_some_and(|mailbox| mailbox.is_role())
+}
+
+impl Mailbox {
+    /// Reads an address, if it has an `@`.
+    pub fn of(address: &str) -> Option<Self> {
+        let (local, domain) = address.split_once('@')?;
+        Some(Self { local: letters(local), domain: domain.to_ascii_lowercase() })
+    }
+
+    /// Returns whether it is that of a function.
+    pub fn is_role(&self) -> bool {
+        is_among(&ROLES, &self.local)
+    }
+
+    /// Returns the other letters, if a word of a name begins or ends the local part. A company's name is in the domain too.
+    pub fn beside(&self, name: &str) -> Option<&str> {
+        let mut words = name.split([' ', '-', ',']).map(letters).filter(|word| word.len() >= MIN_LETTERS);
+        words.find_map(|word| {
+            let rest = self.local.strip_prefix(&word).or_else(|| self.local.strip_suffix(&word))?;
+            (!self.is_role() && !self.domain.contains(&word)).then_some(rest)
+        })
+    }
+}
