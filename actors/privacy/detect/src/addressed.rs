@@ -29,7 +29,7 @@ impl<'d> Addressed<'d> {
     #[inline]
     pub(crate) fn find(&self, text: &str, mut found: impl FnMut(Range<usize>)) {
         let bytes = text.as_bytes();
-        if !self.has_names || text.len() < "Mr Li".len() || !bytes.contains(&b' ') {
+        if !self.has_names || text.len() < "Mr Li".len() || memchr::memchr(b' ', bytes).is_none() {
             return;
         }
         let may_be_capital = |at: &usize| matches!(bytes[*at], b'A'..=b'Z' | 0xc3..=0xd4);

@@ -91,11 +91,18 @@ pub fn full_name(value: &str) -> bool {
     // In a value, unlike in a line, two spaces end nothing.
     let is_capitalised =
         |part: &str| leading_name(part) == part && !part.bytes().all(|byte| byte.is_ascii_lowercase());
-    let is_inverted = || value.contains(", ") && value.split(' ').next().is_some_and(is_particle_in_name);
+    let has_gap = || value.as_bytes().windows(2).any(|pair| pair == b"  ");
+    let is_inverted =
+        || value.split_once(' ').is_some_and(|(first, _)| is_particle_in_name(first)) && value.contains(", ");
     (value.starts_with(char::is_uppercase) || is_inverted())
         && value.contains(' ')
         && (is_capitalised(value)
-            || value.split("  ").map(str::trim_start).filter(|part| !part.is_empty()).all(is_capitalised))
+            || (has_gap()
+                && value
+                    .split("  ")
+                    .map(str::trim_start)
+                    .filter(|part| !part.is_empty())
+                    .all(is_capitalised)))
         && name(value)
 }
 

@@ -23,7 +23,8 @@ impl Visitor for Syntax {
 
 /// Walks one document. Empty input has no values.
 pub fn walk<V: Visitor>(json: &[u8], visitor: &mut V, root: &mut V::Scope) -> Result<(), V::Error> {
-    let text = str::from_utf8(json).map_err(|error| Error::Malformed { at: error.valid_up_to() })?;
+    let text =
+        simdutf8::compat::from_utf8(json).map_err(|error| Error::Malformed { at: error.valid_up_to() })?;
     let mut reader = Reader { text, at: 0, within: None };
     if reader.peek().is_some() {
         reader.value(visitor, root, None, 0)?;

@@ -189,7 +189,7 @@ impl<'d> Evidence<'d> {
             sections::join(&mut self.parts[first_part..], &mut sections::of_bullets(string, &identifiers));
             self.scratch.extend(take(&mut self.patterns).into_rest());
         }
-        let has_lines = string.text.contains('\n');
+        let has_lines = memchr::memchr(b'\n', string.text.as_bytes()).is_some();
         if has_lines || !identifiers.is_empty() {
             self.read_unkeyed(string, has_lines, events, &identifiers);
         }

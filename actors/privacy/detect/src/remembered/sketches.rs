@@ -31,7 +31,8 @@ impl Sketches {
         let Some(first) = next_part(value, 0) else { return };
         let (first, _) = plain_part(value, first);
         let letters = first.nfd().filter(|letter| !is_combining_mark(*letter));
-        let plain: String = letters.flat_map(char::to_lowercase).collect();
+        let plain =
+            if first.is_ascii() { first.clone() } else { letters.flat_map(char::to_lowercase).collect() };
         if !plain.is_empty() {
             let bit = bit(plain.as_bytes());
             self.0[bit / 64] |= 1 << (bit % 64);
