@@ -8,7 +8,7 @@ mod relations;
 use std::{cmp::Reverse, collections::BTreeMap, ops::Range};
 
 pub(crate) use self::relations::Relation;
-use crate::{Finding, TOKEN};
+use crate::{Finding, REMEMBERED, REPEATED, TOKEN};
 
 /// A longer list is not of one person's addresses or cards.
 const MAX_DETAILS: usize = 16;
@@ -74,7 +74,9 @@ impl<'f> Person<'f> {
                 || (type_name == TOKEN && value.get(1..).is_some_and(|token| token.starts_with(name)))
         };
         let mail = is("EMAIL_ADDRESS").then_some(value);
-        let name = (is("PERSON") && value.len() <= MAX_NAME_BYTES).then_some(value);
+        // One word of somebody's name, as in a greeting, doesn't say whose a record is.
+        let is_mention = matches!(finding.rule, REPEATED | REMEMBERED) && !value.contains(' ');
+        let name = (is("PERSON") && value.len() <= MAX_NAME_BYTES && !is_mention).then_some(value);
         let is_known = finding.data_type.identifies
             || mail.or(name).is_some()
             || is("DATE_OF_BIRTH")

@@ -181,8 +181,8 @@ pub fn addressed_blocks(text: &str) -> Vec<AddressedBlock> {
         let span = name_start..name_start + name.len();
         let lines = block_below(text, span.end);
         let Some(last) = lines.last() else { continue };
-        floor = last.end;
         if is_addressed(name, &Vec::from_iter(lines.iter().map(|line| &text[line.clone()]))) {
+            floor = last.end;
             blocks.push(AddressedBlock { name: span, lines });
         }
     }

@@ -22,6 +22,8 @@ const MAX_DISTANCE_BYTES: usize = 512;
 const MAX_JOB_LINES: usize = 3;
 const MAX_JOB_BYTES: usize = 80;
 const MAX_LEVEL: usize = 6;
+/// The lines below these are the writer's.
+const GREETINGS: [&str; 7] = ["Dear", "Hi", "Hello", "Hey", "Hallo", "Liebe", "Lieber"];
 const CARD_ENDS: [&str; 9] = ["</div", "</section", "</article", "</td", "<h1", "<h2", "<h3", "<h4", "<h5"];
 /// What stands between a person's name and her own details.
 #[rustfmt::skip]
@@ -193,7 +195,9 @@ fn name_in(line: &str) -> Option<Range<usize>> {
         return None;
     }
     let name = rest.split(['*', '_', '(', ',', '—', '–']).next()?.split(" - ").next()?.trim_end();
-    let is_name = plausible::full_name(name) && !places::names_place(name) && !things::names_task(name);
+    let is_greeting = name.split(' ').next().is_some_and(|first| GREETINGS.contains(&first));
+    let is_name =
+        plausible::full_name(name) && !is_greeting && !places::names_place(name) && !things::names_task(name);
     is_name.then_some(start..start + name.len())
 }
 

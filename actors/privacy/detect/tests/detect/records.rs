@@ -259,3 +259,13 @@ fn a_card_and_a_bullet_are_one_record_with_their_lines() {
     let bullet = two("- Greta Sandoval <g@x.org>\n  - DOB: 1981-01-02\n");
     check(&[(&labelled, "aaaabbbb"), (&card, "aaabbb"), (&bullet, "aaabbb")], |text| json!(text).to_string());
 }
+
+#[test]
+fn a_greeting_does_not_give_a_mail_to_its_addressee() {
+    let head = "From: Alva Aldersey <a@x.org>\nTo: Boris Brackwater <b@x.org>\nSubject: hi\n\nHi Boris,\n\n";
+    for body in ["My number is +44 20 7946 0958\n", "Thanks!\n\nAlva Aldersey\nPhone: +44 20 7946 0958\n"] {
+        let findings = scan(&json!([head, body].concat()).to_string());
+        let record = |value: &str| findings.iter().find(|finding| finding.value == value).unwrap().record;
+        assert_ne!(record("+44 20 7946 0958"), record("b@x.org"), "{body}");
+    }
+}

@@ -48,6 +48,7 @@ fn a_letter_has_its_addressee_and_her_address() {
         "«PERSON Mr John Smith»\n«LOCATION 8 Heron Lane»\n«LOCATION Truro»\n«LOCATION TR1 2AB»\n\nDear Mr «PERSON Smith»,\n",
         "Parcel 4\r\n\r\n  «PERSON Hedra Angove»\r\n  «LOCATION Hauptstraße 5»\r\n  «LOCATION 10115 Berlin»\r\n",
         "[{'body': 'Ship to «LOCATION 12 Fore Street, Truro, TR1 2AB»'}]",
+        "Corner Bakery\n«PERSON John Smith»\n«LOCATION 8 Heron Lane»\n",
         "Corner Bakery\n8 Heron Lane\nTruro TR1 2AB\n",
         "Annual Summary\n2024 Edition\n",
     ]);
@@ -58,6 +59,7 @@ fn a_heading_is_a_name_above_a_date_of_birth_or_among_other_names() {
     check_texts(&[
         "## «PERSON Jowan Polglase»\n\n- Phone: «PHONE_NUMBER +44 20 7946 0959»\n- Born: «DATE_OF_BIRTH 1975-11-30»\n",
         "## «PERSON Hedra Quarshie»\n- Email: «EMAIL_ADDRESS hedra@post.example»\n\n## «PERSON Jowan Polglase»\n- Email: «EMAIL_ADDRESS x7@post.example»\n",
+        "Hi Boris,\n\nPhone: «PHONE_NUMBER 020 7946 0971»\n",
         "## Getting Started\n- Email: «EMAIL_ADDRESS x7@post.example»\n",
     ]);
 }

@@ -82,7 +82,9 @@ fn assign_lone_row(text: &str, line: Slice<'_>, gaps: &mut Gaps) {
         || line.text.starts_with(' ');
     let is_spaced =
         row.cells.iter().any(|cell| text[..cell.content.start].trim_end_matches('"').ends_with(' '));
-    if is_code || is_spaced || row.filled().count() < 2 {
+    // An edit may have one cell with its delimiters. No sentence begins with those.
+    let is_one_cell = line.text.starts_with([',', ';']);
+    if is_code || is_spaced || (row.filled().count() < 2 && !is_one_cell) {
         return;
     }
     let delimiter = delimiter_of(text, &row);

@@ -31,6 +31,7 @@ fn a_cell_gets_the_quotes_that_it_needs() {
         "who,where,plan\r\n§,§,gold\r\n§,§,\r\n",
         "Export of today\n\nid,address\n1,§",
         "7,§,gold",
+        ",§,",
         "§,§\n§,§\n",
         "id,note,address\n1,\"two\nlines, and more\",§\n",
     ];
