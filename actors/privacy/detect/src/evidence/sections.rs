@@ -40,7 +40,9 @@ pub(super) fn join(parts: &mut [Part], sections: &mut [Section]) {
         let Some(section) = around(sections, part).map(|index| &sections[index]) else { continue };
         if section.has_record && (section.head.end..section.end).contains(&part.span.start) {
             part.span.end = part.span.end.min(section.end);
-            part.position = part.position.filter(|_| part.span.start >= section.own_end);
+            if part.span.start < section.own_end {
+                part.position = None;
+            }
         }
     }
 }
