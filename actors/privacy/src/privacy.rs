@@ -20,8 +20,8 @@ use crate::{
 
 /// A longer document is scanned where no other call waits for it.
 const SHORT_BYTES: usize = 16 << 10;
-/// A call's intent lists them, and has to fit one value of the store.
-const MAX_RESTORED: usize = 1_000;
+/// As many as one result can have, so that a file which was read can be written back.
+const MAX_RESTORED: usize = 50_000;
 /// Each token that records share takes a page of rows.
 const SHARED_AT_ONCE: usize = 20;
 const WRITTEN_ROWS: usize = 200_000;

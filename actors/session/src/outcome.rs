@@ -296,6 +296,11 @@ pub(crate) async fn purge_outcomes(
 
 async fn put(tx: &Transaction, tenant: TenantId, session: SessionId, row: &OutcomeRow) -> Result<(), Error> {
     let blind = tx.blind(tenant, Kind::OUTCOME, &row.invocation).await?;
-    // Only an outcome makes a row long, and by I1 none is written over.
-    Ok(tx.put_over_whole(tenant, &key(session, &row.invocation, blind), row).await?)
+    let key = key(session, &row.invocation, blind);
+    if !row.tokens.is_empty() {
+        // Its intent lists them too, and may have chunks.
+        return Ok(tx.put(tenant, &key, row).await?);
+    }
+    // Otherwise only an outcome makes a row long, and by I1 none is written over.
+    Ok(tx.put_over_whole(tenant, &key, row).await?)
 }

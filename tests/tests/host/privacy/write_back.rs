@@ -20,6 +20,10 @@ struct Office {
 
 impl Office {
     async fn open() -> Self {
+        Self::with_file(FILE.to_owned()).await
+    }
+
+    async fn with_file(file: String) -> Self {
         let world = World::new().await.unwrap();
         let any = json!({ "type": "object" });
         for (name, effects) in
@@ -29,8 +33,8 @@ impl Office {
         }
         world.acme.offer(Contract::new("customers")).await.unwrap();
         let shop = Shop::default();
-        let runtime =
-            shop.serve(world.runtime().unwrap()).tool("read", async |_, _| Ok(json!({ "text": FILE })));
+        let read = move |_, _| std::future::ready(Ok(json!({ "text": file })));
+        let runtime = shop.serve(world.runtime().unwrap()).tool("read", read);
         let worker = Worker::start(runtime).await.unwrap();
         let client = McpClient::new(&world.host, Some(&world.agent.api_key), None).unwrap();
         Self { world, shop, client, _worker: worker }
@@ -99,4 +103,18 @@ async fn an_entitled_tool_gets_the_file_back_and_new_values_as_they_are() {
     assert_eq!(office.pass(&office.client, "mail", &edit(&office.read().await)).await.unwrap(), edit(FILE));
     let flows = officer.run("privacy inventory --tool read").await.to_string();
     assert!(flows.contains("EMAIL_ADDRESS"), "a read-only call without a key is in the inventory: {flows}");
+}
+
+#[tokio::test]
+async fn a_file_of_thousands_of_rows_is_written_back() {
+    let rows = (0..4_000).map(|row| format!("{row},buyer{row}@post.example\n"));
+    let file = format!("id,email\n{}", String::from_iter(rows));
+    let office = Office::with_file(file.clone()).await;
+    let officer = Officer::of(&office.world.host, &office.world.acme).await;
+    office.world.acme.policy("mail", MAIL_GETS_ALL).await.unwrap();
+    officer.run("privacy enable --preset gdpr").await;
+    let result = office.client.call("read", json!({}), json!({})).await.unwrap();
+    let seen = result["structuredContent"]["text"].as_str().unwrap();
+    assert!(!seen.contains("buyer"));
+    assert_eq!(office.pass(&office.client, "mail", seen).await.unwrap(), file);
 }
