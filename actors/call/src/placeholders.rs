@@ -34,6 +34,10 @@ fn refusal(tool: &str, placeholder: &Placeholder) -> Error {
         Placeholder::Token(data_type) => {
             format!("a token of the type {data_type} that isn't reversed for {tool}")
         }
+        Placeholder::Mask(mask) if mask.starts_with('*') => {
+            "stars like those of a partial mask that this account was given, whose value can't be put back"
+                .to_owned()
+        }
         Placeholder::Mask(mask) => format!("the mask {mask}, whose value can't be put back"),
     };
     let remedy = match placeholder {

@@ -73,7 +73,7 @@ impl<'a> Restoring<'a> {
             return call.note_restored(token, restored).then_some(spelled);
         }
         let Some(written) = slot.write(&unindented(restored, slot, token)) else {
-            self.refusal.get_or_insert_with(|| does_not_fit(&token.value, slot));
+            self.refusal.get_or_insert_with(|| does_not_fit(&token.value, &restored.value, slot));
             return None;
         };
         self.bytes += written.len().saturating_sub(restored.value.len());
@@ -110,15 +110,30 @@ impl CallData {
 }
 
 /// Doesn't say which character is the cause, because that is a part of the value.
-fn does_not_fit(token: &str, slot: Slot) -> Error {
-    let remedy = match slot {
+fn does_not_fit(token: &str, value: &str, slot: Slot) -> Error {
+    let cause = match slot {
+        Slot::Sought => "may also stand elsewhere in the file, so an edit of nothing but the token may change the wrong place".into(),
+        _ => format!("has a character that can't be written safely in {}", slot.name()),
+    };
+    Error::invalid(format!("the value of the token {token} {cause}"))
+        .remedy(remedy(value, slot))
+        .detail("token", token)
+}
+
+/// Suggests quotes only if the value can be written in them.
+fn remedy(value: &str, slot: Slot) -> &'static str {
+    let fits = |other: Slot| other.write(value).is_some();
+    match slot {
         Slot::Edit | Slot::Sought => "give the whole line as the old and as the new text",
         Slot::InCell(_) => "put the whole cell in double quotes",
-        Slot::SqlCode => "put the token in single quotes",
-        Slot::SingleQuoted | Slot::SqlPiece => {
+        Slot::SqlCode if fits(Slot::SqlString('\'')) => "put the token in single quotes",
+        Slot::SingleQuoted | Slot::SqlPiece if fits(Slot::CommandString) => {
             "put the token in double quotes; in SQL, send the whole statement"
         }
-        Slot::Setting | Slot::QuotedSetting | Slot::Flow | Slot::Command => "put the token in double quotes",
+        Slot::SingleQuoted | Slot::SqlPiece => {
+            "put the token in double quotes, unless a shell reads them; in SQL, send the whole statement"
+        }
+        Slot::Setting | Slot::QuotedSetting | Slot::Flow => "put the token in double quotes",
         Slot::Item | Slot::InSetting => {
             "put the whole value in double quotes; in Markdown, begin the item with *"
         }
@@ -127,12 +142,11 @@ fn does_not_fit(token: &str, slot: Slot) -> Error {
             "put the token in double quotes without a prefix"
         }
         Slot::Property => "put the token in double quotes, if the file's format has them",
-        Slot::CommandString | Slot::Variable => "put the token in single quotes",
+        Slot::Command | Slot::CommandString if fits(Slot::SingleQuoted) => "put the token in single quotes",
+        Slot::Variable if fits(Slot::SingleQuoted) => {
+            "put the token in single quotes; Compose keeps them in a list, so there move the variable to an env_file"
+        }
+        Slot::Command if fits(Slot::CommandString) => "put the token in double quotes",
         _ => "pass the token as an argument or a parameter of its own",
-    };
-    let cause = match slot {
-        Slot::Sought => "may also stand elsewhere in the file, so an edit of nothing but the token may change the wrong place".into(),
-        _ => format!("has a character that can't be written safely in {}", slot.name()),
-    };
-    Error::invalid(format!("the value of the token {token} {cause}")).remedy(remedy).detail("token", token)
+    }
 }

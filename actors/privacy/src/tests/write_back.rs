@@ -472,3 +472,16 @@ async fn the_escapes_of_python_stay_out_of_yaml() {
     let sent = json!({ "text": format!("password: '{}'\n", first_token(&seen)) }).to_string();
     assert!(fixture.restored(SESSION, sent.as_bytes()).await.is_err());
 }
+
+#[tokio::test]
+async fn a_refusal_suggests_only_quotes_that_take_the_value() {
+    let fixture = Fixture::new().await;
+    for (password, remedy) in
+        [("Xy7$k9Lm2", "single quotes"), ("Xy7'k9Lm2", "double quotes"), ("Xy7'k9$Lm2", "of its own")]
+    {
+        let seen = fixture.read(&format!("password: \"{password}\""), Action::Tokenize).await;
+        let sent = json!({ "text": format!("mysql -u app -p{} crm", first_token(&seen)) }).to_string();
+        let refusal = fixture.restored(SESSION, sent.as_bytes()).await.unwrap_err();
+        assert!(format!("{refusal:?}").contains(remedy), "{refusal:?}");
+    }
+}
