@@ -3,13 +3,10 @@
 
 use std::{cell::OnceCell, ops::Range, sync::Arc};
 
-use aesp_values::names;
+use aesp_values::{everyday::is_stand_in, names};
 use ahash::AHashMap;
 
-use crate::{
-    DataType,
-    remembered::{is_stand_in, parts},
-};
+use crate::{DataType, remembered::parts};
 
 const MAX_TITLE_BYTES: usize = "Hello".len();
 

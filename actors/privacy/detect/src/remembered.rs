@@ -22,7 +22,7 @@ use std::{
 
 use aesp_decode::words::stands_apart;
 use aesp_fingerprint::{HashKey, next_part, plain_part, whole_number};
-use aesp_values::{names, plausible};
+use aesp_values::{everyday::is_distinctive, names};
 use ahash::{AHashMap, AHashSet};
 
 use self::{file_names::People, sketches::Sketches};
@@ -32,8 +32,6 @@ use crate::{DataType, Detector, Error, Finding, Fingerprint, Hints, Place, error
 pub(crate) const CONFIDENCE: f32 = 0.4;
 /// How much text is read under one lock, so that a long scan doesn't hold up those who add values.
 const LOCKED_BYTES: usize = 64 << 10;
-/// A shorter number is as likely an amount or an id.
-const MIN_DIGITS: usize = 6;
 /// A single word of so many letters is found in any letter case.
 const ANY_CASE_LETTERS: usize = 7;
 const FILE_NAME_BYTES: usize = 64;
@@ -42,20 +40,6 @@ const NEIGHBOUR_BYTES: usize = 48;
 const MAX_EXTENSION_BYTES: usize = 4;
 const PERSON: &str = "PERSON";
 const EXTENSIONS: &str = "pdf|doc|docx|odt|rtf|txt|md|csv|xls|xlsx|ods|ppt|pptx|jpg|jpeg|png|gif|heic|tif|tiff|eml|msg|vcf|ics|zip|mp3|mp4";
-/// Names of people and places that are everyday words in prose or code.
-const EVERYDAY: &str = "april|art|august|bank|banks|bar|base|bath|bell|best|bill|black|block|blue|bond|book|box|branch|bridge|brown|can|\
-    card|case|cash|center|chance|chase|child|church|city|close|code|cook|core|cross|dale|date|dawn|day|dean|doc|don|drew|early|east|else|\
-    english|even|field|fields|file|first|ford|frame|free|french|friend|german|glass|gold|good|grant|gray|green|grey|hall|hand|hash|head|\
-    hill|hope|house|jan|job|jun|june|key|keys|king|lake|lane|large|last|law|light|line|link|list|little|lock|long|love|low|major|man|march|\
-    mark|marks|master|max|miles|min|mobile|more|nice|normal|north|orange|page|park|parent|pass|path|place|point|pool|port|post|power|price|\
-    read|reader|reading|red|rich|root|rose|row|royal|run|sale|self|set|sharp|short|small|son|south|spring|stack|star|start|state|still|\
-    stone|storm|story|street|strong|summer|sun|ten|the|tree|true|van|wall|ward|way|weeks|well|west|white|winter|wood|young";
-/// What systems and testers write in place of a name.
-const STAND_INS: &str = "account|admin|administrator|anon|anonymised|anonymized|anonymous|archived|billing|blank|business|buyer|client|\
-    company|contact|customer|default|deleted|demo|disabled|dummy|duplicate|employee|empty|erased|error|example|fake|finance|former|guest|\
-    hidden|inactive|info|internal|invalid|invoice|item|lead|manager|member|merged|missing|model|name|new|nobody|office|online|operator|\
-    order|orders|other|owner|patient|payment|pending|person|placeholder|private|product|redacted|recipient|removed|sales|sample|seller|sender|service|shop|\
-    staff|store|student|supplier|support|system|team|temp|test|tester|testing|unassigned|undefined|unknown|unnamed|user|vendor|visitor|withheld";
 
 /// The fingerprints of one session's hidden values. Values may be added while scans run.
 pub struct Remembered {
@@ -355,30 +339,6 @@ fn begins_with_extension(text: &str) -> bool {
     static KNOWN: LazyLock<Vec<u32>> = LazyLock::new(|| list(EXTENSIONS).map(packed).collect());
     let length = text.bytes().take(MAX_EXTENSION_BYTES + 1).take_while(u8::is_ascii_alphanumeric).count();
     (2..=MAX_EXTENSION_BYTES).contains(&length) && KNOWN.contains(&packed(&text[..length]))
-}
-
-/// Returns whether another occurrence of a value, in any later result, is likely to mean the same.
-fn is_distinctive(value: &str) -> bool {
-    if !plausible::is_distinctive(value) {
-        return false;
-    }
-    let signs = value.chars().filter(|sign| sign.is_alphanumeric()).count();
-    if !value.contains(char::is_alphabetic) {
-        return signs >= MIN_DIGITS;
-    }
-    signs > 1 && !is_everyday(value) && !is_stand_in(value)
-}
-
-/// Returns whether a value has only words such as those of `Deleted User`.
-pub(crate) fn is_stand_in(value: &str) -> bool {
-    static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(STAND_INS).collect());
-    value.split(' ').all(|word| WORDS.contains(word.to_ascii_lowercase().as_str()))
-}
-
-pub(crate) fn is_everyday(value: &str) -> bool {
-    static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(EVERYDAY).collect());
-    let is_word = value.bytes().all(|byte| byte.is_ascii_alphabetic());
-    is_word && WORDS.contains(value.to_ascii_lowercase().as_str())
 }
 
 impl Detector {

@@ -3,7 +3,7 @@
 //! | values | modules |
 //! |---|---|
 //! | identifiers | [`checksums`], and [`plausible`] for all that has no check digit |
-//! | names | [`names`], [`couples`], [`given_names`], [`mailbox`]; [`places`] and [`things`] for those of no person |
+//! | names | [`names`], [`couples`], [`given_names`], [`mailbox`], [`nearby_names`], [`speakers`]; [`places`], [`things`] and [`everyday`] for those of no person |
 //! | keys | [`key_words`], [`languages`] |
 //! | addresses | [`postal`] |
 //! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passwords`], [`passphrases`], [`password_commands`], [`diffs`] |
@@ -15,6 +15,7 @@ pub mod couples;
 pub mod credentials;
 pub mod defaults;
 pub mod diffs;
+pub mod everyday;
 pub mod given_names;
 pub mod headers;
 pub mod key_words;
@@ -22,6 +23,7 @@ pub mod languages;
 pub mod mailbox;
 pub mod masks;
 pub mod names;
+pub mod nearby_names;
 pub mod passphrases;
 pub mod password_commands;
 pub mod passwords;
@@ -31,5 +33,6 @@ pub mod plausible;
 pub mod postal;
 pub mod private_keys;
 pub mod source_code;
+pub mod speakers;
 pub mod things;
 pub mod validation;

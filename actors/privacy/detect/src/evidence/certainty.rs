@@ -2,11 +2,11 @@
 
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
-use aesp_values::{names, passwords, plausible, source_code};
+use aesp_values::{everyday, names, passwords, plausible, source_code};
 
 use crate::{
     hit::{Basis, Hit},
-    remembered, rule_names,
+    rule_names,
 };
 
 /// A less confident form is also that of other numbers.
@@ -102,7 +102,7 @@ fn is_secret(value: &str, form: Form) -> bool {
         Form::Prose if is_word(value) => false,
         _ if !is_identifier(value) => true,
         Form::Data if is_plain_word(value) => false,
-        Form::Data => value.len() >= MIN_SECRET_LETTERS && !remembered::is_everyday(value),
+        Form::Data => value.len() >= MIN_SECRET_LETTERS && !everyday::is_everyday(value),
         Form::Literal | Form::Prose => false,
     }
 }

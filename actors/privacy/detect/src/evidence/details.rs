@@ -22,6 +22,8 @@ use crate::{
 };
 
 const EXPIRY_WORDS: [&str; 7] = ["exp", "expiry", "expiration", "expires", "expdate", "valid", "ablaufdatum"];
+/// Keys that mean something of their own, and that queries also give to any column.
+const ALIASES: [&str; 4] = ["label", "value", "key", "item"];
 
 /// Returns whether a member gives the month in which something expires: `exp: 12/29`.
 #[inline]
@@ -59,10 +61,14 @@ impl<'d> Evidence<'d> {
             self.doubt(scope, whole(secret), Kind::RememberedField, leaf);
         }
         let is_untyped = !key.matters() && key.role != Role::Thing && scope.parent.role != Role::Thing;
-        let may_name_person = is_untyped
+        let is_alias = || {
+            scope.parent.role != Role::Thing && is_among(&ALIASES, Self::key_text(&self.labels, scope, leaf))
+        };
+        let is_open = is_untyped || (self.detector.remembered.is_some() && is_alias());
+        let may_name_person = is_open
             || (key.weak.is_some_and(|rule| rule.row.name == "PERSON") && scope.parent.role != Role::Thing);
         if may_name_person && self.is_remembered_name(Self::key_text(&self.labels, scope, leaf), leaf) {
-            let kind = if is_untyped { Kind::Remembered } else { Kind::RememberedField };
+            let kind = if is_open { Kind::Remembered } else { Kind::RememberedField };
             self.doubt(scope, whole(&builtin.person), kind, leaf);
             return false;
         }
@@ -96,7 +102,7 @@ impl<'d> Evidence<'d> {
                 || names::is_caseless(leaf.text)
                 || plausible::has_joined_particle(leaf.text))
             && remembered.type_of_cell(self.detector, leaf.text) == Some(&self.detector.builtin.person)
-            && !unlisted::is_about_thing(key)
+            && (is_among(&ALIASES, key) || !unlisted::is_about_thing(key))
     }
 
     /// Returns the type of a secret that is a plain word, and was masked in the session.

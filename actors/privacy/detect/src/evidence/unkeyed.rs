@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use aesp_decode::{json::Leaf, mime};
 use aesp_records::Event;
-use aesp_values::{diffs, passwords, postal};
+use aesp_values::{diffs, passwords, postal, speakers};
 
 use super::{Evidence, addressees, headless};
 use crate::{
@@ -31,6 +31,7 @@ impl<'d> Evidence<'d> {
             self.may_have_blob |= mime::may_have_parts(text);
             self.read_hunks(string);
             self.add_letters(text);
+            self.add_found("PERSON", addressees::CONFIDENCE, speakers::names(text));
         }
         if !identifiers.is_empty() {
             self.add_found("PERSON", addressees::CONFIDENCE, addressees::names(text, events, identifiers));

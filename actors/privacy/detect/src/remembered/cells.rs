@@ -5,9 +5,13 @@
 use std::{ops::Range, sync::Arc};
 
 use aesp_records::{HeadlessTable, table_around};
-use aesp_values::{masks::is_masked, names, plausible};
+use aesp_values::{
+    everyday::{is_distinctive, is_stand_in},
+    masks::is_masked,
+    names, plausible,
+};
 
-use super::{CONFIDENCE, Index, PERSON, Remembered, is_distinctive, is_stand_in, parts};
+use super::{CONFIDENCE, Index, PERSON, Remembered, parts};
 use crate::{
     DataType, Detector, Finding, Fingerprint,
     addressed::is_address_word,
@@ -65,7 +69,7 @@ impl Remembered {
             || self.fingerprint(word).is_some_and(|one| self.read().is_person(one.loose))
     }
 
-    /// Reports the names that are remembered only as cells, where they stand beside another hidden name or a title: `Mark Brown`, `Mr Price`.
+    /// Reports the names that are remembered only as cells, where they stand beside another hidden name, an initial or a title: `Mark Brown`, `Mr Price`.
     pub(super) fn find_name_pairs(&self, text: &str, found: &mut impl FnMut(Range<usize>, &str)) {
         let is_cell = |word: &str| self.is_name_in_cell(word);
         let is_name = |word: &str| self.is_hidden_name(word);
@@ -92,6 +96,12 @@ impl Remembered {
             let is_month_cell = is_between_cells && [first, second].into_iter().any(plausible::date_part);
             if matches!(gap, " " | ". ") && is_address_word(first) && is_cell(second) {
                 found(pair[1].clone(), PERSON);
+            }
+            if gap == ". " && is_initial(first) && is_cell(second) {
+                found(pair[1].clone(), PERSON);
+            }
+            if matches!(gap, " " | ", ") && is_initial(second) && sign == "." && is_cell(first) {
+                found(pair[0].clone(), PERSON);
             }
             let is_adjacent = GAPS.contains(&gap) || is_between_cells;
             if is_adjacent && !is_month_cell && first != second && is_name(first) && is_name(second) {
@@ -181,6 +191,10 @@ impl Remembered {
             }
         }
     }
+}
+
+fn is_initial(word: &str) -> bool {
+    word.starts_with(char::is_uppercase) && word.chars().count() == 1
 }
 
 /// Returns whether a text is all that stands between two cells of a row.

@@ -1,8 +1,8 @@
 //! The parts of a full name or a postal address, which later texts have alone.
 
-use aesp_values::{names, places, postal};
+use aesp_values::{everyday::is_distinctive, names, places, postal};
 
-use super::{PERSON, is_distinctive};
+use super::PERSON;
 use crate::Finding;
 
 /// A shorter name is also an abbreviation or a word of another language.

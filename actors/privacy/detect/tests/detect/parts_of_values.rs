@@ -77,3 +77,18 @@ fn joined_names_are_found_alone_and_in_folders() {
         later,
     );
 }
+
+#[test]
+fn an_everyday_surname_is_found_under_any_alias_and_beside_an_initial() {
+    let later = after(
+        "[{'last_name': 'Brown', 'email': 'm@post.example'}, {'last_name': 'Wu', 'email': 'w@post.example'}]",
+    );
+    let rows = [
+        "[{'label': '«PERSON Brown»', 'n': 3}, {'label': '«PERSON Wu»', 'n': 1}]",
+        "[{'id': 1, 'value': '«PERSON Brown»'}, {'id': 2, 'value': '«PERSON Wu»'}]",
+        "[{'label': '«PERSON Brown»', 'value': 3}, {'label': '«PERSON Wu»', 'value': 1}]",
+        "[{'who': 'E. «PERSON Brown»'}, {'who': '«PERSON Wu», L.'}]",
+        "[{'label': 'Brown'}, {'label': 'Purple'}]",
+    ];
+    check_marked(&rows, later);
+}

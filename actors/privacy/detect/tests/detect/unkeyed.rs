@@ -118,3 +118,30 @@ fn notes_have_names_numbers_and_passwords_without_usual_keys() {
         "«PRIVATE_KEY {a22}==\n-----END PRIVATE KEY-----»",
     ]);
 }
+
+#[test]
+fn the_speakers_of_chats_and_transcripts_are_found() {
+    check_texts(&[
+        "[09:14] «PERSON Sarah Nance»: the parcel is late\n[09:15] «PERSON Jowan Trew»: sorry\n",
+        "12/03/2026, 14:02 - «PERSON Sarah Nance»: hello\n12/03/2026, 14:03 - «PERSON Jowan Trew»: hi",
+        "[3/12/26, 2:02:11 PM] «PERSON Sarah Nance»: hello\r\n[3/12/26, 2:03:40 PM] «PERSON Jowan Trew»: hi\r\n",
+        "10:02:11 From «PERSON Sarah Nance» to Everyone:\n\thello\n10:02:30 From «PERSON Jowan Trew» to Everyone:\n\thi\n",
+        "«PERSON Sarah Nance»  10:02 AM\nhello\n\n«PERSON Jowan Trew»  10:03 AM\nhi\n",
+        "WEBVTT\n\n00:01.000 --> 00:04.000\n<v «PERSON Sarah Nance»>Hello\n\n00:05.000 --> 00:06.000\n<v «PERSON Jowan Trew»>Hi\n",
+        "**«PERSON Sarah Nance»:** shall we?\n**«PERSON Jowan Trew»:** yes\n**«PERSON Sarah Nance»:** when?\n**«PERSON Jowan Trew»:** now\nAction Items: none\n",
+        "Start Date: Monday\nEnd Date: Friday\nStart Date: Sunday\nEnd Date: Monday\n",
+        "10:02:11 Connection Error: refused\n10:02:12 Retry Failed: twice\n",
+    ]);
+}
+
+#[test]
+fn headings_of_further_languages_are_read() {
+    check_texts(&[
+        "الاسم الكامل,تاريخ الميلاد\n«PERSON ليلى حداد»,«DATE_OF_BIRTH 1981-04-12»\n",
+        "שם פרטי,שם משפחה,תאריך לידה\n«PERSON נועה»,«PERSON לוי»,«DATE_OF_BIRTH 1981-04-12»\n",
+        "पूरा नाम,जन्म तिथि\n«PERSON आशा वर्मा»,«DATE_OF_BIRTH 1981-04-12»\n",
+        "Họ và tên,Ngày sinh,Số điện thoại\n«PERSON Trần Thị Mai»,«DATE_OF_BIRTH 12/04/1981»,«PHONE_NUMBER 0912345678»\n",
+        "Nama Lengkap,Tanggal Lahir,Alamat\n«PERSON Siti Rahayu»,«DATE_OF_BIRTH 12-04-1981»,«LOCATION Jl. Melati 5»\n",
+        "PERNR;VORNA;NACHN\n17;«PERSON Hedra»;«PERSON Angove»\n",
+    ]);
+}

@@ -1,0 +1,49 @@
+//! Tells the values that mean one person wherever they stand from everyday words and small numbers.
+
+use std::sync::LazyLock;
+
+use ahash::AHashSet;
+
+use crate::{patterns::list, plausible};
+
+/// A shorter number is as likely an amount or an id.
+const MIN_DIGITS: usize = 6;
+/// Names of people and places that are everyday words in prose or code.
+const EVERYDAY: &str = "april|art|august|bank|banks|bar|base|bath|bell|best|bill|black|block|blue|bond|book|box|branch|bridge|brown|can|\
+    card|case|cash|center|chance|chase|child|church|city|close|code|cook|core|cross|dale|date|dawn|day|dean|doc|don|drew|early|east|else|\
+    english|even|field|fields|file|first|ford|frame|free|french|friend|german|glass|gold|good|grant|gray|green|grey|hall|hand|hash|head|\
+    hill|hope|house|jan|job|jun|june|key|keys|king|lake|lane|large|last|law|light|line|link|list|little|lock|long|love|low|major|man|march|\
+    mark|marks|master|max|miles|min|mobile|more|nice|normal|north|orange|page|park|parent|pass|path|place|point|pool|port|post|power|price|\
+    read|reader|reading|red|rich|root|rose|row|royal|run|sale|self|set|sharp|short|small|son|south|spring|stack|star|start|state|still|\
+    stone|storm|story|street|strong|summer|sun|ten|the|tree|true|van|wall|ward|way|weeks|well|west|white|winter|wood|young";
+/// What systems and testers write in place of a name.
+const STAND_INS: &str = "account|admin|administrator|anon|anonymised|anonymized|anonymous|archived|billing|blank|business|buyer|client|\
+    company|contact|customer|default|deleted|demo|disabled|dummy|duplicate|employee|empty|erased|error|example|fake|finance|former|guest|\
+    hidden|inactive|info|internal|invalid|invoice|item|lead|manager|member|merged|missing|model|name|new|nobody|office|online|operator|\
+    order|orders|other|owner|patient|payment|pending|person|placeholder|private|product|redacted|recipient|removed|sales|sample|seller|sender|service|shop|\
+    staff|store|student|supplier|support|system|team|temp|test|tester|testing|unassigned|undefined|unknown|unnamed|user|vendor|visitor|withheld";
+
+/// Returns whether another occurrence of a value, in any later result, is likely to mean the same.
+pub fn is_distinctive(value: &str) -> bool {
+    if !plausible::is_distinctive(value) {
+        return false;
+    }
+    let signs = value.chars().filter(|sign| sign.is_alphanumeric()).count();
+    if !value.contains(char::is_alphabetic) {
+        return signs >= MIN_DIGITS;
+    }
+    signs > 1 && !is_everyday(value) && !is_stand_in(value)
+}
+
+/// Returns whether a value has only words such as those of `Deleted User`.
+pub fn is_stand_in(value: &str) -> bool {
+    static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(STAND_INS).collect());
+    value.split(' ').all(|word| WORDS.contains(word.to_ascii_lowercase().as_str()))
+}
+
+/// Returns whether a name is also an everyday word.
+pub fn is_everyday(value: &str) -> bool {
+    static WORDS: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(EVERYDAY).collect());
+    let is_word = value.bytes().all(|byte| byte.is_ascii_alphabetic());
+    is_word && WORDS.contains(value.to_ascii_lowercase().as_str())
+}

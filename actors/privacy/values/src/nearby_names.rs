@@ -1,0 +1,109 @@
+//! Finds the name that stands near an identifier in running text.
+
+use std::ops::Range;
+
+use aesp_records::is_particle_in_name;
+
+use crate::{
+    given_names::{self, letters},
+    mailbox::Mailbox,
+    places, plausible,
+};
+
+/// How far from its address a name stands at most. A signature has a job and a company between them.
+const MAX_DISTANCE_BYTES: usize = 160;
+const MAX_NAME_WORDS: usize = 4;
+/// What ties a name to the address after it, and to the one before it.
+const LEADS: [&str; 9] = ["(", "[", "-", "–", "—", "](mailto:", "\n", "\r\n", "<br>"];
+const TRAILS: [&str; 4] = ["(", "|", "\">", "'>"];
+
+/// Returns the name that labels an identifier in a list of contacts: `Ann Trew: 020 7946 0958`.
+pub fn name_as_label(text: &str, identifier: usize) -> Option<Range<usize>> {
+    let label = [": ", " - ", " – "].iter().find_map(|sign| text[..identifier].strip_suffix(sign))?;
+    let near = label.ceil_char_boundary(label.len().saturating_sub(MAX_DISTANCE_BYTES));
+    let name = label[near..].rsplit('\n').next()?.trim_start_matches([' ', '-', '*']);
+    let start = label.len() - name.len();
+    let name = name.trim_end_matches('*');
+    (is_person(name) && given_names::has_given_name(name)).then_some(start..start + name.len())
+}
+
+/// Returns the full names that an address spells, and one that is tied to it, if that has a common given name or a word of the address.
+pub fn names_near(text: &str, address: Range<usize>) -> Vec<Range<usize>> {
+    let Some(mailbox) = Mailbox::of(&text[address.clone()]).filter(|mailbox| !mailbox.is_role()) else {
+        return Vec::new();
+    };
+    let before = text.ceil_char_boundary(address.start.saturating_sub(MAX_DISTANCE_BYTES))..address.start;
+    let after = address.end..text.floor_char_boundary(address.end + MAX_DISTANCE_BYTES);
+    let is_tied = |name: &Range<usize>| {
+        if name.end <= address.start {
+            LEADS.contains(&text[name.end..address.start].trim_matches([' ', '*']))
+        } else {
+            TRAILS.contains(&text[address.end..name.start].trim_matches(' '))
+        }
+    };
+    // A list of addresses has no capital, and is not split into words.
+    let has_capital = |window: &Range<usize>| text[window.clone()].chars().any(char::is_uppercase);
+    let mut names = Vec::new();
+    for run in [before, after].into_iter().filter(has_capital).flat_map(|window| runs(text, window)) {
+        let name = candidates(text, &run).find(|name| {
+            let value = &text[name.clone()];
+            let is_named = || given_names::has_given_name(value) || mailbox.beside(value).is_some();
+            (is_spelled(&mailbox, value) || (is_tied(name) && is_named())) && is_person(value)
+        });
+        names.extend(name);
+    }
+    names
+}
+
+fn is_person(name: &str) -> bool {
+    plausible::full_name(name) && !places::names_place(name) && !name.ends_with("Email")
+}
+
+/// Returns whether a local part is made of a name's first and last words, or of one and the other's initial.
+fn is_spelled(mailbox: &Mailbox, name: &str) -> bool {
+    let Some((first, _)) = name.split_once(' ') else { return false };
+    let last = name.rsplit(' ').next().unwrap_or_default();
+    let has_rest = |word: &str, other: &str| {
+        mailbox.beside(word).is_some_and(|rest| {
+            let is_whole = rest == letters(other) || rest == letters(&name.replacen(word, "", 1));
+            is_whole || (rest.len() == 1 && letters(other).starts_with(rest))
+        })
+    };
+    has_rest(last, first) || has_rest(first, last)
+}
+
+/// Returns the spans of two to four words of a run, the shortest first. A greeting or a job may stand beside a name.
+fn candidates<'a>(text: &'a str, run: &'a [Range<usize>]) -> impl Iterator<Item = Range<usize>> {
+    let spans = (2..=MAX_NAME_WORDS).flat_map(|count| run.windows(count));
+    let is_edge = |word: &Range<usize>| text[word.clone()].starts_with(char::is_uppercase);
+    spans
+        .filter(move |words| is_edge(&words[0]) && is_edge(&words[words.len() - 1]))
+        .map(|words| words[0].start..words[words.len() - 1].end)
+}
+
+/// Returns the capitalised words and particles in a window, grouped where single spaces join them.
+fn runs(text: &str, window: Range<usize>) -> Vec<Vec<Range<usize>>> {
+    let is_in_word = |sign: char| sign.is_alphanumeric() || matches!(sign, '-' | '\'' | '’' | '_');
+    let mut runs: Vec<Vec<Range<usize>>> = Vec::new();
+    let mut start = window.start;
+    for piece in text[window].split_inclusive(|sign| !is_in_word(sign)) {
+        let word = piece.trim_end_matches(|sign| !is_in_word(sign));
+        let lead = word.len() - word.trim_start_matches(['\'', '-', '_']).len();
+        let word = word.trim_matches(['\'', '-', '_']);
+        let span = start + lead..start + lead + word.len();
+        start += piece.len();
+        let joins = |last: &Range<usize>| match &text[last.end..span.start] {
+            ". " => last.len() == 1,
+            gap => gap == " ",
+        };
+        let is_capitalised = word.starts_with(char::is_uppercase);
+        match runs.last_mut() {
+            Some(run) if run.last().is_some_and(joins) && (is_capitalised || is_particle_in_name(word)) => {
+                run.push(span);
+            }
+            _ if is_capitalised => runs.push(vec![span]),
+            _ => {}
+        }
+    }
+    runs
+}
