@@ -52,16 +52,16 @@ pub(crate) fn read<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
 fn in_lines<'t>(input: Input<'t, '_>) -> Vec<Answer<'t>> {
     let text = input.text;
     let mut answers = Vec::new();
-    let mut start = 0;
+    let mut start = input.start;
     for end in memchr::memchr_iter(b'\n', text.as_bytes()) {
         let line = &text[std::mem::replace(&mut start, end + 1)..end];
         let below = &text[end + 1..];
         if let Some(label) = label_in(line, below)
             && input.vocabulary.knows(label)
             && let Some(value) = value_below(label, below)
-            && !(forms::is_form(text) && line.starts_with(forms::MARK) && !is_address(label))
+            && !(forms::is_form(&text[input.start..]) && line.starts_with(forms::MARK) && !is_address(label))
         {
-            let at = text.len() - below.trim_start_matches(['\r', '\n']).len();
+            let at = text.len() - below.trim_ascii_start().len();
             answers.push(Answer { label, span: at..at + value.len(), escapes: Escapes::None });
         }
     }
@@ -75,7 +75,9 @@ fn label_in<'t>(line: &'t str, below: &str) -> Option<&'t str> {
     }
     let label = match line.trim_ascii_end().as_bytes() {
         [b'#', b'#', ..] | [b'*', b'*', .., b'*', b'*'] => line.trim_matches(['#', '*', ':', ' ', '\r']),
-        [b'A'..=b'Z', .., b':'] if below.starts_with(['\r', '\n']) => line.trim_end_matches([':', ' ', '\r']),
+        [b'A'..=b'Z', .., b':'] if below.trim_start_matches(' ').starts_with(['\r', '\n']) => {
+            line.trim_end_matches([':', ' ', '\r'])
+        }
         _ => return None,
     };
     Some(label)
@@ -83,7 +85,7 @@ fn label_in<'t>(line: &'t str, below: &str) -> Option<&'t str> {
 
 /// Returns the first line below a label, if it is all that stands there, or begins an address.
 fn value_below<'t>(label: &str, below: &'t str) -> Option<&'t str> {
-    let mut lines = below.trim_start_matches(['\r', '\n']).lines().map(str::trim_ascii_end);
+    let mut lines = below.trim_ascii_start().lines().map(str::trim_ascii_end);
     let first = lines.next().filter(|first| is_value(first))?;
     let paragraph = lines.clone().take_while(|line| !line.is_empty()).take(MAX_ADDRESS_LINES);
     let has_number = [first].into_iter().chain(paragraph).any(|line| line.contains(char::is_numeric));

@@ -16,6 +16,6 @@ pub fn without_margin(line: &str) -> &str {
 
 fn without_marks(line: &str) -> &str {
     line.trim_start_matches(|sign| {
-        matches!(sign, ' ' | '\t' | '+' | '-' | '>' | '<' | ':' | '|' | '→' | '│' | '0'..='9')
+        matches!(sign, ' ' | '\t' | '+' | '-' | '>' | '<' | ':' | '|' | '→' | '│' | '\u{feff}' | '0'..='9')
     })
 }

@@ -46,11 +46,22 @@ pub fn read<'t>(text: &'t str, vocabulary: &dyn Vocabulary) -> Records<'t> {
     read_text(Input { start: at, ..input }, None, 0, &mut records);
     escaped_json::read(text, &mut records);
     blame::authors(input, &mut records);
-    forms::answers(input, &mut records);
-    headed::read(input, &mut records);
+    read_answers(input, &mut records);
     snapshot::read(input, &mut records);
     records.include_titles(text);
     records
+}
+
+/// Reads the values below labels that stand on their own. A code fence may lie between them, so the text isn't split into sections.
+fn read_answers<'t>(input: Input<'t, '_>, records: &mut Records<'t>) {
+    let input = after_byte_order_mark(input);
+    forms::answers(input, records);
+    headed::read(input, records);
+}
+
+fn after_byte_order_mark<'t, 'v>(input: Input<'t, 'v>) -> Input<'t, 'v> {
+    let content = input.text[input.start..].trim_start_matches('\u{feff}');
+    Input { start: input.text.len() - content.len(), ..input }
 }
 
 /// Returns whether a text is source code in which a word without quotes is an identifier.
@@ -125,6 +136,7 @@ fn shape(bytes: &[u8]) -> Shape {
 
 /// Reads a text whose syntax a name may have given.
 fn read_text<'t>(input: Input<'t, '_>, named: Option<Syntax>, depth: usize, records: &mut Records<'t>) {
+    let input = after_byte_order_mark(input);
     match shape(&input.text.as_bytes()[input.start..]) {
         _ if depth > MAX_DEPTH => {}
         Shape::Word => {}
@@ -182,6 +194,9 @@ fn read_section<'t>(input: Input<'t, '_>, section: &Section, depth: usize, recor
         let mut inner = Records::default();
         let side = Input { text: excerpt.text(), start: 0, vocabulary: input.vocabulary };
         read_text(side, section.syntax, depth, &mut inner);
+        if !matches!(section.syntax, Some(Syntax::Source(_))) {
+            read_answers(side, &mut inner);
+        }
         if is_data_diff {
             secret_data::read(&input.text[input.start..part.start], excerpt.text(), &mut inner);
         }

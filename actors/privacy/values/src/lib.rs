@@ -4,6 +4,7 @@
 //! |---|---|
 //! | identifiers | [`checksums`], and [`plausible`] for all that has no check digit |
 //! | names | [`names`], [`couples`], [`given_names`], [`mailbox`], [`nearby_names`], [`speakers`]; [`places`], [`things`] and [`everyday`] for those of no person |
+//! | lines | [`margins`] |
 //! | keys | [`key_words`], [`languages`] |
 //! | addresses | [`postal`] |
 //! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passwords`], [`passphrases`], [`password_commands`], [`diffs`] |
@@ -21,6 +22,7 @@ pub mod headers;
 pub mod key_words;
 pub mod languages;
 pub mod mailbox;
+pub mod margins;
 pub mod masks;
 pub mod names;
 pub mod nearby_names;

@@ -2,7 +2,7 @@
 
 use aesp_records::is_among;
 
-use crate::{captions, plausible};
+use crate::{captions, everyday, places, plausible};
 
 #[rustfmt::skip]
 const TITLES: [&str; 29] = [
@@ -119,6 +119,17 @@ pub fn is_slashed(value: &str) -> bool {
 /// Returns whether a word is a name in a column of names, and else stands for no value.
 pub fn is_keyword_name(value: &str) -> bool {
     matches!(value, "Null" | "True" | "Nil" | "Nan" | "Na")
+}
+
+/// Returns whether a value is one capitalised word, under a key whose values are seldom logins or teams, as an `owner`'s are.
+pub fn is_surname_under(key: &str, value: &str) -> bool {
+    const KEYS: [&str; 7] = ["customer", "patient", "employee", "guest", "student", "passenger", "applicant"];
+    is_among(&KEYS, key)
+        && value.starts_with(char::is_uppercase)
+        && value.contains(char::is_lowercase)
+        && plausible::name(value)
+        && !everyday::is_stand_in(value)
+        && !places::names_place(value)
 }
 
 /// Returns whether a value is one word that begins in lower case.

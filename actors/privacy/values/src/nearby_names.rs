@@ -7,21 +7,21 @@ use aesp_records::is_particle_in_name;
 use crate::{
     given_names::{self, letters},
     mailbox::Mailbox,
-    places, plausible,
+    margins, places, plausible,
 };
 
 /// How far from its address a name stands at most. A signature has a job and a company between them.
 const MAX_DISTANCE_BYTES: usize = 160;
 const MAX_NAME_WORDS: usize = 4;
 /// What ties a name to the address after it, and to the one before it.
-const LEADS: [&str; 9] = ["(", "[", "-", "–", "—", "](mailto:", "\n", "\r\n", "<br>"];
+const LEADS: [&str; 7] = ["(", "[", "-", "–", "—", "](mailto:", "<br>"];
 const TRAILS: [&str; 4] = ["(", "|", "\">", "'>"];
 
 /// Returns the name that labels an identifier in a list of contacts: `Ann Trew: 020 7946 0958`.
 pub fn name_as_label(text: &str, identifier: usize) -> Option<Range<usize>> {
     let label = [": ", " - ", " – "].iter().find_map(|sign| text[..identifier].strip_suffix(sign))?;
     let near = label.ceil_char_boundary(label.len().saturating_sub(MAX_DISTANCE_BYTES));
-    let name = label[near..].rsplit('\n').next()?.trim_start_matches([' ', '-', '*']);
+    let name = margins::content(label[near..].rsplit('\n').next()?, true).trim_start_matches([' ', '-', '*']);
     let start = label.len() - name.len();
     let name = name.trim_end_matches('*');
     (is_person(name) && given_names::has_given_name(name)).then_some(start..start + name.len())
@@ -36,7 +36,11 @@ pub fn names_near(text: &str, address: Range<usize>) -> Vec<Range<usize>> {
     let after = address.end..text.floor_char_boundary(address.end + MAX_DISTANCE_BYTES);
     let is_tied = |name: &Range<usize>| {
         if name.end <= address.start {
-            LEADS.contains(&text[name.end..address.start].trim_matches([' ', '*']))
+            let gap = text[name.end..address.start].trim_matches([' ', '*']);
+            let is_next_line = |(end, margin): (&str, &str)| {
+                end.trim_ascii().is_empty() && margins::content(margin, true).is_empty()
+            };
+            LEADS.contains(&gap) || gap.split_once('\n').is_some_and(is_next_line)
         } else {
             TRAILS.contains(&text[address.end..name.start].trim_matches(' '))
         }

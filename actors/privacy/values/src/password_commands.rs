@@ -134,6 +134,10 @@ impl<'t> Reader<'t> {
             return sign;
         }
         let start = run_start(text.as_bytes(), sign, COMMAND_BYTES, is_in_name);
+        // A diff's mark is no part of the name.
+        let is_marked =
+            text[..start].ends_with('\n') && matches!(text.as_bytes()[start..], [b'-', b'a'..=b'z', ..]);
+        let start = start + usize::from(is_marked);
         let end = run_end(window.as_bytes(), sign, is_in_name);
         let before = &text[text.ceil_char_boundary(start.saturating_sub(COMMAND_BYTES))..start];
         let name = &text[start..end];

@@ -5,7 +5,7 @@ use std::{ops::Range, sync::LazyLock};
 use aesp_records::is_among;
 use regex::bytes::Regex;
 
-use crate::{given_names, names, patterns::ascii, places, plausible};
+use crate::{given_names, margins, names, patterns::ascii, places, plausible};
 
 const MAX_BYTES: usize = 160;
 /// How many lines or parts, such as a name and a flat, may stand before a street.
@@ -135,11 +135,13 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
     if lines.next().is_none_or(|own| own.contains(char::is_alphanumeric)) {
         return Vec::new();
     }
+    let before = &text[text.ceil_char_boundary(end.saturating_sub(MAX_BYTES))..end];
+    let is_diff = before.rsplit_once('\n').is_some_and(|(_, own)| own.starts_with(['+', '-', ' ']));
     let mut block = Vec::new();
     let mut confirmed = 0;
     for line in lines.take(MAX_BLOCK_LINES) {
         let (line, after_element) = line.split_once("</").unwrap_or((line, ""));
-        let content = line.trim_start_matches([' ', '\t', '>']);
+        let content = margins::content(line, is_diff);
         let start = content.as_ptr().addr() - text.as_ptr().addr();
         let content = content.trim_ascii_end().trim_end_matches([',', '\\']);
         if !may_be_line(content) || !content.starts_with(char::is_alphanumeric) {
@@ -172,7 +174,7 @@ pub fn addressed_blocks(text: &str) -> Vec<AddressedBlock> {
     let mut floor = 0;
     for end in memchr::memchr_iter(b'\n', text.as_bytes()) {
         let line = &text[std::mem::replace(&mut start, end + 1)..end];
-        let indented = line.trim_ascii_start();
+        let indented = margins::content(line, true);
         let name = indented.trim_ascii_end().trim_end_matches([',', '\\']);
         if end < floor || name.len() > MAX_NAME_BYTES || !plausible::full_name(name) {
             continue;

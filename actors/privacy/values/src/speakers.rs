@@ -5,7 +5,7 @@ use std::{ops::Range, sync::LazyLock};
 use ahash::AHashMap;
 use regex::bytes::Regex;
 
-use crate::{everyday, given_names, patterns::ascii, places, plausible};
+use crate::{everyday, given_names, margins, patterns::ascii, places, plausible};
 
 /// How far into its line a speaker's name ends at most.
 const HEAD_BYTES: usize = 96;
@@ -16,8 +16,8 @@ const MIN_TURNS: usize = 2;
 static TURN: LazyLock<Regex> = LazyLock::new(|| {
     let time = r"[\d/.,: TZ-]*\d:\d\d(?:[:.]\d+)*Z?(?:(?: |\xE2\x80\xAF)?[AaPp][Mm])?";
     let name = r"[A-Z\xC3-\xD4][^:\[\]()<>*\d\t,=]{3,46}?";
-    let lead = format!(r"[ +>*-]*(?:[\[(]?{time}[\])]?(?: -| \|)?(?: From)?[ \t]+\**)?");
-    let end = format!(r"(?: to Everyone)?\**(?: ?:(?:[ *]|\r?$)| +[\[(]?{time}[\])]?(?::|\r?$))");
+    let lead = format!(r"[ *-]*(?:[\[(]?{time}[\])]?(?: -| \|)?(?: From)?[ \t]+\**)?");
+    let end = format!(r"(?: to Everyone)?\**(?: ?:(?:[ *]|\r?$)| +[\[(]?{time}[\])]?(?::|\s*$))");
     ascii(&format!(r"^(?:{lead}({name}){end}|<v(?:\.\w+)* ({name})>)"))
 });
 
@@ -33,8 +33,8 @@ pub fn names(text: &str) -> Vec<Range<usize>> {
     let mut turns = Vec::new();
     let mut start = 0;
     for end in memchr::memchr_iter(b'\n', text.as_bytes()).chain([text.len()]) {
-        let line = std::mem::replace(&mut start, end + 1)..end;
-        turns.extend(turn(text, line));
+        let line = margins::content(&text[std::mem::replace(&mut start, end + 1)..end], true);
+        turns.extend(turn(text, end - line.len()..end));
     }
     let common = turns.iter().filter(|turn| turn.has_given_name).count();
     if turns.len() < MIN_TURNS || 3 * common < turns.len() {

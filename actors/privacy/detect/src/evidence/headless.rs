@@ -56,7 +56,7 @@ pub(super) fn personal_cells(text: &str, events: &[Event<'_>], identifiers: &[Hi
             && let Some(found) = table_around(text, anchor, floor)
         {
             floor = found.end;
-            cells.extend(Table::new(text, found, identifiers).personal_cells());
+            cells.extend(Table::new(text, found, identifiers, &keyed_ends).personal_cells());
         }
     }
     cells
@@ -68,7 +68,9 @@ fn telling_cells(text: &str) -> Vec<Range<usize>> {
     let is_in_name = |byte: u8| byte.is_ascii_alphabetic() || byte == b' ' || !byte.is_ascii();
     let name_before = |delimiter: usize| {
         let end = delimiter - usize::from(matches!(bytes[..delimiter], [.., b'"' | b'\'' | b' ']));
-        let cell = text.get(run_start(bytes, end, MAX_NAME_BYTES, is_in_name)..end)?.trim_start();
+        let cell = text
+            .get(run_start(bytes, end, MAX_NAME_BYTES, is_in_name)..end)?
+            .trim_start_matches([' ', '\u{feff}']);
         unlisted::may_be_name(cell).then_some(end - cell.len()..end)
     };
     let password_after = |delimiter: usize| {
@@ -138,14 +140,28 @@ impl Row {
         let is_heading = |cell: &Range<usize>| !cell.is_empty() && !plausible::has_digit(&text[cell.clone()]);
         self.identifier.is_none() && self.cells.iter().all(is_heading)
     }
+
+    fn is_rule(&self, text: &str) -> bool {
+        let texts = || self.cells.iter().map(|cell| &text[cell.clone()]);
+        texts().all(|cell| cell.trim_matches(['-', ':']).is_empty())
+            && texts().any(|cell| cell.contains("--"))
+    }
+
+    fn has_keys(&self, keyed_ends: &[usize]) -> bool {
+        self.cells.iter().any(|cell| keyed_ends.binary_search(&cell.end).is_ok())
+    }
 }
 
 impl<'t> Table<'t> {
-    fn new(text: &'t str, found: HeadlessTable, identifiers: &[Hit<'_>]) -> Self {
+    fn new(text: &'t str, found: HeadlessTable, identifiers: &[Hit<'_>], keyed_ends: &[usize]) -> Self {
         let mut rows: Vec<_> =
             found.rows.into_iter().map(|cells| Row::new(text, cells, identifiers)).collect();
-        let has_header = rows[0].may_be_header(text);
+        let heads =
+            |next: &Row| next.is_rule(text) || (next.has_keys(keyed_ends) && !rows[0].has_keys(keyed_ends));
+        let has_header =
+            rows[0].may_be_header(text) || (rows[0].identifier.is_none() && rows.get(1).is_some_and(heads));
         rows.drain(..usize::from(has_header));
+        rows.retain(|row| !row.is_rule(text));
         let has_name = |row: &Row| row.cells.iter().any(|cell| is_given(&text[cell.clone()]));
         let is_list =
             rows.len() > 1 && rows.iter().all(|row| row.identifier.is_some()) && rows.iter().any(has_name);

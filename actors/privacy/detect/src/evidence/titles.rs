@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use aesp_decode::json::Leaf;
-use aesp_values::{given_names, mailbox::Mailbox, places, plausible, things};
+use aesp_values::{given_names, mailbox::Mailbox, margins, places, plausible, things};
 
 use super::{
     Evidence,
@@ -127,11 +127,13 @@ fn section_end(text: &str, name: usize) -> usize {
 /// Returns the line above the labelled ones that an identifier stands in, if that line is a person's name.
 fn title_above(text: &str, identifier: &Hit<'_>) -> Option<Title> {
     let floor = text.ceil_char_boundary(identifier.start.saturating_sub(MAX_DISTANCE_BYTES));
-    let mut start = identifier.start;
+    let mut end = identifier.start;
     let mut first_label = None;
     let mut job_lines = 0;
-    for line in text[floor..identifier.start].split_inclusive('\n').rev() {
-        start -= line.len();
+    for whole in text[floor..identifier.start].split_inclusive('\n').rev() {
+        let line = margins::content(whole, true);
+        let start = end - line.len();
+        end -= whole.len();
         if let Some(first_label) = first_label
             && let Some(name) = name_in(line)
         {

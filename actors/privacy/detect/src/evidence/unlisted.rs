@@ -21,7 +21,7 @@ const MIN_COMMON_NAMES: usize = 2;
 /// Words of a key that don't say whose name it is.
 const FILLERS: [&str; 8] = ["name", "names", "s", "full", "display", "printed", "text", "value"];
 /// Words that mostly stand for a person. A value of a firm's form still doesn't count.
-const ROLE_WORDS: &str = "client|policyholder|accountholder|shareholder|leaseholder|keyholder|homeowner|parent|child|tenant|landlord|donor|\
+const ROLE_WORDS: &str = "who|client|policyholder|accountholder|shareholder|leaseholder|keyholder|homeowner|parent|child|tenant|landlord|donor|\
     dependent|dependant|witness|claimant|plaintiff|defendant|volunteer|pupil|carer|caregiver|nominee|trustee|heir|referee|signatory|\
     cosigner|lessee|occupant|interviewer|interviewee|instructor|tutor|coach|mentor|therapist|dentist|surgeon|attorney|lawyer|solicitor|\
     technician|driver|caller|speaker|player|athlete|bride|groom|husband|wife|sibling|relative|victim|voter|taxpayer";

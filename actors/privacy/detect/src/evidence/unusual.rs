@@ -7,6 +7,8 @@ use aesp_values::{masks::is_masked, names, plausible, source_code};
 use crate::rule::Rule;
 
 pub(super) const MAX_BYTES: usize = 512;
+const MAX_SIZE_DIGITS: usize = 3;
+const MIN_SENTENCE_WORDS: usize = 5;
 
 pub(crate) fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool {
     let value = without_zero_fraction(text.trim_ascii());
@@ -36,10 +38,18 @@ pub(crate) fn is_literal(rule: &Rule, key: &str, text: &str, form: Form) -> bool
         let is_path = !has_space && value.contains(['/', '.', ':']);
         value.contains(char::is_alphabetic) && !is_path
     } else {
-        value.contains(|sign: char| sign.is_numeric() && sign != '0')
+        value.contains(|sign: char| sign.is_numeric() && sign != '0') && !is_about_number(rule, value, form)
     };
     // What stands in place of a password stands in place of other values too.
     fits && plausible::password(value)
+}
+
+/// Returns whether a value is a size in source code, or a sentence with a count: `We'll text you a 6-digit code`.
+fn is_about_number(rule: &Rule, value: &str, form: Form) -> bool {
+    let digits = value.matches(char::is_numeric).count();
+    let is_size = form == Form::Literal && digits == value.len();
+    let is_sentence = rule.row.name != "DATE_OF_BIRTH" && value.split(' ').count() >= MIN_SENTENCE_WORDS;
+    (is_size && digits <= MAX_SIZE_DIGITS) || (is_sentence && digits < MAX_SIZE_DIGITS)
 }
 
 /// Returns whether a value is a date without a year, which else reads as a version: `12.5.`, `3. 7.`, `5.12`.

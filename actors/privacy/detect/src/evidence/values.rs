@@ -9,7 +9,7 @@ use aesp_decode::{
 use aesp_records::Form;
 use aesp_values::{
     masks::is_masked,
-    names::{is_keyword_name, is_written_as_login},
+    names::{self, is_keyword_name, is_written_as_login},
     plausible, source_code, things,
 };
 
@@ -151,6 +151,11 @@ impl<'d> Evidence<'d> {
                 // A farm or a hamlet.
                 (None, Some(rule)) if is_address_of_one_word(rule, leaf) => {
                     self.odd(scope, rule, Kind::Place, leaf)
+                }
+                (None, Some(rule))
+                    if leaf.form() == Form::Data && names::is_surname_under(name(), leaf.text) =>
+                {
+                    self.doubt_whole(scope, rule, Kind::Name, leaf)
                 }
                 (None, Some(rule)) => self.odd(scope, rule, Kind::Odd, leaf),
                 (None, None) if document_numbers::implied_key(name(), leaf.text).is_some() => {

@@ -1,8 +1,8 @@
-//! Finds the hidden postcode and town after a hidden street, as an address label has them: `8 Heron Lane, 10115 Berlin`.
+//! Finds the hidden postcode and town after a hidden street or name: `8 Heron Lane, 10115 Berlin`.
 
 use std::ops::Range;
 
-use super::{CONFIDENCE, Remembered};
+use super::{CONFIDENCE, PERSON, Remembered};
 use crate::{
     Detector,
     hit::{Basis, Hit},
@@ -16,27 +16,51 @@ const MAX_WORDS: usize = 4;
 const MAX_STATE_LETTERS: usize = 3;
 
 impl Remembered {
-    /// Returns the hidden cells that continue the addresses among a text's hits, which are in order.
+    /// Returns the hidden cells that follow the streets and names among a text's hits, which are in order.
     pub(crate) fn find_places<'d>(
         &self,
         detector: &'d Detector,
         text: &str,
         hits: &[Hit<'d>],
     ) -> Vec<Hit<'d>> {
+        let location = &detector.builtin.location;
+        let is_place =
+            |span: &Range<usize>| self.type_of_cell(detector, &text[span.clone()]) == Some(location);
         let mut found = Vec::new();
-        for (index, street) in hits.iter().enumerate().filter(|(_, hit)| hit.is_location()) {
+        for (index, hit) in hits.iter().enumerate() {
             let next = hits.get(index + 1).map_or(text.len(), |next| next.start);
-            let end = text.floor_char_boundary(next.min(street.end + MAX_BYTES));
-            let is_place = |span: &Range<usize>| {
-                self.type_of_cell(detector, &text[span.clone()]) == Some(street.data_type)
-            };
-            for span in leading_places(text, &words(text, street.end..end.max(street.end)), is_place) {
-                let hit = Hit::new(span.start, span.end, street.data_type, CONFIDENCE, Basis::Remembered);
-                found.push(Hit { is_certain: false, ..hit });
+            let after = hit.end..text.floor_char_boundary(next.min(hit.end + MAX_BYTES)).max(hit.end);
+            let mut places = Vec::new();
+            if hit.is_location() {
+                places = leading_places(text, &words(text, after.clone()), is_place);
             }
+            if places.is_empty() && (hit.is_location() || hit.data_type.name == PERSON) {
+                places = town_in_line(text, after, is_place);
+            }
+            let as_hit =
+                |span: Range<usize>| Hit::new(span.start, span.end, location, CONFIDENCE, Basis::Remembered);
+            found.extend(places.into_iter().map(|span| Hit { is_certain: false, ..as_hit(span) }));
         }
         found
     }
+}
+
+/// Returns the first town in the rest of a line, with the postcode beside it. A postcode alone may be an id or an amount.
+fn town_in_line(
+    text: &str,
+    after: Range<usize>,
+    is_place: impl Fn(&Range<usize>) -> bool,
+) -> Vec<Range<usize>> {
+    let line = text[after.clone()].lines().next().unwrap_or_default();
+    let begins_place = |(at, first): &(usize, char)| {
+        first.is_alphanumeric() && !first.is_lowercase() && line[..*at].ends_with([' ', '('])
+    };
+    let starts = line.char_indices().filter(begins_place).map(|(at, _)| after.start + at);
+    let mut runs =
+        starts.map(|start| leading_places(text, &words(text, start..after.start + line.len()), &is_place));
+    let has_town =
+        |run: &Vec<Range<usize>>| run.iter().any(|span| text[span.clone()].contains(char::is_alphabetic));
+    runs.find(has_town).unwrap_or_default()
 }
 
 /// Returns the words that a range begins with, as far as only commas and white space part them.

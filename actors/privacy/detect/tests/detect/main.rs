@@ -70,6 +70,7 @@ mod unlisted;
 mod unmarked_labels;
 mod unquoted_rows;
 mod unusual;
+mod whole_files;
 mod whole_values;
 mod wrapped_headings;
 mod wrappers;

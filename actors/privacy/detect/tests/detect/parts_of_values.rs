@@ -92,3 +92,15 @@ fn an_everyday_surname_is_found_under_any_alias_and_beside_an_initial() {
     ];
     check_marked(&rows, later);
 }
+
+#[test]
+fn a_hidden_town_stays_hidden_in_the_line_of_a_name() {
+    let later =
+        after("name,email,street,city,zip\nMarit Oldenkamp,mo@post.example,Lindenallee 14,Bremen,28195\n");
+    let texts = [
+        "- «PERSON Marit Oldenkamp» («LOCATION Bremen», «LOCATION 28195»)",
+        "«PERSON Marit Oldenkamp» lives at «LOCATION Lindenallee 14» in «LOCATION 28195» «LOCATION Bremen».",
+        "«PERSON Marit Oldenkamp» paid 28195\nBremen is far",
+    ];
+    check_marked(&texts, later);
+}

@@ -145,3 +145,29 @@ fn headings_of_further_languages_are_read() {
         "PERNR;VORNA;NACHN\n17;«PERSON Hedra»;«PERSON Angove»\n",
     ]);
 }
+
+#[test]
+fn a_header_is_no_row_of_names() {
+    check_texts(&[
+        "| Who | Role | Phone |\n|---|---|---|\n| «PERSON John Smith» | Cook | «PHONE_NUMBER 07700 900121» |\n\
+         | «PERSON Mary Jones» | Driver | «PHONE_NUMBER 07700 900122» |\n| «PERSON Ann Bell» | Nurse | «PHONE_NUMBER 07700 900124» |\n",
+        "| Who | Role | Mobile |\n|:--|--:|---|\n| «PERSON Hedra Angove» | SRE | «PHONE_NUMBER 07700 900123» |\n| «PERSON Jowan Trew» | DBA | «PHONE_NUMBER 07700 900456» |\n",
+        "Student,ID,Quiz 1\n«PERSON John Smith»,4411,8\n«PERSON Mary Jones»,4412,7\n",
+    ]);
+}
+
+#[test]
+fn a_surname_alone_counts_under_patient_in_a_persons_record() {
+    check_texts(&[
+        "Patient,DOB,Ward\n«PERSON Trew»,«DATE_OF_BIRTH 1981-02-03»,4B\n«PERSON Nance»,«DATE_OF_BIRTH 1971-02-03»,2A\n",
+        "Customer,Total\nInitech,12\nGlobex,14\n",
+    ]);
+}
+
+#[test]
+fn a_size_and_a_help_text_are_no_numbers() {
+    check_texts(&[
+        "import os\n\nWIDTHS = {\"first_name\": 120, \"dob\": 110, \"phone\": 100}\nprint(WIDTHS)\n",
+        "phone: We'll text you a 6-digit code\n",
+    ]);
+}

@@ -11,13 +11,17 @@ const VERBS: [(&str, &str); 16] = [
     ("with", "select"), ("explain", "select"), ("create", "table"), ("create", "view"), ("create", "user"), ("alter", "table"), ("alter", "user"),
     ("values", "("), ("where", "="),
 ];
+/// Words of sentences that are no keywords or usual names in SQL.
+const PROSE_WORDS: [&str; 12] =
+    ["the", "an", "my", "your", "our", "his", "her", "their", "you", "this", "that", "please"];
 
 pub(super) fn assign(text: &str, gaps: &mut Gaps) {
     assign_piece(&text[..piece_length(text)], gaps);
     let mut at = 0;
     while at < text.len() {
         at = text.len() - text[at..].trim_start().len();
-        at = if begins_statement(&text[at..]) {
+        let before = text[..at].trim_ascii_end();
+        at = if begins_statement(&text[at..], before.is_empty() || before.ends_with(';')) {
             statement(text, at, gaps)
         } else {
             // `BEGIN; UPDATE …`
@@ -68,7 +72,8 @@ fn assign_piece(piece: &str, gaps: &mut Gaps) {
 }
 
 /// A sentence may begin with the same words, but not in capitals, and has none of a statement's signs.
-fn begins_statement(text: &str) -> bool {
+/// `is_first` says that the text doesn't go on from a line above, so that a sentence would begin with a capital.
+fn begins_statement(text: &str, is_first: bool) -> bool {
     let head = &text[..text.floor_char_boundary(HEAD_BYTES)];
     let (verb, rest) = head.split_at(head.bytes().take_while(u8::is_ascii_alphabetic).count());
     let mut followers = VERBS.iter().filter(|(known, _)| verb.eq_ignore_ascii_case(known)).peekable();
@@ -76,13 +81,17 @@ fn begins_statement(text: &str) -> bool {
         return false;
     }
     let rest = rest.split("\n\n").next().unwrap_or_default().to_ascii_lowercase();
+    let unquoted = String::from_iter(rest.split('\'').step_by(2));
     let has = |part: &str| {
         let mut words = rest.split(|sign: char| !sign.is_ascii_alphanumeric());
         if part.len() == 1 { rest.contains(part) } else { words.any(|word| word == part) }
     };
     let has_signs =
         rest.contains(['=', '*']) || rest.contains("('") || rest.contains(" like '") || has("values");
-    let is_code = has_signs || !verb.contains(char::is_lowercase);
+    let is_terse = || !unquoted.split_ascii_whitespace().any(|word| PROSE_WORDS.contains(&word));
+    let has_clause = || has("where") || rest.contains(';');
+    let is_query = || is_terse() && (has_clause() || (is_first && verb.starts_with(char::is_lowercase)));
+    let is_code = has_signs || !verb.contains(char::is_lowercase) || is_query();
     // `values = (…)` assigns to a variable.
     is_code && !rest.trim_start().starts_with('=') && followers.any(|(_, follower)| has(follower))
 }

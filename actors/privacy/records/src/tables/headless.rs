@@ -158,9 +158,11 @@ fn without_margin(line: Slice<'_>) -> Slice<'_> {
         return line.keep_end(values).take(values.rfind(").").unwrap_or(values.len()));
     }
     let line = Margin::Diff.strip(line).unwrap_or(line);
-    match Margin::of(line) {
+    let content = match Margin::of(line) {
         // Aligned cells before a time.
         Margin::Path { path, .. } if path.contains(' ') => line,
         margin => margin.strip(line).unwrap_or(line),
-    }
+    };
+    let content = content.without_byte_order_mark();
+    content.between("- ", "").unwrap_or(content)
 }

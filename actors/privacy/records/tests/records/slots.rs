@@ -218,3 +218,21 @@ fn json_in_another_format_gets_the_escapes_of_both() {
         assert_eq!(filled(template, "a\"b"), None, "{template}");
     }
 }
+
+#[test]
+fn a_statement_in_lower_case_is_sql_too() {
+    let strings = [
+        "select id from p where instr(last_name,'§') > 0",
+        "select id from p where note is 'the end' or last_name glob '§'",
+        "Select id from p where last_name between 'A' and '§'",
+        "insert into p select 52,'§'",
+        "begin; insert into p select 52,'§'",
+    ];
+    check("O'Briain", "O''Briain", &strings);
+    for template in ["select id from p where dob > §", "insert into log(d) select §"] {
+        assert_eq!(filled(template, "1972-02-04"), None, "{template}");
+    }
+    let sentences =
+        ["select the rows from §", "Delete § from Monday's list", "Then\nupdate § and set a date"];
+    check("O'Briain", "O'Briain", &sentences);
+}
