@@ -50,7 +50,7 @@ fn refusal(tool: &str, placeholder: &Placeholder) -> Error {
     };
     Error::new(ErrorCode::PolicyViolation, format!("the arguments have {what}; the tool would use it in place of the real value"))
         .remedy(format!(
-            "{remedy} (the guide to data protection has that policy, under Tokens). If the tool should store placeholders as they are, though \
-             a query finds nothing by them: aesp privacy enable --placeholder-tool {tool}"
+            "{remedy} (the guide to data protection has that policy, under Tokens). A tool that keeps notes may store placeholders as they are, but one that \
+             writes files or rows back would overwrite the real values with them: aesp privacy enable --placeholder-tool {tool}"
         ))
 }

@@ -41,6 +41,8 @@ enum Preset {
 
 const DETECTION_LIMITS: &str = "Values are found by their keys and forms, and nothing reports a miss. Names in prose pass unless \
     their tool is in name_tools. To check what a tool returns: aesp privacy scan";
+const OVERWRITES: &str = "a placeholder tool gets masks as they are. If it writes files or rows back, they overwrite the real values; \
+    to undo this, see aesp tenant config history privacy.rules";
 
 impl Enable {
     pub(super) async fn run(self, ctx: &Context) -> Result<(), Failure> {
@@ -65,6 +67,9 @@ impl Enable {
                     stored.version
                 ));
             }
+        }
+        if !self.placeholder_tool.is_empty() {
+            ctx.warnings.show(OVERWRITES);
         }
         let wanted = if self.shadow { "SHADOW" } else { "ENFORCE" };
         if mode.value != wanted && !self.only_adds_placeholder_tools() {
