@@ -2,15 +2,11 @@
 //!
 //! Each has a pseudonym of its own, under which keys, consent and holds are stored. So a request looks at both.
 
+use aesp_detect::phones::{has_trunk_zero, split_country_code};
 use aesp_proto::{Error, PrincipalId, TenantId, Timestamp};
 use aesp_storage::Store;
 
 use crate::{has_data, pseudonym, subject::normalised};
-
-/// The country codes of two digits. Those that begin with 1 or 7 have one, and all others three. Source: ITU-T E.164.
-const SHORT_CODES: &str = "20 27 30 31 32 33 34 36 39 40 41 43 44 45 46 47 48 49 51 52 53 54 55 56 57 58 60 61 62 63 64 65 66 81 82 84 86 90 91 92 93 94 95 98";
-/// Where a zero after the country code makes another number, or none: North America, Italy, San Marino and four African plans.
-const WITHOUT_TRUNK_ZERO: [&str; 7] = ["1", "39", "378", "225", "229", "241", "242"];
 
 /// What the Host has under a pseudonym.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -21,18 +17,6 @@ enum Trace {
     Data,
 }
 
-/// Splits at least three digits into the country code and the rest.
-pub(crate) fn split_country_code(digits: &str) -> (&str, &str) {
-    let length = if digits.starts_with(['1', '7']) {
-        1
-    } else if SHORT_CODES.split(' ').any(|code| digits.starts_with(code)) {
-        2
-    } else {
-        3
-    };
-    digits.split_at(length)
-}
-
 /// Returns an international number with `(0)` if it has none, and without if it has. Digits without `+` may be a customer's id.
 pub(crate) fn other_spelling(named: &str) -> Option<String> {
     let digits = normalised(named);
@@ -41,7 +25,7 @@ pub(crate) fn other_spelling(named: &str) -> Option<String> {
         return None;
     }
     let (code, national) = split_country_code(&digits);
-    if WITHOUT_TRUNK_ZERO.contains(&code) {
+    if !has_trunk_zero(code) {
         return None;
     }
     Some(match national.strip_prefix('0') {

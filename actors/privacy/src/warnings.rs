@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use aesp_detect::Detector;
+use aesp_detect::{Detector, phones::split_country_code};
 use aesp_proto::v1::{ExportDataSubjectResponse, SubjectReview};
 use serde_json::Value;
 
 use crate::{
     erasure::{EXPIRY, OMITTED},
     people::{has_different_names, is_name},
-    phone::{other_spelling, split_country_code},
+    phone::other_spelling,
 };
 
 const NOTHING: &str = "The Host held nothing under this identifier. Check its spelling, and try the person's other identifiers. \

@@ -16,6 +16,7 @@ use crate::{
 const LOCAL_BYTES: usize = 64;
 const DOMAIN_BYTES: usize = 255;
 const AUTHORITY_BYTES: usize = 512;
+const GUEST_MARK: &[u8] = b"#EXT#";
 /// What follows an address in a file's name. `icon@2x.png` has no domain without it.
 #[rustfmt::skip]
 const EXTENSIONS: [&str; 45] = [
@@ -33,7 +34,8 @@ impl Scan<'_, '_> {
     /// Looks at the `@` at `sign`.
     pub(crate) fn mail(&mut self, sign: usize) {
         let bytes = self.bytes;
-        let mut start = sign;
+        // Microsoft Entra names a guest by her own address and this mark.
+        let mut start = sign - if bytes[..sign].ends_with(GUEST_MARK) { GUEST_MARK.len() } else { 0 };
         while start > 0 && sign - start < LOCAL_BYTES {
             match bytes[..start] {
                 [.., b'.' | b'_' | b'+' | b'-'] => start -= 1,

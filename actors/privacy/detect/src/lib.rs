@@ -68,6 +68,7 @@ pub use aesp_decode::{
 };
 pub use aesp_fingerprint::Fingerprint;
 pub use aesp_records::{Outer, Slot};
+pub use aesp_values::phones;
 pub use allow::{AllowList, Allowance};
 pub use blobs::{Opened, as_scanned, escaped, with_blobs_decoded};
 pub use covered::{flattened, with_covered};

@@ -180,14 +180,16 @@ impl<'d> Locate<'d> {
         if let Some(earlier) = earlier
             && earlier.count() > 0
         {
-            self.scratch.extend(earlier.find_by_shape(self.detector, leaf.text, &self.scratch));
-            self.scratch.sort_by_key(|hit| hit.start);
-            self.scratch.extend(earlier.find_by_line(self.detector, leaf.text, &self.scratch));
-            self.scratch.sort_by_key(|hit| hit.start);
-            self.scratch.extend(earlier.find_columns(self.detector, leaf.text, &self.scratch));
-            self.scratch.sort_by_key(|hit| hit.start);
-            self.scratch.extend(earlier.find_places(self.detector, leaf.text, &self.scratch));
-            self.scratch.sort_by_key(|hit| hit.start);
+            for find in [
+                Remembered::find_by_shape,
+                Remembered::find_by_line,
+                Remembered::find_columns,
+                Remembered::find_lists,
+                Remembered::find_places,
+            ] {
+                self.scratch.extend(find(earlier, self.detector, leaf.text, &self.scratch));
+                self.scratch.sort_by_key(|hit| hit.start);
+            }
         }
         if !self.scratch.is_empty() && !self.main.evidence.layout.passages.is_empty() {
             self.scratch.extend(hunks::cut_cells(leaf.text, &self.scratch));

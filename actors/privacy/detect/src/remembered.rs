@@ -22,7 +22,7 @@ use std::{
 
 use aesp_decode::words::stands_apart;
 use aesp_fingerprint::{HashKey, next_part, plain_part, whole_number};
-use aesp_values::{everyday::is_distinctive, names};
+use aesp_values::{everyday::is_distinctive, names, phones};
 use ahash::{AHashMap, AHashSet};
 
 use self::{file_names::People, sketches::Sketches};
@@ -152,7 +152,7 @@ impl Remembered {
     }
 
     /// Returns the fingerprints of a finding's value, of that as a file in Windows-1252 has it when it is read as UTF-8, of a name
-    /// without its title, suffix or remark, of an address on one line, and of the distinctive parts of both.
+    /// without its title, suffix or remark, of an address on one line, of a phone number without its country code, and of the distinctive parts of both.
     #[must_use]
     pub fn fingerprints(&self, finding: &Finding) -> Vec<Fingerprint> {
         let bare = if finding.data_type.name == PERSON { names::bare(&finding.value) } else { None };
@@ -161,7 +161,10 @@ impl Remembered {
         let has_lines = finding.data_type.name == "LOCATION" && finding.value.contains('\n');
         let joined = has_lines.then(|| on_one_line(&finding.value));
         let bare = bare.filter(|name| is_distinctive(name));
-        let values = [Some(finding.value.as_str()), bare, damaged.as_deref(), joined.as_deref()];
+        let national =
+            if finding.data_type.name == "PHONE_NUMBER" { phones::national(&finding.value) } else { None };
+        let values =
+            [Some(finding.value.as_str()), bare, damaged.as_deref(), joined.as_deref(), national.as_deref()];
         let parts = parts::of(finding).filter(|part| parts::is_sought_alone(finding, part));
         values.into_iter().flatten().chain(parts).filter_map(|value| self.fingerprint(value)).collect()
     }
@@ -300,7 +303,8 @@ impl Remembered {
         let is_meant = !is_short_word
             || is_exact(written)
             || is_in_file_name(&text[parts.end..])
-            || (index.type_names[value.data_type] == PERSON && self.is_beside_name(index, text, &parts));
+            || (index.type_names[value.data_type] == PERSON
+                && (names::stands_out(text, &parts) || self.is_beside_name(index, text, &parts)));
         is_meant.then_some(parts)
     }
 

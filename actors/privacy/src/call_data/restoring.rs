@@ -147,6 +147,9 @@ fn remedy(value: &str, slot: Slot) -> &'static str {
             "put the token in single quotes; Compose keeps them in a list, so there move the variable to an env_file"
         }
         Slot::Command if fits(Slot::CommandString) => "put the token in double quotes",
+        Slot::SqlString(_) | Slot::SqlCode => {
+            "find the row by another column, such as its id, and copy the value with a subquery; or pass the token as a parameter of its own"
+        }
         _ => "pass the token as an argument or a parameter of its own",
     }
 }

@@ -2,9 +2,9 @@
 //!
 //! | values | modules |
 //! |---|---|
-//! | identifiers | [`checksums`], and [`plausible`] for all that has no check digit |
+//! | identifiers | [`checksums`], [`phones`], and [`plausible`] for all that has no check digit |
 //! | names | [`names`], [`couples`], [`given_names`], [`mailbox`], [`nearby_names`], [`speakers`]; [`places`], [`things`] and [`everyday`] for those of no person |
-//! | lines | [`margins`] |
+//! | lines | [`margins`], [`lists`] |
 //! | keys | [`key_words`], [`languages`] |
 //! | addresses | [`postal`] |
 //! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passwords`], [`passphrases`], [`password_commands`], [`diffs`] |
@@ -21,6 +21,7 @@ pub mod given_names;
 pub mod headers;
 pub mod key_words;
 pub mod languages;
+pub mod lists;
 pub mod mailbox;
 pub mod margins;
 pub mod masks;
@@ -30,6 +31,7 @@ pub mod passphrases;
 pub mod password_commands;
 pub mod passwords;
 pub mod patterns;
+pub mod phones;
 pub mod places;
 pub mod plausible;
 pub mod postal;

@@ -1,8 +1,10 @@
 //! Reads the parts of a person's name.
 
+use std::ops::Range;
+
 use aesp_records::is_among;
 
-use crate::{captions, everyday, places, plausible};
+use crate::{captions, couples, everyday, places, plausible};
 
 #[rustfmt::skip]
 const TITLES: [&str; 29] = [
@@ -132,6 +134,30 @@ pub fn is_surname_under(key: &str, value: &str) -> bool {
         && !places::names_place(value)
 }
 
+/// Returns whether a word that spells a name in another letter case is likely to be that name: it is in capitals, or all of a cell.
+pub fn stands_out(text: &str, word: &Range<usize>) -> bool {
+    const MIN_LETTERS: usize = 4;
+    const BORDERS: [char; 7] = [',', ';', '\t', '\'', '"', '\r', '\n'];
+    let written = &text[word.clone()];
+    let after = &text[word.end..];
+    let is_cell =
+        text[..word.start].ends_with(BORDERS) && after.starts_with(BORDERS) && !after[1..].starts_with(':');
+    let is_constant = after.trim_start_matches(' ').starts_with(['=', '_']);
+    let is_in_capitals = !written.contains(char::is_lowercase) && !is_constant;
+    written.chars().count() >= MIN_LETTERS && (is_cell || is_in_capitals)
+}
+
+/// Returns whether a value addresses a household: `Mr & Mrs Uren`, `The Vosper Family`.
+pub fn is_household(value: &str) -> bool {
+    let family = value.strip_suffix(" Family").map(|name| name.trim_start_matches("The "));
+    match family.or(value.strip_prefix("Familie ")) {
+        Some(surname) => surname.starts_with(char::is_uppercase) && plausible::name(surname),
+        None => {
+            value.split_once(' ').is_some_and(|(first, _)| is_title(first)) && couples::name_or_couple(value)
+        }
+    }
+}
+
 /// Returns whether a value is one word that begins in lower case.
 pub fn is_written_as_login(value: &str) -> bool {
     value.starts_with(|first: char| first.is_ascii_lowercase()) && !value.contains(' ')
@@ -139,7 +165,8 @@ pub fn is_written_as_login(value: &str) -> bool {
 
 /// In source code, one word such as `root`, `TestUserName` or `typing.Any` is a login or an identifier. So is `web-shop`.
 pub fn is_written_as_name(literal: &str) -> bool {
-    if captions::is_slug(literal) || literal == "Default" {
+    let is_numbered_slug = literal.contains('-') && captions::is_slug(&literal.replace(char::is_numeric, ""));
+    if captions::is_slug(literal) || is_numbered_slug || literal == "Default" {
         return false;
     }
     if !literal.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'.') {
@@ -159,8 +186,8 @@ pub fn leading_list(text: &str) -> Option<&str> {
     let mut end = 0;
     for item in line.split(',') {
         let spaces = item.len() - item.trim_start().len();
-        let name = crate::couples::leading(item.trim()).trim_end_matches('.');
-        if !crate::couples::full_name_or_couple(name) {
+        let name = couples::leading(item.trim()).trim_end_matches('.');
+        if !couples::full_name_or_couple(name) {
             break;
         }
         count += 1;

@@ -78,6 +78,12 @@ pub fn is_distinct_postcode(value: &str) -> bool {
     value.starts_with(char::is_uppercase) && value.contains(' ') && is_postcode(value)
 }
 
+/// Returns whether a value may end with a British postcode. [`has_house`] then needs no key.
+#[inline]
+pub fn ends_with_distinct_postcode(value: &str) -> bool {
+    matches!(value.as_bytes(), [.., b' ', b'0'..=b'9', b'A'..=b'Z', b'A'..=b'Z'])
+}
+
 /// Returns whether all of a value is an address that has a street.
 pub fn is_address(value: &str) -> bool {
     if value.len() > MAX_BYTES || !value.contains(' ') || !plausible::has_digit(value) {

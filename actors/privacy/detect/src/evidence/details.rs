@@ -66,7 +66,8 @@ impl<'d> Evidence<'d> {
         };
         let is_open = is_untyped || (self.detector.remembered.is_some() && is_alias());
         let may_name_person = is_open
-            || (key.weak.is_some_and(|rule| rule.row.name == "PERSON") && scope.parent.role != Role::Thing);
+            || ((key.role == Role::Person || key.weak.is_some_and(|rule| rule.row.name == "PERSON"))
+                && scope.parent.role != Role::Thing);
         if may_name_person && self.is_remembered_name(Self::key_text(&self.labels, scope, leaf), leaf) {
             let kind = if is_open { Kind::Remembered } else { Kind::RememberedField };
             self.doubt(scope, whole(&builtin.person), kind, leaf);
@@ -81,7 +82,11 @@ impl<'d> Evidence<'d> {
             }
         }
         let is_home = is_home(key, Self::key_text(&self.labels, scope, leaf));
-        let is_address = if is_home { postal::has_house } else { postal::is_address };
+        let is_address = if is_home || postal::ends_with_distinct_postcode(leaf.text) {
+            postal::has_house
+        } else {
+            postal::is_address
+        };
         if !(is_untyped || key.role == Role::Person) || !is_address(leaf.text) {
             return false;
         }

@@ -206,6 +206,9 @@ impl<'d> Evidence<'d> {
         {
             return;
         }
+        if settled.is_none() && rule.row.name == "PERSON" && names::is_household(leaf.text) {
+            return self.doubt_whole(scope, rule, Kind::FullName, leaf);
+        }
         Scan::new(self.detector, leaf.text, &mut self.scratch).value(
             rule,
             0,

@@ -7,6 +7,7 @@ use std::{ops::Range, sync::Arc};
 use aesp_records::{HeadlessTable, table_around};
 use aesp_values::{
     everyday::{is_distinctive, is_stand_in},
+    lists,
     masks::is_masked,
     names, plausible,
 };
@@ -159,11 +160,59 @@ impl Remembered {
                 floor = table.end;
                 if is_headless(text, &table, hits) {
                     self.add_columns(detector, text, &table.rows, &mut found);
+                } else if !table.may_be_prose {
+                    self.add_names_below_header(detector, text, &table.rows[1..], &mut found);
                 }
             }
         }
         found.retain(|cell| !overlaps(hits, &(cell.start..cell.end)));
         found
+    }
+
+    /// Returns the items of a text's lists of hidden names or towns, apart from its hits, which are in order.
+    pub(crate) fn find_lists<'d>(
+        &self,
+        detector: &'d Detector,
+        text: &str,
+        hits: &[Hit<'d>],
+    ) -> Vec<Hit<'d>> {
+        let with_type = |item: Range<usize>| Some((self.type_of_cell(detector, &text[item.clone()])?, item));
+        let hidden = Vec::from_iter(lists::capitalised_items(text).filter_map(with_type));
+        let mut found = Vec::new();
+        for data_type in [&detector.builtin.person, &detector.builtin.location] {
+            let members = hidden.iter().filter(|(own, _)| *own == data_type).map(|(_, item)| item.clone());
+            let items = lists::in_runs(text, &Vec::from_iter(members));
+            found.extend(
+                items.into_iter().filter(|item| !overlaps(hits, item)).map(|item| cell_hit(item, data_type)),
+            );
+        }
+        found
+    }
+
+    /// Adds the hidden names in columns that are half made of such. No reader takes a table without known keys.
+    fn add_names_below_header<'d>(
+        &self,
+        detector: &'d Detector,
+        text: &str,
+        rows: &[Vec<Range<usize>>],
+        found: &mut Vec<Hit<'d>>,
+    ) {
+        let person = &detector.builtin.person;
+        let is_name = |cell: &&Range<usize>| {
+            let value = &text[(*cell).clone()];
+            value.starts_with(char::is_uppercase)
+                && !plausible::date_part(value)
+                && self.is_hidden_name(value)
+        };
+        for column in 0..rows.first().map_or(0, Vec::len) {
+            let names = Vec::from_iter(rows.iter().map(|row| &row[column]).filter(is_name));
+            if names.len() > 1 && 2 * names.len() >= rows.len() {
+                let hits = names
+                    .iter()
+                    .map(|cell| Hit::new(cell.start, cell.end, person, CONFIDENCE, Basis::Remembered));
+                found.extend(hits.map(|hit| Hit { is_certain: false, ..hit }));
+            }
+        }
     }
 
     fn add_columns<'d>(
@@ -186,11 +235,15 @@ impl Remembered {
             for row in filled {
                 let cell = &rows[row][column];
                 let data_type = types[row][column].unwrap_or(known[0]);
-                let hit = Hit::new(cell.start, cell.end, data_type, CONFIDENCE, Basis::Remembered);
-                found.push(Hit { is_certain: false, ..hit });
+                found.push(cell_hit(cell.clone(), data_type));
             }
         }
     }
+}
+
+/// Returns a hit that isn't sought elsewhere.
+pub(super) fn cell_hit(cell: Range<usize>, data_type: &Arc<DataType>) -> Hit<'_> {
+    Hit { is_certain: false, ..Hit::new(cell.start, cell.end, data_type, CONFIDENCE, Basis::Remembered) }
 }
 
 fn is_initial(word: &str) -> bool {

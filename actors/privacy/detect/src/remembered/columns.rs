@@ -7,14 +7,11 @@ use aesp_values::{masks::is_masked, plausible};
 use ahash::AHashSet;
 
 use super::{
-    CONFIDENCE, Remembered,
-    cells::{BY_HEADING, overlaps},
+    Remembered,
+    cells::{BY_HEADING, cell_hit, overlaps},
     lines,
 };
-use crate::{
-    DataType, Detector,
-    hit::{Basis, Hit},
-};
+use crate::{DataType, Detector, hit::Hit};
 
 /// How many of a row's numbers are tried in another grouping.
 const MAX_REGROUPED: usize = 8;
@@ -98,8 +95,7 @@ impl Remembered {
             let Some(data_type) = types.min_by_key(|data_type| &data_type.name) else { continue };
             for cell in table.iter().map(|row| &row.cells[column]) {
                 if plausible::present(&text[cell.clone()]) && !is_masked(&text[cell.clone()]) {
-                    let hit = Hit::new(cell.start, cell.end, data_type, CONFIDENCE, Basis::Remembered);
-                    found.push(Hit { is_certain: false, ..hit });
+                    found.push(cell_hit(cell.clone(), data_type));
                 }
             }
         }

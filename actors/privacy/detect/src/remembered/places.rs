@@ -2,11 +2,8 @@
 
 use std::ops::Range;
 
-use super::{CONFIDENCE, PERSON, Remembered};
-use crate::{
-    Detector,
-    hit::{Basis, Hit},
-};
+use super::{PERSON, Remembered, cells::cell_hit};
+use crate::{Detector, hit::Hit};
 
 /// How far after its street an address ends at most.
 const MAX_BYTES: usize = 96;
@@ -37,9 +34,7 @@ impl Remembered {
             if places.is_empty() && (hit.is_location() || hit.data_type.name == PERSON) {
                 places = town_in_line(text, after, is_place);
             }
-            let as_hit =
-                |span: Range<usize>| Hit::new(span.start, span.end, location, CONFIDENCE, Basis::Remembered);
-            found.extend(places.into_iter().map(|span| Hit { is_certain: false, ..as_hit(span) }));
+            found.extend(places.into_iter().map(|span| cell_hit(span, location)));
         }
         found
     }

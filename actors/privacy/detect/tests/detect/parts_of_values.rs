@@ -104,3 +104,56 @@ fn a_hidden_town_stays_hidden_in_the_line_of_a_name() {
     ];
     check_marked(&texts, later);
 }
+
+#[test]
+fn an_everyday_surname_is_found_under_a_role_and_in_a_column_of_hidden_names() {
+    let later = after("last_name,email\nSmith,a@post.example\nBrown,b@post.example\nKing,c@post.example\n");
+    let texts = [
+        "[{'customer': '«PERSON Brown»', 'n': 1}, {'customer': '«PERSON King»', 'n': 2}]",
+        "[{'buyer': '«PERSON Brown»', 'total': 1}, {'buyer': '«PERSON Smith»', 'total': 2}]",
+        "[{'owner': '«PERSON King»'}]",
+        "id,who\n1,«PERSON Smith»\n2,«PERSON Brown»\n3,«PERSON King»\n4,nobody\n",
+        "who,n,shade\n«PERSON Smith»,1,Brown\nnone,2,Purple\nnone,3,Teal\n",
+    ];
+    check_marked(&texts, later);
+}
+
+#[test]
+fn a_short_name_is_found_in_capitals_and_as_a_cell() {
+    let later = after("last_name,email\nVosper,a@post.example\n");
+    check_marked(
+        &["Paid by «PERSON VOSPER» today", "[{'lower(x)': '«PERSON vosper»'}]", "the vosper branch"],
+        later,
+    );
+}
+
+#[test]
+fn a_phone_number_is_found_without_its_country_code() {
+    let later = after("id,phone\n1,+44 20 7946 0501\n2,+1 415 555 0132\n");
+    check_marked(&["ref «PHONE_NUMBER 02079460501»", "ref «PHONE_NUMBER 4155550132»"], later);
+}
+
+#[test]
+fn a_list_of_hidden_names_or_towns_is_masked_in_any_layout() {
+    let later = after(
+        "last_name,email,city\nWu,a@post.example,Leeds\nBrown,b@post.example,Bath\nKing,c@post.example,York\n",
+    );
+    let layouts = [
+        "- §\n",
+        "1. **§**: 4 orders\n",
+        "§\n",
+        "- x: §\n  n: 1\n",
+        "<title>§</title>\n",
+        "§,7\n",
+        "§; ",
+        "{'group': '§'}, ",
+    ];
+    for (data_type, values) in [("PERSON", ["Wu", "Brown", "King"]), ("LOCATION", ["Leeds", "Bath", "York"])]
+    {
+        for layout in layouts {
+            let items = values.map(|value| layout.replace('§', &format!("«{data_type} {value}»")));
+            check_marked(&[&items.concat()], &later);
+        }
+    }
+    check_marked(&["- Brown\n- Purple\n- King size\n", "Bath, York"], later);
+}

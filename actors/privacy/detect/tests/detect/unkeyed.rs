@@ -171,3 +171,29 @@ fn a_size_and_a_help_text_are_no_numbers() {
         "phone: We'll text you a 6-digit code\n",
     ]);
 }
+
+#[test]
+fn households_and_houses_without_a_number_count_in_their_columns() {
+    check_texts(&[
+        "Name,Address\n«PERSON The Vosper Family»,«LOCATION 1 Fore St»\n«PERSON Mr & Mrs Uren»,«LOCATION 2 Fore St»\n«PERSON Hedra Trew»,«LOCATION 3 Fore St»\n",
+        "Email,Where should we send it?\n«EMAIL_ADDRESS c@post.example»,\"«LOCATION Rose Cottage, Zennor TR26 3BY»\"\n",
+    ]);
+}
+
+#[test]
+fn a_cell_too_many_exposes_no_name() {
+    check_texts(&[
+        "id,first_name,last_name,email\n1,«PERSON Ann»,«PERSON Trew»,«EMAIL_ADDRESS a@post.example»\n2,«PERSON Mary»,«PERSON Jo»,«PERSON Uren»,«EMAIL_ADDRESS c@post.example»\n",
+        "email,first_name,last_name\n«EMAIL_ADDRESS a@post.example»,«PERSON Ann»,«PERSON Trew»\n«EMAIL_ADDRESS e@post.example»,,«PERSON Cy»,«PERSON Vosper»\n",
+    ]);
+}
+
+#[test]
+fn abbreviated_labels_and_a_guests_address_are_read() {
+    check_texts(&[
+        "Soc. Sec. No.,Soc Sec #,Driver Lic #\n«US_SSN 536904388»,«US_SSN 536904387»,«US_DRIVER_LICENSE D1234567»\n",
+        "N.I. Number: «UK_NINO JG 10 37 59 A»\n",
+        "Guest «EMAIL_ADDRESS ebrel.jewell_post.example#EXT#@corp.example» was added",
+        "const classes = { firstName: \"col-span-2\", lastName: \"col-md-6\" };\n",
+    ]);
+}

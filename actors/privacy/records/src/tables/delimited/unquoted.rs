@@ -78,6 +78,9 @@ impl Model {
         if let Some(reading) = self.with_bars_in_code(row, lines.text) {
             return vec![reading];
         }
+        if let Some(reading) = self.without_surplus(row) {
+            return vec![reading];
+        }
         if self.fits(row) {
             return Vec::new();
         }
@@ -162,6 +165,28 @@ impl Model {
             let fits = !content.text.contains(' ') && self.misfits(&cells) == 0;
             fits.then(|| Row { span: row.span.clone(), cells })
         })
+    }
+
+    /// Returns a row of one cell too many without the first cell that it can spare, if that brings a word under a known key.
+    fn without_surplus<'t>(&self, row: &Row<'t>) -> Option<Row<'t>> {
+        let width = self.sorts.len();
+        // Without an intact row, the surplus may be a column of row labels.
+        let has_model = self.sorts.iter().any(|sort| *sort != Sort::Empty);
+        if !has_model || row.cells.len() != width + 1 || width > MAX_SPREAD_COLUMNS {
+            return None;
+        }
+        let is_lost = |column: usize| {
+            let text = row.cells[column].text();
+            let has_own_place = column < width && self.differs(column, &row.cells[column]) == 0;
+            !has_own_place
+                && !self.free[column - 1]
+                && Sort::of(text) == Sort::Words
+                && text.starts_with(char::is_uppercase)
+        };
+        let lost = (1..=width).find(|column| is_lost(*column))?;
+        let mut readings = (0..lost).map(|spared| [&row.cells[..spared], &row.cells[spared + 1..]].concat());
+        let cells = readings.find(|cells| self.misfits(cells) == 0)?;
+        Some(Row { span: row.span.clone(), cells })
     }
 
     /// Cuts a line of two rows, whose line break is lost, after the first. Returns the second. Both get the cell in which they meet.

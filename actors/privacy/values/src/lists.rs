@@ -1,0 +1,40 @@
+//! Finds lists of known names or places in any layout: bullets, a column, a joined string.
+
+use std::ops::Range;
+
+use ahash::AHashSet;
+
+use crate::{everyday, margins, plausible};
+
+const SEPARATORS: [char; 13] = [',', ';', '|', '\t', '\n', ':', '"', '\'', '<', '>', '(', ')', '*'];
+const MAX_ITEM_BYTES: usize = 48;
+/// How far an item stands from the one before it at most.
+const MAX_GAP_BYTES: usize = 96;
+/// Fewer different items are together by chance.
+const MIN_ITEMS: usize = 3;
+
+/// Returns those of some items, which are in order, that stand in a run of several different ones.
+pub fn in_runs(text: &str, members: &[Range<usize>]) -> Vec<Range<usize>> {
+    let is_list = |run: &&[Range<usize>]| {
+        AHashSet::from_iter(run.iter().map(|item| &text[item.clone()])).len() >= MIN_ITEMS
+    };
+    let runs = members.chunk_by(|item, next| next.start - item.end <= MAX_GAP_BYTES);
+    runs.filter(is_list).flatten().cloned().collect()
+}
+
+/// Returns what stands between a text's separators, without bullets and numbers, if it begins with a capital.
+pub fn capitalised_items(text: &str) -> impl Iterator<Item = Range<usize>> {
+    let mut next = 0;
+    text.split(SEPARATORS).filter_map(move |piece| {
+        let end = next + piece.len();
+        next = end + 1;
+        let is_mark = |sign: char| sign.is_ascii_digit() || "-#. ".contains(sign);
+        let rest = margins::content(piece, true).trim_start_matches(is_mark);
+        let item = rest.trim_ascii_end();
+        let may_be_item = item.len() <= MAX_ITEM_BYTES
+            && item.starts_with(char::is_uppercase)
+            && !plausible::date_part(item)
+            && !everyday::is_stand_in(item);
+        may_be_item.then(|| end - rest.len()..end - rest.len() + item.len())
+    })
+}

@@ -1,0 +1,35 @@
+//! The parts of an international phone number.
+
+/// The country codes of two digits. Those that begin with 1 or 7 have one, and all others three. Source: ITU-T E.164.
+const SHORT_CODES: &str = "20 27 30 31 32 33 34 36 39 40 41 43 44 45 46 47 48 49 51 52 53 54 55 56 57 58 60 61 62 63 64 65 66 81 82 84 86 90 91 92 93 94 95 98";
+/// Where a zero after the country code makes another number, or none: North America, Italy, San Marino and four African plans.
+const WITHOUT_TRUNK_ZERO: [&str; 7] = ["1", "39", "378", "225", "229", "241", "242"];
+/// No number with its country code is shorter.
+const MIN_DIGITS: usize = 9;
+
+/// Splits at least three digits into the country code and the rest.
+pub fn split_country_code(digits: &str) -> (&str, &str) {
+    let length = if digits.starts_with(['1', '7']) {
+        1
+    } else if SHORT_CODES.split(' ').any(|code| digits.starts_with(code)) {
+        2
+    } else {
+        3
+    };
+    digits.split_at(length)
+}
+
+/// Returns whether a country's national numbers begin with a zero that its international ones lack.
+pub fn has_trunk_zero(code: &str) -> bool {
+    !WITHOUT_TRUNK_ZERO.contains(&code)
+}
+
+/// Returns the digits of an international number as its own country writes them.
+pub fn national(number: &str) -> Option<String> {
+    let digits = String::from_iter(number.strip_prefix('+')?.chars().filter(char::is_ascii_digit));
+    if digits.len() < MIN_DIGITS || number.contains(char::is_alphabetic) {
+        return None;
+    }
+    let (code, rest) = split_country_code(&digits);
+    Some(if has_trunk_zero(code) { format!("0{}", rest.trim_start_matches('0')) } else { rest.to_owned() })
+}
