@@ -194,11 +194,7 @@ impl Hold {
                 if let Some(warning) = aesp_privacy::identifier_warning(&subject) {
                     ctx.console.note(&warning)?;
                 }
-                if !subject.is_empty() {
-                    ctx.console.note(
-                        "The hold keeps whole results. Until it is released, it blocks the erasure of everybody who is in one with this subject.",
-                    )?;
-                }
+                let is_on_subject = !subject.is_empty();
                 let request = v1::PlaceLegalHoldRequest {
                     tenant_id,
                     principal_id: principal,
@@ -207,7 +203,13 @@ impl Hold {
                     to_ms: to.unwrap_or_default(),
                     reason,
                 };
-                ctx.show("LegalHold", retention.place_legal_hold(request).await?)
+                let hold = retention.place_legal_hold(request).await?;
+                if is_on_subject {
+                    ctx.console.note(
+                        "The hold keeps whole results. Until it is released, it blocks the erasure of everybody who is in one with this subject.",
+                    )?;
+                }
+                ctx.show("LegalHold", hold)
             }
             Self::Release { hold_id, reason } => {
                 let request = v1::ReleaseLegalHoldRequest { tenant_id, hold_id, reason };
