@@ -89,6 +89,8 @@ pub(crate) fn has_different_names<'a>(names: impl IntoIterator<Item = &'a str>) 
 #[derive(Default)]
 struct Record {
     has_address: bool,
+    /// Whether that is certainly its person's. One in running text may be anybody's.
+    has_own_address: bool,
     names: BTreeSet<String>,
     /// Of the records that can only be about one person, as are the years.
     whole_names: BTreeSet<String>,
@@ -102,6 +104,7 @@ type Records = BTreeMap<Vec<PrincipalId>, Record>;
 struct Person<'a> {
     identifiers: &'a [PrincipalId],
     address: Option<PrincipalId>,
+    has_own_address: bool,
     name: NameWords,
     is_readable: bool,
 }
@@ -117,7 +120,7 @@ impl Person<'_> {
         } else if self.name.is_full() && other.name.is_full() {
             self.name.differs_from(&other.name)
         } else {
-            self.address.is_some() && other.address.is_some()
+            self.has_own_address && other.has_own_address
         }
     }
 }
@@ -146,6 +149,7 @@ pub async fn check_one_person(
             for (owners, part) in found {
                 let record = records.entry(owners).or_default();
                 record.has_address |= part.has_address;
+                record.has_own_address |= part.has_own_address;
                 record.is_readable |= part.is_readable;
                 record.names.extend(part.names);
                 record.whole_names.extend(part.whole_names);
@@ -185,6 +189,7 @@ async fn read_records(
         let value = row.value.open::<String>(tx, tenant, &encode(key)).await?;
         let record = records.entry(owners).or_default();
         record.has_address |= row.data_type == "EMAIL_ADDRESS";
+        record.has_own_address |= row.data_type == "EMAIL_ADDRESS" && row.certain > 0;
         record.is_readable |= value.is_some();
         if is_name(&row.data_type) {
             record.names.extend(value.as_deref().map(str::to_lowercase));
@@ -228,6 +233,7 @@ fn are_several_people(records: &Records) -> bool {
         people.push(Person {
             identifiers: owners,
             address: if record.has_address { owners.first().copied() } else { None },
+            has_own_address: record.has_own_address,
             name: NameWords::of(names),
             is_readable: record.is_readable,
         });

@@ -185,6 +185,7 @@ impl<'d> Locate<'d> {
                 Remembered::find_by_line,
                 Remembered::find_columns,
                 Remembered::find_lists,
+                Remembered::find_lone_cells,
                 Remembered::find_places,
             ] {
                 self.scratch.extend(find(earlier, self.detector, leaf.text, &self.scratch));

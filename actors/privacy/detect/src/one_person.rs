@@ -12,15 +12,17 @@ use std::{
 
 use aesp_values::key_words::next_word;
 
-use crate::{Finding, keys::MAX_KEY_BYTES, qualifier::hash};
+use crate::{Finding, keys::MAX_KEY_BYTES, qualifier::hash, rule::is_among};
 
 /// Words of keys that say what a value is, and nothing about whose it is.
 const PLAIN_WORDS: &str = "first last middle full given family maiden display legal preferred name surname forename firstname lastname \
     fullname fn e mail email phone phones telephone tel mobile cell fax home work number no nr id code date of birth birthdate birthday dob \
-    bday address addresses street line city town postal post postcode zip zipcode house card cards credit iban bank ip ssn social security \
+    bday address addresses street line city town postal post postcode zip zipcode house card cards credit iban bank account ip ssn social security \
     national tax passport vorname nachname geburtsdatum telefon adresse anschrift strasse straße plz ort voornaam achternaam naam \
     geboortedatum telefoon adres nom prenom prénom de naissance téléphone nombre apellido apellidos fecha nacimiento correo telefono teléfono";
 static PLAIN: LazyLock<HashSet<u32>> = LazyLock::new(|| PLAIN_WORDS.split(' ').map(hash).collect());
+const GIVEN_WORDS: [&str; 8] =
+    ["first", "firstname", "middle", "given", "forename", "vorname", "voornaam", "prénom"];
 /// The keys of an address whose number counts lines, and not people.
 const LINES: [&str; 3] = ["address", "line", "addressline"];
 /// How much longer than its value a field can be, for quotes and their escapes.
@@ -35,6 +37,8 @@ pub(crate) struct Path {
     field: u32,
     /// Of the words that may name somebody, and the places in lists of records; 0 if there are none.
     party: u32,
+    /// Whether the last key asks for given names, of which a person may have several.
+    is_given_name: bool,
 }
 
 /// A member or an item.
@@ -53,7 +57,8 @@ impl Path {
         let number = name.bytes().filter(u8::is_ascii_digit).map(u32::from).fold(0, mix);
         let letters = hash(name);
         let party = if number != 0 && counts_people(name) { mix(party, number) } else { party };
-        Self { field: mix(letters, number), party }
+        let is_given_name = next_word(name).is_some_and(|(first, _)| is_among(&GIVEN_WORDS, first));
+        Self { field: mix(letters, number), party, is_given_name }
     }
 }
 
@@ -66,13 +71,13 @@ impl Field {
     pub(crate) fn with_id(id: u64, span: Range<usize>) -> Self {
         Self {
             span,
-            path: Path { field: 0, party: id.to_le_bytes().map(u32::from).into_iter().fold(0, mix) },
+            path: Path { party: id.to_le_bytes().map(u32::from).into_iter().fold(0, mix), ..Path::default() },
         }
     }
 
     /// A list's item. The items of a list of plain values all have the position 0.
     pub(crate) fn item(position: usize, span: Range<usize>) -> Self {
-        Self { span, path: Path { field: 0, party: u32::try_from(position).unwrap_or(u32::MAX) } }
+        Self { span, path: Path { party: u32::try_from(position).unwrap_or(u32::MAX), ..Path::default() } }
     }
 }
 
@@ -134,7 +139,8 @@ fn values(mut fields: Vec<Field>, findings: &[Finding]) -> Vec<Value<'_>> {
         while let Some(Field { span, path }) = fields.next_if(|field| field.span.start <= start) {
             if span.end > start {
                 let outer = open.last().map(|field| field.path).unwrap_or_default();
-                let path = Path { field: mix(outer.field, path.field), party: mix(outer.party, path.party) };
+                let path =
+                    Path { field: mix(outer.field, path.field), party: mix(outer.party, path.party), ..path };
                 open.push(Field { span, path });
             }
         }
@@ -171,11 +177,10 @@ fn has_one_of_each(values: &[&Value<'_>]) -> bool {
 
 /// Returns whether there is one surname at most, and each full name has all the other names in it.
 fn has_one_name(values: &[&Value<'_>]) -> bool {
-    let findings = values.iter().map(|value| value.finding);
-    let names: Vec<&Finding> = findings.filter(|finding| finding.data_type.name == "PERSON").collect();
-    names.iter().all(|name| {
-        let is_full = !name.is_surname && name.value.contains(' ');
-        let must_have = |other: &&&Finding| is_full || (name.is_surname && other.is_surname);
-        names.iter().filter(must_have).all(|other| name.value.contains(&other.value))
+    let names = || values.iter().filter(|value| value.finding.data_type.name == "PERSON");
+    names().all(|Value { finding: name, path, .. }| {
+        let is_full = !name.is_surname && !path.is_given_name && name.value.contains(' ');
+        let must_have = |other: &&Finding| is_full || (name.is_surname && other.is_surname);
+        names().map(|value| value.finding).filter(must_have).all(|other| name.value.contains(&other.value))
     })
 }

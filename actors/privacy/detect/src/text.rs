@@ -229,7 +229,9 @@ impl<'d, 't> Scan<'d, 't> {
     ) -> Option<usize> {
         loop {
             let value = self.text.get(start..end)?;
-            if stands_apart(self.bytes, start, end) && (rule.row.check)(value) {
+            let ends_in_hour = matches!(self.bytes[end..], [b':', b'0'..=b'5', b'0'..=b'9', ..])
+                && matches!(value.as_bytes(), [.., b' ', _] | [.., b' ', b'0'..=b'2', _]);
+            if stands_apart(self.bytes, start, end) && !ends_in_hour && (rule.row.check)(value) {
                 return Some(end);
             }
             let shorter = pattern.find(&value.as_bytes()[..value.rfind(' ')?]);

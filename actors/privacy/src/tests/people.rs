@@ -376,3 +376,15 @@ async fn the_body_of_her_mail_to_a_function_is_erased_with_her() {
     fixture.erase(ADA).await.unwrap();
     assert!(!fixture.reverses(SESSION, &phone).await);
 }
+
+#[tokio::test]
+async fn an_address_in_running_text_makes_no_number_shared() {
+    let fixture = Fixture::new().await;
+    fixture.tokenized(SESSION, &json!({ "last_name": "Byron", "email": ADA, "phone": PHONE })).await;
+    fixture
+        .tokenized(SESSION, &json!({ "text": format!("Call from {PHONE}, forwarded to piet@example.org") }))
+        .await;
+    assert!(fixture.is_one_person(PHONE, PHONE).await);
+    fixture.tokenized(SESSION, &json!({ "email": "bob@example.org", "phone": PHONE })).await;
+    assert!(!fixture.is_one_person(PHONE, PHONE).await);
+}

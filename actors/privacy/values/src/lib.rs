@@ -5,7 +5,7 @@
 //! | identifiers | [`checksums`], [`phones`], and [`plausible`] for all that has no check digit |
 //! | names | [`names`], [`couples`], [`given_names`], [`mailbox`], [`nearby_names`], [`speakers`]; [`places`], [`things`] and [`everyday`] for those of no person |
 //! | lines | [`margins`], [`lists`] |
-//! | keys | [`key_words`], [`languages`] |
+//! | keys | [`key_words`], [`key_nouns`], [`languages`] |
 //! | addresses | [`postal`] |
 //! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passwords`], [`passphrases`], [`password_commands`], [`diffs`] |
 //! | what only names, describes or hides a value | [`source_code`], [`captions`], [`validation`], [`masks`] |
@@ -19,6 +19,7 @@ pub mod diffs;
 pub mod everyday;
 pub mod given_names;
 pub mod headers;
+pub mod key_nouns;
 pub mod key_words;
 pub mod languages;
 pub mod lists;

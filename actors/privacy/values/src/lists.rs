@@ -1,4 +1,4 @@
-//! Finds lists of known names or places in any layout: bullets, a column, a joined string.
+//! Finds lists of known names or places in any layout: bullets, a column, a joined string, a cell on each line.
 
 use std::ops::Range;
 
@@ -36,5 +36,24 @@ pub fn capitalised_items(text: &str) -> impl Iterator<Item = Range<usize>> {
             && !plausible::date_part(item)
             && !everyday::is_stand_in(item);
         may_be_item.then(|| end - rest.len()..end - rest.len() + item.len())
+    })
+}
+
+/// Returns the values without keys that are all of a line, in quotes or in a cell of HTML, as an excerpt of an indented table has them.
+pub fn lone_cells(text: &str) -> impl Iterator<Item = Range<usize>> {
+    let mut end = 0;
+    text.split_inclusive('\n').filter_map(move |line| {
+        end += line.len();
+        let content = margins::content(line, true);
+        let written = content.trim_ascii_end().trim_end_matches(',');
+        let (rest, closer) = match written.as_bytes() {
+            [b'"' | b'\'', ..] => (&written[1..], &written[..1]),
+            _ => (written.strip_prefix("<td")?.split_once('>')?.1, "</td>"),
+        };
+        let value = rest
+            .strip_suffix(closer)
+            .filter(|value| value.len() <= MAX_ITEM_BYTES && !value.contains(closer))?;
+        let start = end - content.len() + written.len() - rest.len();
+        Some(start..start + value.len())
     })
 }

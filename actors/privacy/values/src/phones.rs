@@ -4,6 +4,12 @@
 const SHORT_CODES: &str = "20 27 30 31 32 33 34 36 39 40 41 43 44 45 46 47 48 49 51 52 53 54 55 56 57 58 60 61 62 63 64 65 66 81 82 84 86 90 91 92 93 94 95 98";
 /// Where a zero after the country code makes another number, or none: North America, Italy, San Marino and four African plans.
 const WITHOUT_TRUNK_ZERO: [&str; 7] = ["1", "39", "378", "225", "229", "241", "242"];
+/// Country codes with the most digits that follow them. Source: the national numbering plans that ITU-T publishes.
+#[rustfmt::skip]
+const LONGEST: [(&str, usize); 22] = [
+    ("7", 10), ("27", 9), ("30", 10), ("31", 9), ("32", 9), ("33", 9), ("34", 9), ("40", 9), ("41", 9), ("44", 10), ("45", 8), ("47", 8), ("48", 9),
+    ("55", 11), ("61", 9), ("65", 8), ("81", 10), ("86", 11), ("90", 10), ("91", 10), ("351", 9), ("420", 9),
+];
 /// No number with its country code is shorter.
 const MIN_DIGITS: usize = 9;
 
@@ -22,6 +28,18 @@ pub fn split_country_code(digits: &str) -> (&str, &str) {
 /// Returns whether a country's national numbers begin with a zero that its international ones lack.
 pub fn has_trunk_zero(code: &str) -> bool {
     !WITHOUT_TRUNK_ZERO.contains(&code)
+}
+
+/// Returns whether an international number is complete at one of its spaces, so that the rest is another number: `+44 113 496 0060 12`.
+pub(crate) fn goes_on(number: &str) -> bool {
+    let is_complete = |head: &str| {
+        let digits = String::from_iter(head.trim_start_matches("00").chars().filter(char::is_ascii_digit));
+        let has_length = |(code, length): &(&str, usize)| {
+            digits.strip_prefix(code).is_some_and(|rest| rest.trim_start_matches('0').len() == *length)
+        };
+        LONGEST.iter().any(has_length)
+    };
+    number.trim_ascii_end().match_indices(' ').any(|(space, _)| is_complete(&number[..space]))
 }
 
 /// Returns the digits of an international number as its own country writes them.

@@ -244,7 +244,10 @@ pub fn international_phone(value: &str) -> bool {
     };
     // `+12.3456789` is a coordinate, and `+44.2079460958` how registrars write phone numbers.
     let is_fraction = number.split_once('.').is_some_and(|(_, rest)| rest.len() < 9 && !rest.contains('.'));
-    lengths.contains(&digits.len()) && !is_fraction && !is_date(number.trim_start_matches('+'))
+    lengths.contains(&digits.len())
+        && !is_fraction
+        && !is_date(number.trim_start_matches('+'))
+        && !crate::phones::goes_on(number)
 }
 
 /// A national number in groups, with a trunk prefix or an area code in brackets.

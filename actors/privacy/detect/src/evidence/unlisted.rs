@@ -3,14 +3,11 @@
 //! Products and places are capitalised too. So besides an identifier in its record, a value needs a key that asks for a name, a common given
 //! name, or a mail address that spells it. Without an identifier, most of its column needs common given names.
 
-use std::sync::LazyLock;
-
-use aesp_values::{given_names::has_given_name, key_words::next_word, places, plausible};
-use ahash::AHashSet;
+use aesp_values::{given_names::has_given_name, key_nouns, key_words::next_word, places, plausible};
 
 use crate::{
     keys::{Keys, MAX_KEY_BYTES, Role},
-    rule::{is_among, list},
+    rule::is_among,
 };
 
 pub(super) const CONFIDENCE: f32 = 0.85;
@@ -20,32 +17,10 @@ const MAX_WORDS: usize = 5;
 const MIN_COMMON_NAMES: usize = 2;
 /// Words of a key that don't say whose name it is.
 const FILLERS: [&str; 8] = ["name", "names", "s", "full", "display", "printed", "text", "value"];
-/// Words that mostly stand for a person. A value of a firm's form still doesn't count.
-const ROLE_WORDS: &str = "who|client|policyholder|accountholder|shareholder|leaseholder|keyholder|homeowner|parent|child|tenant|landlord|donor|\
-    dependent|dependant|witness|claimant|plaintiff|defendant|volunteer|pupil|carer|caregiver|nominee|trustee|heir|referee|signatory|\
-    cosigner|lessee|occupant|interviewer|interviewee|instructor|tutor|coach|mentor|therapist|dentist|surgeon|attorney|lawyer|solicitor|\
-    technician|driver|caller|speaker|player|athlete|bride|groom|husband|wife|sibling|relative|victim|voter|taxpayer";
 /// Forms ask only for the given names of these.
 const RELATIVES: [&str; 7] = ["child", "pupil", "dependent", "dependant", "husband", "wife", "sibling"];
-/// Besides the words of [`Role::Thing`].
-const THING_WORDS: &str = "host|server|machine|computer|device|node|cluster|domain|network|database|db|schema|index|bucket|queue|topic|\
-    folder|directory|dir|path|document|doc|attachment|image|sheet|page|form|template|report|dashboard|view|field|key|tag|type|class|kind|\
-    category|method|function|module|component|library|program|programme|process|step|stage|phase|task|job|workflow|pipeline|action|\
-    activity|operation|rule|policy|role|permission|status|state|level|tier|priority|test|case|suite|scenario|feature|option|setting|\
-    metric|model|make|theme|font|color|colour|style|language|locale|currency|timezone|zone|region|country|county|province|district|\
-    territory|area|city|town|place|location|site|venue|building|room|floor|facility|property|office|branch|warehouse|station|airport|\
-    port|destination|origin|route|school|college|university|institution|hospital|clinic|pharmacy|practice|course|subject|degree|major|\
-    exam|title|position|occupation|profession|designation|division|dept|unit|employer|firm|agency|supplier|manufacturer|carrier|courier|\
-    insurer|provider|issuer|publisher|airline|account|workspace|board|sprint|milestone|deal|opportunity|offer|promotion|coupon|segment|\
-    subscription|membership|contract|fund|charity|club|league|game|book|album|song|track|movie|film|show|series|session|meeting|\
-    conference|survey|goods|article|asset|vehicle|car|vessel|pet|dog|cat|breed|species|drug|medication|medicine|diagnosis|procedure|\
-    treatment|browser|os|platform|system|software|agent|bot|source|medium|environment|resource|instance|container|object|entity|\
-    description|summary|message|comment|note|reason|brand|trading|trade|street|road|card|calendar|connection|integration|skill|award|month";
-/// Those of them that may stand for a person, if the values show it.
+/// Words for things that may stand for a person, if the values show it.
 const AMBIGUOUS_WORDS: [&str; 5] = ["agent", "provider", "account", "supplier", "courier"];
-
-static ROLES: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(ROLE_WORDS).collect());
-static THINGS: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(THING_WORDS).collect());
 
 /// What speaks for a value being a person's name.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -91,14 +66,14 @@ impl Candidate {
         }
         let word = telling_word(key)?;
         let singular = word.strip_suffix('s').unwrap_or(&word);
-        let is_thing = THINGS.contains(word.as_str())
-            || THINGS.contains(singular)
+        let is_thing = key_nouns::is_thing(&word)
+            || key_nouns::is_thing(singular)
             || keys.read(word.as_bytes()).role == Role::Thing;
         let may_be_person = !is_thing || (is_full && AMBIGUOUS_WORDS.contains(&singular));
         if !may_be_person || !plausible::name(value) || value.split(' ').count() > MAX_WORDS {
             return None;
         }
-        let is_role = ROLES.contains(word.as_str()) || ROLES.contains(singular);
+        let is_role = key_nouns::is_role(&word) || key_nouns::is_role(singular);
         Some(Self {
             is_asked_for: (is_full || RELATIVES.contains(&singular)) && !is_thing && (says_name || is_role),
             is_confirmed: has_given_name(value),
@@ -108,7 +83,7 @@ impl Candidate {
 }
 
 pub(super) fn is_about_thing(key: &str) -> bool {
-    key.len() > MAX_KEY_BYTES || telling_word(key).is_some_and(|word| THINGS.contains(word.as_str()))
+    key.len() > MAX_KEY_BYTES || telling_word(key).is_some_and(|word| key_nouns::is_thing(&word))
 }
 
 /// Returns the word of a key that says what it is about, in lower case: the `witness` of `Witness's Full Name` and `Name of witness`.

@@ -27,6 +27,8 @@ const MAX_BYTES: usize = 128;
 const GAPS: [&str; 4] = [", ", ",", " ", "_"];
 /// So many cells show a column's type, as the lines of context in a diff do.
 const ENOUGH_CELLS: usize = 3;
+/// How far the cells of a row lie apart at most, if each has a line.
+const NEAR_BYTES: usize = 256;
 pub(super) const BY_HEADING: [&str; 4] =
     [rule_names::KEY, rule_names::PARENT, rule_names::RECORD, rule_names::COLUMN];
 
@@ -187,6 +189,22 @@ impl Remembered {
             );
         }
         found
+    }
+
+    /// Returns the hidden cells that have a line of their own near a text's hits, which are in order.
+    pub(crate) fn find_lone_cells<'d>(
+        &self,
+        detector: &'d Detector,
+        text: &str,
+        hits: &[Hit<'d>],
+    ) -> Vec<Hit<'d>> {
+        let is_near = |cell: &Range<usize>| {
+            overlaps(hits, &(cell.start.saturating_sub(NEAR_BYTES)..cell.end + NEAR_BYTES))
+        };
+        let cells = lists::lone_cells(text).filter(|cell| is_near(cell) && !overlaps(hits, cell));
+        cells
+            .filter_map(|cell| Some(cell_hit(cell.clone(), self.type_of_cell(detector, &text[cell])?)))
+            .collect()
     }
 
     /// Adds the hidden names in columns that are half made of such. No reader takes a table without known keys.

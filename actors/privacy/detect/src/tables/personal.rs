@@ -35,7 +35,7 @@ pub(super) static ROWS: &[Row] = &[
         .fields("email|email address|email address1|email address2|email address3|mail")
         .examples(&["Write to «ada.b+x@mail.example.org».", "?to=«ada%40example.org»&x=1", "email: «ada@intranet»", "«josé@müller.example»",
             "a@b", "icon@2x.png", "left-pad@1.3.0", "git@git.example:team/repo.git", "a***@example.org"]),
-    PHONE.alone(0.8, r"(?:\+1[ .-]?\(?\d{3}\)?[ .-]?\d{3}[ .-]?\d{4}|\(?\+[1-9]\d{0,16}\)?(?:[ .-]?\(\d{1,5}\) ?\d{1,10})?(?:[ .-]\d{1,12}){0,7}|00[1-9]\d{0,2}(?:[ -]\d{2,8}){2,5})(?: ?(?:x|ext\.? ?)\d{1,6})?")
+    PHONE.alone(0.8, r"(?:\+1[ .-]?\(?\d{3}\)?[ .-]?\d{3}[ .-]?\d{4}|(?:\(\+[1-9]\d{0,3}\)|\+[1-9]\d{0,16})(?:[ .-]?\(\d{1,5}\) ?\d{1,10})?(?:[ .-]\d{1,12}){0,7}|00[1-9]\d{0,2}(?:[ -]\d{2,8}){2,5})(?: ?(?:x|ext\.? ?)\d{1,6})?")
         .check(plausible::international_phone)
         .examples(&["«+44 (0)20 7946 0958»", "«+14155550132»", "«+1 415 555 0132» 24 hours", "«0049 30 901820»", "+0200", "+999 1234 5678", "+48.856613"]),
     PHONE.alone(0.6, r"(?:1[ .-])?(?:\(\d{3}\) ?\d{3}[ .-]?\d{4}|\d{3}-\d{3}-\d{4}|[2-9]\d\d [2-9]\d\d \d{4}|\d{3}\.\d{3}\.\d{4})(?: ?(?:x|ext\.? ?)\d{1,6})?").check(plausible::phone)

@@ -23,6 +23,7 @@ fn hers(file: &str) -> Vec<String> {
 fn a_plain_record_is_one_persons() {
     let files = [
         "first_name,last_name,email,dob\nAda,Byron,a@x.org,1984-03-09\nBob,Yeo,b@x.org,1979-11-02\n",
+        "first_name,last_name,account_number,email,dob\nMary Ann,García López,31014800,a@x.org,1984-03-09\n",
         "Customer name,Customer email,Customer DOB\nAda Byron,a@x.org,1984-03-09\n",
         "name: Ada Byron\nemail: a@x.org\ndob: 1984-03-09\n",
         "| Name | E-mail | Date of birth |\n|---|---|---|\n| Ada Byron | a@x.org | 1984-03-09 |\n",

@@ -157,3 +157,15 @@ fn a_list_of_hidden_names_or_towns_is_masked_in_any_layout() {
     }
     check_marked(&["- Brown\n- Purple\n- King size\n", "Bath, York"], later);
 }
+
+#[test]
+fn an_excerpt_with_a_cell_on_each_line_keeps_its_masks() {
+    let later =
+        after("first_name,last_name,city,zip,password,email\nJo,Park,Bonn,53111,football,a@post.example\n");
+    let texts = [
+        "@@ -7,5 +7,5 @@\n  <td>«EMAIL_ADDRESS a@post.example»</td>\n- <td>basic</td>\n+ <td>gold</td>\n </tr>\n <tr>\n  <td class=\"a\">«PERSON Jo»</td>\n",
+        "   \"«LOCATION Bonn»\",\n   \"«LOCATION 53111»\",\n   \"«PASSWORD football»\",\n   \"«EMAIL_ADDRESS a@post.example»\"\n  ]\n ]\n}",
+        "   \"tennis\",\n   \"football\"\n  ]\n}",
+    ];
+    check_marked(&texts, later);
+}

@@ -197,3 +197,22 @@ fn abbreviated_labels_and_a_guests_address_are_read() {
         "const classes = { firstName: \"col-span-2\", lastName: \"col-md-6\" };\n",
     ]);
 }
+
+#[test]
+fn a_phone_number_takes_neither_the_next_number_nor_a_bracket() {
+    check_texts(&[
+        "missed call from «PHONE_NUMBER +44 113 496 0060» 10:30",
+        "missed call from «PHONE_NUMBER +49 30 901820» 9:05",
+        "missed call from «PHONE_NUMBER 020 7946 0958» 9:05",
+        "call to «PHONE_NUMBER +44 (0)113 496 0060» 12 min",
+        "Ring us («PHONE_NUMBER +44 113 496 0777») or (at «PHONE_NUMBER +441134960778»).",
+        "«PHONE_NUMBER (+44) 113 496 0777» and «PHONE_NUMBER +44 20 7946 09581»",
+    ]);
+}
+
+#[test]
+fn an_apostrophe_of_mysql_hides_no_name() {
+    check_texts(&[
+        "UPDATE people SET last_name='«PERSON O\\'Brien»' WHERE id=3;\nDELETE FROM people WHERE last_name='«PERSON D\\'Arcy»';\n",
+    ]);
+}

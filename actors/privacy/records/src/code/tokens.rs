@@ -201,6 +201,11 @@ impl<'t> Tokens<'t> {
             match self.bytes[at..] {
                 [] => break 0,
                 [b'\n', ..] if !spans_lines => break 0,
+                // MySQL's apostrophe.
+                [b'\\', b'\'', ..] if is_doubled && quote == b'\'' => {
+                    kind = Kind::Text { escapes: Escapes::Backslash, is_formatted };
+                    at += 1;
+                }
                 [b'\\', _, ..] if prefix != b"@" => at += 1,
                 [b'$', b'{', ..] if quote == b'`' => substitutions += 1,
                 [b'}', ..] => substitutions = substitutions.saturating_sub(1),

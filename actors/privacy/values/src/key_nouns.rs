@@ -1,0 +1,39 @@
+//! The nouns of keys that name no type, but say whether a capitalised value is a person's name.
+
+use std::sync::LazyLock;
+
+use ahash::AHashSet;
+
+use crate::patterns::list;
+
+/// Words that mostly stand for a person. A value of a firm's form still doesn't count.
+const ROLE_WORDS: &str = "who|client|policyholder|accountholder|shareholder|leaseholder|keyholder|homeowner|parent|child|tenant|landlord|donor|\
+    dependent|dependant|witness|claimant|plaintiff|defendant|volunteer|pupil|carer|caregiver|nominee|trustee|heir|referee|signatory|\
+    cosigner|lessee|occupant|interviewer|interviewee|instructor|tutor|coach|mentor|therapist|dentist|surgeon|attorney|lawyer|solicitor|\
+    technician|driver|caller|speaker|player|athlete|bride|groom|husband|wife|sibling|relative|victim|voter|taxpayer";
+/// Besides those that the detector's table of keys has.
+const THING_WORDS: &str = "host|server|machine|computer|device|node|cluster|domain|network|database|db|schema|index|bucket|queue|topic|\
+    folder|directory|dir|path|document|doc|attachment|image|sheet|page|form|template|report|dashboard|view|field|key|tag|type|class|kind|\
+    category|method|function|module|component|library|program|programme|process|step|stage|phase|task|job|workflow|pipeline|action|\
+    activity|operation|rule|policy|role|permission|status|state|level|tier|priority|test|case|suite|scenario|feature|option|setting|\
+    metric|model|make|theme|font|color|colour|style|language|locale|currency|timezone|zone|region|country|county|province|district|\
+    territory|area|city|town|place|location|site|venue|building|room|floor|facility|property|office|branch|warehouse|station|airport|\
+    port|destination|origin|route|school|college|university|institution|hospital|clinic|pharmacy|practice|course|subject|degree|major|\
+    exam|title|position|occupation|profession|designation|division|dept|unit|employer|firm|agency|supplier|manufacturer|carrier|courier|\
+    insurer|provider|issuer|publisher|airline|account|workspace|board|sprint|milestone|deal|opportunity|offer|promotion|coupon|segment|\
+    subscription|membership|contract|fund|charity|club|league|game|book|album|song|track|movie|film|show|series|session|meeting|\
+    conference|survey|goods|article|asset|vehicle|car|vessel|pet|dog|cat|breed|species|drug|medication|medicine|diagnosis|procedure|\
+    treatment|browser|os|platform|system|software|agent|bot|source|medium|environment|resource|instance|container|object|entity|\
+    description|summary|message|comment|note|reason|brand|trading|trade|street|road|card|calendar|connection|integration|skill|award|month";
+
+/// Returns whether a noun in lower case mostly stands for a person.
+pub fn is_role(noun: &str) -> bool {
+    static ROLES: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(ROLE_WORDS).collect());
+    ROLES.contains(noun)
+}
+
+/// Returns whether it stands for a thing or a place.
+pub fn is_thing(noun: &str) -> bool {
+    static THINGS: LazyLock<AHashSet<&str>> = LazyLock::new(|| list(THING_WORDS).collect());
+    THINGS.contains(noun)
+}
