@@ -38,7 +38,9 @@ fn refusal(tool: &str, placeholder: &Placeholder) -> Error {
             "stars like those of a partial mask that this account was given, whose value can't be put back"
                 .to_owned()
         }
-        Placeholder::Mask(mask) => format!("the mask {mask}, whose value can't be put back"),
+        Placeholder::Mask(mask) => format!(
+            "the mask {mask}, which this account was given in the last 30 days, and whose value can't be put back"
+        ),
     };
     let remedy = match placeholder {
         Placeholder::Token(_) => {

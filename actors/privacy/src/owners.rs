@@ -12,6 +12,7 @@ mod covers;
 mod earlier;
 mod entries;
 mod events;
+mod file_names;
 mod lists;
 mod ownership;
 mod sides;
@@ -115,6 +116,7 @@ impl Owners {
                         ownership.add_owner(*subject);
                     }
                 }
+                ownership.erase_with_endings(keys, raw, member.finding);
                 owners.values.insert(FindingKey::of(member.finding), ownership);
             }
             if party.owns_record(raw) {

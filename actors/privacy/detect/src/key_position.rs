@@ -1,9 +1,9 @@
 //! Keeps repeated and remembered values out of keys and identifiers. A masked key breaks its file, and shows what the value is.
 
 use aesp_decode::words::{run_end, run_start};
-use aesp_values::source_code;
+use aesp_values::{file_names, source_code};
 
-use crate::{Place, hit::Hit, remembered};
+use crate::{Place, hit::Hit};
 
 /// How far a key, and the blanks around it, reach from a hit.
 const REACH: usize = 64;
@@ -52,7 +52,7 @@ pub(crate) fn is_in_identifier(text: &str, hit: &Hit<'_>) -> bool {
             || ["#", "/", "--", "* ", "\"\"\""].iter().any(|mark| before.contains(mark))
             || after.starts_with(". ")
             || after.starts_with(".\n")
-            || remembered::is_in_file_name(after)
+            || file_names::is_in_file_name(after)
     };
     is_used && !is_text() && aesp_records::is_program(&near[from..])
 }

@@ -17,16 +17,20 @@ mod unescaped;
 use std::{
     fmt,
     ops::Range,
-    sync::{Arc, LazyLock, PoisonError, RwLock, RwLockReadGuard},
+    sync::{Arc, PoisonError, RwLock, RwLockReadGuard},
 };
 
 use aesp_decode::words::stands_apart;
 use aesp_fingerprint::{HashKey, next_part, plain_part, whole_number};
-use aesp_values::{everyday::is_distinctive, names, phones};
+use aesp_values::{
+    everyday::is_distinctive,
+    file_names::{folders, is_in_file_name, stems},
+    names, phones,
+};
 use ahash::{AHashMap, AHashSet};
 
 use self::{file_names::People, sketches::Sketches};
-use crate::{DataType, Detector, Error, Finding, Fingerprint, Hints, Place, error::Budget, rule::list};
+use crate::{DataType, Detector, Error, Finding, Fingerprint, Hints, Place, error::Budget};
 
 /// Below that of any other evidence, which then names the type.
 pub(crate) const CONFIDENCE: f32 = 0.4;
@@ -34,12 +38,9 @@ pub(crate) const CONFIDENCE: f32 = 0.4;
 const LOCKED_BYTES: usize = 64 << 10;
 /// A single word of so many letters is found in any letter case.
 const ANY_CASE_LETTERS: usize = 7;
-const FILE_NAME_BYTES: usize = 64;
 /// How far from a name the other word of that name ends at most.
 const NEIGHBOUR_BYTES: usize = 48;
-const MAX_EXTENSION_BYTES: usize = 4;
 const PERSON: &str = "PERSON";
-const EXTENSIONS: &str = "pdf|doc|docx|odt|rtf|txt|md|csv|xls|xlsx|ods|ppt|pptx|jpg|jpeg|png|gif|heic|tif|tiff|eml|msg|vcf|ics|zip|mp3|mp4";
 
 /// The fingerprints of one session's hidden values. Values may be added while scans run.
 pub struct Remembered {
@@ -248,8 +249,8 @@ impl Remembered {
                 self.find_middle_names(text, &mut found);
                 index = self.read();
             }
-            let folders = index.sketches.is_none().then(|| file_names::folders(text));
-            for stem in file_names::stems(text).chain(folders.into_iter().flatten()) {
+            let folders = index.sketches.is_none().then(|| folders(text));
+            for stem in stems(text).chain(folders.into_iter().flatten()) {
                 let people = People { key: self.key, index: &index };
                 for name in people.find(&text[stem.clone()]) {
                     found(stem.start + name.start..stem.start + name.end, PERSON);
@@ -326,23 +327,6 @@ impl Remembered {
 fn on_one_line(address: &str) -> String {
     let lines = address.lines().map(|line| line.trim().trim_end_matches(','));
     Vec::from_iter(lines.filter(|line| !line.is_empty())).join(", ")
-}
-
-/// Returns whether a document's name goes on with this text, up to its extension.
-pub(crate) fn is_in_file_name(after: &str) -> bool {
-    let after = &after[..after.floor_char_boundary(FILE_NAME_BYTES)];
-    let rest = after.trim_start_matches(|sign: char| sign.is_alphanumeric() || matches!(sign, '_' | '-'));
-    rest.strip_prefix('.').is_some_and(begins_with_extension)
-}
-
-fn begins_with_extension(text: &str) -> bool {
-    /// Every dot of a text is tried, so extensions are compared as numbers.
-    fn packed(extension: &str) -> u32 {
-        extension.bytes().fold(0, |bytes, byte| (bytes << 8) | u32::from(byte.to_ascii_lowercase()))
-    }
-    static KNOWN: LazyLock<Vec<u32>> = LazyLock::new(|| list(EXTENSIONS).map(packed).collect());
-    let length = text.bytes().take(MAX_EXTENSION_BYTES + 1).take_while(u8::is_ascii_alphanumeric).count();
-    (2..=MAX_EXTENSION_BYTES).contains(&length) && KNOWN.contains(&packed(&text[..length]))
 }
 
 impl Detector {

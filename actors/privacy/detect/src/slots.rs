@@ -4,12 +4,14 @@ use std::{cell::OnceCell, collections::HashSet};
 
 use aesp_decode::json::{Leaf, Visitor, walk};
 use aesp_records::{Slot, Vocabulary};
+use serde_json::Value;
 
 use crate::{Detector, Error, Finding, Place, as_scanned, keys::Keys};
 
 /// The arguments in which tools that edit files take the new text.
 const NEW_TEXTS: [&str; 4] = ["/newText", "/new_text", "/new_string", "/new_str"];
 const OLD_TEXTS: [&str; 4] = ["/oldText", "/old_text", "/old_string", "/old_str"];
+const PATHS: [&str; 2] = ["path", "file_path"];
 
 /// The slots of a document's findings. The document is read when the first one is needed.
 pub struct Slots<'a> {
@@ -18,13 +20,21 @@ pub struct Slots<'a> {
     found: OnceCell<Vec<Slot>>,
     /// The values in the old texts of edits, with the names of their slots.
     replaced: OnceCell<HashSet<(&'a str, &'static str)>>,
+    /// The slot that the name of the edited file suggests.
+    by_path: OnceCell<Slot>,
 }
 
 impl<'a> Slots<'a> {
     /// Takes a JSON document and its findings. In plain text every slot is [`Slot::Plain`].
     #[must_use]
     pub fn new(json: &'a [u8], findings: &'a [Finding]) -> Self {
-        Self { json: as_scanned(json, findings), findings, found: OnceCell::new(), replaced: OnceCell::new() }
+        Self {
+            json: as_scanned(json, findings),
+            findings,
+            found: OnceCell::new(),
+            replaced: OnceCell::new(),
+            by_path: OnceCell::new(),
+        }
     }
 
     /// Returns the slot of one of the findings.
@@ -41,17 +51,30 @@ impl<'a> Slots<'a> {
             return Slot::Plain;
         }
         let index = self.findings.partition_point(|other| other.span.start < finding.span.start);
-        self.found.get_or_init(|| self.read()).get(index).copied().unwrap_or(Slot::Plain)
+        let slot = self.found.get_or_init(|| self.read()).get(index).copied().unwrap_or(Slot::Plain);
+        let is_new_piece = slot == Slot::Plain && finding.depth == 1 && is_in(&NEW_TEXTS, finding);
+        if is_new_piece && !self.is_replaced(finding, slot) {
+            *self.by_path.get_or_init(|| self.by_path())
+        } else {
+            slot
+        }
+    }
+
+    fn by_path(&self) -> Slot {
+        let arguments: Value = serde_json::from_slice(self.json).unwrap_or_default();
+        PATHS.iter().find_map(|name| arguments[name].as_str()).map_or(Slot::Plain, Slot::in_file)
     }
 
     /// Returns whether an edit's old text has a finding's value in the same kind of place. The edited file then has it as it was read.
     #[must_use]
     pub fn is_in_edited_file(&self, finding: &Finding) -> bool {
+        self.is_replaced(finding, self.of(finding))
+    }
+
+    fn is_replaced(&self, finding: &Finding, slot: Slot) -> bool {
         let old = self.findings.iter().filter(|other| is_in(&OLD_TEXTS, other));
         let placed = old.map(|other| (other.value.as_str(), self.of(other).name()));
-        self.replaced
-            .get_or_init(|| placed.collect())
-            .contains(&(finding.value.as_str(), self.of(finding).name()))
+        self.replaced.get_or_init(|| placed.collect()).contains(&(finding.value.as_str(), slot.name()))
     }
 
     fn read(&self) -> Vec<Slot> {

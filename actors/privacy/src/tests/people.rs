@@ -388,3 +388,14 @@ async fn an_address_in_running_text_makes_no_number_shared() {
     fixture.tokenized(SESSION, &json!({ "email": "bob@example.org", "phone": PHONE })).await;
     assert!(!fixture.is_one_person(PHONE, PHONE).await);
 }
+
+#[tokio::test]
+async fn her_address_in_a_files_name_is_erased_with_her() {
+    let fixture = Fixture::new().await;
+    let listing = json!({ "text": format!("invoice_2026-03_{ADA}.pdf") });
+    let tokens = fixture.tokenized(SESSION, &listing).await;
+    let token = json!(tokens["text"].as_str().unwrap().trim_end_matches(".pdf"));
+    assert!(fixture.reverses(SESSION, &token).await);
+    fixture.erase(ADA).await.unwrap();
+    assert!(!fixture.reverses(SESSION, &token).await);
+}

@@ -485,3 +485,18 @@ async fn a_refusal_suggests_only_quotes_that_take_the_value() {
         assert!(format!("{refusal:?}").contains(remedy), "{refusal:?}");
     }
 }
+
+#[tokio::test]
+async fn a_piece_of_a_line_is_written_as_the_name_of_its_file_requires() {
+    let fixture = Fixture::new().await;
+    let seen = fixture.read("address,plan\n\"4 Quay St, \"\"A&B\"\"\",gold\n", Action::Tokenize).await;
+    let edit = async |path: &str| {
+        let edits = json!([{ "oldText": "todo", "newText": format!("send to {}", first_token(&seen)) }]);
+        let sent = json!({ "path": path, "edits": edits }).to_string();
+        Some(fixture.restored(SESSION, sent.as_bytes()).await.ok()?["edits"][0]["newText"].take())
+    };
+    assert_eq!(edit("/a/orders.csv").await, None);
+    assert_eq!(edit("/a/orders.json").await.unwrap(), r#"send to 4 Quay St, \"A&B\""#);
+    assert_eq!(edit("/a/orders.xml").await.unwrap(), r#"send to 4 Quay St, "A&amp;B""#);
+    assert_eq!(edit("/a/orders.txt").await.unwrap(), r#"send to 4 Quay St, "A&B""#);
+}

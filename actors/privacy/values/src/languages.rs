@@ -52,7 +52,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("passport", "Passnummer|passaporte|passaporto|paspoort|paszport|paszportu|pasaport|паспорт|паспорта|パスポート|旅券|护照|護照|여권"),
     ("national id", "Ausweisnummer|N° SS|Nº SS|No SS|Num SS|numéro SS|carte d'identité|cédula|documento de identidad|carta d'identità|dowód osobisty|rodné číslo|CPR-nummer|\
         kimlik|TCKN|Sozialversicherungsnummer|SV-Nummer|SV-Nr|СНИЛС|マイナンバー|個人番号|身份证|身份证号|身分證字號|주민등록번호|주민번호"),
-    ("health insurance", "KV-Nummer|KV-Nr|KVNR|Krankenversichertennummer"),
+    ("health insurance", "Vers.-Nr|Versicherten-Nr|KV-Nummer|KV-Nr|KVNR|Krankenversichertennummer"),
     ("tax id", "Steuernummer|numéro fiscal|vergi numarası|ИНН"),
     ("drivers license", "Führerschein|Fuehrerschein|permis de conduire|permiso de conducir|licencia de conducir|rijbewijs|prawo jazdy|\
         運転免許証|驾驶证|운전면허"),

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | identifiers | [`checksums`], [`phones`], and [`plausible`] for all that has no check digit |
 //! | names | [`names`], [`couples`], [`given_names`], [`mailbox`], [`nearby_names`], [`speakers`]; [`places`], [`things`] and [`everyday`] for those of no person |
-//! | lines | [`margins`], [`lists`] |
+//! | layouts | [`margins`], [`lists`], [`file_names`] |
 //! | keys | [`key_words`], [`key_nouns`], [`languages`] |
 //! | addresses | [`postal`] |
 //! | secrets | [`credentials`], [`private_keys`], [`headers`], [`defaults`], [`passwords`], [`passphrases`], [`password_commands`], [`diffs`] |
@@ -17,6 +17,7 @@ pub mod credentials;
 pub mod defaults;
 pub mod diffs;
 pub mod everyday;
+pub mod file_names;
 pub mod given_names;
 pub mod headers;
 pub mod key_nouns;

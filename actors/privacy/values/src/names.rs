@@ -15,6 +15,14 @@ const TITLES: [&str; 29] = [
 const SUFFIXES: [&str; 19] = [
     "jr", "sr", "ii", "iii", "iv", "md", "m.d", "phd", "ph.d", "dds", "dvm", "esq", "rn", "cpa", "mba", "b.sc", "m.sc", "b.a", "b.eng",
 ];
+/// What columns such as `Guest` and `Customer` hold in place of a name.
+#[rustfmt::skip]
+const STATUSES: [&str; 48] = [
+    "yes", "no", "ja", "nein", "oui", "non", "si", "sí", "true", "false", "maybe", "active", "inactive", "current", "existing", "returning", "repeat",
+    "prospect", "trial", "free", "paid", "basic", "standard", "regular", "premium", "pro", "plus", "gold", "silver", "bronze", "platinum", "vip",
+    "enterprise", "corporate", "individual", "consumer", "inpatient", "outpatient", "adult", "child", "infant", "permanent", "temporary",
+    "contractor", "intern", "full-time", "part-time", "walk-in",
+];
 
 /// Returns whether a word is a title such as `Dr.`.
 #[must_use]
@@ -127,6 +135,8 @@ pub fn is_keyword_name(value: &str) -> bool {
 pub fn is_surname_under(key: &str, value: &str) -> bool {
     const KEYS: [&str; 7] = ["customer", "patient", "employee", "guest", "student", "passenger", "applicant"];
     is_among(&KEYS, key)
+        && plausible::present(value)
+        && !is_among(&STATUSES, value)
         && value.starts_with(char::is_uppercase)
         && value.contains(char::is_lowercase)
         && plausible::name(value)

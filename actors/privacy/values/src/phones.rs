@@ -6,9 +6,9 @@ const SHORT_CODES: &str = "20 27 30 31 32 33 34 36 39 40 41 43 44 45 46 47 48 49
 const WITHOUT_TRUNK_ZERO: [&str; 7] = ["1", "39", "378", "225", "229", "241", "242"];
 /// Country codes with the most digits that follow them. Source: the national numbering plans that ITU-T publishes.
 #[rustfmt::skip]
-const LONGEST: [(&str, usize); 22] = [
+const LONGEST: [(&str, usize); 20] = [
     ("7", 10), ("27", 9), ("30", 10), ("31", 9), ("32", 9), ("33", 9), ("34", 9), ("40", 9), ("41", 9), ("44", 10), ("45", 8), ("47", 8), ("48", 9),
-    ("55", 11), ("61", 9), ("65", 8), ("81", 10), ("86", 11), ("90", 10), ("91", 10), ("351", 9), ("420", 9),
+    ("55", 11), ("61", 9), ("81", 10), ("86", 11), ("90", 10), ("351", 9), ("420", 9),
 ];
 /// No number with its country code is shorter.
 const MIN_DIGITS: usize = 9;

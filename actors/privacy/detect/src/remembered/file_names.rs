@@ -5,68 +5,16 @@
 use std::ops::Range;
 
 use aesp_fingerprint::HashKey;
-use unicode_normalization::char::is_combining_mark;
+use aesp_values::file_names::{STEM_BYTES, words};
 
-use super::{Index, begins_with_extension};
+use super::Index;
 
-/// How much of a file name is read, before its extension.
-const STEM_BYTES: usize = 128;
 /// A first, a middle and a last name.
 const MAX_WORDS: usize = 3;
 /// A longer word isn't tried as two.
 const MAX_JOINED_BYTES: usize = 32;
 /// Shorter words are found in others by chance.
 const MIN_PIECE_BYTES: usize = 3;
-
-/// Returns the file names in a text, without their extensions.
-pub(super) fn stems(text: &str) -> impl Iterator<Item = Range<usize>> {
-    let is_in_stem = |sign: char| is_letter(sign) || sign.is_ascii_digit() || " _-.,+()".contains(sign);
-    let dots = memchr::memchr_iter(b'.', text.as_bytes());
-    let mut floor = 0;
-    dots.filter(|dot| begins_with_extension(&text[dot + 1..])).map(move |dot| {
-        let from = text.ceil_char_boundary(dot.saturating_sub(STEM_BYTES).max(floor));
-        floor = dot;
-        from + text[from..dot].trim_end_matches(is_in_stem).len()..dot
-    })
-}
-
-/// Returns the names of folders that join words or digits, in paths and in the filesystem server's listings.
-pub(super) fn folders(text: &str) -> impl Iterator<Item = Range<usize>> {
-    let is_in_name = |sign: char| is_letter(sign) || sign.is_ascii_digit();
-    let before_slashes = memchr::memchr2_iter(b'/', b'\\', text.as_bytes())
-        .map(move |slash| text[..slash].trim_end_matches(is_in_name).len()..slash);
-    let listed = text.match_indices("[DIR] ").map(move |(at, mark)| {
-        at + mark.len()..text.len() - text[at + mark.len()..].trim_start_matches(is_in_name).len()
-    });
-    let is_joined = |name: &str| {
-        name.starts_with(char::is_uppercase) && name.chars().skip(1).any(|sign| !sign.is_lowercase())
-    };
-    before_slashes
-        .chain(listed)
-        .filter(move |name| name.len() <= STEM_BYTES && is_joined(&text[name.clone()]))
-}
-
-fn is_letter(sign: char) -> bool {
-    sign.is_alphabetic() || (!sign.is_ascii() && is_combining_mark(sign))
-}
-
-/// Returns the runs of letters, divided where a capital begins a word: `CV`, `Marit`, `Oldenkamp`.
-fn words(text: &str) -> Vec<Range<usize>> {
-    let mut words = Vec::<Range<usize>>::new();
-    let mut before = ' ';
-    for (at, sign) in text.char_indices() {
-        let end = at + sign.len_utf8();
-        let is_new =
-            sign.is_uppercase() && (!before.is_uppercase() || text[end..].starts_with(char::is_lowercase));
-        match words.last_mut() {
-            _ if !is_letter(sign) => {}
-            Some(last) if last.end == at && !is_new => last.end = end,
-            _ => words.push(at..end),
-        }
-        before = sign;
-    }
-    words
-}
 
 /// Looks for the names of people among a session's values.
 pub(super) struct People<'a> {

@@ -169,3 +169,14 @@ fn an_excerpt_with_a_cell_on_each_line_keeps_its_masks() {
     ];
     check_marked(&texts, later);
 }
+
+#[test]
+fn a_name_is_found_in_a_folders_name_with_any_sign_between_its_words() {
+    let later = after("first_name,last_name,email\nJürgen,Köhler,a@post.example\n");
+    let texts = [
+        "[DIR] «PERSON Koehler»_«PERSON Juergen»\n[DIR] «PERSON Juergen» «PERSON Koehler»\n[DIR] «PERSON Koehler»\n[DIR] Blue Prints\n",
+        "/srv/«PERSON Koehler», «PERSON Juergen»/a and «PERSON Koehler»-«PERSON Juergen»/b",
+        "[FILE] «PERSON juergen».«PERSON koehler».json",
+    ];
+    check_marked(&texts, later);
+}

@@ -160,6 +160,7 @@ fn a_header_is_no_row_of_names() {
 fn a_surname_alone_counts_under_patient_in_a_persons_record() {
     check_texts(&[
         "Patient,DOB,Ward\n«PERSON Trew»,«DATE_OF_BIRTH 1981-02-03»,4B\n«PERSON Nance»,«DATE_OF_BIRTH 1971-02-03»,2A\n",
+        "email,Guest,Patient\n«EMAIL_ADDRESS a@post.example»,No,Inpatient\n«EMAIL_ADDRESS b@post.example»,Yes,Active\n",
         "Customer,Total\nInitech,12\nGlobex,14\n",
     ]);
 }
@@ -192,6 +193,7 @@ fn a_cell_too_many_exposes_no_name() {
 fn abbreviated_labels_and_a_guests_address_are_read() {
     check_texts(&[
         "Soc. Sec. No.,Soc Sec #,Driver Lic #\n«US_SSN 536904388»,«US_SSN 536904387»,«US_DRIVER_LICENSE D1234567»\n",
+        "DOB,Lic. No,Vers.-Nr.\n«DATE_OF_BIRTH 1980-01-02»,«US_DRIVER_LICENSE D12345678»,«HEALTH_INSURANCE_ID A123456789»\n",
         "N.I. Number: «UK_NINO JG 10 37 59 A»\n",
         "Guest «EMAIL_ADDRESS ebrel.jewell_post.example#EXT#@corp.example» was added",
         "const classes = { firstName: \"col-span-2\", lastName: \"col-md-6\" };\n",
