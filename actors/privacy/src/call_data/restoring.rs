@@ -124,7 +124,9 @@ fn does_not_fit(token: &str, value: &str, slot: Slot) -> Error {
 fn remedy(value: &str, slot: Slot) -> &'static str {
     let fits = |other: Slot| other.write(value).is_some();
     match slot {
-        Slot::Edit | Slot::Sought => "give the whole line as the old and as the new text",
+        Slot::Edit | Slot::Sought => {
+            "give the whole line, with its line break, as the old and as the new text"
+        }
         Slot::InCell(_) => "put the whole cell in double quotes",
         Slot::SqlCode if fits(Slot::SqlString('\'')) => "put the token in single quotes",
         Slot::SingleQuoted | Slot::SqlPiece if fits(Slot::CommandString) => {

@@ -39,7 +39,7 @@ pub fn capitalised_items(text: &str) -> impl Iterator<Item = Range<usize>> {
     })
 }
 
-/// Returns the values without keys that are all of a line, in quotes or in a cell of HTML, as an excerpt of an indented table has them.
+/// Returns the values without keys that are all of a line, perhaps in quotes or in a cell of HTML, as an excerpt of a table or an address has them.
 pub fn lone_cells(text: &str) -> impl Iterator<Item = Range<usize>> {
     let mut end = 0;
     text.split_inclusive('\n').filter_map(move |line| {
@@ -48,11 +48,14 @@ pub fn lone_cells(text: &str) -> impl Iterator<Item = Range<usize>> {
         let written = content.trim_ascii_end().trim_end_matches(',');
         let (rest, closer) = match written.as_bytes() {
             [b'"' | b'\'', ..] => (&written[1..], &written[..1]),
-            _ => (written.strip_prefix("<td")?.split_once('>')?.1, "</td>"),
+            [b'<', ..] => (written.strip_prefix("<td")?.split_once('>')?.1, "</td>"),
+            // A line of an address. A bare number or a word in lower case may be anything.
+            _ if written.contains(char::is_uppercase) => (written, ""),
+            _ => return None,
         };
         let value = rest
             .strip_suffix(closer)
-            .filter(|value| value.len() <= MAX_ITEM_BYTES && !value.contains(closer))?;
+            .filter(|value| value.len() <= MAX_ITEM_BYTES && !value.contains(['"', '<', ':']))?;
         let start = end - content.len() + written.len() - rest.len();
         Some(start..start + value.len())
     })

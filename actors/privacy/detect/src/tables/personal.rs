@@ -119,7 +119,7 @@ pub(super) static ROWS: &[Row] = &[
     row("IBAN_CODE", "", IDENTIFIER).at(":25:").alone(0.9, r":25:(?<v>[A-Z]{2}\d\d[A-Z0-9]{11,29})[A-Z]{3}\b(?<r>)").check(checksums::iban)
         .examples(&[":25:«NL91ABNA0417164300»EUR"]),
     row("US_BANK_NUMBER", "a bank account number", IDENTIFIER).shape(r"\d{6,17}").context("bank account|checking account|savings account|account number|acct")
-        .fields("bank account|account number|account no|account num|acct number|acct no|acct num|account nbr|acct nbr")
+        .fields("bank account|account number|account no|account num|acct number|acct no|acct num|account nbr|acct nbr|a c no|a c number|acc no|acc number")
         .weak_fields("acct|konto|kto|compte|cuenta|conta|conto|rekening").examples(&["bank account «000123456789»", "account 123456789"]),
     row("ABA_ROUTING_NUMBER", "a US bank routing number", PERSONAL).shape(r"\d{9}").check(checksums::us_routing).named("routing|aba")
         .examples(&["routing number «110000000»", "routing 110000001"]),

@@ -180,3 +180,15 @@ fn a_name_is_found_in_a_folders_name_with_any_sign_between_its_words() {
     ];
     check_marked(&texts, later);
 }
+
+#[test]
+fn an_excerpt_that_begins_below_a_street_keeps_the_town_hidden() {
+    let later = after(
+        "Name: Eluned Probert\nAddress: 14 Fore Street\n         Camborne\n         TR14 8AB\nTel: 01492 640111\n",
+    );
+    let texts = [
+        "@@ -3,4 +3,4 @@\n          «LOCATION Camborne»\n          «LOCATION TR14 8AB»\n Tel: «PHONE_NUMBER 01492 640111»\n-Plan: gold\n+Plan: free\n",
+        "Camborne\nis a town\n",
+    ];
+    check_marked(&texts, later);
+}

@@ -194,6 +194,7 @@ fn abbreviated_labels_and_a_guests_address_are_read() {
     check_texts(&[
         "Soc. Sec. No.,Soc Sec #,Driver Lic #\n«US_SSN 536904388»,«US_SSN 536904387»,«US_DRIVER_LICENSE D1234567»\n",
         "DOB,Lic. No,Vers.-Nr.\n«DATE_OF_BIRTH 1980-01-02»,«US_DRIVER_LICENSE D12345678»,«HEALTH_INSURANCE_ID A123456789»\n",
+        "Sort code: 20-00-00\nA/C No: «US_BANK_NUMBER 66778899»\n",
         "N.I. Number: «UK_NINO JG 10 37 59 A»\n",
         "Guest «EMAIL_ADDRESS ebrel.jewell_post.example#EXT#@corp.example» was added",
         "const classes = { firstName: \"col-span-2\", lastName: \"col-md-6\" };\n",
