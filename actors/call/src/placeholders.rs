@@ -38,6 +38,9 @@ fn refusal(tool: &str, placeholder: &Placeholder) -> Error {
             "stars like those of a partial mask that this account was given, whose value can't be put back"
                 .to_owned()
         }
+        Placeholder::Mask(hash) if hash.contains(':') => {
+            format!("the mask {hash}, whose value can't be put back")
+        }
         Placeholder::Mask(mask) => format!(
             "the mask {mask}, which this account was given in the last 30 days, and whose value can't be put back"
         ),
