@@ -11,7 +11,7 @@ const MAX_ITEM_BYTES: usize = 48;
 /// How far an item stands from the one before it at most.
 const MAX_GAP_BYTES: usize = 96;
 /// Fewer different items are together by chance.
-const MIN_ITEMS: usize = 3;
+pub const MIN_ITEMS: usize = 3;
 
 /// Returns those of some items, which are in order, that stand in a run of several different ones.
 pub fn in_runs(text: &str, members: &[Range<usize>]) -> Vec<Range<usize>> {

@@ -178,8 +178,13 @@ impl Remembered {
         text: &str,
         hits: &[Hit<'d>],
     ) -> Vec<Hit<'d>> {
+        // Most strings have one item, and need no fingerprint.
+        let items = Vec::from_iter(lists::capitalised_items(text));
+        if items.len() < lists::MIN_ITEMS {
+            return Vec::new();
+        }
         let with_type = |item: Range<usize>| Some((self.type_of_cell(detector, &text[item.clone()])?, item));
-        let hidden = Vec::from_iter(lists::capitalised_items(text).filter_map(with_type));
+        let hidden = Vec::from_iter(items.into_iter().filter_map(with_type));
         let mut found = Vec::new();
         for data_type in [&detector.builtin.person, &detector.builtin.location] {
             let members = hidden.iter().filter(|(own, _)| *own == data_type).map(|(_, item)| item.clone());
@@ -198,6 +203,9 @@ impl Remembered {
         text: &str,
         hits: &[Hit<'d>],
     ) -> Vec<Hit<'d>> {
+        if hits.is_empty() {
+            return Vec::new();
+        }
         let is_near = |cell: &Range<usize>| {
             overlaps(hits, &(cell.start.saturating_sub(NEAR_BYTES)..cell.end + NEAR_BYTES))
         };
@@ -225,10 +233,7 @@ impl Remembered {
         for column in 0..rows.first().map_or(0, Vec::len) {
             let names = Vec::from_iter(rows.iter().map(|row| &row[column]).filter(is_name));
             if names.len() > 1 && 2 * names.len() >= rows.len() {
-                let hits = names
-                    .iter()
-                    .map(|cell| Hit::new(cell.start, cell.end, person, CONFIDENCE, Basis::Remembered));
-                found.extend(hits.map(|hit| Hit { is_certain: false, ..hit }));
+                found.extend(names.into_iter().map(|cell| cell_hit(cell.clone(), person)));
             }
         }
     }
