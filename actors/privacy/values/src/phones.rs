@@ -4,7 +4,7 @@
 const SHORT_CODES: &str = "20 27 30 31 32 33 34 36 39 40 41 43 44 45 46 47 48 49 51 52 53 54 55 56 57 58 60 61 62 63 64 65 66 81 82 84 86 90 91 92 93 94 95 98";
 /// Where a zero after the country code makes another number, or none: North America, Italy, San Marino and four African plans.
 const WITHOUT_TRUNK_ZERO: [&str; 7] = ["1", "39", "378", "225", "229", "241", "242"];
-/// Country codes with the most digits that follow them. Source: the national numbering plans that ITU-T publishes.
+/// Country codes with the most digits that follow them. None of libphonenumber's example numbers is cut by them.
 #[rustfmt::skip]
 const LONGEST: [(&str, usize); 20] = [
     ("7", 10), ("27", 9), ("30", 10), ("31", 9), ("32", 9), ("33", 9), ("34", 9), ("40", 9), ("41", 9), ("44", 10), ("45", 8), ("47", 8), ("48", 9),
