@@ -50,11 +50,11 @@ impl Calls {
             };
             let is_named = row.subjects == [subject];
             let contract = view.catalog.find(&row.tool, Some(&row.version));
-            let known = self.unseal(tenant, session, &mut row).await?;
+            let known = self.unseal_for_export(tenant, session, &mut row).await?;
             let Some(content) = content_of(&row)? else { continue };
             let hints = Hints { schema: contract.map(|compiled| compiled.contract().result()), known: &[] };
             // What can't be scanned may be about anybody.
-            let Ok(findings) = detector.scan(&content, &hints) else { continue };
+            let Ok(findings) = known.look_up.detector(&detector).scan(&content, &hints) else { continue };
             let parts = parts_of(&keys, &content, &findings, subject, is_named, &known.look_up);
             add(parts.certain, &origin, &mut page.values, &mut page.results);
             let review = page.needs_review.get_or_insert_default();

@@ -8,7 +8,7 @@ use std::{
 use aesp_audit::Event;
 use aesp_privacy::{Action, DataRows, Direction, LookUp, Plan, Scope, Unsealed, redacted, with_covered};
 use aesp_proto::{Error, SessionId, TenantId, actions, v1::FunctionResult};
-use aesp_session::{OutcomeRow, OutcomeState, Payload};
+use aesp_session::{OutcomeRow, OutcomeState, Payload, outcome_place};
 use bytes::Bytes;
 use prost::Message;
 use serde_json::{Value, json};
@@ -83,10 +83,6 @@ pub(crate) struct SealedResult {
     pub(crate) rows: DataRows,
 }
 
-fn place(session: SessionId, invocation: &str) -> Vec<u8> {
-    [session.as_bytes(), invocation.as_bytes()].concat()
-}
-
 impl Protection {
     pub(crate) fn known(&self) -> Known {
         let values = self.data.known.iter().map(|(data, value)| (value.clone(), data.name.clone())).collect();
@@ -105,7 +101,7 @@ impl Calls {
     ) -> Result<SealedResult, Error> {
         let plain = Payload::of(result.encode_to_vec().into());
         let kept = plain.kept().map(|result| Kept::new(result.clone(), protection.known()).encode_to_vec());
-        let place = place(protection.data.scope.session, invocation);
+        let place = outcome_place(protection.data.scope.session, invocation);
         let outcome = kept.as_deref().map(|plaintext| Unsealed { place: &place, plaintext });
         let prepared =
             self.privacy().prepare(&mut protection.data, event, protection.enforced, outcome).await?;
@@ -116,8 +112,21 @@ impl Calls {
         Ok(SealedResult { payload, rows: prepared.rows })
     }
 
-    /// Unseals the row's result. One that was erased stays sealed.
+    /// Unseals the row's result. One that was erased stays sealed, also if a legal hold keeps it.
     pub(crate) async fn unseal(
+        &self,
+        tenant: TenantId,
+        session: SessionId,
+        row: &mut OutcomeRow,
+    ) -> Result<Known, Error> {
+        if row.is_kept_for_hold {
+            return Ok(Known::default());
+        }
+        self.unseal_for_export(tenant, session, row).await
+    }
+
+    /// Unseals the row's result, unless one of its keys was destroyed.
+    pub(crate) async fn unseal_for_export(
         &self,
         tenant: TenantId,
         session: SessionId,
@@ -127,7 +136,7 @@ impl Calls {
             return Ok(Known::default());
         };
         let Payload::Sealed(sealed) = &outcome.payload else { return Ok(Known::default()) };
-        let place = place(session, &row.invocation);
+        let place = outcome_place(session, &row.invocation);
         let opened =
             self.store().run_borrowing(|tx| Box::pin(aesp_privacy::open(tx, tenant, &place, sealed)));
         let Some(opened) = opened.await? else { return Ok(Known::default()) };

@@ -294,6 +294,7 @@ mod tests {
             state,
             dispatch: None,
             cause: None,
+            is_kept_for_hold: false,
             permitted_until,
             subjects: Vec::new(),
             tokens: Vec::new(),

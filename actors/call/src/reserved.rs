@@ -239,6 +239,7 @@ impl Permitted {
             arguments_digest: self.validated.digest,
             state: OutcomeState::Intended,
             cause: None,
+            is_kept_for_hold: false,
             dispatch: None,
             permitted_until: None,
             subjects: data.map(|data| data.named.clone()).unwrap_or_default(),

@@ -82,6 +82,11 @@ const OTHER_SPELLING: (&str, &str) = (
     "other_spelling",
     "data that the Host holds under this phone number's other spelling, with or without (0)",
 );
+const EARLIER_ERASURE: (&str, &str) = (
+    "earlier_erasure",
+    "what an earlier certificate counted as still reversible, and tokens that later calls linked to another of the subject's identifiers; \
+     this erasure can't tell any more which these are",
+);
 
 /// What an erasure takes from other people.
 const SHARED: &str = "other people's values that were in a record with the subject or in the answer to a call about the subject, and \
@@ -130,8 +135,11 @@ pub async fn certificate(
         "already_erased"
     };
     let mut remains = serde_json::Map::new();
-    let further =
-        [erased.is_account.then_some(ACCOUNT_REMAINS), erased.has_other_spelling.then_some(OTHER_SPELLING)];
+    let further = [
+        erased.is_account.then_some(ACCOUNT_REMAINS),
+        erased.has_other_spelling.then_some(OTHER_SPELLING),
+        (destroyed.len() > keys).then_some(EARLIER_ERASURE),
+    ];
     for (name, what) in REMAINS.into_iter().chain(further.into_iter().flatten()) {
         remains.insert(name.to_owned(), what.into());
     }
@@ -151,6 +159,9 @@ pub async fn certificate(
     });
     if erased.has_data {
         statement["also_erased"] = SHARED.into();
+    }
+    if !erasure.holds.kept.hold_ids.is_empty() {
+        statement["kept_for_holds"] = json!(erasure.holds.kept);
     }
     let sessions = &erased.linked.unlinked_sessions;
     if !sessions.is_empty() {

@@ -23,6 +23,7 @@ use crate::{
     close_requests_of,
     consent::ConsentRow,
     recipients,
+    requests::close_erasures_in_part,
     rows::ROWS_AT_ONCE,
     subject::{SubjectSession, sessions_of},
     tokens::{OpenToken, TokenKey, TokenRow, open_page},
@@ -44,7 +45,7 @@ pub struct Erasure {
 /// What became of a subject's data that weren't sealed under the subject's own key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Linked {
-    /// Keys of captured content.
+    /// Keys of captured content, and of what an earlier erasure left for a hold.
     pub capture_keys: usize,
     /// Copies of the subject's tokens that were stored apart from the subject's record.
     pub token_copies: usize,
@@ -63,6 +64,11 @@ impl Erasure {
     pub async fn erase_linked(&self, store: &Store) -> Result<Linked, Error> {
         aesp_retention::check_reason(&self.reason)?;
         let mut linked = Box::pin(self.remove_token_copies(store)).await?;
+        Box::pin(self.holds.seal_tokens_again(store)).await?;
+        if self.holds.kept.tokens + self.holds.kept.outcomes == 0 {
+            let substitute = [self.holds.substitute];
+            linked.capture_keys += store.run_borrowing(|tx| Box::pin(self.destroy(tx, &substitute))).await?;
+        }
         let mut after = None;
         loop {
             let (keys, last) = store.run_borrowing(move |tx| Box::pin(self.erase_groups(tx, after))).await?;
@@ -74,7 +80,22 @@ impl Erasure {
         }
     }
 
-    /// Destroys the keys of one page of groups. Returns how many, and the last group.
+    /// As [`forget`], but for the index of what the holds keep.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn forget(&self, tx: &Transaction, has_data: bool) -> Result<Vec<String>, Error> {
+        let Holds { tenant, subject, .. } = self.holds;
+        if self.holds.kept.hold_ids.is_empty() {
+            return forget(tx, tenant, subject, has_data, self.at).await;
+        }
+        let closed = close_erasures_in_part(tx, tenant, subject, self.at).await?;
+        forget(tx, tenant, subject, has_data, self.at).await?;
+        self.holds.keep_sessions(tx).await?;
+        Ok(closed)
+    }
+
+    /// Destroys the keys of one page of groups, but for those with a held person. Returns how many, and the last group.
     async fn erase_groups(
         &self,
         tx: &Transaction,
@@ -82,10 +103,18 @@ impl Erasure {
     ) -> Result<(usize, Option<PrincipalId>), Error> {
         let tenant = self.holds.tenant;
         let groups = groups_of(tx, tenant, self.holds.subject, after).await?;
+        let mut live = with_keys(tx, tenant, &groups).await?;
+        let held = self.holds.held_groups(tx, &live).await?;
+        live.retain(|group| held.iter().all(|(held, _)| held != group));
+        Ok((self.destroy(tx, &live).await?, groups.last().copied()))
+    }
+
+    /// Destroys the keys of groups. Returns how many.
+    async fn destroy(&self, tx: &Transaction, groups: &[PrincipalId]) -> Result<usize, Error> {
         self.holds.check_unchanged(tx).await?;
-        let live = with_keys(tx, tenant, &groups).await?;
-        let erased = aesp_retention::erase_groups(tx, tenant, &live, &self.reason, self.by, self.at).await?;
-        Ok((erased.keys.len(), groups.last().copied()))
+        let tenant = self.holds.tenant;
+        let erased = aesp_retention::erase_groups(tx, tenant, groups, &self.reason, self.by, self.at).await?;
+        Ok(erased.keys.len())
     }
 
     /// A phone number that another result had alone or in a list isn't sealed under the key of the subject's address, and a surname may be

@@ -1,21 +1,17 @@
 //! What legal holds keep beside audit events: a held person's tokens, outcomes and captured content.
 //!
-//! These are sealed under the keys of all whom they concern, so they can't be erased for one and kept for another. Such an erasure is
-//! refused.
+//! These are sealed under the keys of all whom they concern. An erasure leaves those that are a held person's too: see [`shared`].
+
+mod shared;
 
 use std::collections::BTreeSet;
 
 use aesp_proto::{Error, ErrorCode, HoldId, PrincipalId, SessionId, TenantId, Timestamp};
 use aesp_retention::{Hold, hold_on_subject, holds};
-use aesp_storage::{Store, Transaction};
-use futures::future::try_join_all;
+use aesp_storage::{Kind, Store, Transaction};
 
-use crate::{
-    capture::{GroupMember, groups_of, with_keys},
-    sealed,
-    subject::{SessionSubject, sessions_of},
-    tokens,
-};
+pub use self::shared::KeptForHolds;
+use crate::subject::{SessionSubject, sessions_of};
 
 /// A session that has ended.
 #[derive(Clone, Copy, Debug)]
@@ -73,19 +69,32 @@ pub async fn is_session_held(
 pub struct Holds {
     pub(crate) tenant: TenantId,
     pub(crate) subject: PrincipalId,
+    /// The pseudonym whose key replaces the subject's in what the holds keep.
+    pub(crate) substitute: PrincipalId,
     held: Vec<(HoldId, PrincipalId)>,
     /// The sessions that concerned both the subject and a held person. Their outcomes are the caller's to check.
     pub shared_sessions: BTreeSet<SessionId>,
+    /// What the holds keep of the subject's data.
+    pub kept: KeptForHolds,
 }
 
 impl Holds {
-    /// Checks that no hold keeps the subject, or a token or captured content that would go with the subject.
+    /// Checks that no hold forbids the subject's erasure, and counts the tokens and captured content that it must leave.
     ///
     /// # Errors
     /// `RETENTION_POLICY_VIOLATION` with the hold's id; the store's.
     pub async fn check(store: &Store, tenant: TenantId, subject: PrincipalId) -> Result<Self, Error> {
         let held = store.run(move |tx| Box::pin(held_people(tx, tenant, subject))).await?;
-        let mut holds = Self { tenant, subject, held, shared_sessions: BTreeSet::new() };
+        let keys = store.run(move |tx| Box::pin(tx.tenant_keys(tenant))).await?;
+        let substitute = keys.blind(Kind::SUBJECT_GROUP, &format!("held {subject}"));
+        let mut holds = Self {
+            tenant,
+            subject,
+            substitute: PrincipalId::from_bytes(substitute.0),
+            held,
+            shared_sessions: BTreeSet::new(),
+            kept: KeptForHolds::default(),
+        };
         if holds.held.is_empty() {
             return Ok(holds);
         }
@@ -100,23 +109,8 @@ impl Holds {
                 holds.shared_sessions.insert(session);
             }
         }
-        holds.check_rows(store).await?;
+        holds.kept = holds.count_kept(store).await?;
         Ok(holds)
-    }
-
-    /// Checks that sealed data which would go with the subject are not a held person's too.
-    ///
-    /// # Errors
-    /// `RETENTION_POLICY_VIOLATION` with the hold's id; the store's.
-    pub async fn check_sealed(&self, tx: &Transaction, data: &[u8]) -> Result<(), Error> {
-        let owners = sealed::owners(data)?;
-        if owners.contains(&self.subject)
-            && let Some(hold) = self.hold_on(&owners)
-            && sealed::is_readable(tx, self.tenant, data).await?
-        {
-            return Err(shared_with(hold));
-        }
-        Ok(())
     }
 
     /// Checks, in a transaction that erases, that no hold was placed since.
@@ -133,7 +127,11 @@ impl Holds {
     }
 
     pub(crate) fn hold_on(&self, people: &[PrincipalId]) -> Option<HoldId> {
-        self.held.iter().find(|(_, person)| people.contains(person)).map(|(hold, _)| *hold)
+        self.holds_on(people).first().copied()
+    }
+
+    fn holds_on(&self, people: &[PrincipalId]) -> Vec<HoldId> {
+        self.held.iter().filter(|(_, person)| people.contains(person)).map(|(hold, _)| *hold).collect()
     }
 
     async fn is_shared(&self, tx: &Transaction, session: SessionId) -> Result<bool, Error> {
@@ -146,60 +144,6 @@ impl Holds {
             }
         }
         Ok(false)
-    }
-
-    async fn check_rows(&self, store: &Store) -> Result<(), Error> {
-        for session in &self.shared_sessions {
-            let session = *session;
-            let mut after = None;
-            loop {
-                after =
-                    store.run_borrowing(|tx| Box::pin(self.check_tokens(tx, session, after.clone()))).await?;
-                if after.is_none() {
-                    break;
-                }
-            }
-        }
-        let mut after = None;
-        loop {
-            after = store.run_borrowing(move |tx| Box::pin(self.check_groups(tx, after))).await?;
-            if after.is_none() {
-                return Ok(());
-            }
-        }
-    }
-
-    /// Checks one page, and returns where the next begins.
-    async fn check_tokens(
-        &self,
-        tx: &Transaction,
-        session: SessionId,
-        after: Option<Vec<u8>>,
-    ) -> Result<Option<Vec<u8>>, Error> {
-        let page = tokens::page(tx, self.tenant, session, after).await?;
-        for (_, row) in &page.rows {
-            let data = row.value.bytes()?;
-            self.check_sealed(tx, &data).await?;
-        }
-        Ok(page.next)
-    }
-
-    /// Checks one page, and returns its last group.
-    async fn check_groups(
-        &self,
-        tx: &Transaction,
-        after: Option<PrincipalId>,
-    ) -> Result<Option<PrincipalId>, Error> {
-        let groups = groups_of(tx, self.tenant, self.subject, after).await?;
-        let live = with_keys(tx, self.tenant, &groups).await?;
-        for (hold, person) in &self.held {
-            let keys = Vec::from_iter(live.iter().map(|group| (*person, *group)));
-            let rows = try_join_all(keys.iter().map(|key| tx.get::<GroupMember>(self.tenant, key))).await?;
-            if rows.iter().any(Option::is_some) {
-                return Err(shared_with(*hold));
-            }
-        }
-        Ok(groups.last().copied())
     }
 }
 
@@ -215,12 +159,4 @@ async fn held_people(
     }
     let active = all.iter().filter(|(_, hold)| hold.is_active());
     Ok(active.filter_map(|(id, hold)| Some((*id, hold.scope.principal?))).collect())
-}
-
-fn shared_with(hold: HoldId) -> Error {
-    let message = format!(
-        "legal hold {hold} keeps tokens, outcomes or captured content that this erasure would destroy"
-    );
-    Error::new(ErrorCode::RetentionPolicyViolation, message)
-        .remedy("aesp audit hold list shows it; erase the subject once it is released")
 }

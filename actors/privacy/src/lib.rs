@@ -61,7 +61,7 @@ pub use export::{
     SubjectPart, SubjectParts, is_about, left_out, parts_of, remove_subjects_content, take_content,
 };
 pub use hidden::HiddenValues;
-pub use holds::{EndedSession, Holds, has_hold, is_session_held};
+pub use holds::{EndedSession, Holds, KeptForHolds, has_hold, is_session_held};
 pub use inventory::flows;
 pub use look_up::LookUp;
 pub use mask::{partial, redacted};

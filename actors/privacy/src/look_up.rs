@@ -2,9 +2,12 @@
 
 mod condition;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap},
+    sync::Arc,
+};
 
-use aesp_detect::{Finding, as_scanned, with_covered};
+use aesp_detect::{Detector, Finding, as_scanned, with_covered};
 use aesp_proto::PrincipalId;
 use serde::{Deserialize, Serialize};
 
@@ -20,6 +23,14 @@ pub struct LookUp {
     pub(crate) types: BTreeSet<String>,
     /// Whether the answer came in chunks. No chunk shows whether the whole is about one person.
     pub is_streamed: bool,
+}
+
+impl LookUp {
+    /// Returns the detector for the call's answer.
+    #[must_use]
+    pub fn detector(&self, usual: &Arc<Detector>) -> Arc<Detector> {
+        if self.subjects.is_empty() { Arc::clone(usual) } else { usual.for_look_up() }
+    }
 }
 
 impl CallData {

@@ -121,10 +121,10 @@ impl Privacy {
         let mut known = self.names(rules, &data.scope.tool, &[json]).await?;
         known.extend_from_slice(&data.known);
         known.extend(data.parts.iter().map(|(part, data_type)| (Arc::clone(data_type), part.clone())));
+        let detector = data.look_up.detector(&data.detector);
         let found = if json.len() <= SHORT_BYTES {
-            data.detector.scan(json, &Hints { schema, known: &known })
+            detector.scan(json, &Hints { schema, known: &known })
         } else {
-            let detector = Arc::clone(&data.detector);
             let json = json.clone();
             let schema = schema.cloned();
             let scan = move || detector.scan(&json, &Hints { schema: schema.as_ref(), known: &known });

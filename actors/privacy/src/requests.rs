@@ -186,6 +186,21 @@ pub async fn close_requests_of(
     Ok(closed)
 }
 
+/// Closes a subject's open requests for an erasure of which a legal hold keeps a part. Returns their ids.
+pub(crate) async fn close_erasures_in_part(
+    tx: &Transaction,
+    tenant: TenantId,
+    subject: PrincipalId,
+    now: Timestamp,
+) -> Result<Vec<String>, Error> {
+    let resolution = "done, but for what a legal hold on somebody else keeps: erase again after its release";
+    let mut closed = Vec::new();
+    for (id, _) in open_rows_of(tx, tenant, subject, SubjectRequestKind::Erase).await? {
+        closed.push(close_request(tx, tenant, id, resolution, now).await?.request_id);
+    }
+    Ok(closed)
+}
+
 /// Returns the ids of a subject's open requests for an export.
 pub(crate) async fn open_exports(
     tx: &Transaction,

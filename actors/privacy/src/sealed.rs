@@ -51,6 +51,28 @@ pub async fn open(
     Ok(Some(AuditKey::joint(&keys)?.open(place, ciphertext)?))
 }
 
+/// Returns sealed data under `new`'s key in place of `old`'s, or nothing if one of its keys was destroyed.
+pub(crate) async fn with_key_replaced(
+    tx: &Transaction,
+    tenant: TenantId,
+    place: &[u8],
+    sealed: &[u8],
+    old: PrincipalId,
+    new: PrincipalId,
+) -> Result<Option<Vec<u8>>, Error> {
+    let (names, ciphertext) = parts(sealed)?;
+    let Some(mut keys) = keys_of(tx, tenant, &names).await? else { return Ok(None) };
+    let plaintext = AuditKey::joint(&keys)?.open(place, ciphertext)?;
+    for key in &mut keys {
+        if let Some((partition, Some(subject))) = AuditKeyName::of_event(key.id())
+            && subject.principal == old
+        {
+            *key = tx.audit_sealer(tenant, partition.period, Some(new)).await?;
+        }
+    }
+    seal(&keys, place, &plaintext).map(Some)
+}
+
 /// Returns whether none of the keys of sealed data was destroyed.
 pub(crate) async fn is_readable(tx: &Transaction, tenant: TenantId, sealed: &[u8]) -> Result<bool, Error> {
     let (names, _) = parts(sealed)?;
@@ -85,7 +107,11 @@ pub(crate) struct Sealed(String);
 impl Sealed {
     pub(crate) fn new(keys: &[Arc<AuditKey>], place: &[u8], value: &impl Serialize) -> Result<Self, Error> {
         let json = serde_json::to_vec(value).map_err(Error::internal)?;
-        Ok(Self(BASE64_NOPAD.encode(&seal(keys, place, &json)?)))
+        Ok(Self::from_bytes(&seal(keys, place, &json)?))
+    }
+
+    pub(crate) fn from_bytes(sealed: &[u8]) -> Self {
+        Self(BASE64_NOPAD.encode(sealed))
     }
 
     pub(crate) async fn open<T: for<'de> Deserialize<'de>>(

@@ -19,6 +19,7 @@ mod copies;
 mod covered;
 mod erasure;
 mod hidden_values;
+mod holds;
 mod look_up;
 mod people;
 mod preview;

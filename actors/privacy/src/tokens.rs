@@ -55,7 +55,7 @@ impl TokenRow {
         Ok(self.ownership()?.owners)
     }
 
-    fn ownership(&self) -> Result<Ownership, Error> {
+    pub(crate) fn ownership(&self) -> Result<Ownership, Error> {
         let mut owners = Vec::from_iter(self.value.owners()?.into_iter().skip(1));
         let erasers = owners.split_off(owners.len().saturating_sub(self.erasers));
         Ok(Ownership {

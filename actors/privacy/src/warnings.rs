@@ -19,6 +19,8 @@ const NAME: &str = "This looks like a person's name, and the Host doesn't find d
      or national number, the token of one of these, or the id that a tool's data-subject tag points to.";
 const SEVERAL: &str = "The export has different names or e-mail addresses. Check that all are this person's before you pass it on: people may share an identifier.";
 const OTHER_SPELLING: &str = "The Host also has data under this number's other spelling, with or without (0). Erase the number again to reach it.";
+const REPEATED: &str = "The subject was erased before, so this erasure can't count all that is still reversible. Keep the earlier certificate with this one, \
+     and erase the person's other identifiers too.";
 const REVIEW: &str = "Review needs_review before you pass the export on. It has what is linked to this person but may be somebody else's: remove what is.";
 
 /// Returns a warning if a subject is named in a way that misses data: by a person's name, or by one form of a phone number.
@@ -69,7 +71,9 @@ fn nothing_found(named: &str, cause: &str) -> Vec<String> {
 #[must_use]
 pub fn erasure_warnings(named: &str, statement: &Value) -> Vec<String> {
     let has_keys = statement["destroyed_keys"].as_array().is_some_and(|keys| !keys.is_empty());
+    let held = hold_warning(&statement["kept_for_holds"]);
     let mut warnings = match statement["result"].as_str() {
+        _ if held.is_some() => Vec::from_iter(held.into_iter().chain(identifier_warning(named))),
         Some("nothing_found") => nothing_found(named, NOTHING),
         Some("already_erased") => nothing_found(named, ERASED_BEFORE),
         None if !has_keys => nothing_found(named, NOTHING),
@@ -77,6 +81,9 @@ pub fn erasure_warnings(named: &str, statement: &Value) -> Vec<String> {
     };
     if statement["remains"]["other_spelling"].is_string() {
         warnings.push(OTHER_SPELLING.to_owned());
+    }
+    if statement["remains"]["earlier_erasure"].is_string() {
+        warnings.push(REPEATED.to_owned());
     }
     let reversible = statement["still_reversible"].as_array().into_iter().flatten();
     let (unlinked, linked): (Vec<_>, Vec<_>) = reversible.partition(|entry| entry["reason"] == "unlinked");
@@ -89,6 +96,14 @@ pub fn erasure_warnings(named: &str, statement: &Value) -> Vec<String> {
         ));
     }
     warnings
+}
+
+fn hold_warning(kept: &Value) -> Option<String> {
+    let holds = Vec::from_iter(kept["hold_ids"].as_array()?.iter().filter_map(Value::as_str)).join(", ");
+    Some(format!(
+        "Some of the subject's data stay, because a legal hold on somebody else keeps the calls that had both: {holds}. \
+         The certificate's kept_for_holds counts them. Erase the subject again after the release."
+    ))
 }
 
 /// Returns how many values an entry of a certificate's `still_reversible` has: `2 PERSON values`.

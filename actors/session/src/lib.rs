@@ -52,7 +52,7 @@ pub use create::NewSession;
 pub use end::Scope;
 pub use error::{Error, MOVING};
 pub use finishing::check_call_fence;
-pub use held::check_holds;
+pub use held::{check_holds, keep_held_outcomes};
 pub use hidden::Hidden;
 pub use info::SessionInfo;
 pub use lifetimes::{Lifetime, list_lifetimes};
@@ -60,8 +60,8 @@ pub use memory::{Memory, Past, Recalled, remember};
 pub use metrics::Metrics;
 pub use origin::Origin;
 pub use outcome::{
-    CalledBy, Outcome, OutcomeRow, OutcomeState, Settled, next_outcome, read_outcome, remove_outcome,
-    resolve, withdraw_intent, write_first_outcome, write_intent, write_outcome,
+    CalledBy, Outcome, OutcomeRow, OutcomeState, Settled, next_outcome, outcome_place, read_outcome,
+    remove_outcome, resolve, withdraw_intent, write_first_outcome, write_intent, write_outcome,
 };
 pub use payload::Payload;
 pub use sessions::{Context, Options, Sessions};

@@ -40,6 +40,9 @@ pub struct OutcomeRow {
     /// While it is open: who made the call, for the record of its settlement.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub called_by: Option<Box<CalledBy>>,
+    /// Whether somebody in its result was erased, and a legal hold on another keeps it. Only an export may read it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_kept_for_hold: bool,
     /// When this was written.
     pub written_at: Timestamp,
     /// Until when it is kept at least; it goes when its session is purged.
@@ -111,6 +114,12 @@ fn key(session: SessionId, invocation: &str, mut blind: Blind) -> (SessionId, Bl
         blind.0[..id.time_bytes().len()].copy_from_slice(id.time_bytes());
     }
     (session, blind)
+}
+
+/// Returns what a call's sealed result is bound to.
+#[must_use]
+pub fn outcome_place(session: SessionId, invocation: &str) -> Vec<u8> {
+    [session.as_bytes(), invocation.as_bytes()].concat()
 }
 
 /// Returns a time that no [`TimedInvocationId`] with a stored outcome exceeds. An id of another form makes it a random one.

@@ -460,6 +460,7 @@ fn row(invocation: &str) -> OutcomeRow {
         state: OutcomeState::Intended,
         dispatch: None,
         cause: None,
+        is_kept_for_hold: false,
         permitted_until: None,
         subjects: Vec::new(),
         tokens: Vec::new(),

@@ -77,8 +77,7 @@ impl Folded {
     pub fn for_readers(text: &str) -> Option<Self> {
         let is_quoted_printable = LazyCell::new(|| text.contains("ncoding: quoted-printable"));
         Self::with_plain_letters(text, |bytes, at| {
-            let soft_break = letters::soft_break(bytes, at)?;
-            is_quoted_printable.then_some(soft_break)
+            letters::in_quoted_printable(bytes, at).filter(|_| *is_quoted_printable)
         })
     }
 
@@ -86,7 +85,7 @@ impl Folded {
     pub fn of_labelled(text: &str) -> Option<Self> {
         Self::with_plain_letters(text, |bytes, at| match bytes[at] {
             b'&' => escapes::repeated_reference(&bytes[at..]),
-            _ => letters::soft_break(bytes, at),
+            _ => letters::in_quoted_printable(bytes, at),
         })
     }
 

@@ -144,6 +144,8 @@ pub struct Detector {
     /// With a tenant's types, the detector without their patterns, words and fields.
     pub(crate) base: Option<Arc<Self>>,
     pub(crate) remembered: Option<Arc<Remembered>>,
+    /// Whether the documents answer a call whose arguments identify one person.
+    pub(crate) is_look_up: bool,
 }
 
 impl fmt::Debug for Detector {
@@ -164,6 +166,7 @@ impl Detector {
                 tenant: None,
                 base: None,
                 remembered: None,
+                is_look_up: false,
             })
         });
         Arc::clone(&DETECTOR)
@@ -183,6 +186,12 @@ impl Detector {
         let base = Self { own_types: tenant.types().cloned().collect(), ..Self::clone(&builtin) };
         let tenant = Some(Arc::new(tenant));
         Ok(Arc::new(Self { keys, tenant, base: Some(Arc::new(base.clone())), ..base }))
+    }
+
+    /// Returns a detector for the answer to a call about one person. A lone `name` or `city` in it needs no identifier beside it.
+    #[must_use]
+    pub fn for_look_up(&self) -> Arc<Self> {
+        Arc::new(Self { is_look_up: true, ..self.clone() })
     }
 
     /// Returns the built-in types, then the tenant's.

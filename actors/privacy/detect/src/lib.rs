@@ -60,7 +60,6 @@ mod text;
 mod texts;
 mod units;
 mod value_spelling;
-mod versions;
 
 pub use aesp_decode::{
     folding::decode_references,

@@ -1,13 +1,12 @@
 //! Recognises by their surroundings the numbers and words that only look like evidence: parts of identifiers, constants, dumps.
 
 use aesp_decode::words::{run_end, run_start};
-use aesp_values::checksums;
+use aesp_values::{checksums, versions::is_version};
 
 use crate::{
     keys::Role,
     rule::{Rule, is_among},
     text::Scan,
-    versions::is_version,
 };
 
 /// How far around a value its word or its neighbour is read.
@@ -32,7 +31,10 @@ impl Scan<'_, '_> {
             after: &self.bytes[end..self.bytes.len().min(end + AROUND_BYTES)],
         };
         match rule.row.name {
-            "IP_ADDRESS" => number.is_network() || is_version(&self.detector.keys, self.text, start, end),
+            "IP_ADDRESS" => {
+                let names_version = |word: &[u8]| self.detector.keys.read(word).role == Role::Version;
+                number.is_network() || is_version(self.text, start, end, names_version)
+            }
             _ if self.is_in_identifier(rule, &number) => true,
             "CREDIT_CARD" => number.is_constant() || number.is_in_dump(),
             "PHONE_NUMBER" => {

@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use crate::{
     Holds,
-    owners::Ownership,
+    owners::{Link, Ownership},
     people::is_name,
     phone::other_spelling,
     pseudonym,
@@ -132,10 +132,14 @@ impl<'a> Copies<'a> {
     }
 
     pub(super) fn add(&mut self, token: OpenToken) {
+        let value = unspelled(&token.value);
         if token.sealers.contains(&self.holds.subject) {
+            let is_linked = token.ownership.link_to(self.holds.subject) != Link::None;
+            if is_linked && self.holds.hold_on(&token.sealers).is_some() {
+                self.leave(token.data_type, Reason::LegalHold, value);
+            }
             return;
         }
-        let value = unspelled(&token.value);
         let identifier = identifier_of(self.keys, &token);
         let is_subjects = self.values.has(identifier, &value);
         let OpenToken { key, data_type, ownership, sealers, .. } = token;

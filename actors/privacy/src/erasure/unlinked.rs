@@ -101,6 +101,12 @@ impl<'a> Survey<'a> {
     /// Counts the session whose tokens were added.
     pub(super) fn end_session(&mut self, session: SessionId) {
         let candidates = std::mem::take(&mut self.candidates);
+        if self.values.subject_type.is_none() {
+            for candidate in &candidates {
+                let others = candidate.subjects.iter().filter(|one| Some(**one) != candidate.identifier);
+                self.other_people.extend(others);
+            }
+        }
         let (linked, mut unlinked): (Vec<_>, Vec<_>) =
             candidates.into_iter().partition(|candidate| self.is_anothers(candidate));
         let others_values: HashSet<&str> = linked.iter().map(|candidate| candidate.value.as_str()).collect();
@@ -125,9 +131,6 @@ impl<'a> Survey<'a> {
     /// A second address shows a second person, but a phone number beside no address may be hers. If the subject's identifier has no
     /// token, its type is unknown, and any other identifier has to do.
     fn is_anothers(&self, candidate: &Candidate) -> bool {
-        if self.values.subject_type.is_some() {
-            return candidate.subjects.iter().any(|one| self.other_people.contains(one));
-        }
-        candidate.subjects.iter().any(|one| Some(*one) != candidate.identifier)
+        candidate.subjects.iter().any(|one| self.other_people.contains(one))
     }
 }

@@ -30,6 +30,12 @@ impl Fixture {
         Ok(linked)
     }
 
+    pub(super) async fn forget(&self, subject: PrincipalId, has_data: bool) {
+        let holds = Holds::check(&self.store, TENANT, subject).await.unwrap();
+        let erasure = &Erasure { holds, reason: "asked".into(), by: AGENT, at: self.clock.now() };
+        self.store.run_borrowing(move |tx| Box::pin(erasure.forget(tx, has_data))).await.unwrap();
+    }
+
     pub(super) async fn hold(&self, identifier: &str) -> HoldId {
         let id = HoldId::from_bytes([5; 16]);
         let scope = HoldScope { principal: Some(self.subject(identifier).await), from: None, to: None };
@@ -101,12 +107,9 @@ async fn captured_content_goes_with_any_of_its_subjects_unless_another_is_held()
         fixture.keep(&mut data).await;
         fixture.store.run(move |tx| Box::pin(tx.subject_sealer(TENANT, group))).await.unwrap();
         if is_held {
-            let hold = fixture.hold("ada@example.org").await;
-            let refusal = fixture.erase("bob@example.org").await.unwrap_err();
-            assert!(refusal.message().contains(&hold.to_string()), "{refusal}");
-        } else {
-            assert_eq!(fixture.erase("bob@example.org").await.unwrap().capture_keys, 1);
+            fixture.hold("ada@example.org").await;
         }
+        assert_eq!(fixture.erase("bob@example.org").await.unwrap().capture_keys, usize::from(!is_held));
         let keys = fixture.store.run(move |tx| Box::pin(tx.audit_subjects(TENANT, group))).await.unwrap();
         assert_eq!(keys.len(), usize::from(is_held));
     }
@@ -191,7 +194,7 @@ async fn recipients_have_their_first_and_last_day() {
     let [one] = &found[..] else { panic!("{found:?}") };
     assert_eq!([&one.tool, &one.direction, &one.form], ["lookup", "results", "tokenize"]);
     assert_eq!([one.first_at_ms, one.last_at_ms], [first.0, now.0]);
-    fixture.store.run(move |tx| Box::pin(forget(tx, TENANT, bob, true, now))).await.unwrap();
+    fixture.forget(bob, true).await;
     assert!(
         fixture.store.run(move |tx| Box::pin(recipients(tx, TENANT, bob, now))).await.unwrap().is_empty()
     );
@@ -290,7 +293,7 @@ async fn an_erasure_that_found_nothing_outranks_earlier_and_undated_grants() {
     let ada = fixture.subject("C-17").await;
     let now = fixture.clock.now();
     store.run(move |tx| Box::pin(note_erasure(tx, TENANT, ada, now))).await.unwrap();
-    store.run(move |tx| Box::pin(forget(tx, TENANT, ada, false, now))).await.unwrap();
+    fixture.forget(ada, false).await;
     assert!(!has_data(store, TENANT, ada, now).await.unwrap());
     for (granted_at_ms, is_valid) in [(0, false), (now.0 - 1, false), (now.0 + 1, true)] {
         let subject = "C-17".into();

@@ -2,7 +2,7 @@
 //!
 //! | values | modules |
 //! |---|---|
-//! | identifiers | [`checksums`], [`phones`], and [`plausible`] for all that has no check digit |
+//! | identifiers | [`checksums`], [`phones`], [`versions`], and [`plausible`] for all that has no check digit |
 //! | names | [`names`], [`couples`], [`given_names`], [`mailbox`], [`nearby_names`], [`speakers`]; [`places`], [`things`] and [`everyday`] for those of no person |
 //! | layouts | [`margins`], [`lists`], [`file_names`] |
 //! | keys | [`key_words`], [`key_nouns`], [`languages`] |
@@ -42,3 +42,4 @@ pub mod source_code;
 pub mod speakers;
 pub mod things;
 pub mod validation;
+pub mod versions;

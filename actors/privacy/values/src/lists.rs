@@ -60,3 +60,23 @@ pub fn lone_cells(text: &str) -> impl Iterator<Item = Range<usize>> {
         Some(start..start + value.len())
     })
 }
+
+/// Returns what is left of a cell without some spans, which are in order. The signs beside those belong to no piece.
+pub fn without(
+    text: &str,
+    cell: Range<usize>,
+    spans: impl Iterator<Item = Range<usize>>,
+) -> Vec<Range<usize>> {
+    let is_sign = |sign: char| !sign.is_alphanumeric();
+    let mut pieces = Vec::new();
+    let mut start = cell.start;
+    for span in spans {
+        let before = &text[start..span.start.max(start)];
+        pieces.push(start..start + before.trim_end_matches(is_sign).len());
+        let after = &text[span.end.min(cell.end)..cell.end];
+        start = cell.end - after.trim_start_matches(is_sign).len();
+    }
+    pieces.push(start..cell.end);
+    pieces.retain(|piece| !piece.is_empty());
+    pieces
+}

@@ -2,6 +2,8 @@
 
 use std::ops::RangeInclusive;
 
+use aesp_records::{Form, is_among};
+
 use crate::{masks::is_masked, plausible};
 
 /// A longer word is no password that its characters give away.
@@ -50,4 +52,9 @@ fn has_words(value: &str) -> bool {
     let words =
         value.split(['_', '-', '.']).filter(|word| word.bytes().all(|byte| byte.is_ascii_alphabetic()));
     2 * words.map(str::len).sum::<usize>() > value.len()
+}
+
+/// Returns whether data has a word that names a password, which people also choose as one.
+pub fn is_own_name(value: &str, form: Form) -> bool {
+    form == Form::Data && is_among(&["password", "passwort", "passwd", "secret"], value)
 }

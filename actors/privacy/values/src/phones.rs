@@ -12,6 +12,8 @@ const LONGEST: [(&str, usize); 20] = [
 ];
 /// No number with its country code is shorter.
 const MIN_DIGITS: usize = 9;
+const MAX_MODEL_DIGITS: usize = 2;
+const LENGTH_UNITS: [&str; 6] = ["px", "em", "rem", "vw", "dp", "%"];
 
 /// Splits at least three digits into the country code and the rest.
 pub fn split_country_code(digits: &str) -> (&str, &str) {
@@ -50,4 +52,13 @@ pub fn national(number: &str) -> Option<String> {
     }
     let (code, rest) = split_country_code(&digits);
     Some(if has_trunk_zero(code) { format!("0{}", rest.trim_start_matches('0')) } else { rest.to_owned() })
+}
+
+/// Returns whether a value under a key such as `phone` is a screen's width or a model: `480px`, `Galaxy S24`.
+pub fn is_about_device(value: &str) -> bool {
+    let is_number = |text: &str| text.parse::<f32>().is_ok();
+    let is_length = LENGTH_UNITS.iter().any(|unit| value.strip_suffix(unit).is_some_and(is_number));
+    let digits = value.matches(char::is_numeric).count();
+    let is_extension = value.to_ascii_lowercase().starts_with("ext") || value.starts_with('x');
+    is_length || (value.starts_with(char::is_alphabetic) && digits <= MAX_MODEL_DIGITS && !is_extension)
 }

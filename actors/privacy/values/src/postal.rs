@@ -42,6 +42,7 @@ static HOUSE: LazyLock<Regex> =
     LazyLock::new(|| ascii(r"^\d{1,5}[A-Za-z]?(?:[-/]\d{1,4})? [A-Z\xC3-\xC5][^ \d]+(?: [^ ]+){0,6}$"));
 static FLAT: LazyLock<Regex> =
     LazyLock::new(|| ascii(r"^(?i:flat|apartment|apt\.?) #?[A-Z]?\d{1,4}[A-Za-z]?,? "));
+const ADDRESS_VERBS: [&str; 8] = ["send", "sent", "ship", "shipped", "deliver", "delivered", "post", "live"];
 /// A number before one of these counts it.
 #[rustfmt::skip]
 const UNITS: [&str; 18] = [
@@ -105,6 +106,19 @@ pub fn has_house(value: &str) -> bool {
     let has_number = parts.clone().take(MAX_LEADING_PARTS + 1).any(is_house);
     let has_town = parts.clone().skip(1).any(|part| TOWN.is_match(part.as_bytes()));
     is_address(value) || (parts.clone().all(may_be_line) && (has_number || has_town))
+}
+
+/// Returns whether a value begins with a number that may be a house's.
+#[inline]
+pub fn begins_with_house(value: &str) -> bool {
+    value.starts_with(|first: char| first.is_ascii_digit()) && value.contains(' ') && has_house(value)
+}
+
+/// Returns whether a form's question asks for an address without that word: `Where should we send your prize?`
+#[inline]
+pub fn is_asked_for_by(question: &str) -> bool {
+    question.get(.."where ".len()).is_some_and(|start| start.eq_ignore_ascii_case("where "))
+        && question.split([' ', '?']).any(|word| is_among(&ADDRESS_VERBS, word))
 }
 
 fn is_house(part: &str) -> bool {

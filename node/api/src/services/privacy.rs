@@ -50,6 +50,7 @@ impl Privacy {
         let erasure = Erasure { holds, reason, by, at: base.clock.now() };
         let is_known = aesp_privacy::has_data(&base.store, tenant, subject, erasure.at).await?;
         let linked = erasure.erase_linked(&base.store).await?;
+        Box::pin(aesp_session::keep_held_outcomes(&base.store, tenant, &erasure.holds)).await?;
         let is_account = base.views.get(tenant).await?.identity.principal(subject).is_some();
         let keys = base.store.run(move |tx| Box::pin(tx.audit_subjects(tenant, subject))).await?;
         // An account's events are sealed under its key, also if a request drew that.
@@ -322,7 +323,7 @@ impl PrivacyService for Privacy {
                 let keys = keys.keys.len();
                 aesp_threat::forget(tx, tenant, subject).await?;
                 aesp_privacy::note_erasure(tx, tenant, subject, now).await?;
-                let closed = aesp_privacy::forget(tx, tenant, subject, erased.has_data, now).await?;
+                let closed = erasure.forget(tx, erased.has_data).await?;
                 let statement = aesp_privacy::certificate(tx, erasure, erased, keys).await?;
                 let fields = vec![
                     ("keys".to_owned(), keys.to_string()),

@@ -197,6 +197,7 @@ impl retention_service_server::RetentionService for Retention {
             .checked(&granted, "subject:unknown", aesp_cost::caught_up(&self.base.store, tenant).await)
             .await?;
         let holds = Box::pin(aesp_session::check_holds(&self.base.store, tenant, subject)).await;
+        let holds = holds.and_then(|holds| holds.check_nothing_kept().map(|()| holds));
         let holds = self.base.checked(&granted, &format!("subject:{subject}"), holds).await?;
         let reason = reasons::stored(&self.base, tenant, &entry.message.reason);
         // Not `principal:…`: the record of an erasure is about who did it, and must not be erased with the subject.

@@ -206,14 +206,18 @@ impl Hold {
                 let hold = retention.place_legal_hold(request).await?;
                 if is_on_subject {
                     ctx.console.note(
-                        "The hold keeps whole results. Until it is released, it blocks the erasure of everybody who is in one with this subject.",
+                        "The hold keeps whole results. Other people in them can still be erased, but those results stay until it is released.",
                     )?;
                 }
                 ctx.show("LegalHold", hold)
             }
             Self::Release { hold_id, reason } => {
                 let request = v1::ReleaseLegalHoldRequest { tenant_id, hold_id, reason };
-                ctx.show("LegalHold", retention.release_legal_hold(request).await?)
+                let hold = retention.release_legal_hold(request).await?;
+                if !hold.get_ref().principal_id.is_empty() {
+                    ctx.console.note("If an erasure's certificate names this hold in kept_for_holds, erase that subject again.")?;
+                }
+                ctx.show("LegalHold", hold)
             }
             Self::List => {
                 let answer = retention.list_legal_holds(v1::ListLegalHoldsRequest { tenant_id }).await?;

@@ -209,6 +209,9 @@ impl Erase {
         if statement["still_reversible"].as_array().is_some_and(|left| !left.is_empty()) {
             summary["still_reversible"] = statement["still_reversible"].clone();
         }
+        if statement["kept_for_holds"].is_object() {
+            summary["kept_for_holds"] = statement["kept_for_holds"].clone();
+        }
         output.write(ctx, &certificate, summary)?;
         warn(ctx, erasure_warnings(&self.subject, statement))
     }

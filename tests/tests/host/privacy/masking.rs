@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use tokio::{io::AsyncWriteExt, net::TcpListener};
 
 use super::{CARD, Officer, Shop, assert_masked, call, customers};
-use crate::support::{Gate, fails, refused};
+use crate::support::{Gate, refused};
 
 const SUPPORT_SEES_MORE: &str = r#"
 permit(principal in AESP::Role::"support", action == AESP::Action::"data.disclose", resource)
@@ -150,7 +150,9 @@ async fn two_callers_see_one_result_differently_and_a_replay_follows_the_permiss
     // The two customers share no token and no captured content, only the outcome.
     let hold = officer.run("audit hold place --subject charles@example.org --reason lawsuit").await;
     let hold = hold["hold_id"].as_str().unwrap();
-    assert!(fails(officer.command("privacy erase --subject ada@example.org")).await.contains(hold));
+    let certificate = officer.run("privacy erase --subject ada@example.org").await;
+    let kept = &certificate["statement"]["kept_for_holds"];
+    assert_eq!([&kept["hold_ids"], &kept["tokens"]], [&json!([hold]), &json!(0)], "{certificate:#}");
     officer.run(&format!("audit hold release {hold} --reason settled")).await;
     assert_eq!(officer.run("privacy erase --subject ada@example.org").await["statement"]["result"], "erased");
 }

@@ -71,19 +71,31 @@ async fn a_record_is_exported_and_erased_with_its_captured_content() {
     let hold = officer.run("audit hold place --subject charles@example.org --reason ada@example.org").await;
     assert_eq!(hold["reason"], "[EMAIL_ADDRESS]");
     let hold = hold["hold_id"].as_str().unwrap();
-    assert!(fails(officer.command(&erase)).await.contains(hold));
+    let partly = officer.run(&erase).await;
+    let kept = &partly["statement"]["kept_for_holds"];
+    assert_eq!([&kept["hold_ids"], &kept["outcomes"]], [&json!([hold]), &json!(1)], "{partly:#}");
+    assert_eq!(kept["capture_keys"], 1, "{partly:#}");
+    assert!(fails(officer.command(&erase)).await.contains("was erased"));
+    let repeat = client.call("lookup", json!({ "topic": "her parcel" }), keep_outcome()).await;
+    assert!(format!("{repeat:?}").contains("has been erased"), "{repeat:?}");
+    let his = officer.run("privacy export --subject charles@example.org").await.to_string();
+    assert!(his.contains("in arrears"), "{his}");
+    let hers = officer.run("privacy export --subject ada@example.org").await.to_string();
+    assert!(hers.contains("moved in May"), "{hers}");
+    officer.write("partly.json", &partly.to_string());
+    officer.run(&format!("privacy verify partly.json --subject {ada}")).await;
     officer.run(&format!("audit hold release {hold} --reason ada@example.org")).await;
     let holds = officer.run("audit hold list").await.to_string();
     assert!(holds.contains(hold) && !holds.contains("ada@example.org"), "{holds}");
-    let certificate = officer.run(&erase).await;
+    let certificate = officer.run("privacy erase --subject ada@example.org").await;
+    assert!(certificate["statement"]["remains"]["earlier_erasure"].is_string(), "{certificate:#}");
+    assert!(certificate["statement"]["kept_for_holds"].is_null(), "{certificate:#}");
     assert_eq!(certificate["statement"]["result"], "erased");
     assert!(certificate["statement"]["remains"]["sinks"].is_string(), "{certificate:#}");
     assert!(certificate["statement"]["remains"]["typed_texts"].is_string(), "{certificate:#}");
     assert!(certificate["statement"]["also_erased"].is_string(), "{certificate:#}");
     officer.write("erased.json", &certificate.to_string());
-    for subject in [ada, "ada@example.org"] {
-        officer.run(&format!("privacy verify erased.json --subject {subject}")).await;
-    }
+    officer.run("privacy verify erased.json --subject ada@example.org").await;
 
     let events = format!("{:?}", world.acme.events(QueryEventsRequest::default()).await.unwrap());
     assert!(!events.contains("moved in May") && !events.contains("debts"), "{events}");

@@ -165,7 +165,7 @@ pub(super) fn quoted_printable(text: &[u8], at: usize) -> Option<Fold> {
         [_, b'\r', b'\n', ..] => return is_soft_break(text, at).then_some(Fold::removal(3)),
         _ => {}
     }
-    let fold = utf8(rest, quoted_byte)?;
+    let Some(fold) = quoted_utf8(rest) else { return quoted_latin_letter(text, at) };
     let after = &rest[fold.length..rest.len().min(fold.length + NEIGHBOUR_BYTES)];
     let is_likely = match fold.plain? {
         '@' => after.first().is_some_and(u8::is_ascii_alphabetic),
@@ -176,6 +176,20 @@ pub(super) fn quoted_printable(text: &[u8], at: usize) -> Option<Fold> {
     is_likely.then_some(fold)
 }
 
+/// Reads quoted-printable's escape of a letter of ISO 8859-1, beside a small letter: `M=FCller`, `=C9mile`, `Ren=E9`.
+pub(super) fn quoted_latin_letter(text: &[u8], at: usize) -> Option<Fold> {
+    let [b'=', high @ b'C'..=b'F', low @ (b'0'..=b'9' | b'A'..=b'F'), after @ ..] = &text[at..] else {
+        return None;
+    };
+    let letter = char::from_u32(char::from(*high).to_digit(16)? * 16 + char::from(*low).to_digit(16)?)?;
+    let ends_word = letter.is_lowercase()
+        && text[..at].last().is_some_and(u8::is_ascii_lowercase)
+        && !after.first().is_some_and(u8::is_ascii_alphanumeric);
+    let is_in_word =
+        ends_word || after.first().is_some_and(|next| next.is_ascii_lowercase() || *next == b'=');
+    (letter.is_alphabetic() && is_in_word).then(|| Fold::to(letter, 3))
+}
+
 /// Returns whether an `=` at the end of a line is neither base64's padding nor that of an empty variable.
 fn is_soft_break(text: &[u8], at: usize) -> bool {
     let start = run_start(text, at, 2 * NEIGHBOUR_BYTES, |byte| byte.is_ascii_uppercase() || byte == b'_');
@@ -184,6 +198,11 @@ fn is_soft_break(text: &[u8], at: usize) -> bool {
     let has_capitals = word.iter().filter(|byte| byte.is_ascii_uppercase()).count() >= 2;
     let is_padding = text[..at].ends_with(b"=") || (has_capitals && word.iter().any(u8::is_ascii_lowercase));
     !is_variable && !is_padding
+}
+
+/// Reads quoted-printable's escapes of one character in UTF-8.
+pub(super) fn quoted_utf8(text: &[u8]) -> Option<Fold> {
+    utf8(text, quoted_byte)
 }
 
 /// Returns whether only a word lies between an escape and the next or the one before.

@@ -7,7 +7,7 @@ pub(super) fn fold(text: &str, at: usize) -> Option<Fold> {
     let bytes = text.as_bytes();
     let fold = match bytes[at..] {
         [b'&', ..] => escapes::repeated_reference(&bytes[at..])?,
-        [b'=', b'C'..=b'F', ..] => escapes::quoted_printable(bytes, at)?,
+        [b'=', b'C'..=b'F', ..] => escapes::quoted_utf8(&bytes[at..])?,
         [0xc2, 0xa0, ..] => return Some(Fold::to(' ', 2)),
         // ASCII's record separator.
         [0x1e, ..] => return Some(Fold::to('\n', 1)),
@@ -27,8 +27,13 @@ pub(super) fn fold(text: &str, at: usize) -> Option<Fold> {
     }
 }
 
+/// Reads what counts only in a text that is known to be quoted-printable: elsewhere, `token=F3ab` is an assignment.
+pub(super) fn in_quoted_printable(text: &[u8], at: usize) -> Option<Fold> {
+    soft_break(text, at).or_else(|| escapes::quoted_latin_letter(text, at))
+}
+
 /// Reads the `=` with which quoted-printable breaks a line. Another part of the mail may be base64, whose padding isn't one.
-pub(super) fn soft_break(text: &[u8], at: usize) -> Option<Fold> {
+fn soft_break(text: &[u8], at: usize) -> Option<Fold> {
     match text[at..] {
         _ if text[..at].ends_with(b"=") => None,
         [b'=', b'\n', b'\n' | b'-', ..] | [b'=', b'\r', b'\n', b'\r' | b'-', ..] => None,

@@ -81,13 +81,21 @@ impl<'d> Evidence<'d> {
                 self.doubt(scope, whole(secret), Kind::Aliased, leaf);
             }
         }
-        let is_home = is_home(key, Self::key_text(&self.labels, scope, leaf));
-        let is_address = if is_home || postal::ends_with_distinct_postcode(leaf.text) {
+        let name = Self::key_text(&self.labels, scope, leaf);
+        let is_asked_for = is_home(key, name) || postal::is_asked_for_by(name);
+        let is_address = if is_asked_for || postal::ends_with_distinct_postcode(leaf.text) {
             postal::has_house
         } else {
             postal::is_address
         };
-        if !(is_untyped || key.role == Role::Person) || !is_address(leaf.text) {
+        if !(is_untyped || key.role == Role::Person) {
+            return false;
+        }
+        if !is_address(leaf.text) {
+            // It counts if half of its column has a street's usual form.
+            if leaf.form() == Form::Data && postal::begins_with_house(leaf.text) {
+                self.doubt(scope, whole(&builtin.location), Kind::Odd, leaf);
+            }
             return false;
         }
         let is_in_address = scope.parent.rules.first().is_some_and(|rule| rule.row.name == "LOCATION");

@@ -197,6 +197,11 @@ impl Column<'_> {
         ((self.personal > 0 && is_of_people) || is_described) && fits && !(is_thing && doubt.kind.is_weak())
     }
 
+    /// Returns whether a value is the only one of its column, and may be the name or town of somebody who was looked up.
+    fn answers(&self, doubt: &Doubt<'_>) -> bool {
+        self.cells == 1 && doubt.shows & THING == 0 && (doubt.may_be_addressee || doubt.kind == Kind::Place)
+    }
+
     /// A list of shops has a few names that could be people's, and a list of customers a few shops.
     fn takes_addressee(&self, doubt: &Doubt<'_>) -> bool {
         let is_of_people = match doubt.kind {
@@ -424,6 +429,7 @@ impl<'d> Evidence<'d> {
         self.doubts.remove_goods();
         take(&mut self.doubts.in_orders).iter().for_each(|doubt| self.accept(doubt, rule_names::RECORD));
         let has_card = self.hits.iter().any(|(_, hit)| hit.data_type.name == "CREDIT_CARD");
+        let is_look_up = self.detector.is_look_up;
         for mut doubt in take(&mut self.doubts.unsettled) {
             if doubt.kind.is_remembered() {
                 self.settle_remembered(&doubt);
@@ -445,8 +451,8 @@ impl<'d> Evidence<'d> {
                 }
                 continue;
             }
-            let Some(column) = self.doubts.columns.get(&doubt.column).filter(|column| column.takes(&doubt))
-            else {
+            let takes = |column: &&Column<'_>| column.takes(&doubt) || (is_look_up && column.answers(&doubt));
+            let Some(column) = self.doubts.columns.get(&doubt.column).filter(takes) else {
                 if doubt.kind == Kind::Unusual {
                     self.accept(&doubt, rule_names::KEY);
                 }

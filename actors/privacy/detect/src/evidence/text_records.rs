@@ -190,6 +190,9 @@ impl<'d> Evidence<'d> {
             self.scratch.extend(take(&mut self.patterns).into_rest());
         }
         let has_lines = memchr::memchr(b'\n', string.text.as_bytes()).is_some();
+        if has_lines {
+            self.add_letters_and_speakers(string.text, plain.as_ref());
+        }
         if has_lines || !identifiers.is_empty() {
             self.read_unkeyed(string, has_lines, events, &identifiers);
         }

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use aesp_decode::{json::Leaf, mime};
+use aesp_decode::{folding::Folded, json::Leaf, mime};
 use aesp_records::Event;
 use aesp_values::{diffs, passwords, postal, speakers};
 
@@ -30,8 +30,6 @@ impl<'d> Evidence<'d> {
         if has_lines {
             self.may_have_blob |= mime::may_have_parts(text);
             self.read_hunks(string);
-            self.add_letters(text);
-            self.add_found("PERSON", addressees::CONFIDENCE, speakers::names(text));
         }
         if !identifiers.is_empty() {
             self.add_found("PERSON", addressees::CONFIDENCE, addressees::names(text, events, identifiers));
@@ -83,12 +81,15 @@ impl<'d> Evidence<'d> {
         self.layout.passages.extend(passages.iter().map(in_input));
     }
 
-    /// Adds the addresses of letters and parcels.
-    fn add_letters(&mut self, text: &str) {
+    /// Adds the addresses of letters and parcels, and the speakers of a chat. `plain` is the text without its escaped letters.
+    pub(super) fn add_letters_and_speakers(&mut self, text: &str, plain: Option<&Folded>) {
+        let text = plain.map_or(text, |plain| &plain.text);
+        let written = |span: Range<usize>| plain.map_or(span.clone(), |plain| plain.written(span));
         for block in postal::addressed_blocks(text) {
-            self.add_found("PERSON", addressees::CONFIDENCE, [block.name]);
-            self.add_found("LOCATION", addressees::CONFIDENCE, block.lines);
+            self.add_found("PERSON", addressees::CONFIDENCE, [written(block.name)]);
+            self.add_found("LOCATION", addressees::CONFIDENCE, block.lines.into_iter().map(written));
         }
+        self.add_found("PERSON", addressees::CONFIDENCE, speakers::names(text).into_iter().map(written));
     }
 
     fn add_found(&mut self, data_type: &str, confidence: f32, spans: impl IntoIterator<Item = Range<usize>>) {

@@ -2,7 +2,7 @@
 
 use aesp_decode::words::without_zero_fraction;
 use aesp_records::Form;
-use aesp_values::{masks::is_masked, names, plausible, source_code};
+use aesp_values::{masks::is_masked, names, phones, plausible, source_code};
 
 use crate::rule::Rule;
 
@@ -49,6 +49,9 @@ fn is_about_number(rule: &Rule, value: &str, form: Form) -> bool {
     let digits = value.matches(char::is_numeric).count();
     let is_size = form == Form::Literal && digits == value.len();
     let is_sentence = rule.row.name != "DATE_OF_BIRTH" && value.split(' ').count() >= MIN_SENTENCE_WORDS;
+    if rule.row.name == "PHONE_NUMBER" && phones::is_about_device(value) {
+        return true;
+    }
     (is_size && digits <= MAX_SIZE_DIGITS) || (is_sentence && digits < MAX_SIZE_DIGITS)
 }
 

@@ -10,7 +10,7 @@ use aesp_records::Form;
 use aesp_values::{
     masks::is_masked,
     names::{self, is_keyword_name, is_written_as_login},
-    plausible, source_code, things,
+    passwords, plausible, source_code, things,
 };
 
 use super::{
@@ -158,6 +158,9 @@ impl<'d> Evidence<'d> {
                     self.doubt_whole(scope, rule, Kind::Name, leaf)
                 }
                 (None, Some(rule)) => self.odd(scope, rule, Kind::Odd, leaf),
+                (None, None) if scope.key.is_field() && passwords::is_own_name(leaf.text, leaf.form()) => {
+                    self.word_for_password(scope, leaf)
+                }
                 (None, None) if document_numbers::implied_key(name(), leaf.text).is_some() => {
                     self.implied_number(scope, leaf)
                 }
@@ -228,6 +231,13 @@ impl<'d> Evidence<'d> {
             (None, Some(_)) if is_login && leaf.text.contains(['@', ':']) => {}
             (None, Some(_)) => self.odd(scope, rule, Kind::Odd, leaf),
             (None, None) => self.odd(scope, rule, Kind::WeakOdd, leaf),
+        }
+    }
+
+    /// Notes the word `password` under a secret's key. It is a label, unless its column has other passwords.
+    fn word_for_password(&mut self, scope: &Scope<'d>, leaf: &Leaf<'_>) {
+        if let Some(rule) = scope.key.rules.first().filter(|rule| rule.data_type.is_secret()) {
+            self.doubt_whole(scope, rule, Kind::Odd, leaf);
         }
     }
 

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use aesp_records::RowShape;
-use aesp_values::{masks::is_masked, plausible};
+use aesp_values::{lists, masks::is_masked, plausible};
 use ahash::AHashSet;
 
 use super::{
     Remembered,
-    cells::{BY_HEADING, cell_hit, overlaps},
+    cells::{BY_HEADING, cell_hit},
     lines,
 };
 use crate::{DataType, Detector, hit::Hit};
@@ -72,8 +72,7 @@ impl Remembered {
             }
             table.extend(row);
         }
-        found.retain(|cell| !overlaps(hits, &(cell.start..cell.end)));
-        found
+        found.into_iter().flat_map(|cell| uncovered(text, cell, hits)).collect()
     }
 
     fn add_cells<'d>(
@@ -106,4 +105,12 @@ impl Remembered {
         let index = self.read();
         detector.data_type(&index.type_names[index.values.get(&hash)?.data_type])
     }
+}
+
+/// Returns the pieces of a cell that the hits, which are in order, leave in clear.
+fn uncovered<'d>(text: &str, cell: Hit<'d>, hits: &[Hit<'_>]) -> Vec<Hit<'d>> {
+    let later = &hits[hits.partition_point(|hit| hit.end <= cell.start)..];
+    let inside = later.iter().take_while(|hit| hit.start < cell.end).map(|hit| hit.start..hit.end);
+    let pieces = lists::without(text, cell.start..cell.end, inside);
+    pieces.into_iter().map(|piece| cell_hit(piece, cell.data_type)).collect()
 }

@@ -48,7 +48,7 @@ impl People<'_> {
     }
 
     fn spelled_by(&self, words: &[&str]) -> Option<u64> {
-        let found = self.in_any_order(words);
+        let found = self.in_any_order(words).or_else(|| self.with_apostrophe(words));
         let [word] = words else { return found };
         if found.is_some() || word.len() > MAX_JOINED_BYTES {
             return found;
@@ -56,6 +56,17 @@ impl People<'_> {
         let cuts = MIN_PIECE_BYTES..=word.len().saturating_sub(MIN_PIECE_BYTES);
         cuts.filter_map(|at| word.split_at_checked(at))
             .find_map(|(one, other)| self.in_any_order(&[one, other]))
+    }
+
+    /// File names drop the apostrophe of `O'Rourke` and `D'Souza`.
+    fn with_apostrophe(&self, words: &[&str]) -> Option<u64> {
+        let (prefix, rest) = match words {
+            [word] => word.split_at_checked(1)?,
+            [prefix, rest] => (*prefix, *rest),
+            _ => return None,
+        };
+        let may_have_one = matches!(prefix, "o" | "O" | "d" | "D") && rest.len() >= MIN_PIECE_BYTES;
+        may_have_one.then(|| self.in_any_order(&[prefix, "'", rest]))?
     }
 
     /// The surname may have moved to either end.

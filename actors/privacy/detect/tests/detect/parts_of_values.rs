@@ -192,3 +192,21 @@ fn an_excerpt_that_begins_below_a_street_keeps_the_town_hidden() {
     ];
     check_marked(&texts, later);
 }
+
+#[test]
+fn a_cell_of_a_hidden_column_is_masked_beside_the_part_that_its_form_gives_away() {
+    let later = after("id,last_name,joined,account_number\n1,Nance,2024-01-02,AB 77120 X\n");
+    let row = later("2,Trew,2024-01-03,CD 10.2.3.4 Y\n");
+    assert!(row.contains("[IP_ADDRESS]") && !row.contains("CD") && !row.ends_with("Y\n"), "{row}");
+}
+
+#[test]
+fn a_file_name_may_drop_an_apostrophe() {
+    let later = after("last_name,email\nO'Rourke,s7@post.example\n");
+    check_marked(&["«PERSON orourke»-invoice.pdf", "«PERSON ORourke»_2026.pdf", "orders.pdf"], later);
+}
+
+#[test]
+fn a_hidden_name_is_found_in_quoted_printable_of_latin_1() {
+    check_marked(&["Frau «PERSON M=FCllerhoff» rief an"], after("last_name,plan\nMüllerhoff,gold\n"));
+}

@@ -1,6 +1,11 @@
 //! Values that have no key, or one with other meanings, and that their layout gives away.
 
-use crate::marked::check_texts;
+use aesp_detect::{Detector, Hints};
+
+use crate::{
+    marked::{check_marked, check_texts},
+    masked,
+};
 
 #[test]
 fn a_first_diff_hides_rare_names_phone_numbers_and_passwords() {
@@ -217,5 +222,68 @@ fn a_phone_number_takes_neither_the_next_number_nor_a_bracket() {
 fn an_apostrophe_of_mysql_hides_no_name() {
     check_texts(&[
         "UPDATE people SET last_name='«PERSON O\\'Brien»' WHERE id=3;\nDELETE FROM people WHERE last_name='«PERSON D\\'Arcy»';\n",
+    ]);
+}
+
+#[test]
+fn a_column_of_addresses_under_an_unknown_heading_is_judged_as_a_whole() {
+    check_texts(&[
+        "email,Q7\n«EMAIL_ADDRESS a7@post.example»,«LOCATION 12 Fore St»\n«EMAIL_ADDRESS b8@post.example»,«LOCATION 9 Mill Hill»\n\
+         «EMAIL_ADDRESS c9@post.example»,«LOCATION 4 Ash Road»\n",
+        "email,Where should we send your prize?\n«EMAIL_ADDRESS a7@post.example»,«LOCATION 9 Mill Hill»\n",
+        "email,Q7\n«EMAIL_ADDRESS a7@post.example»,2 Blue Lamps\n«EMAIL_ADDRESS b8@post.example»,3 Oak Tables\n",
+    ]);
+}
+
+#[test]
+fn a_width_or_a_model_is_no_phone_number() {
+    check_texts(&[
+        "breakpoints:\n  phone: 480px\n  tablet: 768px\n",
+        "device,phone\n1,Galaxy S24\n2,iPhone 15 Pro\n",
+        "desk:\n  phone: «PHONE_NUMBER ext. 42»\n",
+    ]);
+}
+
+#[test]
+fn the_lone_name_in_the_answer_to_a_look_up_is_a_persons() {
+    let detector = Detector::builtin().for_look_up();
+    let texts = [
+        "[{'name': '«PERSON Ysolde Penhale»'}]",
+        "[{'city': '«LOCATION Truro»'}]",
+        "[{'name': 'Heron Lamp', 'price': 12}]",
+        "[{'name': 'Quiet Harbour'}, {'name': 'Winter Sale'}]",
+    ];
+    check_marked(&texts, |text| {
+        masked(text.as_bytes(), &detector.scan_text(text, &Hints::default()).unwrap())
+    });
+}
+
+#[test]
+fn a_mail_in_quoted_printable_is_read_with_its_letters() {
+    let head = "Subject: x\nContent-Transfer-Encoding: quoted-printable\n\n";
+    let bodies = [
+        "Vorname: «PERSON J=FCrgen»\nNachname: «PERSON M=FCller»\nAdresse: «LOCATION Lindenstra=DFe 8a, 37073 G=F6ttingen»\n",
+        "Vorname: «PERSON Ren=E9»\nNachname: «PERSON =D6zdemir»\n",
+        "Regards\n«PERSON Helga M=C3=BCller»\n«LOCATION Lindenstra=C3=9Fe 8a»\n«LOCATION 37073 G=C3=B6ttingen»\n",
+        "Regards\n«PERSON Helga M=FCller»\n«LOCATION Lindenstra=DFe 8a»\n«LOCATION 37073 G=F6ttingen»\n",
+    ];
+    for body in bodies {
+        check_texts(&[&format!("{head}{body}")]);
+    }
+    check_texts(&["status=E1 password=«PASSWORD F3abq71x»\n"]);
+}
+
+#[test]
+fn the_word_password_is_one_in_a_column_of_passwords() {
+    check_texts(&[
+        "username,password\nann,«PASSWORD Xk29!fjw»\nbob,«PASSWORD password»\ncy,«PASSWORD Lp02zRt7»\n",
+        "labels:\n  password: Password\n",
+    ]);
+}
+
+#[test]
+fn a_contacts_relation_has_a_name() {
+    check_texts(&[
+        "E-mail 1 - Value,Relation 1 - Label,Relation 1 - Value\n«EMAIL_ADDRESS o7@post.example»,Spouse,«PERSON Denzil Penhale»\n",
     ]);
 }

@@ -4,8 +4,6 @@ use std::net::Ipv4Addr;
 
 use aesp_decode::words::run_start;
 
-use crate::keys::{Keys, Role};
-
 /// Versions and sections rarely count higher. Only 1 address in 5,000 has four such numbers.
 const LOW: u8 = 30;
 /// The first arcs of the object identifiers that certificates and ciphers use.
@@ -18,8 +16,8 @@ const NETWORK_WORDS: [&str; 24] = [
 ];
 const CONTEXT_BYTES: usize = 40;
 
-/// Returns whether the four dotted numbers between two offsets are no address.
-pub(crate) fn is_version(keys: &Keys, text: &str, start: usize, end: usize) -> bool {
+/// Returns whether the four dotted numbers between two offsets are no address. `names_version` tests the word before them.
+pub fn is_version(text: &str, start: usize, end: usize, names_version: impl Fn(&[u8]) -> bool) -> bool {
     let value = &text[start..end];
     let Ok(address) = value.parse::<Ipv4Addr>() else { return false };
     let octets = address.octets();
@@ -32,7 +30,7 @@ pub(crate) fn is_version(keys: &Keys, text: &str, start: usize, end: usize) -> b
         return false;
     }
     // A DHCP client also releases 192.0.2.7.
-    let is_named = keys.read(word).role == Role::Version && (octets[0] < 192 || word.ends_with(b"ersion"));
+    let is_named = names_version(word) && (octets[0] < 192 || word.ends_with(b"ersion"));
     let is_product = matches!(before, [.., b'a'..=b'z' | b'A'..=b'Z', b'/']) && value.ends_with(".0.0");
     let is_required =
         ["==", "~=", "§", "§ "].iter().any(|sign| before.ends_with(sign.as_bytes())) && octets[0] < 100;

@@ -1,0 +1,39 @@
+//! A hold on one person keeps what she shares with another, and lets the rest of his data be erased.
+
+use aesp_retention::{Released, release_hold};
+
+use super::*;
+
+const ADA: &str = "ada@example.org";
+const BOB: &str = "bob@example.org";
+
+#[tokio::test]
+async fn a_token_that_is_a_held_persons_too_stays_until_an_erasure_after_the_release() {
+    let fixture = Fixture::new().await;
+    let hers = fixture.tokenized(SESSION, &json!({ "email": ADA, "last_name": "Byron" })).await;
+    let both = fixture.tokenized(SESSION, &json!({ "from": ADA, "to": BOB, "dob": "1984-03-09" })).await;
+    let hold = fixture.hold(BOB).await;
+    let ada = fixture.subject(ADA).await;
+    let holds = Holds::check(&fixture.store, TENANT, ada).await.unwrap();
+    assert_eq!(Vec::from_iter(holds.kept.hold_ids.clone()), [hold]);
+    assert!(holds.check_nothing_kept().unwrap_err().message().contains(&hold.to_string()));
+
+    let linked = fixture.erase(ADA).await.unwrap();
+    let birth = Reversible { data_type: "DATE_OF_BIRTH".into(), reason: Reason::LegalHold, values: 1 };
+    assert!(linked.still_reversible.contains(&birth), "{linked:?}");
+    assert!(!fixture.reverses(SESSION, &hers["last_name"]).await);
+    assert!(fixture.reverses(SESSION, &both["dob"]).await);
+
+    let now = fixture.clock.now();
+    fixture.forget(ada, true).await;
+    fixture.erase(ADA).await.unwrap();
+    assert!(fixture.reverses(SESSION, &both["dob"]).await);
+
+    let released = Released { at: now, by: AGENT, reason: "settled".into() };
+    let release =
+        fixture.store.run(move |tx| Box::pin(release_hold(tx, TENANT, hold, released.clone(), false)));
+    release.await.unwrap();
+    assert_eq!(fixture.erase(ADA).await.unwrap().capture_keys, 1);
+    assert!(!fixture.reverses(SESSION, &both["dob"]).await);
+    assert!(fixture.reverses(SESSION, &both["to"]).await);
+}
