@@ -131,7 +131,7 @@ pub fn parts_of<'a>(
     let link = |finding: &Finding| owners.or_looked_up(owners.of(finding)).link_to(subject);
     let linked: Vec<&Finding> =
         with_covered(findings).filter(|finding| link(finding) != Link::None).collect();
-    let cuts = cuts(findings, &linked, &owners, subject);
+    let cuts = cuts(json, findings, &linked, &owners, subject);
     // The value of a cover spells out all that lies in it.
     let is_clean = |finding: &&Finding| {
         with_covered(&finding.covered).all(|inner| !inner.data_type.is_secret() && link(inner) != Link::None)
@@ -169,7 +169,13 @@ pub fn parts_of<'a>(
 }
 
 /// Returns what removes credentials, and the values and records that aren't among the subject's `linked` ones.
-fn cuts(findings: &[Finding], linked: &[&Finding], owners: &Owners, subject: PrincipalId) -> Vec<Cut> {
+fn cuts(
+    json: &[u8],
+    findings: &[Finding],
+    linked: &[&Finding],
+    owners: &Owners,
+    subject: PrincipalId,
+) -> Vec<Cut> {
     let holds_linked = |span: &Range<usize>| {
         let next = linked.partition_point(|one| one.span.start < span.start);
         linked.get(next).is_some_and(|one| span.contains(&one.span.start))
@@ -186,7 +192,10 @@ fn cuts(findings: &[Finding], linked: &[&Finding], owners: &Owners, subject: Pri
         let span = &finding.record_span;
         let about = owners.of_record(finding);
         if !about.is_empty() && !about.contains(&subject) && !span.is_empty() && !holds_linked(span) {
-            cuts.push(Cut { span: span.clone(), text: "null".to_owned() });
+            let is_json = finding.place == Place::Number
+                || matches!(json.get(span.start), Some(b'{' | b'[' | b'"' | b'\\'));
+            let text = if is_json { "null" } else { "[ANOTHER_PERSON]" };
+            cuts.push(Cut { span: span.clone(), text: text.to_owned() });
         }
     }
     cuts.sort_by_key(|cut| (cut.span.start, std::cmp::Reverse(cut.span.end)));

@@ -14,6 +14,7 @@ mod entries;
 mod events;
 mod file_names;
 mod lists;
+mod mentions;
 mod ownership;
 mod sides;
 mod sole;
@@ -137,6 +138,7 @@ impl Owners {
             look_up.types.contains(&finding.data_type.name)
         });
         asked::link(&mut owners.values, &parties, named.as_slice(), is_address);
+        mentions::link(&mut owners.values, findings);
         owners
     }
 

@@ -193,7 +193,7 @@ pub(crate) async fn close_erasures_in_part(
     subject: PrincipalId,
     now: Timestamp,
 ) -> Result<Vec<String>, Error> {
-    let resolution = "done, but for what a legal hold on somebody else keeps: erase again after its release";
+    let resolution = "done, but for what a legal hold on somebody else kept";
     let mut closed = Vec::new();
     for (id, _) in open_rows_of(tx, tenant, subject, SubjectRequestKind::Erase).await? {
         closed.push(close_request(tx, tenant, id, resolution, now).await?.request_id);

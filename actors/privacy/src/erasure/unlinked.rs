@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
+use aesp_detect::Detector;
 use aesp_proto::{PrincipalId, SessionId, v1::SubjectOmission};
 use aesp_storage::TenantKeys;
 
@@ -91,6 +92,12 @@ impl<'a> Survey<'a> {
         let owners = &token.ownership.owners;
         let is_in_her_records = !owners.is_empty() && owners.iter().all(|one| self.identifiers.contains(one));
         if token.sealers.contains(&self.subject) || is_in_her_records || self.values.has(identifier, &value) {
+            return;
+        }
+        // Most secrets without an owner are those of a configuration file.
+        let is_secret =
+            || Detector::builtin().data_type(&token.data_type).is_some_and(|data| data.is_secret());
+        if owners.is_empty() && is_secret() {
             return;
         }
         let data_type = token.data_type.clone();

@@ -53,7 +53,17 @@ fn is_plain_query(before: &str, after: &str) -> bool {
     let is_joined = all.iter().any(|word| is_one_of(word, &["join"]))
         || conditions.iter().any(|word| is_one_of(word, &["select"]));
     let follows_role = is_joined && conditions.iter().any(|word| is_of_another(word));
-    !(is_negated || is_widened || follows_role)
+    !(is_negated || is_widened || follows_role || differs_from_subquery(before))
+}
+
+/// Returns whether a query has a condition such as `id <> (SELECT …`.
+fn differs_from_subquery(query: &str) -> bool {
+    query.match_indices('(').any(|(open, _)| {
+        let operator = query[..open].trim_end();
+        let inner = query[open + 1..].trim_start();
+        ["<", ">", "!=", "<=", ">="].iter().any(|sign| operator.ends_with(sign))
+            && inner.get(.."select".len()).is_some_and(|word| word.eq_ignore_ascii_case("select"))
+    })
 }
 
 fn is_of_another(field: &str) -> bool {

@@ -132,3 +132,11 @@ async fn a_query_for_other_people_is_no_look_up_of_her() {
         assert_eq!(answer.exported.is_some(), is_hers, "{condition}");
     }
 }
+
+#[tokio::test]
+async fn a_query_for_all_but_her_is_no_look_up() {
+    let fixture = Fixture::new().await;
+    let sql = format!("select last_name from m where id <> (select id from m where email = '{ADA}')");
+    let answer = look_up(&fixture, &json!({ "sql": sql }), &json!({ "last_name": "Yeo" })).await;
+    assert_eq!(answer.exported, None);
+}

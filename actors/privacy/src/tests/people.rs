@@ -399,3 +399,16 @@ async fn her_address_in_a_files_name_is_erased_with_her() {
     fixture.erase(ADA).await.unwrap();
     assert!(!fixture.reverses(SESSION, &token).await);
 }
+
+#[tokio::test]
+async fn her_name_in_the_note_of_another_row_is_erased_with_her() {
+    let fixture = Fixture::new().await;
+    let rows = json!([
+        { "full_name": "Ada Byron", "email": ADA, "note": "" },
+        { "full_name": "Bob Yeo", "email": "bob@example.org", "note": "referred by Ada Byron" },
+    ]);
+    let tokens = fixture.tokenized(SESSION, &rows).await;
+    assert_eq!(fixture.erase(ADA).await.unwrap().still_reversible, []);
+    assert!(!fixture.reverses(SESSION, &tokens[0]["full_name"]).await);
+    assert!(fixture.reverses(SESSION, &tokens[1]["full_name"]).await);
+}

@@ -11,11 +11,11 @@ const MIN_DIGITS: usize = 6;
 /// Names of people and places that are everyday words in prose or code.
 const EVERYDAY: &str = "april|art|august|bank|banks|bar|base|bath|bell|best|bill|black|block|blue|bond|book|box|branch|bridge|brown|can|\
     card|case|cash|center|chance|chase|child|church|city|close|code|cook|core|cross|dale|date|dawn|day|dean|doc|don|drew|early|east|else|\
-    english|even|field|fields|file|first|ford|frame|free|french|friend|german|glass|gold|good|grant|gray|green|grey|hall|hand|hash|head|\
+    english|even|field|fields|file|first|ford|frame|free|french|friend|german|glass|gold|good|grace|grant|gray|green|grey|hall|hand|hash|head|\
     hill|hope|house|jan|job|jun|june|key|keys|king|lake|lane|large|last|law|light|line|link|list|little|lock|long|love|low|major|man|march|\
     mark|marks|master|max|miles|min|mobile|more|nice|normal|north|orange|page|park|parent|pass|path|place|point|pool|port|post|power|price|\
-    read|reader|reading|red|rich|root|rose|row|royal|run|sale|self|set|sharp|short|small|son|south|spring|stack|star|start|state|still|\
-    stone|storm|story|street|strong|summer|sun|ten|the|tree|true|van|wall|ward|way|weeks|well|west|white|winter|wood|young";
+    read|reader|reading|red|rich|root|rose|row|royal|ruby|run|sale|self|set|sharp|short|small|son|south|spring|stack|star|start|state|still|\
+    stone|storm|story|street|strong|summer|sun|swift|ten|the|tree|true|van|wall|ward|way|weeks|well|west|white|winter|wood|young";
 /// What systems and testers write in place of a name.
 const STAND_INS: &str = "account|admin|administrator|anon|anonymised|anonymized|anonymous|archived|billing|blank|business|buyer|client|\
     company|contact|customer|default|deleted|demo|disabled|dummy|duplicate|employee|empty|erased|error|example|fake|finance|former|guest|\

@@ -209,3 +209,10 @@ pub fn leading_list(text: &str) -> Option<&str> {
     }
     (count > 1).then(|| &line[..end])
 }
+
+/// Returns whether a word has `?` for the letters that a file's character set lacks: `Wi?niewski`, `?ukasz`.
+pub fn has_lost_letters(word: &str) -> bool {
+    let letters = word.matches(char::is_alphabetic).count();
+    let lost = word.matches('?').count();
+    lost > 0 && letters > lost && letters + lost == word.chars().count() && !word.ends_with('?')
+}

@@ -2,6 +2,7 @@
 
 use std::ops::RangeInclusive;
 
+use aesp_decode::json::Leaf;
 use aesp_records::{Form, is_among};
 
 use crate::{masks::is_masked, plausible};
@@ -57,4 +58,12 @@ fn has_words(value: &str) -> bool {
 /// Returns whether data has a word that names a password, which people also choose as one.
 pub fn is_own_name(value: &str, form: Form) -> bool {
     form == Form::Data && is_among(&["password", "passwort", "passwd", "secret"], value)
+}
+
+/// Returns whether a value is binary data as Python prints it: `b'\xbb \x0b'`.
+pub fn is_bytes(value: &Leaf<'_>) -> bool {
+    let text = value.string().text;
+    let span = value.in_string(0..value.text.len());
+    let is_literal = text[..span.start].strip_suffix(['\'', '"']).is_some_and(|before| before.ends_with('b'));
+    is_literal && text[span].contains("\\x")
 }

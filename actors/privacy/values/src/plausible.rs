@@ -66,8 +66,11 @@ pub fn name(value: &str) -> bool {
     let is_in_name =
         |sign: char| sign.is_ascii_alphabetic() || !sign.is_ascii() || " .,'-()\"".contains(sign);
     // `Ravi s/o Kumar`
-    let has_relation =
-        || value.split(' ').all(|word| word.chars().all(is_in_name) || is_particle_in_name(word));
+    let has_relation = || {
+        value.split(' ').all(|word| {
+            word.chars().all(is_in_name) || is_particle_in_name(word) || names::has_lost_letters(word)
+        })
+    };
     let words = value.split([' ', ',', '.']).filter(|word| !word.is_empty());
     value.len() <= 128
         && (value.chars().all(is_in_name) || has_relation())
@@ -94,7 +97,7 @@ pub fn full_name(value: &str) -> bool {
     let has_gap = || value.as_bytes().windows(2).any(|pair| pair == b"  ");
     let is_inverted =
         || value.split_once(' ').is_some_and(|(first, _)| is_particle_in_name(first)) && value.contains(", ");
-    (value.starts_with(char::is_uppercase) || is_inverted())
+    (value.starts_with(char::is_uppercase) || value.starts_with('?') || is_inverted())
         && value.contains(' ')
         && (is_capitalised(value)
             || (has_gap()
@@ -113,6 +116,7 @@ pub fn leading_name(text: &str) -> &str {
     for (position, word) in text.split(' ').take(8).enumerate() {
         if word.starts_with(|first: char| first.is_alphabetic() && !first.is_lowercase())
             || has_joined_particle(word)
+            || (word.starts_with('?') && names::has_lost_letters(word))
         {
             end = at + word.len();
             if word.len() > 5 && word.ends_with('.') && !names::is_title(word) {

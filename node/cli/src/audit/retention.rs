@@ -215,7 +215,7 @@ impl Hold {
                 let request = v1::ReleaseLegalHoldRequest { tenant_id, hold_id, reason };
                 let hold = retention.release_legal_hold(request).await?;
                 if !hold.get_ref().principal_id.is_empty() {
-                    ctx.console.note("If an erasure's certificate names this hold in kept_for_holds, erase that subject again.")?;
+                    ctx.console.note("Repeat the erasures that this hold limited. Their certificates name it, and aesp privacy request list shows their requests.")?;
                 }
                 ctx.show("LegalHold", hold)
             }

@@ -6,6 +6,7 @@ use aesp_values::{
         MAX_CAPTION_BYTES, begins_sentence, is_button, is_column_number, is_column_type, is_complaint,
         is_group, is_hint, is_program, is_secret_column, names_kubernetes_secret,
     },
+    key_words::words,
     plausible, validation,
 };
 
@@ -56,6 +57,7 @@ pub(super) fn is_caption(keys: &Keys, key: Key<'_>, name: &str, value: &str, for
         // `Ada Quill (nickname Addy)`
         let has_note = || value.contains([',', '(']) || has_remark(keys, rule, value);
         return is_among(&TOTALS, label)
+            || (form == Form::Literal && words(name).any(|word| word.eq_ignore_ascii_case(label)))
             || is_label(keys, rule, label)
             || (is_message() && !has_note())
             || (rule.row.name == "PERSON" && is_group(label))

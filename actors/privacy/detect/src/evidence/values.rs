@@ -203,6 +203,9 @@ impl<'d> Evidence<'d> {
     }
 
     fn weak(&mut self, scope: &Scope<'d>, rule: &'d Rule, leaf: &Leaf<'_>) {
+        // The `name` below `street` is the street's.
+        let street = scope.parent.rules.first().filter(|parent| parent.row.fields.starts_with("street|"));
+        let rule = street.filter(|_| rule.row.name == "PERSON").map_or(rule, |street| &**street);
         let settled = scope.parent.settles(&rule.data_type);
         if settled == Some(false)
             || (rule.row.name == "PERSON" && (things::names_task(leaf.text) || things::names_site(leaf.text)))
@@ -241,12 +244,16 @@ impl<'d> Evidence<'d> {
         }
     }
 
-    /// Finds a secret of several words. Under a key that isn't in capitals, they are more likely a message.
+    /// Finds a secret of several words. Under a key that isn't in capitals, they are more likely a message, unless they are bytes.
     fn spaced_secret(&mut self, scope: &Scope<'d>, rule: &'d Rule, leaf: &Leaf<'_>) {
         let value = leaf.text;
         let name = Self::key_text(&self.labels, scope, leaf);
         let is_variable = name.contains(char::is_uppercase) && !name.contains(char::is_lowercase);
         let is_phrase = value.contains(' ') && !value.contains(['{', '\n']) && leaf.form() != Form::Prose;
+        if passwords::is_bytes(leaf) {
+            let hit = Hit::new(0, value.len(), &rule.data_type, ODD, Basis::Surroundings);
+            return self.scratch.push(hit.by(rule_names::KEY));
+        }
         if !is_variable || !is_phrase || !rule.row.shape.is_empty() || rule.row.parts.is_some() {
             return;
         }

@@ -287,3 +287,31 @@ fn a_contacts_relation_has_a_name() {
         "E-mail 1 - Value,Relation 1 - Label,Relation 1 - Value\n«EMAIL_ADDRESS o7@post.example»,Spouse,«PERSON Denzil Penhale»\n",
     ]);
 }
+
+#[test]
+fn bytes_under_a_secrets_key_are_one_also_with_a_space() {
+    check_texts(&[
+        r"[{'id': 1, 'api_key': b'«SECRET \xbb \x0b\t\xe9\x99qK»', 'pw_hash': b'«PASSWORD \x12a \xf0zz»'}]",
+    ]);
+}
+
+#[test]
+fn the_name_below_a_street_is_the_streets() {
+    check_texts(&[
+        "{'email': '«EMAIL_ADDRESS o7@post.example»', 'street': {'name': '«LOCATION Broadway»'}}",
+        "street:\n  name: «LOCATION Mill Lane»\n",
+    ]);
+}
+
+#[test]
+fn a_name_may_have_lost_a_letter_to_its_files_character_set() {
+    check_texts(&[
+        "Name,Email\r\n«PERSON Tomasz Wi?niewski»,«EMAIL_ADDRESS a1@post.example»\r\n",
+        "Name,Email\r\n«PERSON ?ukasz Kowalski»,«EMAIL_ADDRESS a1@post.example»\r\n",
+    ]);
+}
+
+#[test]
+fn a_literal_that_is_a_word_of_its_key_is_a_label() {
+    check_texts(&["const headings = { firstName: 'First', lastName: 'Last' };\nexport default headings;\n"]);
+}
