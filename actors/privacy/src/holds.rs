@@ -98,6 +98,7 @@ impl Holds {
         if holds.held.is_empty() {
             return Ok(holds);
         }
+        holds.check_received_nothing(store).await?;
         // An account has no index of its sessions, so both sides are asked.
         let mut sessions = sessions_of(store, tenant, subject).await?;
         for (_, person) in &holds.held {

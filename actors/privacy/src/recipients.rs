@@ -106,6 +106,20 @@ pub async fn recipients(
     Ok(recipients.collect())
 }
 
+/// Returns whether an account received a subject's data, itself or as another's agent.
+pub(crate) async fn has_account(
+    tx: &Transaction,
+    tenant: TenantId,
+    subject: PrincipalId,
+    account: PrincipalId,
+) -> Result<bool, Error> {
+    let newest = tx.scan::<RecipientRow>(tenant, Scan { limit: 1, reverse: true, ..Scan::default() }).await?;
+    let Some((_, row)) = newest.first() else { return Ok(false) };
+    let account = account.to_string();
+    let all = recipients(tx, tenant, subject, row.at).await?;
+    Ok(all.iter().any(|one| one.principal_id == account || one.agent_id == account))
+}
+
 /// Removes a subject's rows.
 pub(crate) fn forget(
     tx: &Transaction,

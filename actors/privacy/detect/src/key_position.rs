@@ -43,6 +43,7 @@ pub(crate) fn is_in_identifier(text: &str, hit: &Hit<'_>) -> bool {
         || after.starts_with(['(', '.', '[', ')', '<', ':', ';'])
         || after.starts_with(" =")
         || before.starts_with("import {")
+        || (before.contains("import ") && before.ends_with([' ', ',']))
         || before.ends_with(['.', '(', '<', '['])
         || ["class ", "struct ", "import ", "new ", "return ", "-> ", "= "]
             .iter()

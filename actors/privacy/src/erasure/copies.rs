@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use aesp_detect::phones;
 use aesp_proto::PrincipalId;
 use aesp_storage::TenantKeys;
 use serde::Serialize;
@@ -75,8 +76,8 @@ impl Values {
                 self.subject_type = Some(token.data_type.clone());
             }
             self.identifying.insert(identifier);
-            let spelling = other_spelling(&token.value);
-            self.identifying.extend(spelling.and_then(|spelling| pseudonym(keys, &spelling).ok()));
+            let spellings = other_spelling(&token.value).into_iter().chain(phones::national(&token.value));
+            self.identifying.extend(spellings.filter_map(|spelling| pseudonym(keys, &spelling).ok()));
         }
     }
 

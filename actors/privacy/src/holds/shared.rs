@@ -13,6 +13,7 @@ use serde::Serialize;
 use super::Holds;
 use crate::{
     capture::{GroupMember, groups_of, with_keys},
+    recipients,
     sealed::{self, Sealed},
     subject::SubjectSession,
     tokens::{self, TokenKey, TokenRow},
@@ -149,6 +150,17 @@ impl Holds {
             held.extend(with_person.map(|(group, _)| (*group, *hold)));
         }
         Ok(held)
+    }
+
+    /// Checks that the subject is no account whose events show calls with a held person's data.
+    pub(super) async fn check_received_nothing(&self, store: &Store) -> Result<(), Error> {
+        let Self { tenant, subject, .. } = *self;
+        for (hold, person) in self.held.iter().copied() {
+            if store.run(move |tx| Box::pin(recipients::has_account(tx, tenant, person, subject))).await? {
+                return Err(forbidden(hold, "calls that this erasure would destroy"));
+            }
+        }
+        Ok(())
     }
 
     /// Counts the tokens and the captured content that the holds keep.

@@ -132,3 +132,12 @@ async fn the_certificate_and_the_warnings_name_what_can_still_be_reversed() {
     assert!(birth.contains("1 DATE_OF_BIRTH") && birth.contains("other identifiers"), "{birth}");
     assert!(surname.contains("1 PERSON") && surname.contains("without this identifier"), "{surname}");
 }
+
+#[tokio::test]
+async fn her_number_goes_also_in_its_national_form() {
+    let fixture = Fixture::new().await;
+    fixture.tokenized(SESSION, &hers()).await;
+    let national = fixture.tokenized(SESSION, &json!({ "phone": "020 7946 0958" })).await;
+    assert_eq!(fixture.erase(ADA).await.unwrap().still_reversible, []);
+    assert!(!fixture.reverses(SESSION, &national["phone"]).await);
+}

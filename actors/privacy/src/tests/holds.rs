@@ -37,3 +37,17 @@ async fn a_token_that_is_a_held_persons_too_stays_until_an_erasure_after_the_rel
     assert!(!fixture.reverses(SESSION, &both["dob"]).await);
     assert!(fixture.reverses(SESSION, &both["to"]).await);
 }
+
+#[tokio::test]
+async fn an_account_that_got_a_held_persons_data_in_clear_is_not_erased() {
+    let fixture = Fixture::new().await;
+    let mut data = fixture.call(SESSION).await;
+    masked(&mut data, &json!({ "email": ADA }), None, Action::Record);
+    let entropy = Entropy::from_seed(1);
+    let event = Event::new(&entropy, TENANT, EventType::ToolInvocation, "tool.invoke", Outcome::Success);
+    fixture.privacy.keep(&mut data, &event, true).await.unwrap();
+    let hold = fixture.hold(ADA).await;
+    let refusal = Holds::check(&fixture.store, TENANT, AGENT).await.unwrap_err();
+    assert!(refusal.message().contains(&hold.to_string()), "{refusal}");
+    fixture.erase(BOB).await.unwrap();
+}

@@ -1,19 +1,20 @@
 //! Values that are findings only if their record or their column says so.
 
+mod kind;
+
 use std::{collections::BTreeMap, mem::take, ops::Range, sync::Arc};
 
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
-use aesp_values::{given_names, places, plausible, things};
+use aesp_values::{given_names, places, things};
+use ahash::AHashSet;
 
+pub(super) use self::kind::Kind;
+use self::kind::is_account;
 use super::{
-    Evidence, attributes, certainty,
-    document_numbers::{self, Needs},
+    Evidence, attributes, certainty, document_numbers,
     goods::Orders,
-    scope::{
-        ADDRESS, HOLDS_NAMES, NAMED, NAMES_PERSON, OF_ACCOUNT, OF_OBJECT, OF_PLACE, PAIR, PERSONAL,
-        PERSONAL_KEY, Scope, THING,
-    },
+    scope::{ADDRESS, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY, Scope, THING},
     unlisted::{Candidate, Tally},
 };
 use crate::{
@@ -25,110 +26,6 @@ use crate::{
 
 /// So many common given names beside a price show buyers, and not goods.
 const MIN_BUYERS: usize = 3;
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
-    /// Under a weak key: `Ada Byron`.
-    FullName,
-    /// Under a weak key: `Ada`.
-    Name,
-    /// Under a weak key: `ada`.
-    Word,
-    /// Under a weak key that its parent settles, and written as a login is: the `ada` of `user.name`.
-    Login,
-    /// Under a weak key: `Leeds`.
-    Place,
-    /// Under a weak key: the `X1234567` of `ID number`.
-    Document(Needs),
-    /// Under a weak key, and without its form: `Test User`.
-    WeakOdd,
-    /// Under a key that is settled, and without its form.
-    Odd,
-    /// Under a key that is certain, and without its form. It needs no column, and is sought elsewhere only if it is a long number.
-    Unusual,
-    /// A long number without a key. It takes the type of its column.
-    Number,
-    /// A month under a key such as `expiry`. It counts in a document that has a card.
-    Expiry,
-    /// A name that the session has hidden, under a key without a type. `Brown` counts in a person's record, or among other such names.
-    Remembered,
-    /// A value that the session has hidden, under a weak key of its type. It counts unless its record is a thing's.
-    RememberedField,
-    /// A hidden postcode, town or secret under a key without a type. Amounts equal some by chance, so most of its column must be hidden too.
-    Aliased,
-    /// A word under `pass`, which counts in a login's record.
-    Password,
-    /// Base64, in a record that has to show this.
-    Binary(u32),
-    /// Capitalised words under a key without a type.
-    Unlisted(Candidate),
-}
-
-impl Kind {
-    pub(super) fn of_weak(hit: &Hit<'_>, value: &str) -> Self {
-        if hit.is_location() {
-            Self::Place
-        } else if plausible::full_name(value) {
-            Self::FullName
-        } else if value.starts_with(char::is_lowercase) {
-            Self::Word
-        } else {
-            Self::Name
-        }
-    }
-
-    fn is_plausible(self) -> bool {
-        matches!(
-            self,
-            Self::FullName
-                | Self::Name
-                | Self::Word
-                | Self::Login
-                | Self::Place
-                | Self::Document(_)
-                | Self::Password
-        )
-    }
-
-    /// Returns whether it is so unlikely to be a finding that it leaves the shape of its record alone.
-    fn is_remote(self) -> bool {
-        self.is_remembered()
-            || matches!(self, Self::Unlisted(Candidate { is_asked_for: false, is_confirmed: false, .. }))
-    }
-
-    fn is_remembered(self) -> bool {
-        matches!(self, Self::Remembered | Self::RememberedField | Self::Aliased)
-    }
-
-    fn is_weak(self) -> bool {
-        self.is_plausible() || self == Self::WeakOdd
-    }
-
-    /// Returns whether a record that shows this is about the value's person.
-    fn counts_in(self, shows: u32) -> bool {
-        let has = |any: u32| shows & any != 0;
-        match self {
-            Self::FullName | Self::Unlisted(_) | Self::Remembered | Self::Aliased => {
-                has(PERSONAL | NAMES_PERSON)
-            }
-            Self::RememberedField => has(PERSONAL | NAMES_PERSON) || !has(THING | PAIR),
-            Self::Place => has(PERSONAL | NAMES_PERSON | ADDRESS),
-            // The `name` beside a `value` is a setting's, and that beside a `version` a package's.
-            Self::Name | Self::WeakOdd => has(PERSONAL) && !has(PAIR),
-            Self::Word => has(PERSONAL) && !has(PAIR | THING),
-            Self::Login => !is_account(shows),
-            Self::Document(needs) => needs.is_met(shows),
-            Self::Password => has(OF_ACCOUNT | PERSONAL),
-            Self::Binary(needed) => has(needed),
-            Self::Odd | Self::Unusual | Self::Number | Self::Expiry => false,
-        }
-    }
-}
-
-/// Returns whether a record that shows this is a login's, with nothing of a person.
-fn is_account(shows: u32) -> bool {
-    shows & (OF_ACCOUNT | PERSONAL) == OF_ACCOUNT
-}
 
 struct Doubt<'d> {
     leaf: usize,
@@ -301,6 +198,29 @@ impl<'d> Doubts<'d> {
         self.unsettled.push(doubt);
     }
 
+    fn takes_unlisted(&self, doubt: &Doubt<'d>) -> bool {
+        let Kind::Unlisted(candidate) = doubt.kind else { return false };
+        let is_personal = doubt.kind.counts_in(doubt.shows);
+        self.unlisted.get(&doubt.column).is_some_and(|tally| tally.takes(candidate, is_personal))
+    }
+
+    /// A value that is a name in one column without a type speaks for the others that have it.
+    fn confirm_by_other_columns(&mut self) {
+        if self.unlisted.len() < 2 {
+            return;
+        }
+        let (taken, others): (Vec<_>, Vec<_>) =
+            self.unsettled.iter().partition(|doubt| self.takes_unlisted(doubt));
+        let names: AHashSet<&str> = taken.iter().map(|doubt| &self.values[doubt.value.clone()]).collect();
+        for doubt in others {
+            if let Kind::Unlisted(Candidate { is_confirmed: false, .. }) = doubt.kind
+                && names.contains(&self.values[doubt.value.clone()])
+            {
+                self.unlisted.entry(doubt.column).or_default().confirm();
+            }
+        }
+    }
+
     pub(super) fn count_finding(&mut self, column: u64, data_type: &'d Arc<DataType>) {
         let column = self.columns.entry(column).or_default();
         column.cells += 1;
@@ -427,6 +347,7 @@ impl<'d> Evidence<'d> {
 
     pub(super) fn settle_columns(&mut self) {
         self.doubts.remove_goods();
+        self.doubts.confirm_by_other_columns();
         take(&mut self.doubts.in_orders).iter().for_each(|doubt| self.accept(doubt, rule_names::RECORD));
         let has_card = self.hits.iter().any(|(_, hit)| hit.data_type.name == "CREDIT_CARD");
         let is_look_up = self.detector.is_look_up;
@@ -439,14 +360,8 @@ impl<'d> Evidence<'d> {
                 self.accept(&doubt, rule_names::RECORD);
                 continue;
             }
-            if let Kind::Unlisted(candidate) = doubt.kind {
-                let is_personal = doubt.kind.counts_in(doubt.shows);
-                if self
-                    .doubts
-                    .unlisted
-                    .get(&doubt.column)
-                    .is_some_and(|tally| tally.takes(candidate, is_personal))
-                {
+            if let Kind::Unlisted(_) = doubt.kind {
+                if self.doubts.takes_unlisted(&doubt) {
                     self.accept(&doubt, rule_names::COLUMN);
                 }
                 continue;

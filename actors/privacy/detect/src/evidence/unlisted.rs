@@ -111,6 +111,10 @@ impl Tally {
         self.alike += usize::from(candidate.is_alike);
     }
 
+    pub(super) fn confirm(&mut self) {
+        self.confirmed += 1;
+    }
+
     pub(super) fn takes(&self, candidate: Candidate, is_personal: bool) -> bool {
         let is_of_people =
             3 * self.confirmed >= self.cells || (candidate.is_asked_for && 3 * self.alike >= 2 * self.cells);

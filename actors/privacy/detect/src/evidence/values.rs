@@ -10,7 +10,7 @@ use aesp_records::Form;
 use aesp_values::{
     masks::is_masked,
     names::{self, is_keyword_name, is_written_as_login},
-    passwords, plausible, source_code, things,
+    passwords, plausible, postal, source_code, things,
 };
 
 use super::{
@@ -206,7 +206,8 @@ impl<'d> Evidence<'d> {
         // The `name` below `street` is the street's.
         let street = scope.parent.rules.first().filter(|parent| parent.row.fields.starts_with("street|"));
         let rule = street.filter(|_| rule.row.name == "PERSON").map_or(rule, |street| &**street);
-        let settled = scope.parent.settles(&rule.data_type);
+        let has_street = || (rule.row.name == "LOCATION" && postal::is_address(leaf.text)).then_some(true);
+        let settled = scope.parent.settles(&rule.data_type).or_else(has_street);
         if settled == Some(false)
             || (rule.row.name == "PERSON" && (things::names_task(leaf.text) || things::names_site(leaf.text)))
         {

@@ -210,3 +210,9 @@ fn a_file_name_may_drop_an_apostrophe() {
 fn a_hidden_name_is_found_in_quoted_printable_of_latin_1() {
     check_marked(&["Frau «PERSON M=FCllerhoff» rief an"], after("last_name,plan\nMüllerhoff,gold\n"));
 }
+
+#[test]
+fn a_hidden_name_stays_as_the_alias_of_an_import() {
+    let code = "from tree import TreeWalker as Walker\n\n\ndef walk(root):\n    return Walker(root)\n";
+    check_marked(&[code], after("last_name,plan\nWalker,gold\n"));
+}

@@ -315,3 +315,18 @@ fn a_name_may_have_lost_a_letter_to_its_files_character_set() {
 fn a_literal_that_is_a_word_of_its_key_is_a_label() {
     check_texts(&["const headings = { firstName: 'First', lastName: 'Last' };\nexport default headings;\n"]);
 }
+
+#[test]
+fn a_name_of_one_column_speaks_for_another_that_has_it() {
+    check_texts(&[
+        "Week,On call,Backup,Phone\n1,«PERSON Yevgenia Strakhova»,«PERSON Olumide Fashola»,«PHONE_NUMBER 07700 900123»\n\
+         2,«PERSON Olumide Fashola»,«PERSON Peter Clarke»,«PHONE_NUMBER 07700 900456»\n",
+    ]);
+}
+
+#[test]
+fn a_line_with_a_streets_form_is_an_address_below_any_key() {
+    check_texts(&[
+        "email: «EMAIL_ADDRESS rp@post.example»\nhome:\n  line1: «LOCATION 5 Quay Street»\n  town: «LOCATION Galway»\n",
+    ]);
+}

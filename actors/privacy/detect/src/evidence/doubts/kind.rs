@@ -1,0 +1,116 @@
+//! Why a value is in doubt, and which records settle that.
+
+use aesp_values::plausible;
+
+use crate::{
+    evidence::{
+        document_numbers::Needs,
+        scope::{ADDRESS, NAMES_PERSON, OF_ACCOUNT, PAIR, PERSONAL, THING},
+        unlisted::Candidate,
+    },
+    hit::Hit,
+};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::evidence) enum Kind {
+    /// Under a weak key: `Ada Byron`.
+    FullName,
+    /// Under a weak key: `Ada`.
+    Name,
+    /// Under a weak key: `ada`.
+    Word,
+    /// Under a weak key that its parent settles, and written as a login is: the `ada` of `user.name`.
+    Login,
+    /// Under a weak key: `Leeds`.
+    Place,
+    /// Under a weak key: the `X1234567` of `ID number`.
+    Document(Needs),
+    /// Under a weak key, and without its form: `Test User`.
+    WeakOdd,
+    /// Under a key that is settled, and without its form.
+    Odd,
+    /// Under a key that is certain, and without its form. It needs no column, and is sought elsewhere only if it is a long number.
+    Unusual,
+    /// A long number without a key. It takes the type of its column.
+    Number,
+    /// A month under a key such as `expiry`. It counts in a document that has a card.
+    Expiry,
+    /// A name that the session has hidden, under a key without a type. `Brown` counts in a person's record, or among other such names.
+    Remembered,
+    /// A value that the session has hidden, under a weak key of its type. It counts unless its record is a thing's.
+    RememberedField,
+    /// A hidden postcode, town or secret under a key without a type. Amounts equal some by chance, so most of its column must be hidden too.
+    Aliased,
+    /// A word under `pass`, which counts in a login's record.
+    Password,
+    /// Base64, in a record that has to show this.
+    Binary(u32),
+    /// Capitalised words under a key without a type.
+    Unlisted(Candidate),
+}
+
+impl Kind {
+    pub(in crate::evidence) fn of_weak(hit: &Hit<'_>, value: &str) -> Self {
+        if hit.is_location() {
+            Self::Place
+        } else if plausible::full_name(value) {
+            Self::FullName
+        } else if value.starts_with(char::is_lowercase) {
+            Self::Word
+        } else {
+            Self::Name
+        }
+    }
+
+    pub(super) fn is_plausible(self) -> bool {
+        matches!(
+            self,
+            Self::FullName
+                | Self::Name
+                | Self::Word
+                | Self::Login
+                | Self::Place
+                | Self::Document(_)
+                | Self::Password
+        )
+    }
+
+    /// Returns whether it is so unlikely to be a finding that it leaves the shape of its record alone.
+    pub(super) fn is_remote(self) -> bool {
+        self.is_remembered()
+            || matches!(self, Self::Unlisted(Candidate { is_asked_for: false, is_confirmed: false, .. }))
+    }
+
+    pub(super) fn is_remembered(self) -> bool {
+        matches!(self, Self::Remembered | Self::RememberedField | Self::Aliased)
+    }
+
+    pub(super) fn is_weak(self) -> bool {
+        self.is_plausible() || self == Self::WeakOdd
+    }
+
+    /// Returns whether a record that shows this is about the value's person.
+    pub(super) fn counts_in(self, shows: u32) -> bool {
+        let has = |any: u32| shows & any != 0;
+        match self {
+            Self::FullName | Self::Unlisted(_) | Self::Remembered | Self::Aliased => {
+                has(PERSONAL | NAMES_PERSON)
+            }
+            Self::RememberedField => has(PERSONAL | NAMES_PERSON) || !has(THING | PAIR),
+            Self::Place => has(PERSONAL | NAMES_PERSON | ADDRESS),
+            // The `name` beside a `value` is a setting's, and that beside a `version` a package's.
+            Self::Name | Self::WeakOdd => has(PERSONAL) && !has(PAIR),
+            Self::Word => has(PERSONAL) && !has(PAIR | THING),
+            Self::Login => !is_account(shows),
+            Self::Document(needs) => needs.is_met(shows),
+            Self::Password => has(OF_ACCOUNT | PERSONAL),
+            Self::Binary(needed) => has(needed),
+            Self::Odd | Self::Unusual | Self::Number | Self::Expiry => false,
+        }
+    }
+}
+
+/// Returns whether a record that shows this is a login's, with nothing of a person.
+pub(super) fn is_account(shows: u32) -> bool {
+    shows & (OF_ACCOUNT | PERSONAL) == OF_ACCOUNT
+}
