@@ -74,9 +74,11 @@ impl<'f> Person<'f> {
                 || (type_name == TOKEN && value.get(1..).is_some_and(|token| token.starts_with(name)))
         };
         let mail = is("EMAIL_ADDRESS").then_some(value);
-        // One word of somebody's name, as in a greeting, doesn't say whose a record is.
-        let is_mention = matches!(finding.rule, REPEATED | REMEMBERED) && !value.contains(' ');
-        let name = (is("PERSON") && value.len() <= MAX_NAME_BYTES && !is_mention).then_some(value);
+        // A mention, as in a greeting or an event's title, would make a whole mailbox or calendar one person's record.
+        if matches!(finding.rule, REPEATED | REMEMBERED) && !finding.data_type.identifies {
+            return Self::default();
+        }
+        let name = (is("PERSON") && value.len() <= MAX_NAME_BYTES).then_some(value);
         let is_known = finding.data_type.identifies
             || mail.or(name).is_some()
             || is("DATE_OF_BIRTH")

@@ -412,3 +412,42 @@ async fn her_name_in_the_note_of_another_row_is_erased_with_her() {
     assert!(!fixture.reverses(SESSION, &tokens[0]["full_name"]).await);
     assert!(fixture.reverses(SESSION, &tokens[1]["full_name"]).await);
 }
+
+#[tokio::test]
+async fn a_name_that_is_repeated_outside_its_record_takes_no_other_persons_values() {
+    let ticket = |name: &str, address: &str, street: &str| {
+        format!("## Ticket\n\n{name} <{address}> wrote:\n\n> Address: {street}\n\nAnswered {name} today.\n\n")
+    };
+    let event = |name: &str, address: &str, street: &str| {
+        format!(
+            "BEGIN:VEVENT\nSUMMARY:Visit {name}\nLOCATION:{street}\nATTENDEE;CN={name}:mailto:{address}\nEND:VEVENT\n"
+        )
+    };
+    let mail = |name: &str, address: &str, street: &str| {
+        format!(
+            "From {address} Mon Jan  4 10:00:00 2027\nFrom: {name} <{address}>\nTo: support@shop.example\n\nAddress: {street}\n\nRegards,\n{name}\n\n"
+        )
+    };
+    let people = [["Ada Byron", ADA, "1 Heron Way"], ["Cosima Thrale", "c7@example.org", "8 Linnet Close"]];
+    let texts = [
+        people.map(|[name, address, street]| ticket(name, address, street)).concat(),
+        format!(
+            "BEGIN:VCALENDAR\n{}END:VCALENDAR\n",
+            people.map(|[name, address, street]| event(name, address, street)).concat()
+        ),
+        people.map(|[name, address, street]| mail(name, address, street)).concat(),
+    ];
+    for text in texts {
+        let fixture = Fixture::new().await;
+        let result = json!({ "content": [{ "type": "text", "text": text }], "structuredContent": { "content": text } });
+        fixture.tokenized(SESSION, &result).await;
+        for ([_, address, _], [_, _, others_street]) in [(people[0], people[1]), (people[1], people[0])] {
+            let subject = fixture.subject(address).await;
+            let found = fixture.store.run(move |tx| Box::pin(tokens_of(tx, TENANT, SESSION, subject, None)));
+            let found = found.await.unwrap();
+            let values =
+                Vec::from_iter(found.certain.iter().chain(&found.doubtful).map(|one| one.value.as_str()));
+            assert!(!values.contains(&others_street), "{address} has {values:?} of {text}");
+        }
+    }
+}
