@@ -77,7 +77,8 @@ impl Folded {
     pub fn for_readers(text: &str) -> Option<Self> {
         let is_quoted_printable = LazyCell::new(|| text.contains("ncoding: quoted-printable"));
         Self::with_plain_letters(text, |bytes, at| {
-            letters::in_quoted_printable(bytes, at).filter(|_| *is_quoted_printable)
+            let fold = letters::in_quoted_printable(bytes, at)?;
+            is_quoted_printable.then_some(fold)
         })
     }
 

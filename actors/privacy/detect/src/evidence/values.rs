@@ -205,7 +205,10 @@ impl<'d> Evidence<'d> {
     fn weak(&mut self, scope: &Scope<'d>, rule: &'d Rule, leaf: &Leaf<'_>) {
         // The `name` below `street` is the street's.
         let street = scope.parent.rules.first().filter(|parent| parent.row.fields.starts_with("street|"));
-        let rule = street.filter(|_| rule.row.name == "PERSON").map_or(rule, |street| &**street);
+        let rule = match street {
+            Some(street) if rule.row.name == "PERSON" => &**street,
+            _ => rule,
+        };
         let has_street = || (rule.row.name == "LOCATION" && postal::is_address(leaf.text)).then_some(true);
         let settled = scope.parent.settles(&rule.data_type).or_else(has_street);
         if settled == Some(false)

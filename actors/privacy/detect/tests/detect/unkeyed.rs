@@ -240,7 +240,7 @@ fn a_width_or_a_model_is_no_phone_number() {
     check_texts(&[
         "breakpoints:\n  phone: 480px\n  tablet: 768px\n",
         "device,phone\n1,Galaxy S24\n2,iPhone 15 Pro\n",
-        "desk:\n  phone: «PHONE_NUMBER ext. 42»\n",
+        "office:\n  phone: «PHONE_NUMBER ext. 42»\n",
     ]);
 }
 
