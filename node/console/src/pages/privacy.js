@@ -45,19 +45,8 @@ const SPELLINGS = "A name, an e-mail address, and a phone number's national and 
 
 const nothingFound = () => callout("warning", "The Host holds nothing under this identifier", `${SPELLINGS} Try the person's others.`);
 
-const keptForHolds = () =>
-  callout(
-    "warning",
-    "A legal hold on somebody else keeps some of this person's data",
-    "The certificate's kept_for_holds and still_reversible say what stays. Erase this person again after the release.",
-  );
-
-/** @param {unknown[]} entries */
-const stillReversible = (entries) => {
-  const types = new Set(entries.map((entry) => String(members(entry).data_type)));
-  const about = `They are of the types ${[...types].join(", ")}. The certificate's still_reversible says how many, and why.`;
-  return callout("warning", "Some of this person's tokens can still be reversed", about);
-};
+/** @param {string} why */
+const someStay = (why) => callout("warning", "Some of this person's data stay", why);
 
 /** @param {Api.SubjectRequest} request */
 const exportData = ({ subject, subject_id, request_id }) =>
@@ -105,8 +94,9 @@ const erase = ({ subject, subject_id, request_id }) =>
       const { certificate } = await api("POST /v1/privacy/erasures", { subject: named, reason: `request ${request_id}` });
       save(`${request_id}-certificate.json`, [pretty(certificate)]);
       const { result, still_reversible, kept_for_holds } = members(members(certificate).statement);
-      if (kept_for_holds) return keptForHolds();
-      if (Array.isArray(still_reversible) && still_reversible.length) return stillReversible(still_reversible);
+      if (kept_for_holds) return someStay("A legal hold on somebody else keeps them. Erase again after the release.");
+      if (Array.isArray(still_reversible) && still_reversible.length)
+        return someStay("The certificate's still_reversible says which tokens, and why.");
       return /^(nothing_found|already_erased)$/.test(String(result)) && nothingFound();
     },
   });
