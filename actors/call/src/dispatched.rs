@@ -95,7 +95,8 @@ impl Running<'_> {
                 Err(error) => return (self.ended(error), None),
             };
             let revisions = order.revisions;
-            let attempt = match self.calls.runtimes().dispatch(order) {
+            let dispatch = self.dispatch;
+            let attempt = match self.give(order) {
                 Ok(attempt) => attempt,
                 Err(error) if self.waits_out(&error, wait_until) => {
                     tokio::time::sleep(LOOK_AGAIN).await;
@@ -110,8 +111,6 @@ impl Running<'_> {
             self.calls.drain().paused.resume(&self.permitted.validated.admitted.request.inputs);
             self.attempts += 1;
             self.holder = self.calls.runtimes().holder(self.dispatch);
-            let dispatch = self.dispatch;
-            self.calls.working(dispatch, Arc::clone(&self.permitted.standing));
             let (ended, attempt) = self.attend_timed(attempt).await;
             self.calls.worked(dispatch);
             match ended {
@@ -151,6 +150,12 @@ impl Running<'_> {
             }
             wait_until = Some(self.permitted.validated.deadline.min(Instant::now() + RECONNECT_TIMEOUT));
         }
+    }
+
+    /// Registers the call before a Runtime has it, because the Runtime may call on its behalf at once.
+    fn give(&self, order: Dispatch) -> Result<Attempt, aesp_runtime::Error> {
+        self.calls.working(self.dispatch, Arc::clone(&self.permitted.standing));
+        self.calls.runtimes().dispatch(order).inspect_err(|_| self.calls.worked(self.dispatch))
     }
 
     /// Returns the next attempt, if the call may still start.
