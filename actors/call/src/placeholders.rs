@@ -47,15 +47,18 @@ fn refusal(tool: &str, placeholder: &Placeholder) -> Error {
     };
     let remedy = match placeholder {
         Placeholder::Token(_) => {
-            "leave the masked text out, or pass the token exactly as it came to a tool that a policy permits data.detokenize"
+            "leave the masked text out, or pass the token exactly as it came and have an administrator"
         }
         Placeholder::Mask(_) => {
-            "change only the parts without a mask, or have an administrator tokenise such data and permit the tool data.detokenize"
+            "change only the parts without a mask, or have an administrator tokenise such data and"
         }
     };
+    let policy = format!(
+        r#"permit (principal, action == AESP::Action::"data.detokenize", resource) when {{ resource has tool && resource.tool == {tool:?} }};"#
+    );
     Error::new(ErrorCode::PolicyViolation, format!("the arguments have {what}; the tool would use it in place of the real value"))
         .remedy(format!(
-            "{remedy} (the guide to data protection has that policy, under Tokens). A tool that keeps notes may store placeholders as they are, but one that \
-             writes files or rows back would overwrite the real values with them: aesp privacy enable --placeholder-tool {tool}"
+            "{remedy} apply this policy: {policy} Only a tool that keeps notes should get placeholders as they are, because a query would \
+             find nothing and a write would overwrite the real values: aesp privacy enable --placeholder-tool {tool}"
         ))
 }

@@ -23,7 +23,7 @@ use crate::{
     close_requests_of,
     consent::ConsentRow,
     recipients,
-    requests::close_erasures_in_part,
+    requests::{close_erasures_in_part, complete_erasures},
     rows::ROWS_AT_ONCE,
     subject::{SubjectSession, sessions_of},
     tokens::{OpenToken, TokenKey, TokenRow, open_page},
@@ -74,10 +74,14 @@ impl Erasure {
             let (keys, last) = store.run_borrowing(move |tx| Box::pin(self.erase_groups(tx, after))).await?;
             linked.capture_keys += keys;
             if last.is_none() {
-                return Ok(linked);
+                break;
             }
             after = last;
         }
+        if self.holds.kept.hold_ids.is_empty() {
+            Box::pin(complete_erasures(store, self.holds.tenant, self.holds.subject)).await?;
+        }
+        Ok(linked)
     }
 
     /// As [`forget`], but for the index of what the holds keep.

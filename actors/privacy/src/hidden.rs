@@ -16,7 +16,10 @@ use aesp_proto::{Error, PrincipalId};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::rows::{HiddenRows, purge};
-use crate::{CallData, Privacy, owners::Ownership};
+use crate::{
+    CallData, Privacy,
+    owners::{Earlier, Ownership},
+};
 
 /// How many values a session remembers. A result that would add more is refused.
 pub(crate) const MAX_HIDDEN: usize = 250_000;
@@ -105,6 +108,17 @@ impl Memory {
     }
 }
 
+impl Earlier for Hidden {
+    fn owners_of(&self, value: &str) -> Option<Ownership> {
+        let original = self.memory.remembered.original(value)?;
+        self.memory.owners().get(&original).cloned()
+    }
+
+    fn owners_of_parts(&self, finding: &Finding) -> Option<Ownership> {
+        Some(self.memory.shared_ownership(finding)).filter(|shared| !shared.owners.is_empty())
+    }
+}
+
 impl Hidden {
     #[cfg(test)]
     pub(crate) fn remembered(&self) -> &Remembered {
@@ -116,11 +130,6 @@ impl Hidden {
     }
 
     /// Returns the owners that a value had when it was hidden.
-    pub(crate) fn owners_of(&self, value: &str) -> Option<Ownership> {
-        let original = self.memory.remembered.original(value)?;
-        self.memory.owners().get(&original).cloned()
-    }
-
     pub(crate) fn has_unsaved(&self) -> bool {
         !self.unsaved.is_empty()
     }

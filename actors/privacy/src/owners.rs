@@ -14,6 +14,7 @@ mod entries;
 mod events;
 mod file_names;
 mod lists;
+mod mails;
 mod mentions;
 mod ownership;
 mod sides;
@@ -30,6 +31,7 @@ use aesp_storage::TenantKeys;
 
 pub(crate) use self::{
     covers::covers_crowd,
+    earlier::Earlier,
     ownership::{Link, Ownership},
 };
 use crate::{
@@ -67,7 +69,7 @@ pub(crate) struct Owners {
     values: HashMap<FindingKey, Ownership>,
     records: HashMap<u32, Vec<PrincipalId>>,
     /// Of the records that have only the name of a person whom the session knows.
-    named_earlier: HashMap<u32, Ownership>,
+    named_earlier: HashMap<u32, earlier::Named>,
     /// The identifiers of the person whom the call looked up.
     looked_up: Vec<PrincipalId>,
     /// Whether the document is about that person alone.
@@ -133,6 +135,7 @@ impl Owners {
             sole::link(&mut owners.values, raw, &parties);
             entries::link(&mut owners.values, &parties);
             events::link(&mut owners.values, raw, &parties);
+            mails::link(&mut owners.values, raw, &parties);
         }
         asked::link(&mut owners.values, &parties, &look_up.subjects, |finding| {
             look_up.types.contains(&finding.data_type.name)
@@ -146,21 +149,24 @@ impl Owners {
         self.values.get(&FindingKey::of(finding)).cloned().unwrap_or_default()
     }
 
-    /// Notes the records that have no identifier, but a full name whose owners `owners_of` knows.
-    pub(crate) fn add_earlier(
-        &mut self,
-        findings: &[Finding],
-        owners_of: impl Fn(&str) -> Option<Ownership>,
-    ) {
-        self.named_earlier = earlier::by_name(findings, owners_of);
+    /// Notes the records that have no mail address, but a full name that an earlier result had.
+    pub(crate) fn add_earlier(&mut self, findings: &[Finding], earlier: &impl Earlier) {
+        self.named_earlier = earlier::by_name(findings, earlier);
     }
 
-    /// Gives a value that is nobody's to the person whose name its record has.
-    pub(crate) fn or_named_earlier(&self, finding: &Finding, ownership: Ownership) -> Ownership {
-        match self.named_earlier.get(&finding.record) {
-            Some(earlier) if ownership == Ownership::default() && !finding.is_third_party => earlier.clone(),
-            _ => ownership,
+    /// Gives a value that is nobody's to the person whose name its record has. Beside her postal address, so it does with any but an identifier.
+    pub(crate) fn or_named_earlier(&self, finding: &Finding, mut ownership: Ownership) -> Ownership {
+        let Some(named) = self.named_earlier.get(&finding.record) else { return ownership };
+        if finding.is_third_party {
+            return ownership;
         }
+        if ownership == Ownership::default() {
+            return named.ownership.clone();
+        }
+        if named.has_postal_address && !finding.data_type.identifies {
+            named.ownership.owners.iter().for_each(|owner| ownership.add_owner(*owner));
+        }
+        ownership
     }
 
     /// Has a value that is nobody's erased with the person whom the call looked up.

@@ -29,6 +29,10 @@ const REMINDERS_AT_ONCE: usize = 200;
 const PAGE: usize = 1_000;
 const MAX_REASON_BYTES: usize = 1_000;
 const ERASED_FIRST: &str = "the subject was erased before the export, which has only later data";
+const DONE: &str = "done";
+/// Stored requests are recognised by this text.
+const DONE_IN_PART: &str = "done, but for what a legal hold on somebody else kept";
+const DONE_AFTER_HOLD: &str = "done; what a legal hold had kept was erased later";
 const OPEN: [u8; 1] = [0];
 const CLOSED: [u8; 1] = [1];
 
@@ -177,7 +181,7 @@ pub async fn close_requests_of(
             if kind == SubjectRequestKind::Export && !is_readable(tx, tenant, &identifier).await? {
                 ERASED_FIRST
             } else if has_data {
-                "done"
+                DONE
             } else {
                 "nothing found under this identifier"
             };
@@ -193,12 +197,49 @@ pub(crate) async fn close_erasures_in_part(
     subject: PrincipalId,
     now: Timestamp,
 ) -> Result<Vec<String>, Error> {
-    let resolution = "done, but for what a legal hold on somebody else kept";
     let mut closed = Vec::new();
     for (id, _) in open_rows_of(tx, tenant, subject, SubjectRequestKind::Erase).await? {
-        closed.push(close_request(tx, tenant, id, resolution, now).await?.request_id);
+        closed.push(close_request(tx, tenant, id, DONE_IN_PART, now).await?.request_id);
     }
     Ok(closed)
+}
+
+/// Notes in a subject's closed requests that what a legal hold had kept is erased.
+pub(crate) async fn complete_erasures(
+    store: &Store,
+    tenant: TenantId,
+    subject: PrincipalId,
+) -> Result<(), Error> {
+    let mut after = None;
+    loop {
+        after = store.run(move |tx| Box::pin(complete_page(tx, tenant, subject, after.clone()))).await?;
+        if after.is_none() {
+            return Ok(());
+        }
+    }
+}
+
+/// Returns where the next page begins, if there may be one.
+async fn complete_page(
+    tx: &Transaction,
+    tenant: TenantId,
+    subject: PrincipalId,
+    after: Option<Vec<u8>>,
+) -> Result<Option<Vec<u8>>, Error> {
+    let scan = Scan { prefix: CLOSED.into(), after, limit: PAGE, ..Scan::default() };
+    let rows = tx.scan::<RequestRow>(tenant, scan).await?;
+    let next = rows.get(PAGE - 1).map(|(key, _)| encode(key));
+    for (key, mut row) in rows {
+        if let Some((_, resolution)) = &mut row.closed
+            && row.subject == subject
+            && resolution == DONE_IN_PART
+        {
+            DONE_AFTER_HOLD.clone_into(resolution);
+            tx.use_reserve();
+            tx.put(tenant, &key, &row).await?;
+        }
+    }
+    Ok(next)
 }
 
 /// Returns the ids of a subject's open requests for an export.

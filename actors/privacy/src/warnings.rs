@@ -119,7 +119,7 @@ fn unlinked_warning(entries: &[&Value]) -> Option<String> {
         format!(
             "The tokens of {values} that may be the subject's can still be reversed: the Host couldn't tell whose they are. \
              They expire {EXPIRY}. The certificate's unlinked_tokens lists the sessions; to end one that is still open, as an administrator or operator \
-             of this tenant and not of the platform: aesp session destroy SESSION"
+             of this tenant and not of the platform: aesp session destroy SESSION. If it answers that the session has ended, its 24 hours have begun"
         )
     })
 }
@@ -130,7 +130,9 @@ fn reversible_warning(entry: &Value) -> String {
             "also in a record without this identifier; if that is the subject's too, erase by the identifier that it has"
         }
         Some("legal_hold") => "kept by a legal hold on somebody else (aesp audit hold list)",
-        Some("other_identifier") => "held only under the subject's other identifiers, so erase those too",
+        Some("other_identifier") => {
+            "held only under the subject's other identifiers, so erase those too, and a phone number in both its national and its international form"
+        }
         _ => "see the certificate",
     };
     format!("The tokens of {} linked to the subject can still be reversed: {why}.", counted(entry))

@@ -14,13 +14,19 @@ const MAX_TITLE_BYTES: usize = "Hello".len();
 pub(crate) struct Addressed<'d> {
     values: &'d [(&'d Arc<DataType>, String)],
     has_names: bool,
-    /// The full names by their words.
-    names: OnceCell<AHashMap<&'d str, &'d str>>,
+    /// By their spellings: as they are, and in the other letter case.
+    words: OnceCell<AHashMap<String, Word<'d>>>,
+}
+
+#[derive(Clone, Copy)]
+struct Word<'d> {
+    text: &'d str,
+    full_name: &'d str,
 }
 
 impl<'d> Addressed<'d> {
     pub(crate) fn new(values: &'d [(&'d Arc<DataType>, String)]) -> Self {
-        Self { values, has_names: full_names(values).next().is_some(), names: OnceCell::new() }
+        Self { values, has_names: full_names(values).next().is_some(), words: OnceCell::new() }
     }
 
     #[inline]
@@ -34,18 +40,26 @@ impl<'d> Addressed<'d> {
         for start in (0..bytes.len()).filter(may_be_capital).filter(|at| !text[..*at].ends_with(is_in_word)) {
             let after = &text[start..];
             let word = after.split(|sign| !is_in_word(sign)).next().unwrap_or(after);
-            let Some(name) = self.names.get_or_init(|| by_words(self.values)).get(word) else { continue };
+            let Some(own) = self.words.get_or_init(|| by_spellings(self.values)).get(word) else { continue };
             let is_addressed =
                 || text[..start].strip_suffix(' ').is_some_and(ends_with_address_word) && !is_stand_in(word);
-            if parts::is_telling_word(name, word) || is_addressed() {
+            if parts::is_telling_word(own.full_name, own.text) || is_addressed() {
                 found(start..start + word.len());
             }
         }
     }
 }
 
-fn by_words<'d>(values: &'d [(&'d Arc<DataType>, String)]) -> AHashMap<&'d str, &'d str> {
-    full_names(values).flat_map(|name| parts::words_of_name(name).map(move |word| (word, name))).collect()
+fn by_spellings<'d>(values: &'d [(&'d Arc<DataType>, String)]) -> AHashMap<String, Word<'d>> {
+    let mut words = AHashMap::new();
+    for full_name in full_names(values) {
+        for text in names::words(full_name) {
+            words.extend(
+                [text.to_owned(), names::in_other_case(text)].map(|key| (key, Word { text, full_name })),
+            );
+        }
+    }
+    words
 }
 
 fn full_names<'d>(values: &'d [(&'d Arc<DataType>, String)]) -> impl Iterator<Item = &'d str> {

@@ -63,6 +63,7 @@ use crate::{
     qualifier::{self, Qualified},
     rule_names,
     schema::Declared,
+    staff,
     text::Scan,
 };
 
@@ -233,6 +234,7 @@ impl<'d> Evidence<'d> {
         qualifier::assign(self.qualified, findings);
         let fields = self.layout.rows().chain(self.fields).collect();
         self.layout.assign(findings);
+        staff::assign(findings);
         one_person::assign(fields, findings);
     }
 

@@ -50,6 +50,7 @@ mod schema;
 mod slots;
 mod spellings;
 mod splice;
+mod staff;
 mod stream;
 mod tables;
 mod tenant;

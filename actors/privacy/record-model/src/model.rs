@@ -15,6 +15,11 @@ pub trait Vocabulary {
     /// Returns whether a key says, or may say, that its value is sensitive.
     fn knows(&self, key: &str) -> bool;
 
+    /// Returns whether a value is evidently a person's name, whatever its key.
+    fn is_name(&self, _value: &str) -> bool {
+        false
+    }
+
     /// Returns whether a key's value is a secret, which may have any signs.
     fn is_secret(&self, _key: &str) -> bool {
         false

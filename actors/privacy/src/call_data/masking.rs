@@ -146,7 +146,7 @@ impl CallData {
         if let Some(hidden) = &self.hidden
             && hidden.has_owners()
         {
-            owners.add_earlier(findings, |name| hidden.owners_of(name));
+            owners.add_earlier(findings, hidden);
         }
         owners
     }

@@ -38,7 +38,7 @@ impl Unlinked {
             Vec::from_iter(self.values.iter().map(|one| format!("{} {}", one.values, one.data_type)));
         let what = format!("{OMITTED}: {}", counts.join(", "));
         let why = format!(
-            "they came in a session that had the subject, and may as well be other people's; ask the tools for the subject's records. Their tokens expire {EXPIRY}"
+            "they came in a session that had the subject or another identifier of the subject's records, and may as well be other people's; ask the tools for the subject's records. Their tokens expire {EXPIRY}"
         );
         Some(SubjectOmission { what, why })
     }

@@ -1,40 +1,75 @@
-//! Links a record without an identifier to the person who had its full name in an earlier result. Pure.
+//! Links a record without a mail address to the person who had its full name in an earlier result. Pure.
 
 use std::collections::HashMap;
 
 use aesp_detect::{Finding, REMEMBERED};
 
-use super::{NAME_PARTS, Ownership};
+use super::{NAME_PARTS, Ownership, is_address};
+
+/// How many lines of a postal address are compared.
+const MAX_PLACES: usize = 8;
+
+/// Knows whose the values of earlier results are.
+pub(crate) trait Earlier {
+    fn owners_of(&self, value: &str) -> Option<Ownership>;
+
+    /// Returns the subjects of all the values that a finding joins, such as a first and a last name.
+    fn owners_of_parts(&self, finding: &Finding) -> Option<Ownership>;
+}
+
+/// The person whose name a record has.
+pub(super) struct Named {
+    pub(super) ownership: Ownership,
+    /// Whether the record has her postal address too. Its identifier may then be anybody's, as a shop's IBAN on her invoice is.
+    pub(super) has_postal_address: bool,
+}
 
 #[derive(Default)]
 struct Record<'a> {
     /// The parts of its name, in order.
-    name: Vec<&'a str>,
+    name: Vec<&'a Finding>,
+    places: Vec<&'a str>,
     has_identifier: bool,
+    has_mail_address: bool,
 }
 
-/// Returns the owners of such records, by their numbers. `owners_of` knows the hidden names.
-pub(super) fn by_name(
-    findings: &[Finding],
-    owners_of: impl Fn(&str) -> Option<Ownership>,
-) -> HashMap<u32, Ownership> {
-    let mut records = HashMap::<u32, Record<'_>>::new();
-    for finding in findings.iter().filter(|finding| !finding.is_third_party) {
-        let record = records.entry(finding.record).or_default();
-        record.has_identifier |= finding.data_type.identifies;
-        // A name without a key may be a mere mention.
-        if finding.data_type.name == "PERSON" && finding.rule != REMEMBERED && record.name.len() <= NAME_PARTS
-        {
-            record.name.push(&finding.value);
+impl<'a> Record<'a> {
+    fn add(&mut self, finding: &'a Finding) {
+        self.has_identifier |= finding.data_type.identifies;
+        self.has_mail_address |= is_address(finding);
+        match finding.data_type.name.as_str() {
+            // A name without a key may be a mere mention.
+            "PERSON" if finding.rule != REMEMBERED && self.name.len() <= NAME_PARTS => {
+                self.name.push(finding)
+            }
+            "LOCATION" if finding.value.contains(' ') && self.places.len() < MAX_PLACES => {
+                self.places.push(&finding.value)
+            }
+            _ => {}
         }
     }
-    let owners = |mut record: Record<'_>| {
-        let name = record.name.join(" ");
-        if record.has_identifier || record.name.len() > NAME_PARTS || !name.contains(' ') {
+
+    fn named(self, earlier: &impl Earlier) -> Option<Named> {
+        let mut parts = Vec::from_iter(self.name.iter().map(|part| part.value.as_str()));
+        let name = parts.join(" ");
+        if self.has_mail_address || parts.len() > NAME_PARTS || !name.contains(' ') {
             return None;
         }
-        record.name.rotate_left(1);
-        owners_of(&name).or_else(|| owners_of(&record.name.join(" ")))
-    };
-    records.into_iter().filter_map(|(number, record)| Some((number, owners(record)?))).collect()
+        parts.rotate_left(1);
+        let joined = || if let [whole] = self.name[..] { earlier.owners_of_parts(whole) } else { None };
+        let ownership =
+            earlier.owners_of(&name).or_else(|| earlier.owners_of(&parts.join(" "))).or_else(joined)?;
+        let is_hers = |place: Ownership| place.owners.iter().any(|owner| ownership.owners.contains(owner));
+        let has_postal_address = self.places.iter().filter_map(|place| earlier.owners_of(place)).any(is_hers);
+        (has_postal_address || !self.has_identifier).then_some(Named { ownership, has_postal_address })
+    }
+}
+
+/// Returns the people of such records, by the records' numbers.
+pub(super) fn by_name(findings: &[Finding], earlier: &impl Earlier) -> HashMap<u32, Named> {
+    let mut records = HashMap::<u32, Record<'_>>::new();
+    for finding in findings.iter().filter(|finding| !finding.is_third_party) {
+        records.entry(finding.record).or_default().add(finding);
+    }
+    records.into_iter().filter_map(|(number, record)| Some((number, record.named(earlier)?))).collect()
 }

@@ -35,7 +35,7 @@ pub(super) fn link(values: &mut HashMap<FindingKey, Ownership>, raw: &[u8], part
     }
 }
 
-/// Returns the only mail address beside those of functions or, without any, the only identifier. It has to be the value of a field.
+/// Returns the only mail address beside those of functions or, without any address, the only identifier. It has to be the value of a field.
 fn only_identifier<'a>(raw: &[u8], parties: &[Party<'a>]) -> Option<Member<'a>> {
     if parties.len() < 2 {
         return None;
@@ -45,10 +45,7 @@ fn only_identifier<'a>(raw: &[u8], parties: &[Party<'a>]) -> Option<Member<'a>> 
     let has_address = identifiers.clone().any(|member| is_address(member.finding));
     let is_personal =
         |member: &&Member<'_>| is_address(member.finding) && !is_role_address(&member.finding.value);
-    let has_personal = identifiers.clone().any(|member| is_personal(&member));
-    let mut candidates = identifiers.filter(|member| {
-        if has_personal { is_personal(member) } else { !has_address || is_address(member.finding) }
-    });
+    let mut candidates = identifiers.filter(|member| !has_address || is_personal(member));
     let first = candidates.clone().next()?;
     if candidates.clone().any(|member| member.identifier != first.identifier) {
         return None;

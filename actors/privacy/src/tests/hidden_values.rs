@@ -232,3 +232,52 @@ async fn an_erasure_reaches_a_later_row_with_the_parts_of_her_name() {
         assert_eq!(restored(1).await.unwrap(), rows[1][key]);
     }
 }
+
+#[tokio::test]
+async fn an_erasure_reaches_her_invoice_beside_the_shops_account_but_not_a_namesakes() {
+    for (street, is_hers) in [("Lindenallee 12", true), ("Bergweg 3", false)] {
+        let fixture = Fixture::new().await;
+        let values = HiddenValues::default();
+        let email = "marit@example.org";
+        let row = json!({ "first_name": "Marit", "last_name": "Oldenkamp", "email": email, "street": "Lindenallee 12" });
+        answer(&fixture, &values, &row, Action::Tokenize).await;
+        let invoice =
+            json!({ "full_name": "Marit Oldenkamp", "street": street, "iban": "DE02120300000000202051" });
+        let tokens = answer(&fixture, &values, &invoice, Action::Tokenize).await;
+
+        fixture.erase(email).await.unwrap();
+        for key in ["full_name", "street"] {
+            assert_eq!(fixture.reverses(SESSION, &tokens[key]).await, !is_hers, "{key} in {street}");
+        }
+        assert!(fixture.reverses(SESSION, &tokens["iban"]).await);
+    }
+}
+
+#[tokio::test]
+async fn half_of_a_double_surname_stays_hidden() {
+    for record in
+        [json!({ "full_name": "Marit Oldenkamp-Quarrie" }), json!({ "last_name": "Oldenkamp-Quarrie" })]
+    {
+        let fixture = Fixture::new().await;
+        let values = HiddenValues::default();
+        answer(&fixture, &values, &record, Action::Tokenize).await;
+        assert!(is_found(&call(&fixture, SESSION, &values, true).await, "Quarrie called."), "{record}");
+    }
+}
+
+#[tokio::test]
+async fn a_row_is_its_patients_and_not_that_of_the_staff_whose_address_it_has() {
+    const STAFF: &str = "th@clinic.example";
+    for key in ["therapist_email", "driverEmail", "landlord_email"] {
+        let fixture = Fixture::new().await;
+        let values = HiddenValues::default();
+        answer(&fixture, &values, &customer(), Action::Tokenize).await;
+        let row = json!({ "patient": "Marit Oldenkamp", "dob": "1981-03-03", key: STAFF });
+        let tokens = answer(&fixture, &values, &row, Action::Tokenize).await;
+
+        fixture.erase(STAFF).await.unwrap();
+        assert!(fixture.reverses(SESSION, &tokens["dob"]).await, "{key}");
+        fixture.erase("marit@example.org").await.unwrap();
+        assert!(!fixture.reverses(SESSION, &tokens["dob"]).await, "{key}");
+    }
+}

@@ -1,5 +1,9 @@
 //! A hold on one person keeps what she shares with another, and lets the rest of his data be erased.
 
+use aesp_proto::{
+    SubjectRequestId,
+    v1::{OpenSubjectRequestRequest, SubjectRequestKind},
+};
 use aesp_retention::{Released, release_hold};
 
 use super::*;
@@ -36,6 +40,34 @@ async fn a_token_that_is_a_held_persons_too_stays_until_an_erasure_after_the_rel
     assert_eq!(fixture.erase(ADA).await.unwrap().capture_keys, 1);
     assert!(!fixture.reverses(SESSION, &both["dob"]).await);
     assert!(fixture.reverses(SESSION, &both["to"]).await);
+}
+
+#[tokio::test]
+async fn a_request_names_a_hold_until_the_erasure_after_its_release() {
+    let fixture = Fixture::new().await;
+    let store = &fixture.store;
+    let now = fixture.clock.now();
+    let ada = fixture.subject(ADA).await;
+    let kind = SubjectRequestKind::Erase.into();
+    let asked = &OpenSubjectRequestRequest { kind, subject: ADA.into(), ..Default::default() };
+    let id = SubjectRequestId::from_bytes([4; 16]);
+    store.run_borrowing(move |tx| Box::pin(open_request(tx, TENANT, id, ada, asked, now))).await.unwrap();
+    let resolution = async || {
+        let listed = store.run(move |tx| Box::pin(requests(tx, TENANT, None, "", 10, now))).await.unwrap();
+        listed.requests[0].resolution.clone()
+    };
+    fixture.tokenized(SESSION, &json!({ "from": ADA, "to": BOB, "dob": "1984-03-09" })).await;
+    let hold = fixture.hold(BOB).await;
+
+    fixture.erase(ADA).await.unwrap();
+    fixture.forget(ada, true).await;
+    fixture.erase(ADA).await.unwrap();
+    assert_eq!(resolution().await, "done, but for what a legal hold on somebody else kept");
+
+    let released = Released { at: now, by: AGENT, reason: "settled".into() };
+    store.run(move |tx| Box::pin(release_hold(tx, TENANT, hold, released.clone(), false))).await.unwrap();
+    fixture.erase(ADA).await.unwrap();
+    assert_eq!(resolution().await, "done; what a legal hold had kept was erased later");
 }
 
 #[tokio::test]

@@ -208,7 +208,7 @@ async fn a_record_with_two_surnames_or_birth_dates_is_not_one_persons() {
 async fn a_token_is_certainly_hers_only_from_a_record_of_one_person() {
     let fixture = Fixture::new().await;
     fixture.tokenized(SESSION, &json!({ "email": ADA, "last_name": "Byron" })).await;
-    fixture.tokenized(SESSION, &json!({ "physio_email": ADA, "last_name": "Yeo" })).await;
+    fixture.tokenized(SESSION, &json!({ "sponsor_email": ADA, "last_name": "Yeo" })).await;
     let ada = fixture.subject(ADA).await;
     let found = fixture.store.run(move |tx| Box::pin(tokens_of(tx, TENANT, SESSION, ada, None))).await;
     let SubjectTokens { certain, doubtful, .. } = found.unwrap();
@@ -442,12 +442,71 @@ async fn a_name_that_is_repeated_outside_its_record_takes_no_other_persons_value
         let result = json!({ "content": [{ "type": "text", "text": text }], "structuredContent": { "content": text } });
         fixture.tokenized(SESSION, &result).await;
         for ([_, address, _], [_, _, others_street]) in [(people[0], people[1]), (people[1], people[0])] {
-            let subject = fixture.subject(address).await;
-            let found = fixture.store.run(move |tx| Box::pin(tokens_of(tx, TENANT, SESSION, subject, None)));
-            let found = found.await.unwrap();
-            let values =
-                Vec::from_iter(found.certain.iter().chain(&found.doubtful).map(|one| one.value.as_str()));
-            assert!(!values.contains(&others_street), "{address} has {values:?} of {text}");
+            let values = exported(&fixture, address).await;
+            assert!(!values.contains(&others_street.to_owned()), "{address} has {values:?} of {text}");
         }
     }
+}
+
+#[tokio::test]
+async fn a_blank_line_amid_each_entry_gives_nobody_the_next_ones_name() {
+    for between in ["", "\n", "-----\n"] {
+        let entry = |name: &str, email: &str| {
+            format!("Name: {name}\nDate of birth: 1981-03-14\n\nEmail: {email}\n{between}")
+        };
+        let text = entry("Ada Byron", ADA) + &entry("Piet Haverkorn", "piet@example.org");
+        let fixture = Fixture::new().await;
+        let seen = fixture.tokenized(SESSION, &json!({ "text": text })).await;
+        let names = seen["text"].as_str().unwrap().lines().filter_map(|line| line.strip_prefix("Name: "));
+        let names = Vec::from_iter(names.map(Value::from));
+
+        fixture.erase(ADA).await.unwrap();
+        assert!(!fixture.reverses(SESSION, &names[0]).await, "{between:?}");
+        assert!(fixture.reverses(SESSION, &names[1]).await, "{between:?}");
+    }
+}
+
+/// Returns the values that an export has for a subject, also those to review.
+async fn exported(fixture: &Fixture, identifier: &str) -> Vec<String> {
+    let subject = fixture.subject(identifier).await;
+    let found = fixture.store.run(move |tx| Box::pin(tokens_of(tx, TENANT, SESSION, subject, None)));
+    let found = found.await.unwrap();
+    found.certain.into_iter().chain(found.doubtful).map(|one| one.value).collect()
+}
+
+#[tokio::test]
+async fn a_mails_body_goes_with_its_sender_unless_it_names_somebody_else() {
+    const IBAN: &str = "GB29NWBK60161331926819";
+    for (body, is_hers) in [("Hi Fergus,\nmy", true), ("Customer: Piet Haverkorn\n\nHis", false)] {
+        let text = format!(
+            "From: Ada Byron <{ADA}>\nTo: Fergus Blythe <fergus@acme.example>\nSubject: Move\n\n{body} IBAN: {IBAN}\n\nAda Byron\n"
+        );
+        let fixture = Fixture::new().await;
+        fixture.tokenized(SESSION, &json!({ "text": text })).await;
+        assert_eq!(exported(&fixture, ADA).await.contains(&IBAN.to_owned()), is_hers, "{body}");
+    }
+}
+
+#[tokio::test]
+async fn a_drivers_own_row_stays_hers() {
+    let fixture = Fixture::new().await;
+    let row = json!({ "first_name": "Ada", "last_name": "Byron", "driver_email": ADA });
+    fixture.tokenized(SESSION, &row).await;
+    assert!(exported(&fixture, ADA).await.contains(&"Byron".to_owned()));
+}
+
+#[tokio::test]
+async fn an_invoice_is_not_the_shops_although_it_is_read_before_her_record() {
+    let fixture = Fixture::new().await;
+    let text =
+        "Acme Ltd\nbilling@acme.example\n\nInvoice 12\n\nBill to:\nAda Byron\n9 Yew Road\nYork YO1 7HH\n";
+    fixture.tokenized(SESSION, &json!({ "text": text })).await;
+    let row = fixture
+        .tokenized(SESSION, &json!({ "name": "Ada Byron", "email": ADA, "street": "9 Yew Road" }))
+        .await;
+    assert_eq!(exported(&fixture, "billing@acme.example").await, ["billing@acme.example"]);
+
+    fixture.erase(ADA).await.unwrap();
+    assert!(!fixture.reverses(SESSION, &row["name"]).await);
+    assert!(!fixture.reverses(SESSION, &row["street"]).await);
 }

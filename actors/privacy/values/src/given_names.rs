@@ -5,6 +5,8 @@ use std::sync::LazyLock;
 use ahash::AHashSet;
 use unicode_normalization::UnicodeNormalization;
 
+use crate::plausible;
+
 /// The limit of RFC 5321 §4.5.3.1.3.
 const MAX_ADDRESS_BYTES: usize = 256;
 /// A shorter word is in an address by chance.
@@ -18,6 +20,19 @@ static GIVEN: LazyLock<AHashSet<&str>> = LazyLock::new(|| GIVEN_NAMES.split_asci
 pub fn has_given_name(value: &str) -> bool {
     let given = value.split_once(", ").map_or(value, |(_, given)| given);
     given.split([' ', '-']).take(2).any(|word| GIVEN.contains(letters(word).as_str()))
+}
+
+/// Returns whether a value is a full name that has a common given name.
+pub fn is_common_full_name(value: &str) -> bool {
+    plausible::full_name(value) && has_given_name(value)
+}
+
+/// Returns whether a value is two or three words in lower case, of which the first is a common given name: `john smith`.
+pub fn is_lower_case_name(value: &str) -> bool {
+    let Some((given, rest)) = value.split_once(' ') else { return false };
+    value.chars().all(|sign| sign.is_lowercase() || matches!(sign, ' ' | '-' | '\''))
+        && rest.matches(' ').count() <= 1
+        && GIVEN.contains(letters(given).as_str())
 }
 
 /// Returns whether a mail address has a name's last word after its first initial. A company's name is in the domain too.

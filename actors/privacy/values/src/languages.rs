@@ -40,7 +40,7 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("mobile", "Handy|mobil|Telefax|portable|móvil|mobiel|GSM|komórka|мобильный|моб|сотовый|тел|факс|cel"),
     ("email", "courriel|correo|correo electrónico|posta elettronica|e-posta|e-post|sähköposti|почта|メール|メールアドレス|邮箱|电子邮件|\
         電子郵件|이메일"),
-    ("password", "Passwort|Kennwort|mot de passe|contraseña|clave de acceso|senha|palavra-passe|parola d'ordine|wachtwoord|hasło|lösenord|\
+    ("password", "Passwort|Kennwort|WLAN-Schlüssel|Netzwerkschlüssel|Sicherheitsschlüssel|mot de passe|contraseña|clave de acceso|senha|palavra-passe|parola d'ordine|wachtwoord|hasło|lösenord|\
         passord|adgangskode|salasana|heslo|jelszó|parola|κωδικός πρόσβασης|şifre|şifresi|пароль|пароля|パスワード|暗証番号|密码|密碼|口令|\
         비밀번호|패스워드|암호|mdp"),
     ("secret", "密钥|秘钥|密鑰"),

@@ -40,6 +40,7 @@ pub mod postal;
 pub mod private_keys;
 pub mod source_code;
 pub mod speakers;
+pub mod surroundings;
 pub mod things;
 pub mod validation;
 pub mod versions;

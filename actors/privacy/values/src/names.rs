@@ -63,6 +63,32 @@ pub fn bare(value: &str) -> Option<&str> {
     (name.len() < value.len() && is_whole(name)).then_some(name)
 }
 
+/// Returns the words of a name, without its titles. A double name gives its halves too.
+pub fn words(name: &str) -> impl Iterator<Item = &str> {
+    let with_halves = name.split([' ', ',']).flat_map(|word| {
+        let halves = word.split('-').filter(move |half| half.len() < word.len() && !is_title(word));
+        std::iter::once(word).chain(halves)
+    });
+    with_halves.filter(|word| {
+        word.starts_with(char::is_uppercase)
+            && word.chars().count() > 1
+            && word.chars().all(|sign| sign.is_alphabetic() || matches!(sign, '-' | '\''))
+            && !is_title(word)
+    })
+}
+
+/// Returns `Trew` for `TREW`, and the reverse.
+pub fn in_other_case(word: &str) -> String {
+    if word.contains(char::is_lowercase) {
+        return word.to_uppercase();
+    }
+    let capitalised = |part: &str| {
+        let (initial, rest) = part.split_at(part.ceil_char_boundary(1));
+        format!("{initial}{}", rest.to_lowercase())
+    };
+    word.split_inclusive(['-', '\'']).map(capitalised).collect()
+}
+
 /// Returns a name as running text has it, if that differs: `Ann Trew` for `Trew, Ann` and for `Ann Jane Trew`.
 #[must_use]
 pub fn in_running_text(name: &str) -> Option<String> {

@@ -67,3 +67,9 @@ pub fn is_bytes(value: &Leaf<'_>) -> bool {
     let is_literal = text[..span.start].strip_suffix(['\'', '"']).is_some_and(|before| before.ends_with('b'));
     is_literal && text[span].contains("\\x")
 }
+
+/// Returns whether a value is what `passwd:` has in `nsswitch.conf`.
+pub(crate) fn lists_name_services(value: &str) -> bool {
+    const SERVICES: [&str; 8] = ["files", "compat", "systemd", "sss", "ldap", "nis", "winbind", "db"];
+    value.starts_with(['f', 'c', 's']) && value.split(' ').all(|word| SERVICES.contains(&word))
+}

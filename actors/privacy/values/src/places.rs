@@ -18,7 +18,7 @@ const WORDS: &str = "shop|shops|store|stores|market|supermarket|mart|mall|outlet
     school|academy|college|institute|library|museum|gallery|theatre|theater|cinema|stadium|arena|club|hospital|clinic|dental|medical|\
     health|lab|labs|bank|insurance|agency|partners|associates|consulting|holdings|industries|enterprises|ventures|solutions|systems|\
     technologies|software|logistics|shipping|freight|express|international|global|national|limited|llp|ag|bv|sarl|srl|sons|bros|\
-    brothers|foundation|association|society|council|city|county|village|square|avenue|road|gardens|heights|springs|falls|valley|\
+    brothers|foundation|association|society|council|accounts|payable|receivable|department|helpdesk|city|county|village|square|avenue|road|gardens|heights|springs|falls|valley|\
     downtown|uptown|midtown|central|riverside|lakeside|seaside|westside|eastside|northside|southside|view|corner|\
     bäckerei|apotheke|gasthaus|gasthof|filiale|markt|büro|lager|boulangerie|pharmacie|librairie|hôtel|auberge|magasin|agence|tienda|\
     farmacia|panadería|mercado|restaurante|oficina|albergo|bakkerij|winkel|kantoor";

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 
 use aesp_records::{is_among, is_generated, is_particle, is_particle_in_name};
 
-use crate::{checksums::digits, masks::is_masked, names, source_code};
+use crate::{checksums::digits, masks::is_masked, names, passwords, source_code};
 
 /// What stands in a field that has no value.
 #[rustfmt::skip]
@@ -314,6 +314,7 @@ pub fn password(value: &str) -> bool {
     let is_other = (is_reference && !is_generated(value))
         || constant.is_some_and(|bits| bits.is_power_of_two() || bits <= 0xff)
         || is_link
+        || passwords::lists_name_services(value)
         || is_escaped_reference
         || is_bracketed
         || is_crossed_out

@@ -13,6 +13,8 @@ const MAX_LEADING_PARTS: usize = 2;
 const MAX_BLOCK_LINES: usize = 6;
 const MAX_LINE_WORDS: usize = 9;
 const MAX_NAME_BYTES: usize = 48;
+/// What a CV or a letterhead puts between an address and a phone number.
+const DETAIL_SEPARATORS: [&str; 3] = [" | ", " · ", " • "];
 
 /// A street with its number, as English, French and Germanic languages write it.
 static STREET: LazyLock<Regex> = LazyLock::new(|| {
@@ -163,7 +165,9 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
         let (line, after_element) = line.split_once("</").unwrap_or((line, ""));
         let content = margins::content(line, is_diff);
         let start = content.as_ptr().addr() - text.as_ptr().addr();
-        let content = content.trim_ascii_end().trim_end_matches([',', '\\']);
+        let details = DETAIL_SEPARATORS.iter().filter_map(|separator| content.find(separator)).min();
+        let content =
+            content[..details.unwrap_or(content.len())].trim_ascii_end().trim_end_matches([',', '\\']);
         if !may_be_line(content) || !content.starts_with(char::is_alphanumeric) {
             break;
         }
@@ -171,7 +175,7 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
         if is_address(content) || TOWN.is_match(content.as_bytes()) {
             confirmed = block.len();
         }
-        if !after_element.is_empty() {
+        if !after_element.is_empty() || details.is_some() {
             break;
         }
     }
@@ -194,14 +198,16 @@ pub fn addressed_blocks(text: &str) -> Vec<AddressedBlock> {
     let mut floor = 0;
     for end in memchr::memchr_iter(b'\n', text.as_bytes()) {
         let line = &text[std::mem::replace(&mut start, end + 1)..end];
-        let indented = margins::content(line, true);
+        let heading = line.starts_with('#').then(|| line.trim_start_matches(['#', ' ']));
+        let indented = heading.unwrap_or_else(|| margins::content(line, true));
         let name = indented.trim_ascii_end().trim_end_matches([',', '\\']);
         if end < floor || name.len() > MAX_NAME_BYTES || !plausible::full_name(name) {
             continue;
         }
         let name_start = end - indented.len();
         let span = name_start..name_start + name.len();
-        let lines = block_below(text, span.end);
+        let has_gap = heading.is_some() && text[start..].starts_with(['\r', '\n']);
+        let lines = block_below(text, if has_gap { start } else { span.end });
         let Some(last) = lines.last() else { continue };
         if is_addressed(name, &Vec::from_iter(lines.iter().map(|line| &text[line.clone()]))) {
             floor = last.end;

@@ -18,7 +18,7 @@ use crate::{
 };
 
 const REQUESTS: &[&str] =
-    &["request_id", "kind", "subject", "state", "received_at_ms", "due_at_ms", "resolution"];
+    &["request_id", "kind", "subject", "subject_id", "state", "received_at_ms", "due_at_ms", "resolution"];
 
 #[derive(Subcommand, Debug)]
 pub(crate) enum Request {

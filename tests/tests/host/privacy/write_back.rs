@@ -76,6 +76,7 @@ async fn a_tool_that_changes_things_gets_no_placeholder_until_the_rules_let_it()
         for client in [&office.client, &later] {
             let refusal = office.pass(client, "mail", &seen).await.expect_err(action);
             assert!(refusal.contains("aesp privacy enable --placeholder-tool mail"), "{refusal}");
+            assert!(refusal.contains("resource has tool && resource.tool =="), "{refusal}");
         }
         assert_eq!(office.pass(&office.client, "notes", &seen).await.unwrap(), seen);
         assert_eq!(

@@ -93,7 +93,8 @@ impl<'d> Evidence<'d> {
         }
         if !is_address(leaf.text) {
             // It counts if half of its column has a street's usual form.
-            if leaf.form() == Form::Data && postal::begins_with_house(leaf.text) {
+            let is_answer = is_asked_for && leaf.text.contains(' ') && plausible::present(leaf.text);
+            if leaf.form() == Form::Data && (is_answer || postal::begins_with_house(leaf.text)) {
                 self.doubt(scope, whole(&builtin.location), Kind::Odd, leaf);
             }
             return false;

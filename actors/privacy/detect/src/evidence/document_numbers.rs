@@ -21,14 +21,17 @@ use crate::{
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Needs {
     NameOrBirthDate,
+    /// The same, also beside an `amount`, which any payment has.
+    Payee,
     /// Any letter has a name beside its `Document number`, and any list beside its `member_id`.
     BirthDate,
 }
 
 impl Needs {
     pub(super) fn is_met(self, shows: u32) -> bool {
+        let shows = if self == Self::Payee { shows & !OF_SALE } else { shows };
         let has_name = shows & NAMED != 0 && !is_about_thing(shows);
-        shows & BORN != 0 || (has_name && self == Self::NameOrBirthDate)
+        shows & BORN != 0 || (has_name && self != Self::BirthDate)
     }
 }
 
@@ -67,7 +70,11 @@ impl<'d> Evidence<'d> {
         let has = |word| unlisted::has_word(Self::key_text(&self.labels, scope, leaf), word);
         let is_any_document =
             ["document", "member", "subscriber", "policy"].into_iter().any(has) && !has("insurance");
-        let needs = if is_any_document { Needs::BirthDate } else { Needs::NameOrBirthDate };
+        let needs = match rule.row.name {
+            _ if is_any_document => Needs::BirthDate,
+            "US_BANK_NUMBER" => Needs::Payee,
+            _ => Needs::NameOrBirthDate,
+        };
         let mut hits = Vec::new();
         Scan::new(self.detector, leaf.text, &mut hits).value(rule, 0, leaf.text.len(), Basis::Surroundings);
         hits.retain(|hit| (rule.row.check)(&leaf.text[hit.start..hit.end]));

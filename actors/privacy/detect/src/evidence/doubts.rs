@@ -256,6 +256,9 @@ impl<'d> Doubts<'d> {
             column.remembered += 1;
             return;
         }
+        if is_personal && matches!(doubt.kind, Kind::Document(_)) {
+            column.data_type.get_or_insert(doubt.hit.data_type);
+        }
         column.cells += 1;
         column.described += usize::from(is_described);
         if doubt.may_be_addressee && doubt.kind == Kind::FullName {

@@ -71,6 +71,10 @@ impl Vocabulary for KnownKeys<'_> {
             || (name == "kind" && *self.has_secret.get_or_init(|| self.text.contains("Secret")))
     }
 
+    fn is_name(&self, value: &str) -> bool {
+        aesp_values::given_names::is_common_full_name(value)
+    }
+
     fn is_secret(&self, name: &str) -> bool {
         let rule = self.keys.read(name.as_bytes()).rules.first();
         rule.is_some_and(|rule| rule.data_type.is_secret() && rule.row.parts.is_none())

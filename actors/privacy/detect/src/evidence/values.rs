@@ -233,7 +233,7 @@ impl<'d> Evidence<'d> {
                 if self.is_remembered_place(&hit, leaf) {
                     self.doubt(scope, hit, Kind::RememberedField, leaf);
                 }
-                self.doubt(scope, hit, Kind::of_weak(&hit, &leaf.text[hit.start..hit.end]), leaf)
+                self.doubt(scope, hit, Kind::of_weak(&hit, &leaf.text[hit.start..hit.end], leaf.form()), leaf)
             }
             (None, Some(_)) if is_login && leaf.text.contains(['@', ':']) => {}
             (None, Some(_)) => self.odd(scope, rule, Kind::Odd, leaf),

@@ -11,11 +11,13 @@ const MIN_NAME_LETTERS: usize = 4;
 /// Returns the words of a certain full name, or what the commas of a certain address divide.
 pub(super) fn of(finding: &Finding) -> impl Iterator<Item = &str> {
     let whole = |data_type: &str| {
-        let is_whole =
-            finding.data_type.name == data_type && finding.is_certain && finding.value.contains([' ', ',']);
+        let is_whole = finding.data_type.name == data_type
+            && finding.is_certain
+            && finding.value.contains([' ', ',', '-']);
         if is_whole { finding.value.as_str() } else { "" }
     };
-    words_of_name(whole(PERSON)).chain(postal::parts(whole("LOCATION")))
+    let words = names::words(whole(PERSON)).filter(|word| word.len() < finding.value.len());
+    words.chain(postal::parts(whole("LOCATION")))
 }
 
 /// Returns whether a part is sought everywhere. Any other is remembered as a cell.
@@ -25,15 +27,6 @@ pub(super) fn is_sought_alone(finding: &Finding, part: &str) -> bool {
     } else {
         postal::is_address(part)
     }
-}
-
-pub(crate) fn words_of_name(name: &str) -> impl Iterator<Item = &str> {
-    name.split([' ', ',']).filter(|word| {
-        word.starts_with(char::is_uppercase)
-            && word.chars().count() > 1
-            && word.chars().all(|sign| sign.is_alphabetic() || matches!(sign, '-' | '\''))
-            && !names::is_title(word)
-    })
 }
 
 /// Returns whether a word of a name means its person also where it stands alone. A firm's words and a remark's don't.

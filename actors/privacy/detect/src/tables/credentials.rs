@@ -193,7 +193,7 @@ pub(super) static ROWS: &[Row] = &[
     GENERIC.check(plausible::random_key).fields("app key|application key|auth key|logged in key|nonce key|hmac key|aes key|fernet key|crypt key|\
             cipher key|cookie key|validation key|decryption key|activation key|admin key|service key|service role key|subscription key|\
             webhook key|deploy key|unseal key|openai key|stripe key|sendgrid key|mailgun key|\
-            auth salt|logged in salt|nonce salt|hash salt|token salt|secret salt|security salt|password salt|pepper")
+            auth salt|logged in salt|nonce salt|hash salt|token salt|secret salt|security salt|pepper")
         .examples(&["APP_KEY=«base64:{a43}=»", "AUTH_SALT='«{a12}#! |;{a14}^&{a9}»'", "app_key: billing", "PUBLIC_KEY={a32}"]),
     GENERIC.check(|value| plausible::random_key(value) || (value.len() >= 16 && plausible::secret(value)))
         .fields("jwt key|jwt settings key|jwt options key|jwt config key").examples(&["Jwt.Key=«ThisIsWhatSignsOurTokens»", "jwt_key: primary"]),
@@ -203,7 +203,7 @@ pub(super) static ROWS: &[Row] = &[
     // WordPress draws 64 characters, which may read as a template or a placeholder.
     GENERIC.at("define(").alone(0.9, r#"define\( *['"](?:AUTH|SECURE_AUTH|LOGGED_IN|NONCE)_(?:KEY|SALT)['"], *'(?<v>[^'\n]{64})'"#)
         .examples(&["define('NONCE_KEY', '«<{a30}...{a29}>»');", "define('NONCE_KEY', 'put your unique phrase here');"]),
-    GENERIC.check(plausible::secret_not_name).fields("secrets").examples(&["secrets: «{h24}»", "secrets: inherit"]),
+    GENERIC.check(plausible::secret_not_name).fields("secrets|password salt").examples(&["secrets: «{h24}»", "PASSWORD_SALT=«Zk81mQx0»", "secrets: inherit"]),
     GENERIC.check(plausible::otp_seed).fields("totp|hotp|otp|mfa|2fa|otp auth|totp seed|totp key|otp seed|otp key|mfa seed|mfa key|2fa seed|2fa key|authenticator key")
         .examples(&["login_totp=«{B32}»", "totp: enabled", "otp: 492817"]),
     GENERIC.at("otpauth://").alone(0.9, r#"otpauth://[^\s"<>]{0,200}?[?&;]secret=(?<v>[A-Za-z2-7]{16,}=*)"#)

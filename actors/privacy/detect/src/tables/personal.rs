@@ -1,7 +1,7 @@
 //! Contact, payment, device and health data.
 //! Names were checked against Presidio's entities, where it has the type.
 
-use aesp_values::{checksums, couples, plausible, postal};
+use aesp_values::{checksums, couples, places, plausible, postal};
 
 use super::{CARD, CARD_DETAIL, CONTACT, HEALTH, IDENTIFIER, PERSONAL, words::PERSONS};
 use crate::rule::{Row, row};
@@ -52,7 +52,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["Tel. «0171 / 555 01 23»", "Tel.: «0171 / 555 01 23»", "Fax «030 / 123 456 79»", "page 030 / 123 456 79"]),
     // After these words only a number of the usual length counts.
     PHONE.shape(r"[2-9]\d{9}|0[1-9]\d{8,9}").check(plausible::phone).context("call|ring|contact").examples(&["Please call «4155550132».", "call 1705314600"]),
-    PHONE.shape(r"^[+(]*\d[\d ()./-]{2,24}\d(?: ?(?:x|ext\.? ?)\d{1,6})?").fields("phone|telephone|cellphone|mobilephone|phoneno")
+    PHONE.shape(r"^[+(]*\d[\d ()./-]{2,24}\d(?: ?(?:x|ext\.? ?)\d{1,6})?").fields("phone|telephone|cellphone|mobilephone|phoneno|hphone|wphone|cphone|mphone|bphone|mobno|mobileno|telno|cellno")
         .examples(&["home_phone: «62889»", "phone: 12"]),
     // Alone it also measures acidity.
     PHONE.check(|value| plausible::phone(value) && !value.contains(char::is_alphabetic)).fields("ph").weak_fields("phn").examples(&["Ph: «4155550132»", "ph: 7.4"]),
@@ -86,12 +86,12 @@ pub(super) static ROWS: &[Row] = &[
     // The code postal and the codice di avviamento postale, or else a code page and a limit.
     LOCATION.check(|value| value.len() == 5 && checksums::digits(value).len() == 5).fields("cp").weak_fields("cap").examples(&["CP: «75011»", "cp: 1252"]),
     BIRTH.shape(WRITTEN_DATE)
-        .context("born|dob|d.o.b|date of birth|birth date|birthdate|birthday|geboren")
-        .examples(&["born on «10 December 1815», died 1852-11-27", "Her birthday is «March 3rd, 1990»", "paid on 1990-04-05"]),
+        .context("born|dob|d.o.b|date of birth|birth date|birthdate|birthday|geboren|geb")
+        .examples(&["Ihr Sohn, geb. am «14.03.2019», gilt", "born on «10 December 1815», died 1852-11-27", "Her birthday is «March 3rd, 1990»", "paid on 1990-04-05"]),
     // The readers of settings and logs take a call for code.
     BIRTH.shape(r"\b(?:19|20)\d\d, ?(?:1[0-2]|0?\d), ?[0-3]?\d").context("dob|birthdate|birthday|birth_date|date_of_birth|dateofbirth")
         .examples(&["saved birth_date=datetime.date(«1981, 12, 24») for 7", "paid=date(1981, 12, 24)"]),
-    BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|bdate|birth dt|birth dte|brth dt|dob date|birth date time|date birth|born|born on|gbdat|date de naiss")
+    BIRTH.check(plausible::date).fields("dob|date of birth|birth date|birthday|bday|bdate|birth dt|dt birth|birth dte|brth dt|dob date|birth date time|date birth|born|born on|gbdat|date de naiss")
         .examples(&["dateOfBirth=«19900405»", "dob: unknown"]),
     BIRTH.check(plausible::is_date).weak_fields("birth|naissance|nacimiento|nascita|nascimento")
         .examples(&["phone: 555 0132\nbirth: «14/03/1981»\n", "Birth: 2024-01-15"]),
@@ -118,6 +118,11 @@ pub(super) static ROWS: &[Row] = &[
     // An account in a statement of SWIFT's MT940, with its currency.
     row("IBAN_CODE", "", IDENTIFIER).at(":25:").alone(0.9, r":25:(?<v>[A-Z]{2}\d\d[A-Z0-9]{11,29})[A-Z]{3}\b(?<r>)").check(checksums::iban)
         .examples(&[":25:«NL91ABNA0417164300»EUR"]),
+    // The other party of a booking, as German banks structure its field 86.
+    row("IBAN_CODE", "", IDENTIFIER).at("?31|?38").alone(0.9, r"\?3[18](?<v>[A-Z]{2}\d\d[A-Z0-9]{11,29})(?<r>)").check(checksums::iban)
+        .examples(&[":86:177?20Miete?31«DE02120300000000202051»?34997"]),
+    PERSON.at("?32").alone(0.8, r"\?32(?<v>[^?\r\n\\]{5,27})(?<r>)").check(|name| plausible::full_name(name) && !places::names_place(name))
+        .examples(&[":86:177?20Miete?32«Hildrun Pfannenstiel»?34997", ":86:177?32Stadtwerke Ulm GmbH?34997"]),
     row("US_BANK_NUMBER", "a bank account number", IDENTIFIER).shape(r"\d{6,17}").context("bank account|checking account|savings account|account number|acct")
         .fields("bank account|account number|account no|account num|acct number|acct no|acct num|account nbr|acct nbr|a c no|a c number|acc no|acc number")
         .weak_fields("acct|konto|kto|compte|cuenta|conta|conto|rekening").examples(&["bank account «000123456789»", "account 123456789"]),

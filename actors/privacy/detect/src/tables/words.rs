@@ -14,7 +14,7 @@ pub(super) const PERSONS: &str = "customer|user|author|committer|owner|person|pe
     requester|approver|creator|created by|updated by|signed by|resident|insured|guarantor|borrower|visitor|supervisor|assigned to|modified by|\
     approved by|referred by|next of kin|sales rep|salesperson|emergency contact|nurse|recruiter|reports to|card owner|card member|\
     submitter|remitter|counterparty|consignee|addressee|debtor|creditor|ship to|bill to|sold to|deliver to|\
-    maintainer|project lead|team lead|submitted by|booked by|watcher|nok|mgr";
+    maintainer|project lead|team lead|submitted by|booked by|watcher|nok|mgr|apologies|absentee";
 
 /// Keys that name somebody else than the person whom a record is about.
 const THIRD_PARTIES: &str = "owner|manager|supervisor|assignee|assigned to|created by|updated by|modified by|approved by|signed by|\

@@ -330,3 +330,74 @@ fn a_line_with_a_streets_form_is_an_address_below_any_key() {
         "email: «EMAIL_ADDRESS rp@post.example»\nhome:\n  line1: «LOCATION 5 Quay Street»\n  town: «LOCATION Galway»\n",
     ]);
 }
+
+#[test]
+fn a_column_of_names_in_lower_case_is_found_by_its_given_names() {
+    check_texts(&[
+        "id,name,dept\n1,«PERSON john smith»,IT\n2,«PERSON mary jones»,HR\n3,«PERSON tavish moncur»,IT\n",
+        "id,name,dept\n1,paper towels,IT\n2,toner black,HR\n3,office chair,IT\n",
+        "Attendees: «PERSON Ingrid Falkenrath»\nApologies: «PERSON Tavish Moncur»\n",
+        "Apologies: none\n",
+    ]);
+}
+
+#[test]
+fn a_column_of_common_names_needs_no_known_heading() {
+    check_texts(&[
+        "Date,Rep\n2026-12-01,«PERSON Sarah Jones»\n2026-12-02,«PERSON David Smith»\n2026-12-03,«PERSON Tavish Moncur»\n",
+        "Date\tEarly\tLate\n2026-12-01\t«PERSON Sarah Jones»\t«PERSON Thomas Miller»\n2026-12-02\t«PERSON David Smith»\t«PERSON Emma Brown»\n",
+        "Date,Film\n2026-12-01,Annie Hall\n2026-12-02,Blade Runner\n2026-12-03,Brief Encounter\n",
+    ]);
+}
+
+#[test]
+fn a_words_letter_case_and_a_hyphen_dont_free_a_part_of_a_name() {
+    check_texts(&[
+        "full_name,note\n«PERSON INGEBORG FALKENRATH»,Mrs «PERSON Falkenrath» called; «PERSON Ingeborg» is away\n",
+        "full_name,note\n«PERSON Ingeborg Falkenrath»,ask «PERSON FALKENRATH» today\n",
+        "full_name,note\n«PERSON Ingeborg Falkenrath-Quarrie»,Mrs «PERSON Falkenrath» called\n",
+    ]);
+}
+
+#[test]
+fn the_head_of_a_cv_is_found() {
+    check_texts(&[
+        "# «PERSON Sarah Quarrie»\n\n«LOCATION 14 Mill Lane, Exeter EX4 3AB» | «PHONE_NUMBER 07700 900123» | «EMAIL_ADDRESS sq7@post.example»\n",
+        "## «PERSON Sarah Quarrie»\r\n\r\n«LOCATION 14 Mill Lane, Exeter EX4 3AB»\r\n",
+        "# Head Office\n\n14 Mill Lane, Exeter EX4 3AB\n",
+    ]);
+}
+
+#[test]
+fn numbers_are_judged_by_their_person_and_their_column() {
+    check_texts(&[
+        "Name,Sort code,Account,Amount\n«PERSON Sarah Quarrie»,20-00-00,«US_BANK_NUMBER 55779911»,3100.00\n",
+        "Name,Email,Best number to reach you\n«PERSON Sarah Quarrie»,«EMAIL_ADDRESS a@post.example»,«PHONE_NUMBER 07700900123»\n\
+         «PERSON Thomas Okoro»,«EMAIL_ADDRESS b@post.example»,«PHONE_NUMBER 7700900456»\n",
+        "WLAN-Schlüssel: «PASSWORD Xy7kqp20zAb»\n",
+    ]);
+}
+
+#[test]
+fn a_device_and_a_name_service_are_no_keys_or_values() {
+    check_texts(&[
+        "Name,User Email,Join Time\n«PERSON Sarah Quarrie»,«EMAIL_ADDRESS sq@post.example»,10:00\n«PERSON Wendeline's iPhone»,,10:02\n",
+        "passwd:         files systemd\ngroup:          files systemd\n",
+    ]);
+}
+
+#[test]
+fn a_column_that_asks_for_addresses_is_judged_as_a_whole() {
+    check_texts(&[
+        "Email,Where do you live?\n«EMAIL_ADDRESS re@post.example»,«LOCATION 12 Kiln Row Leeds»\n\
+         «EMAIL_ADDRESS of@post.example»,«LOCATION Flat 3 Dock St Hull»\n«EMAIL_ADDRESS pg@post.example»,«LOCATION 4 Mill Lane York»\n",
+    ]);
+}
+
+#[test]
+fn short_headings_of_old_databases_are_keys() {
+    check_texts(&[
+        "hphone,mobno,dtBirth\n«PHONE_NUMBER 8145550144»,«PHONE_NUMBER 8145550150»,«DATE_OF_BIRTH 1982-02-03»\n",
+        "contact_name,note\n«PERSON Accounts Payable»,see Accounts for what is Payable\n",
+    ]);
+}

@@ -54,13 +54,15 @@ pub(super) struct Blocks<'t, 'r> {
     vocabulary: &'r dyn Vocabulary,
     stack: Vec<Block<'t>>,
     gap: Gap,
+    /// The first key of the outermost records that have blank lines inside.
+    pub(super) spaced_key: Option<&'t str>,
     /// The end of the last line that belongs to the open records.
     pub(super) end: usize,
 }
 
 impl<'t, 'r> Blocks<'t, 'r> {
     pub(super) fn new(records: &'r mut Records<'t>, vocabulary: &'r dyn Vocabulary) -> Self {
-        Self { records, vocabulary, stack: Vec::new(), gap: Gap::None, end: 0 }
+        Self { records, vocabulary, stack: Vec::new(), gap: Gap::None, spaced_key: None, end: 0 }
     }
 
     pub(super) fn is_in_section(&self) -> bool {
@@ -73,13 +75,26 @@ impl<'t, 'r> Blocks<'t, 'r> {
         matches!(key, Some("data" | "stringData")) && self.vocabulary.knows("kind")
     }
 
+    /// Returns the first key of the open record, if that is an outermost one without a bullet, and its last line has an entry.
+    pub(super) fn outermost_first_key(&self) -> Option<&'t str> {
+        let [Block { record: Some(record), .. }] = &self.stack[..] else { return None };
+        if self.gap == Gap::None && record.bullet.is_none() { record.first_key } else { None }
+    }
+
+    fn is_spaced(&self, record: &Record<'_>) -> bool {
+        self.spaced_key.is_some() && record.first_key == self.spaced_key
+    }
+
     /// Notes a blank line. It ends an outermost record whose last key the next paragraph has too.
     pub(super) fn blank(&mut self, next_has: impl Fn(&str) -> bool) {
         if self.gap != Gap::None {
             return;
         }
         let is_repeated = |record: &Record<'_>| {
-            record.paragraph_entries == 1 && record.bullet.is_none() && next_has(record.last_key)
+            !self.is_spaced(record)
+                && record.paragraph_entries == 1
+                && record.bullet.is_none()
+                && next_has(record.last_key)
         };
         let has_ended = matches!(&self.stack[..], [root] if root.record.as_ref().is_some_and(is_repeated));
         self.gap = if has_ended { Gap::Paragraph } else { Gap::Blank };
@@ -124,7 +139,8 @@ impl<'t, 'r> Blocks<'t, 'r> {
         if let Some(record) = self.stack.last().and_then(|block| block.record.as_ref()) {
             let is_in_item = record.bullet.is_some_and(|bullet| line.indent > bullet);
             // Where each entry is a paragraph, as in Markdown, blank lines don't separate records.
-            let is_apart = gap == Gap::Paragraph || (gap == Gap::Blank && record.paragraph_entries > 1);
+            let ends_at_blank = record.paragraph_entries > 1 && !self.is_spaced(record);
+            let is_apart = gap == Gap::Paragraph || (gap == Gap::Blank && ends_at_blank);
             let follows_item = record.bullet.is_some() && !is_in_item && record.has_plain_line;
             // The bullet of an item may have been cut off.
             let begins_item = line.is_item && (follows_item || (is_root && line.indent < record.indent));

@@ -51,6 +51,26 @@ pub(super) fn paragraph_has(input: Input<'_, '_>, lines: Lines<'_>, key: &str) -
         .any(|head| head.key == key)
 }
 
+/// Returns whether the blank line before some lines stands amid the first of several records that begin with `first_key`. Then the key
+/// below it comes once in each of them, also in the last.
+pub(super) fn is_amid_records(input: Input<'_, '_>, lines: Lines<'_>, first_key: &str) -> bool {
+    let outermost = lines.filter(|line| line.kind == Kind::Content && line.indent == 0 && !line.is_item);
+    let heads =
+        outermost.filter_map(|line| entries::head(entries::statement(input.part(line.content..line.end))));
+    let mut keys = heads.map(|head| head.key);
+    let Some(below) = keys.next().filter(|key| *key != first_key) else { return false };
+    let mut last = below;
+    let mut has_several = false;
+    for key in keys.filter(|key| [first_key, below].contains(key)) {
+        if key == last {
+            return false;
+        }
+        last = key;
+        has_several = true;
+    }
+    has_several && last == below
+}
+
 /// Returns the words before the number of a heading such as `Customer #2`, `Result 2:` or `[2]`.
 pub(super) fn numbered_heading(line: &str) -> Option<&str> {
     let numbered = line.trim_end_matches([':', ']']);

@@ -20,6 +20,8 @@ use super::{
 use crate::code;
 
 const SECTION_BYTES: usize = 128;
+/// At so many blank lines, the rest of the text is searched for records that have them inside. More would make time quadratic.
+const MAX_SEARCHES: usize = 3;
 
 /// Adds the records of the lines that begin with a key. Returns the other lines, and the values, which may have pairs within them.
 pub(super) fn read<'t>(
@@ -39,6 +41,7 @@ pub(super) fn read<'t>(
         collection_end: 0,
         title_level: 0,
         numbered: None,
+        searches_left: MAX_SEARCHES,
     };
     let items = boundaries::items(input, literals);
     while let Some(line) = reader.lines.next() {
@@ -72,6 +75,7 @@ struct Reader<'t, 'r> {
     title_level: usize,
     /// The words of the last numbered heading.
     numbered: Option<&'t str>,
+    searches_left: usize,
 }
 
 impl<'t, 'r> Reader<'t, 'r> {
@@ -92,12 +96,25 @@ impl<'t, 'r> Reader<'t, 'r> {
         if is_read {
             self.blocks.end = self.blocks.end.max(line.end);
         } else if line.kind == Kind::Blank {
-            self.blocks.blank(|key| boundaries::paragraph_has(self.input, self.lines.clone(), key));
+            self.blank();
         } else {
             self.blocks.prose(&line);
             self.scan(line.start..line.end);
         }
         self.follows_entry = is_read || (self.follows_entry && line.kind == Kind::Comment);
+    }
+
+    fn blank(&mut self) {
+        if let Some(first_key) = self.blocks.outermost_first_key()
+            && self.searches_left > 0
+        {
+            self.searches_left -= 1;
+            if boundaries::is_amid_records(self.input, self.lines.clone(), first_key) {
+                self.blocks.spaced_key = Some(first_key);
+                self.searches_left = 0;
+            }
+        }
+        self.blocks.blank(|key| boundaries::paragraph_has(self.input, self.lines.clone(), key));
     }
 
     /// Returns whether a line is the next of some numbered headings, with entries below it that aren't indented.

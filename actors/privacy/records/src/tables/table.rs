@@ -220,6 +220,15 @@ impl<'t> Table<'t> {
         (data > 0 && data * 2 >= cells) || Transposed::of(self, vocabulary).is_some()
     }
 
+    /// Returns whether several rows have a name, below a line that can only be a header. Rows with mail addresses need no header.
+    fn lists_names(&self, vocabulary: &dyn Vocabulary) -> bool {
+        let is_heading = |text: &str| shape::is_label(text) && !has_digit(text) && !vocabulary.is_name(text);
+        let sample = || self.rows.iter().take(SAMPLE_ROWS);
+        self.header.filled().all(is_heading)
+            && !sample().flat_map(Row::texts).any(|text| text.contains('@'))
+            && sample().filter(|row| row.texts().any(|text| vocabulary.is_name(text))).nth(1).is_some()
+    }
+
     /// Adds the table's records. Returns `false` for a table that neither its notation nor its keys vouch for.
     pub(super) fn emit(&self, text: &str, vocabulary: &dyn Vocabulary, records: &mut Records<'t>) -> bool {
         if paired::is_form(self, vocabulary) {
@@ -241,7 +250,7 @@ impl<'t> Table<'t> {
         let has_pairs = self.width() > 2
             && self.keys.iter().any(|key| shape::is_key_heading(key))
             && self.keys.iter().any(|key| shape::is_value_heading(key));
-        if !(self.is_drawn || has_pairs || known.contains(&true)) {
+        if !(self.is_drawn || has_pairs || known.contains(&true) || self.lists_names(vocabulary)) {
             return false;
         }
         let span = self.span();

@@ -60,6 +60,7 @@ impl<'a, 't> Transposed<'a, 't> {
         if is_headless
             && table.rows.len() <= SAMPLE_ROWS / 2
             && !headings.iter().any(|heading| is_heading(heading))
+            && !table.rows.iter().any(|row| !has_key(&row) && has_keyed_address(table, row, vocabulary))
         {
             keyed.push(&table.header);
         }
@@ -124,6 +125,14 @@ impl<'a, 't> Transposed<'a, 't> {
         }
         records.close_to(depth, span.end);
     }
+}
+
+/// Returns whether a row has a mail address below a known heading.
+fn has_keyed_address(table: &Table<'_>, row: &Row<'_>, vocabulary: &dyn Vocabulary) -> bool {
+    row.texts()
+        .zip(&table.keys)
+        .skip(1)
+        .any(|(text, key)| text.contains('@') && shape::is_key(key, vocabulary))
 }
 
 fn may_be_full_name(heading: &str) -> bool {

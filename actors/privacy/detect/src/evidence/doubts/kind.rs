@@ -1,6 +1,7 @@
 //! Why a value is in doubt, and which records settle that.
 
-use aesp_values::plausible;
+use aesp_records::Form;
+use aesp_values::{given_names, plausible};
 
 use crate::{
     evidence::{
@@ -50,10 +51,12 @@ pub(in crate::evidence) enum Kind {
 }
 
 impl Kind {
-    pub(in crate::evidence) fn of_weak(hit: &Hit<'_>, value: &str) -> Self {
+    pub(in crate::evidence) fn of_weak(hit: &Hit<'_>, value: &str, form: Form) -> Self {
         if hit.is_location() {
             Self::Place
-        } else if plausible::full_name(value) {
+        } else if plausible::full_name(value)
+            || (form == Form::Data && given_names::is_lower_case_name(value))
+        {
             Self::FullName
         } else if value.starts_with(char::is_lowercase) {
             Self::Word
