@@ -16,6 +16,7 @@ mod file_names;
 mod lists;
 mod mails;
 mod mentions;
+mod notes;
 mod ownership;
 mod sides;
 mod sole;
@@ -329,19 +330,13 @@ impl<'a> Party<'a> {
 
 /// Returns the parties by record, each record's main one first.
 fn parties<'a>(keys: &TenantKeys, raw: &[u8], findings: &'a [Finding]) -> Vec<Party<'a>> {
-    let mut with_address = HashSet::new();
-    for finding in with_covered(findings) {
-        if is_address(finding) && !finding.is_third_party && !is_mention(raw, finding) {
-            with_address.insert(finding.record);
-        }
-    }
+    let fields = notes::Fields::new(raw, findings);
     let mut members = BTreeMap::<(u32, usize), Vec<Member<'a>>>::new();
     // The fields of one third party follow each other.
     let mut run = None;
     for (number, finding) in (MAIN + 1..).zip(with_covered(findings)) {
         run = if finding.is_third_party { run.or(Some(number)) } else { None };
-        let is_other =
-            is_address(finding) && is_mention(raw, finding) && with_address.contains(&finding.record);
+        let is_other = fields.is_anothers_address(raw, finding);
         let party = run.unwrap_or(if is_other { number } else { MAIN });
         let identifier =
             if finding.data_type.identifies { pseudonym(keys, &finding.value).ok() } else { None };

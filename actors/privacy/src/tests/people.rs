@@ -510,3 +510,14 @@ async fn an_invoice_is_not_the_shops_although_it_is_read_before_her_record() {
     assert!(!fixture.reverses(SESSION, &row["name"]).await);
     assert!(!fixture.reverses(SESSION, &row["street"]).await);
 }
+
+#[tokio::test]
+async fn an_address_in_the_note_of_a_row_without_one_takes_nothing_of_that_row() {
+    let his = format!("Ben Ashby,,1970-02-02,referred by {ADA}\n");
+    for rows in [format!("Ada Byron,{ADA},1984-03-09,\n{his}"), his.clone()] {
+        let fixture = Fixture::new().await;
+        fixture.tokenized(SESSION, &json!({ "text": format!("Name,Email,DOB,Notes\n{rows}") })).await;
+        assert!(fixture.is_one_person(ADA, ADA).await, "{rows}");
+        assert!(!exported(&fixture, ADA).await.contains(&"1970-02-02".to_owned()), "{rows}");
+    }
+}

@@ -30,6 +30,14 @@ pub fn is_title(word: &str) -> bool {
     is_among(&TITLES, word.trim_end_matches('.'))
 }
 
+/// Returns whether a cell is a title that is nobody's name. `Phil` may be both.
+pub fn is_salutation(cell: &str) -> bool {
+    is_among(
+        &["mr", "mrs", "ms", "miss", "mx", "dr", "prof", "herr", "frau", "mme", "mlle"],
+        cell.trim_end_matches('.'),
+    )
+}
+
 /// Returns whether a word is written as the second of `Robert (Bob) Trewin`.
 pub(crate) fn is_nickname(word: &str) -> bool {
     let inside = word.strip_prefix(['(', '"', '“']).and_then(|rest| rest.strip_suffix([')', '"', '”']));

@@ -204,7 +204,7 @@ impl<'d> Doubts<'d> {
         self.unlisted.get(&doubt.column).is_some_and(|tally| tally.takes(candidate, is_personal))
     }
 
-    /// A value that is a name in one column without a type speaks for the others that have it.
+    /// A value that is a name in one column without a type speaks for the others that have it, and for those with a common given name.
     fn confirm_by_other_columns(&mut self) {
         if self.unlisted.len() < 2 {
             return;
@@ -213,9 +213,13 @@ impl<'d> Doubts<'d> {
             self.unsettled.iter().partition(|doubt| self.takes_unlisted(doubt));
         let names: AHashSet<&str> = taken.iter().map(|doubt| &self.values[doubt.value.clone()]).collect();
         for doubt in others {
-            if let Kind::Unlisted(Candidate { is_confirmed: false, .. }) = doubt.kind
-                && names.contains(&self.values[doubt.value.clone()])
-            {
+            let Kind::Unlisted(candidate) = doubt.kind else { continue };
+            let is_confirmed = if candidate.is_confirmed {
+                names.len() > 1 && candidate.is_alike && doubt.form == Form::Data
+            } else {
+                names.contains(&self.values[doubt.value.clone()])
+            };
+            if is_confirmed {
                 self.unlisted.entry(doubt.column).or_default().confirm();
             }
         }

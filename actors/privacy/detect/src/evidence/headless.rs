@@ -13,7 +13,7 @@ use aesp_records::{Event, HeadlessTable, table_around};
 use aesp_values::{
     given_names::{self, letters},
     mailbox::Mailbox,
-    passwords, plausible, things,
+    names, passwords, plausible, things,
 };
 use ahash::AHashSet;
 
@@ -114,6 +114,7 @@ fn is_name(value: &str) -> bool {
         && plausible::leading_name(value) == value
         && (value.contains(' ') || !value.starts_with(char::is_lowercase))
         && !things::names_thing(value)
+        && !names::is_salutation(value)
 }
 
 fn is_amount(value: &str) -> bool {

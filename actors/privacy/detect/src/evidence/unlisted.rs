@@ -13,6 +13,8 @@ use crate::{
 pub(super) const CONFIDENCE: f32 = 0.85;
 const MAX_BYTES: usize = 64;
 const MAX_WORDS: usize = 5;
+/// `emp_last` is a surname, and `seen_last` a day.
+const MAX_ABBREVIATION_BYTES: usize = 3;
 /// So many common given names show a column of people without any identifier.
 const MIN_COMMON_NAMES: usize = 2;
 /// Words of a key that don't say whose name it is.
@@ -43,7 +45,17 @@ pub(super) fn may_be_name(value: &str) -> bool {
 
 /// Returns whether a single word may be a candidate under a key.
 pub(super) fn says_name(key: &str) -> bool {
-    has_word(key, "name")
+    has_word(key, "name") || owner_of_half(key).is_some()
+}
+
+/// Returns the `emp` of `emp_first` and `empLast`.
+fn owner_of_half(key: &str) -> Option<&str> {
+    if !key.ends_with(['t', 'T']) {
+        return None;
+    }
+    let (owner, rest) = next_word(key)?;
+    let (half, rest) = next_word(rest)?;
+    (rest.is_empty() && is_among(&["first", "last"], half)).then_some(owner)
 }
 
 #[inline]
@@ -64,7 +76,8 @@ impl Candidate {
         if key.len() > MAX_KEY_BYTES || !(is_full || says_name) || plausible::leading_name(value) != value {
             return None;
         }
-        let word = telling_word(key)?;
+        let owner = owner_of_half(key);
+        let word = telling_word(owner.unwrap_or(key))?;
         let singular = word.strip_suffix('s').unwrap_or(&word);
         let is_thing = key_nouns::is_thing(&word)
             || key_nouns::is_thing(singular)
@@ -74,8 +87,10 @@ impl Candidate {
             return None;
         }
         let is_role = key_nouns::is_role(&word) || key_nouns::is_role(singular);
+        let is_half = owner.is_some_and(|owner| is_role || owner.len() <= MAX_ABBREVIATION_BYTES);
+        let may_be_asked_for = is_full || is_half || RELATIVES.contains(&singular);
         Some(Self {
-            is_asked_for: (is_full || RELATIVES.contains(&singular)) && !is_thing && (says_name || is_role),
+            is_asked_for: may_be_asked_for && !is_thing && (says_name || is_role),
             is_confirmed: has_given_name(value),
             is_alike: !places::names_place(value),
         })
@@ -119,7 +134,9 @@ impl Tally {
         let is_of_people =
             3 * self.confirmed >= self.cells || (candidate.is_asked_for && 3 * self.alike >= 2 * self.cells);
         let is_of_common_names = self.confirmed >= MIN_COMMON_NAMES && 3 * self.confirmed >= 2 * self.cells;
-        candidate.is_alike
+        // Among people, a word of a business is a surname: `Anna Bank`.
+        let is_among_people = self.confirmed >= MIN_COMMON_NAMES && 3 * self.alike >= 2 * self.cells;
+        (candidate.is_alike || (is_among_people && (candidate.is_asked_for || candidate.is_confirmed)))
             && (is_personal || 2 * self.personal >= self.cells || is_of_common_names)
             && (candidate.is_confirmed || is_of_people)
     }

@@ -401,3 +401,22 @@ fn short_headings_of_old_databases_are_keys() {
         "contact_name,note\n«PERSON Accounts Payable»,see Accounts for what is Payable\n",
     ]);
 }
+
+#[test]
+fn the_halves_of_a_name_are_found_after_any_prefix() {
+    check_texts(&[
+        "emp_first,emp_last,email\n«PERSON John»,«PERSON Smith»,«EMAIL_ADDRESS e1@corp.example»\n",
+        "PAT_LAST,PAT_FIRST,DOB\n«PERSON SMITH»,«PERSON JOHN»,«DATE_OF_BIRTH 1945-03-02»\n",
+        "seen_last,plan_first,email\nMonday,Gold,«EMAIL_ADDRESS e1@corp.example»\n",
+    ]);
+}
+
+#[test]
+fn no_name_stays_in_a_column_or_a_table_of_people() {
+    check_texts(&[
+        "Volunteer,Phone\n«PERSON Oliver Smith»,«PHONE_NUMBER 07700 900001»\n«PERSON Emma Jones»,«PHONE_NUMBER 07700 900002»\n\
+         «PERSON Anna Bank»,«PHONE_NUMBER 07700 900007»\n",
+        "Room,Mon,Tue\nA,«PERSON Sarah Jones»,«PERSON David Miller»\nB,«PERSON Tom Baker»,OFF\n",
+        "1002;Herr;«PERSON Uwe»;«PERSON Kowalczyk»;«DATE_OF_BIRTH 19.12.1958»;«LOCATION Ringstr. 71»\n",
+    ]);
+}
