@@ -372,6 +372,10 @@ async fn deleted_anchors_are_reported_and_another_is_written() {
     let reported = async || world.events("log.anchor_failed").await.into_iter().next().ok_or("it isn't");
     let failure = world.until("the loss is reported", reported).await;
     assert!(failure.reason.contains("is gone"), "{}", failure.reason);
-    let row = world.anchor_in_target().await;
-    assert!(row.at.0 > failure.timestamp_ms, "the failure would count against the new anchor");
+    // The new anchor may have the name of the lost one, and is written before its row.
+    let is_newer = async || {
+        let row = world.anchor_in_target().await;
+        if row.at.0 > failure.timestamp_ms { Ok(()) } else { Err("the failure would count against it") }
+    };
+    world.until("a new anchor is stored", is_newer).await;
 }
