@@ -43,14 +43,17 @@ pub static TRANSLATIONS: &[(&str, &str)] = &[
     ("password", "Passwort|Kennwort|WLAN-Schlüssel|Netzwerkschlüssel|Sicherheitsschlüssel|mot de passe|contraseña|clave de acceso|senha|palavra-passe|parola d'ordine|wachtwoord|hasło|lösenord|\
         passord|adgangskode|salasana|heslo|jelszó|parola|κωδικός πρόσβασης|şifre|şifresi|пароль|пароля|パスワード|暗証番号|密码|密碼|口令|\
         비밀번호|패스워드|암호|mdp"),
+    ("api key", "API-Schlüssel|API-Schluessel|clé API|clé d'API|clave API|clave de API|chave API|chave de API|chiave API|API-sleutel|klucz API"),
+    ("nir", "sécurité sociale|sécu"),
+    ("fnr", "fødselsnummer"),
     ("secret", "密钥|秘钥|密鑰"),
     ("card", "Kreditkarte|Kartennummer|Kreditkartennummer|carte bancaire|carte de crédit|numéro de carte|tarjeta|tarjeta de crédito|cartão|\
         cartão de crédito|carta di credito|numero carta|kaartnummer|numer karty|kortnummer|kart numarası|номер карты|カード番号|卡号|卡號|\
         카드번호"),
-    ("bank account", "Kontonummer|Kto-Nr|Konto-Nr|numéro de compte|número de cuenta|número da conta|numero di conto|rekeningnummer|numer konta|\
+    ("bank account", "Kontonummer|Kto-Nr|Konto-Nr|numéro de compte|N° de compte|N° compte|número de cuenta|número da conta|numero di conto|rekeningnummer|numer konta|\
         hesap numarası|номер счёта|口座番号|银行账号|계좌번호"),
     ("passport", "Passnummer|passaporte|passaporto|paspoort|paszport|paszportu|pasaport|паспорт|паспорта|パスポート|旅券|护照|護照|여권"),
-    ("national id", "Ausweisnummer|N° SS|Nº SS|No SS|Num SS|numéro SS|carte d'identité|cédula|documento de identidad|carta d'identità|dowód osobisty|rodné číslo|CPR-nummer|\
+    ("national id", "Ausweisnummer|N° SS|Nº SS|No SS|Num SS|numéro SS|carte d'identité|cédula|documento de identidad|carta d'identità|dowód osobisty|dowodu osobistego|seguridad social|rodné číslo|CPR-nummer|\
         kimlik|TCKN|Sozialversicherungsnummer|SV-Nummer|SV-Nr|СНИЛС|マイナンバー|個人番号|身份证|身份证号|身分證字號|주민등록번호|주민번호"),
     ("health insurance", "Vers.-Nr|Versicherten-Nr|KV-Nummer|KV-Nr|KVNR|Krankenversichertennummer"),
     ("tax id", "Steuernummer|numéro fiscal|vergi numarası|ИНН"),

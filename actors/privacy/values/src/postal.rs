@@ -163,11 +163,11 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
     let mut confirmed = 0;
     for line in lines.take(MAX_BLOCK_LINES) {
         let (line, after_element) = line.split_once("</").unwrap_or((line, ""));
-        let content = margins::content(line, is_diff);
+        let whole = margins::content(line, is_diff);
+        let content = address_among_details(whole);
+        let has_details = content.len() < whole.len();
         let start = content.as_ptr().addr() - text.as_ptr().addr();
-        let details = DETAIL_SEPARATORS.iter().filter_map(|separator| content.find(separator)).min();
-        let content =
-            content[..details.unwrap_or(content.len())].trim_ascii_end().trim_end_matches([',', '\\']);
+        let content = content.trim_ascii_end().trim_end_matches([',', '\\']);
         if !may_be_line(content) || !content.starts_with(char::is_alphanumeric) {
             break;
         }
@@ -175,12 +175,22 @@ pub fn block_below(text: &str, end: usize) -> Vec<Range<usize>> {
         if is_address(content) || TOWN.is_match(content.as_bytes()) {
             confirmed = block.len();
         }
-        if !after_element.is_empty() || details.is_some() {
+        if !after_element.is_empty() || has_details {
             break;
         }
     }
     block.truncate(confirmed);
     block
+}
+
+/// Returns the part of a line such as `Engineer | 12 Fore St | 01872 555013` that is an address, or else its first.
+fn address_among_details(line: &str) -> &str {
+    let Some(separator) = DETAIL_SEPARATORS.iter().find(|separator| line.contains(**separator)) else {
+        return line;
+    };
+    let mut parts = line.split(separator);
+    let first = parts.clone().next().unwrap_or(line);
+    parts.find(|part| is_address(part.trim_ascii_end())).unwrap_or(first)
 }
 
 /// A name with a postal address below it, as on a letter.

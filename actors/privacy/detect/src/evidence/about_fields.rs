@@ -48,6 +48,7 @@ impl<'d> Evidence<'d> {
         let is_about_field = is_code
             || is_echo(name, leaf.text)
             || is_count(name)
+            || builds_object(name)
             || key.is_count(leaf.text)
             || captions::is_caption(&self.detector.keys, key, name, leaf.text, leaf.form());
         if is_about_field { Key { rules: &[], weak: None, ..key } } else { key }
@@ -95,4 +96,9 @@ fn is_echo(key: &str, value: &str) -> bool {
 /// Returns whether a query's column measures a field: `COUNT(phone)`.
 fn is_count(key: &str) -> bool {
     key.ends_with(')') && key.split_once('(').is_some_and(|(name, _)| is_among(&["count", "length"], name))
+}
+
+/// Returns whether a query's column is named by a call such as `json_object('address', address)`. Its value has keys of its own.
+fn builds_object(key: &str) -> bool {
+    key.ends_with(')') && key.to_ascii_lowercase().contains("_object(")
 }

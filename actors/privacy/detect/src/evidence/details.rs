@@ -91,7 +91,7 @@ impl<'d> Evidence<'d> {
         if !(is_untyped || key.role == Role::Person) {
             return false;
         }
-        if !is_address(leaf.text) {
+        if !is_address(leaf.text) && !postal::is_distinct_postcode(leaf.text) {
             // It counts if half of its column has a street's usual form.
             let is_answer = is_asked_for && leaf.text.contains(' ') && plausible::present(leaf.text);
             if leaf.form() == Form::Data && (is_answer || postal::begins_with_house(leaf.text)) {

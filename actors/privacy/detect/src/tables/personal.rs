@@ -56,7 +56,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["home_phone: «62889»", "phone: 12"]),
     // Alone it also measures acidity.
     PHONE.check(|value| plausible::phone(value) && !value.contains(char::is_alphabetic)).fields("ph").weak_fields("phn").examples(&["Ph: «4155550132»", "ph: 7.4"]),
-    PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|nickname|card name")
+    PERSON.check(couples::name_or_couple).weak_fields("name|display name|first|last|middle|given|family|cn|common name|fname|nickname|known as|card name")
         .fields("first name|last name|middle name|given name|christian name|family name|surname|forename|maiden name|legal name|real name|preferred name|\
             lname|name on card|additional name|first nm|frst nm|last nm|lst nm|middle nm|mid nm|nachn|file as|gecos|ship name|credit card name|cc name|unstructured name")
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
@@ -76,7 +76,7 @@ pub(super) static ROWS: &[Row] = &[
         .examples(&["Lives at: «9 Mill Hill, Leeds»", "residence: France"]),
     LOCATION.at("ship to |ship it to |send it to |deliver to |deliver it to |live at |lives at |moved to |address is ").parts(postal::leading_address)
         .examples(&["Ship to «12 Fore Street, Truro, TR1 2AB» by Friday.", "I live at «9 Ash Road». Thanks", "moved to 12 Other Files"]),
-    LOCATION.check(plausible::postcode).fields("zip|zip code|zip cd|postal code|postal cd|postcode|pincode|eircode|pstlz").examples(&["zip=«78750»", "zip: true"]),
+    LOCATION.check(plausible::postcode).fields("zip|zip code|zip cd|postal code|postal cd|postcode|p code|pincode|eircode|pstlz").examples(&["zip=«78750»", "zip: true"]),
     // Alone they also mean an index and a title.
     LOCATION.check(plausible::postcode).weak_fields("индекс|індекс").examples(&["phone: 555 0132\nИндекс: «101000»\n", "Индекс: 101000"]),
     LOCATION.check(plausible::street).weak_fields("cím").examples(&["phone: 555 0132\nCím: «Fő utca 1»\n", "Cím: Egri csillagok"]),
@@ -126,6 +126,9 @@ pub(super) static ROWS: &[Row] = &[
     row("US_BANK_NUMBER", "a bank account number", IDENTIFIER).shape(r"\d{6,17}").context("bank account|checking account|savings account|account number|acct")
         .fields("bank account|account number|account no|account num|acct number|acct no|acct num|account nbr|acct nbr|a c no|a c number|acc no|acc number")
         .weak_fields("acct|konto|kto|compte|cuenta|conta|conto|rekening").examples(&["bank account «000123456789»", "account 123456789"]),
+    // OFX on one line, whose tags don't close.
+    row("US_BANK_NUMBER", "", IDENTIFIER).at("<ACCTID>").alone(0.9, r"<ACCTID>(?<v>\d{6,17})<[A-Z](?<r>)")
+        .examples(&["<BANKACCTFROM><ACCTID>«884512009»<ACCTTYPE>CHECKING"]),
     row("ABA_ROUTING_NUMBER", "a US bank routing number", PERSONAL).shape(r"\d{9}").check(checksums::us_routing).named("routing|aba")
         .examples(&["routing number «110000000»", "routing 110000001"]),
     CRYPTO.alone(0.9, "bc1[02-9ac-hj-np-z]{39,59}").check(checksums::bech32)

@@ -420,3 +420,26 @@ fn no_name_stays_in_a_column_or_a_table_of_people() {
         "1002;Herr;«PERSON Uwe»;«PERSON Kowalczyk»;«DATE_OF_BIRTH 19.12.1958»;«LOCATION Ringstr. 71»\n",
     ]);
 }
+
+#[test]
+fn keys_are_known_in_other_languages_and_with_lost_letters() {
+    check_texts(&[
+        "Nom;Num\u{fffd}ro de s\u{fffd}curit\u{fffd} sociale\n«PERSON Durand»;«FR_NIR 285033523804211»\n",
+        "API-Schlüssel: «SECRET Xy7kqp20zAb81Lq»\nclé_api: «SECRET Hq82mmZp0aa1Kx7»\n",
+    ]);
+}
+
+#[test]
+fn an_address_is_found_amid_a_cvs_details_and_a_postcode_in_any_column() {
+    check_texts(&[
+        "# «PERSON John Smith»\n\nSenior Engineer · «LOCATION 22 Canal St, Manchester M1 3HE» · «EMAIL_ADDRESS js@post.example»\n",
+        "Email,Where\n«EMAIL_ADDRESS a@post.example»,«LOCATION PL30 4PP»\n«EMAIL_ADDRESS b@post.example»,«LOCATION BA1 1AA»\n",
+    ]);
+}
+
+#[test]
+fn json_that_a_query_builds_is_read_by_its_own_keys() {
+    check_texts(&[
+        r#"[{"json_group_array(json_object('email',email,'address',address))": '[{"email":"«EMAIL_ADDRESS up@post.example»","address":"«LOCATION 4 Park Row, Bath»"}]'}]"#,
+    ]);
+}
