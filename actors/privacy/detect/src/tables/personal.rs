@@ -61,6 +61,9 @@ pub(super) static ROWS: &[Row] = &[
             lname|name on card|additional name|first nm|frst nm|last nm|lst nm|middle nm|mid nm|nachn|file as|gecos|ship name|credit card name|cc name|unstructured name")
         .examples(&["firstName: «Ada»", "customer_name='«Ada de Byron»'", "Name: «Ada Byron»\nBorn: 1815", "file_name: Report", "first_name: None"]),
     PERSON.check(couples::name_not_path).fields("full name").examples(&["full_name: «Ann & Bob Polglase»", "full_name: Acme/Hello-World"]),
+    // The other party of a booking in SWIFT's MT940, as German banks structure its field 86.
+    PERSON.at("?32").alone(0.8, r"\?32(?<v>[^?\r\n\\]{5,27})(?<r>)").check(|name| plausible::full_name(name) && !places::names_place(name))
+        .examples(&[":86:177?20Miete?32«Hildrun Pfannenstiel»?34997", ":86:177?32Stadtwerke Ulm GmbH?34997"]),
     // Programs also keep a file's name, a serial number or a driver's under these.
     PERSON.check(plausible::capitalised_name).fields("fname|sn|nickname|maiden|driver name|profile name")
         .examples(&["MAIDEN: «Byron»", "sn: «Byron»", "sn: ABCDEF", "fname='notes'", "fname='Notes.txt'", "driver_name: sqlite"]),
@@ -121,8 +124,6 @@ pub(super) static ROWS: &[Row] = &[
     // The other party of a booking, as German banks structure its field 86.
     row("IBAN_CODE", "", IDENTIFIER).at("?31|?38").alone(0.9, r"\?3[18](?<v>[A-Z]{2}\d\d[A-Z0-9]{11,29})(?<r>)").check(checksums::iban)
         .examples(&[":86:177?20Miete?31«DE02120300000000202051»?34997"]),
-    PERSON.at("?32").alone(0.8, r"\?32(?<v>[^?\r\n\\]{5,27})(?<r>)").check(|name| plausible::full_name(name) && !places::names_place(name))
-        .examples(&[":86:177?20Miete?32«Hildrun Pfannenstiel»?34997", ":86:177?32Stadtwerke Ulm GmbH?34997"]),
     row("US_BANK_NUMBER", "a bank account number", IDENTIFIER).shape(r"\d{6,17}").context("bank account|checking account|savings account|account number|acct")
         .fields("bank account|account number|account no|account num|acct number|acct no|acct num|account nbr|acct nbr|a c no|a c number|acc no|acc number")
         .weak_fields("acct|konto|kto|compte|cuenta|conta|conto|rekening").examples(&["bank account «000123456789»", "account 123456789"]),
