@@ -129,7 +129,6 @@ impl Hidden {
         !self.memory.owners().is_empty()
     }
 
-    /// Returns the owners that a value had when it was hidden.
     pub(crate) fn has_unsaved(&self) -> bool {
         !self.unsaved.is_empty()
     }

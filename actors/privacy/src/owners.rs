@@ -155,7 +155,8 @@ impl Owners {
         self.named_earlier = earlier::by_name(findings, earlier);
     }
 
-    /// Gives a value that is nobody's to the person whose name its record has. Beside her postal address, so it does with any but an identifier.
+    /// Gives a value that is nobody's to the person whose name its record has. If the record has her postal address too,
+    /// she also becomes an owner of its other values, except the identifiers.
     pub(crate) fn or_named_earlier(&self, finding: &Finding, mut ownership: Ownership) -> Ownership {
         let Some(named) = self.named_earlier.get(&finding.record) else { return ownership };
         if finding.is_third_party {

@@ -11,6 +11,7 @@ const MAX_PLACES: usize = 8;
 
 /// Knows whose the values of earlier results are.
 pub(crate) trait Earlier {
+    /// Returns the owners that a value had when it was hidden.
     fn owners_of(&self, value: &str) -> Option<Ownership>;
 
     /// Returns the subjects of all the values that a finding joins, such as a first and a last name.
