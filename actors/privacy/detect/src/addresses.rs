@@ -2,13 +2,13 @@
 
 use std::net::Ipv6Addr;
 
+use aesp_data_types::rule::is_among;
 use aesp_decode::words::{begins_word, is_letter_at, run_end, run_start};
 use aesp_records::Escapes;
 use aesp_values::{masks::is_masked, plausible};
 
 use crate::{
     hit::{Basis, Hit},
-    rule::is_among,
     text::Scan,
 };
 

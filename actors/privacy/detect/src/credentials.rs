@@ -1,5 +1,6 @@
 //! Finds private keys and credentials of known formats.
 
+use aesp_data_types::rule::Rule;
 use aesp_decode::words::{is_base64, is_letter_at, run_end, run_start};
 use aesp_values::{
     credentials::{is_aws_key, is_in_encoded_file, is_placeholder},
@@ -7,7 +8,7 @@ use aesp_values::{
     private_keys::{KEY_CHARACTERS, encoded_end, is_mixed, key_length, key_tail},
 };
 
-use crate::{hit::Basis, rule::Rule, text::Scan};
+use crate::{hit::Basis, text::Scan};
 
 /// What follows an encoded label before the body does: the rest of its dashes, and a line break.
 const ENCODED_DASHES: usize = 8;

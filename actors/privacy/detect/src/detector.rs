@@ -5,6 +5,11 @@ use std::{
     sync::{Arc, LazyLock, OnceLock},
 };
 
+use aesp_data_types::{
+    keys::Keys,
+    rule::{Rule, ascii, list},
+    tables,
+};
 use aesp_decode::json::{Leaf, Visitor, walk};
 use aesp_values::{defaults, password_commands};
 use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
@@ -14,18 +19,12 @@ use crate::{
     BINARY, DataType, Error, Finding, Hints, Remembered, TOKEN,
     covered::nested,
     evidence::{Evidence, Running},
-    keys::Keys,
     literals::Literals,
     locate::{Known, Locate},
     rejected_inputs,
-    rule::{Rule, ascii, list},
-    tables,
     tenant::Tenant,
     text::Scan,
 };
-
-/// The confidence from which a credential's format leaves no doubt.
-pub(crate) const CERTAIN: f32 = 0.95;
 
 /// What a literal in the text calls for.
 pub(crate) enum Trigger {
@@ -67,7 +66,7 @@ static BUILTIN: LazyLock<Builtin> = LazyLock::new(Builtin::new);
 impl Builtin {
     fn new() -> Self {
         let mut types = Vec::<Arc<DataType>>::new();
-        let mut keys = Keys::new();
+        let mut keys = Keys::default();
         let mut literals = Vec::new();
         let mut triggers = Vec::new();
         let mut alone = Vec::new();
@@ -230,7 +229,7 @@ impl Detector {
     pub fn certain_credentials(&self, text: &str) -> Vec<&Arc<DataType>> {
         let mut hits = Vec::new();
         Scan::new(self, text, &mut hits).credentials();
-        hits.retain(|hit| hit.confidence >= CERTAIN);
+        hits.retain(|hit| hit.confidence >= tables::CERTAIN);
         let is_found =
             |data_type: &&Arc<DataType>| hits.iter().any(|hit| Arc::ptr_eq(hit.data_type, data_type));
         self.types().filter(is_found).collect()

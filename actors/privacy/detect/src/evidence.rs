@@ -41,6 +41,7 @@ use std::{
     sync::Arc,
 };
 
+use aesp_data_types::keys::Key;
 use aesp_decode::json::{Extent, Leaf, Member, Scalar, Shift, Step, Visitor, walk};
 use aesp_fingerprint::whole_number;
 use aesp_records::Escapes;
@@ -53,7 +54,6 @@ use crate::{
     DataType, Detector, Error, Finding, MAX_FINDINGS, Opened, Place,
     error::Budget,
     hit::{Basis, Hit},
-    keys::Key,
     labels::{Labels, Signs},
     layout::Layout,
     lexicon::Lexicon,

@@ -3,76 +3,20 @@
 use std::{ops::Range, sync::Arc};
 
 use aesp_decode::json::Place;
-use serde::{Deserialize, Serialize};
 
-use crate::{Opened, Qualifier};
+use crate::{DataType, Opened, Qualifier};
 
-/// The type of the Host's own tokens, such as `<EMAIL_ADDRESS_0123456789abcdef>`.
-pub const TOKEN: &str = "TOKEN";
-/// The type of binary content, which isn't scanned.
-pub const BINARY: &str = "BINARY";
 /// The rule of a finding that only repeats a certain one of the same document.
 pub const REPEATED: &str = "repeated";
 /// The rule of a finding that only repeats a [`Remembered`](crate::Remembered) value.
 pub const REMEMBERED: &str = "remembered";
-
-/// A kind of sensitive data.
-#[derive(Debug, PartialEq, Eq)]
-pub struct DataType {
-    /// `[A-Z][A-Z0-9_]*`, at most 48 bytes; as Presidio names it where it has the type.
-    pub name: String,
-    /// A noun with its article, such as "an AWS access key".
-    pub description: String,
-    /// `pii`, `pci`, `phi`, `secret`, `binary` or a tenant's own.
-    pub labels: Vec<String>,
-    /// The least classification of data that contains such a value.
-    pub classification: Classification,
-    /// Whether one value names one person.
-    pub identifies: bool,
-}
-
-impl DataType {
-    /// Returns whether the type has the label `secret`.
-    #[must_use]
-    pub fn is_secret(&self) -> bool {
-        self.labels.iter().any(|label| label == "secret")
-    }
-}
-
-/// How sensitive data is, in ascending order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(remote = "Self", rename_all = "SCREAMING_SNAKE_CASE")]
-pub enum Classification {
-    /// Anyone may see it.
-    Public,
-    /// It stays in the organisation.
-    Internal,
-    /// Only those who need it see it.
-    Confidential,
-    /// Its disclosure does serious harm.
-    Restricted,
-}
-aesp_proto::any_case!(Classification);
-
-impl Classification {
-    /// Returns the name as it is serialised.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Public => "PUBLIC",
-            Self::Internal => "INTERNAL",
-            Self::Confidential => "CONFIDENTIAL",
-            Self::Restricted => "RESTRICTED",
-        }
-    }
-}
 
 /// A sensitive value and where it is.
 #[derive(Clone, Debug)]
 pub struct Finding {
     /// What the value is.
     pub data_type: Arc<DataType>,
-    /// The value, decoded through all levels of escapes; whole also where a stream cut it; empty for [`BINARY`].
+    /// The value, decoded through all levels of escapes; whole also where a stream cut it; empty for [`BINARY`](crate::BINARY).
     pub value: String,
     /// Bytes of the input [`as_scanned`](crate::as_scanned). Replacing them by printable ASCII without quote or backslash (by `0` for
     /// [`Place::Number`]) leaves valid JSON at every level.

@@ -14,6 +14,10 @@ mod web_keys;
 
 use std::{collections::BTreeMap, mem::take};
 
+use aesp_data_types::{
+    keys::{Key, Keys},
+    member_names::Uses,
+};
 use aesp_decode::{
     json::{Extent, Leaf, Member, Scalar, Shape, Step, Visitor, walk},
     replay::replay,
@@ -33,8 +37,6 @@ use self::{
 use crate::{
     Error, Place,
     evidence::{Running, is_running},
-    keys::{Key, Keys},
-    member_names::Uses,
 };
 
 const MAX_LABEL_BYTES: usize = 128;

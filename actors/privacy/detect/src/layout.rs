@@ -5,7 +5,9 @@ use std::{
     ops::Range,
 };
 
-use crate::{Finding, hunks, one_person::Field, rule::is_among};
+use aesp_data_types::rule::is_among;
+
+use crate::{Finding, hunks, one_person::Field};
 
 /// So many ids of a row are compared, so that time stays linear.
 const MAX_IDS: usize = 8;

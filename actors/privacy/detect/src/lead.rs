@@ -2,7 +2,7 @@
 //!
 //! INVARIANT: what is kept depends on the text alone, and is bounded.
 
-use crate::keys::{Keys, MAX_KEY_BYTES};
+use aesp_data_types::keys::{Keys, MAX_KEY_BYTES};
 
 const MAX_HEADER_BYTES: usize = 4_096;
 /// A heading may be a question, but a longer cell is prose.

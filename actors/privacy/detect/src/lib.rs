@@ -4,7 +4,7 @@
 //! column and the schema say. It judges the records of a text, which `aesp_records` reads, in the same way. If values turn out to be keys
 //! (`labels`), that pass is repeated with them. The second (`locate`) adds other occurrences of the certain values, and maps each to bytes of
 //! the input; `parts` then says whose record it lies in. A [`StreamScanner`] does the same for chunks whose text runs on. The types are rows
-//! in `tables`; `docs/reference/data-types.md` has the rules. A document with text in base64 is read with that text decoded (`blobs`).
+//! in `aesp_data_types`; `docs/reference/data-types.md` has the rules. A document with text in base64 is read with that text decoded (`blobs`).
 //!
 //! With a tenant's types the first pass also runs without them, so that they only add findings. Of findings that overlap, one holds the
 //! others (`covered`). `aesp_decode` walks the JSON and decodes escapes, and `aesp_values` checks single values.
@@ -20,13 +20,11 @@ mod detector;
 mod error;
 mod evidence;
 mod finding;
-mod forms;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod hit;
 mod hunks;
 mod key_position;
-mod keys;
 mod labels;
 mod layout;
 mod lead;
@@ -36,7 +34,6 @@ mod locate;
 mod logins;
 mod lookalikes;
 mod margins;
-mod member_names;
 mod one_person;
 mod one_record;
 mod parts;
@@ -44,7 +41,6 @@ mod qualifier;
 mod references;
 mod rejected_inputs;
 mod remembered;
-mod rule;
 mod rule_names;
 mod schema;
 mod slots;
@@ -52,7 +48,6 @@ mod spellings;
 mod splice;
 mod staff;
 mod stream;
-mod tables;
 mod tenant;
 #[cfg(test)]
 #[path = "../tests/unit/mod.rs"]
@@ -62,6 +57,7 @@ mod texts;
 mod units;
 mod value_spelling;
 
+pub use aesp_data_types::{BINARY, Classification, DataType, TOKEN};
 pub use aesp_decode::{
     folding::decode_references,
     json::{MAX_DEPTH, MAX_NESTING, Place},
@@ -74,7 +70,7 @@ pub use blobs::{Opened, as_scanned, escaped, with_blobs_decoded};
 pub use covered::{flattened, with_covered};
 pub use detector::Detector;
 pub use error::{Error, MAX_FINDINGS, MAX_HELD_BYTES};
-pub use finding::{BINARY, Classification, DataType, Finding, Hints, REMEMBERED, REPEATED, TOKEN};
+pub use finding::{Finding, Hints, REMEMBERED, REPEATED};
 pub use one_record::{calendar_entries, is_one_record};
 pub use qualifier::Qualifier;
 pub use remembered::Remembered;

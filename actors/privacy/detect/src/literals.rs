@@ -77,7 +77,8 @@ mod tests {
     use aho_corasick::AhoCorasick;
 
     use super::Literals;
-    use crate::{rule::list, tables};
+
+    use aesp_data_types::{rule::list, tables};
 
     #[test]
     fn finds_what_an_automaton_finds_in_the_same_order() {

@@ -1,16 +1,16 @@
 //! Recognises by their surroundings the numbers and words that only look like evidence: parts of identifiers, constants, dumps.
 
+use aesp_data_types::{
+    keys::Role,
+    rule::{Rule, is_among},
+};
 use aesp_decode::words::run_start;
 use aesp_values::{
     surroundings::{AROUND_BYTES, Surrounded},
     versions::is_version,
 };
 
-use crate::{
-    keys::Role,
-    rule::{Rule, is_among},
-    text::Scan,
-};
+use crate::text::Scan;
 
 /// A less confident form doesn't count as a part of a longer word.
 const DISTINCT: f32 = 0.6;

@@ -10,9 +10,10 @@ use std::{
     sync::LazyLock,
 };
 
+use aesp_data_types::{keys::MAX_KEY_BYTES, rule::is_among};
 use aesp_values::key_words::next_word;
 
-use crate::{Finding, keys::MAX_KEY_BYTES, qualifier::hash, rule::is_among};
+use crate::{Finding, qualifier::hash};
 
 /// Words of keys that say what a value is, and nothing about whose it is.
 const PLAIN_WORDS: &str = "first last middle full given family maiden display legal preferred name surname forename firstname lastname \

@@ -2,13 +2,13 @@
 
 use std::{cmp::Reverse, ops::Range, sync::LazyLock};
 
-use aesp_values::key_words::next_word;
-
-use crate::{
-    Finding,
+use aesp_data_types::{
     keys::{MAX_KEY_BYTES, trie::Trie},
     rule::is_among,
 };
+use aesp_values::key_words::next_word;
+
+use crate::Finding;
 
 /// The words for each role. Of several in one key, the one that is listed first counts, so `ship_to` is not `to`.
 #[rustfmt::skip]
@@ -34,7 +34,7 @@ const SHIPPING: usize = 1;
 
 /// The number of a word is its role's, counted from 1.
 static ROLE_TRIE: LazyLock<Trie> = LazyLock::new(|| {
-    let mut trie = Trie::new();
+    let mut trie = Trie::default();
     for (words, number) in ROLES.iter().zip(1..) {
         words.iter().for_each(|word| *trie.entry(word.as_bytes()) = number);
     }

@@ -2,11 +2,12 @@
 //!
 //! The readers leave references out, and such a reference may stand in any format, so it is found by how it begins.
 
+use aesp_data_types::keys::MAX_KEY_BYTES;
 use aesp_decode::words::run_start;
 use aesp_records::Form;
 use aesp_values::{defaults, source_code};
 
-use crate::{hit::Basis, keys::MAX_KEY_BYTES, text::Scan};
+use crate::{hit::Basis, text::Scan};
 
 /// How many spaces, quotes and signs stand between a key and its value at most.
 const GAP_BYTES: usize = 32;

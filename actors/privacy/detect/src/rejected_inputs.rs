@@ -8,12 +8,12 @@
 
 use std::ops::Range;
 
+use aesp_data_types::keys::{Key, Keys};
 use aesp_records::Form;
 
 use crate::{
     evidence::unusual,
     hit::{Basis, Hit},
-    keys::{Key, Keys},
     rule_names,
     text::Scan,
 };

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use aesp_data_types::keys::Key;
 use aesp_decode::json::Step;
 use serde_json::Value;
 
-use crate::{DataType, Detector, keys::Key};
+use crate::{DataType, Detector};
 
 /// How many subschemas apply to one value at most.
 const MAX_APPLYING: usize = 64;

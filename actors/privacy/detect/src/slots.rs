@@ -2,11 +2,12 @@
 
 use std::{cell::OnceCell, collections::HashSet};
 
+use aesp_data_types::keys::Keys;
 use aesp_decode::json::{Leaf, Visitor, walk};
-use aesp_records::{Slot, Vocabulary};
+use aesp_records::Slot;
 use serde_json::Value;
 
-use crate::{Detector, Error, Finding, Place, as_scanned, keys::Keys};
+use crate::{Detector, Error, Finding, Place, as_scanned};
 
 /// The arguments in which tools that edit files take the new text.
 const NEW_TEXTS: [&str; 4] = ["/newText", "/new_text", "/new_string", "/new_str"];
@@ -95,12 +96,6 @@ fn is_in(arguments: &[&str], finding: &Finding) -> bool {
 pub fn names_third_party(key: &str) -> bool {
     let detector = Detector::builtin();
     detector.builtin.keys.read(key.as_bytes()).names_third_party()
-}
-
-impl Vocabulary for Keys {
-    fn knows(&self, key: &str) -> bool {
-        self.read(key.as_bytes()).is_field()
-    }
 }
 
 struct Reader<'a> {

@@ -2,10 +2,11 @@
 
 use std::sync::LazyLock;
 
+use aesp_data_types::rule::list;
 use aesp_values::mailbox::Mailbox;
 use ahash::AHashMap;
 
-use crate::{Finding, Qualifier, REPEATED, rule::list};
+use crate::{Finding, Qualifier, REPEATED};
 
 /// These words also begin keys of a person's own, such as `driver_license`. So they aren't among the keys of third parties.
 const WORDS: &str = "therapist|physio|physiotherapist|counsellor|counselor|psychologist|dentist|surgeon|clinician|practitioner|gp|midwife|\

@@ -2,6 +2,10 @@
 
 use std::{ops::Range, sync::Arc};
 
+use aesp_data_types::{
+    keys::{Keys, MAX_KEY_BYTES},
+    rule::{Row, Rule, row},
+};
 use aesp_values::{masks::is_type_name, plausible};
 use regex::{Regex, RegexBuilder};
 use serde::Deserialize;
@@ -11,9 +15,7 @@ use crate::{
     Classification, DataType, Detector, Error, MAX_FINDINGS,
     error::Budget,
     hit::{Basis, Hit},
-    keys::{Keys, MAX_KEY_BYTES},
     lexicon::Lexicon,
-    rule::{Row, Rule, row},
     rule_names,
 };
 

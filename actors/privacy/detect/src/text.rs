@@ -5,6 +5,10 @@ mod lists;
 
 use std::{convert::Infallible, ops::Range, sync::Arc};
 
+use aesp_data_types::{
+    keys::{Key, Role},
+    rule::Rule,
+};
 use aesp_decode::{
     classes::Classes,
     decorations,
@@ -24,8 +28,6 @@ use crate::{
     detector::Trigger,
     error::Budget,
     hit::{BY_KEY, Basis, Hit, resolve},
-    keys::{Key, Role},
-    rule::Rule,
     spellings::unfold,
     value_spelling::folded_value,
 };

@@ -2,6 +2,7 @@
 
 use std::{mem::take, ops::Range};
 
+use aesp_data_types::rule::list;
 use aesp_decode::{
     json::{Extent, Leaf, Member, Visitor, walk},
     mime::{self, Wrapping},
@@ -12,7 +13,6 @@ use serde_json::Value;
 use crate::{
     Error, Place,
     evidence::{Running, is_running},
-    rule::list,
     schema,
 };
 

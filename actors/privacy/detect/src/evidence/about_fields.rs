@@ -1,5 +1,6 @@
 //! Takes a key's types from a value that only names, describes or counts its field, as code and captions do.
 
+use aesp_data_types::{forms::is_date_call, keys::Key, rule::is_among};
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
 use aesp_values::{
@@ -8,7 +9,7 @@ use aesp_values::{
 };
 
 use super::{Evidence, captions, scope::Scope};
-use crate::{forms::is_date_call, keys::Key, rule::is_among, tenant};
+use crate::tenant;
 
 impl<'d> Evidence<'d> {
     /// Returns a value's key, without its types if the value only names one.

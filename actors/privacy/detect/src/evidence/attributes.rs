@@ -2,12 +2,13 @@
 
 use std::sync::LazyLock;
 
-use super::scope::{
-    HOLDS_NAMES, HOLDS_PLACES, IN_DEPARTMENT, IN_SHOP, OF_ACCOUNT, OF_OBJECT, OF_PERSON, OF_PLACE, OF_SALE,
-};
-use crate::{
+use aesp_data_types::{
     keys::trie::{Trie, is_separator},
     rule::list,
+};
+
+use super::scope::{
+    HOLDS_NAMES, HOLDS_PLACES, IN_DEPARTMENT, IN_SHOP, OF_ACCOUNT, OF_OBJECT, OF_PERSON, OF_PLACE, OF_SALE,
 };
 
 /// These count at the end of any name: `annual_salary`.
@@ -37,7 +38,7 @@ const NAME_CONTAINERS: &str = "previous names|former names|prior names|other nam
 const IS_ENDING: u32 = 1;
 
 static TRIE: LazyLock<Trie> = LazyLock::new(|| {
-    let mut trie = Trie::new();
+    let mut trie = Trie::default();
     for (bits, names) in [
         (OF_PERSON | IS_ENDING, PERSONAL_ENDINGS),
         (OF_PERSON, PERSONAL_NAMES),

@@ -1,5 +1,9 @@
 //! Recognises data that is about its field: a translation's label or message, the field's name in another system, a table's total.
 
+use aesp_data_types::{
+    keys::{Field, Key, Keys, Role},
+    rule::{Rule, is_among},
+};
 use aesp_records::{Form, in_angle_brackets};
 use aesp_values::{
     captions::{
@@ -11,11 +15,7 @@ use aesp_values::{
 };
 
 use super::name_forms;
-use crate::{
-    keys::{Field, Key, Keys, Role},
-    rule::{Rule, is_among},
-    tenant,
-};
+use crate::tenant;
 
 #[rustfmt::skip]
 const TOTALS: [&str; 18] = [

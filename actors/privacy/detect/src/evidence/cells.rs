@@ -2,11 +2,12 @@
 
 use std::ops::Range;
 
+use aesp_data_types::keys::Key;
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
 
 use super::{Evidence, scope::Scope};
-use crate::{Error, hit::Hit, keys::Key, rule_names};
+use crate::{Error, hit::Hit, rule_names};
 
 /// How far before its value a key ends at most.
 const GAP_BYTES: usize = 128;

@@ -2,6 +2,11 @@
 
 use std::sync::Arc;
 
+use aesp_data_types::{
+    keys::{Key, Role},
+    member_names::Uses,
+    rule::is_among,
+};
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
 use aesp_values::{key_words::words, names, plausible, postal};
@@ -15,9 +20,6 @@ use super::{
 use crate::{
     DataType,
     hit::{Basis, Hit},
-    keys::{Key, Role},
-    member_names::Uses,
-    rule::is_among,
     rule_names,
 };
 

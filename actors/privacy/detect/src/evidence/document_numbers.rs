@@ -1,5 +1,9 @@
 //! Judges the numbers under a heading such as `ID number` or `License number`, which orders and software have too.
 
+use aesp_data_types::{
+    keys::Role,
+    rule::{Rule, is_among},
+};
 use aesp_decode::json::Leaf;
 use aesp_values::plausible;
 
@@ -12,8 +16,6 @@ use super::{
 use crate::{
     Place,
     hit::{Basis, Hit},
-    keys::Role,
-    rule::{Rule, is_among},
     text::Scan,
 };
 

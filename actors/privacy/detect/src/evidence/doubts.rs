@@ -4,6 +4,7 @@ mod kind;
 
 use std::{collections::BTreeMap, mem::take, ops::Range, sync::Arc};
 
+use aesp_data_types::keys::Stem;
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
 use aesp_values::{given_names, places, things};
@@ -20,7 +21,6 @@ use super::{
 use crate::{
     DataType,
     hit::{Basis, Hit},
-    keys::Stem,
     remembered, rule_names,
 };
 

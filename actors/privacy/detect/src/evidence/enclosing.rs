@@ -2,6 +2,11 @@
 
 use std::sync::Arc;
 
+use aesp_data_types::{
+    forms::has_form,
+    keys::{Key, Keys, MAX_KEY_BYTES, Role},
+    rule::{Rule, is_among},
+};
 use aesp_decode::json::{Leaf, Member};
 use aesp_records::Form;
 use aesp_values::{
@@ -13,10 +18,7 @@ use aesp_values::{
 
 use super::{Evidence, doubts::Kind, scope::Scope};
 use crate::{
-    forms::has_form,
     hit::{BY_KEY, Basis, Hit},
-    keys::{Key, Keys, MAX_KEY_BYTES, Role},
-    rule::{Rule, is_among},
     rule_names,
 };
 

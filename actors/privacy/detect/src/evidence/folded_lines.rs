@@ -1,5 +1,6 @@
 //! Finds the values that cross a fold of their line.
 
+use aesp_data_types::keys::Key;
 use aesp_decode::{folding::Folded, line_folds::line_folds};
 use memchr::{memchr, memchr_iter, memrchr};
 
@@ -7,7 +8,6 @@ use super::Evidence;
 use crate::{
     Error,
     hit::{Basis, Hit, resolve},
-    keys::Key,
     spellings::unfold,
     text::Scan,
 };

@@ -1,11 +1,12 @@
 //! Makes a finding of each value below a key that a tenant's type lists in its `fields`.
 
+use aesp_data_types::rule::Rule;
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
 use aesp_values::source_code;
 
 use super::{Evidence, scope::Scope};
-use crate::{hit::Basis, rule::Rule, rule_names, text::Scan};
+use crate::{hit::Basis, rule_names, text::Scan};
 
 impl<'d> Evidence<'d> {
     /// Returns the rules of the listed keys around a container's members.

@@ -4,18 +4,16 @@
 
 use std::sync::Arc;
 
+use aesp_data_types::{
+    keys::{Key, Keys},
+    rule::{Rule, is_among},
+};
 use aesp_decode::json::Leaf;
 use aesp_records::Form;
 use aesp_values::{key_words::words, plausible, source_code};
 
 use super::{Evidence, scope::Scope};
-use crate::{
-    hit::Basis,
-    keys::{Key, Keys},
-    rule::{Rule, is_among},
-    rule_names,
-    text::Scan,
-};
+use crate::{hit::Basis, rule_names, text::Scan};
 
 /// A key that ends with one of these describes an entry, or configures the map.
 #[rustfmt::skip]

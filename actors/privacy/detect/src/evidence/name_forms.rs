@@ -1,11 +1,10 @@
 //! Recognises the members that give one form of the name above them: `"name": {"legal": …, "label": …}`.
 
-use aesp_values::{places, plausible};
-
-use crate::{
+use aesp_data_types::{
     keys::{Keys, Role},
     rule::is_among,
 };
+use aesp_values::{places, plausible};
 
 #[rustfmt::skip]
 const VARIANTS: [&str; 14] = [

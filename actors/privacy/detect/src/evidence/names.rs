@@ -4,18 +4,15 @@
 
 use std::{cell::RefCell, sync::Arc};
 
+use aesp_data_types::{
+    keys::{Key, Keys},
+    member_names::Uses,
+};
 use aesp_decode::classes::Classes;
 use ahash::RandomState;
 
 use super::{attributes, maps::Map, ordinary::Ordinary};
-use crate::{
-    Detector,
-    keys::{Key, Keys},
-    layout::is_surname_key,
-    member_names::Uses,
-    one_person::Path,
-    qualifier::Qualifier,
-};
+use crate::{Detector, layout::is_surname_key, one_person::Path, qualifier::Qualifier};
 
 /// A name of letters alone that is shorter holds no built-in type.
 const PLAIN_NAME_BYTES: usize = 32;

@@ -4,6 +4,10 @@
 
 use std::sync::Arc;
 
+use aesp_data_types::{
+    keys::{Key, Role},
+    member_names::Uses,
+};
 use aesp_decode::{
     classes::Classes,
     json::{Member, Scalar, Shape, Step},
@@ -19,8 +23,6 @@ use super::{
     unlisted, values,
 };
 use crate::{
-    keys::{Key, Role},
-    member_names::Uses,
     schema::Declared,
     text::{Scan, is_timestamp},
 };

@@ -1,12 +1,11 @@
 //! Finds where a value ends that only a label begins: `Patient: Ada Byron came in`.
 
-use aesp_decode::{folding::Folded, words::run_start};
-use aesp_values::{couples, given_names, names, places, plausible, postal};
-
-use crate::{
+use aesp_data_types::{
     keys::{Key, Role},
     rule::Rule,
 };
+use aesp_decode::{folding::Folded, words::run_start};
+use aesp_values::{couples, given_names, names, places, plausible, postal};
 
 /// How much of a text is read in its plain spelling.
 const FOLDED_BYTES: usize = 512;

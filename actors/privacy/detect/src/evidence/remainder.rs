@@ -2,6 +2,10 @@
 
 use std::ops::Range;
 
+use aesp_data_types::{
+    keys::{Key, Keys, Role},
+    rule::Rule,
+};
 use aesp_decode::{json::Leaf, words::without_zero_fraction};
 use aesp_records::Form;
 use aesp_values::{masks::is_masked, plausible};
@@ -10,8 +14,6 @@ use super::{Evidence, contacts, doubts::Kind, scope::Scope, unlisted, unusual, v
 use crate::{
     Error,
     hit::{BY_KEY, Basis, Hit},
-    keys::{Key, Keys, Role},
-    rule::Rule,
     rule_names,
     text::Scan,
 };

@@ -3,6 +3,11 @@
 mod closing;
 mod siblings;
 
+use aesp_data_types::{
+    keys::{Key, Role},
+    member_names::Uses,
+    rule::{Rule, is_among},
+};
 use aesp_decode::json::{Member, Shape, Step};
 use serde_json::Value;
 
@@ -16,10 +21,7 @@ use super::{
     names::{self, HASHER, Name, mixed},
 };
 use crate::{
-    keys::{Key, Role},
     labels::{Headings, Note},
-    member_names::Uses,
-    rule::{Rule, is_among},
     schema::{self, Declared},
 };
 

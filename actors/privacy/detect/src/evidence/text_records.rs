@@ -6,6 +6,7 @@ use std::{
     ops::Range,
 };
 
+use aesp_data_types::keys::{Key, Keys, Role, Stem};
 use aesp_decode::{
     folding::Folded,
     json::{Leaf, Written},
@@ -27,7 +28,6 @@ use crate::{
     Error,
     addresses::is_local_part,
     hit::{Basis, Hit},
-    keys::{Key, Keys, Role, Stem},
     labels::Labels,
     parts::{Part, Relation},
     schema::Declared,

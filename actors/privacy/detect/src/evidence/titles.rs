@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use aesp_data_types::rule::is_among;
 use aesp_decode::json::Leaf;
 use aesp_values::{given_names, mailbox::Mailbox, margins, places, plausible, things};
 
@@ -12,7 +13,6 @@ use super::{
 };
 use crate::{
     hit::{Basis, Hit},
-    rule::is_among,
     rule_names,
 };
 

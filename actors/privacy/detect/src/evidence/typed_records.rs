@@ -1,5 +1,6 @@
 //! Finds the people whom a service's record only refers to, or declares by its type: `"manager": {"descriptor": …}`, `"object": "customer"`.
 
+use aesp_data_types::keys::Role;
 use aesp_decode::json::Leaf;
 use aesp_values::{places, plausible};
 
@@ -11,7 +12,6 @@ use super::{
 };
 use crate::{
     hit::{Basis, Hit},
-    keys::Role,
     rule_names,
 };
 

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use aesp_data_types::keys::Key;
 use aesp_decode::{folding::Folded, json::Leaf, mime};
 use aesp_records::Event;
 use aesp_values::{diffs, passwords, postal, speakers};
@@ -10,7 +11,6 @@ use super::{Evidence, addressees, headless};
 use crate::{
     Error,
     hit::{BY_KEY, Basis, Hit},
-    keys::Key,
     rule_names,
 };
 

@@ -3,12 +3,11 @@
 //! Products and places are capitalised too. So besides an identifier in its record, a value needs a key that asks for a name, a common given
 //! name, or a mail address that spells it. Without an identifier, most of its column needs common given names.
 
-use aesp_values::{given_names::has_given_name, key_nouns, key_words::next_word, places, plausible};
-
-use crate::{
+use aesp_data_types::{
     keys::{Keys, MAX_KEY_BYTES, Role},
     rule::is_among,
 };
+use aesp_values::{given_names::has_given_name, key_nouns, key_words::next_word, places, plausible};
 
 pub(super) const CONFIDENCE: f32 = 0.85;
 const MAX_BYTES: usize = 64;

@@ -1,10 +1,9 @@
 //! Tells a value of an unusual form from code, a placeholder or a flag, under a key that is certain.
 
+use aesp_data_types::rule::Rule;
 use aesp_decode::words::without_zero_fraction;
 use aesp_records::Form;
 use aesp_values::{masks::is_masked, names, phones, plausible, source_code};
-
-use crate::rule::Rule;
 
 pub(super) const MAX_BYTES: usize = 512;
 const MAX_SIZE_DIGITS: usize = 3;

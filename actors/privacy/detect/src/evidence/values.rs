@@ -1,5 +1,9 @@
 //! Judges one value by its key, its parent and the schema.
 
+use aesp_data_types::{
+    keys::{Key, Role, Stem},
+    rule::{Rule, is_among},
+};
 use aesp_decode::{
     classes::Classes,
     decorations,
@@ -26,9 +30,7 @@ use crate::{
     addresses::linked_address,
     blobs::{self, Content},
     hit::{Basis, Hit, resolve},
-    keys::{Key, Role, Stem},
     labels::Labels,
-    rule::{Rule, is_among},
     rule_names,
     schema::Declared,
     text::Scan,

@@ -1,7 +1,8 @@
 //! In a command's list of arguments, an option is the key of the next item.
 
+use aesp_data_types::keys::Keys;
+
 use super::{Label, Labels};
-use crate::keys::Keys;
 
 /// What an item of a list may be.
 #[derive(Default)]

@@ -2,15 +2,15 @@
 
 use std::ops::RangeInclusive;
 
+use aesp_data_types::{
+    keys::{Key, Keys},
+    rule::is_among,
+};
 use aesp_decode::json::Leaf;
 use aesp_values::plausible::is_digits;
 
 use super::{Label, Labels, codings};
-use crate::{
-    Place,
-    keys::{Key, Keys},
-    rule::is_among,
-};
+use crate::Place;
 
 /// The members of a `type` that is a record.
 const TYPE_MEMBERS: [&str; 7] = ["", "text", "name", "display", "label", "code", "coding"];

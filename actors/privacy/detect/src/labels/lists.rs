@@ -2,11 +2,11 @@
 
 use std::mem::take;
 
+use aesp_data_types::keys::{Keys, Role};
 use aesp_records::Form;
 use aesp_values::source_code;
 
 use super::{Label, Labels, Scope};
-use crate::keys::{Keys, Role};
 
 const MAX_COLUMNS: usize = 2_048;
 /// How many rows above a sheet's headings may be empty or hold a title.

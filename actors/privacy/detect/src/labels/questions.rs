@@ -1,9 +1,9 @@
 //! Finds the question of an answer that has it in a nested object, or only has its id: `{"field": {"id": "x7"}, "text": …}`.
 
+use aesp_data_types::rule::is_among;
 use ahash::AHashMap;
 
 use super::Label;
-use crate::rule::is_among;
 
 /// A longer `text` is rarely a question, and is not read for signs of one.
 pub(super) const MAX_TEXT_BYTES: usize = 48;

@@ -2,14 +2,14 @@
 
 use std::mem::take;
 
+use aesp_data_types::{
+    keys::{Key, Role},
+    member_names::Uses,
+};
 use aesp_decode::json::Shape;
 use aesp_values::postal;
 
 use super::{Label, Labels, Note, Scope, documents::Document, questions};
-use crate::{
-    keys::{Key, Role},
-    member_names::Uses,
-};
 
 /// A `text` with more words is prose about its label.
 const MAX_WORDS: usize = 8;

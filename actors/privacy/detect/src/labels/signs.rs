@@ -1,7 +1,8 @@
 //! Notes in the first pass whether a document needs the pass for labels.
 
+use aesp_data_types::{keys::Keys, member_names::Uses};
+
 use super::{MAX_LABEL_BYTES, NAMING, SENSITIVE, codings, documents, questions, records, web_keys};
-use crate::{keys::Keys, member_names::Uses};
 
 /// Whether a document may have labels. Most have none, and need no pass for them.
 #[derive(Default)]

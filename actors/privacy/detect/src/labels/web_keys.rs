@@ -2,8 +2,9 @@
 //!
 //! Source: RFC 7518 §6, and RFC 8037 §2.
 
+use aesp_data_types::keys::Keys;
+
 use super::{Label, Labels};
-use crate::keys::Keys;
 
 /// The member that every such key has.
 pub(super) const KEY_TYPE: &str = "kty";

@@ -1,6 +1,6 @@
 //! What a key says about whose its value is.
 
-use crate::{
+use aesp_data_types::{
     keys::{Key, Keys, MAX_KEY_BYTES, Role},
     rule::is_among,
 };

@@ -1,9 +1,10 @@
 //! Finds the number that a context word speaks of.
 
+use aesp_data_types::rule::Rule;
 use aesp_decode::words::{run_end, run_start};
 
 use super::{BY_CONTEXT, IDENTIFIER_BYTES, Scan};
-use crate::{hit::Basis, rule::Rule};
+use crate::hit::Basis;
 
 /// How far after its context word a value begins at most.
 const CONTEXT_BYTES: usize = 40;

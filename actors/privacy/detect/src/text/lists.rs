@@ -2,13 +2,11 @@
 
 use std::ops::Range;
 
+use aesp_data_types::rule::Rule;
 use aesp_values::{masks::is_masked, plausible};
 
 use super::{FIELD_BYTES, MIN_BYTES, MISTYPED, Scan};
-use crate::{
-    hit::{BY_KEY, Basis},
-    rule::Rule,
-};
+use crate::hit::{BY_KEY, Basis};
 
 /// Two items may be a surname and a given name.
 const MIN_JOINED: usize = 3;

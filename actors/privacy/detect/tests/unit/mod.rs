@@ -1,6 +1,7 @@
 //! What callers of the detector see.
 
 mod documents;
+mod keys;
 #[expect(dead_code, reason = "the integration tests use the rest")]
 #[path = "../../tests/detect/marked.rs"]
 mod marked;

@@ -2,10 +2,11 @@
 
 use std::{collections::BTreeSet, fmt::Write, fs};
 
+use aesp_data_types::tables;
 use aesp_values::masks::is_type_name;
 
 use super::drawn;
-use crate::{Detector, Hints, tables};
+use crate::{Detector, Hints};
 
 #[test]
 fn each_example_is_found_and_no_counter_example() {

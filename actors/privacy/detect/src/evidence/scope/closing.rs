@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use aesp_data_types::{keys::Stem, member_names::Uses};
 use aesp_decode::json::{Extent, Leaf, Member, Shape};
 
 use super::{ABOUT_PERSON, Holds, NAMES_PERSON, Outline, PERSON_TYPE, PERSONAL, Scope, Source, is_attribute};
@@ -11,9 +12,7 @@ use crate::{
         Evidence,
         names::{HASHER, Owner},
     },
-    keys::Stem,
     layout::{Id, Mark, is_id_key},
-    member_names::Uses,
     one_person::{Field, Path},
     parts::{Part, Relation},
     qualifier::{Qualified, Qualifier},

@@ -1,6 +1,8 @@
 //! Notices that the records under different keys, such as the sections of an INI file, are the entries of a list.
 
-use crate::{evidence::names::HASHER, keys::Key, layout::is_surname_key, rule::is_among};
+use aesp_data_types::{keys::Key, rule::is_among};
+
+use crate::{evidence::names::HASHER, layout::is_surname_key};
 
 const MAIL: u8 = 1;
 const SURNAME: u8 = 1 << 1;

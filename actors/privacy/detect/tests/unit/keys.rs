@@ -1,9 +1,10 @@
 //! Keys as people and systems write them.
 
+use aesp_values::patterns::list;
 use serde_json::json;
 use unicode_normalization::UnicodeNormalization;
 
-use crate::{Detector, Hints, rule::list};
+use crate::{Detector, Hints};
 
 fn type_under(key: &str, value: &str) -> String {
     let json = json!({ key: value }).to_string();

@@ -5,13 +5,17 @@ mod national;
 mod personal;
 mod words;
 
-pub(crate) use self::{personal::WRITTEN_DATE, words::add_words};
+pub(crate) use self::personal::WRITTEN_DATE;
+pub use self::words::add_words;
 use crate::{
     BINARY,
     Classification::{Confidential, Internal, Public, Restricted},
     TOKEN,
     rule::{Kind, Row, row},
 };
+
+/// The confidence from which a credential's format leaves no doubt.
+pub const CERTAIN: f32 = 0.95;
 
 const PERSONAL: Kind = (&["pii"], Confidential, false);
 const CONTACT: Kind = (&["pii"], Confidential, true);
@@ -26,6 +30,7 @@ static OWN: [Row; 2] = [
     row(BINARY, "binary content", (&["binary"], Internal, false)),
 ];
 
-pub(crate) fn rows() -> impl Iterator<Item = &'static Row> {
+/// Returns all rows. Those of one type follow each other.
+pub fn rows() -> impl Iterator<Item = &'static Row> {
     [personal::ROWS, national::ROWS, credentials::ROWS, &OWN].into_iter().flatten()
 }

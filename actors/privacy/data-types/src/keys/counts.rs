@@ -33,7 +33,7 @@ pub(super) fn has_counting_word(key: &[u8]) -> bool {
 
 impl Key<'_> {
     /// Returns whether a value under this key is a count or a share, and not the field itself.
-    pub(crate) fn is_count(&self, value: &str) -> bool {
+    pub fn is_count(&self, value: &str) -> bool {
         if !self.may_count {
             return false;
         }

@@ -4,11 +4,8 @@
 
 use aesp_values::{headers, passphrases, passwords, plausible};
 
-use super::SECRET;
-use crate::{
-    detector::CERTAIN,
-    rule::{Row, row},
-};
+use super::{CERTAIN, SECRET};
+use crate::rule::{Row, row};
 
 const LIKELY: f32 = 0.92;
 

@@ -5,15 +5,14 @@ mod counts;
 pub(crate) mod damaged;
 mod normalised;
 mod stems;
-#[cfg(test)]
-mod tests;
-pub(crate) mod trie;
+pub mod trie;
 
 use std::sync::Arc;
 
 use aesp_decode::{expressions::columns_in, folding::may_fold, words::run_start};
+use aesp_records::Vocabulary;
 
-pub(crate) use self::stems::Stem;
+pub use self::stems::Stem;
 use self::{
     normalised::Normalised,
     trie::{Trie, is_separator},
@@ -21,7 +20,7 @@ use self::{
 use crate::{DataType, rule::Rule};
 
 /// How much of a key's end is read.
-pub(crate) const MAX_KEY_BYTES: usize = 64;
+pub const MAX_KEY_BYTES: usize = 64;
 /// A longer number at a key's end is an id, not the 2 of `phone_2`.
 const MAX_NUMBER_DIGITS: usize = 3;
 /// A field of so many letters counts at the end of any word: `PGPASSWORD`, `Kundenpasswort`.
@@ -31,7 +30,8 @@ const SHORT_WORD_BYTES: usize = 3;
 
 /// What a word says, other than the type of a value.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Role {
+pub enum Role {
+    /// Nothing.
     #[default]
     None,
     /// Its `name` is a person's.
@@ -50,20 +50,25 @@ pub(crate) enum Role {
 
 /// The meaning of the words that end a key.
 #[derive(Clone, Default)]
-pub(crate) struct Field {
-    pub(crate) rules: Vec<Arc<Rule>>,
-    pub(crate) weak: Option<Arc<Rule>>,
-    pub(crate) role: Role,
-    pub(crate) stem: Option<Stem>,
-    pub(crate) is_third_party: bool,
+pub struct Field {
+    /// The rules that judge its value.
+    pub rules: Vec<Arc<Rule>>,
+    /// Applies only in a person's record.
+    pub weak: Option<Arc<Rule>>,
+    /// What else it says.
+    pub role: Role,
+    /// What the members below it complete.
+    pub stem: Option<Stem>,
+    /// It names somebody else than its record's person.
+    pub is_third_party: bool,
     /// It leaves no doubt about a key's meaning: alone (`surname`), or as a part of `customer_name` or `card_number`.
-    pub(crate) is_certain: bool,
+    pub is_certain: bool,
     /// Systems add it to the end of any key: `SSN__c`, `DB_PASSWORD_PROD`.
-    pub(crate) is_suffix: bool,
+    pub is_suffix: bool,
     /// Systems add it to the beginning of any key: `u_city`.
-    pub(crate) is_prefix: bool,
+    pub is_prefix: bool,
     /// It names a person, and may follow what it owns: `dob_patient`, `telefono_cliente`.
-    pub(crate) may_follow: bool,
+    pub may_follow: bool,
 }
 
 impl Field {
@@ -79,53 +84,66 @@ impl Field {
 
 /// The meaning of a key.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Key<'d> {
-    pub(crate) rules: &'d [Arc<Rule>],
+pub struct Key<'d> {
+    /// The rules that judge its value.
+    pub rules: &'d [Arc<Rule>],
     /// Applies only in a person's record.
-    pub(crate) weak: Option<&'d Rule>,
-    pub(crate) role: Role,
-    pub(crate) stem: Option<Stem>,
-    pub(crate) is_third_party: bool,
+    pub weak: Option<&'d Rule>,
+    /// What else it says.
+    pub role: Role,
+    /// What the members below it complete.
+    pub stem: Option<Stem>,
+    /// It names somebody else than its record's person.
+    pub is_third_party: bool,
     /// Its value counts in any form.
-    pub(crate) is_certain: bool,
+    pub is_certain: bool,
     /// Its value may be how many records have the field: `with_phone`.
-    pub(crate) may_count: bool,
+    pub may_count: bool,
     /// It ends with a field's plural: `phones`.
-    pub(crate) is_plural: bool,
+    pub is_plural: bool,
 }
 
 impl Key<'_> {
     /// Returns whether the value, or the record under this key, is about somebody else than the person of the enclosing record: `manager`,
     /// `owner_email`.
-    pub(crate) fn names_third_party(&self) -> bool {
+    #[inline]
+    pub fn names_third_party(&self) -> bool {
         self.is_third_party
     }
 
-    pub(crate) fn is_field(&self) -> bool {
+    /// Returns whether it gives its value a type.
+    #[inline]
+    pub fn is_field(&self) -> bool {
         !self.rules.is_empty() || self.weak.is_some()
     }
 
     /// Returns whether its value only looks like an identifier.
-    pub(crate) fn is_serial(&self) -> bool {
+    #[inline]
+    pub fn is_serial(&self) -> bool {
         matches!(self.role, Role::Serial | Role::Version)
     }
 
     /// Returns whether it changes what is found in its value.
-    pub(crate) fn matters(&self) -> bool {
+    #[inline]
+    pub fn matters(&self) -> bool {
         self.is_field() || self.is_serial()
     }
 
-    pub(crate) fn is_mail(&self) -> bool {
+    /// Returns whether its value is an e-mail address.
+    #[inline]
+    pub fn is_mail(&self) -> bool {
         self.rules.iter().any(|rule| rule.row.name == "EMAIL_ADDRESS")
     }
 
     /// Returns whether its value is, or may be, a person's name.
-    pub(crate) fn is_name(&self) -> bool {
+    #[inline]
+    pub fn is_name(&self) -> bool {
         self.rules.first().map(Arc::as_ref).or(self.weak).is_some_and(|rule| rule.row.name == "PERSON")
     }
 
     /// Returns whether this key, as the parent's, settles a weak field: `customer.name` and `address.city` count, `product.name` doesn't.
-    pub(crate) fn settles(&self, weak: &Arc<DataType>) -> Option<bool> {
+    #[inline]
+    pub fn settles(&self, weak: &Arc<DataType>) -> Option<bool> {
         let mut rules = self.rules.iter().map(Arc::as_ref).chain(self.weak);
         match self.role {
             Role::Person => Some(true),
@@ -177,7 +195,7 @@ struct Ending<'d, 'k> {
 
 /// The words that keys are read by.
 #[derive(Clone)]
-pub(crate) struct Keys {
+pub struct Keys {
     trie: Trie,
     /// By the trie's numbers.
     fields: Vec<Field>,
@@ -234,13 +252,21 @@ fn with_nummer_spelled(key: &[u8]) -> Option<Vec<u8>> {
     trimmed(key).strip_suffix(b"nr").map(|noun| [noun, b"nummer"].concat())
 }
 
-impl Keys {
-    pub(crate) fn new() -> Self {
-        Self { trie: Trie::new(), fields: vec![Field::default()] }
+impl Default for Keys {
+    fn default() -> Self {
+        Self { trie: Trie::default(), fields: vec![Field::default()] }
     }
+}
 
+impl Vocabulary for Keys {
+    fn knows(&self, key: &str) -> bool {
+        self.read(key.as_bytes()).is_field()
+    }
+}
+
+impl Keys {
     /// Returns the field of a name, which is added if it is new.
-    pub(crate) fn field(&mut self, name: &str) -> &mut Field {
+    pub fn field(&mut self, name: &str) -> &mut Field {
         let spelled = with_number_spelled(name.as_bytes());
         let number =
             self.trie.entry(Normalised::new(spelled.as_deref().unwrap_or(name.as_bytes())).as_bytes());
@@ -251,7 +277,8 @@ impl Keys {
         &mut self.fields[usize::from(*number)]
     }
 
-    pub(crate) fn read(&self, key: &[u8]) -> Key<'_> {
+    /// Returns the meaning of a key, or of the column in an expression of SQL.
+    pub fn read(&self, key: &[u8]) -> Key<'_> {
         let columns = columns_in(key);
         let field = columns.iter().map(|column| self.read_name(column.as_bytes())).find(Key::is_field);
         field.unwrap_or_else(|| self.read_name(key))
@@ -273,7 +300,7 @@ impl Keys {
     }
 
     /// Returns the field whose name ends a text, and whether that name is all of the text.
-    pub(crate) fn field_ending(&self, text: &str) -> Option<(&Field, bool)> {
+    pub fn field_ending(&self, text: &str) -> Option<(&Field, bool)> {
         let ending = |text: &[u8]| self.longest(text).map(|word| (word.field, !has_letters(word.before)));
         if text.is_ascii() {
             ending(text.as_bytes())

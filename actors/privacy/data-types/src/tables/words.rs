@@ -84,7 +84,7 @@ const HARMLESS: &str = "mem addr|mem address|memory address|base addr|base addre
     enum member|struct member|sheet candidate|release candidate";
 
 /// Adds the words, and then the translations of all words and fields.
-pub(crate) fn add_words(keys: &mut Keys) {
+pub fn add_words(keys: &mut Keys) {
     for (role, words) in ROLES {
         list(words).for_each(|word| keys.field(word).role = role);
     }

@@ -4,11 +4,16 @@ use super::{Key, Keys, MAX_KEY_BYTES};
 
 /// A word that the name of a member below it completes to a field.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Stem {
+pub enum Stem {
+    /// `birth.date`
     Birth,
+    /// `contact.number`
     Contact,
+    /// `insurance.number`
     Insurance,
+    /// `postal.code`
     Postal,
+    /// `tax.number`
     Tax,
 }
 
@@ -27,7 +32,7 @@ impl Stem {
 impl Keys {
     /// Returns the field that a stem and a member's name spell together.
     #[cold]
-    pub(crate) fn read_below(&self, stem: Stem, name: &str) -> Option<Key<'_>> {
+    pub fn read_below(&self, stem: Stem, name: &str) -> Option<Key<'_>> {
         // An `id` alone is the record's own.
         if name.len() > MAX_KEY_BYTES || name.eq_ignore_ascii_case("id") {
             return None;

@@ -5,8 +5,9 @@ use ahash::AHashMap;
 /// ASCII's letters and digits.
 const CLASSES: usize = 36;
 
+/// Words with a number each, which are matched from their end.
 #[derive(Clone)]
-pub(crate) struct Trie {
+pub struct Trie {
     /// For each node, the next node by the class of a byte; 0 for none.
     next: Vec<[u16; CLASSES]>,
     /// The next node by a node and a byte beyond ASCII.
@@ -36,17 +37,21 @@ fn class(byte: u8) -> Option<usize> {
     (class < CLASSES).then_some(class)
 }
 
-pub(crate) fn is_separator(byte: u8) -> bool {
+/// Returns whether a byte stands between the words of a key.
+#[inline]
+pub fn is_separator(byte: u8) -> bool {
     byte.is_ascii() && !byte.is_ascii_alphanumeric()
 }
 
-impl Trie {
-    pub(crate) fn new() -> Self {
+impl Default for Trie {
+    fn default() -> Self {
         Self { next: vec![[0; CLASSES]], beyond_ascii: AHashMap::new(), words: vec![0] }
     }
+}
 
+impl Trie {
     /// Returns the place for a word's number, which is 0 if the word is new.
-    pub(crate) fn entry(&mut self, word: &[u8]) -> &mut u16 {
+    pub fn entry(&mut self, word: &[u8]) -> &mut u16 {
         let mut node = 0;
         for byte in word.iter().rev().filter(|byte| !is_separator(**byte)) {
             let new = u16::try_from(self.next.len()).expect("the tables and a tenant's fields are bounded");
@@ -68,7 +73,7 @@ impl Trie {
 
     /// Reports the number and start of each word that ends a key, from the shortest to the longest.
     #[inline]
-    pub(crate) fn endings(&self, key: &[u8], mut found: impl FnMut(usize, usize)) {
+    pub fn endings(&self, key: &[u8], mut found: impl FnMut(usize, usize)) {
         let mut node = 0;
         for (start, byte) in key.iter().enumerate().rev() {
             node = match class(*byte) {

@@ -61,7 +61,7 @@ const VALUES: &str = "str|text|number|date|old|new|default|current|previous|disp
 
 /// The number of a word is the bits of its uses.
 static TRIE: LazyLock<Trie> = LazyLock::new(|| {
-    let mut trie = Trie::new();
+    let mut trie = Trie::default();
     let mut add = |name: &str, uses: Uses| *trie.entry(name.as_bytes()) |= uses.0;
     for (uses, names) in NAMES {
         list(names).for_each(|name| add(name, uses));
@@ -77,51 +77,55 @@ static TRIE: LazyLock<Trie> = LazyLock::new(|| {
 
 /// What a member may be for. Most names have no use, and some have several.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Uses(u16);
+pub struct Uses(u16);
 
 impl Uses {
     /// Its value is the key of a pair, or a column's heading.
-    pub(crate) const LABEL: Self = Self(1);
+    pub const LABEL: Self = Self(1);
     /// Its value says what kind of thing the record is, and may stand in for a label.
-    pub(crate) const KIND: Self = Self(1 << 1);
+    pub const KIND: Self = Self(1 << 1);
     /// The value of a pair or a wrapper.
-    pub(crate) const VALUE: Self = Self(1 << 2);
+    pub const VALUE: Self = Self(1 << 2);
     /// The same, or else prose about the key.
-    pub(crate) const TEXT: Self = Self(1 << 3);
+    pub const TEXT: Self = Self(1 << 3);
     /// The value of a wrapper, whatever the wrapper's key is.
-    pub(crate) const TYPED: Self = Self(1 << 4);
+    pub const TYPED: Self = Self(1 << 4);
     /// The value of a wrapper, and of a pair only if it is also a text.
-    pub(crate) const INNER: Self = Self(1 << 5);
+    pub const INNER: Self = Self(1 << 5);
     /// A record that only encloses what the key above it names.
-    pub(crate) const OUTER_RECORD: Self = Self(1 << 6);
+    pub const OUTER_RECORD: Self = Self(1 << 6);
     /// A list that does.
-    pub(crate) const OUTER_LIST: Self = Self(1 << 7);
-    pub(crate) const HEADINGS: Self = Self(1 << 8);
-    pub(crate) const ROWS: Self = Self(1 << 9);
+    pub const OUTER_LIST: Self = Self(1 << 7);
+    /// The headings of a table.
+    pub const HEADINGS: Self = Self(1 << 8);
+    /// Its rows.
+    pub const ROWS: Self = Self(1 << 9);
     /// The cells of a row that is a record.
-    pub(crate) const CELLS: Self = Self(1 << 10);
+    pub const CELLS: Self = Self(1 << 10);
     /// What a Kubernetes Secret keeps its values in.
-    pub(crate) const DATA: Self = Self(1 << 11);
+    pub const DATA: Self = Self(1 << 11);
     /// Its lists are of the names of fields, as in JSON Schema.
-    pub(crate) const NAMES: Self = Self(1 << 12);
+    pub const NAMES: Self = Self(1 << 12);
     /// Products and packages have it, and people don't.
-    pub(crate) const OF_THING: Self = Self(1 << 13);
+    pub const OF_THING: Self = Self(1 << 13);
     /// It says nothing about what it holds, though the word names a thing.
-    pub(crate) const ITEMS: Self = Self(1 << 14);
+    pub const ITEMS: Self = Self(1 << 14);
     /// It holds the addresses and numbers of the record around it.
-    pub(crate) const CONTACT: Self = Self(1 << 15);
+    pub const CONTACT: Self = Self(1 << 15);
 
-    pub(crate) const fn and(self, other: Self) -> Self {
+    /// Returns the uses of both.
+    pub const fn and(self, other: Self) -> Self {
         Self(self.0 | other.0)
     }
 
     /// Returns whether it has any of these uses.
-    pub(crate) fn has(self, uses: Self) -> bool {
+    pub fn has(self, uses: Self) -> bool {
         self.0 & uses.0 != 0
     }
 
+    /// Returns the uses of a name.
     #[inline]
-    pub(crate) fn of(name: &str) -> Self {
+    pub fn of(name: &str) -> Self {
         let mut uses = match name {
             // DynamoDB's types, and the text of an element that has attributes.
             "S" | "N" | "B" | "SS" | "NS" | "#text" | "_text" | "_" | "$" | "$t" => {

@@ -17,7 +17,7 @@ const MIN_DATE_DIGITS: usize = 8;
 static DATE: LazyLock<Regex> = LazyLock::new(|| ascii(WRITTEN_DATE));
 
 /// Returns whether a value has the form of a rule's type. Names, streets and secrets have none.
-pub(crate) fn has_form(rule: &Rule, value: &str) -> bool {
+pub fn has_form(rule: &Rule, value: &str) -> bool {
     let value = without_zero_fraction(value);
     let has_shape = || rule.shape().find(value.as_bytes()).is_some_and(|found| found.len() == value.len());
     match rule.row.name {
@@ -37,7 +37,7 @@ fn is_date(value: &str) -> bool {
 }
 
 /// Returns whether a value makes a date of numbers: `datetime.date(1981, 12, 24)`.
-pub(crate) fn is_date_call(value: &str) -> bool {
+pub fn is_date_call(value: &str) -> bool {
     let Some((_, arguments)) = value.split_once('(') else { return false };
     let mut numbers = arguments.split([',', ')']).map(str::trim_ascii);
     let has_year = numbers.next().is_some_and(|year| year.len() == 4 && plausible::date_part(year));
