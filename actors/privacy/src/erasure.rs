@@ -1,6 +1,7 @@
 //! What an erasure removes beside the subject's key.
 
 mod copies;
+mod joined;
 mod unlinked;
 
 use std::collections::BTreeSet;

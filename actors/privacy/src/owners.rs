@@ -13,6 +13,7 @@ mod earlier;
 mod entries;
 mod events;
 mod file_names;
+mod folds;
 mod lists;
 mod mails;
 mod mentions;
@@ -332,6 +333,7 @@ impl<'a> Party<'a> {
 /// Returns the parties by record, each record's main one first.
 fn parties<'a>(keys: &TenantKeys, raw: &[u8], findings: &'a [Finding]) -> Vec<Party<'a>> {
     let fields = notes::Fields::new(raw, findings);
+    let unfolded = folds::whole_addresses(raw, findings);
     let mut members = BTreeMap::<(u32, usize), Vec<Member<'a>>>::new();
     // The fields of one third party follow each other.
     let mut run = None;
@@ -339,8 +341,8 @@ fn parties<'a>(keys: &TenantKeys, raw: &[u8], findings: &'a [Finding]) -> Vec<Pa
         run = if finding.is_third_party { run.or(Some(number)) } else { None };
         let is_other = fields.is_anothers_address(raw, finding);
         let party = run.unwrap_or(if is_other { number } else { MAIN });
-        let identifier =
-            if finding.data_type.identifies { pseudonym(keys, &finding.value).ok() } else { None };
+        let value = unfolded.get(&finding.span.start).unwrap_or(&finding.value);
+        let identifier = if finding.data_type.identifies { pseudonym(keys, value).ok() } else { None };
         members.entry((finding.record, party)).or_default().push(Member { finding, identifier });
     }
     members.into_iter().map(|((record, party), members)| Party::new(record, party == MAIN, members)).collect()

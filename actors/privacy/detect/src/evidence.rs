@@ -3,6 +3,7 @@
 mod about_fields;
 mod accounts;
 mod addressees;
+mod aliases;
 mod attributes;
 mod captions;
 mod cells;

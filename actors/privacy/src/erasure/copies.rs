@@ -10,6 +10,7 @@ use aesp_proto::PrincipalId;
 use aesp_storage::TenantKeys;
 use serde::Serialize;
 
+use super::joined;
 use crate::{
     Holds,
     owners::{Link, Ownership},
@@ -52,6 +53,8 @@ pub(super) struct Values {
     identifying: BTreeSet<PrincipalId>,
     /// All of them, without their differences of spelling.
     plain: BTreeSet<String>,
+    /// What shows them in a joined value, spelled likewise.
+    items: BTreeSet<String>,
     /// Everybody who owns one of them.
     owners: BTreeSet<PrincipalId>,
     /// E-mail addresses that the subject doesn't own. A mail's sender and recipient own its other values together.
@@ -71,6 +74,7 @@ impl Values {
         }
         self.owners.extend(owners);
         self.plain.insert(unspelled(&token.value));
+        self.items.extend(joined::telling_item(token).map(unspelled));
         if let Some(identifier) = identifier_of(keys, token) {
             if identifier == subject {
                 self.subject_type = Some(token.data_type.clone());
@@ -87,6 +91,11 @@ impl Values {
             Some(identifier) => self.identifying.contains(&identifier),
             None => self.plain.contains(value),
         }
+    }
+
+    /// Returns whether a token's value joins one of the subject's with others.
+    pub(super) fn are_joined_in(&self, token: &OpenToken) -> bool {
+        joined::items(token).into_iter().any(|item| self.items.contains(&unspelled(item)))
     }
 
     /// Returns the identifiers of the subject's records.
@@ -142,7 +151,7 @@ impl<'a> Copies<'a> {
             return;
         }
         let identifier = identifier_of(self.keys, &token);
-        let is_subjects = self.values.has(identifier, &value);
+        let is_subjects = self.values.has(identifier, &value) || self.values.are_joined_in(&token);
         let OpenToken { key, data_type, ownership, sealers, .. } = token;
         if is_subjects {
             let is_identifier = identifier.is_some();

@@ -91,7 +91,8 @@ impl<'a> Survey<'a> {
         let value = unspelled(&token.value);
         let owners = &token.ownership.owners;
         let is_in_her_records = !owners.is_empty() && owners.iter().all(|one| self.identifiers.contains(one));
-        if token.sealers.contains(&self.subject) || is_in_her_records || self.values.has(identifier, &value) {
+        let is_copy = self.values.has(identifier, &value) || self.values.are_joined_in(token);
+        if token.sealers.contains(&self.subject) || is_in_her_records || is_copy {
             return;
         }
         // Most secrets without an owner are those of a configuration file.

@@ -141,3 +141,34 @@ async fn her_number_goes_also_in_its_national_form() {
     assert_eq!(fixture.erase(ADA).await.unwrap().still_reversible, []);
     assert!(!fixture.reverses(SESSION, &national["phone"]).await);
 }
+
+#[tokio::test]
+async fn a_value_that_joins_hers_with_others_goes() {
+    let record = json!({ "last_name": "Byron", "email": ADA, "address": "12 Fore St, Truro" });
+    for (key, value, has_hers) in [
+        ("group_concat(address)", "9 Ash Road, Leeds,12 Fore St, Truro", true),
+        ("group_concat(address)", "9 Ash Road, Leeds,112 Fore St, Truro", false),
+        ("group_concat(last_name)", "Hosken,Byron,Yeo", true),
+        ("full_name", "Byron, Bob", false),
+    ] {
+        let fixture = Fixture::new().await;
+        let tokens = fixture.tokenized(SESSION, &json!({ key: value })).await;
+        fixture.tokenized(SESSION, &record).await;
+        fixture.erase(ADA).await.unwrap();
+        assert_eq!(fixture.reverses(SESSION, &tokens[key]).await, !has_hers, "{value}");
+    }
+}
+
+#[tokio::test]
+async fn an_address_that_is_folded_in_a_diff_goes_with_its_record() {
+    let diff = "@@ -0,0 +1,5 @@\n+BEGIN:VCALENDAR\n+BEGIN:VEVENT\n+ATTENDEE;CN=Ada Byron:mailto:ada@exam\n+ ple.org\n+END:VEVENT\n";
+    let fixture = Fixture::new().await;
+    let masked = fixture.tokenized(SESSION, &json!(diff)).await;
+    let pieces = masked.as_str().unwrap().split_inclusive('>');
+    let tokens = Vec::from_iter(pieces.filter_map(|piece| Some(json!(piece[piece.find('<')?..]))));
+    assert_eq!(tokens.len(), 3, "{masked}");
+    fixture.erase(ADA).await.unwrap();
+    for token in tokens {
+        assert!(!fixture.reverses(SESSION, &token).await, "{token}");
+    }
+}

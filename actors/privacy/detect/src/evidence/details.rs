@@ -63,10 +63,13 @@ impl<'d> Evidence<'d> {
             self.doubt(scope, whole(secret), Kind::RememberedField, leaf);
         }
         let is_untyped = !key.matters() && key.role != Role::Thing && scope.parent.role != Role::Thing;
-        let is_alias = || {
-            scope.parent.role != Role::Thing && is_among(&ALIASES, Self::key_text(&self.labels, scope, leaf))
-        };
-        let is_open = is_untyped || (self.detector.remembered.is_some() && is_alias());
+        let is_alias = self.detector.remembered.is_some()
+            && scope.parent.role != Role::Thing
+            && is_among(&ALIASES, Self::key_text(&self.labels, scope, leaf));
+        if is_untyped && self.detector.remembered.is_some() && leaf.form() == Form::Data && !is_alias {
+            self.note_aliased(scope, leaf);
+        }
+        let is_open = is_untyped || is_alias;
         let may_name_person = is_open
             || ((key.role == Role::Person || key.weak.is_some_and(|rule| rule.row.name == "PERSON"))
                 && scope.parent.role != Role::Thing);

@@ -13,7 +13,9 @@ use ahash::AHashSet;
 pub(super) use self::kind::Kind;
 use self::kind::is_account;
 use super::{
-    Evidence, attributes, certainty, document_numbers,
+    Evidence,
+    aliases::Aliased,
+    attributes, certainty, document_numbers,
     goods::Orders,
     scope::{ADDRESS, HOLDS_NAMES, NAMED, OF_OBJECT, OF_PLACE, PAIR, PERSONAL, PERSONAL_KEY, Scope, THING},
     unlisted::{Candidate, Tally},
@@ -126,6 +128,8 @@ pub(super) struct Doubts<'d> {
     columns: BTreeMap<u64, Column<'d>>,
     /// The columns whose keys have no type.
     unlisted: BTreeMap<u64, Tally>,
+    /// Their cells that have a type's form, by the column and the type's name.
+    pub(super) aliased: BTreeMap<(u64, &'d str), Aliased>,
     /// The latest mail address that was all of a value.
     address: String,
     /// The one before it, unless an order lies between them. A row may have a seller's address beside its buyer's.
@@ -286,7 +290,7 @@ impl<'d> Evidence<'d> {
         let first = values.len();
         let text = &leaf.text[hit.start..hit.end];
         let is_number = matches!(kind, Kind::Unusual | Kind::Odd) && certainty::is_own_number(&hit, text);
-        if kind.is_plausible() || is_number || matches!(kind, Kind::Unlisted(_)) {
+        if kind.is_plausible() || is_number || matches!(kind, Kind::Unlisted(_) | Kind::AmongHidden) {
             values.push_str(text);
         }
         let value = first..values.len();
@@ -301,6 +305,9 @@ impl<'d> Evidence<'d> {
             shows: 0,
             may_be_addressee: false,
         };
+        if kind == Kind::AmongHidden {
+            return self.doubts.unsettled.push(doubt);
+        }
         self.doubts.waiting.push(doubt);
         self.doubts.has_documents |= matches!(kind, Kind::Document(_));
         self.marks += usize::from(!kind.is_remote());
@@ -363,6 +370,10 @@ impl<'d> Evidence<'d> {
                 self.settle_remembered(&doubt);
                 continue;
             }
+            if doubt.kind == Kind::AmongHidden {
+                self.settle_aliased(&doubt);
+                continue;
+            }
             if doubt.kind == Kind::Expiry && has_card {
                 self.accept(&doubt, rule_names::RECORD);
                 continue;
@@ -387,6 +398,14 @@ impl<'d> Evidence<'d> {
                 doubt.hit.data_type = data_type;
             }
             self.accept(&doubt, rule_names::COLUMN);
+        }
+    }
+
+    fn settle_aliased(&mut self, doubt: &Doubt<'d>) {
+        let data_type = doubt.hit.data_type;
+        let column = self.doubts.aliased.get(&(doubt.column, data_type.name.as_str()));
+        if column.is_some_and(|column| column.has_type(data_type)) {
+            self.accept(doubt, rule_names::COLUMN);
         }
     }
 

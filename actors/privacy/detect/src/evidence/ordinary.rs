@@ -17,7 +17,7 @@ use aesp_values::postal;
 use super::{
     Evidence,
     accounts::Accounts,
-    details,
+    aliases, details,
     names::{self, Name},
     scope::{IN_DEPARTMENT, Scope, THING},
     unlisted, values,
@@ -104,6 +104,9 @@ impl<'d> Evidence<'d> {
     fn is_harmless(&mut self, ordinary: Ordinary, name: &str, text: &str) -> bool {
         let bytes = text.as_bytes();
         if ordinary.has_own_rule && values::is_declared_by_name(name, text) {
+            return false;
+        }
+        if self.detector.remembered.is_some() && aliases::is_day(text) {
             return false;
         }
         if is_timestamp(bytes) && text.starts_with(|first: char| first.is_ascii_digit()) {

@@ -90,7 +90,7 @@ impl Remembered {
         let shapes: AHashSet<&String> = table.iter().map(|row| &row.letters).chain(&similar).collect();
         for column in 0..table[0].cells.len() {
             let types =
-                shapes.iter().filter_map(|shape| self.type_of_place(detector, &name_of(shape, column)));
+                shapes.iter().filter_map(|shape| self.type_of_value(detector, &name_of(shape, column)));
             let Some(data_type) = types.min_by_key(|data_type| &data_type.name) else { continue };
             for cell in table.iter().map(|row| &row.cells[column]) {
                 if plausible::present(&text[cell.clone()]) && !is_masked(&text[cell.clone()]) {
@@ -100,7 +100,7 @@ impl Remembered {
         }
     }
 
-    pub(super) fn type_of_place<'d>(&self, detector: &'d Detector, name: &str) -> Option<&'d Arc<DataType>> {
+    pub(crate) fn type_of_value<'d>(&self, detector: &'d Detector, name: &str) -> Option<&'d Arc<DataType>> {
         let hash = self.fingerprint(name)?.loose;
         let index = self.read();
         detector.data_type(&index.type_names[index.values.get(&hash)?.data_type])

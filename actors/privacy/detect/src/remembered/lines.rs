@@ -62,7 +62,7 @@ impl Remembered {
                 let span = start + cell.start..start + cell.end;
                 if self.type_of_cell(detector, &line[cell]).is_some()
                     && !overlaps(hits, &span)
-                    && let Some(data_type) = self.type_of_place(detector, &name_of(line, index))
+                    && let Some(data_type) = self.type_of_value(detector, &name_of(line, index))
                 {
                     let hit = Hit::new(span.start, span.end, data_type, CONFIDENCE, Basis::Remembered);
                     found.push(Hit { is_certain: false, ..hit });

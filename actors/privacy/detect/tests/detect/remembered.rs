@@ -369,3 +369,19 @@ fn a_hidden_postcode_leaves_an_equal_number_alone() {
     let masked = mask_with(&detector, r#"{"total":110001,"p":4155550132}"#, &Hints::default());
     assert_eq!(masked, r#"{"total":110001,"p":[PHONE_NUMBER]}"#);
 }
+
+#[test]
+fn hidden_values_give_their_type_to_the_other_rows_of_an_aliased_column() {
+    let detector = after(&json!("last_name,dob\nOstrowski,1981-03-04\nPolglase,1975-11-30\n"));
+    let rows = |names: [&str; 3], dates: [&str; 3]| {
+        let row = |(name, date)| json!({ "q": name, "d": date, "s": "Shipped", "t": "2026-01-02" });
+        Value::from_iter(names.into_iter().zip(dates).map(row)).to_string()
+    };
+    let clear = rows(["Ostrowski", "Polglase", "Vosper"], ["1981-03-04", "1975-11-30", "1990-07-08"]);
+    let masked = rows(["[PERSON]"; 3], ["[DATE_OF_BIRTH]"; 3]);
+    assert_eq!(mask_with(&detector, &clear, &Hints::default()), masked);
+    let printed = |json: &str| json!(json.replace('"', "'").replace(':', ": ")).to_string();
+    assert_eq!(mask_with(&detector, &printed(&clear), &Hints::default()), printed(&masked));
+    let one = rows(["Ostrowski", "Kettle", "Vosper"], ["1981-03-04", "2001-11-30", "1990-07-08"]);
+    assert!(mask_with(&detector, &one, &Hints::default()).contains("Kettle"));
+}

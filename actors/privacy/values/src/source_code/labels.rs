@@ -124,7 +124,8 @@ fn is_styling(value: &str) -> bool {
             && CLASS_PREFIXES.contains(&class.split('-').next().unwrap_or_default())
     };
     let is_icon = ["mdi-", "fa-", "bi-", "icon-"].iter().any(|font| value.starts_with(font));
-    value.contains('-') && (is_icon || value.contains(' ')) && value.split(' ').all(is_class)
+    let is_spacing = value.split_once('-').is_some_and(|(_, size)| size.len() <= 2 || size == "full");
+    value.contains('-') && (is_icon || is_spacing || value.contains(' ')) && value.split(' ').all(is_class)
 }
 
 fn is_icon(value: &str) -> bool {

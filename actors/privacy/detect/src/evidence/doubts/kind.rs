@@ -42,6 +42,8 @@ pub(in crate::evidence) enum Kind {
     RememberedField,
     /// A hidden postcode, town or secret under a key without a type. Amounts equal some by chance, so most of its column must be hidden too.
     Aliased,
+    /// A value under a key without a type, which counts if its column has hidden values of its form.
+    AmongHidden,
     /// A word under `pass`, which counts in a login's record.
     Password,
     /// Base64, in a record that has to show this.
@@ -108,7 +110,7 @@ impl Kind {
             Self::Document(needs) => needs.is_met(shows),
             Self::Password => has(OF_ACCOUNT | PERSONAL),
             Self::Binary(needed) => has(needed),
-            Self::Odd | Self::Unusual | Self::Number | Self::Expiry => false,
+            Self::Odd | Self::Unusual | Self::Number | Self::Expiry | Self::AmongHidden => false,
         }
     }
 }
